@@ -263,7 +263,7 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 			return pods.SetupWithManager(mgr, concurrency("CalleePods", 4))
 		}},
 		{"closed readiness gates", func() error {
-			return mgr.Add(&calleepods.ClosedGates{Pods: pods, Interval: cmp.Or(options.Resync, time.Minute)})
+			return mgr.Add(&calleepods.ClosedGateReporter{Pods: pods, Interval: cmp.Or(options.Resync, time.Minute)})
 		}},
 	} {
 		if err := r.setup(); err != nil {

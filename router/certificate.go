@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// certificateCheck is the shortest time between two checks for changed certificate files. The checks run during TLS
+// certificateCheckInterval is the shortest time between two checks for changed certificate files. The checks run during TLS
 // handshakes.
-const certificateCheck = 5 * time.Second
+const certificateCheckInterval = 5 * time.Second
 
 // certificate is a certificate that is read again when its files change. When the new files are
 // invalid, the previous certificate stays in use.
@@ -20,11 +20,11 @@ type certificate struct {
 	certFile, keyFile string
 	log               *slog.Logger
 
-	mu          sync.Mutex
-	current     *tls.Certificate
-	loadedFiles []os.FileInfo
-	checked     time.Time
-	failed      bool // the newest files are invalid
+	mu           sync.Mutex
+	current      *tls.Certificate
+	loadedFiles  []os.FileInfo
+	lastCheck    time.Time
+	reloadFailed bool // the newest files are invalid
 }
 
 func newCertificate(certFile, keyFile string, log *slog.Logger) (*certificate, error) {
@@ -41,7 +41,7 @@ func (c *certificate) load() error {
 	if err != nil {
 		return fmt.Errorf("reading the certificate of the client port: %w", err)
 	}
-	c.current, c.loadedFiles, c.checked = &pair, read, time.Now()
+	c.current, c.loadedFiles, c.lastCheck = &pair, read, time.Now()
 	return nil
 }
 
@@ -55,28 +55,28 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // refresh reloads the certificate and key files if they have changed. Called with mu held.
 func (c *certificate) refresh() {
-	if time.Since(c.checked) < certificateCheck {
+	if time.Since(c.lastCheck) < certificateCheckInterval {
 		return
 	}
-	c.checked = time.Now()
+	c.lastCheck = time.Now()
 	if slices.EqualFunc(c.files(), c.loadedFiles, sameVersion) {
-		c.failed = false // the loaded files may have been restored after a failed reload
+		c.reloadFailed = false // the loaded files may have been restored after a failed reload
 		return
 	}
 	err := c.load()
-	if c.failed = err != nil; c.failed {
+	if c.reloadFailed = err != nil; c.reloadFailed {
 		c.log.Error("cannot use the new certificate, the previous one stays in use", "error", err)
 	} else {
 		c.log.Info("serving a new certificate", "file", c.certFile)
 	}
 }
 
-// report returns when the current certificate expires, and whether the newest files are valid.
-func (c *certificate) report() (ends time.Time, ok bool) {
+// status returns when the current certificate expires, and whether the newest files are valid.
+func (c *certificate) status() (ends time.Time, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.refresh()
-	return c.current.Leaf.NotAfter, !c.failed
+	return c.current.Leaf.NotAfter, !c.reloadFailed
 }
 
 func (c *certificate) files() (found []os.FileInfo) {

@@ -19,7 +19,7 @@ import (
 func (r *Router) join() error {
 	c := cluster.Config{Cluster: "alone", Replica: "wamp-router", Logger: r.log, Host: r.realms.Host(), Memory: r.memory, CallHeld: r.admin.CallHeld, Fabric: r.cfg.Fabric}
 	c.AwaitDeclarations = true
-	c.CountMemory = r.realms.CountList
+	c.CountMemory = r.realms.ChargeRegistryMemory
 	if r.cfg.Fabric == (fabric.Sockets{}) { // tests in virtual time must not depend on the host's CPU limit
 		r.cpu = cpulimit.NewMonitor(os.DirFS("/"))
 		c.Throttled = r.cpu.Throttled
@@ -68,14 +68,14 @@ func (r *Router) applyPeers(p *v1alpha1.RouterPeers, err error) {
 	r.node.SetPeers(clusterPeers(p))
 }
 
-// keyReport holds the latest error from reloading the cluster's key file. Router.State reports it as KeysError.
-type keyReport struct {
+// keyReloadStatus holds the latest error from reloading the cluster's key file. Router.State reports it as KeysError.
+type keyReloadStatus struct {
 	problem atomic.Pointer[string]
 }
 
-func (k *keyReport) set(problem string) { k.problem.Store(&problem) }
+func (k *keyReloadStatus) set(problem string) { k.problem.Store(&problem) }
 
-func (k *keyReport) text() string {
+func (k *keyReloadStatus) text() string {
 	if problem := k.problem.Load(); problem != nil {
 		return *problem
 	}
@@ -97,27 +97,27 @@ func (r *Router) applyKeys(keys [][]byte, err error) {
 		r.log.Info("using new cluster keys", "keys", after)
 	}
 	r.admin.Changed(admin.ProcedureKey{})
-	if !bytes.Equal(before[0], r.decoyKey()) {
-		r.renewDecoys()
+	if !bytes.Equal(before[0], r.fakeChallengeKey()) {
+		r.renewFakeChallenges()
 	}
 }
 
 // fakeChallengeKey returns the secret from which the fake log-in challenges for unknown authids are derived. It is the same
 // on every router, except during a key rotation. It is nil if no cluster key is configured.
-func (r *Router) decoyKey() []byte {
+func (r *Router) fakeChallengeKey() []byte {
 	if keys := r.node.Keys(); len(keys) > 0 {
 		return keys[0]
 	}
 	return nil
 }
 
-// renewDecoys recompiles the realms, so that the fake challenges for unknown authids derive from the current cluster key.
+// renewFakeChallenges recompiles the realms, so that the fake challenges for unknown authids derive from the current cluster key.
 // Otherwise they would differ from those of a newly started router, and so reveal which authids are unknown.
-func (r *Router) renewDecoys() {
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	if r.applied != nil {
-		declared, _ := realms.DeclarationsOf(r.applied) // cannot fail: the documents were validated when they were applied
-		r.serveDocuments(r.applied, declared)
+func (r *Router) renewFakeChallenges() {
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	if r.appliedDocuments != nil {
+		declared, _ := realms.DeclarationsOf(r.appliedDocuments) // cannot fail: the documents were validated when they were applied
+		r.serveDocuments(r.appliedDocuments, declared)
 	}
 }

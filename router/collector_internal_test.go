@@ -25,21 +25,21 @@ func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
 	}{
 		{name: "few procedures, short of memory", looks: 19, change: 1000, short: true},
 		{name: "a fleet connects", looks: 40, change: 2000},
-		{name: "a pause in the burst", looks: calmSamples - 1},
+		{name: "a pause in the burst", looks: samplesToEndBurst - 1},
 		{name: "the burst is over", looks: 5, want: true},
 		{name: "devices come slowly", looks: 10, change: 100, want: true},
 		{name: "a router is lost", looks: 1, change: -33000},
 		{name: "its devices return", looks: 10, change: 3000},
 		{name: "a burst, short of memory", looks: 10, change: 3000, short: true, want: true},
 		{name: "most devices leave", looks: 1, change: -112000},
-		{name: "a pause", looks: calmSamples - 1},
+		{name: "a pause", looks: samplesToEndBurst - 1},
 		{name: "more than half of many procedures", looks: 5, want: true},
 		{name: "fewer", looks: 1, change: -6000},
-		{name: "few procedures", looks: 2 * calmSamples},
+		{name: "few procedures", looks: 2 * samplesToEndBurst},
 	} {
 		for look := range phase.looks {
 			procedures += phase.change
-			if got := pace.frequent(procedures, phase.short); got != phase.want {
+			if got := pace.sample(procedures, phase.short); got != phase.want {
 				t.Fatalf("%s, look %d at %d procedures: frequent is %v", phase.name, look, procedures, got)
 			}
 		}

@@ -62,7 +62,7 @@ type Dev struct {
 	source  *devSource
 	// restarts maps each router's name to its channel of restart requests, which Run reads. The map does not change after
 	// StartDev.
-	restarts map[string]chan restart
+	restarts map[string]chan restartRequest
 	// started is closed when StartDev has filled the map Dev.restarts, so that HTTP handlers may read it.
 	started chan struct{}
 }
@@ -85,9 +85,9 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 	} else if _, err := config.LoadProject(cfg.Documents); err != nil {
 		return nil, err // fail now, so that the user can correct the documents
 	}
-	loopback := loopbackLike(host)
+	loopback := loopbackOfSameFamily(host)
 	source := &devSource{replicas: cfg.Replicas, client: http.Client{Transport: &http.Transport{}}}
-	d := &Dev{page: ui.New(source), source: source, restarts: map[string]chan restart{}, started: make(chan struct{})}
+	d := &Dev{page: ui.New(source), source: source, restarts: map[string]chan restartRequest{}, started: make(chan struct{})}
 	defer close(d.started)
 	var join []string
 	for i := range cfg.Replicas {
@@ -118,7 +118,7 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 			return nil, fmt.Errorf("router %s: %w", name, err)
 		}
 		d.Routers = append(d.Routers, r)
-		d.restarts[r.replica()] = make(chan restart, 1)
+		d.restarts[r.replica()] = make(chan restartRequest, 1)
 		source.add(r)
 		join = append([]string{}, append(join, r.GossipAddress())...)
 	}
@@ -140,9 +140,9 @@ func splitListen(address string, replicas int) (host string, port int, err error
 	return host, port, nil
 }
 
-// loopbackLike returns the loopback address of the same family as the host that clients connect to,
+// loopbackOfSameFamily returns the loopback address of the same family as the host that clients connect to,
 // since the machine may support only one.
-func loopbackLike(host string) string {
+func loopbackOfSameFamily(host string) string {
 	if ip := net.ParseIP(host); ip != nil && ip.To4() == nil {
 		return "::1"
 	}

@@ -56,7 +56,7 @@ func (s *devSource) Look(context.Context) (*ui.Cluster, error) {
 		address := r.AdminAddress()
 		out.Routers = append(out.Routers, ui.Router{
 			Name: r.replica(), ID: address, Place: r.Address(),
-			Get: view.PortAt(&s.client, "http://"+address, ""),
+			Get: view.NewAdminClient(&s.client, "http://"+address, ""),
 		})
 	}
 	if len(s.routers) > 0 {
@@ -92,11 +92,11 @@ func (s *devSource) CommandLine(verb string) []string {
 
 // declarations returns the WampProcedures that the router serves, in the form that the web page needs.
 func (r *Router) declarations() []ui.Declaration {
-	r.applying.Lock()
-	defer r.applying.Unlock()
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
 	var out []ui.Declaration
-	if r.applied != nil {
-		for _, p := range r.applied.Procedures {
+	if r.appliedDocuments != nil {
+		for _, p := range r.appliedDocuments.Procedures {
 			out = append(out, ui.NewDeclaration(p))
 		}
 	}

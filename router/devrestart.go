@@ -10,10 +10,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
-// restart is a request to stop a router of a development cluster and to start it again.
-type restart struct {
-	// down is how long the router stays stopped.
-	down time.Duration
+// restartRequest is a request to stop a router of a development cluster and to start it again.
+type restartRequest struct {
+	// downtime is how long the router stays stopped.
+	downtime time.Duration
 	// drain is true if the router stops gracefully, as in a rolling update. Otherwise it stops at once.
 	drain bool
 }
@@ -45,7 +45,7 @@ func (d *Dev) requestRestart(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	select {
-	case requests <- restart{down: down, drain: r.URL.Query().Get("drain") == "true"}:
+	case requests <- restartRequest{downtime: down, drain: r.URL.Query().Get("drain") == "true"}:
 		fmt.Fprintf(w, "%s stops, and starts again after %v\n", name, down)
 	default:
 		http.Error(w, "a restart of "+name+" is pending", http.StatusConflict)
@@ -59,7 +59,7 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 		running, stop := context.WithCancel(ctx)
 		ended := make(chan error, 1)
 		go func() { ended <- r.Run(running) }()
-		var request restart
+		var request restartRequest
 		select {
 		case err := <-ended:
 			stop()
@@ -73,11 +73,11 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 		if err := <-ended; err != nil { // expected after Close has closed the listeners
 			r.log.Debug("router ended with an error", "error", err)
 		}
-		r.log.Warn("router stopped on request", "down", request.down)
+		r.log.Warn("router stopped on request", "down", request.downtime)
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(request.down):
+		case <-time.After(request.downtime):
 		}
 		next, err := Start(d.restartConfig(r))
 		if err != nil {

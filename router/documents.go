@@ -17,15 +17,15 @@ func (r *Router) apply(docs *config.Documents, err error) {
 	if err == nil && r.cfg.openRealms {
 		err = AddOpenRealms(docs)
 	}
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	now := *r.served.Load()
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	now := *r.documentsStatus.Load()
 	if err == nil {
 		var declared map[cluster.ProcedureKey]cluster.Declaration
 		if declared, err = realms.DeclarationsOf(docs); err == nil {
-			r.recorder.DocumentsChanged(r.applied, docs)
+			r.recorder.DocumentsChanged(r.appliedDocuments, docs)
 			now = v1alpha1.RouterDocumentsState{Hash: docs.Hash, Warnings: r.serveDocuments(docs, declared)}
-			r.applied = docs
+			r.appliedDocuments = docs
 		}
 	}
 	switch {
@@ -33,14 +33,14 @@ func (r *Router) apply(docs *config.Documents, err error) {
 	case config.IsTemporary(err):
 		now.Error = err.Error()
 		r.log.Info("waiting for the rest of the new documents, the previous ones stay in use", "missing", err, "hash", now.Hash)
-	case !r.loaded.Load():
+	case !r.documentsLoaded.Load():
 		now.Error = err.Error()
 		r.log.Error("documents are invalid: no realm is served until they are corrected", "error", err)
 	default:
 		now.Error = err.Error()
 		r.log.Error("documents are invalid, the previous ones stay in use", "error", err, "hash", now.Hash)
 	}
-	r.served.Store(&now)
+	r.documentsStatus.Store(&now)
 	if !r.hasReadDocuments() {
 		close(r.documentsRead)
 	}
@@ -65,7 +65,7 @@ const maxWarnings = 20
 func (r *Router) serveDocuments(docs *config.Documents, declared map[cluster.ProcedureKey]cluster.Declaration) string {
 	var warnings []string
 	access := make(map[string]*auth.Realm, len(docs.Realms))
-	options := auth.Options{Secret: docs.Secret, Key: r.decoyKey()}
+	options := auth.Options{Secret: docs.Secret, Key: r.fakeChallengeKey()}
 	for _, realm := range docs.Realms {
 		options.Warn = func(message string) { r.log.Warn(message, "realm", realm.Spec.Realm) }
 		rules := auth.CompileWith(realm, options)
@@ -113,7 +113,7 @@ func (r *Router) serveDocuments(docs *config.Documents, declared map[cluster.Pro
 	warnings = append(warnings, unsafe[:min(len(unsafe), maxWarnings-len(warnings))]...)
 	r.realms.Serve(docs, access)
 	r.realms.Services.Apply(plan)
-	r.loaded.Store(true)
+	r.documentsLoaded.Store(true)
 	r.log.Info("serving documents", "realms", len(docs.Realms), "procedures", len(docs.Procedures), "hash", docs.Hash)
 	return strings.Join(warnings, "\n")
 }

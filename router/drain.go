@@ -12,8 +12,8 @@ const (
 	goodbyeWait = time.Second
 	// lastRequestWait is how long a drain waits for newly connected clients to send their HTTP request.
 	lastRequestWait = 500 * time.Millisecond
-	// settleWait is how long a drain waits for the other routers to confirm that they no longer send calls to this router.
-	settleWait = 500 * time.Millisecond
+	// callsInTransitWait is how long a drain waits for the other routers to confirm that they no longer send calls to this router.
+	callsInTransitWait = 500 * time.Millisecond
 	// admitWhileDraining is how long a draining router still admits clients, capped at a tenth of the drain timeout. Load
 	// balancers (in Kubernetes, the Service) learn of the drain slightly late.
 	admitWhileDraining = time.Second
@@ -28,7 +28,7 @@ func (r *Router) waitDrainDelay(d time.Duration) error {
 	over := time.NewTimer(d)
 	defer over.Stop()
 	select {
-	case err := <-r.failed:
+	case err := <-r.listenerErrors:
 		return err
 	case <-over.C:
 		return nil
@@ -39,7 +39,7 @@ func (r *Router) waitDrainDelay(d time.Duration) error {
 // routes around it. Each session keeps working until it can end without an open call: see session.Session.GoAway. When ctx
 // ends, the remaining sessions are closed even if they have open calls.
 func (r *Router) Drain(ctx context.Context) {
-	if r.stopped.Swap(true) {
+	if r.drainStarted.Swap(true) {
 		return
 	}
 	began := time.Now()
@@ -47,14 +47,14 @@ func (r *Router) Drain(ctx context.Context) {
 	r.admin.Changed(admin.ProcedureKey{})
 	r.recorder.NoteDrain()
 	r.log.Info("draining", "sessions", r.realms.Count())
-	settled := time.NewTimer(admitTime(ctx))
+	settled := time.NewTimer(drainAdmissionPeriod(ctx))
 	defer settled.Stop()
-	r.handOver(ctx)
+	r.handOverSlots(ctx)
 	select {
 	case <-settled.C:
 	case <-ctx.Done():
 	}
-	r.realms.Refusing.Store(true)
+	r.realms.RefusesNewSessions.Store(true)
 	r.http.RefuseStreamedCalls()
 	if deadline, ok := ctx.Deadline(); ok {
 		reserved := min(goodbyeWait, deadline.Sub(began)/2) // leave at least half of a short drain to open calls
@@ -62,13 +62,13 @@ func (r *Router) Drain(ctx context.Context) {
 		ctx, cancel = context.WithDeadline(ctx, deadline.Add(-reserved))
 		defer cancel()
 	}
-	r.realms.SendAway(ctx)
+	r.realms.DrainSessions(ctx)
 	r.drainHTTP(ctx)
 	r.realms.EndAll(goodbyeWait)
 	r.drainOutgoing(ctx)
 	r.node.AwaitReturns(ctx)
-	r.recorder.HandOver()
-	r.settle()
+	r.recorder.TransferHistory()
+	r.awaitCallsInTransit()
 	r.http.Drain(ctx) // requests may have arrived meanwhile, since load balancers do not move open connections
 }
 
@@ -80,26 +80,26 @@ func (r *Router) drainHTTP(ctx context.Context) {
 	r.http.Drain(ctx)
 }
 
-// settle waits, for at most settleWait, until no call from another router is in transit to this router. If a link closed
+// awaitCallsInTransit waits, for at most callsInTransitWait, until no call from another router is in transit to this router. If a link closed
 // earlier, the caller's router could not know whether its calls on that link were delivered.
-func (r *Router) settle() {
-	ctx, cancel := context.WithTimeout(context.Background(), settleWait)
+func (r *Router) awaitCallsInTransit() {
+	ctx, cancel := context.WithTimeout(context.Background(), callsInTransitWait)
 	defer cancel()
 	if err := r.node.Settle(ctx); err != nil {
 		r.log.Warn("leaving while calls to this router may still be in transit", "error", err)
 	}
 }
 
-func admitTime(ctx context.Context) time.Duration {
+func drainAdmissionPeriod(ctx context.Context) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
 		return min(admitWhileDraining, time.Until(deadline)/10)
 	}
 	return admitWhileDraining
 }
 
-// handOver transfers this router's slots, the hash buckets of procedures that it coordinates, to the other routers. It uses
+// handOverSlots transfers this router's slots, the hash buckets of procedures that it coordinates, to the other routers. It uses
 // at most a third of the time until the deadline of ctx.
-func (r *Router) handOver(ctx context.Context) {
+func (r *Router) handOverSlots(ctx context.Context) {
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/3)

@@ -17,9 +17,9 @@ func (r *Router) forgetNames() {
 			return
 		case <-ticker.C:
 		}
-		r.applying.Lock()
+		r.applyMu.Lock()
 		r.logins.Forget(r.realms.Forget())
-		r.applying.Unlock()
+		r.applyMu.Unlock()
 		r.recorder.Forget()
 	}
 }

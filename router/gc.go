@@ -20,29 +20,29 @@ const (
 	gcSampleInterval = 200 * time.Millisecond
 	// burstDivisor defines a burst: the number of procedures changes by more than 1/burstDivisor between two samples.
 	burstDivisor = 100
-	// calmSamples is the number of consecutive samples without a large change in the number of procedures that end a burst.
-	calmSamples = 10
+	// samplesToEndBurst is the number of consecutive samples without a large change in the number of procedures that end a burst.
+	samplesToEndBurst = 10
 )
 
 // gcPacer decides whether the GC runs more often than usual. It should while there are many procedures, except during a
 // burst of registrations: the heap then grows with live data, and frequent collections free little.
 type gcPacer struct {
-	procedures int64 // the number of procedures at the last sample
-	many       bool
-	burstLeft  int // samples until a burst of registrations counts as ended
+	procedures        int64 // the number of procedures at the last sample
+	hasManyProcedures bool
+	burstSamplesLeft  int // samples until a burst of registrations counts as ended
 }
 
-// frequent records a sample of the number of procedures, and reports whether the GC should run more often. If memoryShort is
+// sample records a sample of the number of procedures, and reports whether the GC should run more often. If memoryShort is
 // true, frequent collections continue during a burst of registrations.
-func (p *gcPacer) frequent(procedures int64, memoryShort bool) bool {
+func (p *gcPacer) sample(procedures int64, memoryShort bool) bool {
 	change := max(procedures-p.procedures, p.procedures-procedures)
 	p.procedures = procedures
-	p.burstLeft = max(0, p.burstLeft-1)
+	p.burstSamplesLeft = max(0, p.burstSamplesLeft-1)
 	if change > procedures/burstDivisor {
-		p.burstLeft = calmSamples
+		p.burstSamplesLeft = samplesToEndBurst
 	}
-	p.many = procedures >= manyProcedures || p.many && procedures >= manyProcedures/2
-	return p.many && (p.burstLeft == 0 || memoryShort)
+	p.hasManyProcedures = procedures >= manyProcedures || p.hasManyProcedures && procedures >= manyProcedures/2
+	return p.hasManyProcedures && (p.burstSamplesLeft == 0 || memoryShort)
 }
 
 // memoryShort reports whether the process uses more than half of its memory limit or, without a limit, of the machine's
@@ -99,7 +99,7 @@ func paceGC(ctx context.Context, procedures func() int64) {
 		}
 		n := procedures()
 		short := n >= manyProcedures/2 && memoryShort() // with few procedures, skip reading the memory metrics
-		frequent := pace.frequent(n, short) && ctx.Err() == nil
+		frequent := pace.sample(n, short) && ctx.Err() == nil
 		if frequent != requested {
 			requestFrequentGC(frequent)
 			requested = frequent

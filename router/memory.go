@@ -36,8 +36,8 @@ var machineMemory = sync.OnceValue(func() int64 {
 })
 
 const (
-	// releaseEvery is how often releaseMemory checks whether a burst of clients or registrations has ended.
-	releaseEvery = 2 * time.Second
+	// memoryReleaseInterval is how often releaseMemory checks whether a burst of clients or registrations has ended.
+	memoryReleaseInterval = 2 * time.Second
 	// clientBurst is the number of additional clients, and changeBurst the number of changes to callee lists, after which
 	// releaseMemory returns memory to the system.
 	clientBurst = 1000
@@ -48,9 +48,9 @@ const (
 // registered or left. That leaves garbage which an idle router would not collect. It collects once
 // after each burst.
 func (r *Router) releaseMemory() {
-	ticker := time.NewTicker(releaseEvery)
+	ticker := time.NewTicker(memoryReleaseInterval)
 	defer ticker.Stop()
-	clients, changes := burst{least: clientBurst}, burst{least: changeBurst}
+	clients, changes := burstDetector{minGrowth: clientBurst}, burstDetector{minGrowth: changeBurst}
 	for {
 		select {
 		case <-r.ctx.Done():
@@ -60,23 +60,23 @@ func (r *Router) releaseMemory() {
 		r.memory.SetLimit(memoryLimit(r.cfg.Configuration)) // a pod's memory limit may change while it runs
 		r.realms.Limits.Dealer.Calls.SetLimit(realms.CallsLimit(r.memory))
 		r.realms.Limits.Realms.Resize()
-		joined, changed := clients.over(r.clients.Stats.Open.Load()), changes.over(r.node.ListChanges())
+		joined, changed := clients.observe(r.clients.Stats.Open.Load()), changes.observe(r.node.ListChanges())
 		if joined || changed {
 			debug.FreeOSMemory()
 		}
 	}
 }
 
-// burst detects when a counter has stopped growing after a large increase.
-type burst struct{ least, last, baseline int64 }
+// burstDetector detects when a counter has stopped growing after a large increase.
+type burstDetector struct{ minGrowth, last, baseline int64 }
 
 // observe records the counter's current value, and reports whether a burst has ended: the counter has grown by at least
 // b.minGrowth since the last burst, but by at most a tenth of that since the last call.
-func (b *burst) over(now int64) bool {
+func (b *burstDetector) observe(now int64) bool {
 	growth := now - b.last
 	b.last = now
 	b.baseline = min(b.baseline, now)
-	if now-b.baseline < b.least || growth > b.least/10 {
+	if now-b.baseline < b.minGrowth || growth > b.minGrowth/10 {
 		return false
 	}
 	b.baseline = now

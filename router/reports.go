@@ -17,7 +17,7 @@ import (
 func (r *Router) reports() map[string]admin.Report {
 	return map[string]admin.Report{
 		"/v1/problems":     func(url.Values) (any, error) { return r.problems.Problems(), nil },
-		"/v1/declarations": func(url.Values) (any, error) { return r.declared(), nil },
+		"/v1/declarations": func(url.Values) (any, error) { return r.declaredResources(), nil },
 		"/v1/history":      func(query url.Values) (any, error) { return r.recorder.HistoryOf(r.reporter, query), nil },
 		"/v1/ended":        func(url.Values) (any, error) { return report.EndedCalls(r.reporter), nil },
 		"/v1/series":       func(query url.Values) (any, error) { return r.recorder.Series(query), nil },
@@ -35,9 +35,9 @@ func (r *Router) reports() map[string]admin.Report {
 
 // documents returns the realms, services and procedures that the router serves, or nil.
 func (r *Router) documents() *config.Documents {
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	return r.applied
+	r.applyMu.Lock()
+	defer r.applyMu.Unlock()
+	return r.appliedDocuments
 }
 
 // documentsToEvaluate returns the documents that the router checks for problems, such as procedures without a callee. It
@@ -49,7 +49,7 @@ func (r *Router) documentsToEvaluate() *config.Documents {
 	return r.documents()
 }
 
-func (r *Router) declared() *view.Declarations {
+func (r *Router) declaredResources() *view.Declarations {
 	out := &view.Declarations{Realms: r.Realms()}
 	if c := r.cfg.Configuration.Cluster; c != nil {
 		out.Cluster = c.Name
@@ -67,8 +67,8 @@ func (r *Router) declared() *view.Declarations {
 	return out
 }
 
-// record runs the recorder, which keeps the history of changes and the time series of calls, until the router closes.
-func (r *Router) record() {
+// runRecorder runs the recorder, which keeps the history of changes and the time series of calls, until the router closes.
+func (r *Router) runRecorder() {
 	r.recorder.Run(r.ctx, r.problems, func() bool { return len(r.NotServing()) == 0 })
 }
 

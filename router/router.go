@@ -105,27 +105,27 @@ type Router struct {
 
 	clientListener, unixListener, adminListener net.Listener
 
-	realms   *realms.Set
-	logins   *login.Gate
-	served   atomic.Pointer[v1alpha1.RouterDocumentsState]
-	applying sync.Mutex        // held while realms, services and procedures are reloaded
-	applied  *config.Documents // the last valid realms, services and procedures; guarded by applyMu
-	keys     keyReport
-	joined   atomic.Bool // true once the router has joined the cluster
+	realms           *realms.Set
+	logins           *login.Gate
+	documentsStatus  atomic.Pointer[v1alpha1.RouterDocumentsState]
+	applyMu          sync.Mutex        // held while realms, services and procedures are reloaded
+	appliedDocuments *config.Documents // the last valid realms, services and procedures; guarded by applyMu
+	keys             keyReloadStatus
+	joined           atomic.Bool // true once the router has joined the cluster
 	// joinWaitOver is closed when log-ins no longer wait for the router to join the cluster; see joinwait.go.
 	joinWaitOver chan struct{}
 	// documentsRead is closed when the first set of realms, services and procedures is served, or has proved invalid.
-	documentsRead chan struct{}
-	loaded        atomic.Bool // true once a set of realms, services and procedures has been applied
-	quorum        atomic.Int64
-	draining      atomic.Bool // the router was told to stop
-	stopped       atomic.Bool // drainDelay is over, and Drain has begun
+	documentsRead   chan struct{}
+	documentsLoaded atomic.Bool // true once a set of realms, services and procedures has been applied
+	quorum          atomic.Int64
+	draining        atomic.Bool // the router was told to stop
+	drainStarted    atomic.Bool // drainDelay is over, and Drain has begun
 
-	ctx    context.Context // canceled by Close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-	failed chan error // receives the errors of failed listeners
-	closed sync.Once
+	ctx            context.Context // canceled by Close
+	cancel         context.CancelFunc
+	wg             sync.WaitGroup
+	listenerErrors chan error // receives the errors of failed listeners
+	closeOnce      sync.Once
 }
 
 // Start starts a router: it listens, serves clients and joins the other routers. It becomes ready ([Router.Missing]) shortly
@@ -147,7 +147,7 @@ func Start(cfg Config) (*Router, error) {
 	if reflect.ValueOf(cfg.Limits).IsZero() {
 		cfg.Limits = config.Transport(cfg.Configuration)
 	}
-	r := &Router{cfg: cfg, log: cfg.Logger, failed: make(chan error, 3), memory: budget.NewWithReserve(memoryLimit(cfg.Configuration), nil)}
+	r := &Router{cfg: cfg, log: cfg.Logger, listenerErrors: make(chan error, 3), memory: budget.NewWithReserve(memoryLimit(cfg.Configuration), nil)}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	events := &clientlog.Log{Logger: r.log}
 	if cfg.Development {
@@ -161,19 +161,19 @@ func Start(cfg Config) (*Router, error) {
 			r.admin.Changed(key)
 			r.recorder.Changed(key)
 		},
-		Calls: calllog.New(r.replica(), r.recorder.Past, r.log), Jobs: r.recorder.Jobs.Note, Notes: r.recorder.ReceiveNote,
+		Calls: calllog.New(r.replica(), r.recorder.AccessHistory, r.log), Jobs: r.recorder.Jobs.Note, OnPeerMessage: r.recorder.ReceivePeerMessage,
 	})
-	r.recorder.Past.Realms = r.realms
+	r.recorder.AccessHistory.Realms = r.realms
 	r.joinWaitOver = make(chan struct{})
 	r.documentsRead = make(chan struct{})
 	r.logins = login.New(r.ctx, login.Config{
 		Realms: r.realms, Log: events, Origins: cfg.Configuration.WebSocket.AllowedOrigins,
 		AwaitJoined: r.awaitJoined, AuthenticatorWait: cfg.AuthenticatorWait, PromptRefusals: cfg.PromptRefusals,
 	})
-	r.served.Store(&v1alpha1.RouterDocumentsState{})
+	r.documentsStatus.Store(&v1alpha1.RouterDocumentsState{})
 	r.sessions = session.Config{
 		Agent: "wamp-router/" + cfg.Version, HandshakeTimeout: cfg.HandshakeTimeout, Logger: cfg.Logger,
-		URIs: r.realms.Limits.URIs, Ended: events.Ended, Authorizers: r.realms.Authorizers, Memory: r.memory,
+		URIs: r.realms.Limits.URIs, Ended: events.SessionEnded, Authorizers: r.realms.Authorizers, Memory: r.memory,
 	}
 	r.warnOfSandbox()
 	if err := r.start(); err != nil {
@@ -203,7 +203,7 @@ func (r *Router) start() error {
 	r.cfg.Limits.EventLoop = config.EventLoop(c.EventLoop, eventloop.AssignedProcessors())
 	r.problems = report.NewProblemFinder(r.reporter, r.recorder, &r.clients.Stats, r.documentsToEvaluate)
 	r.problems.AuthenticatorAnswers = r.logins.AuthenticatorAnswers
-	r.clients = transport.Server{Handler: r.serveConn, Requests: r.httpHandler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.Refused}
+	r.clients = transport.Server{Handler: r.serveConn, Requests: r.httpHandler, Config: r.cfg.Limits, Log: r.log, Refused: r.realms.Log.ConnectionRefused}
 	if c.TLS != nil {
 		var err error
 		if r.certificate, err = newCertificate(c.TLS.CertFile, c.TLS.KeyFile, r.log); err != nil {
@@ -272,7 +272,7 @@ type documentSource interface {
 func (r *Router) serve() {
 	r.wg.Go(func() {
 		if err := r.admin.Serve(r.adminListener); err != nil {
-			r.failed <- err
+			r.listenerErrors <- err
 		}
 	})
 	for _, ln := range []net.Listener{r.clientListener, r.unixListener} {
@@ -281,7 +281,7 @@ func (r *Router) serve() {
 		}
 		r.wg.Go(func() {
 			if err := r.clients.Serve(ln); !errors.Is(err, transport.ErrServerClosed) {
-				r.failed <- fmt.Errorf("serving clients: %w", err)
+				r.listenerErrors <- fmt.Errorf("serving clients: %w", err)
 			}
 		})
 	}
@@ -309,7 +309,7 @@ func (r *Router) serve() {
 	r.wg.Go(r.endJoinWait)
 	r.wg.Go(r.watchReadiness)
 	r.wg.Go(r.watchProblems)
-	r.wg.Go(r.record)
+	r.wg.Go(r.runRecorder)
 	r.wg.Go(r.releaseMemory)
 	r.wg.Go(func() { paceGC(r.ctx, r.node.ProcedureCount) })
 	r.wg.Go(r.forgetNames)
@@ -343,7 +343,7 @@ func (r *Router) GossipAddress() string { return r.node.GossipAddress() }
 func (r *Router) Run(ctx context.Context) error {
 	defer r.Close()
 	select {
-	case err := <-r.failed:
+	case err := <-r.listenerErrors:
 		return err
 	case <-ctx.Done():
 	}
@@ -372,7 +372,7 @@ const closeTimeout = 5 * time.Second
 // Close stops at once. Clients are notified, but open calls and answers are not awaited. Call Drain
 // before to wait for them.
 func (r *Router) Close() {
-	r.closed.Do(func() {
+	r.closeOnce.Do(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 		defer cancel()
 		r.cancel()

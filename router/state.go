@@ -23,7 +23,7 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		Version:   r.cfg.Version,
 		Ready:     len(r.Missing()) == 0,
 		Draining:  r.draining.Load(),
-		Documents: *r.served.Load(),
+		Documents: *r.documentsStatus.Load(),
 		Members:   r.node.Members(),
 		ListHash:  r.node.ListHash(),
 		Sessions:  r.realms.Count(),
@@ -32,10 +32,10 @@ func (r *Router) State() v1alpha1.RouterReplicaState {
 		Keys:      v1alpha1.KeyFingerprints(r.node.Keys()),
 		KeysError: r.keys.text(),
 		Waiting:   r.notJoinedReason(),
-		Lookup:    r.lookup(),
+		Lookup:    r.peerLookupState(),
 
 		UnknownTokenKeys: r.realms.UnknownTokenKeys(),
-		CPUShortage:      r.cpu.Shortage(),
+		CPUShortage:      r.cpu.LowLimitWarning(),
 		Features: []v1alpha1.RouterFeature{
 			v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
 			v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover, v1alpha1.FeaturePools,
@@ -53,16 +53,16 @@ func (r *Router) notJoinedReason() string {
 	return r.node.Waiting()
 }
 
-// maxUnreached is the most unreachable peer addresses that Router.State reports.
-const maxUnreached = 10
+// maxReportedUnreachablePeers is the most unreachable peer addresses that Router.State reports.
+const maxReportedUnreachablePeers = 10
 
-// lookup returns the errors in resolving or reaching the addresses of the other routers, or nil if there are none.
-func (r *Router) lookup() *v1alpha1.RouterLookupState {
+// peerLookupState returns the errors in resolving or reaching the addresses of the other routers, or nil if there are none.
+func (r *Router) peerLookupState() *v1alpha1.RouterLookupState {
 	l := r.node.Lookup()
 	if l.Error == "" && len(l.Unreached) == 0 {
 		return nil
 	}
-	return &v1alpha1.RouterLookupState{Error: l.Error, Unreached: l.Unreached[:min(maxUnreached, len(l.Unreached))]}
+	return &v1alpha1.RouterLookupState{Error: l.Error, Unreached: l.Unreached[:min(maxReportedUnreachablePeers, len(l.Unreached))]}
 }
 
 func (r *Router) replica() string {
@@ -72,13 +72,13 @@ func (r *Router) replica() string {
 	return "wamp-router"
 }
 
-// stopping is the reason for not being ready that a stopping router reports.
-const stopping = "the router is stopping"
+// stoppingReason is the reason for not being ready that a stopping router reports.
+const stoppingReason = "the router is stopping"
 
 // Missing implements admin.Source: it returns the reasons why the router is not ready.
 func (r *Router) Missing() []string {
 	if r.draining.Load() {
-		return []string{stopping}
+		return []string{stoppingReason}
 	}
 	return r.NotServing()
 }
@@ -100,8 +100,8 @@ func (r *Router) SinceLastStep() time.Duration {
 // NotServing implements admin.Source: it returns the reasons why the router does not serve clients. Unlike Missing, it does
 // not report a stopping router during drainDelay.
 func (r *Router) NotServing() []string {
-	if r.stopped.Load() {
-		return []string{stopping}
+	if r.drainStarted.Load() {
+		return []string{stoppingReason}
 	}
 	stalled := r.node.SinceLastStep()
 	if stalled > maxStall { // the calls below could block on the stalled state machine's mutex
@@ -118,9 +118,9 @@ func (r *Router) NotServing() []string {
 			missing = append(missing, conflict)
 		}
 	}
-	if !r.loaded.Load() {
+	if !r.documentsLoaded.Load() {
 		why := "they have not been read yet"
-		if err := r.served.Load().Error; err != "" {
+		if err := r.documentsStatus.Load().Error; err != "" {
 			why = err
 		}
 		missing = append(missing, "no documents are served: "+why)
@@ -144,7 +144,7 @@ func (r *Router) hasJoined() bool {
 // minority status, CPU shortage and surplus routers at once. It reports these at most once a second: the reason for not
 // having joined, errors with peer addresses, tokens with an unknown key, and refused registrations.
 func (r *Router) watchReadiness() {
-	ticker := time.NewTicker(readinessEvery)
+	ticker := time.NewTicker(readinessPollInterval)
 	defer ticker.Stop()
 	ready, minority := false, false
 	var waiting, shortage, surplus string
@@ -154,7 +154,7 @@ func (r *Router) watchReadiness() {
 	var refused []v1alpha1.RouterRefusedRegistration
 	for {
 		if time.Since(notified) >= time.Second {
-			if why, found := r.notJoinedReason(), r.lookup(); why != waiting || !reflect.DeepEqual(found, lookup) {
+			if why, found := r.notJoinedReason(), r.peerLookupState(); why != waiting || !reflect.DeepEqual(found, lookup) {
 				waiting, lookup, notified = why, found, time.Now()
 				r.admin.Changed(admin.ProcedureKey{})
 			}
@@ -176,7 +176,7 @@ func (r *Router) watchReadiness() {
 			r.admin.Changed(admin.ProcedureKey{})
 		}
 		shortage = r.reportCPUShortage(shortage)
-		surplus = r.reportSurplus(surplus)
+		surplus = r.reportExcessRouters(surplus)
 		if now := r.node.Minority(); now != minority {
 			minority = now
 			r.admin.Changed(admin.ProcedureKey{})
@@ -192,7 +192,7 @@ func (r *Router) watchReadiness() {
 // reportCPUShortage returns the current warning about a CPU limit that is too low, or "". If that differs from the previous
 // result, passed as before, it notifies the watchers of the router's state and logs any warning.
 func (r *Router) reportCPUShortage(before string) string {
-	shortage := r.cpu.Shortage()
+	shortage := r.cpu.LowLimitWarning()
 	if shortage == before {
 		return shortage
 	}
@@ -214,7 +214,7 @@ func (r *Router) excessRoutersWarning() string {
 
 // reportExcessRouters returns the current warning about more routers than the WampCluster allows, or "". If that differs
 // from the previous result, passed as before, it notifies the watchers of the router's state and logs any warning.
-func (r *Router) reportSurplus(before string) string {
+func (r *Router) reportExcessRouters(before string) string {
 	surplus := r.excessRoutersWarning()
 	if surplus == before {
 		return surplus
@@ -226,7 +226,7 @@ func (r *Router) reportSurplus(before string) string {
 	return surplus
 }
 
-const readinessEvery = 100 * time.Millisecond
+const readinessPollInterval = 100 * time.Millisecond
 
 // DescribeMetrics sends the descriptions of all metrics of a router, including those without a
 // value. Alerts and dashboards are checked against them.
@@ -234,14 +234,14 @@ func DescribeMetrics(out chan<- *prometheus.Desc) { (&metrics.Collector{}).Descr
 
 func (r *Router) registerMetrics() {
 	own := &metrics.Collector{
-		Version: r.cfg.Version, State: r, Documents: r.served.Load, Clients: &r.clients, HTTP: r.http,
+		Version: r.cfg.Version, State: r, Documents: r.documentsStatus.Load, Clients: &r.clients, HTTP: r.http,
 		Logins: r.logins, Realms: r.realms, Webhooks: r.webhooks, Memory: r.memory, Problems: r.problems.Find,
-		Overloads:   r.problems.Overloads,
-		JobProgress: r.problems.JobProgress,
-		Vacancies:   r.problems.Vacancies,
+		Overloads:      r.problems.Overloads,
+		JobProgress:    r.problems.JobProgress,
+		MissingCallees: r.problems.MissingCallees,
 	}
 	if r.certificate != nil {
-		own.Certificate = r.certificate.report
+		own.Certificate = r.certificate.status
 	}
 	r.registry.MustRegister(own, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 }

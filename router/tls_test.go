@@ -114,7 +114,7 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	}
 	serial := func() int64 {
 		t.Helper()
-		c.checked = time.Time{}
+		c.lastCheck = time.Time{}
 		pair, err := c.get(nil)
 		if err != nil {
 			t.Fatal(err)
@@ -139,7 +139,7 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	if got := serial(); got != 2 {
 		t.Errorf("serving certificate %d after a broken one was written", got)
 	}
-	if ends, ok := c.report(); ok || ends.Before(time.Now()) || ends.After(time.Now().Add(2*time.Hour)) {
+	if ends, ok := c.status(); ok || ends.Before(time.Now()) || ends.After(time.Now().Add(2*time.Hour)) {
 		t.Errorf("a certificate that cannot be used: %t; the one in use ends at %s", ok, ends)
 	}
 	writeCertificate(t, dir, 3)
@@ -147,7 +147,7 @@ func TestCertificateIsReadAgain(t *testing.T) {
 	if got := serial(); got != 3 {
 		t.Errorf("serving certificate %d after 3 was written", got)
 	}
-	if _, ok := c.report(); !ok {
+	if _, ok := c.status(); !ok {
 		t.Error("a certificate that can be used is said not to be")
 	}
 }
@@ -163,8 +163,8 @@ func TestRestoredCertificateCountsAsValid(t *testing.T) {
 		if err := os.Rename(from, to); err != nil {
 			t.Fatal(err)
 		}
-		c.checked = time.Time{}
-		_, ok := c.report()
+		c.lastCheck = time.Time{}
+		_, ok := c.status()
 		return ok
 	}
 	if validAfterMove(certFile, certFile+".old") {
@@ -199,7 +199,7 @@ func TestCertificateWithTheSameModificationTimeIsLoaded(t *testing.T) {
 		t.Fatal(err)
 	}
 	installCertificate(t, dir, 2)
-	c.checked = time.Time{}
+	c.lastCheck = time.Time{}
 	served, _ := c.get(nil)
 	if serial := served.Leaf.SerialNumber.Int64(); serial != 2 {
 		t.Errorf("certificate %d is served, want 2", serial)

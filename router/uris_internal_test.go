@@ -148,7 +148,7 @@ func TestUsedUpMemoryRefusesURIs(t *testing.T) {
 		},
 	}
 	all := int(r.memory.Limit())
-	lasting := r.realms.Limits.Realms.Get("realm1").Lasting
+	lasting := r.realms.Limits.Realms.Get("realm1").LongLived
 	if err := lasting.Take(all / 2); err != nil {
 		t.Fatal(err)
 	}

@@ -131,7 +131,7 @@ func (s *kubeSession) followJob(cmd *cobra.Command, job *batchv1.Job) error {
 	if err != nil {
 		return err
 	}
-	relay, seen := clientcmd.NewRelay(cmd, output), 0
+	relay, seen := clientcmd.NewBenchRelay(cmd, output), 0
 	why := ""
 	for ctx.Err() == nil {
 		text, err := s.logs(ctx, job.Namespace, pod, &corev1.PodLogOptions{Container: benchContainer, Follow: true})
@@ -162,7 +162,7 @@ func (s *kubeSession) followJob(cmd *cobra.Command, job *batchv1.Job) error {
 
 // relayNewLines passes the lines of the benchmark pod's log to relay. seen is the number of lines that were passed before,
 // which are skipped. It returns the new total.
-func relayNewLines(text io.Reader, relay *clientcmd.Relay, seen int) int {
+func relayNewLines(text io.Reader, relay *clientcmd.BenchRelay, seen int) int {
 	lines := bufio.NewReader(text)
 	for n := 0; ; n++ {
 		line, err := lines.ReadString('\n')

@@ -81,11 +81,11 @@ type realmAccess struct {
 	cluster *v1alpha1.WampCluster
 	// routers lists the router pods, the ready ones first. The others are included because they may be ready by the time of
 	// a reconnect.
-	routers []corev1.Pod
-	ready   int
-	target  connection.Target
-	secret  string // the log-in secret, unless --secret-file is set
-	turn    int
+	routers    []corev1.Pod
+	ready      int
+	target     connection.Target
+	secret     string // the log-in secret, unless --secret-file is set
+	nextRouter int
 }
 
 func (e *realmConnector) resolve(cmd *cobra.Command) (*realmAccess, error) {
@@ -96,7 +96,7 @@ func (e *realmConnector) resolve(cmd *cobra.Command) (*realmAccess, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &realmAccess{kube: s, target: e.target, turn: rand.IntN(v1alpha1.MaxReplicas)}
+	d := &realmAccess{kube: s, target: e.target, nextRouter: rand.IntN(v1alpha1.MaxReplicas)}
 	name := types.NamespacedName{Namespace: s.namespace, Name: cmd.Flags().Arg(0)}
 	if d.cluster, err = s.Get(cmd.Context(), name); err != nil {
 		return nil, err
@@ -271,11 +271,11 @@ func (d *realmAccess) config() (wamp.Config, error) {
 	if d.cluster.Spec.Listener.TLS != nil {
 		scheme = "tcps"
 	}
-	d.turn++
+	d.nextRouter++
 	for i := range d.routers {
 		pod := d.routers[i].Name
 		if i < d.ready {
-			pod = d.routers[(d.turn+i)%d.ready].Name
+			pod = d.routers[(d.nextRouter+i)%d.ready].Name
 		}
 		at.Addresses = append(at.Addresses, scheme+"://"+net.JoinHostPort(pod, strconv.Itoa(int(resource.ClientPort(d.cluster)))))
 	}

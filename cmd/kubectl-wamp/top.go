@@ -69,13 +69,13 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 			defer tick.Stop()
 			for seen := 0; ; seen++ {
 				now := &render.TopSample{At: time.Now()}
-				now.Figures, now.Errors, err = figures.Read(cmd.Context(), of)
+				now.CallStats, now.Errors, err = figures.Read(cmd.Context(), of)
 				switch {
 				case cmd.Context().Err() != nil:
 					return nil
 				case err != nil:
 					return err
-				case len(now.Figures) == 0:
+				case len(now.CallStats) == 0:
 					for pod, why := range now.Errors {
 						return fmt.Errorf("no router has figures; %s: %s", pod, why)
 					}
@@ -85,7 +85,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 				if top != nil {
 					clearScreen(cmd.OutOrStdout())
 					if of != nil {
-						top.NameInstances(figures.Readers().Callees(cmd.Context(), c, *of))
+						top.FillInInstanceNames(figures.Readers().Callees(cmd.Context(), c, *of))
 					}
 					if of == nil && realm != "" {
 						top.FilterRealm(realm)

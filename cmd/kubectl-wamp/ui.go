@@ -22,7 +22,7 @@ import (
 )
 
 func uiCommand(p *plugin) *cobra.Command {
-	var page inspect.Page
+	var page inspect.WebUI
 	cmd := &cobra.Command{
 		Use:   "ui [CLUSTER]",
 		Short: "Show a WampCluster live in the browser",
@@ -46,7 +46,7 @@ The name can be omitted if the namespace has only one WampCluster.`,
 			if err != nil {
 				return err
 			}
-			source := &pageSource{kubeSession: s, name: name, now: p.now, flags: inspect.GivenFlags(cmd, "kubeconfig", "context")}
+			source := &webUISource{kubeSession: s, name: name, now: p.now, flags: inspect.GivenFlags(cmd, "kubeconfig", "context")}
 			if _, err := source.Look(cmd.Context()); err != nil {
 				return err
 			}
@@ -83,8 +83,8 @@ func (s *kubeSession) selectCluster(ctx context.Context, args []string) (types.N
 // because there may be many.
 const declarationsInterval = 20 * time.Second
 
-// pageSource supplies the web UI with a WampCluster's data from the API server. It implements ui.Source.
-type pageSource struct {
+// webUISource supplies the web UI with a WampCluster's data from the API server. It implements ui.Source.
+type webUISource struct {
 	*kubeSession
 	name types.NamespacedName
 	now  func() time.Time
@@ -98,7 +98,7 @@ type pageSource struct {
 	adminClients       map[string]adminClient // keyed by pod name
 }
 
-var _ view.CommandSource = (*pageSource)(nil)
+var _ view.CommandSource = (*webUISource)(nil)
 
 // adminClient sends requests to one router's admin port. It is reused, with its connections, until the pod's UID or the
 // token changes.
@@ -108,7 +108,7 @@ type adminClient struct {
 }
 
 // Look implements ui.Source.
-func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
+func (s *webUISource) Look(ctx context.Context) (*ui.Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c, err := s.Discover(ctx, s.name)
@@ -146,7 +146,7 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 
 // CommandLine returns the first words of the command line that runs verb on this cluster. The web UI shows such commands for
 // the user to copy.
-func (s *pageSource) CommandLine(verb string) []string {
+func (s *webUISource) CommandLine(verb string) []string {
 	words := []string{"kubectl", "wamp", verb, s.name.Name, "-n", s.name.Namespace}
 	switch verb {
 	case "describe":

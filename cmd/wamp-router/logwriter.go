@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// logWait is the total time that log writes may block the router within one logWaitPeriod. A limit per line would let a
+	// maxLogBlockTime is the total time that log writes may block the router within one logBlockPeriod. A limit per line would let a
 	// slow log consumer stall an operation that logs many lines.
-	logWait       = 50 * time.Millisecond
-	logWaitPeriod = time.Second
+	maxLogBlockTime = 50 * time.Millisecond
+	logBlockPeriod  = time.Second
 	// fastWriteLimit is how long writing a log line may take without counting as time for which the log has blocked the
 	// router.
 	fastWriteLimit = time.Millisecond
@@ -39,7 +39,7 @@ type logWriter struct {
 	size int
 	// written is closed when the backlog becomes empty. It is nil unless the writeBacklog goroutine is running.
 	written chan struct{}
-	// waited is the time for which writes have blocked in the current period, which ends at periodEnd. logWait limits it.
+	// waited is the time for which writes have blocked in the current period, which ends at periodEnd. maxLogBlockTime limits it.
 	waited    time.Duration
 	periodEnd time.Time
 }
@@ -94,14 +94,14 @@ func (w *logWriter) enqueue(text []byte) {
 	}
 }
 
-// awaitLine waits until the line just queued has been written, or until this period's logWait is used up.
+// awaitLine waits until the line just queued has been written, or until this period's maxLogBlockTime is used up.
 func (w *logWriter) awaitLine() {
 	began := time.Now()
 	if began.After(w.periodEnd) {
-		w.periodEnd = began.Add(logWaitPeriod)
+		w.periodEnd = began.Add(logBlockPeriod)
 		w.waited = 0
 	}
-	w.awaitBacklog(max(fastWriteLimit, logWait-w.waited))
+	w.awaitBacklog(max(fastWriteLimit, maxLogBlockTime-w.waited))
 	took := time.Since(began)
 	if took > fastWriteLimit {
 		w.waited += took

@@ -43,7 +43,7 @@ func writeLines(w *logWriter, n int) (string, time.Duration) {
 // A crash can follow any line, so no line may wait in memory. That holds again after the reader has paused.
 func TestLinesAreWrittenAtOnceWhileTheReaderKeepsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		reader := &logReader{resumeAt: time.Now().Add(2 * logWait), delay: fastWriteLimit / 2}
+		reader := &logReader{resumeAt: time.Now().Add(2 * maxLogBlockTime), delay: fastWriteLimit / 2}
 		w := reader.writer()
 		writeLines(w, 10)
 		w.finish(nil)
@@ -63,7 +63,7 @@ func TestPausedReaderGetsFourMiBAndTheNumberOfFurtherLines(t *testing.T) {
 		w := reader.writer()
 		kept, tookKept := writeLines(w, 4<<20/testLineSize)
 		_, tookDropped := writeLines(w, 77)
-		if tookKept+tookDropped > logWait {
+		if tookKept+tookDropped > maxLogBlockTime {
 			t.Errorf("logging waited for %v", tookKept+tookDropped)
 		}
 		time.Sleep(time.Until(reader.resumeAt) - time.Second)
@@ -76,12 +76,12 @@ func TestPausedReaderGetsFourMiBAndTheNumberOfFurtherLines(t *testing.T) {
 }
 
 func TestSlowReaderDelaysLoggingOnlyForAMoment(t *testing.T) {
-	for _, delay := range []time.Duration{2 * fastWriteLimit, logWait / 3, logWait - fastWriteLimit, time.Second} {
+	for _, delay := range []time.Duration{2 * fastWriteLimit, maxLogBlockTime / 3, maxLogBlockTime - fastWriteLimit, time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			reader := &logReader{delay: delay}
 			w := reader.writer()
 			want, took := writeLines(w, 1000)
-			if took > logWait+fastWriteLimit {
+			if took > maxLogBlockTime+fastWriteLimit {
 				t.Errorf("with %v for each line, logging waited for %v", delay, took)
 			}
 			time.Sleep(time.Hour)

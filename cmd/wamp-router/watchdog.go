@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// blockedAfter is how long the process may be idle without a step of the cluster protocol before it is considered
+	// deadlockTimeout is how long the process may be idle without a step of the cluster protocol before it is considered
 	// deadlocked. The protocol normally runs a step every 20 ms.
-	blockedAfter = 30 * time.Second
+	deadlockTimeout = 30 * time.Second
 	// watchdogInterval is the time between the watchdog's checks. It is not a multiple of the router's other intervals, so
 	// that the checks do not always coincide with periodic work.
 	watchdogInterval = 97 * time.Millisecond
@@ -24,7 +24,7 @@ const (
 // exitWhenBlocked ends the process if the cluster protocol blocks before ctx ends. A blocked router still sends
 // heartbeats, so the other routers would wait for it without end, whereas they replace a dead one within a second.
 func exitWhenBlocked(ctx context.Context, sinceLastStep func() time.Duration, log *slog.Logger, out *logWriter) {
-	if !awaitBlock(ctx, sinceLastStep, othersAreIdle) {
+	if !awaitDeadlock(ctx, sinceLastStep, othersAreIdle) {
 		return
 	}
 	log.Error("exiting because the cluster protocol is blocked", "duration", sinceLastStep().Round(time.Second))
@@ -34,14 +34,14 @@ func exitWhenBlocked(ctx context.Context, sinceLastStep func() time.Duration, lo
 	os.Exit(exitBlocked)
 }
 
-// awaitBlock waits until the process has been idle for blockedAfter without a new step of the cluster protocol, and then
+// awaitDeadlock waits until the process has been idle for deadlockTimeout without a new step of the cluster protocol, and then
 // returns true. It returns false when ctx is done.
 //
 // It measures time by counting the checks that find the process idle, not by reading a clock. That avoids false alarms: a
 // long step or a CPU-starved process is not idle, and a paused process makes no checks.
-func awaitBlock(ctx context.Context, sinceLastStep func() time.Duration, isIdle func() bool) bool {
+func awaitDeadlock(ctx context.Context, sinceLastStep func() time.Duration, isIdle func() bool) bool {
 	var idle time.Duration
-	for idle < blockedAfter {
+	for idle < deadlockTimeout {
 		select {
 		case <-ctx.Done():
 			return false

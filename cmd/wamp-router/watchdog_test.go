@@ -34,7 +34,7 @@ func TestOnlyAnIdleProcessWithoutStepsIsBlocked(t *testing.T) {
 			defer cancel()
 			began := time.Now()
 			sinceLastStep := func() time.Duration { return c.sinceLastStep(time.Since(began)) }
-			blocked := awaitBlock(ctx, sinceLastStep, func() bool { return c.idle(time.Since(began)) })
+			blocked := awaitDeadlock(ctx, sinceLastStep, func() bool { return c.idle(time.Since(began)) })
 			took := time.Since(began).Truncate(time.Second)
 			if blocked != (c.blockedAt != never) || took != c.blockedAt {
 				t.Errorf("%s: blocked is %t after %v, want the end after %v", name, blocked, took, c.blockedAt)

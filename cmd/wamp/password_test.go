@@ -46,7 +46,7 @@ func TestCommandsOfThePageHaveNoPassword(t *testing.T) {
 	if err := root.ParseFlags(strings.Fields("--address ws://ann:sesame@r0/ws --admin r0:9090,ann:sesame@r1:9090")); err != nil {
 		t.Fatal(err)
 	}
-	source := &pageSource{cmd: root}
+	source := &webUISource{cmd: root}
 	for verb, want := range map[string]string{
 		"switchover": "wamp switchover --address ws://ann:xxxxx@r0/ws",
 		"calls":      "wamp calls --admin r0:9090,ann:xxxxx@r1:9090",

@@ -72,7 +72,7 @@ func (p *globalOptions) watchCalls(cmd *cobra.Command, uri string) (clientcmd.Ca
 
 func (w *callWatch) sample(ctx context.Context) *render.Top {
 	now := &render.TopSample{At: time.Now()}
-	now.Figures, now.Errors = w.Figures(ctx, w.procedure)
+	now.CallStats, now.Errors = w.CallStats(ctx, w.procedure)
 	return w.window.Add(now, w.procedure)
 }
 
@@ -80,7 +80,7 @@ func (w *callWatch) sample(ctx context.Context) *render.Top {
 func (w *callWatch) Next(ctx context.Context) clientcmd.Table {
 	top := w.sample(ctx)
 	if w.procedure != nil {
-		top.NameInstances(w.Callees(ctx, w.cluster, *w.procedure))
+		top.FillInInstanceNames(w.Callees(ctx, w.cluster, *w.procedure))
 	} else if w.realm != "" {
 		top.FilterRealm(w.realm)
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 func uiCommand(p *globalOptions) *cobra.Command {
-	var page inspect.Page
+	var page inspect.WebUI
 	cmd := &cobra.Command{
 		Use:   "ui",
 		Short: "Show a cluster of routers live in the browser",
@@ -35,7 +35,7 @@ sees what you see. Ctrl-C ends it.`,
 				return err
 			}
 			defer all.Close()
-			source := &pageSource{routers: all, cmd: cmd}
+			source := &webUISource{routers: all, cmd: cmd}
 			if _, err := source.Look(cmd.Context()); err != nil {
 				return &clientcmd.UnreachableError{Err: err}
 			}
@@ -50,8 +50,8 @@ sees what you see. Ctrl-C ends it.`,
 // may be many.
 const declarationsInterval = 10 * time.Second
 
-// pageSource supplies the web UI with data from routers that run without Kubernetes. It implements ui.Source.
-type pageSource struct {
+// webUISource supplies the web UI with data from routers that run without Kubernetes. It implements ui.Source.
+type webUISource struct {
 	routers *routers.Standalone
 	cmd     *cobra.Command
 
@@ -60,10 +60,10 @@ type pageSource struct {
 	cached             ui.Cluster // cached cluster name and declarations
 }
 
-var _ view.CommandSource = (*pageSource)(nil)
+var _ view.CommandSource = (*webUISource)(nil)
 
 // Look implements ui.Source.
-func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
+func (s *webUISource) Look(ctx context.Context) (*ui.Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second) // a frozen router must not hold up the page
@@ -86,7 +86,7 @@ func (s *pageSource) Look(ctx context.Context) (*ui.Cluster, error) {
 	return &out, nil
 }
 
-func (s *pageSource) readDeclarations(ctx context.Context, c *routers.Cluster, readers routers.Readers) {
+func (s *webUISource) readDeclarations(ctx context.Context, c *routers.Cluster, readers routers.Readers) {
 	answering := routers.Readers{}
 	for name, reader := range readers {
 		if c.Errors[name] == "" {
@@ -100,7 +100,7 @@ func (s *pageSource) readDeclarations(ctx context.Context, c *routers.Cluster, r
 
 // CommandLine returns the first words of the command line that runs verb on these routers, or nil for an unsupported verb.
 // The web UI shows such commands for the user to copy.
-func (s *pageSource) CommandLine(verb string) []string {
+func (s *webUISource) CommandLine(verb string) []string {
 	switch verb {
 	case "switchover", "rebalance":
 		return append([]string{"wamp", verb}, s.givenFlags("context", "address")...)
@@ -111,7 +111,7 @@ func (s *pageSource) CommandLine(verb string) []string {
 }
 
 // givenFlags is like inspect.GivenFlags, but redacts the passwords in addresses, because others may see the web UI.
-func (s *pageSource) givenFlags(names ...string) []string {
+func (s *webUISource) givenFlags(names ...string) []string {
 	words := inspect.GivenFlags(s.cmd, names...)
 	for flag := range slices.Chunk(words, 2) {
 		if flag[0] == "--address" || flag[0] == "--admin" {

@@ -26,7 +26,7 @@ func TestPageNamesDocumentsThatDiffer(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(all.Close)
-	cluster, err := (&pageSource{routers: all}).Look(t.Context())
+	cluster, err := (&webUISource{routers: all}).Look(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ func hasLabelsOf(object metav1.Object, cluster string) bool {
 // reads them, so that keys, salt and Service addresses keep the values that the running routers use. adoptIfNameTaken
 // handles orphans that appear later.
 func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
-	if s.memory.adopted {
+	if s.memory.orphansAdopted {
 		return nil
 	}
 	name := s.name.Name
@@ -105,7 +105,7 @@ func (r *Reconciler) adoptOrphans(ctx context.Context, s *scope) error {
 			result = errAdopting
 		}
 	}
-	s.memory.adopted = result == nil
+	s.memory.orphansAdopted = result == nil
 	return result
 }
 
@@ -123,7 +123,7 @@ func (r *Reconciler) adoptIfNameTaken(ctx context.Context, s *scope, err error) 
 	if !owned {
 		return err
 	}
-	s.memory.adopted = false // search again, because a restore creates several orphans
+	s.memory.orphansAdopted = false // search again, because a restore creates several orphans
 	return errAdopting
 }
 

@@ -21,8 +21,8 @@ const annotationApplied = "wamp-operator.io/applied"
 // and to keep the defaults of existing pods so that they need no restart.
 type templateTraits struct {
 	Image string `json:"image"`
-	// Parts is the number of snapshot ConfigMaps that the pods mount.
-	Parts                int  `json:"parts"`
+	// SnapshotParts is the number of snapshot ConfigMaps that the pods mount.
+	SnapshotParts        int  `json:"parts"`
 	BypassesMesh         bool `json:"bypassesMesh"`
 	SpreadsOverNodesOnly bool `json:"spreadsOverNodesOnly"`
 	HasUser              bool `json:"hasUser"`
@@ -31,7 +31,7 @@ type templateTraits struct {
 // traitsOf extracts the image and the other templateTraits from the StatefulSet's pod template.
 func traitsOf(set *appsv1.StatefulSet) templateTraits {
 	result := templateTraits{
-		Parts:                v1alpha1.MaxSnapshotParts,
+		SnapshotParts:        v1alpha1.MaxSnapshotParts,
 		BypassesMesh:         resource.BypassesMesh(set),
 		SpreadsOverNodesOnly: placement.SpreadsOverNodesOnly(set),
 		HasUser:              resource.HasUser(set),
@@ -44,7 +44,7 @@ func traitsOf(set *appsv1.StatefulSet) templateTraits {
 	for _, volume := range set.Spec.Template.Spec.Volumes {
 		if volume.Name == resource.DocumentsVolume && volume.Projected != nil {
 			parts := len(volume.Projected.Sources) - 1 // one source is the credentials Secret
-			result.Parts = min(max(1, parts), v1alpha1.MaxSnapshotParts)
+			result.SnapshotParts = min(max(1, parts), v1alpha1.MaxSnapshotParts)
 		}
 	}
 	return result
@@ -55,7 +55,7 @@ func traitsOf(set *appsv1.StatefulSet) templateTraits {
 func appliedTraits(set *appsv1.StatefulSet) templateTraits {
 	var applied templateTraits
 	err := json.Unmarshal([]byte(set.Annotations[annotationApplied]), &applied)
-	if err != nil || applied.Parts < 1 || applied.Parts > v1alpha1.MaxSnapshotParts {
+	if err != nil || applied.SnapshotParts < 1 || applied.SnapshotParts > v1alpha1.MaxSnapshotParts {
 		return traitsOf(set)
 	}
 	return applied

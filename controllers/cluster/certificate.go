@@ -24,9 +24,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// certificateWait is the polling interval while cert-manager has not issued the listener's certificate. Certificate objects
+// certificatePollInterval is the polling interval while cert-manager has not issued the listener's certificate. Certificate objects
 // are not watched.
-const certificateWait = time.Second
+const certificatePollInterval = time.Second
 
 // annotationCertificateName is the annotation in which cert-manager records the Certificate that a Secret belongs to.
 const annotationCertificateName = "cert-manager.io/certificate-name"
@@ -38,7 +38,7 @@ func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CertificateName(s.name.Name)}
 	var missing *ssa.KindMissingError
 	if !resource.WantsCertificate(s.cluster) {
-		err := r.foreign.Remove(ctx, s.cluster, resource.CertificateKind, name)
+		err := r.thirdPartyApplier.Remove(ctx, s.cluster, resource.CertificateKind, name)
 		if err != nil && !errors.As(err, &missing) {
 			s.failures = append(s.failures, err)
 		}
@@ -46,9 +46,9 @@ func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 	}
 	maxAge := r.Resync
 	if s.memory.certificate.waiting {
-		maxAge = certificateWait
+		maxAge = certificatePollInterval
 	}
-	current, err := r.foreign.Apply(ctx, s.cluster, resource.Certificate(s.cluster), maxAge)
+	current, err := r.thirdPartyApplier.Apply(ctx, s.cluster, resource.Certificate(s.cluster), maxAge)
 	var taken *ssa.NameTakenError
 	switch {
 	case errors.As(err, &missing):
@@ -79,7 +79,7 @@ func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 		s.pendingCertificate = &state
 	}
 	if s.memory.certificate.waiting = s.pendingCertificate != nil; s.pendingCertificate != nil {
-		s.requeueAfter(certificateWait)
+		s.requeueAfter(certificatePollInterval)
 	}
 	return nil
 }

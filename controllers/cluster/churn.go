@@ -15,9 +15,9 @@ const (
 	churnAfter = 3 * time.Second
 )
 
-// churn tracks the hashes of the routers' callee lists while they differ. Routers report at different moments, so during a
+// calleeListChurn tracks the hashes of the routers' callee lists while they differ. Routers report at different moments, so during a
 // steady stream of registrations their hashes differ although their lists agree.
-type churn struct {
+type calleeListChurn struct {
 	// hashes maps each serving router process, by its member name, to the latest hash of its callee lists.
 	hashes map[string]seenHash
 	// changing measures how long the callee lists of all routers have kept changing. A new router restarts it.
@@ -34,7 +34,7 @@ type seenHash struct {
 func (s *scope) disagreement() string {
 	text := disagreement(s.view)
 	if text == "" || disconnection(s.view) != "" {
-		s.memory.churn = churn{}
+		s.memory.calleeListChurn = calleeListChurn{}
 		return text
 	}
 	if s.listsKeepChanging() {
@@ -46,7 +46,7 @@ func (s *scope) disagreement() string {
 // listsKeepChanging records the current hash of each serving router's callee lists, and reports whether all hashes have kept
 // changing for churnAfter.
 func (s *scope) listsKeepChanging() bool {
-	m := &s.memory.churn
+	m := &s.memory.calleeListChurn
 	hashes := map[string]seenHash{}
 	allChanging := true
 	for _, name := range routersWith(s.view, routerstate.Replica.Serving) {

@@ -19,9 +19,9 @@ import (
 // Secret has changed. It records in the snapshot store which objects are accepted.
 func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	m := s.memory
-	routers := int32(s.step.Count)
+	routers := int32(s.scalingStep.Count)
 	dropped := m.secrets.dropUnreadable(s.now.Add(-r.Resync))
-	if dropped || m.generation != s.cluster.Generation || m.routers != routers {
+	if dropped || m.generation != s.cluster.Generation || m.clusterSize != routers {
 		m.dirty.Store(true)
 	}
 	if m.compiled != nil && !m.dirty.Load() {
@@ -29,7 +29,7 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 	}
 	// Compile a new generation of the WampCluster without delay, because this reconcile writes it to
 	// status.observedGeneration.
-	if wait := m.throttle.wait(s.now); wait > 0 && m.generation == s.cluster.Generation {
+	if wait := m.throttle.remainingDelay(s.now); wait > 0 && m.generation == s.cluster.Generation {
 		s.requeueAfter(wait)
 		return nil
 	}
@@ -46,11 +46,11 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 		// snapshot hashes again once the store has a snapshot to compare them with.
 		r.Watcher.Forget(s.name)
 	}
-	m.compiled, m.generation, m.routers = compiled, s.cluster.Generation, routers
+	m.compiled, m.generation, m.clusterSize = compiled, s.cluster.Generation, routers
 	// After a failed read of a Secret, do not delay the next compilation. Otherwise the next reconcile would skip the read
 	// and appear to succeed.
 	if len(s.failures) == failures {
-		m.throttle.done(s.now)
+		m.throttle.recordCompilation(s.now)
 	}
 	r.snapshots().Decide(s.name, compiled)
 	return nil
@@ -93,7 +93,7 @@ func (r *Reconciler) buildSnapshot(ctx context.Context, s *scope, routers int32)
 	}}
 	info.RoutersSerial = s.memory.scale.published.WithRouters(routers).Serial
 	info.Unsupported, info.RealmNamespaces = s.memory.unsupported.all(), r.snapshots().RealmNamespaces(s.name)
-	compiled := compileWithWinners(s, info, realms.Items, procedures.Items, services)
+	compiled := compileWithConflictWinners(s, info, realms.Items, procedures.Items, services)
 	secrets, err := r.secretsOf(ctx, s, compiled)
 	if err != nil {
 		return nil, err

@@ -86,7 +86,7 @@ func progressing(o observation) conditions.State {
 		return conditions.True(o.lost.Reason, strings.TrimSpace(o.scaling.message+" "+o.lost.Message))
 	case o.scaling.action == actionWait && o.outdated == 0:
 		return conditions.True(o.scaling.reason, o.scalingProgress())
-	case o.outdated > 0 || o.unobserved:
+	case o.outdated > 0 || o.generationUnobserved:
 		return rollingOut(o.rolloutMessage())
 	case int32(len(o.pods)) > o.desired:
 		return rollingOut(o.scaleDownMessage())
@@ -107,7 +107,7 @@ func rolloutComplete(o observation) conditions.State {
 	if o.scaling.action == actionWait && o.outdated == 0 {
 		return conditions.False(ReasonRollingOut, o.scalingProgress())
 	}
-	if o.outdated > 0 || o.unobserved {
+	if o.outdated > 0 || o.generationUnobserved {
 		return conditions.False(ReasonRollingOut, o.rolloutMessage())
 	}
 	if o.ready() < o.desired {
@@ -243,7 +243,7 @@ func stuckPod(o observation) *conditions.State {
 	if o.createError != "" {
 		return &conditions.State{Reason: ReasonPodRefused, Message: podsMissing(len(o.pods), int(o.desired), o.cluster, o.createError)}
 	}
-	if o.decision.action == actionRemove || o.unobserved {
+	if o.decision.action == actionRemove || o.generationUnobserved {
 		return nil
 	}
 	for _, p := range o.pods {

@@ -68,7 +68,7 @@ func TestConditions(t *testing.T) {
 		}), "True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "2 of 3 routers are ready. Pod demo-1 is starting"},
 		{"a pod of the old template", three(func(o *observation) { o.outdated = 1 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "1 of 3 routers remain to be replaced."},
-		{"a template that nobody has looked at yet", three(func(o *observation) { o.unobserved = true }),
+		{"a template that nobody has looked at yet", three(func(o *observation) { o.generationUnobserved = true }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "False RollingOut", "has not processed StatefulSet demo yet"},
 		{"one router too many", three(func(o *observation) { o.desired = 2 }),
 			"True RoutersReady", "True RollingOut", "True Programmed", "True Agreed", "True Ready", ""},
@@ -270,7 +270,7 @@ func TestStalled(t *testing.T) {
 		}, ReasonPodRefused},
 		"an image":                    {broken, ReasonRouterBroken},
 		"an image that was corrected": {func(o *observation) { broken(o); o.decision.action = actionRemove }, ""},
-		"a new template nobody saw":   {func(o *observation) { broken(o); o.unobserved = true }, ""},
+		"a new template nobody saw":   {func(o *observation) { broken(o); o.generationUnobserved = true }, ""},
 		"no node": {func(o *observation) {
 			o.pods[1] = podState{name: "demo-1", problem: "cannot be scheduled."}
 		}, ""},
@@ -345,7 +345,7 @@ func TestProgrammedWithWarnings(t *testing.T) {
 func TestReadyWithARouterThatIsNotHeardYet(t *testing.T) {
 	silent := func(fresh bool) conditions.State {
 		return ready(three(func(o *observation) {
-			o.pods[2].fresh = fresh
+			o.pods[2].createdAfterFirstReconcile = fresh
 			delete(o.view.Replicas, "demo-2")
 			o.previous = map[string]conditions.State{
 				v1alpha1.ConditionProgrammed: conditions.True(ReasonProgrammed, ""), v1alpha1.ConditionConsistent: conditions.True(ReasonAgreed, ""),

@@ -25,8 +25,8 @@ import (
 // configArgument matches the container argument with the path of a router's configuration file.
 var configArgument = regexp.MustCompile(`/router(-[0-9a-f]+)?\.yaml$`)
 
-// configUser describes which router configuration file a pod or pod template reads, and which settings it can start with.
-type configUser struct {
+// configFileUse describes which router configuration file a pod or pod template reads, and which settings it can start with.
+type configFileUse struct {
 	// file is the configuration's key in the ConfigMap. hash is the hash of the configuration for which the pod was created.
 	file, hash string
 	shape      podShape
@@ -44,8 +44,8 @@ type podShape struct {
 	tls, clientCA bool
 }
 
-func configUserOf(annotations map[string]string, pod *corev1.PodSpec) configUser {
-	user := configUser{hash: annotations[resource.AnnotationConfig]}
+func configFileUseOf(annotations map[string]string, pod *corev1.PodSpec) configFileUse {
+	user := configFileUse{hash: annotations[resource.AnnotationConfig]}
 	sources := listenerSourcesOf(pod)
 	user.shape.tls = sources.certificate != ""
 	user.shape.clientCA = sources.clientCA != ""
@@ -65,26 +65,26 @@ func configUserOf(annotations map[string]string, pod *corev1.PodSpec) configUser
 	return user
 }
 
-// configUsers returns which router configuration file the StatefulSet's template reads, followed by the same for each pod.
+// configFileUses returns which router configuration file the StatefulSet's template reads, followed by the same for each pod.
 // It skips a template or pod from which an admission webhook has removed the configuration's file name or hash.
-func (r *Reconciler) configUsers(ctx context.Context, s *scope) ([]configUser, error) {
+func (r *Reconciler) configFileUses(ctx context.Context, s *scope) ([]configFileUse, error) {
 	set, err := r.latestStatefulSet(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	var users []configUser
+	var users []configFileUse
 	if set != nil {
-		users = append(users, configUserOf(set.Spec.Template.Annotations, &set.Spec.Template.Spec))
+		users = append(users, configFileUseOf(set.Spec.Template.Annotations, &set.Spec.Template.Spec))
 	}
 	for i := range s.pods {
-		users = append(users, configUserOf(s.pods[i].Annotations, &s.pods[i].Spec))
+		users = append(users, configFileUseOf(s.pods[i].Annotations, &s.pods[i].Spec))
 	}
-	return slices.DeleteFunc(users, func(user configUser) bool { return user.file == "" || user.hash == "" }), nil
+	return slices.DeleteFunc(users, func(user configFileUse) bool { return user.file == "" || user.hash == "" }), nil
 }
 
 // chooseConfigFile returns the file name for the desired router configuration. A configuration that is already in use keeps
 // its file name, so that neither the end of a rollout nor a reverted spec restarts a router.
-func chooseConfigFile(desired configUser, users []configUser) string {
+func chooseConfigFile(desired configFileUse, users []configFileUse) string {
 	file := resource.ConfigFile
 	for _, user := range users {
 		if user.hash == desired.hash {
@@ -109,7 +109,7 @@ func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alp
 	if err := checkSettings(&s.cluster.Spec); err != nil {
 		return nil, "", err
 	}
-	users, err := r.configUsers(ctx, s)
+	users, err := r.configFileUses(ctx, s)
 	if err != nil {
 		return nil, "", err
 	}
@@ -119,7 +119,7 @@ func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alp
 		return nil, "", fmt.Errorf("reading ConfigMap %s: %w", name, err)
 	}
 	template := r.desiredTemplate(s)
-	desired := configUserOf(template.Annotations, &template.Spec)
+	desired := configFileUseOf(template.Annotations, &template.Spec)
 	desired.needsThisRelease = s.cluster.Spec.Limits.RateExempt != nil || len(s.cluster.Spec.Listener.TrustedProxies) > 0
 	file := chooseConfigFile(desired, users)
 	config := resource.RouterConfigMap(s.cluster, peers)

@@ -15,21 +15,21 @@ import (
 )
 
 func TestConfigurationGetsItsOwnFileOnlyIfPodsNeedTheOldOne(t *testing.T) {
-	plain := configUser{file: "router.yaml", hash: "a"}
-	secure := configUser{file: "router-b.yaml", hash: "b", shape: podShape{tls: true}}
+	plain := configFileUse{file: "router.yaml", hash: "a"}
+	secure := configFileUse{file: "router-b.yaml", hash: "b", shape: podShape{tls: true}}
 	for name, test := range map[string]struct {
-		desired configUser
-		users   []configUser
+		desired configFileUse
+		users   []configFileUse
 		want    string
 	}{
 		"new WampCluster":       {secure, nil, "router.yaml"},
-		"new image":             {configUser{hash: "a", shape: podShape{image: "next"}}, []configUser{plain}, "router.yaml"},
-		"new setting":           {configUser{hash: "c"}, []configUser{plain}, "router.yaml"},
-		"new image and setting": {configUser{hash: "c", shape: podShape{image: "next"}}, []configUser{plain}, "router-c.yaml"},
-		"TLS is turned on":      {secure, []configUser{plain}, "router-b.yaml"},
-		"the update is over":    {secure, []configUser{secure}, "router-b.yaml"},
-		"the spec is reverted":  {plain, []configUser{secure, plain}, "router.yaml"},
-		"a later change":        {configUser{hash: "c"}, []configUser{secure}, "router.yaml"},
+		"new image":             {configFileUse{hash: "a", shape: podShape{image: "next"}}, []configFileUse{plain}, "router.yaml"},
+		"new setting":           {configFileUse{hash: "c"}, []configFileUse{plain}, "router.yaml"},
+		"new image and setting": {configFileUse{hash: "c", shape: podShape{image: "next"}}, []configFileUse{plain}, "router-c.yaml"},
+		"TLS is turned on":      {secure, []configFileUse{plain}, "router-b.yaml"},
+		"the update is over":    {secure, []configFileUse{secure}, "router-b.yaml"},
+		"the spec is reverted":  {plain, []configFileUse{secure, plain}, "router.yaml"},
+		"a later change":        {configFileUse{hash: "c"}, []configFileUse{secure}, "router.yaml"},
 	} {
 		if got := chooseConfigFile(test.desired, test.users); got != test.want {
 			t.Errorf("%s: the file is %s, want %s", name, got, test.want)
@@ -56,7 +56,7 @@ func TestUnusableEarlierConfigurationIsRebuilt(t *testing.T) {
 			stored := ssa.Convert[corev1.ConfigMap](resource.RouterConfigMap(before, peers))
 			stored.Data[resource.ConfigFile] = test.stored
 			r := &Reconciler{Client: clientWith(stored, ssa.Convert[appsv1.StatefulSet](resource.StatefulSet(before, "", 1)))}
-			s := &scope{name: client.ObjectKeyFromObject(after), cluster: after, memory: &memory{}}
+			s := &scope{name: client.ObjectKeyFromObject(after), cluster: after, memory: &clusterState{}}
 			config, file, err := r.routerConfigMap(t.Context(), s, peers)
 			if err != nil {
 				t.Fatal(err)
@@ -81,7 +81,7 @@ func TestSettingOfThisReleaseStaysOutOfTheFileOfRunningRouters(t *testing.T) {
 		r := &Reconciler{Client: clientWith(stored, ssa.Convert[appsv1.StatefulSet](resource.StatefulSet(cluster, cluster.Spec.Image, 1)))}
 		spec.Image = cluster.Spec.Image
 		cluster.Spec = spec
-		s := &scope{name: client.ObjectKeyFromObject(cluster), cluster: cluster, memory: &memory{}}
+		s := &scope{name: client.ObjectKeyFromObject(cluster), cluster: cluster, memory: &clusterState{}}
 		config, file, err := r.routerConfigMap(t.Context(), s, peers)
 		if err != nil {
 			t.Fatal(err)

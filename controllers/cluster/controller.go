@@ -74,11 +74,11 @@ type Reconciler struct {
 	// Now returns the current time.
 	Now func() time.Time
 
-	applier     *ssa.Applier
-	foreign     *ssa.Foreign
-	memoryStore memoryStore
-	nodes       *placement.Nodes
-	trials      imageTrials
+	applier           *ssa.Applier
+	thirdPartyApplier *ssa.Foreign
+	clusterStateStore clusterStateStore
+	nodes             *placement.Nodes
+	trials            imageTrials
 	// scc detects whether the Kubernetes cluster has OpenShift's security context constraints.
 	scc sccDetector
 	// reportedOwners maps each WampCluster that another operator manages to that operator's name. An entry means that the
@@ -93,7 +93,7 @@ type Reconciler struct {
 type scope struct {
 	name    types.NamespacedName
 	cluster *v1alpha1.WampCluster
-	memory  *memory
+	memory  *clusterState
 	now     time.Time
 	// ownNode is the node on which this operator pod runs, or "" if unknown.
 	ownNode string
@@ -125,17 +125,17 @@ type scope struct {
 	rotation, keyMismatch string
 	// configFile is the key in the routers' ConfigMap that holds the configuration for the current spec.
 	configFile string
-	// step is the scaling step of this reconcile: the StatefulSet's replicas, and the number of routers among which a
+	// scalingStep is the scaling step of this reconcile: the StatefulSet's replicas, and the number of routers among which a
 	// majority is counted.
-	step scaling.Step
+	scalingStep scaling.Step
 	// decision is the next step of the rolling update. events are the Kubernetes events to emit at the end of this
 	// reconcile.
 	decision decision
 	events   []pendingEvent
 	// redundant is the Redundant condition, or nil until assessPlacement has computed it. placementRisk is the node or zone
 	// whose loss would take the majority of the routers, or nil.
-	redundant *conditions.State
-	risk      *placement.Risk
+	redundant     *conditions.State
+	placementRisk *placement.Risk
 }
 
 // pendingEvent is a Kubernetes event for the WampCluster that has not been emitted yet. related is the pod or other object
@@ -162,7 +162,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	cluster := &v1alpha1.WampCluster{}
 	if err := r.Client.Get(ctx, request.NamespacedName, cluster); err != nil {
 		if apierrors.IsNotFound(err) {
-			r.releaseWinners(ctx, request.NamespacedName)
+			r.releaseConflictWinners(ctx, request.NamespacedName)
 			r.forget(request.NamespacedName)
 			r.reportedOwners.Delete(request.NamespacedName)
 			return ctrl.Result{}, nil
@@ -171,7 +171,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	}
 	if !cluster.DeletionTimestamp.IsZero() {
 		if !slices.Contains(cluster.Finalizers, metav1.FinalizerOrphanDependents) {
-			r.releaseWinners(ctx, request.NamespacedName)
+			r.releaseConflictWinners(ctx, request.NamespacedName)
 		}
 		// The garbage collector is deleting the owned objects, so they must not be recreated.
 		r.forget(request.NamespacedName)
@@ -190,7 +190,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		ownNode: r.Node,
 		name:    request.NamespacedName,
 		cluster: cluster,
-		memory:  r.memoryStore.getOrCreate(request.NamespacedName, cluster.UID),
+		memory:  r.clusterStateStore.getOrCreate(request.NamespacedName, cluster.UID),
 		now:     r.Now(),
 	}
 	if s.memory.firstReconcile.IsZero() {
@@ -252,9 +252,9 @@ func (r *Reconciler) forget(name types.NamespacedName) {
 	r.Secrets.Forget(name)
 	r.Issuers.Watch(name, nil)
 	r.snapshots().Forget(name)
-	if uid, known := r.memoryStore.forget(name); known {
+	if uid, known := r.clusterStateStore.forget(name); known {
 		r.applier.Forget(uid)
-		r.foreign.Forget(uid)
+		r.thirdPartyApplier.Forget(uid)
 		r.trials.forget(uid)
 	}
 }

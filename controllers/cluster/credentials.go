@@ -36,7 +36,7 @@ func (s *scope) expireOwnSecrets() {
 		s.memory.gossip.checked = time.Time{}
 		s.memory.admin.checked = time.Time{}
 		s.memory.credentials.checked = time.Time{}
-		s.memory.keysCopy.checked = time.Time{}
+		s.memory.keysBackup.checked = time.Time{}
 	}
 }
 
@@ -64,7 +64,7 @@ func (r *Reconciler) ensureAdminSecret(ctx context.Context, s *scope) error {
 	}
 	value := token.value
 	if value == nil {
-		backup, _, err := r.readKeysCopy(ctx, s)
+		backup, _, err := r.readKeysBackup(ctx, s)
 		if err != nil {
 			return err
 		}

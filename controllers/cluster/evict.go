@@ -21,8 +21,8 @@ const (
 	// evictionTimeout limits one eviction request. Without it, client-go would keep retrying for a long time after a
 	// response with Retry-After.
 	evictionTimeout = 5 * time.Second
-	// budgetWait is the pause before an eviction that the PodDisruptionBudget refused is tried again.
-	budgetWait = 2 * time.Second
+	// evictionRetryDelay is the pause before an eviction that the PodDisruptionBudget refused is tried again.
+	evictionRetryDelay = 2 * time.Second
 )
 
 // evict evicts a pod. If PodDisruptionBudgets prevent that, it returns the decision to wait.

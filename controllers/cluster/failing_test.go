@@ -9,7 +9,7 @@ import (
 // Passes that fail are told of only when none has succeeded for a while: one request that timed out does not
 // make a cluster flap.
 func TestPassesThatFail(t *testing.T) {
-	m, start := &memory{}, time.Unix(1000, 0)
+	m, start := &clusterState{}, time.Unix(1000, 0)
 	failed := errors.New("no answer")
 	for _, pass := range []struct {
 		at   time.Duration

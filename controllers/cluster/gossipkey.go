@@ -49,7 +49,7 @@ func (k keyState) annotations() map[string]string {
 // ensureGossipSecret ensures that the gossip key's Secret exists and contains the keys that this process last read or wrote.
 // A deleted or edited Secret is restored, so that new routers can still talk to running routers. After the operator starts,
 // it accepts keys that an operator wrote. Keys that someone else wrote meanwhile are replaced from the backup Secret (see
-// copyKeys).
+// backUpKeys).
 func (r *Reconciler) ensureGossipSecret(ctx context.Context, s *scope) error {
 	m := &s.memory.gossip
 	known := len(m.state.keys) > 0
@@ -117,7 +117,7 @@ func writtenByOthers(secret *corev1.Secret) bool {
 // no backup and create is true, it generates a new key, which also fulfills a pending rotation request. It reports whether
 // it tried to write a key.
 func (r *Reconciler) recoverGossipKey(ctx context.Context, s *scope, version string, create bool) (bool, error) {
-	copied, _, err := r.readKeysCopy(ctx, s)
+	copied, _, err := r.readKeysBackup(ctx, s)
 	if err != nil {
 		return false, err
 	}

@@ -96,7 +96,7 @@ func keySet(cluster types.NamespacedName, from snapshot.IssuerSource, keys *issu
 func (r *Reconciler) issuerSource() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Issuers.Subscribe(func(cluster types.NamespacedName) {
-			r.memoryStore.markDirty(cluster)
+			r.clusterStateStore.markDirty(cluster)
 			queue.Add(ctrl.Request{NamespacedName: cluster})
 		})
 		return nil

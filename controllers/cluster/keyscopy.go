@@ -29,16 +29,16 @@ func ownSecretNames(cluster types.NamespacedName) []types.NamespacedName {
 	return names
 }
 
-// keysCopy caches the content of the backup Secret for the gossip key and the admin token, as last read or written.
-type keysCopy struct {
+// keysBackup caches the content of the backup Secret for the gossip key and the admin token, as last read or written.
+type keysBackup struct {
 	gossip  keyState
 	token   []byte
 	checked time.Time
 }
 
-// readKeysCopy returns the backup Secret for the gossip key and the admin token, or nil if the WampCluster has none. taken
+// readKeysBackup returns the backup Secret for the gossip key and the admin token, or nil if the WampCluster has none. taken
 // is true if a Secret of that name exists but is not controlled by the WampCluster.
-func (r *Reconciler) readKeysCopy(ctx context.Context, s *scope) (copied *corev1.Secret, taken bool, err error) {
+func (r *Reconciler) readKeysBackup(ctx context.Context, s *scope) (copied *corev1.Secret, taken bool, err error) {
 	secret := &corev1.Secret{}
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.KeysCopyName(s.name.Name)}
 	switch err := r.Live.Get(ctx, name, secret); {
@@ -52,41 +52,41 @@ func (r *Reconciler) readKeysCopy(ctx context.Context, s *scope) (copied *corev1
 	return secret, false, nil
 }
 
-// copyKeys writes the gossip key and the admin token to a backup Secret. Running routers use these values. If one of the
+// backUpKeys writes the gossip key and the admin token to a backup Secret. Running routers use these values. If one of the
 // original Secrets is deleted while no operator runs, it must be recreated with the same value.
-func (r *Reconciler) copyKeys(ctx context.Context, s *scope) error {
+func (r *Reconciler) backUpKeys(ctx context.Context, s *scope) error {
 	m := s.memory
 	if len(m.gossip.state.keys) == 0 || m.admin.value == nil {
 		return nil // there are no valid keys to back up
 	}
 	same := func() bool {
-		return m.keysCopy.gossip.equal(m.gossip.state) && bytes.Equal(m.keysCopy.token, m.admin.value)
+		return m.keysBackup.gossip.equal(m.gossip.state) && bytes.Equal(m.keysBackup.token, m.admin.value)
 	}
-	if same() && s.now.Sub(m.keysCopy.checked) < r.Resync {
+	if same() && s.now.Sub(m.keysBackup.checked) < r.Resync {
 		return nil
 	}
-	existing, taken, err := r.readKeysCopy(ctx, s)
+	existing, taken, err := r.readKeysBackup(ctx, s)
 	if err != nil {
 		return err
 	}
-	m.keysCopy = keysCopy{checked: s.now}
+	m.keysBackup = keysBackup{checked: s.now}
 	if taken {
 		ctrl.LoggerFrom(ctx).Info("cannot keep a copy of the keys: the name of its Secret is taken", "secret", resource.KeysCopyName(s.name.Name))
-		m.keysCopy.gossip, m.keysCopy.token = m.gossip.state, m.admin.value
+		m.keysBackup.gossip, m.keysBackup.token = m.gossip.state, m.admin.value
 		return nil
 	}
 	if existing != nil {
-		m.keysCopy.token = existing.Data[resource.AdminToken]
-		m.keysCopy.gossip, _ = readGossipKey(existing)
+		m.keysBackup.token = existing.Data[resource.AdminToken]
+		m.keysBackup.gossip, _ = readGossipKey(existing)
 		if same() && resource.HasCommonMetadata(existing, s.cluster) {
 			return nil
 		}
 	}
 	desired := resource.KeysCopy(s.cluster, v1alpha1.FormatKeys(m.gossip.state.keys), m.admin.value, m.gossip.state.annotations())
 	if err := r.Client.Apply(ctx, desired, client.FieldOwner(ssa.FieldOwner), client.ForceOwnership); err != nil {
-		m.keysCopy.checked = time.Time{}
+		m.keysBackup.checked = time.Time{}
 		return fmt.Errorf("applying Secret %s/%s: %w", s.name.Namespace, *desired.Name, err)
 	}
-	m.keysCopy.gossip, m.keysCopy.token = m.gossip.state, m.admin.value
+	m.keysBackup.gossip, m.keysBackup.token = m.gossip.state, m.admin.value
 	return nil
 }

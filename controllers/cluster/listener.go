@@ -21,9 +21,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// listenerWait is the polling interval while the listener's certificate or client CA is unusable. Polling is needed because
+// listenerPollInterval is the polling interval while the listener's certificate or client CA is unusable. Polling is needed because
 // not all of their sources are watched.
-const listenerWait = 10 * time.Second
+const listenerPollInterval = 10 * time.Second
 
 // listenerCheck caches the result of the last check of the listener's certificate and client CA.
 type listenerCheck struct {
@@ -47,7 +47,7 @@ func (r *Reconciler) checkCertificates(ctx context.Context, s *scope) error {
 	}
 	maxAge := r.Resync
 	if m.problem != nil {
-		maxAge = listenerWait
+		maxAge = listenerPollInterval
 	}
 	inputs := fmt.Sprintf("%d %s", s.cluster.Generation, s.memory.listener.latestVersions())
 	if m.inputs != inputs || s.now.Sub(m.checkedAt) >= maxAge {
@@ -58,7 +58,7 @@ func (r *Reconciler) checkCertificates(ctx context.Context, s *scope) error {
 		*m = listenerCheck{inputs: inputs, checkedAt: s.now, problem: problem}
 	}
 	if s.listenerProblem = m.problem; s.listenerProblem != nil {
-		s.requeueAfter(listenerWait)
+		s.requeueAfter(listenerPollInterval)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func (s *scope) joinOverdue() bool {
 		replica := s.view.Replicas[pod.Name]
 		return hasState(replica) && replica.State.Waiting != ""
 	})
-	return s.hasLasted(&s.memory.waiting, waits, lookupTimeout)
+	return s.hasLasted(&s.memory.peerWaitTimer, waits, lookupTimeout)
 }
 
 // lookupFailure returns a status message if failed or stale DNS lookups have kept routers from finding each other for a

@@ -44,19 +44,19 @@ func operatorMayBeCutOff(s *scope) bool {
 			silent++
 		}
 	}
-	return suspected && 2*silent > int(s.memory.routers)
+	return suspected && 2*silent > int(s.memory.clusterSize)
 }
 
 // isUnreachableFromMostNodes reports whether the given router pod is unreachable from at least two nodes, and from more than
 // half of all. It counts the operator's node, and the nodes of the serving routers whose member lists lack the pod. An
 // operator that is itself cut off receives such reports only from its own node.
-func isLostToMostNodes(s *scope, lost *corev1.Pod) bool {
+func isUnreachableFromMostNodes(s *scope, lost *corev1.Pod) bool {
 	var all, witnesses []*corev1.Pod
 	for i := range s.pods {
 		pod := &s.pods[i]
 		all = append(all, pod)
 		replica := s.view.Replicas[pod.Name]
-		if replica.Serving() && !lostrouters.Marked(pod) && !slices.Contains(replica.State.Members, lost.Name) {
+		if replica.Serving() && !lostrouters.IsMarkedLost(pod) && !slices.Contains(replica.State.Members, lost.Name) {
 			witnesses = append(witnesses, pod)
 		}
 	}

@@ -23,9 +23,9 @@ import (
 //	x has just been marked by an operator  X was marked a minute ago
 //	D is on a node that Kubernetes has given up
 func partitioned(routers string) *scope {
-	s := &scope{name: types.NamespacedName{Name: "demo"}, now: time.Now(), memory: &memory{routers: int32(len(routers))}}
+	s := &scope{name: types.NamespacedName{Name: "demo"}, now: time.Now(), memory: &clusterState{clusterSize: int32(len(routers))}}
 	s.memory.compiled = &snapshot.Snapshot{Hash: "h"}
-	s.memory.scale.podsWithSize = map[types.UID]bool{}
+	s.memory.scale.podsWithConfirmedSize = map[types.UID]bool{}
 	s.view = routerstate.View{Reachability: routerstate.Reachable, Replicas: map[string]routerstate.Replica{}}
 	var members []string
 	for i, letter := range routers {
@@ -52,7 +52,7 @@ func partitioned(routers string) *scope {
 				ready, {Type: corev1.ContainersReady, Status: corev1.ConditionTrue},
 			}},
 		})
-		s.memory.scale.podsWithSize[types.UID(name)] = true
+		s.memory.scale.podsWithConfirmedSize[types.UID(name)] = true
 		switch letter {
 		case 'S', 'm':
 			replica := serving("h")
@@ -164,7 +164,7 @@ func TestOperatorsOwnNodeCountsForItsSide(t *testing.T) {
 	} {
 		s := partitioned(test.routers)
 		s.ownNode = test.ownNode
-		got := isLostToMostNodes(s, &s.pods[len(s.pods)-1])
+		got := isUnreachableFromMostNodes(s, &s.pods[len(s.pods)-1])
 		doubts := strings.Contains(lostRouters(s).Message, "may be cut off")
 		if got != test.replaces || doubts == test.replaces {
 			t.Errorf("%+v: lost to most nodes: %t; the message doubts the operator: %t", test, got, doubts)
@@ -187,8 +187,8 @@ func TestScalingKeepsTheMajorityThatIsNotHeard(t *testing.T) {
 
 		// A new router starts on the operator's side.
 		s := partitioned(routers + "m")
-		s.memory.routers = int32(size)
-		step = scaling.Next(scaling.State{Desired: size + 1, Size: size + 1, Count: size, LastHasVoted: true, Pods: scalingPods(s)})
+		s.memory.clusterSize = int32(size)
+		step = scaling.Next(scaling.State{Desired: size + 1, Size: size + 1, Count: size, NewestRouterHasVoted: true, Pods: scalingPods(s)})
 		if 2*silent <= step.Count {
 			t.Errorf("%s grows with %+v", routers, step)
 		}

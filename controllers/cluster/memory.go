@@ -12,15 +12,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// memory is the in-memory state that the reconciler keeps for a WampCluster between reconciles. A restarted operator
+// clusterState is the in-memory state that the reconciler keeps for a WampCluster between reconciles. A restarted operator
 // rebuilds all of it. It needs no mutex, because only one reconcile of a WampCluster runs at a time. Other goroutines write
 // only dirty, ownSecretsChanged, secrets and listener.
-type memory struct {
+type clusterState struct {
 	uid types.UID
 	// firstReconcile is the time at which this process first reconciled the WampCluster.
 	firstReconcile time.Time
-	// adopted is true once a search has found no more objects of the WampCluster that have lost their owner reference.
-	adopted bool
+	// orphansAdopted is true once a search has found no more objects of the WampCluster that have lost their owner reference.
+	orphansAdopted bool
 	// secretsGeneration is the WampCluster's generation when its own Secrets were last read. A new generation may change
 	// spec.commonMetadata, which must then be applied to the Secrets.
 	secretsGeneration int64
@@ -34,17 +34,17 @@ type memory struct {
 	// changed.
 	dirty      atomic.Bool
 	generation int64
-	// routers is the number of routers among which the compiled snapshot counts a majority, or 0 without partitionPolicy
+	// clusterSize is the number of routers among which the compiled snapshot counts a majority, or 0 without partitionPolicy
 	// Majority.
-	routers  int32
-	compiler snapshot.Compiler
-	compiled *snapshot.Snapshot
-	throttle throttle
-	secrets  secretCache
-	listener listenerSecrets
+	clusterSize int32
+	compiler    snapshot.Compiler
+	compiled    *snapshot.Snapshot
+	throttle    throttle
+	secrets     secretCache
+	listener    listenerSecrets
 	// unsupported records the fields and values that routers have refused, so that objects which use them are left out of
 	// the snapshot.
-	unsupported unsupported
+	unsupported unsupportedByImage
 	// salt is the salt in the credentials Secret. previousCredentials is that Secret's content at the operator's start. It
 	// is kept only until restoreSnapshot has used it.
 	salt                string
@@ -57,55 +57,55 @@ type memory struct {
 
 	// ownSecretsChanged is true if one of the Secrets that the operator writes has been changed or deleted.
 	ownSecretsChanged  atomic.Bool
-	keysCopy           keysCopy
+	keysBackup         keysBackup
 	gossip             gossipKey
 	admin, credentials credential
 	certificate        issuance
 	listenerCheck      listenerCheck
 	missingPods        missingPods
-	rejected           *rejectedPod
-	refreshes          map[types.UID]volumeRefreshes
+	rejectedPod        *rejectedPod
+	volumeRefreshes    map[types.UID]volumeRefreshes
 	rollout            rollout
 	scale              scaleState
 	bootstrap          bootstrapState
 	repairCheck        capacityCheck
 	conflicts          conflicts
-	churn              churn
+	calleeListChurn    calleeListChurn
 	// refusedObjects maps "KIND NAME" to the API server's refusal of an optional object, such as the PodMonitor.
 	refusedObjects map[string]refusedObject
 	// These timers measure how long the serving routers have disagreed (disagreementTimer), two routers have been
 	// disconnected from each other (partitionTimer), a starting router has waited for its peers (peerWaitTimer), and all
 	// pods have been ready and up to date while a router needs another node (readyToMoveTimer).
-	disagreeing, split, waiting, repairable conditionTimer
+	disagreementTimer, partitionTimer, peerWaitTimer, readyToMoveTimer conditionTimer
 	// failingSince is when reconciles began to fail. It is zero if the last reconcile succeeded.
 	failingSince time.Time
 }
 
-// memoryStore holds the in-memory state of each WampCluster. It is safe for concurrent use.
-type memoryStore struct {
+// clusterStateStore holds the in-memory state of each WampCluster. It is safe for concurrent use.
+type clusterStateStore struct {
 	mu       sync.Mutex
-	clusters map[types.NamespacedName]*memory
+	clusters map[types.NamespacedName]*clusterState
 }
 
 // getOrCreate returns the in-memory state of a WampCluster. A WampCluster that was recreated with a new UID gets a fresh
 // state.
-func (m *memoryStore) getOrCreate(name types.NamespacedName, uid types.UID) *memory {
+func (m *clusterStateStore) getOrCreate(name types.NamespacedName, uid types.UID) *clusterState {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.clusters == nil {
-		m.clusters = map[types.NamespacedName]*memory{}
+		m.clusters = map[types.NamespacedName]*clusterState{}
 	}
 	if have := m.clusters[name]; have != nil && have.uid == uid {
 		return have
 	}
-	fresh := &memory{uid: uid, refreshes: map[types.UID]volumeRefreshes{}, refusedObjects: map[string]refusedObject{}}
+	fresh := &clusterState{uid: uid, volumeRefreshes: map[types.UID]volumeRefreshes{}, refusedObjects: map[string]refusedObject{}}
 	fresh.dirty.Store(true)
 	m.clusters[name] = fresh
 	return fresh
 }
 
 // uidOf returns the UID of the named WampCluster. It reports false if this process has no state for it.
-func (m *memoryStore) uidOf(name types.NamespacedName) (types.UID, bool) {
+func (m *clusterStateStore) uidOf(name types.NamespacedName) (types.UID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	have := m.clusters[name]
@@ -116,7 +116,7 @@ func (m *memoryStore) uidOf(name types.NamespacedName) (types.UID, bool) {
 }
 
 // markDirty makes the next reconcile of the named WampCluster compile its snapshot again.
-func (m *memoryStore) markDirty(name types.NamespacedName) {
+func (m *clusterStateStore) markDirty(name types.NamespacedName) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if have := m.clusters[name]; have != nil {
@@ -125,7 +125,7 @@ func (m *memoryStore) markDirty(name types.NamespacedName) {
 }
 
 // secretChanged records a change of a watched Secret, and reports whether the named WampCluster must be reconciled.
-func (m *memoryStore) secretChanged(name types.NamespacedName, change secrets.Change, now time.Time) bool {
+func (m *clusterStateStore) secretChanged(name types.NamespacedName, change secrets.Change, now time.Time) bool {
 	m.mu.Lock()
 	have := m.clusters[name]
 	m.mu.Unlock()
@@ -137,7 +137,7 @@ func (m *memoryStore) secretChanged(name types.NamespacedName, change secrets.Ch
 		have.ownSecretsChanged.Store(true)
 		wake = true
 	}
-	if !have.secrets.changed(change) {
+	if !have.secrets.recordChange(change) {
 		return wake
 	}
 	have.dirty.Store(true)
@@ -145,7 +145,7 @@ func (m *memoryStore) secretChanged(name types.NamespacedName, change secrets.Ch
 }
 
 // forget drops the state of the named WampCluster and returns its UID. It reports false if there was no state.
-func (m *memoryStore) forget(name types.NamespacedName) (types.UID, bool) {
+func (m *clusterStateStore) forget(name types.NamespacedName) (types.UID, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	have := m.clusters[name]

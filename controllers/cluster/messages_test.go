@@ -23,8 +23,8 @@ func TestRejectedTokenIsNotBlamedOnTheNetwork(t *testing.T) {
 func TestOneRouterIsSingular(t *testing.T) {
 	for _, o := range []observation{
 		{desired: 0, pods: make([]podState, 1)},
-		{desired: 1, unobserved: true},
-		{desired: 1, pods: make([]podState, 2), unobserved: true},
+		{desired: 1, generationUnobserved: true},
+		{desired: 1, pods: make([]podState, 2), generationUnobserved: true},
 	} {
 		messages := progressing(o).Message + ready(o).Message
 		if strings.Contains(messages, "1 routers") {

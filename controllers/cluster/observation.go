@@ -22,8 +22,8 @@ type observation struct {
 	pods    []podState
 	// outdated is the number of pods with an older template. generationUnobserved is true if the StatefulSet controller has
 	// not processed the latest template yet, in which case that number is not reliable.
-	outdated   int
-	unobserved bool
+	outdated             int
+	generationUnobserved bool
 	// updated is the number of pods with the latest template. decision is the next step of the rolling update.
 	updated  int32
 	decision decision
@@ -78,8 +78,8 @@ type podState struct {
 	name, ip string
 	node     string
 	ready    bool
-	// fresh is true if the pod was created after this process first reconciled the WampCluster.
-	fresh bool
+	// createdAfterFirstReconcile is true if the pod was created after this process first reconciled the WampCluster.
+	createdAfterFirstReconcile bool
 	// problem says why the pod does not start, according to its status. It is empty during a normal start.
 	problem string
 	// stuck is true if the pod cannot start until a user changes something.
@@ -109,7 +109,7 @@ func (o observation) ready() (n int32) {
 // stored status predates such a router, and so does not apply to it.
 func (o observation) newUnreportedRouter() string {
 	for _, p := range o.pods {
-		if replica := o.view.Replicas[p.name]; p.fresh && p.ready && replica.State == nil && replica.Trouble == "" {
+		if replica := o.view.Replicas[p.name]; p.createdAfterFirstReconcile && p.ready && replica.State == nil && replica.Trouble == "" {
 			return p.name
 		}
 	}
@@ -220,7 +220,7 @@ func (o observation) scaleDownMessage() string {
 // rolloutMessage returns a status message with the progress of the rolling update.
 func (o observation) rolloutMessage() string {
 	switch existing := int32(len(o.pods)); {
-	case !o.unobserved:
+	case !o.generationUnobserved:
 	case existing != o.desired:
 		return fmt.Sprintf("The number of routers is changing from %d to %d.", existing, o.desired)
 	default:
@@ -243,7 +243,7 @@ func podStates(pods []corev1.Pod, firstReconcile time.Time) (out []podState) {
 		}
 		text, stuck := podProblem(pod)
 		out = append(out, podState{
-			name: pod.Name, ip: pod.Status.PodIP, ready: isReady(pod), fresh: pod.CreationTimestamp.After(firstReconcile), problem: text, stuck: stuck,
+			name: pod.Name, ip: pod.Status.PodIP, ready: isReady(pod), createdAfterFirstReconcile: pod.CreationTimestamp.After(firstReconcile), problem: text, stuck: stuck,
 			node: pod.Spec.NodeName, becameUnready: hasBecomeUnready(pod),
 		})
 	}
@@ -275,14 +275,14 @@ func hasBecomeUnready(pod *corev1.Pod) bool {
 const crashLoopRestarts = 3
 
 // backoffResetUptime is how long a container must run before the kubelet resets its restart back-off.
-const healthyRun = 10 * time.Minute
+const backoffResetUptime = 10 * time.Minute
 
 // crashesRepeatedly reports whether a container has restarted often, and its last run was short. The restart count alone is
 // not enough, because it covers the pod's whole life.
 func crashesRepeatedly(c corev1.ContainerStatus) bool {
 	last := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
 	// A container that could not be started has the start time 1970, or none.
-	ranLong := last != nil && last.StartedAt.Unix() > 0 && last.FinishedAt.Sub(last.StartedAt.Time) > healthyRun
+	ranLong := last != nil && last.StartedAt.Unix() > 0 && last.FinishedAt.Sub(last.StartedAt.Time) > backoffResetUptime
 	return c.RestartCount >= crashLoopRestarts && !ranLong
 }
 

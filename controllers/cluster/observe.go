@@ -37,7 +37,7 @@ func (r *Reconciler) watchRouters(_ context.Context, s *scope) error {
 	var targets []routerstate.Target
 	for i := range s.pods {
 		pod := &s.pods[i]
-		if pod.Status.Phase == corev1.PodRunning && pod.Status.PodIP != "" && !lostrouters.Marked(pod) {
+		if pod.Status.Phase == corev1.PodRunning && pod.Status.PodIP != "" && !lostrouters.IsMarkedLost(pod) {
 			targets = append(targets, routerstate.Target{Replica: pod.Name, UID: pod.UID, IP: pod.Status.PodIP})
 		}
 	}

@@ -21,7 +21,7 @@ const ReasonPaused = "Paused"
 // owns reports whether the WampCluster controls object. It also reports true for an orphan of the WampCluster whose adoption
 // is delayed by spec.paused or by an error.
 func (s *scope) owns(object metav1.Object) bool {
-	pending := s.cluster.Spec.Paused || !s.memory.adopted
+	pending := s.cluster.Spec.Paused || !s.memory.orphansAdopted
 	return metav1.IsControlledBy(object, s.cluster) || pending && isOrphan(object, s.cluster)
 }
 

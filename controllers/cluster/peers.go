@@ -20,20 +20,20 @@ import (
 const (
 	// startAloneAfter is how long starting routers may wait for each other, with none serving, before the operator selects
 	// one router to start the cluster alone. A majority of the routers starts by itself after ten seconds.
-	founderAfter = 30 * time.Second
-	// founderAfterUnreachable is how long starting routers wait before the operator lets one of them start the cluster
-	// alone, if a running router is unreachable. It is longer than founderAfter, because that router may still serve clients
+	startAloneAfter = 30 * time.Second
+	// startAloneAfterIfUnreachable is how long starting routers wait before the operator lets one of them start the cluster
+	// alone, if a running router is unreachable. It is longer than startAloneAfter, because that router may still serve clients
 	// on a disconnected node.
-	founderAfterUnreachable = 2 * time.Minute
+	startAloneAfterIfUnreachable = 2 * time.Minute
 )
 
 // bootstrapState tracks, across reconciles, the start of a cluster in which all routers wait for their peers.
 type bootstrapState struct {
 	// since is when routers began to wait for their peers with no router serving. It is zero if they are not waiting.
 	since time.Time
-	// founder is the member name of the router that was selected to start without the others, or "". A restart changes a
+	// routerToStartAlone is the member name of the router that was selected to start without the others, or "". A restart changes a
 	// router's member name.
-	founder string
+	routerToStartAlone string
 	// peersVersion summarizes the latest content of peers.yaml. refreshVolumes writes it to a pod annotation.
 	peersVersion string
 }
@@ -50,15 +50,15 @@ func (r *Reconciler) routerPeers(ctx context.Context, s *scope) (*v1alpha1.Route
 		return nil, err
 	}
 	m := &s.memory.bootstrap
-	before := m.founder
-	if m.founder = chooseFounder(s); m.founder != "" && m.founder != before {
-		ctrl.LoggerFrom(ctx).Info("no router is serving: selected one to start without the others", "member", m.founder)
+	before := m.routerToStartAlone
+	if m.routerToStartAlone = chooseRouterToStartAlone(s); m.routerToStartAlone != "" && m.routerToStartAlone != before {
+		ctrl.LoggerFrom(ctx).Info("no router is serving: selected one to start without the others", "member", m.routerToStartAlone)
 	}
-	if version := fmt.Sprintf("%d %s %s", replicas, address, m.founder); version != m.peersVersion {
+	if version := fmt.Sprintf("%d %s %s", replicas, address, m.routerToStartAlone); version != m.peersVersion {
 		m.peersVersion = version
 		s.requeueAfter(settleDelay) // the next reconcile refreshes peers.yaml in the waiting pods
 	}
-	return resource.RouterPeers(s.cluster, replicas, address, m.founder), nil
+	return resource.RouterPeers(s.cluster, replicas, address, m.routerToStartAlone), nil
 }
 
 // peersAddress applies the Service through which routers find each other without DNS, and returns its cluster IP. It returns
@@ -104,12 +104,12 @@ func (r *Reconciler) maxRouters(ctx context.Context, s *scope) (int32, error) {
 	return max(most, set.Status.Replicas), nil
 }
 
-// chooseFounder returns the member name of the router that should start the cluster without waiting for its peers. It
+// chooseRouterToStartAlone returns the member name of the router that should start the cluster without waiting for its peers. It
 // returns "" if any router serves, or if the routers have not waited long enough.
-func chooseFounder(s *scope) string {
+func chooseRouterToStartAlone(s *scope) string {
 	m := &s.memory.bootstrap
 	var waiting []string
-	after := founderAfter
+	after := startAloneAfter
 	for i := range s.pods {
 		pod := &s.pods[i]
 		if pod.Status.Phase != corev1.PodRunning {
@@ -122,7 +122,7 @@ func chooseFounder(s *scope) string {
 		case hasState(replica):
 			waiting = append(waiting, replica.State.Member)
 		case routerRuns(pod):
-			after = founderAfterUnreachable
+			after = startAloneAfterIfUnreachable
 		}
 	}
 	if len(waiting) == 0 {
@@ -137,7 +137,7 @@ func chooseFounder(s *scope) string {
 		return ""
 	}
 	for _, member := range waiting {
-		if member == m.founder {
+		if member == m.routerToStartAlone {
 			// Keep the router that was already chosen to start alone, or two routers could start separate clusters.
 			return member
 		}

@@ -16,7 +16,7 @@ import (
 // A router is told to begin alone only when none serves for a while, and one at a time.
 func TestChooseFounder(t *testing.T) {
 	start := time.Unix(1e9, 0)
-	s := &scope{memory: &memory{}, view: routerstate.View{Replicas: map[string]routerstate.Replica{}}}
+	s := &scope{memory: &clusterState{}, view: routerstate.View{Replicas: map[string]routerstate.Replica{}}}
 	router := func(number int, state *v1alpha1.RouterReplicaState) {
 		name := fmt.Sprintf("demo-%d", number)
 		s.pods = append(s.pods, corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.PodStatus{
@@ -31,28 +31,28 @@ func TestChooseFounder(t *testing.T) {
 	expect := func(after time.Duration, want string) {
 		t.Helper()
 		s.now = start.Add(after)
-		if s.memory.bootstrap.founder = chooseFounder(s); s.memory.bootstrap.founder != want {
-			t.Errorf("after %v %q is told to begin, want %q", after, s.memory.bootstrap.founder, want)
+		if s.memory.bootstrap.routerToStartAlone = chooseRouterToStartAlone(s); s.memory.bootstrap.routerToStartAlone != want {
+			t.Errorf("after %v %q is told to begin, want %q", after, s.memory.bootstrap.routerToStartAlone, want)
 		}
 	}
 	expect(0, "")
 	router(1, waiting("demo-1.a"))
 	expect(0, "")
-	expect(founderAfter-1, "")
-	expect(founderAfter, "demo-1.a")
+	expect(startAloneAfter-1, "")
+	expect(startAloneAfter, "demo-1.a")
 	s.pods = append(s.pods, corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "demo-2"}, Status: corev1.PodStatus{Phase: corev1.PodPending}})
-	expect(founderAfter+1, "demo-1.a")
+	expect(startAloneAfter+1, "demo-1.a")
 	s.pods, s.view.Replicas = nil, map[string]routerstate.Replica{}
 	router(0, waiting("demo-0.a"))
 	router(1, waiting("demo-1.a"))
-	expect(founderAfter+2, "demo-1.a") // the first one stays
+	expect(startAloneAfter+2, "demo-1.a") // the first one stays
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: waiting("demo-1.b")}
-	expect(founderAfter+3, "demo-0.a") // its run has ended
-	router(2, nil)                     // runs and is not heard
-	expect(founderAfter+4, "")
-	expect(founderAfterUnreachable, "demo-0.a")
+	expect(startAloneAfter+3, "demo-0.a") // its run has ended
+	router(2, nil)                        // runs and is not heard
+	expect(startAloneAfter+4, "")
+	expect(startAloneAfterIfUnreachable, "demo-0.a")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: &v1alpha1.RouterReplicaState{Member: "demo-1.b", Ready: true}}
-	expect(founderAfterUnreachable+1, "")
+	expect(startAloneAfterIfUnreachable+1, "")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: waiting("demo-1.c")}
-	expect(founderAfterUnreachable+2, "") // the time begins anew
+	expect(startAloneAfterIfUnreachable+2, "") // the time begins anew
 }

@@ -28,13 +28,13 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	rejections := run(r.checkRejectedPods)
 	planned := run(r.planScaling)
 	assessed := run(r.assessPlacement)
-	winners := run(r.readWinners)
+	winners := run(r.readConflictWinners)
 	compiled := run(r.compileSnapshot, planned, winners)
 
 	s.expireOwnSecrets()
 	gossipKey := run(r.ensureGossipSecret, writable)
 	adminToken := run(r.ensureAdminSecret, writable)
-	keysCopied := run(r.copyKeys, gossipKey, adminToken)
+	keysCopied := run(r.backUpKeys, gossipKey, adminToken)
 	// Publish the snapshot before watching the routers. Routers report only the hash of their snapshot, and the snapshot
 	// store must already be able to look that hash up.
 	published := run(r.publishSnapshot, writable, compiled)
@@ -68,7 +68,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	run(r.checkMissingPods, !paused)
 	replaced := run(r.replacePods, applied, files, rotated, rejections)
 	run(r.repairPlacement, replaced, assessed)
-	run(r.writeWinners, published)
+	run(r.writeConflictWinners, published)
 }
 
 // phaseRunner returns a function that runs a phase if all its prerequisites are true, and reports whether the phase has

@@ -36,7 +36,7 @@ func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 	var placed []*corev1.Pod
 	for i := range s.pods {
 		pod := &s.pods[i]
-		if pod.Spec.NodeName != "" && pod.DeletionTimestamp.IsZero() && !surplus(s, pod, int32(replicas)) {
+		if pod.Spec.NodeName != "" && pod.DeletionTimestamp.IsZero() && !isBeyondReplicas(s, pod, int32(replicas)) {
 			placed = append(placed, pod)
 		}
 	}
@@ -46,7 +46,7 @@ func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 	case replicas == 0:
 		s.redundant = new(conditions.True(ReasonScaledToZero, "spec.replicas is 0."))
 		return nil
-	case placement.Tolerated(replicas) == 0:
+	case placement.ToleratedLosses(replicas) == 0:
 		s.redundant = new(conditions.False(reasonTooFewRouters, "The loss of any router would take the majority: set spec.replicas to 3 or more."))
 		return nil
 	case !r.nodes.Checked():
@@ -56,9 +56,9 @@ func (r *Reconciler) assessPlacement(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	s.risk = placement.Assess(replicas, placed, nodes)
+	s.placementRisk = placement.Assess(replicas, placed, nodes)
 	switch {
-	case s.risk != nil:
+	case s.placementRisk != nil:
 		r.planRepair(ctx, s)
 	case len(placed) < replicas:
 		s.redundant = new(conditions.Unknown(reasonNotScheduled, fmt.Sprintf(
@@ -109,10 +109,10 @@ func (r *Reconciler) assessSharedNode(ctx context.Context, s *scope, placed []*c
 // text in next is appended to the message, and says what the operator or the user should do.
 func (s *scope) reportRisk(next string) {
 	reason := reasonMajorityOnOneNode
-	if s.risk.Level == placement.LevelZone {
+	if s.placementRisk.Level == placement.LevelZone {
 		reason = reasonMajorityInOneZone
 	}
-	s.redundant = new(conditions.False(reason, s.risk.String()+" "+next))
+	s.redundant = new(conditions.False(reason, s.placementRisk.String()+" "+next))
 }
 
 // redundant returns the Redundant condition. If this reconcile has not assessed the pods' placement, it returns the stored

@@ -14,9 +14,9 @@ import (
 // schedules another check.
 func (r *Reconciler) podMonitor(ctx context.Context, s *scope) (err error) {
 	if resource.WantsPodMonitor(s.cluster) {
-		_, err = r.foreign.Apply(ctx, s.cluster, resource.PodMonitor(s.cluster), r.Resync)
+		_, err = r.thirdPartyApplier.Apply(ctx, s.cluster, resource.PodMonitor(s.cluster), r.Resync)
 	} else {
-		err = r.foreign.Remove(ctx, s.cluster, resource.PodMonitorKind, client.ObjectKey{
+		err = r.thirdPartyApplier.Remove(ctx, s.cluster, resource.PodMonitorKind, client.ObjectKey{
 			Namespace: s.name.Namespace, Name: resource.PodMonitorName(s.name.Name)})
 	}
 	var missing *ssa.KindMissingError

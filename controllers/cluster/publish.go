@@ -43,7 +43,7 @@ func (r *Reconciler) publishSnapshot(ctx context.Context, s *scope) error {
 	}
 	// Record the snapshot before writing it, because a router may report the new hash before the API server has responded.
 	r.recordPublished(s, compiled)
-	s.memory.scale.published = s.memory.scale.published.WithRouters(s.memory.routers)
+	s.memory.scale.published = s.memory.scale.published.WithRouters(s.memory.clusterSize)
 	// Write the credentials first, so that a principal can log in as soon as a router loads its realm.
 	if err := r.publishCredentials(ctx, s); err != nil {
 		return err
@@ -207,7 +207,7 @@ func (r *Reconciler) partsToMount(ctx context.Context, s *scope, image string) (
 		return 0, fmt.Errorf("reading StatefulSet %s: %w", name, err)
 	}
 	if applied := appliedTraits(set); applied.Image == image {
-		return applied.Parts, nil
+		return applied.SnapshotParts, nil
 	}
 	return v1alpha1.MaxSnapshotParts, nil
 }

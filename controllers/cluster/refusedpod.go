@@ -37,7 +37,7 @@ func (r *Reconciler) checkMissingPods(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	if set == nil || unobserved(set) || int32(len(s.pods)) >= sizeOf(set) {
+	if set == nil || isGenerationUnobserved(set) || int32(len(s.pods)) >= sizeOf(set) {
 		*m = missingPods{}
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 // StatefulSet replaces such a pod at once, and the cause disappears with it.
 type rejectedPod struct {
 	name, revision string
-	number         int
+	ordinal        int
 	// problem contains the kubelet's reason and message for the rejection.
 	problem string
 }
@@ -27,7 +27,7 @@ func (r *Reconciler) checkRejectedPods(ctx context.Context, s *scope) error {
 	if err != nil {
 		return err
 	}
-	s.memory.rejected = rejectedPodOf(s, set)
+	s.memory.rejectedPod = rejectedPodOf(s, set)
 	return nil
 }
 
@@ -38,14 +38,14 @@ func rejectedPodOf(s *scope, set *appsv1.StatefulSet) *rejectedPod {
 	if set == nil {
 		return nil
 	}
-	if last := s.memory.rejected; last != nil && !last.isOver(set, s.pods) {
+	if last := s.memory.rejectedPod; last != nil && !last.isObsolete(set, s.pods) {
 		return last
 	}
 	for i := range s.pods {
 		pod := &s.pods[i]
-		if isRejected(pod) && !isOutdated(set, pod) && !surplus(s, pod, sizeOf(set)) {
+		if isRejected(pod) && !isOutdated(set, pod) && !isBeyondReplicas(s, pod, sizeOf(set)) {
 			number, _ := ordinal(s, pod)
-			return &rejectedPod{name: pod.Name, revision: set.Status.UpdateRevision, number: number,
+			return &rejectedPod{name: pod.Name, revision: set.Status.UpdateRevision, ordinal: number,
 				problem: fmt.Sprintf("the kubelet rejects it (%s): %s", pod.Status.Reason, sentence(pod.Status.Message))}
 		}
 	}
@@ -57,10 +57,10 @@ func isRejected(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodFailed && strings.HasPrefix(pod.Status.Message, "Pod was rejected")
 }
 
-// isOver reports whether the rejection no longer applies: the StatefulSet has a new template or fewer replicas, or the
+// isObsolete reports whether the rejection no longer applies: the StatefulSet has a new template or fewer replicas, or the
 // replacement pod is running or has a different problem.
-func (p *rejectedPod) isOver(set *appsv1.StatefulSet, pods []corev1.Pod) bool {
-	if p.revision != set.Status.UpdateRevision || p.number >= int(sizeOf(set)) {
+func (p *rejectedPod) isObsolete(set *appsv1.StatefulSet, pods []corev1.Pod) bool {
+	if p.revision != set.Status.UpdateRevision || p.ordinal >= int(sizeOf(set)) {
 		return true
 	}
 	return slices.ContainsFunc(pods, func(pod corev1.Pod) bool {

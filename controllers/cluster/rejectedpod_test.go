@@ -26,14 +26,14 @@ func TestRejectedPodIsNamedAtOnceAndStallsLater(t *testing.T) {
 		set := &appsv1.StatefulSet{}
 		set.Spec.Replicas = new(int32(1 + len(old)))
 		set.Status.UpdateRevision = "new"
-		s := &scope{name: types.NamespacedName{Name: "demo"}, cluster: &v1alpha1.WampCluster{}, memory: &memory{}}
+		s := &scope{name: types.NamespacedName{Name: "demo"}, cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}}
 		for minute := range 7 {
 			passed := time.Duration(minute) * time.Minute
 			s.now = time.Unix(1000, 0).Add(passed)
 			s.pods = slices.Concat(cycle[minute%len(cycle)], old)
-			s.memory.rejected = rejectedPodOf(s, set)
+			s.memory.rejectedPod = rejectedPodOf(s, set)
 			s.decision = decide(new(Reconciler).rolloutView(s, set))
-			o := observation{desired: sizeOf(set), outdated: len(old), decision: s.decision, rejected: s.memory.rejected}
+			o := observation{desired: sizeOf(set), outdated: len(old), decision: s.decision, rejected: s.memory.rejectedPod}
 			o.blocker = s.trackBlocker(findBlocker(s, len(old), nil))
 			if !strings.Contains(progressing(o).Message, "SysctlForbidden") || stalled(o).IsTrue() != (passed >= stallTimeout) {
 				t.Fatalf("after %s with %d old pods: %+v and %+v", passed, len(old), progressing(o), stalled(o))

@@ -33,20 +33,20 @@ type capacityCheck struct {
 // planRepair decides whether to move a router off a node or zone that has too many, and explains the outcome in the
 // Redundant condition. It clears s.placementRisk.PodToEvict if no router is to be moved.
 func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
-	if s.risk.Move == nil {
-		s.reportRisk(s.risk.Obstacle)
+	if s.placementRisk.PodToEvict == nil {
+		s.reportRisk(s.placementRisk.Obstacle)
 		return
 	}
 	switch obstacle := r.repairObstacle(ctx, s, r.Resync); {
 	case obstacle != "":
 		s.reportRisk(obstacle)
-		s.risk.Move = nil
+		s.placementRisk.PodToEvict = nil
 	case s.cluster.Spec.Paused || s.cluster.Spec.PlacementRepair == v1alpha1.PlacementRepairNone:
 		s.reportRisk(fmt.Sprintf("Another %s is free, but spec.placementRepair or spec.paused keeps the operator from moving a router: delete pod %s.",
-			s.risk.Level, s.risk.Move.Name))
-		s.risk.Move = nil
+			s.placementRisk.Level, s.placementRisk.PodToEvict.Name))
+		s.placementRisk.PodToEvict = nil
 	default:
-		s.reportRisk(fmt.Sprintf("The operator replaces %s when all routers are ready.", s.risk.Move.Name))
+		s.reportRisk(fmt.Sprintf("The operator replaces %s when all routers are ready.", s.placementRisk.PodToEvict.Name))
 	}
 }
 
@@ -55,7 +55,7 @@ func (r *Reconciler) planRepair(ctx context.Context, s *scope) {
 // continues and publishes the snapshot.
 func (r *Reconciler) repairObstacle(ctx context.Context, s *scope, maxAge time.Duration) string {
 	last := &s.memory.repairCheck
-	targets := s.risk.Fingerprint()
+	targets := s.placementRisk.Fingerprint()
 	if last.inputs == targets && s.now.Sub(last.at) < maxAge {
 		return last.obstacle.Message
 	}
@@ -67,7 +67,7 @@ func (r *Reconciler) repairObstacle(ctx context.Context, s *scope, maxAge time.D
 	}
 	obstacle := ""
 	if err == nil {
-		obstacle, err = placement.FindRoom(bounded, r.uncached(), set, s.risk)
+		obstacle, err = placement.CheckCapacity(bounded, r.uncached(), set, s.placementRisk)
 	}
 	if err != nil {
 		obstacle = "The operator moves no router until it knows which nodes have room: " + sentence(err.Error())
@@ -84,26 +84,26 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 		return err
 	}
 	history := placement.ParseHistory(set.Annotations)
-	if s.risk == nil || s.risk.Move == nil {
-		s.memory.repairable.reset()
+	if s.placementRisk == nil || s.placementRisk.PodToEvict == nil {
+		s.memory.readyToMoveTimer.reset()
 		switch {
 		case !redundant(s).IsTrue():
 		case history.Expired(s.now):
 			return r.writeRepairs(ctx, set, nil)
-		case history != history.Succeeded():
-			return r.writeRepairs(ctx, set, new(history.Succeeded()))
+		case history != history.AfterSuccess():
+			return r.writeRepairs(ctx, set, new(history.AfterSuccess()))
 		}
 		return nil
 	}
-	pod := s.risk.Move
-	if history.LastRepairFailed(s.risk) {
-		s.reportRisk(fmt.Sprintf("The scheduler did not choose a better %s for the last pod that the operator replaced. It tries again when the nodes change.", s.risk.Level))
+	pod := s.placementRisk.PodToEvict
+	if history.LastRepairFailed(s.placementRisk) {
+		s.reportRisk(fmt.Sprintf("The scheduler did not choose a better %s for the last pod that the operator replaced. It tries again when the nodes change.", s.placementRisk.Level))
 		return nil
 	}
-	next, allowed := history.Next(pod.UID)
+	next, allowed := history.NextEvictionTime(pod.UID)
 	if !allowed {
 		s.reportRisk(fmt.Sprintf("The operator has replaced a router %d times, and has given up: make room on another %s, and delete pod %s.",
-			history.Repairs, s.risk.Level, pod.Name))
+			history.Repairs, s.placementRisk.Level, pod.Name))
 		return nil
 	}
 	if s.now.Before(next) {
@@ -114,10 +114,10 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 
 	view := r.rolloutView(s, set)
 	unsettled := func(p rolloutPod) bool { return p.outdated || p.surplus || p.stopping || !p.ready }
-	settled := !unobserved(set) && len(view.pods) == view.desired && !slices.ContainsFunc(view.pods, unsettled)
+	settled := !isGenerationUnobserved(set) && len(view.pods) == view.desired && !slices.ContainsFunc(view.pods, unsettled)
 	// Wait a moment after all pods are ready. If nodes are being drained one after another, the next drain then begins
 	// first.
-	if !s.hasLasted(&s.memory.repairable, settled, gracePeriod) {
+	if !s.hasLasted(&s.memory.readyToMoveTimer, settled, gracePeriod) {
 		return nil
 	}
 	for i := range view.pods {
@@ -136,13 +136,13 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	// Record the attempt before the eviction, so that an operator that crashes after each eviction does not repeat it
 	// forever.
 	if history.Pod != pod.UID {
-		err = r.writeRepairs(ctx, set, new(history.With(s.risk, s.now)))
+		err = r.writeRepairs(ctx, set, new(history.WithEviction(s.placementRisk, s.now)))
 		if err != nil {
 			return err
 		}
 	}
 	move.reason = reasonMovingRouter
-	move.message = fmt.Sprintf("Replacing pod %s, so that it starts on another %s. %s", pod.Name, s.risk.Level, s.risk)
+	move.message = fmt.Sprintf("Replacing pod %s, so that it starts on another %s. %s", pod.Name, s.placementRisk.Level, s.placementRisk)
 	s.decision = move
 	err = r.stopPod(ctx, s, pod, false)
 	if s.decision.action == actionWait {

@@ -46,9 +46,9 @@ type rollout struct {
 	evictionRefusedSince time.Time
 	// capacity caches the last check of whether a router's replacement pod could be created and scheduled.
 	capacity capacityCheck
-	// trialIdle measures how long this WampCluster has waited while no other WampCluster was trying out the new default
+	// noCanaryTimer measures how long this WampCluster has waited while no other WampCluster was trying out the new default
 	// image.
-	trialIdle conditionTimer
+	noCanaryTimer conditionTimer
 	// outage measures how long pods have existed without any being ready. Replacing a pod restarts it.
 	outage conditionTimer
 	// blocked measures how long the same cause has blocked the routers, which decides when the WampCluster is Stalled.
@@ -103,15 +103,17 @@ func (s *scope) isStale(set *appsv1.StatefulSet) bool {
 	return set.UID == s.memory.appliedUID && set.Generation < s.memory.appliedGeneration
 }
 
-// unobserved reports whether the StatefulSet controller has yet to process the latest generation. Until it has, the status
+// isGenerationUnobserved reports whether the StatefulSet controller has yet to process the latest generation. Until it has, the status
 // does not show which pods have the current template.
-func unobserved(set *appsv1.StatefulSet) bool { return set.Status.ObservedGeneration < set.Generation }
+func isGenerationUnobserved(set *appsv1.StatefulSet) bool {
+	return set.Status.ObservedGeneration < set.Generation
+}
 
 // replacePods performs the next step of a rolling update: it evicts or deletes one outdated pod, or records in s.decision
 // why it waits.
 func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
-	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) || unobserved(set) {
+	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) || isGenerationUnobserved(set) {
 		return err
 	}
 	view := r.rolloutView(s, set)
@@ -120,7 +122,7 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 		return nil
 	}
 	pod := &s.pods[slices.IndexFunc(s.pods, func(pod corev1.Pod) bool { return pod.UID == s.decision.uid })]
-	untried, err := r.isUntried(ctx, s, set)
+	untried, err := r.usesUntestedImage(ctx, s, set)
 	if err != nil {
 		return err
 	}
@@ -130,7 +132,7 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 		defer r.trials.startMu.Unlock()
 	}
 	if untried && s.decision.needsStartChecks {
-		view.trial, err = r.awaitedTrial(ctx, s)
+		view.canaryCluster, err = r.canaryToWaitFor(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -157,9 +159,9 @@ func (r *Reconciler) replacePods(ctx context.Context, s *scope) error {
 func (r *Reconciler) recheckAfter(s *scope) time.Duration {
 	switch s.decision.reason {
 	case reasonImageTrial:
-		return trialWait
+		return canaryPollInterval
 	case reasonImageTrialFailed:
-		return failedTrialWait
+		return failedCanaryPollInterval
 	}
 	return max(settleDelay, capacityCheckInterval-r.Now().Sub(s.memory.rollout.capacity.at))
 }
@@ -229,7 +231,7 @@ func (r *Reconciler) stopPod(ctx context.Context, s *scope, pod *corev1.Pod, for
 	// update waits for such a short refusal to end.
 	if wait != nil && (!force || wait.isRoutine()) {
 		s.decision = *wait
-		s.requeueAfter(budgetWait)
+		s.requeueAfter(evictionRetryDelay)
 		return nil
 	}
 	if d.action == actionRemove || wait != nil {
@@ -267,7 +269,7 @@ func (r *Reconciler) rolloutView(s *scope, set *appsv1.StatefulSet) rolloutView 
 		listenerProblem: s.listenerProblem,
 		set:             set.Name,
 		createError:     s.createError,
-		rejected:        s.memory.rejected,
+		rejected:        s.memory.rejectedPod,
 
 		forced:       isForced(s, set),
 		forceAdvice:  forceAdvice(s, set),
@@ -302,12 +304,12 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		name:       pod.Name,
 		uid:        pod.UID,
 		outdated:   isOutdated(set, pod),
-		surplus:    surplus(s, pod, sizeOf(set)),
+		surplus:    isBeyondReplicas(s, pod, sizeOf(set)),
 		stopping:   stopped || !pod.DeletionTimestamp.IsZero(),
 		ready:      isReady(pod),
 		running:    routerRuns(pod),
 		hasRun:     routerHasRun(pod),
-		markedLost: lostrouters.Marked(pod) && !isLostToMostNodes(s, pod),
+		markedLost: lostrouters.IsMarkedLost(pod) && !isUnreachableFromMostNodes(s, pod),
 		problem:    text,
 		stateKnown: replica.Believed && replica.State != nil,
 		stateError: strings.TrimRight(replica.Trouble, "."),
@@ -334,7 +336,7 @@ func isOutdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
 }
 
 // isBeyondReplicas reports whether pod would not be part of the StatefulSet if its spec.replicas were size.
-func surplus(s *scope, pod *corev1.Pod, size int32) bool {
+func isBeyondReplicas(s *scope, pod *corev1.Pod, size int32) bool {
 	number, own := ordinal(s, pod)
 	return !own || number >= int(size)
 }

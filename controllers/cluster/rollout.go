@@ -107,9 +107,9 @@ type rolloutView struct {
 	// only after decide has selected a pod and set decision.needsStartChecks. They can keep that pod from being stopped, but
 	// never cause another pod to be selected.
 
-	// trial is the other WampCluster that must try out defaultImage before this one uses it, or nil.
-	trial        *trial.Cluster
-	defaultImage string
+	// canaryCluster is the other WampCluster that must try out defaultImage before this one uses it, or nil.
+	canaryCluster *trial.Cluster
+	defaultImage  string
 	// obstacle says why the selected pod's replacement could not be created or scheduled. It is zero if it could.
 	obstacle placement.Obstacle
 }
@@ -218,8 +218,8 @@ func (v rolloutView) unlessBlocked(p rolloutPod, stop decision) decision {
 		return stop
 	case preventsStart(v.listenerProblem):
 		return decision{action: actionWait, reason: v.listenerProblem.Reason, message: v.listenerProblem.Message}
-	case v.trial != nil && (p.ready || v.trial.State == trial.Failed):
-		return v.awaitTrial(p)
+	case v.canaryCluster != nil && (p.ready || v.canaryCluster.State == trial.Failed):
+		return v.awaitCanary(p)
 	case v.obstacle.Uncertain && v.longOutage && mayOverride:
 		return stop
 	case v.obstacle.Message != "":
@@ -240,16 +240,16 @@ func (v rolloutView) hasAllPods() bool {
 	return present >= v.desired
 }
 
-// awaitTrial returns the decision to keep p while another WampCluster tries out the new default image, or after the image
+// awaitCanary returns the decision to keep p while another WampCluster tries out the new default image, or after the image
 // has failed there.
-func (v rolloutView) awaitTrial(p rolloutPod) decision {
-	if v.trial.State != trial.Failed {
+func (v rolloutView) awaitCanary(p rolloutPod) decision {
+	if v.canaryCluster.State != trial.Failed {
 		return p.wait(reasonImageTrial,
-			"The update waits until WampCluster %s has tried the new default image %s on one router.", v.trial.Name, v.defaultImage)
+			"The update waits until WampCluster %s has tried the new default image %s on one router.", v.canaryCluster.Name, v.defaultImage)
 	}
 	wait := p.wait(reasonImageTrialFailed,
 		"The new default image %s has failed in WampCluster %s: %s Provide a working image, or roll the operator back. %s",
-		v.defaultImage, v.trial.Name, v.trial.Failure, v.forceAdvice)
+		v.defaultImage, v.canaryCluster.Name, v.canaryCluster.Failure, v.forceAdvice)
 	wait.needsUser = true
 	return wait
 }

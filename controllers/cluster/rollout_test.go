@@ -256,9 +256,9 @@ func TestWhenAnUnreadyPodStays(t *testing.T) {
 			v.pods[1].problem = "cannot pull the image"
 		}
 		if failedTrial {
-			v.trial = &trial.Cluster{State: trial.Failed}
+			v.canaryCluster = &trial.Cluster{State: trial.Failed}
 		} else if has(7) {
-			v.trial = &trial.Cluster{State: trial.Running}
+			v.canaryCluster = &trial.Cluster{State: trial.Running}
 		}
 		if refused {
 			v.obstacle = placement.Obstacle{Message: "refused", Uncertain: has(8)}
@@ -293,7 +293,7 @@ func TestLongOutageAllowsOneReplacement(t *testing.T) {
 	other := pod.DeepCopy()
 	other.Name = "demo-1"
 	r := &Reconciler{Client: fake.NewClientBuilder().WithObjects(pod, other).Build(), Watcher: &routerstate.Watcher{}}
-	s := &scope{name: types.NamespacedName{Name: "demo"}, memory: &memory{}, now: time.Unix(1000, 0), decision: decision{action: actionRemove}}
+	s := &scope{name: types.NamespacedName{Name: "demo"}, memory: &clusterState{}, now: time.Unix(1000, 0), decision: decision{action: actionRemove}}
 	s.memory.rollout.stopped = map[types.UID]bool{}
 	expect := func(passed time.Duration, want bool) {
 		t.Helper()

@@ -35,13 +35,13 @@ type scaleState struct {
 	// sizeChangePending is true from a change of the cluster size (the number of routers among which a majority is counted) until
 	// the routers have loaded the snapshot with the new size.
 	sizeChangePending bool
-	// podsWithSize is the set of pods whose routers have confirmed that they count their majority among confirmedSize
+	// podsWithConfirmedSize is the set of pods whose routers have confirmed that they count their majority among confirmedSize
 	// routers. A pod stays in the set when it becomes unreachable, because its router keeps using that number.
-	podsWithSize  map[types.UID]bool
-	confirmedSize int32
-	// lastJoined measures how long the newest router has been connected to the others without being among the routers from
+	podsWithConfirmedSize map[types.UID]bool
+	confirmedSize         int32
+	// newestRouterJoinedTimer measures how long the newest router has been connected to the others without being among the routers from
 	// which the majority is computed.
-	lastJoined conditionTimer
+	newestRouterJoinedTimer conditionTimer
 }
 
 // voteDelay is the time after which a new router is assumed to have voted in the elections of all active callees. A router
@@ -61,26 +61,26 @@ func (r *Reconciler) planScaling(ctx context.Context, s *scope) error {
 	}
 	desired := int(resource.Replicas(s.cluster))
 	if s.cluster.Spec.PartitionPolicy != v1alpha1.PartitionMajority {
-		s.step = scaling.Step{Size: desired}
+		s.scalingStep = scaling.Step{Size: desired}
 		return nil
 	}
 	m := &s.memory.scale
 	recordPodsWithSize(s)
 	state := scaling.State{
-		Desired:    desired,
-		Size:       int(m.size),
-		Count:      int(s.memory.routers),
-		Announcing: m.sizeChangePending,
-		Pods:       scalingPods(s),
+		Desired:                desired,
+		Size:                   int(m.size),
+		Count:                  int(s.memory.clusterSize),
+		ClusterSizePropagating: m.sizeChangePending,
+		Pods:                   scalingPods(s),
 	}
-	isNew := func(p scaling.Pod) bool { return p.Number >= state.Count && p.Joined }
-	state.LastHasVoted = s.hasLasted(&m.lastJoined, slices.ContainsFunc(state.Pods, isNew), voteDelay)
-	if set != nil && (unobserved(set) || sizeOf(set) != m.size) {
-		state.Unsettled = int(max(sizeOf(set), set.Status.Replicas))
+	isNew := func(p scaling.Pod) bool { return p.Ordinal >= state.Count && p.Joined }
+	state.NewestRouterHasVoted = s.hasLasted(&m.newestRouterJoinedTimer, slices.ContainsFunc(state.Pods, isNew), voteDelay)
+	if set != nil && (isGenerationUnobserved(set) || sizeOf(set) != m.size) {
+		state.MaxPodsDuringResize = int(max(sizeOf(set), set.Status.Replicas))
 	}
-	s.step = scaling.Next(state)
-	changed := s.step.Count != state.Count && state.Count != 0
-	m.sizeChangePending = changed || m.sizeChangePending && s.step.Wait != scaling.Done
+	s.scalingStep = scaling.Next(state)
+	changed := s.scalingStep.Count != state.Count && state.Count != 0
+	m.sizeChangePending = changed || m.sizeChangePending && s.scalingStep.Wait != scaling.Done
 	return nil
 }
 
@@ -92,10 +92,10 @@ func recordPodsWithSize(s *scope) {
 		pod := &s.pods[i]
 		replica := s.view.Replicas[pod.Name]
 		current := hasState(replica) && s.memory.compiled != nil && replica.State.Documents.Hash == s.memory.compiled.Hash
-		informed[pod.UID] = current || m.podsWithSize[pod.UID] && m.confirmedSize == s.memory.routers
+		informed[pod.UID] = current || m.podsWithConfirmedSize[pod.UID] && m.confirmedSize == s.memory.clusterSize
 	}
-	m.podsWithSize = informed
-	m.confirmedSize = s.memory.routers
+	m.podsWithConfirmedSize = informed
+	m.confirmedSize = s.memory.clusterSize
 }
 
 // restoreScale initializes the scaling state from the StatefulSet and the published snapshot, so that a restarted operator
@@ -110,7 +110,7 @@ func (r *Reconciler) restoreScale(ctx context.Context, s *scope, set *appsv1.Sta
 	}
 	if parts[0] != nil {
 		s.memory.scale.published = clusterSizeIn([]byte(parts[0].Data[resource.SnapshotFile]))
-		s.memory.routers = s.memory.scale.published.Routers
+		s.memory.clusterSize = s.memory.scale.published.Routers
 	}
 	if set != nil {
 		s.memory.scale.size = sizeOf(set)
@@ -143,10 +143,10 @@ func sizeOf(set *appsv1.StatefulSet) int32 {
 // size returns the number of replicas to apply to the StatefulSet. It returns the previous number until the snapshot has
 // been compiled with s.scalingStep.Count, the number of routers among which a majority is counted.
 func (s *scope) size() int32 {
-	if s.step.Count != 0 && int32(s.step.Count) != s.memory.routers {
+	if s.scalingStep.Count != 0 && int32(s.scalingStep.Count) != s.memory.clusterSize {
 		return s.memory.scale.size
 	}
-	return int32(s.step.Size)
+	return int32(s.scalingStep.Size)
 }
 
 // ordinal returns the StatefulSet ordinal in a pod's name. It reports false if the name does not belong to the routers'
@@ -167,13 +167,13 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 		}
 		replica := s.view.Replicas[pod.Name]
 		p := scaling.Pod{
-			Name:      pod.Name,
-			Number:    number,
-			Scheduled: pod.Spec.NodeName != "",
-			Runs:      routerRuns(pod) || hasState(replica), // a router may report before its pod's status shows it running
-			Current:   s.memory.scale.podsWithSize[pod.UID],
-			Stopping:  !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
-			Lost:      lostrouters.Lost(pod) || isOverdue(pod, s.now),
+			Name:                 pod.Name,
+			Ordinal:              number,
+			Scheduled:            pod.Spec.NodeName != "",
+			Runs:                 routerRuns(pod) || hasState(replica), // a router may report before its pod's status shows it running
+			HasLatestClusterSize: s.memory.scale.podsWithConfirmedSize[pod.UID],
+			Stopping:             !pod.DeletionTimestamp.IsZero() || s.memory.rollout.stopped[pod.UID],
+			Lost:                 lostrouters.Lost(pod) || isOverdue(pod, s.now),
 		}
 		// An unreachable router is assumed to serve while its pod is Ready, because the operator itself may be cut off.
 		p.Serves = !p.Stopping && isReady(pod)
@@ -191,27 +191,27 @@ func scalingPods(s *scope) (pods []scaling.Pod) {
 
 // scalingWait returns a decision that explains why the next scaling step has to wait. It is zero when scaling is done.
 func scalingWait(s *scope) decision {
-	if s.step.Wait == scaling.Done {
+	if s.scalingStep.Wait == scaling.Done {
 		return decision{}
 	}
 	reason, why := ReasonRollingOut, ""
-	switch s.step.Wait {
-	case scaling.Join:
-		why = fmt.Sprintf("Router %s-%d counts when it has joined.", resource.StatefulSetName(s.name.Name), s.step.Size-1)
-	case scaling.Stop:
+	switch s.scalingStep.Wait {
+	case scaling.WaitForJoin:
+		why = fmt.Sprintf("Router %s-%d counts when it has joined.", resource.StatefulSetName(s.name.Name), s.scalingStep.Size-1)
+	case scaling.WaitForStop:
 		why = "A router is being stopped."
-	case scaling.Majority:
+	case scaling.WaitForMajority:
 		reason = ReasonMajorityAtRisk
-		why = fmt.Sprintf("Stopping %s would lose the majority, because other routers are not ready.", s.step.Pod)
-	case scaling.Quorum:
+		why = fmt.Sprintf("Stopping %s would lose the majority, because other routers are not ready.", s.scalingStep.Pod)
+	case scaling.WaitForOutdatedRouters:
 		reason, why = quorumWait(s)
-	case scaling.LastLost:
+	case scaling.NewestRouterLost:
 		reason = ReasonMajorityAtRisk
-		why = fmt.Sprintf("Router %s is lost before it counts, and the others would lose the majority if it did.", s.step.Pod)
-	case scaling.Snapshot:
-		reason, why = snapshotWait(s.step.Pod, s)
+		why = fmt.Sprintf("Router %s is lost before it counts, and the others would lose the majority if it did.", s.scalingStep.Pod)
+	case scaling.WaitForSnapshot:
+		reason, why = snapshotWait(s.scalingStep.Pod, s)
 	}
-	progress := fmt.Sprintf("Scaling to %d routers, one at a time: the majority is counted among %d. ", resource.Replicas(s.cluster), s.step.Count)
+	progress := fmt.Sprintf("Scaling to %d routers, one at a time: the majority is counted among %d. ", resource.Replicas(s.cluster), s.scalingStep.Count)
 	return decision{action: actionWait, reason: reason, message: progress + why}
 }
 
@@ -221,7 +221,7 @@ func quorumWait(s *scope) (reason, why string) {
 	reason = ReasonRollingOut
 	var names []string
 	for _, p := range scalingPods(s) {
-		if !p.MayHaveOldCount() {
+		if !p.MayHaveOldClusterSize() {
 			continue
 		}
 		names = append(names, p.Name)

@@ -55,8 +55,8 @@ func (c *secretCache) restore(published snapshot.Secrets) {
 	}
 }
 
-// changed records a change that the watch reported, and reports whether the Secret has to be read again.
-func (c *secretCache) changed(change secrets.Change) bool {
+// recordChange records a change that the watch reported, and reports whether the Secret has to be read again.
+func (c *secretCache) recordChange(change secrets.Change) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last, known := c.secrets[change.Secret]

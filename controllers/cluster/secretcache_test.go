@@ -14,7 +14,7 @@ import (
 func TestSecretCache(t *testing.T) {
 	c := &secretCache{}
 	name := types.NamespacedName{Namespace: "apps", Name: "people"}
-	change := func(version string) bool { return c.changed(secrets.Change{Secret: name, Version: version}) }
+	change := func(version string) bool { return c.recordChange(secrets.Change{Secret: name, Version: version}) }
 	update := func(version string, changes int, keys ...string) {
 		c.update(map[types.NamespacedName][]string{name: keys}, map[types.NamespacedName]cachedSecret{
 			name: {secret: snapshot.Secret{Values: map[string][]byte{"alice": []byte(version)}}, keys: keys, version: version, changes: changes}})

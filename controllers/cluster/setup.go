@@ -36,7 +36,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		r.Resync = time.Minute
 	}
 	r.applier = &ssa.Applier{Client: r.Client, Live: r.Live}
-	r.foreign = &ssa.Foreign{Client: r.Client, Live: r.Live, Every: r.Resync, Now: r.Now}
+	r.thirdPartyApplier = &ssa.Foreign{Client: r.Client, Live: r.Live, Every: r.Resync, Now: r.Now}
 	api, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Owns(&corev1.ServiceAccount{}).
 		Owns(&policyv1.PodDisruptionBudget{}).
 		Owns(&networkingv1.NetworkPolicy{}).
-		Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(requestsForWinners)).
+		Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(requestsForConflictWinners)).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(requestsForPod)).
 		Watches(&v1alpha1.WampRealm{}, handler.EnqueueRequestsFromMapFunc(r.requestsForRealm), attached).
 		Watches(&v1alpha1.WampProcedure{}, handler.EnqueueRequestsFromMapFunc(r.requestsForProcedure), attached).
@@ -109,7 +109,7 @@ func (r *Reconciler) requestRecompile(cluster types.NamespacedName) []ctrl.Reque
 	if watched := r.Namespaces.Watched; len(watched) > 0 && !slices.Contains(watched, cluster.Namespace) {
 		return nil // the cache fails for an unwatched namespace, so the reconcile would be retried forever
 	}
-	r.memoryStore.markDirty(cluster)
+	r.clusterStateStore.markDirty(cluster)
 	return []ctrl.Request{{NamespacedName: cluster}}
 }
 
@@ -135,7 +135,7 @@ func (r *Reconciler) requestsForNamespace(ctx context.Context, namespace client.
 func (r *Reconciler) secretSource() source.Source {
 	return source.Func(func(_ context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
 		r.Secrets.Subscribe(func(cluster types.NamespacedName, change secrets.Change) {
-			if r.memoryStore.secretChanged(cluster, change, r.Now()) {
+			if r.clusterStateStore.secretChanged(cluster, change, r.Now()) {
 				queue.Add(ctrl.Request{NamespacedName: cluster})
 			}
 		})

@@ -67,7 +67,7 @@ func TestAdviceFitsTheCause(t *testing.T) {
 
 // The grace period begins with the difference, however long the routers have agreed before.
 func TestBriefDifferenceIsNotReported(t *testing.T) {
-	s := &scope{memory: &memory{}, now: time.Now()}
+	s := &scope{memory: &clusterState{}, now: time.Now()}
 	for _, step := range []struct {
 		after      time.Duration
 		seen, want string

@@ -43,8 +43,8 @@ func findBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
 		return &blocker{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, timeout: stallTimeout}
 	case updating && !d.isRoutine() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey:
 		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout}
-	case s.memory.rejected != nil:
-		return &blocker{reason: ReasonRouterBroken, message: s.memory.rejected.message(), timeout: stallTimeout}
+	case s.memory.rejectedPod != nil:
+		return &blocker{reason: ReasonRouterBroken, message: s.memory.rejectedPod.message(), timeout: stallTimeout}
 	}
 	for i := range s.pods {
 		pod := &s.pods[i]

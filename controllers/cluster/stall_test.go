@@ -49,7 +49,7 @@ func TestWhenAHoldStalls(t *testing.T) {
 		"a pod is not ready":      {decision: wait(ReasonRouterStarting, false), pods: []corev1.Pod{{}}, after: stallTimeout, reason: "RouterStarting"},
 		"the last pod has no fit": {pods: []corev1.Pod{unschedulablePod()}, after: stallTimeout, reason: "RouterBroken"},
 	} {
-		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &memory{}, decision: test.decision, pods: test.pods}
+		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{}, decision: test.decision, pods: test.pods}
 		at := func(passed time.Duration) conditions.State {
 			s.now = start.Add(passed)
 			return stalled(observation{blocker: s.trackBlocker(findBlocker(s, 1, test.lost))})
@@ -68,7 +68,7 @@ func TestWhenAHoldStalls(t *testing.T) {
 			t.Errorf("%s: %+v after %s, want the reason %s", name, got, test.after, test.reason)
 		}
 
-		s.memory = &memory{}
+		s.memory = &clusterState{}
 		s.cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionStalled, Status: metav1.ConditionTrue, Reason: test.reason}}
 		if !at(test.after).IsTrue() {
 			t.Errorf("%s: a restart of the operator ends the stall", name)

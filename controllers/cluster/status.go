@@ -35,7 +35,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 		Version:            routerVersions(o, cluster.Status.Version),
 		SnapshotHash:       o.hash,
 	}
-	if o.unobserved {
+	if o.generationUnobserved {
 		out.UpdatedReplicas = min(cluster.Status.UpdatedReplicas, out.Replicas)
 	}
 	if compiled := s.memory.compiled; compiled != nil {
@@ -158,7 +158,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		pendingCertificate: s.pendingCertificate,
 		listenerProblem:    s.listenerProblem,
 		createError:        s.createError,
-		rejected:           s.memory.rejected,
+		rejected:           s.memory.rejectedPod,
 
 		rotation:    s.rotation,
 		keyMismatch: s.keyMismatch,
@@ -176,7 +176,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 		o.hash = s.memory.compiled.Hash
 	}
 	if set, err := r.statefulSet(ctx, s); err == nil && set != nil {
-		o.unobserved = unobserved(set) || s.isStale(set)
+		o.generationUnobserved = isGenerationUnobserved(set) || s.isStale(set)
 		o.updated, o.outdated = countByTemplate(s, set)
 	}
 	o.decision = s.decision
@@ -186,7 +186,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	o.refusedObjects = refusedObjects(s)
 	o.disagreement = s.afterGracePeriod(s.disagreement())
 	o.joinOverdue = s.joinOverdue()
-	o.split = s.hasLasted(&s.memory.split, isSplit(s.view), lookupTimeout)
+	o.split = s.hasLasted(&s.memory.partitionTimer, isSplit(s.view), lookupTimeout)
 	if o.awaitsFirstReport() && s.cluster.Status.SnapshotHash == o.hash && s.cluster.Status.ObservedGeneration == s.cluster.Generation {
 		o.previous = map[string]conditions.State{}
 		for _, c := range s.cluster.Status.Conditions {
@@ -230,7 +230,7 @@ func countByTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated
 // afterGracePeriod returns the given status message about disagreeing routers once they have disagreed for gracePeriod, and
 // "" until then.
 func (s *scope) afterGracePeriod(disagreement string) string {
-	if !s.hasLasted(&s.memory.disagreeing, disagreement != "", gracePeriod) {
+	if !s.hasLasted(&s.memory.disagreementTimer, disagreement != "", gracePeriod) {
 		return ""
 	}
 	return disagreement

@@ -22,8 +22,8 @@ func TestUpdateIsIncompleteWhileTheCacheLacksIt(t *testing.T) {
 	}
 	r := &Reconciler{Client: clientWith(cached)}
 	for applied, want := range map[int64]bool{0: true, 1: true, 2: false} {
-		s := &scope{name: client.ObjectKeyFromObject(cached), cluster: &v1alpha1.WampCluster{}, memory: &memory{appliedGeneration: applied}}
-		got := ready(three(func(o *observation) { o.unobserved = r.observation(t.Context(), s).unobserved }))
+		s := &scope{name: client.ObjectKeyFromObject(cached), cluster: &v1alpha1.WampCluster{}, memory: &clusterState{appliedGeneration: applied}}
+		got := ready(three(func(o *observation) { o.generationUnobserved = r.observation(t.Context(), s).generationUnobserved }))
 		if got.IsTrue() != want {
 			t.Errorf("after applying generation %d, Ready is %+v", applied, got)
 		}

@@ -14,14 +14,14 @@ const (
 	throttleMax = 2 * time.Second
 )
 
-// wait returns how long the next compilation of the snapshot has to wait.
-func (p *throttle) wait(now time.Time) time.Duration {
+// remainingDelay returns how long the next compilation of the snapshot has to wait.
+func (p *throttle) remainingDelay(now time.Time) time.Duration {
 	return max(0, p.interval-now.Sub(p.last))
 }
 
-// done records that a snapshot was compiled at now. It doubles the interval up to throttleMax, or resets it after a quiet
+// recordCompilation records that a snapshot was compiled at now. It doubles the interval up to throttleMax, or resets it after a quiet
 // period.
-func (p *throttle) done(now time.Time) {
+func (p *throttle) recordCompilation(now time.Time) {
 	if now.Sub(p.last) > 2*throttleMax {
 		p.interval = throttleMin
 	} else {

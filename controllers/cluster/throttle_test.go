@@ -20,8 +20,8 @@ func TestPace(t *testing.T) {
 	var p throttle
 	compilations := 0
 	for range 5000 {
-		if p.wait(now) == 0 {
-			p.done(now)
+		if p.remainingDelay(now) == 0 {
+			p.recordCompilation(now)
 			compilations++
 		}
 		now = now.Add(20 * time.Millisecond)
@@ -30,11 +30,11 @@ func TestPace(t *testing.T) {
 		t.Errorf("%d compilations in 100 s of changes", compilations)
 	}
 	now = now.Add(5 * time.Second)
-	if wait := p.wait(now); wait != 0 {
+	if wait := p.remainingDelay(now); wait != 0 {
 		t.Errorf("a change after a pause waits %s", wait)
 	}
-	p.done(now)
-	if wait := p.wait(now); wait != throttleMin {
+	p.recordCompilation(now)
+	if wait := p.remainingDelay(now); wait != throttleMin {
 		t.Errorf("the one after it waits %s", wait)
 	}
 }
@@ -47,10 +47,10 @@ func TestNewGenerationIsNotPaced(t *testing.T) {
 		},
 	})}
 	for generation, want := range map[int64]error{1: nil, 2: errCompiling} {
-		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &memory{generation: 1, compiled: &snapshot.Snapshot{}}, now: time.Unix(1000, 0)}
+		s := &scope{cluster: &v1alpha1.WampCluster{}, memory: &clusterState{generation: 1, compiled: &snapshot.Snapshot{}}, now: time.Unix(1000, 0)}
 		s.cluster.Generation = generation
 		s.memory.dirty.Store(true)
-		s.memory.throttle.done(s.now)
+		s.memory.throttle.recordCompilation(s.now)
 		err := r.compileSnapshot(t.Context(), s)
 		if !errors.Is(err, want) {
 			t.Errorf("generation %d: got %v, want %v", generation, err, want)

@@ -34,8 +34,8 @@ const (
 // Polling intervals of a WampCluster that waits for another WampCluster to try out a new default image: while the trial
 // runs, and after it has failed.
 const (
-	trialWait       = time.Second
-	failedTrialWait = 10 * time.Second
+	canaryPollInterval       = time.Second
+	failedCanaryPollInterval = 10 * time.Second
 )
 
 // imageTrials coordinates the reconciles of all WampClusters, so that only one at a time tries out a new default image.
@@ -45,24 +45,24 @@ type imageTrials struct {
 	startMu sync.Mutex
 
 	mu sync.Mutex
-	// begun maps a WampCluster's UID to the time at which this process made it the canary for a new default image. The cache
+	// startedAt maps a WampCluster's UID to the time at which this process made it the canary for a new default image. The cache
 	// may not yet show the StatefulSet annotation that records this.
-	begun map[types.UID]time.Time
+	startedAt map[types.UID]time.Time
 }
 
 func (t *imageTrials) begin(cluster types.UID, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.begun == nil {
-		t.begun = map[types.UID]time.Time{}
+	if t.startedAt == nil {
+		t.startedAt = map[types.UID]time.Time{}
 	}
-	t.begun[cluster] = now.UTC().Truncate(time.Second)
+	t.startedAt[cluster] = now.UTC().Truncate(time.Second)
 }
 
 func (t *imageTrials) forget(cluster types.UID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.begun, cluster)
+	delete(t.startedAt, cluster)
 }
 
 // imageRecord returns which router images have worked in a WampCluster, and whether it is testing the default image as a
@@ -71,12 +71,12 @@ func (r *Reconciler) imageRecord(cluster *v1alpha1.WampCluster, set *appsv1.Stat
 	r.trials.mu.Lock()
 	defer r.trials.mu.Unlock()
 	record := trial.Parse(set.Annotations)
-	if since, begun := r.trials.begun[cluster.UID]; begun && !slices.Contains(record.Served, r.Image) {
-		record.Trying = r.Image
+	if since, begun := r.trials.startedAt[cluster.UID]; begun && !slices.Contains(record.WorkingImages, r.Image) {
+		record.CanaryImage = r.Image
 		record.Since = since
 	}
-	if record.Trying != r.Image {
-		return trial.Record{Served: record.Served}
+	if record.CanaryImage != r.Image {
+		return trial.Record{WorkingImages: record.WorkingImages}
 	}
 	return record
 }
@@ -95,7 +95,7 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	// changed it. Routers with a manually set image do not prove that the default image works.
 	mayBeEdited := image == r.Image && image != traitsOf(set).Image && set.Generation != s.memory.appliedGeneration
 	if image != "" && !mayBeEdited && slices.ContainsFunc(s.pods, serves) {
-		record = record.WithServed(image)
+		record = record.WithWorkingImage(image)
 	}
 	if reflect.DeepEqual(record, trial.Parse(set.Annotations)) {
 		return nil
@@ -112,12 +112,12 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 
 // isUpdated reports whether a pod is known to have the StatefulSet's template.
 func isUpdated(set *appsv1.StatefulSet, pod *corev1.Pod) bool {
-	return !unobserved(set) && set.Status.UpdateRevision != "" && !isOutdated(set, pod)
+	return !isGenerationUnobserved(set) && set.Status.UpdateRevision != "" && !isOutdated(set, pod)
 }
 
-// isUntried reports whether the WampCluster uses the default image, and no router of any WampCluster has become ready with
+// usesUntestedImage reports whether the WampCluster uses the default image, and no router of any WampCluster has become ready with
 // that image yet.
-func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.StatefulSet) (bool, error) {
+func (r *Reconciler) usesUntestedImage(ctx context.Context, s *scope, set *appsv1.StatefulSet) (bool, error) {
 	if s.cluster.Spec.Image != "" || appliedTraits(set).Image != r.Image {
 		return false, nil
 	}
@@ -127,22 +127,22 @@ func (r *Reconciler) isUntried(ctx context.Context, s *scope, set *appsv1.Statef
 		return false, fmt.Errorf("listing StatefulSets: %w", err)
 	}
 	served := func(each appsv1.StatefulSet) bool {
-		return slices.Contains(trial.Parse(each.Annotations).Served, r.Image)
+		return slices.Contains(trial.Parse(each.Annotations).WorkingImages, r.Image)
 	}
 	return !slices.ContainsFunc(sets.Items, served), nil
 }
 
-// awaitedTrial returns the other WampCluster that must try out the default image before this one uses it, or nil.
-func (r *Reconciler) awaitedTrial(ctx context.Context, s *scope) (*trial.Cluster, error) {
+// canaryToWaitFor returns the other WampCluster that must try out the default image before this one uses it, or nil.
+func (r *Reconciler) canaryToWaitFor(ctx context.Context, s *scope) (*trial.Cluster, error) {
 	others, err := r.otherImageTrials(ctx, s)
 	if err != nil {
 		return nil, err
 	}
 	// Stop waiting if no other WampCluster starts to test the new image within stallTimeout. The WampClusters that seem able
 	// to test it are then blocked by something that their status does not show.
-	idle := trial.Awaited(others, false) == nil
-	overdue := s.hasLasted(&s.memory.rollout.trialIdle, idle, stallTimeout)
-	return trial.Awaited(others, !canSpareRouter(s.cluster) && !overdue), nil
+	idle := trial.BlockingCluster(others, false) == nil
+	overdue := s.hasLasted(&s.memory.rollout.noCanaryTimer, idle, stallTimeout)
+	return trial.BlockingCluster(others, !canSpareRouter(s.cluster) && !overdue), nil
 }
 
 // otherImageTrials returns, for each other WampCluster that this operator manages, the state of its canary test of the default
@@ -182,7 +182,7 @@ func (r *Reconciler) trialOf(ctx context.Context, cluster *v1alpha1.WampCluster,
 		return result, client.IgnoreNotFound(err)
 	}
 	record := r.imageRecord(cluster, set)
-	if record.Trying == "" {
+	if record.CanaryImage == "" {
 		result.Candidate = cluster.Spec.Image == "" && canSpareRouter(cluster) && isFreeToUpdate(cluster)
 		return result, nil
 	}
@@ -244,7 +244,7 @@ func dependsOnlyOnImage(pod *corev1.Pod) bool {
 func canSpareRouter(cluster *v1alpha1.WampCluster) bool {
 	replicas := int(resource.Replicas(cluster))
 	if cluster.Spec.PartitionPolicy == v1alpha1.PartitionMajority {
-		return placement.Tolerated(replicas) > 0
+		return placement.ToleratedLosses(replicas) > 0
 	}
 	return replicas > 1
 }

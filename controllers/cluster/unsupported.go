@@ -10,12 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// unsupported maps a router image, by name and ID, to the fields and values that its routers have refused in a snapshot. An
+// unsupportedByImage maps a router image, by name and ID, to the fields and values that its routers have refused in a snapshot. An
 // entry is kept while any pod runs that image, because routers stop reporting the error once the snapshot omits its cause.
-type unsupported map[string][]snapshot.Unsupported
+type unsupportedByImage map[string][]snapshot.Unsupported
 
 // all returns the refused fields and values of all router images, in a stable order.
-func (u unsupported) all() (all []snapshot.Unsupported) {
+func (u unsupportedByImage) all() (all []snapshot.Unsupported) {
 	for _, build := range slices.Sorted(maps.Keys(u)) {
 		all = append(all, u[build]...)
 	}
@@ -25,7 +25,7 @@ func (u unsupported) all() (all []snapshot.Unsupported) {
 // updateUnsupported records the fields and values for which routers have refused the snapshot, and reports whether that set
 // has changed.
 func (r *Reconciler) updateUnsupported(s *scope) bool {
-	before, now := s.memory.unsupported, unsupported{}
+	before, now := s.memory.unsupported, unsupportedByImage{}
 	serving := slices.ContainsFunc(s.pods, func(pod corev1.Pod) bool { return routerStatus(&pod).Ready })
 	for i := range s.pods {
 		status := routerStatus(&s.pods[i])

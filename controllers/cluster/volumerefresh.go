@@ -81,7 +81,7 @@ func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 		if !pod.DeletionTimestamp.IsZero() {
 			continue
 		}
-		replica, next := s.view.Replicas[pod.Name], s.memory.refreshes[pod.UID]
+		replica, next := s.view.Replicas[pod.Name], s.memory.volumeRefreshes[pod.UID]
 		annotations := map[string]string{}
 		refresh := func(n *volumeRefresh, name, hash string, behind bool) {
 			annotation, again, after := n.next(hash, behind, s.now)
@@ -110,7 +110,7 @@ func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 		}
 		after[pod.UID] = next
 	}
-	s.memory.refreshes = after
+	s.memory.volumeRefreshes = after
 	return nil
 }
 

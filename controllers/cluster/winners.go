@@ -28,17 +28,17 @@ type conflicts struct {
 	// duplicate declarations.
 	written string
 	// record lists the objects that currently take precedence over a duplicate declaration. It is newer than its ConfigMap
-	// until writeWinners has stored it.
+	// until writeConflictWinners has stored it.
 	record winners.Record
 }
 
-// readWinners reads the ConfigMap that records which of two duplicate declarations takes precedence. It has the snapshot
+// readConflictWinners reads the ConfigMap that records which of two duplicate declarations takes precedence. It has the snapshot
 // compiled again if someone else has edited the ConfigMap, or if the time to wait for the listed objects to be restored from
 // a backup has expired.
-func (r *Reconciler) readWinners(ctx context.Context, s *scope) error {
+func (r *Reconciler) readConflictWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	current := &corev1.ConfigMap{}
-	name := winnersName(s.name)
+	name := conflictWinnersName(s.name)
 	err := r.Client.Get(ctx, name, current)
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("reading ConfigMap %s: %w", name, err)
@@ -47,7 +47,7 @@ func (r *Reconciler) readWinners(ctx context.Context, s *scope) error {
 	if err == nil && hasLabelsOf(current, s.name.Name) {
 		stored = current.Data[winners.File]
 	}
-	overdue := len(m.record.Awaited(s.cluster)) > 0 && !s.now.Before(restoreDeadline(s.cluster))
+	overdue := len(m.record.NotYetRestored(s.cluster)) > 0 && !s.now.Before(restoreDeadline(s.cluster))
 	edited := stored != m.stored && stored != m.written
 	m.stored = stored
 	if edited {
@@ -63,10 +63,10 @@ func restoreDeadline(cluster *v1alpha1.WampCluster) time.Time {
 	return cluster.CreationTimestamp.Add(winners.RestoreWindow)
 }
 
-// compileWithWinners compiles a snapshot in which the winners of earlier conflicts win again, even after a restore from a
+// compileWithConflictWinners compiles a snapshot in which the winners of earlier conflicts win again, even after a restore from a
 // backup. The older object wins a conflict, so it sets their creationTimestamp to the recorded value. It also adds new
 // winners to the record in memory.
-func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, services []v1alpha1.WampService) *snapshot.Snapshot {
+func compileWithConflictWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.WampRealm, procedures []v1alpha1.WampProcedure, services []v1alpha1.WampService) *snapshot.Snapshot {
 	objects := make(map[winners.Key]winners.Object, len(realms)+len(procedures)+len(services))
 	add := func(kind string, meta *metav1.ObjectMeta, realm string) {
 		objects[winners.Key{Kind: kind, Namespace: meta.Namespace, Name: meta.Name}] = winners.Object{Meta: meta, Realm: realm}
@@ -85,7 +85,7 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 	// Reserve the realm name of a winning WampRealm that has not been restored yet. Otherwise its clients would meanwhile
 	// join the realm of the WampRealm that lost the conflict.
 	reserved := map[string]winners.Entry{}
-	for _, entry := range record.Awaited(s.cluster) {
+	for _, entry := range record.NotYetRestored(s.cluster) {
 		if entry.Kind != v1alpha1.KindWampRealm {
 			continue
 		}
@@ -104,7 +104,7 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 		}
 		loser := objects[winners.Key{Kind: key.Kind, Namespace: key.Namespace, Name: key.Name}]
 		awaited, isReserved := reserved[loser.Realm]
-		winner, named := winners.NamedIn(decided.Accepted.Message)
+		winner, named := winners.WinnerInMessage(decided.Accepted.Message)
 		switch {
 		case isReserved && key.Kind == v1alpha1.KindWampRealm:
 			decided.Accepted.Message = fmt.Sprintf(
@@ -120,14 +120,14 @@ func compileWithWinners(s *scope, info snapshot.ClusterInfo, realms []v1alpha1.W
 	return compiled
 }
 
-// writeWinners writes the winners of conflicts between declarations to their ConfigMap. A WampCluster that has never had a
+// writeConflictWinners writes the winners of conflicts between declarations to their ConfigMap. A WampCluster that has never had a
 // conflict gets no such ConfigMap.
 //
 // The ConfigMap has no owner reference. A backup would keep the reference, and the garbage collector would delete the
 // restored ConfigMap, because the restored WampCluster has another UID.
-func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
+func (r *Reconciler) writeConflictWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
-	name := winnersName(s.name)
+	name := conflictWinnersName(s.name)
 	object := "ConfigMap " + name.Name
 	if len(m.record) == 0 && m.stored == "" {
 		delete(s.memory.refusedObjects, object)
@@ -167,13 +167,13 @@ func (r *Reconciler) writeWinners(ctx context.Context, s *scope) error {
 	})
 }
 
-// releaseWinners has the ConfigMap with the winners of conflicts between declarations garbage collected, by giving it an
+// releaseConflictWinners has the ConfigMap with the winners of conflicts between declarations garbage collected, by giving it an
 // owner reference to the deleted WampCluster. Otherwise a new WampCluster of the same name would look as if it were restored
 // from a backup. The ConfigMap remains if the operator misses the deletion.
-func (r *Reconciler) releaseWinners(ctx context.Context, cluster types.NamespacedName) {
-	uid, known := r.memoryStore.uidOf(cluster)
+func (r *Reconciler) releaseConflictWinners(ctx context.Context, cluster types.NamespacedName) {
+	uid, known := r.clusterStateStore.uidOf(cluster)
 	current := &corev1.ConfigMap{}
-	if !known || r.Client.Get(ctx, winnersName(cluster), current) != nil || !hasLabelsOf(current, cluster.Name) {
+	if !known || r.Client.Get(ctx, conflictWinnersName(cluster), current) != nil || !hasLabelsOf(current, cluster.Name) {
 		return
 	}
 	owned := current.DeepCopy()
@@ -184,13 +184,13 @@ func (r *Reconciler) releaseWinners(ctx context.Context, cluster types.Namespace
 	}
 }
 
-func winnersName(cluster types.NamespacedName) types.NamespacedName {
+func conflictWinnersName(cluster types.NamespacedName) types.NamespacedName {
 	return types.NamespacedName{Namespace: cluster.Namespace, Name: winners.ConfigMapName(cluster.Name)}
 }
 
-// requestsForWinners maps the ConfigMap with the winners of conflicts between declarations to its WampCluster. It uses a
+// requestsForConflictWinners maps the ConfigMap with the winners of conflicts between declarations to its WampCluster. It uses a
 // label, because that ConfigMap has no owner reference.
-func requestsForWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
+func requestsForConflictWinners(ctx context.Context, configMap client.Object) []ctrl.Request {
 	if configMap.GetName() != winners.ConfigMapName(configMap.GetLabels()[resource.LabelCluster]) {
 		return nil
 	}

@@ -72,7 +72,7 @@ func (e *extremes) storeSpecs(kind string) {
 		if isText && strings.HasPrefix(field.String(), "spec.pod.") {
 			continue
 		}
-		example := schematest.Nearest(examples, field)[0]
+		example := schematest.SortByPathDepth(examples, field)[0]
 		if small := example.TrimmedTo(field); admin.Create(e.ctx, e.object(e.attached(small, field)), client.DryRunAll) == nil {
 			example = small
 		}

@@ -54,7 +54,7 @@ func desc(name, help string, more ...string) *prometheus.Desc {
 	return prometheus.NewDesc("wamp_operator_"+name, help, append([]string{"namespace", resource.LabelMetricsCluster}, more...), nil)
 }
 
-var elsewhereDesc = prometheus.NewDesc("wamp_operator_namespace_elsewhere",
+var otherOperatorDesc = prometheus.NewDesc("wamp_operator_namespace_elsewhere",
 	"Watched namespaces that belong to another operator, which is installed in the namespace owner; always 1.", []string{"namespace", "owner"}, nil)
 
 var (
@@ -76,15 +76,15 @@ var (
 		"Number of ConfigMaps that hold the snapshot; the limit is 16.")
 	publishDesc = desc("snapshot_publish_total",
 		"How often a new snapshot was published.")
-	leftOutDesc = desc("events_left_out_total",
+	droppedEventsDesc = desc("events_left_out_total",
 		"Events about WampRealms, WampProcedures and WampServices of a WampCluster that were not written because there were too many at once.")
 )
 
 // Describe implements prometheus.Collector.
 func (c *Collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		elsewhereDesc, routersDesc, conditionDesc, streamsDesc, realmsDesc, proceduresDesc, servicesDesc,
-		bytesDesc, partsDesc, publishDesc, leftOutDesc, takeoversDesc,
+		otherOperatorDesc, routersDesc, conditionDesc, streamsDesc, realmsDesc, proceduresDesc, servicesDesc,
+		bytesDesc, partsDesc, publishDesc, droppedEventsDesc, takeoversDesc,
 	} {
 		out <- d
 	}
@@ -106,7 +106,7 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	}
 	elsewhere := c.Namespaces.Elsewhere()
 	for namespace, owner := range elsewhere {
-		out <- prometheus.MustNewConstMetric(elsewhereDesc, prometheus.GaugeValue, 1, namespace, owner)
+		out <- prometheus.MustNewConstMetric(otherOperatorDesc, prometheus.GaugeValue, 1, namespace, owner)
 	}
 	attached := c.readAttached(ctx)
 	for i := range clusters.Items {
@@ -145,7 +145,7 @@ func (c *Collector) cluster(cluster *v1alpha1.WampCluster, s series, attached at
 	}
 	s.gauge(streamsDesc, float64(open), "open")
 	s.gauge(streamsDesc, float64(broken), "broken")
-	s.emit(leftOutDesc, prometheus.CounterValue, float64(c.Events.LeftOut(name)))
+	s.emit(droppedEventsDesc, prometheus.CounterValue, float64(c.Events.LeftOut(name)))
 	for _, ready := range []metav1.ConditionStatus{metav1.ConditionTrue, metav1.ConditionFalse, metav1.ConditionUnknown} {
 		s.gauge(realmsDesc, float64(attached.realms[name][ready]), string(ready))
 		s.gauge(proceduresDesc, float64(attached.procedures[name][ready]), string(ready))

@@ -30,7 +30,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 		if found == nil || !strings.Contains(string(page), "`"+found[1]+"`") {
 			t.Errorf("docs/metrics.md does not have %s", d)
 		}
-		if count <= of && d != elsewhereDesc && !strings.Contains(d.String(), "wamp_cluster") {
+		if count <= of && d != otherOperatorDesc && !strings.Contains(d.String(), "wamp_cluster") {
 			t.Errorf("%s is of no cluster", d)
 		}
 	}

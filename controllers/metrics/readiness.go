@@ -5,7 +5,7 @@ import "github.com/prometheus/client_golang/prometheus"
 var (
 	readyDesc = prometheus.NewDesc("wamp_operator_ready",
 		"1 when the operator has its permissions and has read all objects; else 0.", nil, nil)
-	lackingDesc = prometheus.NewDesc("wamp_operator_namespace_forbidden",
+	forbiddenNamespaceDesc = prometheus.NewDesc("wamp_operator_namespace_forbidden",
 		"Watched namespaces in which the operator lacks its permissions, because its role or the namespace is gone; always 1.", []string{"namespace"}, nil)
 )
 
@@ -20,7 +20,7 @@ type Readiness struct {
 // Describe implements prometheus.Collector.
 func (r Readiness) Describe(out chan<- *prometheus.Desc) {
 	out <- readyDesc
-	out <- lackingDesc
+	out <- forbiddenNamespaceDesc
 }
 
 // Collect implements prometheus.Collector.
@@ -32,7 +32,7 @@ func (r Readiness) Collect(out chan<- prometheus.Metric) {
 	out <- prometheus.MustNewConstMetric(readyDesc, prometheus.GaugeValue, ready)
 	for _, namespace := range r.Lacking() {
 		if namespace != "" {
-			out <- prometheus.MustNewConstMetric(lackingDesc, prometheus.GaugeValue, 1, namespace)
+			out <- prometheus.MustNewConstMetric(forbiddenNamespaceDesc, prometheus.GaugeValue, 1, namespace)
 		}
 	}
 }

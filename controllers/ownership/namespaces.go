@@ -71,8 +71,8 @@ type claim struct {
 	checked time.Time
 	// renewed is the renewTime in another operator's Lease, and renewalSeenAt is the local time at which that value was
 	// first read. Expiry is measured from the local time, so that clock skew between nodes does not matter.
-	renewed time.Time
-	seen    time.Time
+	renewed       time.Time
+	renewalSeenAt time.Time
 	// transferredAt is when this operator first saw that a user had transferred another operator's Lease to it.
 	transferredAt time.Time
 }
@@ -231,10 +231,10 @@ func (c *claim) isUnexpired(lease coordinationv1.LeaseSpec, now time.Time) bool 
 	if lease.RenewTime == nil || now.Sub(lease.RenewTime.Time) > maxLeaseAge {
 		return false
 	}
-	if !c.renewed.Equal(lease.RenewTime.Time) || c.seen.IsZero() {
-		c.renewed, c.seen = lease.RenewTime.Time, now
+	if !c.renewed.Equal(lease.RenewTime.Time) || c.renewalSeenAt.IsZero() {
+		c.renewed, c.renewalSeenAt = lease.RenewTime.Time, now
 	}
-	return now.Sub(c.seen) < time.Duration(ptr.Deref(lease.LeaseDurationSeconds, 0))*time.Second
+	return now.Sub(c.renewalSeenAt) < time.Duration(ptr.Deref(lease.LeaseDurationSeconds, 0))*time.Second
 }
 
 // transferComplete reports whether one renewal interval has passed since a user wrote this operator's name into the Lease.

@@ -21,8 +21,8 @@ const (
 // sameChangeTolerance is how far the timestamps may differ when two routers report the same change of the active callee.
 const sameChangeTolerance = 2 * time.Second
 
-// unplanned lists the causes for which a change of the active callee is reported as a Warning event.
-var unplanned = []v1alpha1.ActiveCause{
+// unplannedCauses lists the causes for which a change of the active callee is reported as a Warning event.
+var unplannedCauses = []v1alpha1.ActiveCause{
 	v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned,
 }
 
@@ -75,7 +75,7 @@ func activeEvents(status *v1alpha1.WampProcedureStatus, changes []v1alpha1.Route
 			Type: corev1.EventTypeNormal, Reason: ReasonActiveChanged, Action: "Activate",
 			Note: fmt.Sprintf("The active callee changed from %s to %s (%s).", cmp.Or(c.From, "none"), cmp.Or(c.To, "none"), c.Cause),
 		}
-		if slices.Contains(unplanned, c.Cause) {
+		if slices.Contains(unplannedCauses, c.Cause) {
 			e.Type = corev1.EventTypeWarning
 		}
 		events = append(events, e)

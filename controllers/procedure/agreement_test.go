@@ -24,7 +24,7 @@ var problemsOf = map[string][]view.Reason{
 
 func TestConditionsAgreeWithTheView(t *testing.T) {
 	servicestates.Each(t, func(c *servicestates.Case) {
-		service := view.AllServices(c.States)[c.Service.ID()]
+		service := view.MergeAllServices(c.States)[c.Service.ID()]
 		o := observed(c.Service.Spec.Invoke, 0, func(o *observation) {
 			o.procedure = asProcedure(c.Service)
 			o.service = &service

@@ -102,7 +102,7 @@ func available(o observation) conditions.State {
 	case o.live.Unreachable() == len(o.live.Callees):
 		return conditions.False(ReasonCalleesUnreachable,
 			"No callee's host acknowledges TCP: check the nodes and the network of the callees in "+o.calleeList()+".")
-	case o.roster().Available() == 0:
+	case o.calleesByHealth().Available() == 0:
 		return conditions.False(ReasonCalleesDrained, "spec.traffic drains all reachable callees, so none can take over: start another one, or run kubectl wamp undrain.")
 	case o.service != nil:
 		return serviceAvailable(o)

@@ -101,7 +101,7 @@ func (r *Reconciler) observeCluster(ctx context.Context, o *observation) error {
 		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).Pod
 	}
 	o.isGateClosed = func(callee *v1alpha1.RouterCalleeState) bool {
-		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).Refused
+		return r.Pods.LocationOf(o.procedure.Namespace, o.Cluster, callee).ReadinessGateFalse
 	}
 	if o.procedure.Spec.Failover == nil {
 		return nil

@@ -40,11 +40,11 @@ func checkRouterFeatures(o observation) *conditions.State {
 			"patterns in failover.prefer, so they do not apply to its callees"},
 		{v1alpha1.FeatureOptionalProcedures, "0.5.0", o.hasOptional,
 			"optional in spec.procedures, so a successor needs those procedures too"},
-		{v1alpha1.FeatureDuringHandover, "0.7.0", o.entrySkipsWait || skipsWait(spec.DuringHandover),
+		{v1alpha1.FeatureDuringHandover, "0.7.0", o.hasNonDefaultHandover || isNonDefaultHandover(spec.DuringHandover),
 			"duringHandover, so the calls of its instances behave as with Wait"},
 		{v1alpha1.FeaturePools, "0.8.0", len(poolFields) > 0,
 			strings.Join(poolFields, " and ") + ", so that part of the spec does not hold yet"},
-		{v1alpha1.FeatureQueueShare, "0.9.0", sharesTime(spec, o.serviceSpec),
+		{v1alpha1.FeatureQueueShare, "0.9.0", usesQueueShareTime(spec, o.serviceSpec),
 			"queue.share, so its turns count calls"},
 		{v1alpha1.FeatureScalesToZero, "0.9.0", spec.ScalesToZero,
 			"scalesToZero, so it can report the absence of callees as a problem"},
@@ -59,12 +59,12 @@ func checkRouterFeatures(o observation) *conditions.State {
 
 // isNonDefaultHandover reports whether duringHandover is set to something other than its default, Wait. A planned change of
 // the active instance then does not wait for open calls.
-func skipsWait(policy v1alpha1.HandoverPolicy) bool {
+func isNonDefaultHandover(policy v1alpha1.HandoverPolicy) bool {
 	return policy != "" && policy != v1alpha1.HandoverWait
 }
 
-// sharesTime reports whether spec, or any procedure of service, sets queue.share to Time. service may be nil.
-func sharesTime(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceSpec) bool {
+// usesQueueShareTime reports whether spec, or any procedure of service, sets queue.share to Time. service may be nil.
+func usesQueueShareTime(spec *v1alpha1.WampProcedureSpec, service *v1alpha1.WampServiceSpec) bool {
 	queues := []*v1alpha1.CallQueue{spec.Queue}
 	if service != nil {
 		for i := range service.Procedures {

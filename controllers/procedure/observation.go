@@ -28,9 +28,9 @@ type observation struct {
 	refusal *v1alpha1.RouterRefusedRegistration
 	// hasOptional is true if an entry in a WampService's spec.procedures is optional.
 	hasOptional bool
-	// entrySkipsWait is true if an entry in a WampService's spec.procedures sets duringHandover to Overlap or End, so that a
+	// hasNonDefaultHandover is true if an entry in a WampService's spec.procedures sets duringHandover to Overlap or End, so that a
 	// handover to another instance does not wait for that procedure's open calls.
-	entrySkipsWait bool
+	hasNonDefaultHandover bool
 	// failoverIgnored is true if a router does not support spec.failover. majority is true if the WampCluster has
 	// partitionPolicy Majority. Both are set only if the object has spec.failover.
 	failoverIgnored, majority bool
@@ -76,8 +76,8 @@ func (o observation) activePod() string {
 	return o.podOf(active)
 }
 
-// gatedStandby returns the name of a pod that runs a standby of the service and whose readiness gate is False, or "".
-func (o observation) gatedStandby() string {
+// standbyWithClosedGate returns the name of a pod that runs a standby of the service and whose readiness gate is False, or "".
+func (o observation) standbyWithClosedGate() string {
 	for i := range o.service.Instances {
 		instance := &o.service.Instances[i].RouterCalleeState
 		if o.isGateClosed != nil && instance.Stamp != o.active().Stamp && o.isGateClosed(instance) {
@@ -87,12 +87,12 @@ func (o observation) gatedStandby() string {
 	return ""
 }
 
-// roster groups the callees by their state, such as usable, ejected or drained.
-func (o observation) roster() *view.Roster {
+// calleesByHealth groups the callees by their state, such as usable, ejected or drained.
+func (o observation) calleesByHealth() *view.CalleesByHealth {
 	if o.service != nil {
-		return view.RosterOf(o.service.Instances)
+		return view.GroupInstancesByHealth(o.service.Instances)
 	}
-	return view.RosterOfCallees(o.live.Callees)
+	return view.GroupCalleesByHealth(o.live.Callees)
 }
 
 // calleeList returns the path of the status field that lists the callees, for use in messages.

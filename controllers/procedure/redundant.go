@@ -27,8 +27,8 @@ func redundant(o observation) conditions.State {
 	}
 	wanted := view.WantedCallees(&o.procedure.Spec)
 	registered := len(o.live.Callees)
-	roster := o.roster()
-	usable := roster.Fit
+	roster := o.calleesByHealth()
+	usable := roster.Complete
 	switch {
 	case len(usable) >= wanted:
 		return placement(o, usable)

@@ -61,7 +61,7 @@ func (r serviceReconciler) Reconcile(ctx context.Context, request ctrl.Request) 
 	}
 	o := observation{Facts: facts, procedure: asProcedure(service), service: &routerstate.Service{}}
 	o.hasOptional = slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return entry.Optional })
-	o.entrySkipsWait = slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return skipsWait(entry.DuringHandover) })
+	o.hasNonDefaultHandover = slices.ContainsFunc(service.Spec.Procedures, func(entry v1alpha1.ServiceProcedure) bool { return isNonDefaultHandover(entry.DuringHandover) })
 	o.serviceSpec = &service.Spec
 	o.serviceID = service.ID()
 	for _, entry := range service.Spec.Procedures {

@@ -99,16 +99,16 @@ func serviceAvailable(o observation) conditions.State {
 	if more := service.MissingCount - len(named); more > 0 {
 		missing += fmt.Sprintf(" and %d more", more)
 	}
-	drained := view.RosterOf(service.Instances).Drained
+	drained := view.GroupInstancesByHealth(service.Instances).Drained
 	if len(drained) > 0 {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
 			"%s is drained, and no instance that gets calls has registered %s: start one that does, run kubectl wamp undrain, or mark them optional in spec.procedures.",
 			drained[0].Name(), missing))
 	}
-	if hasActive && o.gatedStandby() != "" {
+	if hasActive && o.standbyWithClosedGate() != "" {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(
 			"The active instance %s has not registered %s, and the readiness gate refuses pod %s: see the conditions of that pod, and correct or undo its release.",
-			service.Active().Name(), missing, o.gatedStandby()))
+			service.Active().Name(), missing, o.standbyWithClosedGate()))
 	}
 	if hasActive {
 		return conditions.False(ReasonProceduresMissing, fmt.Sprintf(

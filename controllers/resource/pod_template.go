@@ -35,7 +35,7 @@ func podTemplate(cluster *v1alpha1.WampCluster, image string, parts int) *corev1
 		WithAutomountServiceAccountToken(false).
 		WithEnableServiceLinks(false).
 		WithTerminationGracePeriodSeconds(terminationGracePeriod(cluster)).
-		WithSecurityContext(overridden(podSecurity(), shape.SecurityContext)).
+		WithSecurityContext(withOverrides(podSecurity(), shape.SecurityContext)).
 		WithContainers(container(cluster, image)).
 		WithVolumes(volumes(cluster, parts)...).
 		WithTopologySpreadConstraints(topologySpread(cluster)...).
@@ -67,8 +67,8 @@ func container(cluster *v1alpha1.WampCluster, image string) *corev1ac.ContainerA
 		WithImage(image).
 		WithArgs("serve", "--config", configDir+"/"+ConfigFile).
 		WithEnv(
-			downward("POD_NAME", "metadata.name"),
-			downward("POD_IP", "status.podIP"),
+			downwardAPIEnvVar("POD_NAME", "metadata.name"),
+			downwardAPIEnvVar("POD_IP", "status.podIP"),
 		).
 		WithPorts(
 			port(PortNameClient, corev1.ProtocolTCP, ClientPort(cluster)),
@@ -78,7 +78,7 @@ func container(cluster *v1alpha1.WampCluster, image string) *corev1ac.ContainerA
 			port(PortNameLinks, corev1.ProtocolTCP, PortLinks),
 		).
 		WithResources(resources(cluster)).
-		WithSecurityContext(overridden(containerSecurity(), cluster.Spec.Pod.ContainerSecurityContext)).
+		WithSecurityContext(withOverrides(containerSecurity(), cluster.Spec.Pod.ContainerSecurityContext)).
 		// A router has a minute to start. Liveness is slow on purpose: killing a router that
 		// is merely busy would drop the calls of all its clients.
 		WithStartupProbe(probe("/healthz").WithPeriodSeconds(1).WithFailureThreshold(60)).
@@ -113,7 +113,7 @@ func containerSecurity() *corev1ac.SecurityContextApplyConfiguration {
 
 // withOverrides returns defaults with each top-level field replaced by the same field of the second argument, if that field
 // is set. The second argument may be nil.
-func overridden[Configuration, Given any](defaults *Configuration, given *Given) *Configuration {
+func withOverrides[Configuration, Given any](defaults *Configuration, given *Given) *Configuration {
 	if given == nil {
 		return defaults
 	}
@@ -159,7 +159,7 @@ func topologySpread(cluster *v1alpha1.WampCluster) []*corev1ac.TopologySpreadCon
 	return out
 }
 
-func downward(name, path string) *corev1ac.EnvVarApplyConfiguration {
+func downwardAPIEnvVar(name, path string) *corev1ac.EnvVarApplyConfiguration {
 	return corev1ac.EnvVar().WithName(name).WithValueFrom(corev1ac.EnvVarSource().
 		WithFieldRef(corev1ac.ObjectFieldSelector().WithAPIVersion("v1").WithFieldPath(path)))
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
 )
 
-// needed lists the permissions without which no WampCluster can be reconciled. The role's other permissions are not checked,
+// requiredPermissions lists the permissions without which no WampCluster can be reconciled. The role's other permissions are not checked,
 // so that users can narrow it, for example to certain Secrets.
-var needed = []authorizationv1.ResourceAttributes{
+var requiredPermissions = []authorizationv1.ResourceAttributes{
 	{Verb: "list", Group: v1alpha1.GroupVersion.Group, Resource: "wampclusters"},
 	{Verb: "patch", Group: v1alpha1.GroupVersion.Group, Resource: "wampclusters", Subresource: "status"},
 	{Verb: "patch", Group: "apps", Resource: "statefulsets"},
@@ -27,7 +27,7 @@ var needed = []authorizationv1.ResourceAttributes{
 // empty namespace means all namespaces.
 func Missing(ctx context.Context, c client.Client, namespace string) ([]string, error) {
 	var missing []string
-	for _, right := range needed {
+	for _, right := range requiredPermissions {
 		right.Namespace = namespace
 		review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &right}}
 		err := c.Create(ctx, review)

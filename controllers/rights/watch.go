@@ -41,7 +41,7 @@ type Watch struct {
 // an error if the operator has them nowhere. So a deleted namespace or role does not keep the operator from managing the
 // other namespaces.
 func (w *Watch) Begin(ctx context.Context) ([]string, error) {
-	if err := w.review(ctx); err != nil {
+	if err := w.checkPermissions(ctx); err != nil {
 		return nil, err
 	}
 	if err := w.Ready(nil); err != nil {
@@ -61,9 +61,9 @@ func (w *Watch) Begin(ctx context.Context) ([]string, error) {
 	return permitted, nil
 }
 
-// review updates w.missing with SelfSubjectAccessReviews, and logs each namespace in which permissions were lost or
+// checkPermissions updates w.missing with SelfSubjectAccessReviews, and logs each namespace in which permissions were lost or
 // restored.
-func (w *Watch) review(ctx context.Context) error {
+func (w *Watch) checkPermissions(ctx context.Context) error {
 	namespaces := w.Namespaces
 	if len(namespaces) == 0 {
 		namespaces = []string{""}
@@ -107,7 +107,7 @@ func (w *Watch) Start(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 		}
-		if err := w.review(ctx); err != nil {
+		if err := w.checkPermissions(ctx); err != nil {
 			w.Log.V(1).Info("cannot review the operator's permissions", "reason", err.Error())
 			continue
 		}

@@ -131,7 +131,7 @@ func (c *cluster) applyLine(r *router, line *v1alpha1.RouterState) (connected bo
 		}
 		before := *cmp.Or(next.Router, &v1alpha1.RouterReplicaState{})
 		var folded view.Changes
-		folded, connected = next.Fold(line)
+		folded, connected = next.ApplyLine(line)
 		if !connected {
 			return
 		}

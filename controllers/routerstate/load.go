@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	// loadIdle is how long the streams with a cluster's call counts stay open after these counts were last requested.
-	loadIdle = 5 * time.Minute
-	// loadSync is the interval at which the streams of call counts are opened to new routers and closed to removed routers.
-	loadSync = time.Second
-	// answeredFor is how long Load.Answered stays true after a call was answered.
-	answeredFor = 5 * time.Second
+	// loadStreamIdleTimeout is how long the streams with a cluster's call counts stay open after these counts were last requested.
+	loadStreamIdleTimeout = 5 * time.Minute
+	// loadStreamSyncInterval is the interval at which the streams of call counts are opened to new routers and closed to removed routers.
+	loadStreamSyncInterval = time.Second
+	// recentAnswerWindow is how long Load.Answered stays true after a call was answered.
+	recentAnswerWindow = 5 * time.Second
 )
 
 // Load counts the running and waiting calls of a procedure, summed over all routers of a cluster.
@@ -57,7 +57,7 @@ type reportedLoad struct {
 
 func (r reportedLoad) current() Load {
 	load := r.open
-	load.Answered = time.Since(r.lastAnswered) < answeredFor
+	load.Answered = time.Since(r.lastAnswered) < recentAnswerWindow
 	return load
 }
 
@@ -199,9 +199,9 @@ func (l *Loads) cluster(name types.NamespacedName) *clusterLoad {
 	return c
 }
 
-// run keeps a cluster's load streams in step with its routers, until the load has not been requested for loadIdle.
+// run keeps a cluster's load streams in step with its routers, until the load has not been requested for loadStreamIdleTimeout.
 func (l *Loads) run(c *clusterLoad, name types.NamespacedName) {
-	ticker := time.NewTicker(loadSync)
+	ticker := time.NewTicker(loadStreamSyncInterval)
 	defer ticker.Stop()
 	for {
 		select {
@@ -211,7 +211,7 @@ func (l *Loads) run(c *clusterLoad, name types.NamespacedName) {
 		}
 		l.mu.Lock()
 		c.mu.Lock()
-		idle := time.Since(c.used) > loadIdle
+		idle := time.Since(c.used) > loadStreamIdleTimeout
 		if idle {
 			delete(l.clusters, name)
 			for _, s := range c.replicas {

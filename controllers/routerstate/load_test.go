@@ -148,13 +148,13 @@ func TestLoad(t *testing.T) {
 		n.old["10.0.0.2"] = true
 		n.mu.Unlock()
 		h.Watch(demo, []Target{target("0"), target("2")}, "secret")
-		time.Sleep(2 * loadSync)
+		time.Sleep(2 * loadStreamSyncInterval)
 		synctest.Wait()
 		expect(2, 0, "")
 		h.say(t, "10.0.0.2", complete("demo-2", "a"))
 		expect(0, 0, "the router demo-2 is of a release")
 
-		time.Sleep(loadIdle + 2*loadSync)
+		time.Sleep(loadStreamIdleTimeout + 2*loadStreamSyncInterval)
 		synctest.Wait()
 		if n.open() != 0 {
 			t.Error("the load is still read after nothing has requested it for long")
@@ -205,9 +205,9 @@ func TestAnsweredCallsCountForAWhile(t *testing.T) {
 			{"calls of unknown age", 0, true, 7, false},
 			{"a call", time.Second, false, 8, true},
 			{"shortly after it", time.Second, false, 8, true},
-			{"no more calls", answeredFor, false, 8, false},
+			{"no more calls", recentAnswerWindow, false, 8, false},
 			{"a call between two streams", time.Second, true, 9, true},
-			{"declared anew", answeredFor, false, 0, false},
+			{"declared anew", recentAnswerWindow, false, 0, false},
 			{"its first call", time.Second, false, 1, true},
 		} {
 			time.Sleep(step.after)

@@ -13,7 +13,7 @@ type report = view.Report
 
 // merge combines the routers' reports of one procedure. It reports false if the procedure has no registration.
 func merge(key snapshot.ProcedureKey, reports map[string]*report) (Procedure, bool) {
-	return view.OneProcedure(key, sortedReports(reports))
+	return view.MergeProcedure(key, sortedReports(reports))
 }
 
 func sortedReports(reports map[string]*report) []view.Report {

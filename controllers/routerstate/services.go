@@ -21,7 +21,7 @@ func (w *Watcher) Service(name types.NamespacedName, id string) (Service, bool) 
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return view.OneService(id, sortedReports(c.usableReports()))
+	return view.MergeService(id, sortedReports(c.usableReports()))
 }
 
 // features lists the router features that the status of a WampProcedure or WampService can depend on.

@@ -16,5 +16,5 @@ func read[Line any](ctx context.Context, client *http.Client, address, token str
 		return err
 	}
 	base := url.URL{Scheme: parsed.Scheme, User: parsed.User, Host: parsed.Host}
-	return view.Follow(ctx, view.PortAt(client, base.String(), token), parsed.RequestURI(), handle)
+	return view.FollowStream(ctx, view.NewAdminClient(client, base.String(), token), parsed.RequestURI(), handle)
 }

@@ -20,9 +20,9 @@ const (
 	reportTimeout = 2 * time.Second
 	// pollInterval is how often a gRPC stream checks for changes that trigger no notification.
 	pollInterval = 5 * time.Second
-	// repeatActive is how often StreamIsActive repeats that the workload is active. KEDA may have missed the first message,
+	// activeResendInterval is how often StreamIsActive repeats that the workload is active. KEDA may have missed the first message,
 	// and measures its cooldown period from the last one.
-	repeatActive = 5 * time.Second
+	activeResendInterval = 5 * time.Second
 )
 
 // Server answers KEDA's gRPC requests with the number of open calls. It implements externalscaler.ExternalScalerServer.
@@ -146,7 +146,7 @@ func (s *Server) StreamIsActive(ref *externalscaler.ScaledObjectRef, stream exte
 		}
 		if err == nil || isOldRouterError(err) {
 			active := err != nil || t.isActive(load)
-			if sent.IsZero() || active != last || active && time.Since(sent) >= repeatActive {
+			if sent.IsZero() || active != last || active && time.Since(sent) >= activeResendInterval {
 				if err := stream.Send(&externalscaler.IsActiveResponse{Result: active}); err != nil {
 					return err
 				}

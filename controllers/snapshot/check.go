@@ -109,7 +109,7 @@ func unencodable(at *field.Path, value any) *field.Path {
 // keys of real Secrets, the URL is free text, and YAML limits a key to 1024 characters after escaping.
 func checkIssuerNames(refs []reference) error {
 	for _, r := range refs {
-		if !r.fetched() {
+		if !r.isFetchedFromIssuer() {
 			continue
 		}
 		text, err := json.Marshal(map[string]string{r.key: ""})

@@ -128,7 +128,7 @@ func (c *Compiler) CompileWithServices(info ClusterInfo, realms []v1alpha1.WampR
 			candidates = append(candidates, o.service)
 		}
 	}
-	claims := &services.Claims{Policy: info.Cluster.Spec.PartitionPolicy}
+	claims := &services.ConflictChecker{Policy: info.Cluster.Spec.PartitionPolicy}
 	conflicts := decideConflicts(claims, candidates, decisions)
 
 	for _, procedure := range sortedProcedures {
@@ -193,9 +193,9 @@ func (c *compilation) newItem(object client.Object, kind, realm string, decision
 		return o
 	}
 	d, known := c.cached[o.uid]
-	if !known || d.generation != o.generation || !slices.Equal(d.ungranted, ungranted) {
+	if !known || d.generation != o.generation || !slices.Equal(d.missingGrantMessages, ungranted) {
 		d = newDocument(object, kind)
-		d.ungranted = ungranted
+		d.missingGrantMessages = ungranted
 	}
 	c.nextCache[o.uid] = d
 	o.document = d
@@ -301,7 +301,7 @@ func decideRealms(info ClusterInfo, realms []v1alpha1.WampRealm) (map[*v1alpha1.
 		if first := oldest[realm.Spec.Realm]; first != realm {
 			decisions[realm] = conflict(v1alpha1.KindWampRealm, first, fmt.Sprintf("the realm %q", realm.Spec.Realm))
 		} else if former, served := info.RealmNamespaces[realm.Spec.Realm]; served && former != realm.Namespace {
-			decisions[realm] = stillServed(realm.Spec.Realm, former)
+			decisions[realm] = realmNameStillInUse(realm.Spec.Realm, former)
 		}
 	}
 	return decisions, oldest

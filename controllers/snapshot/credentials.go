@@ -80,7 +80,7 @@ func (s *Snapshot) Resolve(salt string, secrets Secrets) {
 		entry := s.Entries[o.key]
 		entry.DocumentHash = s.documentHash(s.values, o.key)
 		entry.Document = entry.DocumentHash
-		entry.ResolvedRefs = resolved(o, secrets, s.deniedTargets(o, secrets))
+		entry.ResolvedRefs = resolvedRefsCondition(o, secrets, s.deniedTargets(o, secrets))
 		s.Entries[o.key] = entry
 	}
 	s.recordParentServices()
@@ -169,20 +169,20 @@ func digests(secrets Secrets) map[valueRef][sha256.Size]byte {
 // maxListedProblems is the most problems that the message of the ResolvedRefs condition lists.
 const maxListedProblems = 3
 
-// resolved returns the ResolvedRefs condition of an object. denied holds a sentence for each of its HTTP hosts that
+// resolvedRefsCondition returns the ResolvedRefs condition of an object. denied holds a sentence for each of its HTTP hosts that
 // spec.egress does not allow.
-func resolved(o *item, secrets Secrets, denied []string) conditions.State {
+func resolvedRefsCondition(o *item, secrets Secrets, denied []string) conditions.State {
 	var reason string
 	if len(denied) > 0 {
 		reason = ReasonHostNotAllowed
 	}
-	if len(o.ungranted) > 0 {
+	if len(o.missingGrantMessages) > 0 {
 		reason = ReasonRefNotPermitted
 	}
-	sentences, logins := slices.Concat(o.ungranted, denied), false
+	sentences, logins := slices.Concat(o.missingGrantMessages, denied), false
 	for _, r := range o.references {
 		if why, message := r.problem(secrets[r.secret]); why != "" {
-			reason, logins = cmp.Or(reason, why), logins || r.consequence == ""
+			reason, logins = cmp.Or(reason, why), logins || r.failureText == ""
 			sentences = append(sentences, r.failurePrefix()+": "+message)
 		}
 	}
@@ -217,8 +217,8 @@ func staleIssuers(refs []reference, secrets Secrets) (sentences []string) {
 // failurePrefix returns the start of a status message: which log-in, webhook or HTTP service fails without the referenced value.
 func (r reference) failurePrefix() string {
 	switch {
-	case r.consequence != "":
-		return r.consequence
+	case r.failureText != "":
+		return r.failureText
 	case r.issuer != "":
 		return "Tokens of " + r.issuer + " are not accepted"
 	}
@@ -231,9 +231,9 @@ func (r reference) problem(secret Secret) (reason, message string) {
 	value, found := secret.Values[r.key]
 	value = bytes.TrimSpace(value)
 	switch {
-	case r.fetched() && found:
+	case r.isFetchedFromIssuer() && found:
 		return "", ""
-	case r.fetched():
+	case r.isFetchedFromIssuer():
 		return ReasonIssuerNotRead, secret.Missing[r.key] + "."
 	case secret.Trouble != "":
 		return secret.Reason, secret.Trouble

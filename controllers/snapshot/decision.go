@@ -66,9 +66,9 @@ func conflict(kind string, older client.Object, about string) conditions.State {
 		"The older %s %s already declares %s: delete one of the two.", kind, client.ObjectKeyFromObject(older), about))
 }
 
-// stillServed returns the Accepted condition for a WampRealm whose realm name some routers may still serve for another
+// realmNameStillInUse returns the Accepted condition for a WampRealm whose realm name some routers may still serve for another
 // namespace.
-func stillServed(realm, namespace string) conditions.State {
+func realmNameStillInUse(realm, namespace string) conditions.State {
 	return conditions.False(ReasonConflict, fmt.Sprintf(
 		"The realm %q belonged to the namespace %s, and not all running routers have removed it yet: if this persists, see the condition Programmed of the WampCluster.",
 		realm, namespace))

@@ -31,9 +31,9 @@ type document struct {
 	decision   conditions.State
 	references []reference
 	targets    []target
-	// ungranted holds a status message for each authenticator or authorizer that was removed from a realm, because the realm
+	// missingGrantMessages holds a status message for each authenticator or authorizer that was removed from a realm, because the realm
 	// that provides it has not granted its use.
-	ungranted []string
+	missingGrantMessages []string
 	// service is a defaulted copy of the object if it is a WampService, and otherwise nil.
 	service *v1alpha1.WampService
 }
@@ -67,7 +67,7 @@ func newDocument(object client.Object, kind string) document {
 	body, err := encode(object, kind, spec)
 	hash := bodyHash(body)
 	if err == nil && kind == v1alpha1.KindWampService {
-		body, err = optional.Hide(body)
+		body, err = optional.CommentOut(body)
 	}
 	switch err = cmp.Or(invalid, err, checkIssuerNames(d.references)); {
 	case err != nil:
@@ -185,7 +185,7 @@ func (w documentIndex) documentHash(values map[valueRef][sha256.Size]byte, key O
 // parse builds the documentIndex of a published snapshot. It skips malformed documents, whose objects are then treated as
 // not served.
 func parse(content []byte) documentIndex {
-	parts := bytes.Split(append([]byte("\n"), optional.Reveal(content)...), []byte("\n"+separator))
+	parts := bytes.Split(append([]byte("\n"), optional.Uncomment(content)...), []byte("\n"+separator))
 	out := newDocumentIndex(len(parts))
 	for i, body := range parts[1:] {
 		if i < len(parts)-2 {

@@ -22,8 +22,8 @@ type reference struct {
 	issuer string
 	// source says where to fetch the issuer's keys, if the user has not provided them in a Secret.
 	source IssuerSource
-	// consequence names the webhook or HTTP service that fails without the value. It is empty for log-ins.
-	consequence string
+	// failureText names the webhook or HTTP service that fails without the value. It is empty for log-ins.
+	failureText string
 	// header is true if the value is sent as an HTTP header, and url is true if it is the URL of HTTP requests.
 	header, url bool
 }
@@ -31,9 +31,9 @@ type reference struct {
 // IssuerSource says where to fetch the public keys of a token issuer. It has the same fields as issuers.Source.
 type IssuerSource struct{ Issuer, CertificateAuthority, DiscoveryURL string }
 
-// fetched reports whether the value is a key set that the operator fetches from a token issuer, instead of a value in a
+// isFetchedFromIssuer reports whether the value is a key set that the operator fetches from a token issuer, instead of a value in a
 // user's Secret.
-func (r reference) fetched() bool { return r.secret.Name == v1alpha1.IssuerKeysName }
+func (r reference) isFetchedFromIssuer() bool { return r.secret.Name == v1alpha1.IssuerKeysName }
 
 // references returns the Secret values and issuer keys that a realm's principals, token issuers and webhooks need, in that
 // order.
@@ -82,7 +82,7 @@ func (s *Snapshot) Issuers() map[types.NamespacedName]map[string]IssuerSource {
 	all := map[types.NamespacedName]map[string]IssuerSource{}
 	for _, refs := range s.references {
 		for _, r := range refs {
-			if !r.fetched() {
+			if !r.isFetchedFromIssuer() {
 				continue
 			}
 			if all[r.secret] == nil {

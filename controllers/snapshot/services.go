@@ -21,7 +21,7 @@ func ServiceKey(name types.NamespacedName) ObjectKey {
 // decideConflicts refuses each service that conflicts with an older service or procedure, and each procedure that conflicts
 // with an older service. candidates are the defaulted services that are otherwise acceptable. It updates the Accepted
 // conditions in procedures, and returns the Accepted conditions of the refused services by UID.
-func decideConflicts(claims *services.Claims, candidates []*v1alpha1.WampService, procedures map[*v1alpha1.WampProcedure]conditions.State) map[types.UID]conditions.State {
+func decideConflicts(claims *services.ConflictChecker, candidates []*v1alpha1.WampService, procedures map[*v1alpha1.WampProcedure]conditions.State) map[types.UID]conditions.State {
 	if len(candidates) == 0 {
 		return nil
 	}
@@ -34,7 +34,7 @@ func decideConflicts(claims *services.Claims, candidates []*v1alpha1.WampService
 			objects = append(objects, procedure)
 		}
 	}
-	slices.SortFunc(objects, compareClaims)
+	slices.SortFunc(objects, comparePrecedence)
 	refused := map[types.UID]conditions.State{}
 	for _, object := range objects {
 		switch object := object.(type) {
@@ -51,9 +51,9 @@ func decideConflicts(claims *services.Claims, candidates []*v1alpha1.WampService
 	return refused
 }
 
-// compareClaims orders objects by age, oldest first. Within the same second a WampService precedes a WampProcedure, so that
+// comparePrecedence orders objects by age, oldest first. Within the same second a WampService precedes a WampProcedure, so that
 // one wrong WampProcedure in a manifest does not get the whole service refused.
-func compareClaims(a, b client.Object) int {
+func comparePrecedence(a, b client.Object) int {
 	rank := func(object client.Object) int {
 		if _, isService := object.(*v1alpha1.WampService); isService {
 			return 0

@@ -13,8 +13,8 @@ import (
 // target is the HTTP endpoint to which a webhook or a WampProcedure with spec.http sends requests.
 type target struct {
 	*v1alpha1.HTTPTarget
-	// consequence is the start of a status message about this target, such as "Webhook NAME cannot send events".
-	consequence string
+	// failureText is the start of a status message about this target, such as "Webhook NAME cannot send events".
+	failureText string
 }
 
 func webhookTargets(realm *v1alpha1.WampRealm) (targets []target) {
@@ -38,7 +38,7 @@ func targetReferences(namespace string, targets []target) (refs []reference) {
 		add := func(ref *v1alpha1.SecretKeyReference, header, url bool) {
 			if ref != nil {
 				refs = append(refs, reference{
-					secret: types.NamespacedName{Namespace: namespace, Name: ref.Name}, key: ref.Key, consequence: t.consequence,
+					secret: types.NamespacedName{Namespace: namespace, Name: ref.Name}, key: ref.Key, failureText: t.failureText,
 					header: header, url: url,
 				})
 			}
@@ -64,7 +64,7 @@ func (s *Snapshot) deniedTargets(o *item, secrets Secrets) (sentences []string) 
 			continue // an invalid URL is reported as a problem of its Secret
 		}
 		if err := cmp.Or(s.egressErr, s.egress.CheckURL(url)); err != nil {
-			sentences = append(sentences, fmt.Sprintf("%s: %.600v.", t.consequence, err))
+			sentences = append(sentences, fmt.Sprintf("%s: %.600v.", t.failureText, err))
 		}
 	}
 	return sentences

@@ -21,9 +21,9 @@ import (
 	"time"
 )
 
-// group is one Go module below hack/kube/build and the programs built from it. The modules are separate because they require
+// buildGroup is one Go module below hack/kube/build and the programs built from it. The modules are separate because they require
 // conflicting versions of dependencies.
-type group struct {
+type buildGroup struct {
 	Dir     string
 	Module  string // the required module whose version the programs get
 	Bins    map[string]string
@@ -31,13 +31,13 @@ type group struct {
 	LDFlags string // may contain {version}, {kube.major} and {kube.minor}
 	// NoInlining is true if the programs are compiled without inlining. That shortens the build of programs whose speed
 	// hardly matters.
-	LightLoad bool
-	// Urgent is true if the build runs at normal CPU priority instead of a lower one, because some tests wait for it while
+	NoInlining bool
+	// NormalPriority is true if the build runs at normal CPU priority instead of a lower one, because some tests wait for it while
 	// other tests use the CPU.
-	Urgent bool
+	NormalPriority bool
 }
 
-var groups = []group{
+var buildGroups = []buildGroup{
 	{Dir: "kubernetes", Module: "k8s.io/kubernetes",
 		LDFlags: setVar("k8s.io/component-base/version", "gitVersion={version}", "gitMajor={kube.major}", "gitMinor={kube.minor}", "gitTreeState=clean"),
 		Bins: map[string]string{
@@ -48,20 +48,20 @@ var groups = []group{
 			"kubelet":                 "k8s.io/kubernetes/cmd/kubelet",
 			"kubectl":                 "k8s.io/kubernetes/cmd/kubectl",
 		}},
-	{Dir: "etcd", Module: "go.etcd.io/etcd/server/v3", LightLoad: true, Urgent: true,
+	{Dir: "etcd", Module: "go.etcd.io/etcd/server/v3", NoInlining: true, NormalPriority: true,
 		Bins: map[string]string{"etcd": "go.etcd.io/etcd/server/v3"}},
-	{Dir: "containerd", Module: "github.com/containerd/containerd/v2", LightLoad: true, Tags: "no_btrfs,no_devmapper,no_zfs,no_rdt,no_tracing,nri_no_wasm",
+	{Dir: "containerd", Module: "github.com/containerd/containerd/v2", NoInlining: true, Tags: "no_btrfs,no_devmapper,no_zfs,no_rdt,no_tracing,nri_no_wasm",
 		LDFlags: setVar("github.com/containerd/containerd/v2/version", "Version={version}"),
 		Bins: map[string]string{
 			"containerd":              "github.com/containerd/containerd/v2/cmd/containerd",
 			"containerd-shim-runc-v2": "github.com/containerd/containerd/v2/cmd/containerd-shim-runc-v2",
 			"ctr":                     "github.com/containerd/containerd/v2/cmd/ctr",
 		}},
-	{Dir: "coredns", Module: "github.com/coredns/coredns", LightLoad: true, Bins: map[string]string{"coredns": "."}},
+	{Dir: "coredns", Module: "github.com/coredns/coredns", NoInlining: true, Bins: map[string]string{"coredns": "."}},
 	{Dir: "helm", Module: "helm.sh/helm/v4",
 		LDFlags: setVar("helm.sh/helm/v4/internal/version", "version={version}"),
 		Bins:    map[string]string{"helm": "helm.sh/helm/v4/cmd/helm"}},
-	{Dir: "cni", Module: "github.com/containernetworking/plugins", LightLoad: true,
+	{Dir: "cni", Module: "github.com/containernetworking/plugins", NoInlining: true,
 		Bins: map[string]string{
 			"ptp":        "github.com/containernetworking/plugins/plugins/main/ptp",
 			"host-local": "github.com/containernetworking/plugins/plugins/ipam/host-local",
@@ -82,7 +82,7 @@ var envtestBins = []string{"etcd", "kube-apiserver", "kubectl"}
 
 func allBins() []string {
 	var names []string
-	for _, g := range groups {
+	for _, g := range buildGroups {
 		names = append(names, sortedKeys(g.Bins)...)
 	}
 	return names
@@ -92,7 +92,7 @@ func allBins() []string {
 // version goes to a new directory, and a running cluster keeps its binaries.
 func (l layout) binDir() (string, error) {
 	h := sha256.New()
-	for _, g := range groups {
+	for _, g := range buildGroups {
 		for _, name := range []string{"go.mod", "go.sum", "main.go"} {
 			data, err := os.ReadFile(filepath.Join(l.Repo, "hack/kube/build", g.Dir, name))
 			if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -119,7 +119,7 @@ func newModuleSource(l layout) (*moduleSource, error) {
 		return nil, err
 	}
 	m := &moduleSource{layout: l, dir: dir, versions: map[string]string{}}
-	for _, g := range groups {
+	for _, g := range buildGroups {
 		version, err := g.version(filepath.Join(l.Repo, "hack/kube/build", g.Dir))
 		if err != nil {
 			return nil, err
@@ -157,7 +157,7 @@ func (m *moduleSource) fetch(names []string) error {
 		}
 	}
 
-	for _, g := range groups {
+	for _, g := range buildGroups {
 		var missing []string
 		for _, name := range sortedKeys(g.Bins) {
 			if slices.Contains(names, name) && !isFile(m.path(name)) {
@@ -174,7 +174,7 @@ func (m *moduleSource) fetch(names []string) error {
 	return nil
 }
 
-func (g group) build(l layout, dir string, names []string) error {
+func (g buildGroup) build(l layout, dir string, names []string) error {
 	src := filepath.Join(l.Repo, "hack/kube/build", g.Dir)
 	version, err := g.version(src)
 	if err != nil {
@@ -186,14 +186,14 @@ func (g group) build(l layout, dir string, names []string) error {
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
 
-	kube, err := groups[0].version(filepath.Join(l.Repo, "hack/kube/build", groups[0].Dir))
+	kube, err := buildGroups[0].version(filepath.Join(l.Repo, "hack/kube/build", buildGroups[0].Dir))
 	if err != nil {
 		return err
 	}
 	parts := strings.SplitN(strings.TrimPrefix(kube, "v"), ".", 3)
 	ldflags := "-s -w" + strings.NewReplacer("{version}", version, "{kube.major}", parts[0], "{kube.minor}", parts[1]).Replace(g.LDFlags)
 	args := []string{"build", "-v", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags=" + ldflags, "-tags=" + g.Tags}
-	if g.LightLoad {
+	if g.NoInlining {
 		// The last flag that matches a package applies, so the standard library still comes from make's build cache.
 		args = append(args, "-gcflags=all=-l -dwarf=false", "-gcflags=std=-dwarf=false")
 	}
@@ -220,14 +220,14 @@ func (g group) build(l layout, dir string, names []string) error {
 
 // runBuild runs go with args in src, and prints its progress every minute. It counts the package names that `go build -v`
 // prints, and keeps other output for the error message.
-func (g group) runBuild(src string, args []string) error {
+func (g buildGroup) runBuild(src string, args []string) error {
 	start := time.Now()
 	// Catch interrupts, so that go can remove its temporary directory and the caller can remove unfinished programs.
 	ctx, stopNotify := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stopNotify()
 	// A build uses all CPUs for minutes, so let other work on the machine take priority.
 	niceness := "10"
-	if g.Urgent {
+	if g.NormalPriority {
 		niceness = "0"
 	}
 	cmd := exec.CommandContext(ctx, "nice", append([]string{"-n", niceness, "go"}, args...)...)
@@ -288,7 +288,7 @@ func (g group) runBuild(src string, args []string) error {
 }
 
 // version reads the version of the group's module from its go.mod.
-func (g group) version(src string) (string, error) {
+func (g buildGroup) version(src string) (string, error) {
 	data, err := os.ReadFile(filepath.Join(src, "go.mod"))
 	if err != nil {
 		return "", err

@@ -10,7 +10,7 @@ import (
 // The list of programs and the modules that pin them are two files; a program that its module
 // does not name would be built at a version that nobody chose, or not at all.
 func TestEveryProgramIsPinned(t *testing.T) {
-	for _, g := range groups {
+	for _, g := range buildGroups {
 		src := filepath.Join("build", g.Dir)
 		if _, err := g.version(src); err != nil {
 			t.Error(err)
@@ -30,7 +30,7 @@ func TestEveryProgramIsPinned(t *testing.T) {
 // A changed pin must lead to a new directory, or the old programs would go on being used.
 func TestDirectoryFollowsThePins(t *testing.T) {
 	l := layout{Repo: t.TempDir(), Cache: "/cache"}
-	for _, g := range groups {
+	for _, g := range buildGroups {
 		dir := filepath.Join(l.Repo, "hack/kube/build", g.Dir)
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			t.Fatal(err)

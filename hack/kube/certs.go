@@ -43,8 +43,8 @@ func newAuthority(dir string) (*authority, error) {
 	return ca, ca.sign("ca", cert)
 }
 
-// user issues a client certificate for the Kubernetes user commonName in groups, and writes NAME.crt and NAME.key.
-func (ca *authority) user(name, commonName string, groups ...string) error {
+// issueClientCert issues a client certificate for the Kubernetes user commonName in groups, and writes NAME.crt and NAME.key.
+func (ca *authority) issueClientCert(name, commonName string, groups ...string) error {
 	return ca.sign(name, &x509.Certificate{
 		Subject:     pkix.Name{CommonName: commonName, Organization: groups},
 		KeyUsage:    x509.KeyUsageDigitalSignature,
@@ -52,8 +52,8 @@ func (ca *authority) user(name, commonName string, groups ...string) error {
 	})
 }
 
-// server writes NAME.crt and NAME.key for a server reached under these names and addresses.
-func (ca *authority) server(name string, hosts ...string) error {
+// issueServerCert writes NAME.crt and NAME.key for a server reached under these names and addresses.
+func (ca *authority) issueServerCert(name string, hosts ...string) error {
 	cert := &x509.Certificate{
 		Subject:     pkix.Name{CommonName: hosts[0]},
 		KeyUsage:    x509.KeyUsageDigitalSignature,
@@ -131,20 +131,20 @@ func writePKI(l layout, list []node) error {
 	}
 	steps := []error{
 		ca.keyPair("service-account"),
-		ca.server("apiserver", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
-			"kubernetes.default.svc."+domain, "localhost", "127.0.0.1", kubernetes, kubernetes6, uplinkAddr, list[0].Addr(), list[0].Addr6()),
-		ca.user("admin", "admin", "system:masters"),
-		ca.user("kube-controller-manager", "system:kube-controller-manager"),
-		ca.user("kube-scheduler", "system:kube-scheduler"),
-		ca.user("kube-proxy", "system:kube-proxy"),
-		ca.user("coredns", "system:coredns"),
-		ca.user(frontProxy, frontProxy),
-		ca.user("apiserver-kubelet-client", "kube-apiserver-kubelet-client", "system:masters"),
+		ca.issueServerCert("apiserver", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
+			"kubernetes.default.svc."+domain, "localhost", "127.0.0.1", apiServiceAddr, apiServiceAddr6, uplinkAddr, list[0].Addr(), list[0].Addr6()),
+		ca.issueClientCert("admin", "admin", "system:masters"),
+		ca.issueClientCert("kube-controller-manager", "system:kube-controller-manager"),
+		ca.issueClientCert("kube-scheduler", "system:kube-scheduler"),
+		ca.issueClientCert("kube-proxy", "system:kube-proxy"),
+		ca.issueClientCert("coredns", "system:coredns"),
+		ca.issueClientCert(frontProxy, frontProxy),
+		ca.issueClientCert("apiserver-kubelet-client", "kube-apiserver-kubelet-client", "system:masters"),
 	}
 	for _, n := range list {
 		steps = append(steps,
-			ca.server(n.component("kubelet-server"), n.Name(), n.Addr(), n.Addr6()),
-			ca.user(n.component("kubelet"), "system:node:"+n.Name(), "system:nodes"))
+			ca.issueServerCert(n.component("kubelet-server"), n.Name(), n.Addr(), n.Addr6()),
+			ca.issueClientCert(n.component("kubelet"), "system:node:"+n.Name(), "system:nodes"))
 	}
 	for _, err := range steps {
 		if err != nil {

@@ -130,7 +130,7 @@ hostnameOverride: %s
 healthzBindAddress: %s:10256
 conntrack: {maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeout: 0s}
 nftables: {minSyncPeriod: 100ms}
-`, l.Conf("kube-proxy.kubeconfig"), l.families(podCIDR, podCIDR6), n.Name(), n.Addr())
+`, l.Conf("kube-proxy.kubeconfig"), l.dualStackList(podCIDR, podCIDR6), n.Name(), n.Addr())
 }
 
 // containerdConfig returns a node's containerd configuration, which keeps all state in the node's directory. It sets
@@ -192,8 +192,8 @@ func cniConfig(n node) string {
   ]
 }
 `, filepath.Join(n.Dir(), "cni-leases"),
-		n.l.families(`[{"subnet": "`+n.PodSubnet()+`"}]`, `[{"subnet": "`+n.PodSubnet6()+`"}]`),
-		n.l.families(`{"dst": "0.0.0.0/0"}`, `{"dst": "::/0"}`))
+		n.l.dualStackList(`[{"subnet": "`+n.PodSubnet()+`"}]`, `[{"subnet": "`+n.PodSubnet6()+`"}]`),
+		n.l.dualStackList(`{"dst": "0.0.0.0/0"}`, `{"dst": "::/0"}`))
 }
 
 // addons are the objects that make CoreDNS, a plain process on the first node, reachable under

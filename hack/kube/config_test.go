@@ -63,7 +63,7 @@ func TestNodesShareNothing(t *testing.T) {
 // cache is.
 func TestDNSKinds(t *testing.T) {
 	for kind, want := range map[dnsKind]struct{ server, cache string }{
-		dnsFresh:     {dnsAddr, "cache 30 in-addr.arpa ip6.arpa\n"},
+		dnsUncached:  {dnsAddr, "cache 30 in-addr.arpa ip6.arpa\n"},
 		dnsCached:    {dnsAddr, "cache 30\n"},
 		dnsNodeLocal: {nodeCacheAddr, "cache 30\n"},
 	} {
@@ -112,7 +112,7 @@ func TestCertificatesCoverEveryName(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
 	names := map[string][]string{
-		"apiserver":                        {uplinkAddr, list[0].Addr(), kubernetes, "kubernetes.default.svc"},
+		"apiserver":                        {uplinkAddr, list[0].Addr(), apiServiceAddr, "kubernetes.default.svc"},
 		"kubelet-server":                   {list[0].Addr()},
 		"kubelet-server@" + list[1].Name(): {list[1].Addr()},
 	}

@@ -56,7 +56,7 @@ func control(l layout, method, path string, into any) error {
 			DisableKeepAlives: true,
 			DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 				var d net.Dialer
-				return d.DialContext(ctx, "unix", l.Control())
+				return d.DialContext(ctx, "unix", l.ControlSocket())
 			},
 		},
 	}

@@ -10,8 +10,8 @@ import (
 type dnsKind string
 
 const (
-	// dnsFresh never caches names in the cluster's domain, as with current versions of kubeadm.
-	dnsFresh dnsKind = "fresh"
+	// dnsUncached never caches names in the cluster's domain, as with current versions of kubeadm.
+	dnsUncached dnsKind = "fresh"
 	// dnsCached caches every answer for 30 s, including NXDOMAIN, as with older versions of kubeadm.
 	dnsCached dnsKind = "cached"
 	// dnsNodeLocal is like dnsCached, but pods query an additional cache on their node (NodeLocal DNSCache).
@@ -23,10 +23,10 @@ const nodeCacheAddr = "169.254.20.10"
 
 func parseDNS(text string) (dnsKind, error) {
 	switch kind := dnsKind(text); kind {
-	case dnsFresh, dnsCached, dnsNodeLocal:
+	case dnsUncached, dnsCached, dnsNodeLocal:
 		return kind, nil
 	}
-	return "", fmt.Errorf("no DNS %q: choose %s, %s or %s", text, dnsFresh, dnsCached, dnsNodeLocal)
+	return "", fmt.Errorf("no DNS %q: choose %s, %s or %s", text, dnsUncached, dnsCached, dnsNodeLocal)
 }
 
 // podDNS returns the address of the name server for the pods' resolv.conf.
@@ -43,7 +43,7 @@ func corefile(l layout, n node) string {
 	// kubeadm excludes the cluster's domain from caching with the option "disable", which conda-forge's CoreDNS lacks.
 	// Listing the other zones has the same effect.
 	cache := "cache 30 in-addr.arpa ip6.arpa"
-	if l.DNS != dnsFresh {
+	if l.DNS != dnsUncached {
 		cache = "cache 30"
 	}
 	return fmt.Sprintf(`%[1]s in-addr.arpa ip6.arpa {

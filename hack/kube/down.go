@@ -43,7 +43,7 @@ func remove(l layout) error {
 		}
 	}
 	// The veth pair and the cgroups have machine-wide names, so they may belong to a cluster with another run directory.
-	if owner, exists := linkOwner(); exists && owner != l.Run() {
+	if owner, exists := linkOwner(); exists && owner != l.RunDir() {
 		logProgress("a cluster whose files are in %s is running: it stays", owner)
 	} else {
 		if err := removeLink(); err != nil {
@@ -53,10 +53,10 @@ func remove(l layout) error {
 			return fmt.Errorf("cgroups are left: %w", err)
 		}
 	}
-	if err := checkNoMounts(l.Run()); err != nil {
+	if err := checkNoMounts(l.RunDir()); err != nil {
 		return err
 	}
-	return os.RemoveAll(l.Run())
+	return os.RemoveAll(l.RunDir())
 }
 
 // checkNoMounts returns an error if something is mounted at or below dir. Removing dir would delete what is mounted.

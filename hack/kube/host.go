@@ -34,8 +34,8 @@ func prepareHost(l layout) error {
 		return err
 	}
 	// The path of a Unix socket is limited to 107 bytes, and the kubelet creates sockets deep below the run directory.
-	if n := len(l.Run()); n > 60 {
-		return fmt.Errorf("run directory %s has %d characters; sockets below it need it to have at most 60: set WAMP_CACHE to a shorter directory", l.Run(), n)
+	if n := len(l.RunDir()); n > 60 {
+		return fmt.Errorf("run directory %s has %d characters; sockets below it need it to have at most 60: set WAMP_CACHE to a shorter directory", l.RunDir(), n)
 	}
 	var packages []string
 	for _, p := range hostPrograms {

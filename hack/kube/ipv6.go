@@ -22,9 +22,9 @@ func hostHasIPv6() bool {
 	return err == nil && strings.TrimSpace(string(disabled)) == "0"
 }
 
-// families joins the IPv4 and IPv6 values of a dual-stack setting with a comma, primary family first. It returns only ipv4
+// dualStackList joins the IPv4 and IPv6 values of a dual-stack setting with a comma, primary family first. It returns only ipv4
 // if the kernel lacks IPv6.
-func (l layout) families(ipv4, ipv6 string) string {
+func (l layout) dualStackList(ipv4, ipv6 string) string {
 	switch {
 	case l.IPv6First:
 		return ipv6 + "," + ipv4
@@ -34,8 +34,8 @@ func (l layout) families(ipv4, ipv6 string) string {
 	return ipv4
 }
 
-// preferred returns the value for the primary address family, for settings that accept only one.
-func (l layout) preferred(ipv4, ipv6 string) string {
+// forPrimaryFamily returns the value for the primary address family, for settings that accept only one.
+func (l layout) forPrimaryFamily(ipv4, ipv6 string) string {
 	if l.IPv6First {
 		return ipv6
 	}

@@ -9,24 +9,24 @@ import (
 // Addresses. The veth pair and the nodes are in the range kept for benchmarks (RFC 2544), which
 // no real network uses; pods and Services have the ranges that most clusters have.
 const (
-	hostLink    = "wampkube0"     // the host's end of the veth pair
-	hostAddr    = "198.18.0.1/30" // the host's address on the veth pair
-	uplinkAddr  = "198.18.0.2"    // the cluster's address on the veth pair
-	nodeNet     = "198.18.1.0/24"
-	podCIDR     = "10.244.0.0/16"
-	serviceCIDR = "10.96.0.0/16"
-	kubernetes  = "10.96.0.1" // the API server as pods see it: first address of serviceCIDR
-	dnsAddr     = "10.96.0.10"
-	domain      = "cluster.local"
-	apiPort     = "6443"
+	hostLink       = "wampkube0"     // the host's end of the veth pair
+	hostAddr       = "198.18.0.1/30" // the host's address on the veth pair
+	uplinkAddr     = "198.18.0.2"    // the cluster's address on the veth pair
+	nodeNet        = "198.18.1.0/24"
+	podCIDR        = "10.244.0.0/16"
+	serviceCIDR    = "10.96.0.0/16"
+	apiServiceAddr = "10.96.0.1" // the API server as pods see it: first address of serviceCIDR
+	dnsAddr        = "10.96.0.10"
+	domain         = "cluster.local"
+	apiPort        = "6443"
 
 	// The IPv6 counterparts, from the range of unique local addresses (RFC 4193).
-	hostAddr6    = "fd12:7761:6d70::1/126"
-	uplinkAddr6  = "fd12:7761:6d70::2"
-	nodeNet6     = "fd12:7761:6d70:1::/64"
-	podCIDR6     = "fd12:7761:6d70:2::/64"
-	serviceCIDR6 = "fd12:7761:6d70:3::/112"
-	kubernetes6  = "fd12:7761:6d70:3::1"
+	hostAddr6       = "fd12:7761:6d70::1/126"
+	uplinkAddr6     = "fd12:7761:6d70::2"
+	nodeNet6        = "fd12:7761:6d70:1::/64"
+	podCIDR6        = "fd12:7761:6d70:2::/64"
+	serviceCIDR6    = "fd12:7761:6d70:3::/112"
+	apiServiceAddr6 = "fd12:7761:6d70:3::1"
 
 	maxNodes = 9
 )
@@ -78,15 +78,15 @@ func findLayout() (layout, error) {
 	}
 }
 
-// Run returns the directory with all files of the running cluster. `kube down` removes it.
-func (l layout) Run() string { return filepath.Join(l.Cache, "run") }
+// RunDir returns the directory with all files of the running cluster. `kube down` removes it.
+func (l layout) RunDir() string { return filepath.Join(l.Cache, "run") }
 
 func (l layout) path(elem ...string) string {
-	return filepath.Join(append([]string{l.Run()}, elem...)...)
+	return filepath.Join(append([]string{l.RunDir()}, elem...)...)
 }
 
 func (l layout) Kubeconfig() string      { return l.path("kubeconfig") }
-func (l layout) Control() string         { return l.path("control.sock") }
+func (l layout) ControlSocket() string   { return l.path("control.sock") }
 func (l layout) Log(name string) string  { return l.path("logs", name+".log") }
 func (l layout) Pki(name string) string  { return l.path("pki", name) }
 func (l layout) Conf(name string) string { return l.path("conf", name) }

@@ -95,7 +95,7 @@ func command(args []string) error {
 		if err := down(l); err != nil {
 			return err
 		}
-		logProgress("nothing of a cluster is left in %s", l.Run())
+		logProgress("nothing of a cluster is left in %s", l.RunDir())
 		return nil
 	case name == "status":
 		return showStatus(l, os.Stdout)

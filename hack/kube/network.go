@@ -76,7 +76,7 @@ func connectHost(l layout, pid int) error {
 		{"nsenter", "--net=" + in, "--", "ip", "addr", "add", uplinkAddr + "/30", "dev", "uplink"},
 		{"nsenter", "--net=" + in, "--", "ip", "addr", "add", uplinkAddr6 + "/126", "dev", "uplink", "nodad"},
 		{"nsenter", "--net=" + in, "--", "ip", "link", "set", "uplink", "up"},
-		{"ip", "link", "set", hostLink, "alias", l.Run()},
+		{"ip", "link", "set", hostLink, "alias", l.RunDir()},
 		{"ip", "addr", "add", hostAddr, "dev", hostLink},
 		{"ip", "addr", "add", hostAddr6, "dev", hostLink, "nodad"},
 		{"ip", "link", "set", hostLink, "up"},

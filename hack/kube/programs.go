@@ -96,7 +96,7 @@ func (p *provider) provide(names []string, given map[string]string) (string, err
 	}
 	useCached := func(s source, note string) {
 		cached := slices.DeleteFunc(missing(), func(name string) bool { return !isFile(s.path(name)) })
-		for _, set := range wholeGroups(missing(), cached) {
+		for _, set := range fullyAvailableGroups(missing(), cached) {
 			logProgress("%s %s: from %s%s", strings.Join(set, ", "), s.version(set[0]), s.name(), note)
 			for _, name := range set {
 				found[name] = s.path(name)
@@ -119,7 +119,7 @@ func (p *provider) provide(names []string, given map[string]string) (string, err
 	}
 	for _, s := range p.sources() {
 		useCached(s, " (cached)")
-		offered := slices.Concat(wholeGroups(missing(), s.offers(missing()))...)
+		offered := slices.Concat(fullyAvailableGroups(missing(), s.offers(missing()))...)
 		if len(offered) == 0 {
 			continue
 		}
@@ -132,14 +132,14 @@ func (p *provider) provide(names []string, given map[string]string) (string, err
 		}
 		useCached(s, "")
 	}
-	return p.gather(found)
+	return p.linkIntoOneDir(found)
 }
 
-// wholeGroups divides the wanted programs by the Go module that builds them. It returns only the sets whose programs are all
+// fullyAvailableGroups divides the wanted programs by the Go module that builds them. It returns only the sets whose programs are all
 // available.
-func wholeGroups(wanted, available []string) [][]string {
+func fullyAvailableGroups(wanted, available []string) [][]string {
 	var sets [][]string
-	for _, g := range groups {
+	for _, g := range buildGroups {
 		set := slices.DeleteFunc(sortedKeys(g.Bins), func(name string) bool { return !slices.Contains(wanted, name) })
 		lacking := slices.ContainsFunc(set, func(name string) bool { return !slices.Contains(available, name) })
 		if len(set) > 0 && !lacking {
@@ -149,9 +149,9 @@ func wholeGroups(wanted, available []string) [][]string {
 	return sets
 }
 
-// gather returns a single directory that contains the programs in paths, which maps names to files. Unless they already
+// linkIntoOneDir returns a single directory that contains the programs in paths, which maps names to files. Unless they already
 // share one, it creates a directory of symbolic links. Existing links never change, so a running cluster keeps its programs.
-func (p *provider) gather(paths map[string]string) (string, error) {
+func (p *provider) linkIntoOneDir(paths map[string]string) (string, error) {
 	dirs := map[string]bool{}
 	digest := sha256.New()
 	renamed := false

@@ -22,7 +22,7 @@ func sandboxPID(l layout) int {
 	}
 	for _, dir := range dirs {
 		cmdline, err := os.ReadFile(filepath.Join(dir, "cmdline"))
-		if err != nil || !strings.HasSuffix(string(cmdline), "\x00"+sandboxCommand+"\x00"+l.Run()+"\x00") {
+		if err != nil || !strings.HasSuffix(string(cmdline), "\x00"+sandboxCommand+"\x00"+l.RunDir()+"\x00") {
 			continue
 		}
 		if pid, err := strconv.Atoi(filepath.Base(dir)); err == nil && startTime(pid) != "" {

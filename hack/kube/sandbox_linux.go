@@ -26,8 +26,8 @@ func spawnSandbox(l layout) (pid int, release func() error, err error) {
 		return 0, nil, err
 	}
 	defer func() { _ = r.Close() }()
-	cmd := exec.Command(l.path("kube"), sandboxCommand, l.Run())
-	cmd.Dir = l.Run()
+	cmd := exec.Command(l.path("kube"), sandboxCommand, l.RunDir())
+	cmd.Dir = l.RunDir()
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.ExtraFiles = []*os.File{r}
 	cmd.SysProcAttr = &syscall.SysProcAttr{
@@ -74,8 +74,8 @@ func sandboxInit(l layout) error {
 	if n, err := os.NewFile(3, "release").Read(make([]byte, 1)); n != 1 {
 		return fmt.Errorf("kube-up ended before the sandbox was set up: %w", err)
 	}
-	cmd := exec.Command("/proc/self/exe", superviseCommand, l.Run())
-	cmd.Dir = l.Run()
+	cmd := exec.Command("/proc/self/exe", superviseCommand, l.RunDir())
+	cmd.Dir = l.RunDir()
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	if err := cmd.Start(); err != nil {
 		return err

@@ -14,8 +14,8 @@ import (
 func showStatus(l layout, w io.Writer) error {
 	pid := sandboxPID(l)
 	if pid == 0 {
-		if _, err := os.Stat(l.Run()); err == nil {
-			return fmt.Errorf("the cluster has ended without kube-down; `make kube-up` starts a new one, `make kube-down` removes what is left in %s", l.Run())
+		if _, err := os.Stat(l.RunDir()); err == nil {
+			return fmt.Errorf("the cluster has ended without kube-down; `make kube-up` starts a new one, `make kube-down` removes what is left in %s", l.RunDir())
 		}
 		_, _ = fmt.Fprintln(w, "no cluster is running; `make kube-up` starts one")
 		return nil

@@ -34,16 +34,16 @@ const stopGrace = 5 * time.Second
 type supervisor struct {
 	l     layout
 	mu    sync.Mutex
-	items map[string]*supervised
+	items map[string]*supervisedComponent
 	order []string
 }
 
-type supervised struct {
+type supervisedComponent struct {
 	component
-	status  componentStatus
-	wanted  bool
-	process *os.Process
-	wake    chan struct{} // closed and replaced at each change of shouldRun
+	status    componentStatus
+	shouldRun bool
+	process   *os.Process
+	wake      chan struct{} // closed and replaced at each change of shouldRun
 }
 
 type componentStatus struct {
@@ -66,11 +66,11 @@ func supervise(l layout) error {
 	if err := setupInside(list); err != nil {
 		return err
 	}
-	s := &supervisor{l: l, items: map[string]*supervised{}}
+	s := &supervisor{l: l, items: map[string]*supervisedComponent{}}
 	for _, comp := range components(l, c.Bin, list) {
-		s.items[comp.Name] = &supervised{
+		s.items[comp.Name] = &supervisedComponent{
 			component: comp,
-			wanted:    true,
+			shouldRun: true,
 			wake:      make(chan struct{}),
 			status:    componentStatus{Name: comp.Name, State: stateWaiting, Since: time.Now()},
 		}
@@ -83,16 +83,16 @@ func supervise(l layout) error {
 }
 
 // keepRunning starts c and restarts it whenever it exits, except while it is stopped on request. It never returns.
-func (s *supervisor) keepRunning(c *supervised) {
+func (s *supervisor) keepRunning(c *supervisedComponent) {
 	for {
-		s.awaitWanted(c)
+		s.awaitShouldRun(c)
 		if !s.awaitDependencies(c) {
 			continue
 		}
 		err := s.runOnce(c)
 		s.mu.Lock()
 		c.process, c.status.PID = nil, 0
-		wanted, wake := c.wanted, c.wake
+		wanted, wake := c.shouldRun, c.wake
 		if wanted {
 			c.status.Restarts++
 		}
@@ -109,10 +109,10 @@ func (s *supervisor) keepRunning(c *supervised) {
 	}
 }
 
-func (s *supervisor) awaitWanted(c *supervised) {
+func (s *supervisor) awaitShouldRun(c *supervisedComponent) {
 	for {
 		s.mu.Lock()
-		wanted, wake := c.wanted, c.wake
+		wanted, wake := c.shouldRun, c.wake
 		s.mu.Unlock()
 		if wanted {
 			return
@@ -123,11 +123,11 @@ func (s *supervisor) awaitWanted(c *supervised) {
 }
 
 // awaitDependencies waits until all components in c.After are ready. It returns false if c is stopped meanwhile.
-func (s *supervisor) awaitDependencies(c *supervised) bool {
+func (s *supervisor) awaitDependencies(c *supervisedComponent) bool {
 	s.setState(c, stateWaiting)
 	for {
 		s.mu.Lock()
-		wanted := c.wanted
+		wanted := c.shouldRun
 		missing := false
 		for _, name := range c.After {
 			missing = missing || s.items[name].status.State != stateReady
@@ -141,7 +141,7 @@ func (s *supervisor) awaitDependencies(c *supervised) bool {
 }
 
 // runOnce starts c and returns when it has ended.
-func (s *supervisor) runOnce(c *supervised) error {
+func (s *supervisor) runOnce(c *supervisedComponent) error {
 	out, err := os.OpenFile(s.l.Log(c.Name), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
@@ -150,12 +150,12 @@ func (s *supervisor) runOnce(c *supervised) error {
 	argv := c.argv()
 	cmd := exec.Command(argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = out, out
-	cmd.Dir = s.l.Run()
+	cmd.Dir = s.l.RunDir()
 	// Use a separate process group, so that a signal to one component does not reach the others.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 
 	s.mu.Lock()
-	if !c.wanted {
+	if !c.shouldRun {
 		s.mu.Unlock()
 		return nil
 	}
@@ -179,7 +179,7 @@ func (s *supervisor) runOnce(c *supervised) error {
 	return err
 }
 
-func (s *supervisor) probeUntilReady(ctx context.Context, c *supervised) {
+func (s *supervisor) probeUntilReady(ctx context.Context, c *supervisedComponent) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for !c.Probe.ok(ctx) || !s.runOnReady(ctx, c) {
@@ -193,7 +193,7 @@ func (s *supervisor) probeUntilReady(ctx context.Context, c *supervised) {
 }
 
 // runOnReady runs the component's OnReady command. It returns true if the command succeeded or there is none.
-func (s *supervisor) runOnReady(ctx context.Context, c *supervised) bool {
+func (s *supervisor) runOnReady(ctx context.Context, c *supervisedComponent) bool {
 	if len(c.OnReady) == 0 {
 		return true
 	}
@@ -204,7 +204,7 @@ func (s *supervisor) runOnReady(ctx context.Context, c *supervised) bool {
 	return err == nil
 }
 
-func (s *supervisor) setState(c *supervised, state string) {
+func (s *supervisor) setState(c *supervisedComponent, state string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c.status.State != state {
@@ -212,12 +212,12 @@ func (s *supervisor) setState(c *supervised, state string) {
 	}
 }
 
-// setWanted sets whether c should run. If wanted is false, it sends sig, then SIGKILL after stopGrace, and returns when the
+// setShouldRun sets whether c should run. If wanted is false, it sends sig, then SIGKILL after stopGrace, and returns when the
 // process has exited.
-func (s *supervisor) setWanted(c *supervised, wanted bool, sig syscall.Signal) {
+func (s *supervisor) setShouldRun(c *supervisedComponent, wanted bool, sig syscall.Signal) {
 	s.mu.Lock()
-	if c.wanted != wanted {
-		c.wanted = wanted
+	if c.shouldRun != wanted {
+		c.shouldRun = wanted
 		close(c.wake)
 		c.wake = make(chan struct{})
 	}
@@ -238,8 +238,8 @@ func (s *supervisor) setWanted(c *supervised, wanted bool, sig syscall.Signal) {
 
 // serve answers on the control socket: GET /status, POST /start?name=, POST /stop?name=[&kill=1].
 func (s *supervisor) serve() error {
-	_ = os.Remove(s.l.Control())
-	socket, err := net.Listen("unix", s.l.Control())
+	_ = os.Remove(s.l.ControlSocket())
+	socket, err := net.Listen("unix", s.l.ControlSocket())
 	if err != nil {
 		return err
 	}
@@ -264,7 +264,7 @@ func (s *supervisor) serve() error {
 			if r.FormValue("kill") != "" {
 				sig = syscall.SIGKILL
 			}
-			s.setWanted(c, wanted, sig)
+			s.setShouldRun(c, wanted, sig)
 		}
 	}
 	mux.HandleFunc("POST /start", change(true))

@@ -40,10 +40,10 @@ func up(l layout, count int, ipv6 bool, dns dnsKind) error {
 
 	pid := sandboxPID(l)
 	if dns == "" && pid == 0 {
-		dns = dnsFresh
+		dns = dnsUncached
 	}
 	want := cluster{Bin: bin, Nodes: count, IPv6: ipv6, DNS: dns}
-	if owner, exists := linkOwner(); exists && owner != l.Run() {
+	if owner, exists := linkOwner(); exists && owner != l.RunDir() {
 		return fmt.Errorf("another cluster is running, whose files are in %s: two cannot run at once on a machine; `make kube-down WAMP_CACHE=%s` ends it", owner, filepath.Dir(owner))
 	}
 	if pid != 0 {

@@ -24,12 +24,12 @@ type rewriter struct {
 	function string
 }
 
-// shifts maps each ordering operator to the one that differs only for equal operands, such as < to <=.
-var shifts = map[token.Token]token.Token{token.LSS: token.LEQ, token.LEQ: token.LSS, token.GTR: token.GEQ, token.GEQ: token.GTR}
+// boundaryMutations maps each ordering operator to the one that differs only for equal operands, such as < to <=.
+var boundaryMutations = map[token.Token]token.Token{token.LSS: token.LEQ, token.LEQ: token.LSS, token.GTR: token.GEQ, token.GEQ: token.GTR}
 
-// timeShifts maps time.Time's Before to After and back. The negated counterpart differs from the original only for equal
+// timeBoundaryMutations maps time.Time's Before to After and back. The negated counterpart differs from the original only for equal
 // times.
-var timeShifts = map[string]string{"Before": "After", "After": "Before"}
+var timeBoundaryMutations = map[string]string{"Before": "After", "After": "Before"}
 
 // rewrite returns source with all mutations inserted, each guarded by a call of mutated.
 func (r *rewriter) rewrite(path, source string) (string, error) {
@@ -68,7 +68,7 @@ func (r *rewriter) children(parent ast.Node) string {
 		case conditions[n] && !isLogical(e):
 			replace(n, r.operand(e, token.LOR))
 			return false
-		case isExpression && (isLogical(e) || r.isShiftable(e)):
+		case isExpression && (isLogical(e) || r.isOrderingComparison(e)):
 			replace(n, r.expression(e))
 			return false
 		}
@@ -113,19 +113,19 @@ func isLogical(e ast.Expr) bool {
 	return ok && (b.Op == token.LAND || b.Op == token.LOR)
 }
 
-func (r *rewriter) isShiftable(e ast.Expr) bool { return r.shifted(e) != "" }
+func (r *rewriter) isOrderingComparison(e ast.Expr) bool { return r.withMutatedBoundary(e) != "" }
 
-// shifted returns the source of the comparison e with its boundary changed, such as a <= b for a < b. It returns "" if e is
+// withMutatedBoundary returns the source of the comparison e with its boundary changed, such as a <= b for a < b. It returns "" if e is
 // not an ordering comparison.
-func (r *rewriter) shifted(e ast.Expr) string {
+func (r *rewriter) withMutatedBoundary(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.BinaryExpr:
-		if op, ok := shifts[e.Op]; ok {
+		if op, ok := boundaryMutations[e.Op]; ok {
 			return fmt.Sprintf("%s %s %s", r.text(e.X), op, r.text(e.Y))
 		}
 	case *ast.CallExpr:
-		if method, ok := e.Fun.(*ast.SelectorExpr); ok && timeShifts[method.Sel.Name] != "" && len(e.Args) == 1 {
-			return fmt.Sprintf("!%s.%s(%s)", r.text(method.X), timeShifts[method.Sel.Name], r.text(e.Args[0]))
+		if method, ok := e.Fun.(*ast.SelectorExpr); ok && timeBoundaryMutations[method.Sel.Name] != "" && len(e.Args) == 1 {
+			return fmt.Sprintf("!%s.%s(%s)", r.text(method.X), timeBoundaryMutations[method.Sel.Name], r.text(e.Args[0]))
 		}
 	}
 	return ""
@@ -137,9 +137,9 @@ func (r *rewriter) expression(e ast.Expr) string {
 	case isLogical(e):
 		b := ast.Unparen(e).(*ast.BinaryExpr)
 		return fmt.Sprintf("(%s %s %s)", r.operand(b.X, b.Op), b.Op, r.operand(b.Y, b.Op))
-	case r.isShiftable(e):
+	case r.isOrderingComparison(e):
 		selected := r.add("shift", e)
-		return fmt.Sprintf("(%s && %s || !%s && %s)", selected, r.shifted(e), selected, r.children(e))
+		return fmt.Sprintf("(%s && %s || !%s && %s)", selected, r.withMutatedBoundary(e), selected, r.children(e))
 	}
 	return r.children(e)
 }

@@ -2,9 +2,9 @@ package main
 
 import "slices"
 
-// listings are the table of contents and the generated pages. They rank low in the search, because they mention nearly every
+// lowRankedPages are the table of contents and the generated pages. They rank low in the search, because they mention nearly every
 // term but explain few.
-var listings = []string{
+var lowRankedPages = []string{
 	indexPage, "docs/api.md", "docs/metrics.md", "docs/python.md", "docs/javascript.md", "charts/wamp-operator/README.md",
 }
 
@@ -16,7 +16,7 @@ func searchSettings(p page) string {
 		setting = "exclude: true"
 	case p.guide:
 		return ""
-	case slices.Contains(listings, p.path):
+	case slices.Contains(lowRankedPages, p.path):
 		setting = "boost: 0.5"
 	default:
 		setting = "boost: 0.7"

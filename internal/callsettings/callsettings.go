@@ -80,22 +80,22 @@ type Declaration struct {
 
 // Realm indexes the declared call settings of one realm. It is immutable and safe for concurrent use. A nil Realm is empty.
 type Realm struct {
-	named    map[Name]*Declaration
+	byName   map[Name]*Declaration
 	patterns pattern.Index[*Declaration]
 	// exactURIs maps a service's ID to its declared exact URIs. idempotentServices is the set of services with any
 	// idempotent procedure.
-	listed  map[string][]string
-	resends map[string]bool
+	exactURIs          map[string][]string
+	idempotentServices map[string]bool
 	// hasHandoverPolicy is true if any declaration sets duringHandover to Overlap or End.
 	hasHandoverPolicy bool
 }
 
 // NewRealm indexes declarations. Their names must be distinct, and their services must not overlap.
 func NewRealm(declarations []Declaration) *Realm {
-	r := &Realm{named: make(map[Name]*Declaration, len(declarations)), listed: map[string][]string{}, resends: map[string]bool{}}
+	r := &Realm{byName: make(map[Name]*Declaration, len(declarations)), exactURIs: map[string][]string{}, idempotentServices: map[string]bool{}}
 	for i := range declarations {
 		d := &declarations[i]
-		r.named[d.Name] = d
+		r.byName[d.Name] = d
 		r.hasHandoverPolicy = r.hasHandoverPolicy || d.Base.DuringHandover != Wait || d.Entry.DuringHandover.Value != Wait || d.Procedure.DuringHandover.Value != Wait
 		if d.Match != wamp.Exact {
 			r.patterns.Add(d.Match, d.URI, d)
@@ -104,10 +104,10 @@ func NewRealm(declarations []Declaration) *Realm {
 			continue
 		}
 		if d.Match == wamp.Exact {
-			r.listed[d.Service] = append(r.listed[d.Service], d.URI)
+			r.exactURIs[d.Service] = append(r.exactURIs[d.Service], d.URI)
 		}
 		if d.Base.Idempotent || d.Entry.Idempotent.Value || d.Procedure.Idempotent.Value {
-			r.resends[d.Service] = true
+			r.idempotentServices[d.Service] = true
 		}
 	}
 	return r
@@ -123,13 +123,13 @@ func (r *Realm) Lookup(uri string, registration *Name) Settings {
 	if r == nil {
 		return Settings{}
 	}
-	exact := r.named[Name{Match: wamp.Exact, URI: uri}]
+	exact := r.byName[Name{Match: wamp.Exact, URI: uri}]
 	if registration == nil {
 		return r.withoutRegistration(uri, exact)
 	}
 	own := exact
 	if registration.Match != wamp.Exact {
-		own = r.named[*registration]
+		own = r.byName[*registration]
 	}
 	settings := r.resolve(uri, *registration, own, exact)
 	if settings.Idempotent && exact != nil && exact != own {
@@ -175,7 +175,7 @@ func (r *Realm) resolve(uri string, registration Name, own, exact *Declaration) 
 		return own.Base
 	}
 	member := own // a declaration of the service that the registration belongs to
-	var folded layers
+	var folded rankedOverrides
 	r.patterns.Each(uri, func(d *Declaration) {
 		if d.Position == 0 {
 			return
@@ -195,7 +195,7 @@ func (r *Realm) resolve(uri string, registration Name, own, exact *Declaration) 
 		folded.add(&exact.Entry, math.MaxInt-1)
 		folded.add(&exact.Procedure, math.MaxInt)
 	}
-	return folded.over(member.Base)
+	return folded.applyTo(member.Base)
 }
 
 // selects reports whether the service entry d makes registration part of its service. It assumes that both match the same
@@ -219,7 +219,7 @@ func prefixRank(uri string) int { return 1<<24 + 2*len(uri) }
 
 // serviceOf returns the service that a registration of a pattern belongs to, or "".
 func (r *Realm) serviceOf(registration Name) (service string) {
-	own := r.named[registration]
+	own := r.byName[registration]
 	if own != nil {
 		return own.Service
 	}
@@ -236,7 +236,7 @@ func (r *Realm) Matches(uri string) bool {
 	if r == nil {
 		return false
 	}
-	if r.named[Name{Match: wamp.Exact, URI: uri}] != nil {
+	if r.byName[Name{Match: wamp.Exact, URI: uri}] != nil {
 		return true
 	}
 	_, found := r.patterns.Best(uri)
@@ -252,32 +252,32 @@ func (r *Realm) MayResend(registration Name) bool {
 	case registration.Match == wamp.Exact:
 		return r.Lookup(registration.URI, &registration).Idempotent
 	}
-	own := r.named[registration]
+	own := r.byName[registration]
 	if own != nil && own.Service == "" {
 		return own.Base.Idempotent
 	}
-	return r.resends[r.serviceOf(registration)]
+	return r.idempotentServices[r.serviceOf(registration)]
 }
 
-// Listed returns the exact URIs that are declared in a service. The result must not be modified.
-func (r *Realm) Listed(service string) []string {
+// ExactURIs returns the exact URIs that are declared in a service. The result must not be modified.
+func (r *Realm) ExactURIs(service string) []string {
 	if r == nil {
 		return nil
 	}
-	return r.listed[service]
+	return r.exactURIs[service]
 }
 
 // rankedOverrides keeps, for each call setting, the override with the highest precedence so far. So overrides may be added
 // in any order.
-type layers struct {
-	idempotent  layer[bool]
-	hold        layer[time.Duration]
-	timeout     layer[time.Duration]
-	maxAttempts layer[int]
-	handover    layer[HandoverPolicy]
+type rankedOverrides struct {
+	idempotent  rankedOverride[bool]
+	hold        rankedOverride[time.Duration]
+	timeout     rankedOverride[time.Duration]
+	maxAttempts rankedOverride[int]
+	handover    rankedOverride[HandoverPolicy]
 }
 
-func (l *layers) add(o *Overrides, rank int) {
+func (l *rankedOverrides) add(o *Overrides, rank int) {
 	l.idempotent.add(o.Idempotent, rank)
 	l.hold.add(o.Hold, rank)
 	l.timeout.add(o.Timeout, rank)
@@ -285,31 +285,31 @@ func (l *layers) add(o *Overrides, rank int) {
 	l.handover.add(o.DuringHandover, rank)
 }
 
-func (l *layers) over(base Settings) Settings {
+func (l *rankedOverrides) applyTo(base Settings) Settings {
 	return Settings{
-		Idempotent:  l.idempotent.or(base.Idempotent),
-		Hold:        l.hold.or(base.Hold),
-		Timeout:     l.timeout.or(base.Timeout),
-		MaxAttempts: l.maxAttempts.or(base.MaxAttempts),
+		Idempotent:  l.idempotent.valueOr(base.Idempotent),
+		Hold:        l.hold.valueOr(base.Hold),
+		Timeout:     l.timeout.valueOr(base.Timeout),
+		MaxAttempts: l.maxAttempts.valueOr(base.MaxAttempts),
 
-		DuringHandover: l.handover.or(base.DuringHandover),
+		DuringHandover: l.handover.valueOr(base.DuringHandover),
 	}
 }
 
-// layer is the highest-ranking override so far for one setting. Its rank is 0 if there is none.
-type layer[T any] struct {
+// rankedOverride is the highest-ranking override so far for one setting. Its rank is 0 if there is none.
+type rankedOverride[T any] struct {
 	value T
 	rank  int
 }
 
-func (l *layer[T]) add(o Override[T], rank int) {
+func (l *rankedOverride[T]) add(o Override[T], rank int) {
 	if o.Set && rank > l.rank {
 		l.value = o.Value
 		l.rank = rank
 	}
 }
 
-func (l *layer[T]) or(base T) T {
+func (l *rankedOverride[T]) valueOr(base T) T {
 	if l.rank == 0 {
 		return base
 	}

@@ -27,8 +27,8 @@ type Pool struct {
 	Service string
 }
 
-// NoPool holds the settings of an undeclared procedure. Like any *Pool, it must not be modified.
-var NoPool = &Pool{}
+// DefaultPool holds the settings of an undeclared procedure. Like any *Pool, it must not be modified.
+var DefaultPool = &Pool{}
 
 // Queue holds the values of spec.queue, which configures how calls wait for a busy callee.
 type Queue struct {

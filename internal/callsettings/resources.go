@@ -29,20 +29,20 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 	for _, service := range all {
 		realm := service.Spec.Realm
 		spec := service.Spec.ProcedureSpec(v1alpha1.PartitionAvailable) // the partition policy does not affect Settings
-		bases[service] = ofProcedure(&spec).over(Settings{})
+		bases[service] = procedureOverrides(&spec).applyTo(Settings{})
 		id := service.ID()
 		for i := range service.Spec.Procedures {
 			entry := &service.Spec.Procedures[i]
 			name := NameOf(entry.Match, entry.URI)
 			listedAt[key{realm, name}] = len(byRealm[realm])
-			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: id, Base: bases[service], Position: i + 1, Entry: ofEntry(entry)})
+			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: id, Base: bases[service], Position: i + 1, Entry: entryOverrides(entry)})
 		}
 	}
 	index := services.NewIndex(all, nil, v1alpha1.PartitionAvailable)
 	for _, p := range procedures {
 		realm := p.Spec.Realm
 		name := NameOf(p.Spec.Match, p.Spec.URI)
-		overrides := ofProcedure(&p.Spec)
+		overrides := procedureOverrides(&p.Spec)
 		service, _ := index.Lookup(realm, p.Spec.Match, p.Spec.URI)
 		at, listed := listedAt[key{realm, name}]
 		switch {
@@ -51,29 +51,29 @@ func Declarations(all []*v1alpha1.WampService, procedures []*v1alpha1.WampProced
 		case service != nil:
 			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Service: service.ID(), Base: bases[service], Procedure: overrides})
 		default:
-			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Base: overrides.over(Settings{})})
+			byRealm[realm] = append(byRealm[realm], Declaration{Name: name, Base: overrides.applyTo(Settings{})})
 		}
 	}
 	return byRealm
 }
 
-func ofEntry(entry *v1alpha1.ServiceProcedure) Overrides {
-	o := Overrides{Hold: ofDuration(entry.Hold), Timeout: ofDuration(entry.Timeout), DuringHandover: ofHandover(entry.DuringHandover)}
+func entryOverrides(entry *v1alpha1.ServiceProcedure) Overrides {
+	o := Overrides{Hold: durationOverride(entry.Hold), Timeout: durationOverride(entry.Timeout), DuringHandover: handoverOverride(entry.DuringHandover)}
 	if entry.Idempotent != nil {
 		o.Idempotent = Override[bool]{Value: *entry.Idempotent, Set: true}
 	}
 	return o
 }
 
-// ofProcedure returns the overrides that a WampProcedure sets. "idempotent: false" is treated as unset, because it cannot be
+// procedureOverrides returns the overrides that a WampProcedure sets. "idempotent: false" is treated as unset, because it cannot be
 // distinguished from an omitted field.
-func ofProcedure(spec *v1alpha1.WampProcedureSpec) Overrides {
+func procedureOverrides(spec *v1alpha1.WampProcedureSpec) Overrides {
 	o := Overrides{
 		Idempotent: Override[bool]{Value: spec.Idempotent, Set: spec.Idempotent},
-		Hold:       ofDuration(spec.Hold),
-		Timeout:    ofDuration(spec.Timeout),
+		Hold:       durationOverride(spec.Hold),
+		Timeout:    durationOverride(spec.Timeout),
 
-		DuringHandover: ofHandover(spec.DuringHandover),
+		DuringHandover: handoverOverride(spec.DuringHandover),
 	}
 	if spec.Failover != nil && spec.Failover.MaxAttempts != nil {
 		o.MaxAttempts = Override[int]{Value: int(*spec.Failover.MaxAttempts), Set: true}
@@ -81,14 +81,14 @@ func ofProcedure(spec *v1alpha1.WampProcedureSpec) Overrides {
 	return o
 }
 
-func ofDuration(d *metav1.Duration) Override[time.Duration] {
+func durationOverride(d *metav1.Duration) Override[time.Duration] {
 	if d == nil {
 		return Override[time.Duration]{}
 	}
 	return Override[time.Duration]{Value: d.Duration, Set: true}
 }
 
-func ofHandover(policy v1alpha1.HandoverPolicy) Override[HandoverPolicy] {
+func handoverOverride(policy v1alpha1.HandoverPolicy) Override[HandoverPolicy] {
 	o := Override[HandoverPolicy]{Set: policy != ""}
 	switch policy {
 	case v1alpha1.HandoverOverlap:
@@ -99,10 +99,10 @@ func ofHandover(policy v1alpha1.HandoverPolicy) Override[HandoverPolicy] {
 	return o
 }
 
-func (o Overrides) over(base Settings) Settings {
-	var folded layers
+func (o Overrides) applyTo(base Settings) Settings {
+	var folded rankedOverrides
 	folded.add(&o, 1)
-	return folded.over(base)
+	return folded.applyTo(base)
 }
 
 // OverridesOf returns Overrides that set every setting to its value in s.

@@ -18,20 +18,20 @@ const (
 
 // applyExitKinds removes the SessionEnded events from the list. Each says whether an instance stopped or crashed. That fact
 // is copied to the other events that the end of the session caused: the instance leaving, failovers and outages.
-func withEndings(events []*Event) []*Event {
-	endings := map[string]Ending{} // by session ID
+func applyExitKinds(events []*Event) []*Event {
+	endings := map[string]ExitKind{} // by session ID
 	for _, e := range ofKind(events, SessionEnded) {
-		endings[e.ID] = e.Ending
+		endings[e.ID] = e.ExitKind
 	}
 	events = slices.DeleteFunc(events, func(e *Event) bool { return e.Kind == SessionEnded })
 	left := map[view.Subject][]*Event{}
 	for _, e := range ofKind(events, InstanceLeft) {
-		e.Ending = endings[e.ID]
+		e.ExitKind = endings[e.ID]
 		left[e.Subject] = append(left[e.Subject], e)
 	}
 	for _, e := range events {
 		if e.Kind == OutageBegan || e.Cause == v1alpha1.CauseCalleeLeft {
-			e.Ending = endingBefore(e, left[e.Subject])
+			e.ExitKind = exitKindOfCause(e, left[e.Subject])
 		}
 	}
 	return events
@@ -39,13 +39,13 @@ func withEndings(events []*Event) []*Event {
 
 // exitKindOfCause returns whether the instance that caused a failover or an outage (effect) stopped or crashed. Of the
 // InstanceLeft events in departures that can be the cause, it uses the closest in time. It returns "" if there is none.
-func endingBefore(effect *Event, departures []*Event) Ending {
-	var ending Ending
+func exitKindOfCause(effect *Event, departures []*Event) ExitKind {
+	var ending ExitKind
 	nearest := maxEffectDelay
 	for _, departure := range departures {
 		lead := effect.At.Sub(departure.At)
 		if lead >= -recordingLag && lead.Abs() < nearest && (effect.From == "" || effect.From == departure.Instance) {
-			ending = departure.Ending
+			ending = departure.ExitKind
 			nearest = lead.Abs()
 		}
 	}

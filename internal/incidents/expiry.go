@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// KeptFor is how long a Log keeps a change after its end, unless newer ones displace it.
-const KeptFor = 30 * 24 * time.Hour
+// Retention is how long a Log keeps a change after its end, unless newer ones displace it.
+const Retention = 30 * 24 * time.Hour
 
-// Expire removes the entries that ended more than KeptFor ago, and reports whether it removed any. A history inherited from
+// Expire removes the entries that ended more than Retention ago, and reports whether it removed any. A history inherited from
 // a stopped router is removed as a whole, when its newest entry expires.
 func (l *Log) Expire(now time.Time) bool {
-	oldest := now.Add(-KeptFor)
+	oldest := now.Add(-Retention)
 	oldChange := func(c Change) bool { return c.At.Before(oldest) && c.Until.Before(oldest) }
 	oldImpact := func(i Impact) bool { return i.At.Before(oldest) }
-	dropped := drop(&l.impacts, oldImpact) + drop(&l.unexplained, oldImpact)
-	for _, list := range []*[]Change{&l.routers, &l.subjects, &l.instances, &l.problems, &l.manifests, &l.endings} {
+	dropped := drop(&l.impacts, oldImpact) + drop(&l.unexplainedFailures, oldImpact)
+	for _, list := range []*[]Change{&l.routers, &l.serviceChanges, &l.instances, &l.problems, &l.manifests, &l.sessionEnds} {
 		dropped += drop(list, oldChange)
 	}
 	dropped += drop(&l.inherited, func(h *History) bool {

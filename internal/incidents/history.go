@@ -31,8 +31,8 @@ const (
 	InstanceJoined Kind = "InstanceJoined"
 	// InstanceLeft means that a session's last registration for the service or procedure has ended.
 	InstanceLeft Kind = "InstanceLeft"
-	// Moved means that another instance has become the active one.
-	Moved Kind = "Moved"
+	// ActiveInstanceChanged means that another instance has become the active one.
+	ActiveInstanceChanged Kind = "Moved"
 	// LeaseMoved means that the lease for a service's background job has passed to another instance, in a service whose
 	// instances share the calls.
 	LeaseMoved Kind = "LeaseMoved"
@@ -58,19 +58,19 @@ const (
 // those calls.
 const CallsRejected = string(view.CallsFail) + " rejected"
 
-// DelayRepeatsWithin is the longest interval between two reports of a handover that is still delayed.
-const DelayRepeatsWithin = 75 * time.Second
+// MaxDelayReportInterval is the longest interval between two reports of a handover that is still delayed.
+const MaxDelayReportInterval = 75 * time.Second
 
-// Ending says whether an instance stopped cleanly or crashed. It is empty if that is unknown, or if the router ended the
+// ExitKind says whether an instance stopped cleanly or crashed. It is empty if that is unknown, or if the router ended the
 // session.
-type Ending string
+type ExitKind string
 
 // The ways in which an instance can end its session.
 const (
 	// Stopped means that the instance unregistered or sent GOODBYE.
-	Stopped Ending = "stopped"
+	Stopped ExitKind = "stopped"
 	// Crashed means that the instance's connection ended without GOODBYE.
-	Crashed Ending = "crashed"
+	Crashed ExitKind = "crashed"
 )
 
 // Change is one thing that has happened to a router, to a service, or to a declared procedure outside of services.
@@ -90,21 +90,21 @@ type Change struct {
 	// ID lets Merge match the records of this change from different routers. Depending on Kind, it is for example a router's
 	// member name, or an instance's session ID or registration stamp.
 	ID string `json:"id,omitempty"`
-	// More is true if the same happened to further procedures, which were not recorded.
-	More bool `json:"more,omitempty"`
+	// MoreProcedures is true if the same happened to further procedures, which were not recorded.
+	MoreProcedures bool `json:"more,omitempty"`
 	// ExitKind says whether the instance stopped or crashed, if this change was caused by an instance leaving.
-	Ending Ending `json:"ending,omitempty"`
+	ExitKind ExitKind `json:"ending,omitempty"`
 	// Detail states a problem, or names the changed manifests.
 	Detail string `json:"detail,omitempty"`
 	// Until is the time of the latest failure of a problem. It grows while the problem lasts.
 	Until time.Time `json:"until,omitzero"`
 }
 
-func (c *Change) ofRouter() bool {
+func (c *Change) isAboutRouter() bool {
 	return c.Kind == RouterJoined || c.Kind == RouterStopped || c.Kind == RouterLost
 }
 
-func (c *Change) ofInstance() bool { return c.Kind == InstanceJoined || c.Kind == InstanceLeft }
+func (c *Change) isAboutInstance() bool { return c.Kind == InstanceJoined || c.Kind == InstanceLeft }
 
 // Impact holds the call statistics of one router's callers around the time of a change.
 type Impact struct {
@@ -113,11 +113,11 @@ type Impact struct {
 	// failed calls, At is the time of the failures.
 	At time.Time `json:"at"`
 	view.Subject
-	Effect
+	CallStats
 }
 
 // CallStats holds statistics of the calls that ended around the time of a change in the cluster, such as a failover.
-type Effect struct {
+type CallStats struct {
 	Calls uint64 `json:"calls"`
 	// Failed is the number of calls that got no answer from the application. Calls of unknown URIs, and calls that were
 	// never allowed, are in neither Failed nor Calls.
@@ -129,7 +129,7 @@ type Effect struct {
 }
 
 // Add adds the counts of other to e, and keeps the longer wait.
-func (e *Effect) Add(other Effect) {
+func (e *CallStats) Add(other CallStats) {
 	e.Calls += other.Calls
 	e.Failed += other.Failed
 	e.TimedOut += other.TimedOut
@@ -167,16 +167,16 @@ const maxInherited = 12 * MaxEntries
 type Log struct {
 	version uint64
 	// Each kind of change has its own list, so that a crash-looping instance cannot displace the record of a lost router.
-	routers   []Change
-	subjects  []Change
-	instances []Change
-	problems  []Change
-	manifests []Change
-	endings   []Change
-	impacts   []Impact
-	// unexplained holds failed calls that this router cannot attribute to a change. Another router may have recorded the
+	routers        []Change
+	serviceChanges []Change
+	instances      []Change
+	problems       []Change
+	manifests      []Change
+	sessionEnds    []Change
+	impacts        []Impact
+	// unexplainedFailures holds failed calls that this router cannot attribute to a change. Another router may have recorded the
 	// cause.
-	unexplained []Impact
+	unexplainedFailures []Impact
 	// inherited holds the immutable histories of stopped routers, sorted by Since, the newest first.
 	inherited []*History
 }
@@ -185,24 +185,24 @@ type Log struct {
 func (l *Log) Add(c Change) {
 	l.version++
 	switch {
-	case c.ofRouter():
+	case c.isAboutRouter():
 		l.routers = appendBounded(l.routers, c)
-	case c.ofInstance():
+	case c.isAboutInstance():
 		l.instances = appendBounded(l.instances, c)
 	case c.Kind == ProblemFound || c.Kind == HandoverDelayed:
 		l.problems = appendBounded(l.problems, c)
 	case c.Kind == ManifestsChanged:
 		l.manifests = appendBounded(l.manifests, c)
 	case c.Kind == SessionEnded:
-		l.endings = appendBounded(l.endings, c)
+		l.sessionEnds = appendBounded(l.sessionEnds, c)
 	default:
-		l.subjects = appendBounded(l.subjects, c)
+		l.serviceChanges = appendBounded(l.serviceChanges, c)
 	}
 }
 
 // UpdateProblem updates the end time and the description of a recorded problem that still lasts. It finds the record by the
 // problem's time, subject and reason.
-func (l *Log) Extend(problem Change) {
+func (l *Log) UpdateProblem(problem Change) {
 	for i := range slices.Backward(l.problems) {
 		known := &l.problems[i]
 		if known.At.Equal(problem.At) && known.Subject == problem.Subject && known.ID == problem.ID {
@@ -257,7 +257,7 @@ func (l *Log) AddImpact(impact Impact) {
 	for i := range slices.Backward(l.impacts) {
 		known := &l.impacts[i]
 		if known.Subject == impact.Subject && known.At.Equal(impact.At) {
-			known.Add(impact.Effect)
+			known.Add(impact.CallStats)
 			return
 		}
 	}
@@ -268,13 +268,13 @@ func (l *Log) AddImpact(impact Impact) {
 // same service or procedure at that time, if there is one.
 func (l *Log) AddUnexplained(impact Impact) {
 	l.version++
-	l.unexplained = appendBounded(l.unexplained, impact)
+	l.unexplainedFailures = appendBounded(l.unexplainedFailures, impact)
 }
 
 // RemoveUnexplained undoes AddUnexplained, once the calls have been attributed to a change.
 func (l *Log) RemoveUnexplained(impact Impact) {
 	l.version++
-	l.unexplained = slices.DeleteFunc(l.unexplained, func(known Impact) bool { return known == impact })
+	l.unexplainedFailures = slices.DeleteFunc(l.unexplainedFailures, func(known Impact) bool { return known == impact })
 }
 
 func appendBounded[T any](list []T, entry T) []T {
@@ -289,10 +289,10 @@ func (l *Log) Version() uint64 { return l.version }
 
 // CopyTo copies the log's changes, findings, impacts and inherited histories into history.
 func (l *Log) CopyTo(history *History) {
-	history.Changes = slices.Concat(l.routers, l.instances, l.subjects)
+	history.Changes = slices.Concat(l.routers, l.instances, l.serviceChanges)
 	slices.SortStableFunc(history.Changes, func(a, b Change) int { return a.At.Compare(b.At) })
-	history.Findings = slices.Concat(l.problems, l.manifests, l.endings)
-	history.Impacts = slices.Concat(l.impacts, l.unexplained)
+	history.Findings = slices.Concat(l.problems, l.manifests, l.sessionEnds)
+	history.Impacts = slices.Concat(l.impacts, l.unexplainedFailures)
 	history.Inherited = slices.Clone(l.inherited)
 }
 

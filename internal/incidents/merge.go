@@ -53,8 +53,8 @@ type Incident struct {
 	Subjects []view.Subject `json:"subjects,omitempty"`
 	// Callers sums up the incident's effect on calls. RoutersWithLostCounts names the routers whose call counts are lost,
 	// and so missing from that sum.
-	Callers   Effect   `json:"callers"`
-	Uncounted []string `json:"uncounted,omitempty"`
+	Callers               CallStats `json:"callers"`
+	RoutersWithLostCounts []string  `json:"uncounted,omitempty"`
 	// Events are the changes, the oldest first. Omitted is the number of those left out in the middle.
 	Events  []Event `json:"events"`
 	Omitted int     `json:"omitted,omitempty"`
@@ -85,15 +85,15 @@ type Event struct {
 	members []string // identifies the process of each router in SeenBy
 	// isolationCause is set if only routers on the smaller side of a network partition saw this event. It is the RouterLost
 	// event that the larger side recorded for one of them.
-	cutOff *Event
+	isolationCause *Event
 }
 
 // Merge returns the incidents in the histories of several routers, the newest first.
 func Merge(histories []*History) []Incident {
 	histories = flatten(histories)
-	events := withEndings(deduplicate(histories))
+	events := applyExitKinds(deduplicate(histories))
 	markIsolated(events)
-	departed := departures(events, histories)
+	departed := endedRouterProcesses(events, histories)
 	groups := group(events)
 	for _, history := range histories {
 		for _, impact := range history.Impacts {
@@ -102,14 +102,14 @@ func Merge(histories []*History) []Incident {
 	}
 	all := make([]Incident, 0, len(groups))
 	for _, g := range slices.Backward(groups) {
-		all = append(all, g.incident(g.uncounted(departed)))
+		all = append(all, g.incident(g.routersWithLostCounts(departed)))
 	}
 	slices.SortStableFunc(all, func(a, b Incident) int { return b.Began.Compare(a.Began) })
 	return all
 }
 
-// Since returns the earliest time at which any of the histories began recording, or zero if none has begun.
-func Since(histories []*History) time.Time {
+// RecordingStart returns the earliest time at which any of the histories began recording, or zero if none has begun.
+func RecordingStart(histories []*History) time.Time {
 	var since time.Time
 	for _, history := range flatten(histories) {
 		if !history.Since.IsZero() && (since.IsZero() || history.Since.Before(since)) {
@@ -198,7 +198,7 @@ func markIsolated(events []*Event) {
 		if !slices.ContainsFunc(e.members, connected) {
 			own := absences[e.members[0]]
 			e.Isolated = true
-			e.cutOff = own[slices.IndexFunc(own, outvoted)].loss
+			e.isolationCause = own[slices.IndexFunc(own, outvoted)].loss
 		}
 	}
 }
@@ -212,11 +212,11 @@ type eventGroup struct {
 	disrupted  bool
 	routerLeft time.Time
 	hasRouter  bool
-	// manifests is when manifests last changed, or zero.
-	manifests time.Time
-	subjects  map[view.Subject]bool
-	instances map[string]bool
-	callers   Effect
+	// manifestsChangedAt is when manifests last changed, or zero.
+	manifestsChangedAt time.Time
+	subjects           map[view.Subject]bool
+	instances          map[string]bool
+	callers            CallStats
 }
 
 // isArrival reports whether a change is the arrival of a router or an instance, or its direct result, such as the end of an
@@ -233,12 +233,12 @@ func (c *Change) isArrival() bool {
 //   - An instance that reconnects before its old session is removed is treated as if it had reconnected afterwards.
 //   - A delayed handover joins the incident that recorded the delay.
 func group(events []*Event) []*eventGroup {
-	returns := earlyReturns(withoutIsolated(events))
+	returns := earlyReconnects(withoutIsolated(events))
 	order := func(e *Event) time.Time {
 		if left := returns[e]; left != nil {
 			return left.At.Add(time.Nanosecond)
 		}
-		if e.ofRouter() && !e.isArrival() {
+		if e.isAboutRouter() && !e.isArrival() {
 			return e.At.Add(-lossDetectionLag)
 		}
 		return e.At
@@ -257,7 +257,7 @@ func group(events []*Event) []*eventGroup {
 	for _, e := range agreed {
 		recent = slices.DeleteFunc(recent, func(g *eventGroup) bool { return e.At.Sub(g.last) > quietPeriod })
 		what := absent{subject: e.Subject}
-		if e.ofRouter() {
+		if e.isAboutRouter() {
 			what.router = e.Router
 		}
 		var chosen *eventGroup
@@ -296,7 +296,7 @@ func group(events []*Event) []*eventGroup {
 		// Follow the chain of causes to an event that the larger side of the partition saw. The loop terminates, because
 		// each step leads to an event that more routers saw.
 		for cause.Isolated {
-			cause = cause.cutOff
+			cause = cause.isolationCause
 		}
 		if e.Isolated {
 			groupOf[cause].add(e)
@@ -308,13 +308,13 @@ func group(events []*Event) []*eventGroup {
 // endsDelay reports whether e is the change of the active instance that an earlier HandoverDelayed event reported as
 // delayed.
 func (e *Event) endsDelay(delay *Event) bool {
-	handedOver := e.Kind == Moved || e.Kind == LeaseMoved
-	return handedOver && !e.isFailure() && e.At.Sub(delay.Until) <= DelayRepeatsWithin
+	handedOver := e.Kind == ActiveInstanceChanged || e.Kind == LeaseMoved
+	return handedOver && !e.isFailure() && e.At.Sub(delay.Until) <= MaxDelayReportInterval
 }
 
-// earlyReturns finds the instances that reconnected before their old session at a lost router was removed. It maps the
+// earlyReconnects finds the instances that reconnected before their old session at a lost router was removed. It maps the
 // InstanceJoined event of each new session to the InstanceLeft event of the old one. events must be sorted by time.
-func earlyReturns(events []*Event) map[*Event]*Event {
+func earlyReconnects(events []*Event) map[*Event]*Event {
 	type name struct {
 		subject  view.Subject
 		instance string
@@ -355,7 +355,7 @@ func (g *eventGroup) accepts(e *Event) bool {
 	case !e.isArrival() && !g.disrupted:
 		// Do not add a disruptive event, such as a lost instance, to an incident that has been harmless so far.
 		return false
-	case e.ofRouter():
+	case e.isAboutRouter():
 		return g.hasRouter
 	case !e.isArrival() && e.At.Sub(g.routerLeft) <= quietPeriod:
 		return true
@@ -365,7 +365,7 @@ func (g *eventGroup) accepts(e *Event) bool {
 
 // hasCaused reports whether e is a CallsDenied problem that a change of manifests in g can explain.
 func (g *eventGroup) hasCaused(e *Event) bool {
-	return !g.manifests.IsZero() && e.ID == string(view.CallsDenied)
+	return !g.manifestsChangedAt.IsZero() && e.ID == string(view.CallsDenied)
 }
 
 func (g *eventGroup) add(e *Event) {
@@ -380,11 +380,11 @@ func (g *eventGroup) add(e *Event) {
 		g.last = e.Until
 	}
 	if e.Kind == ManifestsChanged {
-		g.manifests = e.At
+		g.manifestsChangedAt = e.At
 		return
 	}
 	g.disrupted = g.disrupted || !e.isArrival() && e.Kind != HandoverDelayed
-	if e.ofRouter() {
+	if e.isAboutRouter() {
 		g.hasRouter = true
 		if !e.isArrival() {
 			g.routerLeft = e.At
@@ -410,9 +410,9 @@ func attributeImpact(groups []*eventGroup, impact Impact) {
 		}
 		for _, e := range g.events {
 			apart := e.distanceTo(impact.At)
-			concerned := e.Subject == impact.Subject && e.Kind != InstanceJoined && (e.ofRouter() || e.Subject != view.Subject{})
+			concerned := e.Subject == impact.Subject && e.Kind != InstanceJoined && (e.isAboutRouter() || e.Subject != view.Subject{})
 			// A failure may be detected after its first effects on calls. A planned change cannot explain earlier effects.
-			explains := !impact.At.Before(e.At) || e.isFailure() || e.ofRouter()
+			explains := !impact.At.Before(e.At) || e.isFailure() || e.isAboutRouter()
 			if concerned && explains && apart < distance {
 				nearest = g
 				distance = apart
@@ -420,7 +420,7 @@ func attributeImpact(groups []*eventGroup, impact Impact) {
 		}
 	}
 	if nearest != nil {
-		nearest.callers.Add(impact.Effect)
+		nearest.callers.Add(impact.CallStats)
 	}
 }
 
@@ -435,7 +435,7 @@ func (c *Change) distanceTo(at time.Time) time.Duration {
 
 func (g *eventGroup) incident(uncounted []string) Incident {
 	slices.SortStableFunc(g.events, func(a, b *Event) int { return a.At.Compare(b.At) })
-	out := Incident{Began: g.first, Ended: g.last, Severity: Routine, Callers: g.callers, Uncounted: uncounted}
+	out := Incident{Began: g.first, Ended: g.last, Severity: Routine, Callers: g.callers, RoutersWithLostCounts: uncounted}
 	agreed := withoutIsolated(g.events)
 	listed := map[view.Subject]bool{}
 	for _, e := range agreed {
@@ -478,8 +478,8 @@ func (c *Change) isFailure() bool {
 	case c.Kind == ProblemFound:
 		reason := view.Reason(c.ID)
 		return reason != view.ProceduresMissing && reason != view.CallsSlow
-	case c.Ending != "":
-		return c.Ending == Crashed
+	case c.ExitKind != "":
+		return c.ExitKind == Crashed
 	}
 	switch c.Cause {
 	case v1alpha1.CauseCalleeLeft, v1alpha1.CauseRouterLost, v1alpha1.CauseUnreachable, v1alpha1.CauseEjected, v1alpha1.CauseNotReturned:

@@ -33,11 +33,11 @@ func session(seconds float64, kind Kind, subject view.Subject, name, router stri
 }
 
 func move(seconds float64, subject view.Subject, from, to string, cause v1alpha1.ActiveCause) Change {
-	return Change{At: at(seconds), Kind: Moved, Subject: subject, From: from, Instance: to, Cause: cause, ID: to}
+	return Change{At: at(seconds), Kind: ActiveInstanceChanged, Subject: subject, From: from, Instance: to, Cause: cause, ID: to}
 }
 
 func crash(seconds float64, session string) Change {
-	return Change{At: at(seconds), Kind: SessionEnded, ID: session, Ending: Crashed}
+	return Change{At: at(seconds), Kind: SessionEnded, ID: session, ExitKind: Crashed}
 }
 
 // seenBy returns the histories of routers that saw the same changes. Their clocks are a second apart.
@@ -147,9 +147,9 @@ func TestMerge(t *testing.T) {
 
 // Among any three changes of a service, the summary of a failure has words for a failure.
 func TestSummaryNamesWhatMadeTheFailure(t *testing.T) {
-	leaves := func(ending Ending) func(float64, string) []Change {
+	leaves := func(ending ExitKind) func(float64, string) []Change {
 		return func(seconds float64, name string) []Change {
-			return []Change{instance(seconds, InstanceLeft, orders, name), {At: at(seconds), Kind: SessionEnded, ID: name, Ending: ending}}
+			return []Change{instance(seconds, InstanceLeft, orders, name), {At: at(seconds), Kind: SessionEnded, ID: name, ExitKind: ending}}
 		}
 	}
 	moves := func(kind Kind, cause v1alpha1.ActiveCause) func(float64, string) []Change {
@@ -164,7 +164,7 @@ func TestSummaryNamesWhatMadeTheFailure(t *testing.T) {
 	}
 	steps := []func(float64, string) []Change{
 		leaves(Stopped), leaves(Crashed), happens(InstanceJoined), happens(OutageBegan), happens(OutageEnded),
-		moves(Moved, v1alpha1.CauseSwitchover), moves(Moved, v1alpha1.CauseUnreachable),
+		moves(ActiveInstanceChanged, v1alpha1.CauseSwitchover), moves(ActiveInstanceChanged, v1alpha1.CauseUnreachable),
 		moves(LeaseMoved, v1alpha1.CauseSwitchover), moves(LeaseMoved, v1alpha1.CauseUnreachable),
 	}
 	failure := regexp.MustCompile(`lost|no instance|without GOODBYE|went silent`)
@@ -183,10 +183,10 @@ func TestSummaryNamesWhatMadeTheFailure(t *testing.T) {
 
 func TestMergeAddsTheCallersOfAllRouters(t *testing.T) {
 	histories := seenBy("r1 r2", router(0, RouterLost, "r0"), move(0, orders, "o1", "o2", v1alpha1.CauseRouterLost))
-	histories[0].Impacts = []Impact{{At: at(0), Subject: orders, Effect: Effect{Calls: 100, Failed: 1, WaitedSeconds: 1.2}}}
+	histories[0].Impacts = []Impact{{At: at(0), Subject: orders, CallStats: CallStats{Calls: 100, Failed: 1, WaitedSeconds: 1.2}}}
 	histories[1].Impacts = []Impact{
-		{At: at(1), Effect: Effect{Calls: 50, Failed: 2, WaitedSeconds: 0.3}},
-		{At: at(500), Subject: billing, Effect: Effect{Calls: 7, Failed: 7}}, // its change has been dropped
+		{At: at(1), CallStats: CallStats{Calls: 50, Failed: 2, WaitedSeconds: 0.3}},
+		{At: at(500), Subject: billing, CallStats: CallStats{Calls: 7, Failed: 7}}, // its change has been dropped
 	}
 	incident := Merge(histories)[0]
 	if want := "r0 lost; orders moved from o1 to o2; calls waited up to 1.2 s; 3 calls failed, not counting callers at r0"; incident.Summary != want || incident.Callers.Calls != 150 {

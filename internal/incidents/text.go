@@ -36,7 +36,7 @@ var causes = map[v1alpha1.ActiveCause]string{
 
 // causeText returns a phrase that explains why the active instance changed, or "".
 func (c *Change) causeText() string {
-	switch c.Ending {
+	switch c.ExitKind {
 	case Stopped:
 		return "the instance stopped"
 	case Crashed:
@@ -48,7 +48,7 @@ func (c *Change) causeText() string {
 // sentence returns the text of an event.
 func (e *Event) sentence() string {
 	text := e.statement()
-	if e.More {
+	if e.MoreProcedures {
 		text += "; the same happened to further procedures"
 	}
 	if e.Isolated {
@@ -78,7 +78,7 @@ func (c *Change) statement() string {
 	case HandoverDelayed:
 		return fmt.Sprintf("calls of %s delayed a handover (%s)", c.ID, c.Detail)
 	case InstanceLeft:
-		if c.Ending == Crashed {
+		if c.ExitKind == Crashed {
 			return fmt.Sprintf("%s left %s at %s without GOODBYE", c.Instance, name, c.Router)
 		}
 		return fmt.Sprintf("%s left %s at %s", c.Instance, name, c.Router)
@@ -86,7 +86,7 @@ func (c *Change) statement() string {
 		return name + " lost its last instance"
 	case OutageEnded:
 		return name + " has an instance again"
-	case Moved, LeaseMoved:
+	case ActiveInstanceChanged, LeaseMoved:
 		if c.Kind == LeaseMoved {
 			name = "the lease of " + name
 		}
@@ -99,19 +99,19 @@ func (c *Change) statement() string {
 	return fmt.Sprintf("%s: %s", name, c.Kind) // an unknown kind, recorded by a newer router
 }
 
-// clauses groups names by the phrase that describes them, for texts such as "a and b restarted". The phrases keep the order
+// namesByPhrase groups names by the phrase that describes them, for texts such as "a and b restarted". The phrases keep the order
 // in which they were first added.
-type clauses struct {
-	predicates []string
-	names      map[string][]string
+type namesByPhrase struct {
+	phrases []string
+	names   map[string][]string
 }
 
-func (c *clauses) add(name, predicate string) {
+func (c *namesByPhrase) add(name, predicate string) {
 	if c.names == nil {
 		c.names = map[string][]string{}
 	}
 	if c.names[predicate] == nil {
-		c.predicates = append(c.predicates, predicate)
+		c.phrases = append(c.phrases, predicate)
 	}
 	c.names[predicate] = append(c.names[predicate], name)
 }
@@ -121,7 +121,7 @@ func routerClauses(events []*Event) []string {
 	var routers []string
 	byRouter := map[string][]*Event{}
 	for _, e := range events {
-		if !e.ofRouter() {
+		if !e.isAboutRouter() {
 			continue
 		}
 		if byRouter[e.Router] == nil {
@@ -129,25 +129,25 @@ func routerClauses(events []*Event) []string {
 		}
 		byRouter[e.Router] = append(byRouter[e.Router], e)
 	}
-	var found clauses
+	var found namesByPhrase
 	for _, router := range routers {
-		found.add(router, routerPredicate(byRouter[router]))
+		found.add(router, routerPhrase(byRouter[router]))
 	}
 	var out []string
-	for _, predicate := range found.predicates {
+	for _, predicate := range found.phrases {
 		out = append(out, enumerate(found.names[predicate])+" "+predicate)
 	}
 	return out
 }
 
-func routerPredicate(events []*Event) string {
+func routerPhrase(events []*Event) string {
 	losses := ofKind(events, RouterLost)
 	last := events[len(events)-1]
 	switch {
 	case len(losses) > 1:
 		return fmt.Sprintf("lost %d times", len(losses))
 	case len(losses) == 1:
-		return lossPredicate(events[slices.Index(events, losses[0]):])
+		return lossPhrase(events[slices.Index(events, losses[0]):])
 	case last.Kind == RouterStopped:
 		return "stopped"
 	case len(ofKind(events, RouterStopped)) > 0:
@@ -156,16 +156,16 @@ func routerPredicate(events []*Event) string {
 	return "joined"
 }
 
-// lossPredicate returns a phrase such as "lost for 5.0 s" for one router's events. The first event must be its only
+// lossPhrase returns a phrase such as "lost for 5.0 s" for one router's events. The first event must be its only
 // RouterLost.
-func lossPredicate(events []*Event) string {
+func lossPhrase(events []*Event) string {
 	back := slices.IndexFunc(events, func(e *Event) bool { return e.Kind == RouterJoined })
 	if back < 0 {
 		return "lost"
 	}
 	text := "lost for " + duration(events[back].At.Sub(events[0].At))
 	if later := events[back:]; len(ofKind(later, RouterStopped)) > 0 {
-		text += ", then " + routerPredicate(later)
+		text += ", then " + routerPhrase(later)
 	}
 	return text
 }
@@ -193,47 +193,47 @@ func changeClauses(events []*Event, subjects []view.Subject) []string {
 	return out
 }
 
-// predicate is the phrase that follows the name of a service or procedure in a summary, such as "lost all instances".
-type predicate struct {
+// summaryPhrase is the phrase that follows the name of a service or procedure in a summary, such as "lost all instances".
+type summaryPhrase struct {
 	text string
-	// namesFailure is true if text mentions an event that makes the incident a failure.
-	namesFailure bool
+	// mentionsFailure is true if text mentions an event that makes the incident a failure.
+	mentionsFailure bool
 }
 
 // subjectClauses returns the clauses of a summary about services and procedures, the most severe first. namesFailure has an
 // entry for each subject with a clause, which is true if that clause mentions a failure.
-func subjectClauses(events []*Event, subjects []view.Subject) (out []string, namesFailure map[view.Subject]bool) {
+func subjectClauses(events []*Event, subjects []view.Subject) (out []string, mentionsFailure map[view.Subject]bool) {
 	bySubject := map[view.Subject][]*Event{}
 	for _, e := range events {
 		bySubject[e.Subject] = append(bySubject[e.Subject], e)
 	}
 	routerLost := len(ofKind(events, RouterLost)) > 0
-	var outages, moves, instances clauses
+	var outages, moves, instances namesByPhrase
 	incomplete := map[string]bool{} // keyed by the summary phrase
-	predicates := map[view.Subject]predicate{}
+	predicates := map[view.Subject]summaryPhrase{}
 	for _, subject := range subjects {
 		own := bySubject[subject]
 		into := &outages
-		phrase := outagePredicate(own)
+		phrase := outagePhrase(own)
 		if phrase.text == "" {
 			into = &moves
-			phrase = movePredicate(own, routerLost)
+			phrase = activeChangePhrase(own, routerLost)
 		}
 		if phrase.text == "" {
 			into = &instances
-			phrase = instancePredicate(own)
+			phrase = instancePhrase(own)
 		}
 		if phrase.text == "" {
 			continue
 		}
 		into.add(NameOf(subject), phrase.text)
-		incomplete[phrase.text] = incomplete[phrase.text] || slices.ContainsFunc(own, func(e *Event) bool { return e.More })
+		incomplete[phrase.text] = incomplete[phrase.text] || slices.ContainsFunc(own, func(e *Event) bool { return e.MoreProcedures })
 		predicates[subject] = phrase
 	}
 	omitted := 0
 	stated := map[string]bool{}
-	for _, found := range []*clauses{&outages, &moves, &instances} {
-		for _, text := range found.predicates {
+	for _, found := range []*namesByPhrase{&outages, &moves, &instances} {
+		for _, text := range found.phrases {
 			names := found.names[text]
 			switch {
 			case len(out) == maxClauses:
@@ -247,22 +247,22 @@ func subjectClauses(events []*Event, subjects []view.Subject) (out []string, nam
 			stated[text] = true
 		}
 	}
-	namesFailure = map[view.Subject]bool{}
+	mentionsFailure = map[view.Subject]bool{}
 	for subject, phrase := range predicates {
 		if stated[phrase.text] {
-			namesFailure[subject] = phrase.namesFailure
+			mentionsFailure[subject] = phrase.mentionsFailure
 		}
 	}
 	if omitted > 0 {
 		out = append(out, fmt.Sprintf("%d more changed", omitted))
 	}
-	return out, namesFailure
+	return out, mentionsFailure
 }
 
-func outagePredicate(events []*Event) predicate {
+func outagePhrase(events []*Event) summaryPhrase {
 	outages := ofKind(events, OutageBegan)
 	if len(outages) == 0 {
-		return predicate{}
+		return summaryPhrase{}
 	}
 	var total time.Duration
 	var began time.Time // start of the current outage, or zero
@@ -276,27 +276,27 @@ func outagePredicate(events []*Event) predicate {
 		}
 	}
 	switch {
-	case !began.IsZero() && outages[len(outages)-1].Ending == Stopped:
-		return predicate{text: "stopped all instances"}
+	case !began.IsZero() && outages[len(outages)-1].ExitKind == Stopped:
+		return summaryPhrase{text: "stopped all instances"}
 	case !began.IsZero():
-		return predicate{text: "lost all instances", namesFailure: true}
+		return summaryPhrase{text: "lost all instances", mentionsFailure: true}
 	}
 	text := "had no instance for " + duration(total)
 	if len(outages) > 1 {
 		text = fmt.Sprintf("had no instance %d times, for %s in all", len(outages), duration(total))
 	}
-	if move := movePredicate(events[slices.Index(events, outages[len(outages)-1]):], true); move.text != "" {
+	if move := activeChangePhrase(events[slices.Index(events, outages[len(outages)-1]):], true); move.text != "" {
 		text += ", then " + move.text
 	}
-	return predicate{text: text, namesFailure: slices.ContainsFunc(outages, (*Event).isFailure)}
+	return summaryPhrase{text: text, mentionsFailure: slices.ContainsFunc(outages, (*Event).isFailure)}
 }
 
-// movePredicate returns a phrase such as "moved from a to b" for the changes of the active instance. It appends the last
+// activeChangePhrase returns a phrase such as "moved from a to b" for the changes of the active instance. It appends the last
 // change's cause, unless routerLost is true. After several changes, it appends the cause only if the last was a failure.
-func movePredicate(events []*Event, routerLost bool) predicate {
-	moves := ofKind(events, Moved)
+func activeChangePhrase(events []*Event, routerLost bool) summaryPhrase {
+	moves := ofKind(events, ActiveInstanceChanged)
 	if len(moves) == 0 {
-		return predicate{}
+		return summaryPhrase{}
 	}
 	last := moves[len(moves)-1]
 	text := fmt.Sprintf("moved from %s to %s", last.From, last.Instance)
@@ -304,18 +304,18 @@ func movePredicate(events []*Event, routerLost bool) predicate {
 		text = fmt.Sprintf("moved %d times, last from %s to %s", len(moves), last.From, last.Instance)
 	}
 	if routerLost || last.causeText() == "" || len(moves) > 1 && !last.isFailure() {
-		return predicate{text: text}
+		return summaryPhrase{text: text}
 	}
-	return predicate{text: text + " (" + last.causeText() + ")", namesFailure: last.isFailure()}
+	return summaryPhrase{text: text + " (" + last.causeText() + ")", mentionsFailure: last.isFailure()}
 }
 
-func instancePredicate(events []*Event) predicate {
+func instancePhrase(events []*Event) summaryPhrase {
 	var names []string
 	balance := map[string]int{}
-	endings := map[string]Ending{}
+	endings := map[string]ExitKind{}
 	joinedFirst := map[string]bool{}
 	for _, e := range events {
-		if !e.ofInstance() {
+		if !e.isAboutInstance() {
 			continue
 		}
 		if _, known := balance[e.Instance]; !known {
@@ -326,10 +326,10 @@ func instancePredicate(events []*Event) predicate {
 			balance[e.Instance]++
 		} else {
 			balance[e.Instance]--
-			endings[e.Instance] = e.Ending
+			endings[e.Instance] = e.ExitKind
 		}
 	}
-	var found clauses
+	var found namesByPhrase
 	namesCrash := false
 	for _, name := range names {
 		namesCrash = namesCrash || balance[name] <= 0 && endings[name] == Crashed
@@ -349,13 +349,13 @@ func instancePredicate(events []*Event) predicate {
 		}
 	}
 	var parts []string
-	for _, verb := range found.predicates {
+	for _, verb := range found.phrases {
 		parts = append(parts, verb+" "+enumerate(found.names[verb]))
 	}
 	if leases := ofKind(events, LeaseMoved); len(leases) > 0 {
 		parts = append(parts, "passed the lease to "+leases[len(leases)-1].Instance)
 	}
-	return predicate{text: strings.Join(parts, ", "), namesFailure: namesCrash}
+	return summaryPhrase{text: strings.Join(parts, ", "), mentionsFailure: namesCrash}
 }
 
 // manifestClauses returns a summary clause for each change of manifests.

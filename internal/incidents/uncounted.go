@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// endedRun describes a router process that has stopped or was lost.
-type endedRun struct {
+// endedRouterProcess describes a router process that has stopped or was lost.
+type endedRouterProcess struct {
 	router string
 	// joined and left are when the process joined and left the cluster. joined is zero if that was before recording began.
 	joined, left time.Time
@@ -15,16 +15,16 @@ type endedRun struct {
 	hasHistory, lost bool
 }
 
-// departures returns the router processes that have stopped or were lost, and have not rejoined.
-func departures(events []*Event, histories []*History) []endedRun {
-	runs := map[string]*endedRun{} // by the router's member name
+// endedRouterProcesses returns the router processes that have stopped or were lost, and have not rejoined.
+func endedRouterProcesses(events []*Event, histories []*History) []endedRouterProcess {
+	runs := map[string]*endedRouterProcess{} // by the router's member name
 	for _, e := range withoutIsolated(events) {
-		if !e.ofRouter() {
+		if !e.isAboutRouter() {
 			continue
 		}
 		run := runs[e.ID]
 		if run == nil {
-			run = &endedRun{router: e.Router}
+			run = &endedRouterProcess{router: e.Router}
 			runs[e.ID] = run
 			if e.Kind == RouterJoined {
 				run.joined = e.At
@@ -36,7 +36,7 @@ func departures(events []*Event, histories []*History) []endedRun {
 			run.left = time.Time{}
 		}
 	}
-	var out []endedRun
+	var out []endedRouterProcess
 	for member, run := range runs {
 		run.hasHistory = slices.ContainsFunc(histories, func(h *History) bool { return h.Member == member })
 		if !run.left.IsZero() {
@@ -46,8 +46,8 @@ func departures(events []*Event, histories []*History) []endedRun {
 	return out
 }
 
-// uncounted returns the names of the routers that ran during the incident and whose call counts are missing or incomplete.
-func (g *eventGroup) uncounted(departed []endedRun) []string {
+// routersWithLostCounts returns the names of the routers that ran during the incident and whose call counts are missing or incomplete.
+func (g *eventGroup) routersWithLostCounts(departed []endedRouterProcess) []string {
 	var routers []string
 	for _, run := range departed {
 		present := g.disrupted && !run.left.Before(g.first) && (run.joined.Before(g.last) || run.joined.IsZero())

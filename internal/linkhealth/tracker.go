@@ -17,22 +17,22 @@ import (
 
 const (
 	// MaxFailureGap is the longest gap between two link failures that belong to the same series.
-	RecentFor = 15 * time.Minute
+	MaxFailureGap = 15 * time.Minute
 	// SlowRoundTrip is the round-trip time above which a ping is late. It is below the 0.8 s within which a majority of the
 	// routers must answer.
 	SlowRoundTrip = 500 * time.Millisecond
 	// SlowAfter is how long pings must have been late, continuously or repeatedly, before a link is reported as slow.
 	SlowAfter = 10 * time.Second
-	// lateAgainWithin is the longest gap between two late pings of one series. Prompt pings in between do not end the
+	// maxLatePingGap is the longest gap between two late pings of one series. Prompt pings in between do not end the
 	// series, since a router that is short of CPU answers promptly between its pauses, as does a low-bandwidth link between
 	// large messages.
-	lateAgainWithin = 6 * time.Second
-	// keptFor is how long a Tracker keeps the record of a router whose link is down.
-	keptFor = time.Hour
+	maxLatePingGap = 6 * time.Second
+	// peerRetention is how long a Tracker keeps the record of a router whose link is down.
+	peerRetention = time.Hour
 )
 
 // FailureSeries is a series of link failures, each within MaxFailureGap of the previous one.
-type Breaks struct {
+type FailureSeries struct {
 	Count uint64    `json:"count"`
 	First time.Time `json:"first"`
 	Last  time.Time `json:"last"`
@@ -40,9 +40,9 @@ type Breaks struct {
 	Reason Reason `json:"reason"`
 }
 
-func (b *Breaks) add(at time.Time, reason Reason) {
-	if at.Sub(b.Last) > RecentFor {
-		*b = Breaks{First: at}
+func (b *FailureSeries) add(at time.Time, reason Reason) {
+	if at.Sub(b.Last) > MaxFailureGap {
+		*b = FailureSeries{First: at}
 	}
 	b.Count++
 	b.Last = at
@@ -54,9 +54,9 @@ type Peer struct {
 	Replica string
 	// Total is the number of times that the link has broken. Latest is the most recent series of those breaks.
 	Total  uint64
-	Latest Breaks
-	// Losses is the most recent series of times that the other router was lost and restarted.
-	Losses Breaks
+	Latest FailureSeries
+	// RouterLosses is the most recent series of times that the other router was lost and restarted.
+	RouterLosses FailureSeries
 	// SlowSince is when pings to the other router became slow, or zero if they are not slow.
 	SlowSince time.Time
 }
@@ -70,26 +70,26 @@ type Tracker struct {
 
 type peerState struct {
 	// member identifies the other router's most recently linked process. Reports about its other processes are ignored.
-	member string
-	total  uint64
-	latest Breaks
-	losses Breaks
+	member       string
+	total        uint64
+	latest       FailureSeries
+	routerLosses FailureSeries
 	// stopping is true if the linked process has announced its shutdown.
 	stopping bool
 	// brokeAt is when the link broke, or zero while it is up. pendingBreakReason holds the reason until the break is
 	// counted, which happens only once the other router is known to have survived it.
-	brokeAt   time.Time
-	uncounted Reason
-	// lastPrompt is when a ping was last answered in time, or the link came up.
-	lastPrompt time.Time
-	// firstLate and lastLate are the start and end of the latest series of late pings, each within lateAgainWithin of the
+	brokeAt            time.Time
+	pendingBreakReason Reason
+	// lastTimelyPing is when a ping was last answered in time, or the link came up.
+	lastTimelyPing time.Time
+	// firstLate and lastLate are the start and end of the latest series of late pings, each within maxLatePingGap of the
 	// previous one.
 	firstLate, lastLate time.Time
 }
 
 // RecordLinkUp records that a link to another router has come up. replica is that router's name, and member identifies its
 // process. RecordLinkDown must have been called for any previous link to that process.
-func (t *Tracker) Linked(replica, member string) {
+func (t *Tracker) RecordLinkUp(replica, member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.peers == nil {
@@ -97,21 +97,21 @@ func (t *Tracker) Linked(replica, member string) {
 	}
 	p := cmp.Or(t.peers[replica], &peerState{})
 	t.peers[replica] = p
-	if p.member == member && p.uncounted != "" {
+	if p.member == member && p.pendingBreakReason != "" {
 		p.countBreak()
 	}
-	if p.member != member && p.uncounted != "" && !p.stopping {
-		p.losses.add(p.brokeAt, p.uncounted)
+	if p.member != member && p.pendingBreakReason != "" && !p.stopping {
+		p.routerLosses.add(p.brokeAt, p.pendingBreakReason)
 	}
 	p.member = member
 	p.stopping = false
 	p.brokeAt = time.Time{}
-	p.uncounted = ""
-	p.lastPrompt = time.Now()
+	p.pendingBreakReason = ""
+	p.lastTimelyPing = time.Now()
 }
 
 // RecordShutdown records that another router's process has announced its shutdown. It must be called before RecordLinkDown.
-func (t *Tracker) Stopping(replica, member string) {
+func (t *Tracker) RecordShutdown(replica, member string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peers[replica]
@@ -121,7 +121,7 @@ func (t *Tracker) Stopping(replica, member string) {
 }
 
 // RecordLinkDown records that the link to another router has ended, and why.
-func (t *Tracker) Broke(replica, member string, reason Reason) {
+func (t *Tracker) RecordLinkDown(replica, member string, reason Reason) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peers[replica]
@@ -129,7 +129,7 @@ func (t *Tracker) Broke(replica, member string, reason Reason) {
 		return
 	}
 	p.brokeAt = time.Now()
-	p.uncounted = reason
+	p.pendingBreakReason = reason
 	if reason == DeadConnection {
 		p.countBreak()
 	}
@@ -137,12 +137,12 @@ func (t *Tracker) Broke(replica, member string, reason Reason) {
 
 func (p *peerState) countBreak() {
 	p.total++
-	p.latest.add(p.brokeAt, p.uncounted)
-	p.uncounted = ""
+	p.latest.add(p.brokeAt, p.pendingBreakReason)
+	p.pendingBreakReason = ""
 }
 
-// Answered records the round-trip time of a ping to the router replica.
-func (t *Tracker) Answered(replica string, roundTrip time.Duration) {
+// RecordRoundTrip records the round-trip time of a ping to the router replica.
+func (t *Tracker) RecordRoundTrip(replica string, roundTrip time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peers[replica]
@@ -151,10 +151,10 @@ func (t *Tracker) Answered(replica string, roundTrip time.Duration) {
 	}
 	now := time.Now()
 	if roundTrip <= SlowRoundTrip {
-		p.lastPrompt = now
+		p.lastTimelyPing = now
 		return
 	}
-	if now.Sub(p.lastLate) > lateAgainWithin {
+	if now.Sub(p.lastLate) > maxLatePingGap {
 		p.firstLate = now
 	}
 	p.lastLate = now
@@ -163,8 +163,8 @@ func (t *Tracker) Answered(replica string, roundTrip time.Duration) {
 // slowSince returns the time since which pings have been late. It returns zero if the link is down, or has not been late for
 // more than SlowAfter.
 func (p *peerState) slowSince() time.Time {
-	since := p.lastPrompt
-	if time.Since(p.lastLate) <= lateAgainWithin && p.firstLate.Before(since) {
+	since := p.lastTimelyPing
+	if time.Since(p.lastLate) <= maxLatePingGap && p.firstLate.Before(since) {
 		since = p.firstLate
 	}
 	if !p.brokeAt.IsZero() || time.Since(since) <= SlowAfter {
@@ -174,15 +174,15 @@ func (p *peerState) slowSince() time.Time {
 }
 
 // Peers returns the link health for each other router, sorted by name. It first removes routers whose link has been down for
-// more than keptFor.
+// more than peerRetention.
 func (t *Tracker) Peers() []Peer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.peers, func(_ string, p *peerState) bool { return !p.brokeAt.IsZero() && time.Since(p.brokeAt) > keptFor })
+	maps.DeleteFunc(t.peers, func(_ string, p *peerState) bool { return !p.brokeAt.IsZero() && time.Since(p.brokeAt) > peerRetention })
 	var all []Peer
 	for _, replica := range slices.Sorted(maps.Keys(t.peers)) {
 		p := t.peers[replica]
-		all = append(all, Peer{Replica: replica, Total: p.total, Latest: p.latest, Losses: p.losses, SlowSince: p.slowSince()})
+		all = append(all, Peer{Replica: replica, Total: p.total, Latest: p.latest, RouterLosses: p.routerLosses, SlowSince: p.slowSince()})
 	}
 	return all
 }

@@ -9,17 +9,17 @@ import (
 func TestSeriesEndAndRoutersAreForgotten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tracker Tracker
-		tracker.Linked("a", "a.1")
-		for _, pause := range []time.Duration{0, RecentFor + time.Second, RecentFor} {
+		tracker.RecordLinkUp("a", "a.1")
+		for _, pause := range []time.Duration{0, MaxFailureGap + time.Second, MaxFailureGap} {
 			time.Sleep(pause)
-			tracker.Broke("a", "a.1", Reset)
-			tracker.Linked("a", "a.1")
+			tracker.RecordLinkDown("a", "a.1", Reset)
+			tracker.RecordLinkUp("a", "a.1")
 		}
-		tracker.Broke("a", "a.1", Silence)
+		tracker.RecordLinkDown("a", "a.1", Silence)
 		if got := tracker.Peers()[0]; got.Total != 3 || got.Latest.Count != 2 || got.Latest.Reason != Reset {
 			t.Errorf("got %+v", got)
 		}
-		time.Sleep(keptFor + time.Second)
+		time.Sleep(peerRetention + time.Second)
 		if got := tracker.Peers(); len(got) > 0 {
 			t.Errorf("still known: %+v", got)
 		}
@@ -29,9 +29,9 @@ func TestSeriesEndAndRoutersAreForgotten(t *testing.T) {
 // With a long linkTimeout, the link to a lost process can outlast the start of its successor.
 func TestEndOfAnEarlierProcessIsIgnored(t *testing.T) {
 	var tracker Tracker
-	tracker.Linked("a", "a.1")
-	tracker.Linked("a", "a.2")
-	tracker.Broke("a", "a.1", DeadConnection)
+	tracker.RecordLinkUp("a", "a.1")
+	tracker.RecordLinkUp("a", "a.2")
+	tracker.RecordLinkDown("a", "a.1", DeadConnection)
 	if got := tracker.Peers()[0]; got.Total != 0 {
 		t.Errorf("got %+v", got)
 	}
@@ -40,11 +40,11 @@ func TestEndOfAnEarlierProcessIsIgnored(t *testing.T) {
 func TestOnlyUnannouncedRestartsAreLosses(t *testing.T) {
 	var tracker Tracker
 	for _, member := range []string{"stops", "crashes", "loses its link", "loses its link"} {
-		tracker.Linked("a", member)
-		tracker.Stopping("a", "stops")
-		tracker.Broke("a", member, Reset)
+		tracker.RecordLinkUp("a", member)
+		tracker.RecordShutdown("a", "stops")
+		tracker.RecordLinkDown("a", member, Reset)
 	}
-	if got := tracker.Peers()[0]; got.Losses.Count != 1 || got.Total != 1 {
+	if got := tracker.Peers()[0]; got.RouterLosses.Count != 1 || got.Total != 1 {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -53,13 +53,13 @@ func TestLinkIsSlowWhileLateAnswersRecur(t *testing.T) {
 	for lateEvery, want := range map[int]bool{1: true, 5: true, 7: false} {
 		synctest.Test(t, func(t *testing.T) {
 			var tracker Tracker
-			tracker.Linked("a", "a.1")
+			tracker.RecordLinkUp("a", "a.1")
 			for second := range 30 {
 				roundTrip := SlowRoundTrip
 				if second < 20 && second%lateEvery == 0 {
 					roundTrip++
 				}
-				tracker.Answered("a", roundTrip)
+				tracker.RecordRoundTrip("a", roundTrip)
 				slow := !tracker.Peers()[0].SlowSince.IsZero()
 				if second == 15 && slow != want || (second < 10 || second > 25) && slow {
 					t.Errorf("one in %d is late: after %d s the link is slow: %t", lateEvery, second, slow)

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-const subBits = 5 // each power of two has 32 buckets
+const subBucketBits = 5 // each power of two has 32 buckets
 
 // Histogram counts durations, accurate to 2 %. It is not safe for concurrent use.
 type Histogram struct {
 	Count   uint64
-	buckets [64 << subBits]uint64
+	buckets [64 << subBucketBits]uint64
 }
 
 // Add counts a duration.
@@ -22,8 +22,8 @@ func (h *Histogram) Add(d time.Duration) {
 
 func bucket(d time.Duration) int {
 	v := uint64(max(d, 0))
-	e := max(bits.Len64(v)-1-subBits, 0)
-	return e<<subBits + int(v>>e)
+	e := max(bits.Len64(v)-1-subBucketBits, 0)
+	return e<<subBucketBits + int(v>>e)
 }
 
 // Since returns a histogram of the durations added since before, which is an earlier copy of h.
@@ -40,8 +40,8 @@ func (h *Histogram) Quantile(q float64) time.Duration {
 	left := uint64(math.Ceil(q * float64(h.Count)))
 	for i, n := range h.buckets {
 		if n >= left {
-			e := max(i>>subBits-1, 0)
-			return time.Duration(i-e<<subBits)<<e + 1<<e/2
+			e := max(i>>subBucketBits-1, 0)
+			return time.Duration(i-e<<subBucketBits)<<e + 1<<e/2
 		}
 		left -= n
 	}

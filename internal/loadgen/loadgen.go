@@ -26,7 +26,7 @@ type Generator struct {
 	stopped atomic.Bool
 	workers sync.WaitGroup
 	open    atomic.Int64 // unanswered calls of CallAtRate
-	buckets [64 << subBits]atomic.Uint64
+	buckets [64 << subBucketBits]atomic.Uint64
 
 	mu       sync.Mutex
 	failures map[string]uint64

@@ -45,7 +45,7 @@ func TestResultsFailuresAndSilence(t *testing.T) {
 func TestOfferedCallsDoNotWaitForAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var g Generator
-		g.Offer(300, func(n int) error {
+		g.CallAtRate(300, func(n int) error {
 			switch n % 3 {
 			case 0:
 				time.Sleep(2 * time.Second)

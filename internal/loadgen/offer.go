@@ -10,11 +10,11 @@ const maxOpen = 100_000
 
 var errTooManyOpen = errors.New("not sent: too many calls are open")
 
-// Offer starts rate calls per second, whether or not earlier calls are answered. Unlike Repeat and Call, it can overload a
+// CallAtRate starts rate calls per second, whether or not earlier calls are answered. Unlike Repeat and Call, it can overload a
 // server. Each call runs in its own goroutine, with its sequence number n.
 //
 // Latency is measured from the time at which a call was due, so it includes any delay in the generator itself.
-func (g *Generator) Offer(rate float64, call func(n int) error) {
+func (g *Generator) CallAtRate(rate float64, call func(n int) error) {
 	began := time.Now()
 	g.workers.Go(func() {
 		for n := 0; ; n++ {

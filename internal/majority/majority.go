@@ -18,15 +18,15 @@ import (
 	"strings"
 )
 
-// NoSize is the [Voter.Size] of a router that has not yet loaded the snapshot with the cluster size. Such a router is part
+// UnknownSize is the [Voter.Size] of a router that has not yet loaded the snapshot with the cluster size. Such a router is part
 // of no majority.
-const NoSize = -1
+const UnknownSize = -1
 
 // Voter holds the properties of a router that decide whether it contributes to a majority.
 type Voter struct {
 	// MinSize is the smallest cluster size that includes the router: its ordinal plus one, or 0 if it has no ordinal.
 	MinSize int64
-	// Size is the cluster size in the router's snapshot, or NoSize. It is 0 unless the partition policy is Majority.
+	// Size is the cluster size in the router's snapshot, or UnknownSize. It is 0 unless the partition policy is Majority.
 	Size int64
 }
 
@@ -41,7 +41,7 @@ func MinSize(prefix, name string) int64 {
 	return int64(number) + 1
 }
 
-// Side is the set of routers that support one router, for example by voting for it or by being connected to it.
+// Supporters is the set of routers that support one router, for example by voting for it or by being connected to it.
 //
 // A router is eligible for the cluster size n if n includes it, and its own cluster size is at most n. The supporters are a
 // majority of n if more than n/2 of them are eligible. Two values of n are tried: the cluster size of the supported router,
@@ -57,55 +57,59 @@ func MinSize(prefix, name string) int64 {
 //
 // Shrinking takes the same steps backwards. Package scaling of the operator takes these steps, and its tests check every
 // order of them against this type.
-type Side struct {
+type Supporters struct {
 	// ownClusterSize is the number of routers that the supported router believes the cluster to have. largestClusterSize is
 	// the maximum of that number and the added routers' cluster sizes. They differ while the cluster is being scaled.
-	own, largest int64
+	ownClusterSize, largestClusterSize int64
 	// all holds the added routers that know their cluster size. eligibleForOwnSize holds those whose ordinal is below
 	// ownClusterSize, and whose cluster size does not exceed it.
-	all, inOwn routerSet
+	all, eligibleForOwnSize routerSet
 }
 
 // NewSupporters returns an empty set of supporters, such as voters, for a router with the given cluster size. size is 0 with
 // the partition policy Available.
-func NewSide(size int64) Side { return Side{own: size, largest: size} }
+func NewSupporters(size int64) Supporters {
+	return Supporters{ownClusterSize: size, largestClusterSize: size}
+}
 
 // Add counts the router v towards the majority.
-func (s *Side) Add(v Voter) {
-	if v.Size == NoSize {
+func (s *Supporters) Add(v Voter) {
+	if v.Size == UnknownSize {
 		return
 	}
-	s.largest = max(s.largest, v.Size)
+	s.largestClusterSize = max(s.largestClusterSize, v.Size)
 	s.all.add(v.MinSize)
-	if v.Size <= s.own && v.MinSize <= s.own {
-		s.inOwn.add(v.MinSize)
+	if v.Size <= s.ownClusterSize && v.MinSize <= s.ownClusterSize {
+		s.eligibleForOwnSize.add(v.MinSize)
 	}
 }
 
 // IsMajority reports whether the added routers are a majority. It is always true with the partition policy Available.
-func (s *Side) IsMajority() bool {
-	return s.own == 0 || 2*s.inOwn.within(s.own) > s.own || s.ExceedsHalfOf(s.largest)
+func (s *Supporters) IsMajority() bool {
+	return s.ownClusterSize == 0 || 2*s.eligibleForOwnSize.countBelow(s.ownClusterSize) > s.ownClusterSize || s.ExceedsHalfOf(s.largestClusterSize)
 }
 
 // ExceedsHalfOf reports whether s contains more than half of the routers of a cluster of the given size. It ignores which
 // cluster sizes the routers have loaded, so a true result does not imply IsMajority.
-func (s *Side) ExceedsHalfOf(size int64) bool { return 2*s.all.within(size) > size }
+func (s *Supporters) ExceedsHalfOf(size int64) bool { return 2*s.all.countBelow(size) > size }
 
 // IsComplete reports whether s contains all routers, going by the largest cluster size that any of them has loaded. It is
 // false with the partition policy Available.
-func (s *Side) IsComplete() bool { return s.own != 0 && s.all.within(s.largest) >= s.largest }
+func (s *Supporters) IsComplete() bool {
+	return s.ownClusterSize != 0 && s.all.countBelow(s.largestClusterSize) >= s.largestClusterSize
+}
 
 // trackedOrdinals is the number of ordinals for which a routerSet has a bit. The operator never runs more routers than that.
 const trackedOrdinals = 64
 
 // routerSet is a set of routers. It must not allocate, because every call of an exclusive procedure builds one.
 type routerSet struct {
-	// low has a bit for each ordinal below trackedOrdinals, so that a restarted router is not counted twice.
-	low uint64
-	// high is the number of routers with ordinals of trackedOrdinals and above. highMinSize is their largest ordinal plus
+	// lowOrdinalBits has a bit for each ordinal below trackedOrdinals, so that a restarted router is not counted twice.
+	lowOrdinalBits uint64
+	// highOrdinalCount is the number of routers with ordinals of trackedOrdinals and above. highMinSize is their largest ordinal plus
 	// one.
-	high, highMinSize int64
-	unnumbered        int64
+	highOrdinalCount, highMinSize int64
+	unnumbered                    int64
 }
 
 func (t *routerSet) add(minSize int64) {
@@ -113,9 +117,9 @@ func (t *routerSet) add(minSize int64) {
 	case minSize == 0:
 		t.unnumbered++
 	case minSize <= trackedOrdinals:
-		t.low |= 1 << (minSize - 1)
+		t.lowOrdinalBits |= 1 << (minSize - 1)
 	default:
-		t.high++
+		t.highOrdinalCount++
 		t.highMinSize = max(t.highMinSize, minSize)
 	}
 }
@@ -123,10 +127,10 @@ func (t *routerSet) add(minSize int64) {
 // countBelow returns the number of routers whose ordinal is below size, plus those without an ordinal. Ordinals from
 // trackedOrdinals upwards are not stored individually, so those routers are counted only if all their ordinals are below
 // size.
-func (t *routerSet) within(size int64) int64 {
-	count := t.unnumbered + int64(bits.OnesCount64(t.low&(1<<uint64(size)-1)))
+func (t *routerSet) countBelow(size int64) int64 {
+	count := t.unnumbered + int64(bits.OnesCount64(t.lowOrdinalBits&(1<<uint64(size)-1)))
 	if t.highMinSize <= size {
-		count += t.high
+		count += t.highOrdinalCount
 	}
 	return count
 }

@@ -11,7 +11,7 @@ func isMajority(own int64, voters []Voter) bool {
 	among := func(n int64) bool {
 		var count int64
 		for _, v := range voters {
-			if v.MinSize <= n && v.Size != NoSize && v.Size <= n {
+			if v.MinSize <= n && v.Size != UnknownSize && v.Size <= n {
 				count++
 			}
 		}
@@ -20,8 +20,8 @@ func isMajority(own int64, voters []Voter) bool {
 	return own == 0 || among(own) || among(largest)
 }
 
-func sideOf(own int64, voters ...Voter) *Side {
-	side := NewSide(own)
+func sideOf(own int64, voters ...Voter) *Supporters {
+	side := NewSupporters(own)
 	for _, v := range voters {
 		side.Add(v)
 	}
@@ -50,7 +50,7 @@ func TestEverySideOfFourRouters(t *testing.T) {
 			return
 		}
 		extend(voters, number+1)
-		for size := int64(NoSize); size <= routers; size++ {
+		for size := int64(UnknownSize); size <= routers; size++ {
 			extend(append(voters, Voter{MinSize: number + 1, Size: size}), number+1)
 			extend(append(voters, Voter{Size: size}), number+1)
 		}
@@ -87,7 +87,7 @@ func TestHighNumbers(t *testing.T) {
 func TestIsComplete(t *testing.T) {
 	for _, test := range []struct {
 		name string
-		side *Side
+		side *Supporters
 		want bool
 	}{
 		{"three of three", sideOf(3, numbered(0, 2, 3)...), true},

@@ -13,9 +13,9 @@ import (
 // marker begins every line of a YAML document that is commented out so that older routers skip it.
 const marker = "#+ "
 
-// Hide returns a YAML document as comments. It fails if the document has a line break other than a line feed,
+// CommentOut returns a YAML document as comments. It fails if the document has a line break other than a line feed,
 // since that would end the comment.
-func Hide(document []byte) ([]byte, error) {
+func CommentOut(document []byte) ([]byte, error) {
 	if bytes.ContainsAny(document, "\r\u0085\u2028\u2029") {
 		return nil, errors.New("a field contains a line separator: remove it")
 	}
@@ -29,7 +29,7 @@ func Hide(document []byte) ([]byte, error) {
 
 // Uncomment restores all YAML documents in content that CommentOut has turned into comments. Line numbers do not change.
 // Strings in other documents are not affected, because the lines of a YAML string are indented.
-func Reveal(content []byte) []byte {
+func Uncomment(content []byte) []byte {
 	content = bytes.TrimPrefix(content, []byte(marker))
 	return bytes.ReplaceAll(content, []byte("\n"+marker), []byte("\n"))
 }

@@ -15,11 +15,11 @@ type Attributes interface {
 	Get(name string) string
 }
 
-// Value implements Attributes for a hypothetical client. It returns the same value for every attribute.
-type Value string
+// ConstantAttributes implements Attributes for a hypothetical client. It returns the same value for every attribute.
+type ConstantAttributes string
 
 // Get implements Attributes.
-func (v Value) Get(string) string { return string(v) }
+func (v ConstantAttributes) Get(string) string { return string(v) }
 
 // AttributePlaceholder returns "{attribute:NAME}" for the given name.
 func AttributePlaceholder(name string) string { return attributePrefix + name + "}" }
@@ -65,7 +65,7 @@ func ValueProblem(value string) string {
 // all permissions with {attribute:NAME} are removed.
 func EffectiveRole(role v1alpha1.Role) v1alpha1.Role {
 	if len(AttributesOf(role.Permissions...)) > 1 {
-		return without(role, HasAttribute)
+		return roleWithoutUnsupported(role, HasAttribute)
 	}
 	return role
 }

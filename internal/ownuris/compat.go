@@ -26,7 +26,7 @@ func ForSnapshot(declared []v1alpha1.Role) (roles []v1alpha1.Role, annotations m
 		annotation string
 		unknown    func(v1alpha1.Permission) bool
 	}{{AttributeRolesAnnotation, HasAttribute}, {RolesAnnotation, HasAuthID}} {
-		reduced := reduce(roles, step.unknown)
+		reduced := rolesWithoutUnsupported(roles, step.unknown)
 		if reduced == nil {
 			continue
 		}
@@ -42,7 +42,7 @@ func ForSnapshot(declared []v1alpha1.Role) (roles []v1alpha1.Role, annotations m
 
 // rolesWithoutUnsupported returns a copy of roles without the permissions that an older router does not support, which the
 // function unknown identifies. It returns nil if there are no such permissions.
-func reduce(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1alpha1.Role {
+func rolesWithoutUnsupported(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1alpha1.Role {
 	var reduced []v1alpha1.Role
 	for i := range roles {
 		if !slices.ContainsFunc(roles[i].Permissions, unknown) {
@@ -51,7 +51,7 @@ func reduce(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1a
 		if reduced == nil {
 			reduced = slices.Clone(roles)
 		}
-		reduced[i] = without(roles[i], unknown)
+		reduced[i] = roleWithoutUnsupported(roles[i], unknown)
 	}
 	return reduced
 }
@@ -62,7 +62,7 @@ func reduce(roles []v1alpha1.Role, unknown func(v1alpha1.Permission) bool) []v1a
 // Older routers read a placeholder as literal text, so they cannot enforce such a permission. But it may restrict a broader
 // pattern, or keep the authorizer from being asked. So each pattern that may overlap it keeps only the actions that both
 // allow, and the role loses its authorizer.
-func without(role v1alpha1.Role, unknown func(v1alpha1.Permission) bool) v1alpha1.Role {
+func roleWithoutUnsupported(role v1alpha1.Role, unknown func(v1alpha1.Permission) bool) v1alpha1.Role {
 	rest := slices.DeleteFunc(slices.Clone(role.Permissions), unknown)
 	for _, own := range role.Permissions {
 		if !unknown(own) {

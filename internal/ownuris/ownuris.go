@@ -36,8 +36,8 @@ func EndsWithPlaceholder(uri string) bool {
 	return isPlaceholder(uri[strings.LastIndexByte(uri, '.')+1:])
 }
 
-// StandIn is a dummy authid or attribute value. It is valid, but no real permission is likely to contain it.
-const StandIn = "\u2205"
+// DummyValue is a dummy authid or attribute value. It is valid, but no real permission is likely to contain it.
+const DummyValue = "\u2205"
 
 // Expand replaces {authid} in uri with authID, and {attribute:NAME} with value. It reports false if a needed replacement is
 // empty, or would make "wamp" the first component, which is reserved for the meta API.

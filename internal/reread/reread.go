@@ -8,9 +8,9 @@ import (
 	"sync"
 )
 
-// piped maps the path of each named pipe to the content last read from it. It is global, because a read drains the pipe for
+// pipeContents maps the path of each named pipe to the content last read from it. It is global, because a read drains the pipe for
 // the whole process.
-var piped sync.Map
+var pipeContents sync.Map
 
 // File is like os.ReadFile, for a file that is read again at each log-in. For a drained pipe, such as a shell's <(command),
 // it returns the previous content.
@@ -19,11 +19,11 @@ func File(file string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if last, found := piped.Load(file); found && len(text) == 0 {
+	if last, found := pipeContents.Load(file); found && len(text) == 0 {
 		return last.([]byte), nil
 	}
 	if info, err := os.Stat(file); err == nil && info.Mode()&os.ModeNamedPipe != 0 && len(text) > 0 {
-		piped.Store(file, text)
+		pipeContents.Store(file, text)
 	}
 	return text, nil
 }

@@ -37,7 +37,7 @@ func readPEM(file string) ([]byte, error) {
 // caFileByPool maps a weak pointer to each CertPool that Authorities has returned to the CA file from which it was loaded.
 // tls.Config has no callback for a client's root CAs, and programs clone it or pass it on, so the pool is the only key by
 // which the function Current can find the file.
-var sources sync.Map
+var caFileByPool sync.Map
 
 // source reloads the CA file from which a CertPool was created.
 type source struct {
@@ -62,8 +62,8 @@ func Authorities(file string) (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(content())
 	key := weak.Make(pool)
-	sources.Store(key, source{original: pool.Clone(), content: content})
-	runtime.AddCleanup(pool, sources.Delete, any(key))
+	caFileByPool.Store(key, source{original: pool.Clone(), content: content})
+	runtime.AddCleanup(pool, caFileByPool.Delete, any(key))
 	return pool, nil
 }
 
@@ -74,7 +74,7 @@ func Current(cfg *tls.Config) *tls.Config {
 	if cfg == nil || cfg.RootCAs == nil {
 		return cfg
 	}
-	found, ok := sources.Load(weak.Make(cfg.RootCAs))
+	found, ok := caFileByPool.Load(weak.Make(cfg.RootCAs))
 	if !ok {
 		return cfg
 	}

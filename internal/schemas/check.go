@@ -38,13 +38,13 @@ func (c *checker) refuse(n *yaml.Node, path, format string, args ...any) {
 	c.found = append(c.found, Violation{Line: n.Line, Path: path, Message: fmt.Sprintf(format, args...)})
 }
 
-// misread records a Violation with Misread set: a router would silently use a different value than the file says.
-func (c *checker) misread(n *yaml.Node, path, format string, args ...any) {
+// recordMisread records a Violation with Misread set: a router would silently use a different value than the file says.
+func (c *checker) recordMisread(n *yaml.Node, path, format string, args ...any) {
 	c.refuse(n, path, format, args...)
 	c.found[len(c.found)-1].Misread = true
 }
 
-func resolved(n *yaml.Node) *yaml.Node {
+func resolveAlias(n *yaml.Node) *yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -92,9 +92,9 @@ var typeNames = map[string]string{
 // value validates n against s. It returns the value as CEL rules see it: with defaults, and without nulls and unknown
 // fields.
 func (c *checker) value(n *yaml.Node, s *Schema, path string) any {
-	n = resolved(n)
+	n = resolveAlias(n)
 	before := len(c.found)
-	value := c.typed(n, s, path)
+	value := c.checkByType(n, s, path)
 	// Skip the CEL rules after a violation. They assume valid types and limits, and would report the same error again.
 	if len(c.found) == before {
 		c.rules(n, s, path, value)
@@ -102,7 +102,7 @@ func (c *checker) value(n *yaml.Node, s *Schema, path string) any {
 	return value
 }
 
-func (c *checker) typed(n *yaml.Node, s *Schema, path string) any {
+func (c *checker) checkByType(n *yaml.Node, s *Schema, path string) any {
 	have := typeOf(n)
 	switch {
 	case have == s.Type, have == "integer" && s.Type == "number", s.IntOrString && (have == "integer" || have == "string"):
@@ -110,13 +110,13 @@ func (c *checker) typed(n *yaml.Node, s *Schema, path string) any {
 		c.refuse(n, path, "%q is not a whole number or a text: write it in quotes", n.Value)
 		return nil
 	case have == "null":
-		c.misread(n, path, "this is empty, and must be %s", typeNames[s.Type])
+		c.recordMisread(n, path, "this is empty, and must be %s", typeNames[s.Type])
 		return nil
 	case s.Type == "string" && n.Kind == yaml.ScalarNode:
 		c.refuse(n, path, "%s is %s for Kubernetes: write it in quotes, %q", n.Value, typeNames[have], n.Value)
 		return nil
 	default:
-		c.misread(n, path, "%q is not %s", n.Value, typeNames[s.Type])
+		c.recordMisread(n, path, "%q is not %s", n.Value, typeNames[s.Type])
 		return nil
 	}
 	switch have {
@@ -140,7 +140,7 @@ func fieldsOf(n *yaml.Node) (names []string, values map[string]*yaml.Node) {
 	values = make(map[string]*yaml.Node, len(n.Content)/2)
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		name := n.Content[i].Value
-		value := resolved(n.Content[i+1])
+		value := resolveAlias(n.Content[i+1])
 		if typeOf(value) != "null" {
 			names = append(names, name)
 			values[name] = value
@@ -155,7 +155,7 @@ func (c *checker) object(n *yaml.Node, s *Schema, path string) map[string]any {
 	for _, name := range s.Required {
 		property := s.Properties[name]
 		if values[name] == nil && property != nil && property.Default.IsZero() {
-			c.misread(n, child(name), "this field is required")
+			c.recordMisread(n, child(name), "this field is required")
 		}
 	}
 	if s.MaxProperties != nil && len(names) > *s.MaxProperties {
@@ -193,7 +193,7 @@ func (c *checker) list(n *yaml.Node, s *Schema, path string) []any {
 		if s.ListType != "set" && s.ListType != "map" {
 			continue
 		}
-		key := s.keyOf(resolved(item))
+		key := s.keyOf(resolveAlias(item))
 		first, twice := seen[key]
 		switch {
 		case !twice:
@@ -201,7 +201,7 @@ func (c *checker) list(n *yaml.Node, s *Schema, path string) []any {
 		case s.ListType == "set":
 			c.refuse(item, at, "this repeats the entry %d", first)
 		default:
-			c.misread(item, at, "this repeats the entry %d", first)
+			c.recordMisread(item, at, "this repeats the entry %d", first)
 		}
 	}
 	return items
@@ -225,7 +225,7 @@ func (c *checker) text(n *yaml.Node, s *Schema, path string) {
 	length := utf8.RuneCountInString(n.Value)
 	switch {
 	case s.Enum != nil && !slices.Contains(s.Enum, any(n.Value)):
-		report := c.misread
+		report := c.recordMisread
 		if n.Value == "" { // a router treats "" as unset
 			report = c.refuse
 		}

@@ -134,7 +134,7 @@ func compareGenerated(t *testing.T, server *apiServer, kind string) {
 
 // smallExample returns a valid document with little else than a field, since the time of a comparison grows with its size.
 func smallExample(t *testing.T, server *apiServer, examples []schematest.Document, field schematest.Field) schematest.Document {
-	whole := schematest.Nearest(examples, field)[0]
+	whole := schematest.SortByPathDepth(examples, field)[0]
 	small := whole.TrimmedTo(field)
 	if server.create(t.Context(), small.JSON()) == nil {
 		return small

@@ -21,7 +21,7 @@ var metadataSchema = &Schema{Type: "object", Properties: map[string]*Schema{
 
 // metadata validates a document's name, namespace, labels and annotations as the API server does.
 func (c *checker) metadata(document *yaml.Node) {
-	_, top := fieldsOf(resolved(document))
+	_, top := fieldsOf(resolveAlias(document))
 	if top["metadata"] == nil {
 		return
 	}

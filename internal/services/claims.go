@@ -21,9 +21,9 @@ type Conflict struct {
 	Reason string
 }
 
-// Claims admits the services and procedures of a cluster one by one, the oldest first, and refuses each that
+// ConflictChecker admits the services and procedures of a cluster one by one, the oldest first, and refuses each that
 // conflicts with an earlier one. It does not compare procedures with each other. The zero value is empty.
-type Claims struct {
+type ConflictChecker struct {
 	// Policy is the partition policy of the cluster.
 	Policy v1alpha1.PartitionPolicy
 
@@ -32,7 +32,7 @@ type Claims struct {
 }
 
 // AddService accepts a service and returns nil, or returns its conflict with a resource that was added earlier.
-func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
+func (c *ConflictChecker) AddService(service *v1alpha1.WampService) *Conflict {
 	realm := service.Spec.Realm
 	for i := range service.Spec.Procedures {
 		wanted := &service.Spec.Procedures[i]
@@ -44,7 +44,7 @@ func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
 		}
 	}
 	for procedure := range c.proceduresIn(service) {
-		err := checkRefinement(service, procedure, c.Policy)
+		err := checkProcedureAgainstService(service, procedure, c.Policy)
 		if err != nil {
 			return &Conflict{Kind: v1alpha1.KindWampProcedure, With: procedure,
 				Reason: fmt.Sprintf("declares %s, and %v", procedure.Spec.URI, err)}
@@ -59,7 +59,7 @@ func (c *Claims) AddService(service *v1alpha1.WampService) *Conflict {
 
 // proceduresIn returns the accepted WampProcedures that belong to service, once for each entry of spec.procedures that
 // selects them.
-func (c *Claims) proceduresIn(service *v1alpha1.WampService) iter.Seq[*v1alpha1.WampProcedure] {
+func (c *ConflictChecker) proceduresIn(service *v1alpha1.WampService) iter.Seq[*v1alpha1.WampProcedure] {
 	return func(yield func(*v1alpha1.WampProcedure) bool) {
 		admitted := c.procedures[service.Spec.Realm]
 		if admitted == nil {
@@ -77,10 +77,10 @@ func (c *Claims) proceduresIn(service *v1alpha1.WampService) iter.Seq[*v1alpha1.
 }
 
 // AddProcedure accepts a procedure and returns nil, or returns its conflict with a service that was added earlier.
-func (c *Claims) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
+func (c *ConflictChecker) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
 	service := c.ServiceOf(procedure)
 	if service != nil {
-		err := checkRefinement(service, procedure, c.Policy)
+		err := checkProcedureAgainstService(service, procedure, c.Policy)
 		if err != nil {
 			return &Conflict{Kind: v1alpha1.KindWampService, With: service,
 				Reason: fmt.Sprintf("contains %s, and %v", procedure.Spec.URI, err)}
@@ -98,7 +98,7 @@ func (c *Claims) AddProcedure(procedure *v1alpha1.WampProcedure) *Conflict {
 }
 
 // ServiceOf returns the admitted service that contains a procedure, or nil.
-func (c *Claims) ServiceOf(procedure *v1alpha1.WampProcedure) *v1alpha1.WampService {
+func (c *ConflictChecker) ServiceOf(procedure *v1alpha1.WampProcedure) *v1alpha1.WampService {
 	selecting := c.realms[procedure.Spec.Realm].selecting(procedure.Spec.Match, procedure.Spec.URI)
 	if len(selecting) == 0 {
 		return nil
@@ -106,13 +106,13 @@ func (c *Claims) ServiceOf(procedure *v1alpha1.WampProcedure) *v1alpha1.WampServ
 	return selecting[0].service
 }
 
-// checkRefinement returns an error if a WampProcedure contradicts the WampService that covers it. The procedure may override
+// checkProcedureAgainstService returns an error if a WampProcedure contradicts the WampService that covers it. The procedure may override
 // limits, but not service-wide settings such as invoke, traffic and failover.
 //
 // "invoke: single" is the default of a WampProcedure, and cannot be distinguished from an omitted field. So it is accepted
 // in a service with one active instance. It is refused if the instances share the calls, because a procedure that is meant
 // to have one callee would silently get several.
-func checkRefinement(service *v1alpha1.WampService, procedure *v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) error {
+func checkProcedureAgainstService(service *v1alpha1.WampService, procedure *v1alpha1.WampProcedure, policy v1alpha1.PartitionPolicy) error {
 	want := service.Spec.ProcedureSpec(policy)
 	have := &procedure.Spec
 	inherits := have.Invoke == v1alpha1.InvokeSingle && want.Invoke.HasActiveCallee()

@@ -70,7 +70,7 @@ func (x *Index) Lookup(realm string, match v1alpha1.MatchPolicy, uri string) (*v
 	}
 	procedure := x.procedures[procedureKey{realm, match, uri}]
 	if procedure != nil {
-		refine(&spec, &procedure.Spec)
+		applyProcedureSpec(&spec, &procedure.Spec)
 	}
 	return service, spec
 }
@@ -127,7 +127,7 @@ func mergeQueues(over, base *v1alpha1.CallQueue) *v1alpha1.CallQueue {
 
 // applyProcedureSpec overrides a service's settings in spec with those of a WampProcedure. The API server fills in defaults,
 // so a field with its default value is treated as unset.
-func refine(spec, by *v1alpha1.WampProcedureSpec) {
+func applyProcedureSpec(spec, by *v1alpha1.WampProcedureSpec) {
 	spec.Idempotent = spec.Idempotent || by.Idempotent
 	spec.DuringHandover = cmp.Or(by.DuringHandover, spec.DuringHandover)
 	spec.Hold = cmp.Or(by.Hold, spec.Hold)

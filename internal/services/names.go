@@ -18,8 +18,8 @@ type uriIndex[T any] struct {
 	// prefixLengths are the distinct lengths of the prefixes, ascending.
 	prefixLengths []int
 	sorted        *btree.BTreeG[name]
-	wildcards     components[T]
-	others        components[T]
+	wildcards     componentIndex[T]
+	nonWildcards  componentIndex[T]
 }
 
 type name struct {
@@ -42,7 +42,7 @@ func (n *uriIndex[T]) add(match v1alpha1.MatchPolicy, uri string, value T) {
 	if match == v1alpha1.MatchWildcard {
 		n.wildcards.add(added, value)
 	} else {
-		n.others.add(added, value)
+		n.nonWildcards.add(added, value)
 	}
 }
 
@@ -88,7 +88,7 @@ func (n *uriIndex[T]) overlapCandidates(match v1alpha1.MatchPolicy, uri string) 
 		pattern := name{uri: uri, match: match}
 		each(chain(n.wildcards.candidates(pattern)))
 		if match == v1alpha1.MatchWildcard {
-			each(chain(n.others.candidates(pattern)))
+			each(chain(n.nonWildcards.candidates(pattern)))
 			return
 		}
 		n.sorted.AscendGreaterOrEqual(name{uri: uri}, func(below name) bool {
@@ -113,14 +113,14 @@ func chain[T any](lists [][]T) iter.Seq[T] {
 	}
 }
 
-// components indexes URIs and patterns by each of their dot-separated components. Two patterns overlap only if, at every
+// componentIndex indexes URIs and patterns by each of their dot-separated components. Two patterns overlap only if, at every
 // position, their components are equal or one is a wildcard. So a search needs only the position with the fewest matches.
-type components[T any] struct {
-	// at maps a position and a component's text to the values whose URI has that component. A wildcard component has the
+type componentIndex[T any] struct {
+	// byComponent maps a position and a component's text to the values whose URI has that component. A wildcard component has the
 	// text "".
-	at map[component][]T
-	// whole groups the values of exact URIs and wildcard patterns by their number of components.
-	whole map[int][]T
+	byComponent map[component][]T
+	// byComponentCount groups the values of exact URIs and wildcard patterns by their number of components.
+	byComponentCount map[int][]T
 	// prefixes groups the values of prefix patterns by their number of complete components. A prefix may match anything at
 	// later positions.
 	prefixes [][]T
@@ -132,8 +132,8 @@ type component struct {
 	text     string
 }
 
-// complete returns the dot-separated components of n.uri. For a prefix it omits the last, which may be partial.
-func (n name) complete() []string {
+// completeComponents returns the dot-separated components of n.uri. For a prefix it omits the last, which may be partial.
+func (n name) completeComponents() []string {
 	parts := strings.Split(n.uri, ".")
 	if n.match == v1alpha1.MatchPrefix {
 		return parts[:len(parts)-1]
@@ -141,19 +141,19 @@ func (n name) complete() []string {
 	return parts
 }
 
-func (c *components[T]) add(added name, value T) {
-	if c.at == nil {
-		c.at = map[component][]T{}
-		c.whole = map[int][]T{}
+func (c *componentIndex[T]) add(added name, value T) {
+	if c.byComponent == nil {
+		c.byComponent = map[component][]T{}
+		c.byComponentCount = map[int][]T{}
 	}
-	parts := added.complete()
+	parts := added.completeComponents()
 	for position, text := range parts {
 		key := component{position: position, text: text}
-		c.at[key] = append(c.at[key], value)
+		c.byComponent[key] = append(c.byComponent[key], value)
 	}
 	c.all = append(c.all, value)
 	if added.match != v1alpha1.MatchPrefix {
-		c.whole[len(parts)] = append(c.whole[len(parts)], value)
+		c.byComponentCount[len(parts)] = append(c.byComponentCount[len(parts)], value)
 		return
 	}
 	for len(c.prefixes) <= len(parts) {
@@ -164,7 +164,7 @@ func (c *components[T]) add(added name, value T) {
 
 // candidates returns disjoint lists that together contain the values of all URIs and patterns that overlap other, and
 // possibly more.
-func (c *components[T]) candidates(other name) [][]T {
+func (c *componentIndex[T]) candidates(other name) [][]T {
 	if len(c.all) == 0 {
 		return nil
 	}
@@ -175,13 +175,13 @@ func (c *components[T]) candidates(other name) [][]T {
 		}
 	}
 	openAt := func(position int) [][]T { return c.prefixes[:min(position+1, len(c.prefixes))] }
-	parts := other.complete()
+	parts := other.completeComponents()
 	if other.match != v1alpha1.MatchPrefix {
-		consider(append([][]T{c.whole[len(parts)]}, openAt(len(parts)-1)...))
+		consider(append([][]T{c.byComponentCount[len(parts)]}, openAt(len(parts)-1)...))
 	}
 	for position, text := range parts {
 		if text != "" {
-			consider(append([][]T{c.at[component{position, text}], c.at[component{position, ""}]}, openAt(position)...))
+			consider(append([][]T{c.byComponent[component{position, text}], c.byComponent[component{position, ""}]}, openAt(position)...))
 		}
 	}
 	return fewest

@@ -110,7 +110,7 @@ func TestServicesThatOverlapConflict(t *testing.T) {
 		{"{uri: com..add, match: wildcard}", "{uri: com..sub, match: wildcard}", false},
 	} {
 		for _, order := range [][2]string{{test.a, test.b}, {test.b, test.a}} {
-			var claims Claims
+			var claims ConflictChecker
 			claims.AddService(newService(t, "procedures: ["+order[0]+"]"))
 			conflict := claims.AddService(newService(t, "procedures: ["+order[1]+"]"))
 			if (conflict != nil) != test.conflict {
@@ -136,7 +136,7 @@ func TestWhatAProcedureMayRefine(t *testing.T) {
 	} {
 		service := newService(t, "procedures: [{uri: com., match: prefix}], "+test.service)
 		procedure := newProcedure(t, "uri: com.add, "+test.procedure)
-		var serviceFirst, procedureFirst Claims
+		var serviceFirst, procedureFirst ConflictChecker
 		serviceFirst.AddService(service)
 		procedureFirst.AddProcedure(procedure)
 		for _, conflict := range []*Conflict{serviceFirst.AddProcedure(procedure), procedureFirst.AddService(service)} {

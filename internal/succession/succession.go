@@ -37,16 +37,16 @@ type Instance struct {
 	// ManifestProcedures is how many of the manifest's required procedures the instance has registered, and
 	// PredecessorProcedures how many of the latest active instance's. They rank the instances that lack some procedures, and
 	// may be 0 for all instances.
-	Listed, Served int
-	// Supersedes is true if this standby should replace the active instance now, because of the procedures that it has
+	ManifestProcedures, PredecessorProcedures int
+	// SupersedesActive is true if this standby should replace the active instance now, because of the procedures that it has
 	// registered.
-	Supersedes bool
+	SupersedesActive bool
 	// Rank is higher for an instance that failover.prefer favors more. FailbackDelayPassed is true once
 	// failover.failbackAfter has passed for the instance.
-	Rank    int
-	Settled bool
-	// Requested is true if a switchover to this instance has been requested.
-	Requested bool
+	Rank                int
+	FailbackDelayPassed bool
+	// SwitchoverRequested is true if a switchover to this instance has been requested.
+	SwitchoverRequested bool
 }
 
 // Active describes the active instance, and the circumstances of its activation.
@@ -54,15 +54,15 @@ type Active struct {
 	Instance
 	// Left is true if the instance's registration has ended. Drained is true if spec.traffic assigns it 0 percent.
 	Left, Drained bool
-	// Pinned is true if a switchover chose the instance. A preferred instance then replaces it only if it joined after the
+	// ChosenBySwitchover is true if a switchover chose the instance. A preferred instance then replaces it only if it joined after the
 	// switchover.
-	Pinned bool
-	// Forced is true if a switchover chose the instance although it lacked procedures. A more complete instance then
+	ChosenBySwitchover bool
+	// ForcedDespiteMissingProcedures is true if a switchover chose the instance although it lacked procedures. A more complete instance then
 	// replaces it only if it joined after the switchover.
-	Forced bool
+	ForcedDespiteMissingProcedures bool
 	// MaxPositionAtActivation is the highest registration sequence number (Position) of any instance at the time when this
 	// one became active. Instances with a higher number joined afterwards.
-	Horizon uint64
+	MaxPositionAtActivation uint64
 }
 
 // Reason is why a standby becomes active.
@@ -70,14 +70,14 @@ type Reason uint8
 
 // The reasons for which a standby replaces the active instance.
 const (
-	Stay         Reason = iota // no standby becomes active
-	Vacant                     // no instance is active, or the active one has left
-	Requested                  // a switchover names the standby
-	Drained                    // the active instance is drained
-	Healthier                  // the standby has better health
-	MoreComplete               // the standby has a better set of procedures than the active instance
-	Preferred                  // failover.prefer favors the standby
-	Newer                      // the policy is "last", and the standby has registered later
+	NoChange         Reason = iota // no standby becomes active
+	NoActiveInstance               // no instance is active, or the active one has left
+	Requested                      // a switchover names the standby
+	Drained                        // the active instance is drained
+	Healthier                      // the standby has better health
+	MoreComplete                   // the standby has a better set of procedures than the active instance
+	Preferred                      // failover.prefer favors the standby
+	Newer                          // the policy is "last", and the standby has registered later
 )
 
 // Compare orders instances by health, completeness, rank and then Position. The instance that sorts first should be active.
@@ -87,7 +87,7 @@ func Compare(a, b Instance, last bool) int {
 	if last {
 		order = -order
 	}
-	completeness := cmp.Or(trueFirst(!a.Incomplete, !b.Incomplete), cmp.Compare(b.Listed, a.Listed), cmp.Compare(b.Served, a.Served))
+	completeness := cmp.Or(trueFirst(!a.Incomplete, !b.Incomplete), cmp.Compare(b.ManifestProcedures, a.ManifestProcedures), cmp.Compare(b.PredecessorProcedures, a.PredecessorProcedures))
 	return cmp.Or(cmp.Compare(a.Health, b.Health), completeness, cmp.Compare(b.Rank, a.Rank), order)
 }
 
@@ -105,13 +105,13 @@ func trueFirst(a, b bool) int {
 // standbys must not include instances that are drained or have left.
 func Choose(active *Active, standbys iter.Seq[Instance], last bool) (Instance, Reason) {
 	var best Instance
-	reason := Stay
+	reason := NoChange
 	for standby := range standbys {
-		why := active.yieldsTo(standby, last)
-		if why == Stay {
+		why := active.replacementReason(standby, last)
+		if why == NoChange {
 			continue
 		}
-		if reason == Stay || cmp.Or(trueFirst(why == Requested, reason == Requested), Compare(standby, best, last)) < 0 {
+		if reason == NoChange || cmp.Or(trueFirst(why == Requested, reason == Requested), Compare(standby, best, last)) < 0 {
 			best = standby
 			reason = why
 		}
@@ -120,30 +120,30 @@ func Choose(active *Active, standbys iter.Seq[Instance], last bool) (Instance, R
 }
 
 // replacementReason returns the reason why standby may replace the active instance a, or NoChange. a may be nil.
-func (a *Active) yieldsTo(standby Instance, last bool) Reason {
+func (a *Active) replacementReason(standby Instance, last bool) Reason {
 	switch {
 	case a == nil:
-		return Vacant
-	case standby.Requested && standby.Health == Healthy:
+		return NoActiveInstance
+	case standby.SwitchoverRequested && standby.Health == Healthy:
 		return Requested
 	case a.Left:
-		return Vacant
+		return NoActiveInstance
 	case a.Drained && a.Health == Leaving && standby.Health <= Leaving:
 		return Drained
 	case standby.Health < a.Health:
 		return Healthier
-	case standby.Health != Healthy, a.Forced && standby.Position <= a.Horizon:
-		return Stay
-	case standby.Supersedes:
+	case standby.Health != Healthy, a.ForcedDespiteMissingProcedures && standby.Position <= a.MaxPositionAtActivation:
+		return NoChange
+	case standby.SupersedesActive:
 		return MoreComplete
-	case standby.Incomplete && !a.Incomplete, a.Pinned && standby.Position <= a.Horizon:
-		return Stay
-	case standby.Rank > a.Rank && standby.Settled:
+	case standby.Incomplete && !a.Incomplete, a.ChosenBySwitchover && standby.Position <= a.MaxPositionAtActivation:
+		return NoChange
+	case standby.Rank > a.Rank && standby.FailbackDelayPassed:
 		return Preferred
-	case last && standby.Rank == a.Rank && standby.Position > a.Position && standby.Stamp > a.Horizon:
+	case last && standby.Rank == a.Rank && standby.Position > a.Position && standby.Stamp > a.MaxPositionAtActivation:
 		return Newer
 	}
-	return Stay
+	return NoChange
 }
 
 // NeedsAllProcedures reports whether a standby may become active for this reason only if it has registered all required
@@ -175,7 +175,7 @@ type Difference struct {
 
 // CountDifference counts how many of the given procedures a switch between two instances would gain and lose. The functions
 // from and to report whether the old and the new instance have registered a procedure.
-func Differ[P any](procedures []P, from, to func(P) bool) (d Difference) {
+func CountDifference[P any](procedures []P, from, to func(P) bool) (d Difference) {
 	for _, procedure := range procedures {
 		had := from(procedure)
 		has := to(procedure)

@@ -13,10 +13,10 @@ func TestChoose(t *testing.T) {
 		return i
 	}
 	incomplete := func(i *Instance) { i.Incomplete = true }
-	supersedes := func(i *Instance) { i.Supersedes = true }
+	supersedes := func(i *Instance) { i.SupersedesActive = true }
 	preferred := func(i *Instance) {
 		i.Rank = 1
-		i.Settled = true
+		i.FailbackDelayPassed = true
 	}
 	returned := func(i *Instance) { i.Stamp = 9 }
 	drained := &Active{Instance: with(at(1), func(i *Instance) { i.Health = Leaving }), Drained: true}
@@ -28,21 +28,21 @@ func TestChoose(t *testing.T) {
 		want     int
 		reason   Reason
 	}{
-		{"the first takes a vacancy", false, nil, []Instance{at(2), at(1)}, 1, Vacant},
-		{"the last takes a vacancy", true, nil, []Instance{at(2), at(1)}, 2, Vacant},
-		{"completeness precedes rank", false, nil, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, Vacant},
-		{"an earlier place is no reason", false, &Active{Instance: at(2), Horizon: 2}, []Instance{at(1)}, 0, Stay},
+		{"the first takes a vacancy", false, nil, []Instance{at(2), at(1)}, 1, NoActiveInstance},
+		{"the last takes a vacancy", true, nil, []Instance{at(2), at(1)}, 2, NoActiveInstance},
+		{"completeness precedes rank", false, nil, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, NoActiveInstance},
+		{"an earlier place is no reason", false, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{at(1)}, 0, NoChange},
 		{"a part does not keep out the whole", false, &Active{Instance: at(1)}, []Instance{with(at(2), supersedes)}, 2, MoreComplete},
-		{"another part is no reason", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 0, Stay},
+		{"another part is no reason", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 0, NoChange},
 		{"a drain goes to an incomplete standby", false, drained, []Instance{with(at(2), incomplete)}, 2, Drained},
-		{"a drain does not go to an unreachable standby", false, drained, []Instance{with(at(2), func(i *Instance) { i.Health = Unreachable })}, 0, Stay},
-		{"a newcomer replaces the last", true, &Active{Instance: at(1), Horizon: 1}, []Instance{at(2)}, 2, Newer},
-		{"an old version that returns stays a standby", true, &Active{Instance: at(2), Horizon: 2}, []Instance{with(at(1), returned)}, 0, Stay},
-		{"a new version that returns becomes active", true, &Active{Instance: at(1), Horizon: 2}, []Instance{with(at(2), returned)}, 2, Newer},
-		{"a switchover outlasts a return", true, &Active{Instance: at(1), Horizon: 2, Pinned: true}, []Instance{with(at(2), returned)}, 0, Stay},
-		{"failback", false, &Active{Instance: at(1), Horizon: 2}, []Instance{with(at(2), preferred)}, 2, Preferred},
+		{"a drain does not go to an unreachable standby", false, drained, []Instance{with(at(2), func(i *Instance) { i.Health = Unreachable })}, 0, NoChange},
+		{"a newcomer replaces the last", true, &Active{Instance: at(1), MaxPositionAtActivation: 1}, []Instance{at(2)}, 2, Newer},
+		{"an old version that returns stays a standby", true, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{with(at(1), returned)}, 0, NoChange},
+		{"a new version that returns becomes active", true, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), returned)}, 2, Newer},
+		{"a switchover outlasts a return", true, &Active{Instance: at(1), MaxPositionAtActivation: 2, ChosenBySwitchover: true}, []Instance{with(at(2), returned)}, 0, NoChange},
+		{"failback", false, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), preferred)}, 2, Preferred},
 		{"a switchover precedes a failback", false, &Active{Instance: at(1)},
-			[]Instance{with(at(2), preferred), with(at(3), func(i *Instance) { i.Requested = true })}, 3, Requested},
+			[]Instance{with(at(2), preferred), with(at(3), func(i *Instance) { i.SwitchoverRequested = true })}, 3, Requested},
 	} {
 		got, reason := Choose(test.active, slices.Values(test.standbys), test.last)
 		if got.ID != test.want || reason != test.reason {

@@ -16,11 +16,11 @@ import (
 	"strings"
 )
 
-// Variable is the environment variable that names the proxy of clients and commands.
-const Variable = "WAMP_PROXY"
+// ProxyEnvVar is the environment variable that names the proxy of clients and commands.
+const ProxyEnvVar = "WAMP_PROXY"
 
 // errInvalid reports a malformed proxy URL. It does not quote the URL, which may contain a password.
-var errInvalid = errors.New("the proxy (" + Variable + ") is not a URL such as http://host:3128; percent-encode special characters of a password")
+var errInvalid = errors.New("the proxy (" + ProxyEnvVar + ") is not a URL such as http://host:3128; percent-encode special characters of a password")
 
 // Parse returns the URL of a proxy, which has the form http://[user:password@]host[:port].
 func Parse(text string) (*url.URL, error) {

@@ -4,7 +4,7 @@ import "sync"
 
 // QueryAll calls the function query for every router, with at most parallelism calls at a time. It returns the non-nil
 // answers and the errors, both keyed by the router's name.
-func AskAll[Router, T any](routers map[string]Router, parallelism int, ask func(Router) (*T, error)) (map[string]*T, map[string]error) {
+func QueryAll[Router, T any](routers map[string]Router, parallelism int, query func(Router) (*T, error)) (map[string]*T, map[string]error) {
 	answers := map[string]*T{}
 	failures := map[string]error{}
 	var mu sync.Mutex
@@ -14,7 +14,7 @@ func AskAll[Router, T any](routers map[string]Router, parallelism int, ask func(
 		permits <- struct{}{}
 		asking.Go(func() {
 			defer func() { <-permits }()
-			answer, err := ask(router)
+			answer, err := query(router)
 			mu.Lock()
 			defer mu.Unlock()
 			switch {

@@ -11,7 +11,7 @@ import (
 // EvaluateProcedure returns the problems with the callees of a declared procedure that belongs to no service.
 func EvaluateProcedure(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) []Problem {
 	subject := Subject{Realm: spec.Realm, URI: spec.URI, Match: spec.Match}
-	found := calleeProblems(subject, spec, RosterOfCallees(state.Callees))
+	found := calleeProblems(subject, spec, GroupCalleesByHealth(state.Callees))
 	if len(state.Callees) > 0 && state.Invoke != spec.Invoke {
 		found = append(found, Problem{
 			Reason: PolicyDiffers, Subject: subject, Summary: "declared with policy " + string(spec.Invoke),
@@ -32,7 +32,7 @@ func EvaluateService(service *v1alpha1.WampService, state *v1alpha1.RouterServic
 			Text: "No instance is active. " + strings.Join(state.Limitations, " "),
 		}}
 	}
-	found := calleeProblems(subject, &spec, RosterOf(state.Instances))
+	found := calleeProblems(subject, &spec, GroupInstancesByHealth(state.Instances))
 	if state.MissingCount > 0 && len(state.Instances) > 0 {
 		found = append(found, Problem{
 			Reason: ProceduresMissing, Subject: subject, Summary: "procedures are not served",
@@ -58,12 +58,12 @@ func NeedsNoCallee(spec *v1alpha1.WampProcedureSpec) bool {
 }
 
 // calleeProblems returns a problem if a procedure's callees, or a service's instances, are missing, failing or too few.
-func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *Roster) []Problem {
+func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *CalleesByHealth) []Problem {
 	wanted := WantedCallees(spec)
 	if roster.Len() == 0 {
 		// Some manifests of autoscaled callees omit scalesToZero. They set "standbys: 0", and let calls wait for a callee
 		// with spec.hold. Having no callee must not be reported as a problem for them; see MissingCallee.
-		if NeedsNoCallee(spec) || holdsWithoutStandbys(spec) {
+		if NeedsNoCallee(spec) || hasHoldAndZeroStandbys(spec) {
 			return nil
 		}
 		return []Problem{{Reason: NoCallee, Subject: subject, Summary: "no callee", Text: "No callee is registered. Start one, or find out why it does not register."}}
@@ -75,7 +75,7 @@ func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *R
 	if len(others) > 0 {
 		why = ": " + abbreviateList(others)
 	}
-	fit := len(roster.Fit)
+	fit := len(roster.Complete)
 	problem := Problem{Subject: subject}
 	switch {
 	case roster.Healthy() == 0:

@@ -13,10 +13,10 @@ const (
 	// minAffectedCalls is how many calls must be affected, for example by failing or being slow, before a problem is
 	// reported.
 	minAffectedCalls = 5
-	// failingShare is the fraction of calls that may fail before a problem is reported. lateShare is the same for calls that
+	// maxFailedFraction is the fraction of calls that may fail before a problem is reported. maxLateFraction is the same for calls that
 	// exceed latencyTarget.
-	failingShare = 0.05
-	lateShare    = 0.01
+	maxFailedFraction = 0.05
+	maxLateFraction   = 0.01
 	// exampleWindow limits the example URIs in a problem's text to those that failed within this time before the latest
 	// failure.
 	exampleWindow = 15 * time.Second
@@ -119,10 +119,10 @@ func EvaluateCalls(subject Subject, recent *CallCounts) []Problem {
 	if exceeds(recent.Unserved, 0) {
 		found = append(found, callProblem(CallsUnserved, subject, recent))
 	}
-	if exceeds(recent.failed(), failingShare) {
+	if exceeds(recent.failed(), maxFailedFraction) {
 		found = append(found, callProblem(CallsFail, subject, recent))
 	}
-	if exceeds(recent.Late, lateShare) {
+	if exceeds(recent.Late, maxLateFraction) {
 		found = append(found, callProblem(CallsSlow, subject, recent))
 	}
 	return found
@@ -168,9 +168,9 @@ func (p *Problem) SummaryWithCause() string {
 	case c == nil || p.Reason == CallsSlow:
 		return p.Summary
 	case p.Reason == CallsUnserved:
-		return "calls" + ofURIs(c.Missing) + " find no callee"
+		return "calls" + uriListSuffix(c.Missing) + " find no callee"
 	}
-	return "calls" + ofURIs(c.Failing) + " " + c.MainFailure()
+	return "calls" + uriListSuffix(c.Failing) + " " + c.MainFailure()
 }
 
 // MainFailure returns a phrase for the most frequent kind of failure, such as "get no answer in time".
@@ -187,7 +187,7 @@ func (c *CallCounts) MainFailure() string {
 	return "are refused"
 }
 
-func ofURIs(uris []string) string {
+func uriListSuffix(uris []string) string {
 	if len(uris) == 0 {
 		return ""
 	}

@@ -22,14 +22,14 @@ const (
 	maxErrorBytes = 1000
 )
 
-var errSilent = fmt.Errorf("no data from the router for %.0f s", StreamIdleTimeout.Seconds())
+var errStreamIdle = fmt.Errorf("no data from the router for %.0f s", StreamIdleTimeout.Seconds())
 
-// Port sends a GET request to one router's admin port. path may include a query.
-type Port func(ctx context.Context, path string) (*http.Response, error)
+// AdminClient sends a GET request to one router's admin port. path may include a query.
+type AdminClient func(ctx context.Context, path string) (*http.Response, error)
 
 // NewAdminClient returns an AdminClient that appends paths to the URL base. It sends token as a bearer token, unless token
 // is empty.
-func PortAt(client *http.Client, base, token string) Port {
+func NewAdminClient(client *http.Client, base, token string) AdminClient {
 	token = strings.TrimSpace(token) // routers trim their token file too
 	return func(ctx context.Context, path string) (*http.Response, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, base+path, nil)
@@ -67,7 +67,7 @@ func HasStatus(err error, code int) bool {
 }
 
 // open requests path and returns the response body. It returns a StatusError unless the status is 200.
-func (port Port) open(ctx context.Context, path string) (io.ReadCloser, error) {
+func (port AdminClient) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	response, err := port(ctx, path)
 	if err != nil {
 		return nil, causeOf(ctx, err)
@@ -81,7 +81,7 @@ func (port Port) open(ctx context.Context, path string) (io.ReadCloser, error) {
 }
 
 // Read requests a path once, and decodes the answer into out.
-func (port Port) Read(ctx context.Context, path string, out any) error {
+func (port AdminClient) Read(ctx context.Context, path string, out any) error {
 	body, err := port.open(ctx, path)
 	if err != nil {
 		return err
@@ -98,19 +98,19 @@ func (port Port) Read(ctx context.Context, path string, out any) error {
 	return nil
 }
 
-// Follow decodes each JSON line of the stream at path and passes it to handle, until the stream ends or has been idle for
+// FollowStream decodes each JSON line of the stream at path and passes it to handle, until the stream ends or has been idle for
 // StreamIdleTimeout. It always returns an error.
-func Follow[Line any](ctx context.Context, port Port, path string, handle func(*Line)) error {
+func FollowStream[Line any](ctx context.Context, port AdminClient, path string, handle func(*Line)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	watchdog := time.AfterFunc(StreamIdleTimeout, func() { cancel(errSilent) })
+	watchdog := time.AfterFunc(StreamIdleTimeout, func() { cancel(errStreamIdle) })
 	defer watchdog.Stop()
 	body, err := port.open(ctx, path)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	decoder := json.NewDecoder(watchedReader{body, watchdog})
+	decoder := json.NewDecoder(idleTimeoutReader{body, watchdog})
 	for {
 		line := new(Line)
 		err := decoder.Decode(line)
@@ -125,13 +125,13 @@ func Follow[Line any](ctx context.Context, port Port, path string, handle func(*
 	}
 }
 
-// watchedReader resets the timer watchdog whenever it reads data, including the empty keep-alive lines.
-type watchedReader struct {
+// idleTimeoutReader resets the timer watchdog whenever it reads data, including the empty keep-alive lines.
+type idleTimeoutReader struct {
 	body     io.Reader
 	watchdog *time.Timer
 }
 
-func (r watchedReader) Read(p []byte) (int, error) {
+func (r idleTimeoutReader) Read(p []byte) (int, error) {
 	n, err := r.body.Read(p)
 	if n > 0 {
 		r.watchdog.Reset(StreamIdleTimeout)

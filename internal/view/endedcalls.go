@@ -112,13 +112,13 @@ type CallKind struct {
 // CallGroup summarizes the calls with the same CallKind. It stores neither arguments nor results.
 type CallGroup struct {
 	CallKind
-	// Declared identifies the WampService or WampProcedure that covers the URI, or is nil.
-	Declared *Subject  `json:"declared,omitempty"`
-	Count    uint64    `json:"count"`
-	First    time.Time `json:"first"`
-	Last     time.Time `json:"last"`
-	// Nearest is the registered URI that is most similar to an unknown one, if any is similar.
-	Nearest string `json:"nearest,omitempty"`
+	// Declaration identifies the WampService or WampProcedure that covers the URI, or is nil.
+	Declaration *Subject  `json:"declared,omitempty"`
+	Count       uint64    `json:"count"`
+	First       time.Time `json:"first"`
+	Last        time.Time `json:"last"`
+	// SimilarURI is the registered URI that is most similar to an unknown one, if any is similar.
+	SimilarURI string `json:"nearest,omitempty"`
 	// Permission is the entry of the role's permissions that would allow a denied call.
 	Permission string `json:"permission,omitempty"`
 	// AuthID is the authenticated authid of the latest denied caller. It replaces {authid} in permissions.
@@ -149,7 +149,7 @@ type EndedCall struct {
 	// TimedOutWaiting is true if the call timed out while it was waiting for a callee.
 	TimedOutWaiting bool `json:"timedOutWaiting,omitempty"`
 	// LookupIDs holds the identifiers with which GET /v1/deliveries finds the callee that received this call.
-	Names []string `json:"names,omitempty"`
+	LookupIDs []string `json:"names,omitempty"`
 }
 
 // MergeEndedCalls combines the failed and slow calls of all routers. answers maps each router's name to its response.
@@ -175,11 +175,11 @@ func MergeEndedCalls(answers map[string]*EndedCalls) *EndedCalls {
 	return out
 }
 
-// leadingGroups is how many groups of failed calls with the same cause and the same WampService or WampProcedure stay at the
+// maxSimilarGroupsInFront is how many groups of failed calls with the same cause and the same WampService or WampProcedure stay at the
 // front of the sorted list. Further groups move to its end.
-const leadingGroups = 5
+const maxSimilarGroupsInFront = 5
 
-// Sort orders the groups by their latest call, the newest first. If more than leadingGroups share a cause, realm and
+// Sort orders the groups by their latest call, the newest first. If more than maxSimilarGroupsInFront share a cause, realm and
 // declaration, the excess moves to the end, starting with groups of a single call. So a flood of different URIs cannot push
 // other groups down the list.
 func (e *EndedCalls) Sort() {
@@ -197,16 +197,16 @@ func (e *EndedCalls) Sort() {
 	ranks := make(map[CallKind]int, len(e.Groups))
 	for i := range e.Groups {
 		group := &e.Groups[i]
-		key := family{group.Cause, ptr.Deref(group.Declared, Subject{Realm: group.Realm})}
+		key := family{group.Cause, ptr.Deref(group.Declaration, Subject{Realm: group.Realm})}
 		sizes[key]++
-		ranks[group.CallKind] = max(sizes[key], leadingGroups)
+		ranks[group.CallKind] = max(sizes[key], maxSimilarGroupsInFront)
 	}
 	slices.SortFunc(e.Groups, func(a, b CallGroup) int { return cmp.Or(ranks[a.CallKind]-ranks[b.CallKind], newestFirst(a, b)) })
 }
 
 func (g *CallGroup) add(other *CallGroup) {
 	g.Count += other.Count
-	g.Nearest = cmp.Or(g.Nearest, other.Nearest)
+	g.SimilarURI = cmp.Or(g.SimilarURI, other.SimilarURI)
 	if other.First.Before(g.First) {
 		g.First = other.First
 	}

@@ -18,9 +18,9 @@ func KeyOf(p *v1alpha1.RouterProcedureState) ProcedureKey {
 	return ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 }
 
-// Fold merges a line of a router's state stream into the report. A line with the full state (line.Complete) replaces the
+// ApplyLine merges a line of a router's state stream into the report. A line with the full state (line.Complete) replaces the
 // report's maps, and any other line updates them. Lines before the first full state are ignored; applied is then false.
-func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, applied bool) {
+func (r *Report) ApplyLine(line *v1alpha1.RouterState) (changes Changes, applied bool) {
 	if r.Procedures == nil && !line.Complete {
 		return changes, false
 	}
@@ -30,11 +30,11 @@ func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, applied bool
 	case r.Router == nil:
 		r.Router = &v1alpha1.RouterReplicaState{}
 	}
-	r.Procedures, changes.Procedures = foldEntries(r.Procedures, line.Procedures, line.Complete, func(p *v1alpha1.RouterProcedureState) (ProcedureKey, bool) {
+	r.Procedures, changes.Procedures = applyEntries(r.Procedures, line.Procedures, line.Complete, func(p *v1alpha1.RouterProcedureState) (ProcedureKey, bool) {
 		p.ChangedAgo = 0
 		return KeyOf(p), len(p.Callees) > 0
 	})
-	r.Services, changes.Services = foldEntries(r.Services, line.Services, line.Complete, func(s *v1alpha1.RouterServiceState) (string, bool) {
+	r.Services, changes.Services = applyEntries(r.Services, line.Services, line.Complete, func(s *v1alpha1.RouterServiceState) (string, bool) {
 		s.ChangedAgo = 0
 		return s.Service, len(s.Instances) > 0
 	})
@@ -44,7 +44,7 @@ func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, applied bool
 // applyEntries adds entries to the map before, or replaces its content if complete is true. It also returns the keys that
 // changed. The function prepare clears the fields that must not be compared, and returns an entry's key and whether the
 // entry still exists.
-func foldEntries[Key comparable, Entry any](before map[Key]Entry, entries []Entry, complete bool, prepare func(*Entry) (Key, bool)) (after map[Key]Entry, changed []Key) {
+func applyEntries[Key comparable, Entry any](before map[Key]Entry, entries []Entry, complete bool, prepare func(*Entry) (Key, bool)) (after map[Key]Entry, changed []Key) {
 	after = before
 	if complete || after == nil {
 		after = make(map[Key]Entry, len(entries))

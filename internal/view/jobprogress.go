@@ -8,13 +8,13 @@ import (
 )
 
 const (
-	// GapShownFor is how long it stays reported that a background job has missed events, or may have.
-	GapShownFor = 5 * time.Minute
+	// MissedEventsShownFor is how long it stays reported that a background job has missed events, or may have.
+	MissedEventsShownFor = 5 * time.Minute
 	// minBacklog is the number of unhandled events from which a background job is reported as behind.
 	minBacklog = 10
-	// warningShare is the fraction of the event history that a job's backlog may use before its notice becomes a warning.
+	// backlogWarningFraction is the fraction of the event history that a job's backlog may use before its notice becomes a warning.
 	// The alert WampJobFallsBehind has the same threshold.
-	warningShare = 0.5
+	backlogWarningFraction = 0.5
 	// maxJobProgressNotices is the maximum number of notices that JobProgressNotices returns.
 	maxJobProgressNotices = 10
 
@@ -33,15 +33,15 @@ type JobProgress struct {
 	Topic string `json:"topic"`
 	// Backlog is the number of events that the job has yet to handle.
 	Backlog int `json:"backlog"`
-	// HistoryShare is the fraction of the event history, from 0 to 1, that another instance would have to replay to take
+	// HistoryFraction is the fraction of the event history, from 0 to 1, that another instance would have to replay to take
 	// over the job. It is 0 without a history.
-	HistoryShare float64 `json:"historyShare"`
-	// Uncovered is true if the event history has already dropped an event that the job has not handled.
-	Uncovered bool `json:"uncovered,omitempty"`
-	// LastGap is when the job was last notified that it may have missed events. LastLoss is when it last certainly missed
+	HistoryFraction float64 `json:"historyShare"`
+	// BacklogExceedsHistory is true if the event history has already dropped an event that the job has not handled.
+	BacklogExceedsHistory bool `json:"uncovered,omitempty"`
+	// LastPossibleLoss is when the job was last notified that it may have missed events. LastLoss is when it last certainly missed
 	// some.
-	LastGap  time.Time `json:"lastGap,omitzero"`
-	LastLoss time.Time `json:"lastLoss,omitzero"`
+	LastPossibleLoss time.Time `json:"lastGap,omitzero"`
+	LastLoss         time.Time `json:"lastLoss,omitzero"`
 }
 
 // MergeJobProgress combines the routers' reports on background jobs into one entry for each service and topic, with the
@@ -61,10 +61,10 @@ func MergeJobProgress(all []JobProgress) []JobProgress {
 		}
 		known := &merged[len(merged)-1]
 		known.Backlog = max(known.Backlog, r.Backlog)
-		known.HistoryShare = max(known.HistoryShare, r.HistoryShare)
-		known.Uncovered = known.Uncovered || r.Uncovered
-		if r.LastGap.After(known.LastGap) {
-			known.LastGap = r.LastGap
+		known.HistoryFraction = max(known.HistoryFraction, r.HistoryFraction)
+		known.BacklogExceedsHistory = known.BacklogExceedsHistory || r.BacklogExceedsHistory
+		if r.LastPossibleLoss.After(known.LastPossibleLoss) {
+			known.LastPossibleLoss = r.LastPossibleLoss
 		}
 		if r.LastLoss.After(known.LastLoss) {
 			known.LastLoss = r.LastLoss
@@ -77,13 +77,13 @@ func MergeJobProgress(all []JobProgress) []JobProgress {
 func EvaluateJobProgress(readings []JobProgress, now time.Time) []Problem {
 	var found []Problem
 	for _, r := range readings {
-		if now.Sub(r.LastLoss) < GapShownFor {
+		if now.Sub(r.LastLoss) < MissedEventsShownFor {
 			found = append(found, Problem{
 				Reason: JobLostEvents, Subject: r.Subject, Summary: "the job has lost events", Since: r.LastLoss, Last: r.LastLoss,
 				Text: fmt.Sprintf("The history dropped events of %s before the job had handled them. %s", r.Topic, historyAdvice),
 			})
 		}
-		if r.Uncovered {
+		if r.BacklogExceedsHistory {
 			found = append(found, Problem{
 				Reason: JobBehindHistory, Subject: r.Subject, Summary: "the job is further behind than the history reaches",
 				Text: r.describeBacklog() + " It loses some if it stops now, so postpone rollouts until it has caught up. " + historyAdvice,
@@ -96,15 +96,15 @@ func EvaluateJobProgress(readings []JobProgress, now time.Time) []Problem {
 // JobProgressNotices returns notices about background jobs that are behind or may have missed events. It omits the cases
 // that EvaluateJobProgress reports as problems. The job whose backlog fills most of the event history comes first.
 func JobProgressNotices(readings []JobProgress, now time.Time) []Problem {
-	byShare := func(a, b JobProgress) int { return cmp.Compare(b.HistoryShare, a.HistoryShare) }
+	byShare := func(a, b JobProgress) int { return cmp.Compare(b.HistoryFraction, a.HistoryFraction) }
 	var found []Problem
 	for _, r := range slices.SortedStableFunc(slices.Values(readings), byShare) {
-		if !r.Uncovered && (r.Backlog >= minBacklog || r.HistoryShare > warningShare) {
+		if !r.BacklogExceedsHistory && (r.Backlog >= minBacklog || r.HistoryFraction > backlogWarningFraction) {
 			found = append(found, r.backlogNotice())
 		}
-		if now.Sub(r.LastGap) < GapShownFor && now.Sub(r.LastLoss) >= GapShownFor {
+		if now.Sub(r.LastPossibleLoss) < MissedEventsShownFor && now.Sub(r.LastLoss) >= MissedEventsShownFor {
 			found = append(found, Problem{
-				Reason: JobGap, Subject: r.Subject, Summary: "the job may have missed events", Since: r.LastGap, Last: r.LastGap,
+				Reason: JobGap, Subject: r.Subject, Summary: "the job may have missed events", Since: r.LastPossibleLoss, Last: r.LastPossibleLoss,
 				Text: fmt.Sprintf("It got a gap notice for %s. A router was lost, or the topic has no eventHistory of its own.", r.Topic),
 			})
 		}
@@ -114,10 +114,10 @@ func JobProgressNotices(readings []JobProgress, now time.Time) []Problem {
 
 func (r *JobProgress) backlogNotice() Problem {
 	p := Problem{Reason: JobBehind, Subject: r.Subject, Summary: "the job is behind", Text: r.describeBacklog()}
-	if r.HistoryShare > 0 {
-		p.Text += fmt.Sprintf(" That takes %.0f%% of the history.", 100*r.HistoryShare)
+	if r.HistoryFraction > 0 {
+		p.Text += fmt.Sprintf(" That takes %.0f%% of the history.", 100*r.HistoryFraction)
 	}
-	if r.HistoryShare > warningShare {
+	if r.HistoryFraction > backlogWarningFraction {
 		p.Summary = "the job's backlog may outgrow the history"
 		p.Text += " " + historyAdvice
 	}

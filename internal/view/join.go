@@ -14,28 +14,28 @@ func DeliveriesQuery(groups []CallGroup) url.Values {
 	query := url.Values{"ended": {"true"}}
 	for i := range groups {
 		for _, call := range groups[i].Latest {
-			query["call"] = append(query["call"], call.Names...)
+			query["call"] = append(query["call"], call.LookupIDs...)
 		}
 	}
 	return query
 }
 
-// NameCallees fills in the callee and the running time of the latest calls in groups, from the routers' responses to
+// FillInCallees fills in the callee and the running time of the latest calls in groups, from the routers' responses to
 // DeliveriesQuery.
-func NameCallees(groups []CallGroup, answers map[string]*Deliveries) {
+func FillInCallees(groups []CallGroup, answers map[string]*Deliveries) {
 	for i := range groups {
 		for j := range groups[i].Latest {
-			groups[i].Latest[j].nameCallee(answers)
+			groups[i].Latest[j].fillInCallee(answers)
 		}
 	}
 }
 
-// nameCallee fills in the call's callee and running time. It uses the last delivery, because a call may have been resent
+// fillInCallee fills in the call's callee and running time. It uses the last delivery, because a call may have been resent
 // after its callee was lost.
-func (c *EndedCall) nameCallee(answers map[string]*Deliveries) {
+func (c *EndedCall) fillInCallee(answers map[string]*Deliveries) {
 	var last Delivery
 	for router, deliveries := range answers {
-		for _, name := range c.Names {
+		for _, name := range c.LookupIDs {
 			delivery, found := (*deliveries)[name]
 			if found && delivery.Ended.Sub(c.At).Abs() <= sameCallWindow && delivery.Ended.After(last.Ended) {
 				last = delivery
@@ -43,7 +43,7 @@ func (c *EndedCall) nameCallee(answers map[string]*Deliveries) {
 			}
 		}
 	}
-	c.Names = nil
+	c.LookupIDs = nil
 	c.Instance = last.Instance
 	if c.RanSeconds == 0 {
 		c.RanSeconds = min(last.RanSeconds, c.WaitedSeconds)

@@ -15,14 +15,14 @@ const CallsUnanswered Reason = "CallsUnanswered"
 const (
 	// MinAbandonedCallAge is how long a callee must leave a timed-out or canceled call unanswered before that is reported.
 	// Healthy callees also answer a little late.
-	KeptPlaceAge = 10 * time.Second
-	// maxKeptPlaceNotices is the maximum number of notices that KeptPlaceNotices returns.
-	maxKeptPlaceNotices = 10
+	MinAbandonedCallAge = 10 * time.Second
+	// maxAbandonedCallNotices is the maximum number of notices that AbandonedCallNotices returns.
+	maxAbandonedCallNotices = 10
 )
 
-// KeptPlaces describes a procedure's calls that timed out or were canceled, but still occupy a place in a callee's
+// AbandonedCalls describes a procedure's calls that timed out or were canceled, but still occupy a place in a callee's
 // concurrency limit because the callee has not answered.
-type KeptPlaces struct {
+type AbandonedCalls struct {
 	Subject
 	Calls int `json:"calls"`
 	// OldestMillis is how long ago the oldest of these calls timed out or was canceled. Instance and Session identify its
@@ -30,14 +30,14 @@ type KeptPlaces struct {
 	OldestMillis int64  `json:"oldestMillis"`
 	Instance     string `json:"instance,omitempty"`
 	Session      uint64 `json:"session"`
-	// Unbounded is true if some of the calls use up concurrency until the callee answers or leaves, with no time limit.
-	Unbounded bool `json:"unbounded,omitempty"`
+	// NoTimeLimit is true if some of the calls use up concurrency until the callee answers or leaves, with no time limit.
+	NoTimeLimit bool `json:"unbounded,omitempty"`
 }
 
 // Add merges another report about the same procedure into k.
-func (k *KeptPlaces) Add(more KeptPlaces) {
+func (k *AbandonedCalls) Add(more AbandonedCalls) {
 	k.Calls += more.Calls
-	k.Unbounded = k.Unbounded || more.Unbounded
+	k.NoTimeLimit = k.NoTimeLimit || more.NoTimeLimit
 	if more.OldestMillis > k.OldestMillis {
 		k.OldestMillis = more.OldestMillis
 		k.Instance = more.Instance
@@ -47,27 +47,27 @@ func (k *KeptPlaces) Add(more KeptPlaces) {
 
 // MergeAbandonedCalls sums up, for each procedure, the timed-out or canceled calls that callees have not answered yet. It
 // returns at most MaxProblems entries, those with the most calls first.
-func MergeKeptPlaces(parts []KeptPlaces) []KeptPlaces {
-	bySubject := map[Subject]KeptPlaces{}
+func MergeAbandonedCalls(parts []AbandonedCalls) []AbandonedCalls {
+	bySubject := map[Subject]AbandonedCalls{}
 	for _, part := range parts {
 		part.Add(bySubject[part.Subject])
 		bySubject[part.Subject] = part
 	}
-	all := slices.SortedFunc(maps.Values(bySubject), func(a, b KeptPlaces) int {
+	all := slices.SortedFunc(maps.Values(bySubject), func(a, b AbandonedCalls) int {
 		return cmp.Or(cmp.Compare(b.Calls, a.Calls), cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 	})
 	return all[:min(len(all), MaxProblems)]
 }
 
-// KeptPlaceNotices returns notices about unanswered calls that use up concurrency, at most maxKeptPlaceNotices. all must
-// come from MergeKeptPlaces.
-func KeptPlaceNotices(all []KeptPlaces) []Problem {
+// AbandonedCallNotices returns notices about unanswered calls that use up concurrency, at most maxAbandonedCallNotices. all must
+// come from MergeAbandonedCalls.
+func AbandonedCallNotices(all []AbandonedCalls) []Problem {
 	var found []Problem
-	for _, k := range all[:min(len(all), maxKeptPlaceNotices)] {
+	for _, k := range all[:min(len(all), maxAbandonedCallNotices)] {
 		ago := (time.Duration(k.OldestMillis) * time.Millisecond).Truncate(time.Second)
 		text := fmt.Sprintf("Callees have not answered %s that timed out or got canceled. The oldest ended %v ago, at %q (session %d).",
 			pluralize(uint64(k.Calls), "call"), ago, k.Instance, k.Session)
-		if k.Unbounded {
+		if k.NoTimeLimit {
 			text += " Restart that callee if its work does not go on. With queue and timeout, routers free the places of future calls."
 		}
 		found = append(found, Problem{Reason: CallsUnanswered, Subject: k.Subject, Summary: "unanswered calls use up concurrency", Text: text})

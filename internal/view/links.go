@@ -21,10 +21,10 @@ const sameBreakWindow = 6 * time.Second
 // UnhealthyLink describes a link between two routers that has recently broken, or is slow.
 type UnhealthyLink struct {
 	// Routers holds the names of the link's two routers, sorted.
-	Routers [2]string         `json:"routers"`
-	Breaks  linkhealth.Breaks `json:"breaks,omitzero"`
+	Routers [2]string                `json:"routers"`
+	Breaks  linkhealth.FailureSeries `json:"breaks,omitzero"`
 	// Losses[i] records how often Routers[i] was lost and restarted, as seen by the other router.
-	Losses [2]linkhealth.Breaks `json:"losses,omitzero"`
+	Losses [2]linkhealth.FailureSeries `json:"losses,omitzero"`
 	// SlowSince is when pings between the two routers became slow, or zero if they are not slow.
 	SlowSince time.Time `json:"slowSince,omitzero"`
 }
@@ -58,7 +58,7 @@ func MergeLinks(parts []UnhealthyLink) []UnhealthyLink {
 
 // mergeBreaks combines two routers' records of the same link failures. It prefers a specific reason to Reset: when one
 // router closes a link, the other only sees a reset.
-func mergeBreaks(earlier, later linkhealth.Breaks) linkhealth.Breaks {
+func mergeBreaks(earlier, later linkhealth.FailureSeries) linkhealth.FailureSeries {
 	if earlier.Last.After(later.Last) {
 		earlier, later = later, earlier
 	}
@@ -77,7 +77,7 @@ func LinkNotices(links []UnhealthyLink, now time.Time) []Problem {
 	var broken, slow []Problem
 	for _, l := range links {
 		name := fmt.Sprintf("The link between %s and %s", l.Routers[0], l.Routers[1])
-		if l.Breaks.Count > 0 && now.Sub(l.Breaks.Last) <= linkhealth.RecentFor {
+		if l.Breaks.Count > 0 && now.Sub(l.Breaks.Last) <= linkhealth.MaxFailureGap {
 			cause, advice := explainBreak(l.Breaks.Reason)
 			broken = append(broken, Problem{
 				Reason:  LinkBreaks,

@@ -28,9 +28,9 @@ func (r *Report) partitionSize() int {
 	return len(r.Router.Members)
 }
 
-// AllProcedures merges the routers' states into the procedures of the cluster. states maps each router's name to its full
+// MergeAllProcedures merges the routers' states into the procedures of the cluster. states maps each router's name to its full
 // state.
-func AllProcedures(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Procedure {
+func MergeAllProcedures(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Procedure {
 	var reports []Report
 	keys := map[ProcedureKey]struct{}{}
 	for _, name := range slices.Sorted(maps.Keys(states)) {
@@ -55,7 +55,7 @@ func AllProcedures(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Pro
 	}
 	out := make(map[ProcedureKey]Procedure, len(keys))
 	for key := range keys {
-		p, found := OneProcedure(key, reports)
+		p, found := MergeProcedure(key, reports)
 		if found {
 			out[key] = p
 		}
@@ -63,9 +63,9 @@ func AllProcedures(states map[string]*v1alpha1.RouterState) map[ProcedureKey]Pro
 	return out
 }
 
-// OneProcedure merges the routers' reports of one procedure, and reports whether it has callees. reports must be sorted by
+// MergeProcedure merges the routers' reports of one procedure, and reports whether it has callees. reports must be sorted by
 // name. Each router is the authority on its own callees; other reports are used only for routers without a report.
-func OneProcedure(key ProcedureKey, reports []Report) (Procedure, bool) {
+func MergeProcedure(key ProcedureKey, reports []Report) (Procedure, bool) {
 	var out Procedure
 	type id struct {
 		replica string

@@ -3,9 +3,9 @@ package view
 // maxTypos is the largest edit distance at which a URI is suggested for another one.
 const maxTypos = 3
 
-// Nearest finds the candidate URI with the smallest edit distance to a mistyped URI.
-type Nearest struct {
-	typed string
+// SimilarURIFinder finds the candidate URI with the smallest edit distance to a mistyped URI.
+type SimilarURIFinder struct {
+	mistyped string
 	// URI is the best candidate so far, or "". Its edit distance is distance.
 	URI      string
 	distance int
@@ -13,17 +13,17 @@ type Nearest struct {
 
 // NewSimilarURIFinder starts a search for the URI that is closest to a mistyped URI. The shorter that URI is, the fewer
 // typos are allowed.
-func NewNearest(typed string) *Nearest {
-	return &Nearest{typed: typed, distance: min(maxTypos, 1+len(typed)/6)}
+func NewSimilarURIFinder(typed string) *SimilarURIFinder {
+	return &SimilarURIFinder{mistyped: typed, distance: min(maxTypos, 1+len(typed)/6)}
 }
 
 // Consider stores candidate in n.URI if it is the closest so far. On a tie, the alphabetically first candidate wins.
-func (n *Nearest) Consider(candidate string) {
+func (n *SimilarURIFinder) Consider(candidate string) {
 	limit := n.distance
 	if n.URI != "" && candidate > n.URI {
 		limit--
 	}
-	for distance := limit; distance > 0 && candidate != n.typed && withinEditDistance(n.typed, candidate, distance); distance-- {
+	for distance := limit; distance > 0 && candidate != n.mistyped && withinEditDistance(n.mistyped, candidate, distance); distance-- {
 		n.URI = candidate
 		n.distance = distance
 	}

@@ -14,7 +14,7 @@ func TestNearest(t *testing.T) {
 		"c.d":              "",
 		"":                 "x",
 	} {
-		nearest := NewNearest(typed)
+		nearest := NewSimilarURIFinder(typed)
 		for _, uri := range registered {
 			nearest.Consider(uri)
 		}

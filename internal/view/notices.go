@@ -11,7 +11,7 @@ import (
 
 const (
 	// noticeDuration is how long the status keeps showing a notice about a group of failed calls after the last of them.
-	noticeFor = 5 * time.Minute
+	noticeDuration = 5 * time.Minute
 	// noticesPerCause is the maximum number of notices with the same Cause.
 	noticesPerCause = 3
 )
@@ -23,7 +23,7 @@ func Notices(ended *EndedCalls, now time.Time) []Problem {
 	byCause := map[Cause][]*CallGroup{}
 	for i := range ended.Groups {
 		group := &ended.Groups[i]
-		if now.Sub(group.Last) <= noticeFor && group.isNotice() {
+		if now.Sub(group.Last) <= noticeDuration && group.isNotice() {
 			byCause[group.Cause] = append(byCause[group.Cause], group)
 		}
 	}
@@ -48,7 +48,7 @@ func (g *CallGroup) isNotice() bool {
 	case CauseSlow, CausePermissionRemoved:
 		return false
 	}
-	return g.Declared == nil
+	return g.Declaration == nil
 }
 
 func (g *CallGroup) notice() Problem {
@@ -70,7 +70,7 @@ func (g *CallGroup) notice() Problem {
 		p.Text = fmt.Sprintf("Its calls at %s kept a handover waiting, or were ended by it. Set %s.", caller, strings.TrimPrefix(g.Detail, "set "))
 		return p
 	}
-	p.Summary = g.URI + " " + g.Cause.predicate()
+	p.Summary = g.URI + " " + g.Cause.phrase()
 	p.Text = pluralize(g.Count, "call")
 	if g.Error != "" {
 		p.Text += " got " + g.Error
@@ -82,8 +82,8 @@ func (g *CallGroup) notice() Problem {
 	return p
 }
 
-// predicate returns the phrase that follows the called URI in a notice, such as "is not registered".
-func (c Cause) predicate() string {
+// phrase returns the phrase that follows the called URI in a notice, such as "is not registered".
+func (c Cause) phrase() string {
 	switch c {
 	case CauseUnknownURI:
 		return "is not registered"
@@ -102,11 +102,11 @@ func (c Cause) predicate() string {
 // Hint returns advice on why the group's calls failed, such as a similar registered URI or the missing permission, or "".
 func (g *CallGroup) Hint() string {
 	switch {
-	case g.Nearest != "":
-		return "The nearest registered URI is " + g.Nearest + "."
+	case g.SimilarURI != "":
+		return "The nearest registered URI is " + g.SimilarURI + "."
 	case g.Permission != "":
 		return fmt.Sprintf("The role %s lacks the permission %s.", g.Role, g.Permission)
-	case g.Cause == CauseLoginFailed && strings.HasSuffix(g.Detail, AuthenticatorTimeout):
+	case g.Cause == CauseLoginFailed && strings.HasSuffix(g.Detail, AuthenticatorTimeoutSuffix):
 		return "The router said: " + g.Detail + ". " + concurrencyAdvice
 	case g.Detail != "":
 		return "The router said: " + g.Detail + "."

@@ -17,16 +17,16 @@ type OpenCalls struct {
 // OpenCall describes a call that has no final answer yet, without its payload.
 type OpenCall struct {
 	Realm string `json:"realm"`
-	// Declared is the declared URI or pattern under which the call is counted. It is empty for an undeclared procedure.
-	Declared string `json:"declared,omitempty"`
-	Session  uint64 `json:"session"`
+	// DeclaredURI is the declared URI or pattern under which the call is counted. It is empty for an undeclared procedure.
+	DeclaredURI string `json:"declared,omitempty"`
+	Session     uint64 `json:"session"`
 	// Caller is the caller's instance name, or else its authid.
 	Caller     string  `json:"caller"`
 	AgeSeconds float64 `json:"ageSeconds"`
 	// LocalID and RemoteID identify the call in a request for GET /v1/deliveries, which returns its callee. LocalID is valid
 	// at the caller's router, and RemoteID at any other router.
-	Here      string `json:"here"`
-	Elsewhere string `json:"elsewhere,omitempty"`
+	LocalID  string `json:"here"`
+	RemoteID string `json:"elsewhere,omitempty"`
 }
 
 // Deliveries is the response of GET /v1/deliveries?call=NAME&call=…. It maps the name of each requested call that is at one

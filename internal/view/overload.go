@@ -33,15 +33,15 @@ type Overload struct {
 	Remedy string `json:"remedy"`
 }
 
-// Capacity records which of the settings that affect overload a procedure uses.
-type Capacity struct {
+// CapacitySettings records which of the settings that affect overload a procedure uses.
+type CapacitySettings struct {
 	// Pool is true if the callees share the calls, instead of one being active.
 	Pool                                    bool
 	Concurrency, InstanceConcurrency, Queue bool
 }
 
 // Remedy returns advice on which settings to change to relieve an overload.
-func (c Capacity) Remedy() string {
+func (c CapacitySettings) Remedy() string {
 	limit := "the callees' option concurrency"
 	switch {
 	case c.Concurrency && c.InstanceConcurrency:

@@ -57,7 +57,7 @@ func (r Reason) AffectsCalls() bool {
 
 // IsAboutCallees reports whether a problem with this reason, such as a missing standby, is detected from the list of callees
 // alone, without call statistics.
-func (r Reason) IsOfCallees() bool {
+func (r Reason) IsAboutCallees() bool {
 	return slices.Contains([]Reason{NoCallee, NoUsableCallee, ProceduresMissing, PolicyDiffers, CalleesFailing, StandbyMissing, GuaranteeLimited}, r)
 }
 
@@ -123,21 +123,21 @@ type Problems struct {
 	Omitted int `json:"omitted,omitempty"`
 	// ResponsiveAuthenticators holds the sorted names of the authenticators that have answered the router within
 	// RecentAnswerWindow.
-	Answering []string `json:"answering,omitempty"`
+	ResponsiveAuthenticators []string `json:"answering,omitempty"`
 	// Overloads lists the procedures whose callees are at their concurrency limit. It is separate from Problems, because any
 	// entry there fails `status --check` in every release.
 	Overloads []Overload `json:"overloads,omitempty"`
 	// AbandonedCalls lists the timed-out or canceled calls that still count towards a callee's concurrency limit. It is
 	// separate from Problems so that it does not fail `status --check`.
-	KeptPlaces []KeptPlaces `json:"keptPlaces,omitempty"`
-	// Vacancies lists the services and procedures with "standbys: 0" that have no callee. It is separate from Problems so
+	AbandonedCalls []AbandonedCalls `json:"keptPlaces,omitempty"`
+	// MissingCallees lists the services and procedures with "standbys: 0" that have no callee. It is separate from Problems so
 	// that it does not fail `status --check`.
-	Vacancies []Vacancy `json:"vacancies,omitempty"`
+	MissingCallees []MissingCallee `json:"vacancies,omitempty"`
 	// Jobs holds the progress of the background jobs that consume events.
 	Jobs []JobProgress `json:"readings,omitempty"`
 	// Links are the links between routers that have recently broken, or are slow.
 	Links []UnhealthyLink `json:"links,omitempty"`
-	// RetainedLosses lists the realms in which retained events were dropped within the last RetainedLossFor.
+	// RetainedLosses lists the realms in which retained events were dropped within the last RetainedLossShownFor.
 	RetainedLosses []RetainedLoss `json:"retainedLosses,omitempty"`
 }
 
@@ -167,14 +167,14 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	position := map[identity]int{}
 	omitted := 0
 	var overloads []Overload
-	var kept []KeptPlaces
-	var vacancies []Vacancy
+	var kept []AbandonedCalls
+	var vacancies []MissingCallee
 	var answering []string
 	var readings []JobProgress
 	var links []UnhealthyLink
 	var losses []RetainedLoss
 	for _, answer := range answers {
-		answering = append(answering, answer.Answering...)
+		answering = append(answering, answer.ResponsiveAuthenticators...)
 		readings = append(readings, answer.Jobs...)
 		losses = append(losses, answer.RetainedLosses...)
 	}
@@ -182,8 +182,8 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 		omitted = max(omitted, answers[router].Omitted)
 		overloads = append(overloads, answers[router].Overloads...)
 		links = append(links, answers[router].Links...)
-		kept = append(kept, answers[router].KeptPlaces...)
-		vacancies = append(vacancies, answers[router].Vacancies...)
+		kept = append(kept, answers[router].AbandonedCalls...)
+		vacancies = append(vacancies, answers[router].MissingCallees...)
 		for _, p := range answers[router].Problems {
 			id := identity{p.Reason, p.Subject, p.Router}
 			at, seen := position[id]
@@ -202,8 +202,8 @@ func MergeProblems(answers map[string]*Problems) *Problems {
 	list := NewProblems(all)
 	list.Omitted += omitted
 	list.Overloads = MergeOverloads(overloads)
-	list.KeptPlaces = MergeKeptPlaces(kept)
-	list.Vacancies = MergeVacancies(vacancies)
+	list.AbandonedCalls = MergeAbandonedCalls(kept)
+	list.MissingCallees = MergeMissingCallees(vacancies)
 	list.Jobs = MergeJobProgress(readings)
 	list.Links = MergeLinks(links)
 	list.RetainedLosses = MergeRetainedLosses(losses)

@@ -38,7 +38,7 @@ func (t Tally) Since(before Tally) Tally {
 type Rates struct{ Calls, Errors float64 }
 
 // Rates converts the counts to calls and errors per second, for an interval of the given length.
-func (t Tally) Per(seconds float64) Rates {
+func (t Tally) Rates(seconds float64) Rates {
 	return Rates{Calls: float64(t.Calls) / seconds, Errors: float64(t.Errors) / seconds}
 }
 

@@ -11,9 +11,9 @@ const (
 	minRepeats = 3
 	// repeatMargin is added to the expected time until the next failure, before a series of failures is considered over.
 	repeatMargin = 10 * time.Second
-	// RecentFor is how long a problem stays reported after the last denied call, unanswered log-in or refusal by a full
+	// ProblemShownFor is how long a problem stays reported after the last denied call, unanswered log-in or refusal by a full
 	// router.
-	RecentFor = time.Minute
+	ProblemShownFor = time.Minute
 	// JobAbsentAfter is how long instances must have requested the lease for a background job, with none of them holding it,
 	// before the job is reported as not running.
 	JobAbsentAfter = 8 * time.Second
@@ -47,13 +47,13 @@ func (r *FailureSeries) Add(instance string, at time.Time, maxPause time.Duratio
 
 // isOngoing reports whether there have been at least minRepeats failures, and the last is so recent that another may follow
 // after the next restart. It assumes that the restart backoff doubles each time.
-func (r *FailureSeries) continues(now time.Time, maxPause time.Duration) bool {
+func (r *FailureSeries) isOngoing(now time.Time, maxPause time.Duration) bool {
 	return r.Count >= minRepeats && now.Sub(r.Last) <= min(2*r.pause+repeatMargin, maxPause)
 }
 
 // EvaluateCrashes returns a problem if an instance keeps crashing.
 func EvaluateCrashes(subject Subject, crashes *FailureSeries, now time.Time) []Problem {
-	if !crashes.continues(now, MaxCrashPause) {
+	if !crashes.isOngoing(now, MaxCrashPause) {
 		return nil
 	}
 	return []Problem{{
@@ -65,7 +65,7 @@ func EvaluateCrashes(subject Subject, crashes *FailureSeries, now time.Time) []P
 
 // EvaluateJobFailures returns a problem if a service's background job keeps failing.
 func EvaluateJobFailures(subject Subject, failures *FailureSeries, now time.Time) []Problem {
-	if !failures.continues(now, MaxJobPause) {
+	if !failures.isOngoing(now, MaxJobPause) {
 		return nil
 	}
 	return []Problem{{
@@ -118,8 +118,8 @@ func EvaluateDenials(subject Subject, groups []CallGroup) []Problem {
 	return []Problem{p}
 }
 
-// FullRouter returns the problem of a router that refuses clients because it has reached a limit of its own.
-func FullRouter(router, limit string, refused uint64, since, last time.Time) Problem {
+// RouterFullProblem returns the problem of a router that refuses clients because it has reached a limit of its own.
+func RouterFullProblem(router, limit string, refused uint64, since, last time.Time) Problem {
 	what := "request"
 	if limit == "limits.connections" {
 		what = "connection"

@@ -13,13 +13,13 @@ const RouterRestarts Reason = "RouterRestarts"
 
 // RestartsRepeatedly reports whether a router has recently been lost more than once. A single loss gets no notice, and
 // appears only in the list of incidents.
-func RestartsRepeatedly(losses linkhealth.Breaks, now time.Time) bool {
-	return losses.Count > 1 && now.Sub(losses.Last) <= linkhealth.RecentFor
+func RestartsRepeatedly(losses linkhealth.FailureSeries, now time.Time) bool {
+	return losses.Count > 1 && now.Sub(losses.Last) <= linkhealth.MaxFailureGap
 }
 
 // restartNotices returns one notice for each router that restarts repeatedly, sorted by name.
 func restartNotices(links []UnhealthyLink, now time.Time) []Problem {
-	byRouter := map[string]linkhealth.Breaks{}
+	byRouter := map[string]linkhealth.FailureSeries{}
 	for _, l := range links {
 		for end, router := range l.Routers {
 			if RestartsRepeatedly(l.Losses[end], now) {

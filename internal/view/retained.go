@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// RetainedLossFor is how long routers report a loss of retained events.
-	RetainedLossFor = time.Hour
+	// RetainedLossShownFor is how long routers report a loss of retained events.
+	RetainedLossShownFor = time.Hour
 	// maxRetainedLosses is the maximum number of entries that MergeRetainedLosses returns.
 	maxRetainedLosses = 10
 )

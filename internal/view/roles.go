@@ -66,36 +66,36 @@ func IsHealthy(callee *v1alpha1.RouterCalleeState) bool {
 	return IsAvailable(callee) && callee.EjectedUntil == 0
 }
 
-// Roster groups the callees of a procedure, or the instances of a service, by health. Each is only in the first list that
+// CalleesByHealth groups the callees of a procedure, or the instances of a service, by health. Each is only in the first list that
 // applies. A reconnecting instance stays in its previous list, so that stopping a router raises no alarm.
-type Roster struct {
+type CalleesByHealth struct {
 	Drained, Unreachable, Ejected []v1alpha1.RouterCalleeState
 	// Incomplete lists the healthy instances that have not registered all procedures that the service currently serves.
 	Incomplete []v1alpha1.RouterCalleeState
-	// Fit lists the healthy instances that can serve all procedures.
-	Fit []v1alpha1.RouterCalleeState
+	// Complete lists the healthy instances that can serve all procedures.
+	Complete []v1alpha1.RouterCalleeState
 }
 
-// RosterOf groups the instances of a service by health.
-func RosterOf(instances []v1alpha1.RouterInstanceState) *Roster {
-	r := &Roster{}
+// GroupInstancesByHealth groups the instances of a service by health.
+func GroupInstancesByHealth(instances []v1alpha1.RouterInstanceState) *CalleesByHealth {
+	r := &CalleesByHealth{}
 	for i := range instances {
 		r.add(&instances[i].RouterCalleeState, instances[i].Lacks > 0)
 	}
 	return r
 }
 
-// RosterOfCallees groups the callees of a procedure by health.
-func RosterOfCallees(callees []v1alpha1.RouterCalleeState) *Roster {
-	r := &Roster{}
+// GroupCalleesByHealth groups the callees of a procedure by health.
+func GroupCalleesByHealth(callees []v1alpha1.RouterCalleeState) *CalleesByHealth {
+	r := &CalleesByHealth{}
 	for i := range callees {
 		r.add(&callees[i], false)
 	}
 	return r
 }
 
-func (r *Roster) add(callee *v1alpha1.RouterCalleeState, incomplete bool) {
-	list := &r.Fit
+func (r *CalleesByHealth) add(callee *v1alpha1.RouterCalleeState, incomplete bool) {
+	list := &r.Complete
 	switch {
 	case callee.Drained:
 		list = &r.Drained
@@ -110,13 +110,13 @@ func (r *Roster) add(callee *v1alpha1.RouterCalleeState, incomplete bool) {
 }
 
 // Healthy returns the number of callees that are neither drained, unreachable nor ejected.
-func (r *Roster) Healthy() int { return len(r.Fit) + len(r.Incomplete) }
+func (r *CalleesByHealth) Healthy() int { return len(r.Complete) + len(r.Incomplete) }
 
 // Available returns the number of healthy and ejected callees. Routers use ejected callees when there is no other.
-func (r *Roster) Available() int { return r.Healthy() + len(r.Ejected) }
+func (r *CalleesByHealth) Available() int { return r.Healthy() + len(r.Ejected) }
 
 // Len returns the number of all callees.
-func (r *Roster) Len() int { return r.Available() + len(r.Drained) + len(r.Unreachable) }
+func (r *CalleesByHealth) Len() int { return r.Available() + len(r.Drained) + len(r.Unreachable) }
 
 // WantedCallees returns the number of healthy callees that spec asks for: one plus spec.standbys.
 func WantedCallees(spec *v1alpha1.WampProcedureSpec) int { return 1 + int(ptr.Deref(spec.Standbys, 1)) }

@@ -46,7 +46,7 @@ func EvaluateRouter(name string, links []v1alpha1.RouterLinkState, states map[st
 			add("reaches "+l.Replica+" only through "+l.Via, "A direct connection to the port for links (TCP 7947 by default) fails.", l.Since.Time)
 		}
 	}
-	if unseen := unseenBy(self, states); len(unseen) > 0 {
+	if unseen := missingMembers(self, states); len(unseen) > 0 {
 		add("is not connected to "+abbreviateList(unseen), "The ports for gossip and links (TCP and UDP 7946, TCP 7947 by default) must be open between the routers.", time.Time{})
 	}
 	return found
@@ -95,9 +95,9 @@ func EvaluateStandalone(states map[string]*v1alpha1.RouterState, unlisted int) [
 	return found
 }
 
-// unseenBy returns the sorted names of the ready routers that are missing from self.Members. It returns nil if self is not
+// missingMembers returns the sorted names of the ready routers that are missing from self.Members. It returns nil if self is not
 // ready.
-func unseenBy(self *v1alpha1.RouterReplicaState, states map[string]*v1alpha1.RouterReplicaState) []string {
+func missingMembers(self *v1alpha1.RouterReplicaState, states map[string]*v1alpha1.RouterReplicaState) []string {
 	var unseen []string
 	for _, other := range states {
 		if self.Ready && other.Ready && !slices.Contains(self.Members, other.Replica) {

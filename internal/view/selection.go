@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// MaxPage is the maximum number of undeclared procedures in one response of GET /v1/state.
-const MaxPage = 10_000
+// MaxPageSize is the maximum number of undeclared procedures in one response of GET /v1/state.
+const MaxPageSize = 10_000
 
 // Selection is a query for GET /v1/state that filters and paginates undeclared procedures. The response contains all
 // services, all declared procedures, and the selected undeclared procedures. The zero value selects none, at a cost that
@@ -28,8 +28,8 @@ type Selection struct {
 	After ProcedureKey
 }
 
-// Beginning is a value for Selection.After that requests the first page, without services and declared procedures.
-var Beginning = ProcedureKey{Match: v1alpha1.MatchExact}
+// FirstPageCursor is a value for Selection.After that requests the first page, without services and declared procedures.
+var FirstPageCursor = ProcedureKey{Match: v1alpha1.MatchExact}
 
 // State is one line of a router's response to GET /v1/state.
 type State struct {
@@ -72,8 +72,8 @@ func ParseSelection(query url.Values) (*Selection, error) {
 		return nil, nil
 	}
 	limit, err := strconv.Atoi(query.Get("undeclared"))
-	if err != nil || limit < 0 || limit > MaxPage {
-		return nil, fmt.Errorf("undeclared=%.40q: write a number from 0 to %d", query.Get("undeclared"), MaxPage)
+	if err != nil || limit < 0 || limit > MaxPageSize {
+		return nil, fmt.Errorf("undeclared=%.40q: write a number from 0 to %d", query.Get("undeclared"), MaxPageSize)
 	}
 	return &Selection{
 		URI: query.Get("uri"), Limit: limit, Realm: query.Get("realm"), Text: query.Get("text"),

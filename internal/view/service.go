@@ -37,16 +37,16 @@ func (s Service) Active() *v1alpha1.RouterCalleeState {
 // Standbys returns the healthy, inactive instances that can serve all procedures. If the instances share the calls, it
 // returns all such instances but one.
 func (s Service) Standbys() (standbys []v1alpha1.RouterCalleeState) {
-	standbys = slices.DeleteFunc(RosterOf(s.Instances).Fit, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == s.ActiveStamp })
+	standbys = slices.DeleteFunc(GroupInstancesByHealth(s.Instances).Complete, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp == s.ActiveStamp })
 	if !s.Invoke.HasActiveCallee() && len(standbys) > 0 {
 		return standbys[1:]
 	}
 	return standbys
 }
 
-// AllServices merges the routers' states into the services that have instances, keyed by v1alpha1.WampService.ID. states
+// MergeAllServices merges the routers' states into the services that have instances, keyed by v1alpha1.WampService.ID. states
 // maps each router's name to its full state.
-func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
+func MergeAllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
 	reports := ServiceReports(states)
 	ids := map[string]bool{}
 	for i := range reports {
@@ -56,7 +56,7 @@ func AllServices(states map[string]*v1alpha1.RouterState) map[string]Service {
 	}
 	out := make(map[string]Service, len(ids))
 	for id := range ids {
-		service, found := OneService(id, reports)
+		service, found := MergeService(id, reports)
 		if found {
 			out[id] = service
 		}
@@ -71,7 +71,7 @@ func ServiceReports(states map[string]*v1alpha1.RouterState) (reports []Report) 
 		state := *states[name]
 		state.Procedures = nil
 		report := Report{Name: name}
-		_, applied := report.Fold(&state)
+		_, applied := report.ApplyLine(&state)
 		if applied {
 			reports = append(reports, report)
 		}
@@ -79,9 +79,9 @@ func ServiceReports(states map[string]*v1alpha1.RouterState) (reports []Report) 
 	return reports
 }
 
-// OneService merges the routers' reports of one service as OneProcedure does, and reports whether it has instances. reports
+// MergeService merges the routers' reports of one service as MergeProcedure does, and reports whether it has instances. reports
 // must be sorted by name. Routers that do not support services are ignored.
-func OneService(id string, reports []Report) (Service, bool) {
+func MergeService(id string, reports []Report) (Service, bool) {
 	type session struct {
 		router string
 		id     uint64
@@ -112,7 +112,7 @@ func OneService(id string, reports []Report) (Service, bool) {
 			}
 		}
 	}
-	procedure, found := OneProcedure(key, asProcedures)
+	procedure, found := MergeProcedure(key, asProcedures)
 	if !found {
 		return Service{}, false
 	}
@@ -146,7 +146,7 @@ func OneService(id string, reports []Report) (Service, bool) {
 // share the calls, its field Active still identifies the instance that may run the background job. It returns the zero value
 // for a service without instances.
 func ServiceState(id string, reports []Report) v1alpha1.RouterServiceState {
-	service, found := OneService(id, reports)
+	service, found := MergeService(id, reports)
 	if !found {
 		return v1alpha1.RouterServiceState{}
 	}

@@ -7,10 +7,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// SurplusRisks returns a warning if any router sees more routers, or higher ordinals, than the setting "replicas" allows.
+// ExtraRouterRisks returns a warning if any router sees more routers, or higher ordinals, than the setting "replicas" allows.
 // states maps the name of each responding router to its state. All calls are still served, so the warning does not fail
 // `status --check`.
-func SurplusRisks(states map[string]*v1alpha1.RouterReplicaState) []Problem {
+func ExtraRouterRisks(states map[string]*v1alpha1.RouterReplicaState) []Problem {
 	for _, name := range slices.Sorted(maps.Keys(states)) {
 		surplus := states[name].Surplus
 		if surplus != "" {

@@ -10,27 +10,27 @@ import (
 // CalleeMissing is the reason of the notice that a service or procedure with "standbys: 0" has no callee.
 const CalleeMissing Reason = "CalleeMissing"
 
-// maxVacancyNotices is the maximum number of notices that VacancyNotices returns. More would crowd the other notices out of
+// maxMissingCalleeNotices is the maximum number of notices that MissingCalleeNotices returns. More would crowd the other notices out of
 // the status.
-const maxVacancyNotices = 5
+const maxMissingCalleeNotices = 5
 
-// Vacancy is a service or procedure with "standbys: 0" that has no callee, and whose spec.hold is too short for a cold
+// MissingCallee is a service or procedure with "standbys: 0" that has no callee, and whose spec.hold is too short for a cold
 // start. Its callee has probably died. It is only a notice, because some autoscaled manifests look the same and must pass
 // `status --check`.
-type Vacancy struct {
+type MissingCallee struct {
 	Subject
 	Invoke v1alpha1.InvocationPolicy `json:"invoke"`
 }
 
 // ProcedureLacksOnlyCallee reports whether a declared procedure outside of services has "standbys: 0" and no callee, and
 // does not look autoscaled. See MissingCallee.
-func IsProcedureVacant(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) bool {
+func ProcedureLacksOnlyCallee(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) bool {
 	return len(state.Callees) == 0 && expectsOneCallee(spec)
 }
 
 // ServiceLacksOnlyInstance reports whether a service has "standbys: 0" and no instance, and does not look autoscaled. See
 // MissingCallee.
-func IsServiceVacant(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
+func ServiceLacksOnlyInstance(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
 	spec := service.Spec.ProcedureSpec("")
 	startsCold := func(entry v1alpha1.ServiceProcedure) bool {
 		return entry.Hold != nil && entry.Hold.Duration > v1alpha1.DefaultServiceHold
@@ -39,29 +39,29 @@ func IsServiceVacant(service *v1alpha1.WampService, state *v1alpha1.RouterServic
 }
 
 func expectsOneCallee(spec *v1alpha1.WampProcedureSpec) bool {
-	return !spec.ScalesToZero && holdsWithoutStandbys(spec) && spec.Hold.Duration <= v1alpha1.DefaultServiceHold
+	return !spec.ScalesToZero && hasHoldAndZeroStandbys(spec) && spec.Hold.Duration <= v1alpha1.DefaultServiceHold
 }
 
-// holdsWithoutStandbys reports whether spec.standbys is 0 and spec.hold is positive.
-func holdsWithoutStandbys(spec *v1alpha1.WampProcedureSpec) bool {
+// hasHoldAndZeroStandbys reports whether spec.standbys is 0 and spec.hold is positive.
+func hasHoldAndZeroStandbys(spec *v1alpha1.WampProcedureSpec) bool {
 	return WantedCallees(spec) == 1 && spec.Hold != nil && spec.Hold.Duration > 0
 }
 
 // MergeMissingCallees sorts the routers' reports of services and procedures without a callee, and removes duplicates. It
 // returns at most MaxProblems entries.
-func MergeVacancies(parts []Vacancy) []Vacancy {
-	all := slices.SortedStableFunc(slices.Values(parts), func(a, b Vacancy) int {
+func MergeMissingCallees(parts []MissingCallee) []MissingCallee {
+	all := slices.SortedStableFunc(slices.Values(parts), func(a, b MissingCallee) int {
 		return cmp.Or(cmp.Compare(a.Realm, b.Realm), cmp.Compare(a.Service, b.Service), cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match))
 	})
-	all = slices.CompactFunc(all, func(a, b Vacancy) bool { return a.Subject == b.Subject })
+	all = slices.CompactFunc(all, func(a, b MissingCallee) bool { return a.Subject == b.Subject })
 	return all[:min(len(all), MaxProblems)]
 }
 
-// VacancyNotices returns a "no callee" notice for each of the first maxVacancyNotices entries. all must come from
-// MergeVacancies.
-func VacancyNotices(all []Vacancy) []Problem {
+// MissingCalleeNotices returns a "no callee" notice for each of the first maxMissingCalleeNotices entries. all must come from
+// MergeMissingCallees.
+func MissingCalleeNotices(all []MissingCallee) []Problem {
 	var found []Problem
-	for _, v := range all[:min(len(all), maxVacancyNotices)] {
+	for _, v := range all[:min(len(all), maxMissingCalleeNotices)] {
 		found = append(found, Problem{
 			Reason: CalleeMissing, Subject: v.Subject, Summary: "no callee",
 			Text: "No callee is registered. Start one, or set scalesToZero if an autoscaler starts the callees.",

@@ -33,12 +33,12 @@ func Parse(text string) (o Origin, ok bool) {
 	if o.Host = strings.ToLower(o.Host); strings.ContainsFunc(o.Host, func(r rune) bool { return r >= utf8.RuneSelf }) {
 		o.Host, err = idna.Lookup.ToASCII(o.Host)
 	}
-	return o, err == nil && nameOfHost(o.Host)
+	return o, err == nil && isValidHostName(o.Host)
 }
 
-// nameOfHost reports whether a name consists of valid labels. Underscores are not standard, but
+// isValidHostName reports whether a name consists of valid labels. Underscores are not standard, but
 // some internal names have them.
-func nameOfHost(name string) bool {
+func isValidHostName(name string) bool {
 	for label := range strings.SplitSeq(name, ".") {
 		if label == "" || strings.Trim(label, "abcdefghijklmnopqrstuvwxyz0123456789-_") != "" {
 			return false
@@ -49,14 +49,14 @@ func nameOfHost(name string) bool {
 
 // ParseAllowed parses an entry of allowedOrigins. The result subdomains is true for the form scheme://*.host, which matches
 // every subdomain of the host, but not the host itself.
-func ParseAllowed(text string) (o Origin, below, ok bool) {
-	scheme, host, below := strings.Cut(text, "://*.")
-	if below {
+func ParseAllowed(text string) (o Origin, subdomains, ok bool) {
+	scheme, host, subdomains := strings.Cut(text, "://*.")
+	if subdomains {
 		text = scheme + "://" + host
 	}
 	o, ok = Parse(text)
 	_, err := netip.ParseAddr(o.Host)
-	return o, below, ok && (!below || err != nil) // an IP address has no subdomains
+	return o, subdomains, ok && (!subdomains || err != nil) // an IP address has no subdomains
 }
 
 // The Origin headers of pages that are loaded from local files. Browsers send Null, and the WebViews of Android, Cordova and

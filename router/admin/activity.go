@@ -11,14 +11,14 @@ import (
 
 // activity serves GET /v1/activity (see v1alpha1.RouterActivity).
 func (s *Server) activity(w http.ResponseWriter, r *http.Request) {
-	if registrations, ok := registrationsIn(w, r); ok {
+	if registrations, ok := registrationsFromQuery(w, r); ok {
 		writeJSON(w, s.cfg.Source.Activity(registrations))
 	}
 }
 
-// registrationsIn parses the ids in the query parameter "registrations". If they are invalid, it responds with status 400
+// registrationsFromQuery parses the ids in the query parameter "registrations". If they are invalid, it responds with status 400
 // and returns false.
-func registrationsIn(w http.ResponseWriter, r *http.Request) (ids []uint64, ok bool) {
+func registrationsFromQuery(w http.ResponseWriter, r *http.Request) (ids []uint64, ok bool) {
 	text := r.URL.Query().Get("registrations")
 	if text == "" {
 		return nil, true

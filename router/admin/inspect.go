@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/httpserve"
 )
 
-// guarded wraps serve in a check of the bearer token. If the web page is served without a token, it checks the Host header
+// withAccessCheck wraps serve in a check of the bearer token. If the web page is served without a token, it checks the Host header
 // instead.
-func (s *Server) guarded(serve http.HandlerFunc) http.HandlerFunc {
+func (s *Server) withAccessCheck(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if s.cfg.Page != nil && s.cfg.Token == nil && !httpserve.HostAllowed(r.Host) {
 			http.Error(w, fmt.Sprintf("the host name %q is not allowed: use the IP address", r.Host), http.StatusForbidden)
@@ -32,16 +32,16 @@ func (s *Server) links(w http.ResponseWriter, _ *http.Request) { writeJSON(w, s.
 
 // callees serves GET /v1/callees (see v1alpha1.RouterCallees).
 func (s *Server) callees(w http.ResponseWriter, r *http.Request) {
-	if key, ok := procedureIn(w, r); ok {
+	if key, ok := procedureFromQuery(w, r); ok {
 		writeJSON(w, s.cfg.Source.Callees(key))
 	}
 }
 
-// figures serves GET /v1/figures (see v1alpha1.RouterFigures). The query registrations=ID,ID,… selects up to
+// serveCallStats serves GET /v1/figures (see v1alpha1.RouterFigures). The query registrations=ID,ID,… selects up to
 // v1alpha1.MaxRouterActivity procedures, and omits their load. callees=true then adds the statistics of each callee.
-func (s *Server) figures(w http.ResponseWriter, r *http.Request) {
+func (s *Server) serveCallStats(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Query().Has("registrations") {
-		if ids, ok := registrationsIn(w, r); ok {
+		if ids, ok := registrationsFromQuery(w, r); ok {
 			writeJSON(w, s.cfg.Source.FiguresOf(ids, r.URL.Query().Get("callees") == "true"))
 		}
 		return
@@ -50,14 +50,14 @@ func (s *Server) figures(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, s.cfg.Source.Figures(nil))
 		return
 	}
-	if key, ok := procedureIn(w, r); ok {
+	if key, ok := procedureFromQuery(w, r); ok {
 		writeJSON(w, s.cfg.Source.Figures(&key))
 	}
 }
 
-// procedureIn returns the procedure that the request's query names. If the query is invalid, it responds with status 400 and
+// procedureFromQuery returns the procedure that the request's query names. If the query is invalid, it responds with status 400 and
 // returns false.
-func procedureIn(w http.ResponseWriter, r *http.Request) (key ProcedureKey, ok bool) {
+func procedureFromQuery(w http.ResponseWriter, r *http.Request) (key ProcedureKey, ok bool) {
 	query := r.URL.Query()
 	key = ProcedureKey{Realm: query.Get("realm"), URI: query.Get("uri"), Match: v1alpha1.MatchPolicy(query.Get("match"))}
 	switch key.Match {

@@ -23,7 +23,7 @@ func (s *Server) load(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	stream := loadStream{source: s.cfg.Source, out: lineWriter{w: w}, last: map[ProcedureKey]v1alpha1.RouterProcedureLoad{}}
+	stream := loadStream{source: s.cfg.Source, out: lineWriter{w: w}, lastSent: map[ProcedureKey]v1alpha1.RouterProcedureLoad{}}
 	held := s.loadWatchers.add(nil)
 	defer s.loadWatchers.remove(held)
 	stream.follow(r, held)
@@ -31,10 +31,10 @@ func (s *Server) load(w http.ResponseWriter, r *http.Request) {
 
 // loadStream writes the changes in load to one client of GET /v1/load?watch=true.
 type loadStream struct {
-	source Source
-	out    lineWriter
-	last   map[ProcedureKey]v1alpha1.RouterProcedureLoad // the load last sent for each procedure
-	wrote  time.Time
+	source      Source
+	out         lineWriter
+	lastSent    map[ProcedureKey]v1alpha1.RouterProcedureLoad // the load last sent for each procedure
+	lastWriteAt time.Time
 	// declared is the set of procedures that were declared when the stream last checked for changes.
 	declared map[ProcedureKey]struct{}
 }
@@ -52,7 +52,7 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 			return
 		case <-ticker.C:
 			line := l.difference()
-			if len(line.Procedures) == 0 && time.Since(l.wrote) < heartbeat {
+			if len(line.Procedures) == 0 && time.Since(l.lastWriteAt) < heartbeat {
 				continue
 			}
 			if l.write(line) != nil {
@@ -75,17 +75,17 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 // difference returns the procedures whose load has changed since it was last sent to the client.
 func (l *loadStream) difference() v1alpha1.RouterLoad {
 	now := l.source.Load()
-	now.Complete = l.wrote.IsZero()
+	now.Complete = l.lastWriteAt.IsZero()
 	l.declared = make(map[ProcedureKey]struct{}, len(now.Procedures))
 	changed := now.Procedures[:0]
 	for _, p := range now.Procedures {
 		key := ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}
 		l.declared[key] = struct{}{}
-		if last, known := l.last[key]; !known || last != p {
+		if last, known := l.lastSent[key]; !known || last != p {
 			changed = append(changed, p)
 		}
 	}
-	for key := range l.last {
+	for key := range l.lastSent {
 		if _, ok := l.declared[key]; !ok {
 			changed = append(changed, v1alpha1.RouterProcedureLoad{Realm: key.Realm, Match: key.Match, URI: key.URI})
 		}
@@ -97,7 +97,7 @@ func (l *loadStream) difference() v1alpha1.RouterLoad {
 // hasFirstWaiting reports whether a procedure in the line has waiting calls and had none before.
 func (l *loadStream) hasFirstWaiting(line v1alpha1.RouterLoad) bool {
 	for _, p := range line.Procedures {
-		if p.Waiting > 0 && l.last[ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}].Waiting == 0 {
+		if p.Waiting > 0 && l.lastSent[ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}].Waiting == 0 {
 			return true
 		}
 	}
@@ -107,16 +107,16 @@ func (l *loadStream) hasFirstWaiting(line v1alpha1.RouterLoad) bool {
 // write sends line to the client and records its values as sent. If nothing has changed, it sends an empty line as a
 // heartbeat.
 func (l *loadStream) write(line v1alpha1.RouterLoad) error {
-	l.wrote = time.Now()
+	l.lastWriteAt = time.Now()
 	if !line.Complete && len(line.Procedures) == 0 {
 		return l.out.empty()
 	}
 	for _, p := range line.Procedures {
 		key := ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}
 		if _, ok := l.declared[key]; ok {
-			l.last[key] = p
+			l.lastSent[key] = p
 		} else {
-			delete(l.last, key)
+			delete(l.lastSent, key)
 		}
 	}
 	text, err := json.Marshal(line)

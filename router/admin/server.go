@@ -96,26 +96,26 @@ func New(cfg Config) *Server {
 	mux.HandleFunc("GET /readyz", probeHandler(cfg.Source.Missing, "not ready"))
 	mux.HandleFunc("GET /servingz", probeHandler(cfg.Source.NotServing, "not serving"))
 	mux.Handle("GET /metrics", httpserve.ShareScrapes(promhttp.HandlerFor(cfg.Gatherer, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})))
-	mux.HandleFunc("GET /v1/state", s.guarded(s.state))
-	mux.HandleFunc("GET /v1/links", s.guarded(s.links))
-	mux.HandleFunc("GET /v1/callees", s.guarded(s.callees))
-	mux.HandleFunc("GET /v1/load", s.guarded(s.load))
-	mux.HandleFunc("GET /v1/figures", s.guarded(s.figures))
-	mux.HandleFunc("GET /v1/activity", s.guarded(s.activity))
-	mux.HandleFunc("GET /v1/realms", s.guarded(s.realms))
-	mux.HandleFunc("GET /v1/realm", s.guarded(s.realm))
+	mux.HandleFunc("GET /v1/state", s.withAccessCheck(s.state))
+	mux.HandleFunc("GET /v1/links", s.withAccessCheck(s.links))
+	mux.HandleFunc("GET /v1/callees", s.withAccessCheck(s.callees))
+	mux.HandleFunc("GET /v1/load", s.withAccessCheck(s.load))
+	mux.HandleFunc("GET /v1/figures", s.withAccessCheck(s.serveCallStats))
+	mux.HandleFunc("GET /v1/activity", s.withAccessCheck(s.activity))
+	mux.HandleFunc("GET /v1/realms", s.withAccessCheck(s.realms))
+	mux.HandleFunc("GET /v1/realm", s.withAccessCheck(s.realm))
 	for path, report := range cfg.Reports {
-		mux.HandleFunc("GET "+path, s.guarded(report.serve))
+		mux.HandleFunc("GET "+path, s.withAccessCheck(report.serve))
 	}
 	if cfg.Page != nil {
 		mux.Handle("/", cfg.Page)
 	}
 	if cfg.Pprof {
-		mux.HandleFunc("/debug/pprof/", s.guarded(pprof.Index))
-		mux.HandleFunc("/debug/pprof/cmdline", s.guarded(pprof.Cmdline))
-		mux.HandleFunc("/debug/pprof/profile", s.guarded(pprof.Profile))
-		mux.HandleFunc("/debug/pprof/symbol", s.guarded(pprof.Symbol))
-		mux.HandleFunc("/debug/pprof/trace", s.guarded(pprof.Trace))
+		mux.HandleFunc("/debug/pprof/", s.withAccessCheck(pprof.Index))
+		mux.HandleFunc("/debug/pprof/cmdline", s.withAccessCheck(pprof.Cmdline))
+		mux.HandleFunc("/debug/pprof/profile", s.withAccessCheck(pprof.Profile))
+		mux.HandleFunc("/debug/pprof/symbol", s.withAccessCheck(pprof.Symbol))
+		mux.HandleFunc("/debug/pprof/trace", s.withAccessCheck(pprof.Trace))
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop

@@ -26,9 +26,9 @@ type ServiceSource interface {
 // serviceChange is a change of a WampService's state that has not yet been sent to a client of /v1/state.
 type serviceChange struct {
 	since time.Time
-	// election is true if the election of the service's active instance has changed, so that its procedures may have a new
+	// electionChanged is true if the election of the service's active instance has changed, so that its procedures may have a new
 	// active callee.
-	election bool
+	electionChanged bool
 }
 
 // allServices returns the states of the services that have instances.
@@ -50,7 +50,7 @@ func (s *Server) changedServices(changes *watcher, procedures map[ProcedureKey]t
 	var keys []ServiceKey
 	for key, change := range changed {
 		keys = append(keys, key)
-		if !change.election {
+		if !change.electionChanged {
 			continue
 		}
 		for _, follower := range s.cfg.Services.Followers(key) {
@@ -82,7 +82,7 @@ func (w *watcher) noteService(source ServiceSource, key ProcedureKey) (isElectio
 	if !noted {
 		change.since = time.Now()
 	}
-	change.election = change.election || isElection
+	change.electionChanged = change.electionChanged || isElection
 	if w.services == nil {
 		w.services = map[ServiceKey]serviceChange{}
 	}

@@ -29,7 +29,7 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	out := &lineWriter{w: w}
-	scope := s.scopeOf(r.URL.Query().Get("procedures"), selection)
+	scope := s.stateFilterOf(r.URL.Query().Get("procedures"), selection)
 	if r.URL.Query().Get("watch") != "true" {
 		_ = out.write(s.fullState(scope))
 		return
@@ -41,11 +41,11 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 	if out.write(first) != nil {
 		return
 	}
-	s.follow(r, out, changes, scope, first.Router)
+	s.streamChanges(r, out, changes, scope, first.Router)
 }
 
-// scope selects the parts of the state that a request to /v1/state receives.
-type scope struct {
+// stateFilter selects the parts of the state that a request to /v1/state receives.
+type stateFilter struct {
 	// wanted reports whether the response includes a procedure. If it is nil, no procedure is included.
 	wanted func(ProcedureKey) bool
 	// selection is the request's filter, which allows reading only the matching procedures. It is nil if all procedures must
@@ -54,9 +54,9 @@ type scope struct {
 	totals    bool
 }
 
-func (s *Server) scopeOf(procedures string, selection *view.Selection) scope {
+func (s *Server) stateFilterOf(procedures string, selection *view.Selection) stateFilter {
 	lister := s.cfg.Lister
-	out := scope{totals: selection != nil && lister != nil}
+	out := stateFilter{totals: selection != nil && lister != nil}
 	switch {
 	case procedures == "none":
 	case out.totals:
@@ -76,8 +76,8 @@ func (s *Server) scopeOf(procedures string, selection *view.Selection) scope {
 	return out
 }
 
-// follow writes a line for each change, until the client disconnects or stops reading.
-func (s *Server) follow(r *http.Request, out *lineWriter, changes *watcher, scope scope, last *v1alpha1.RouterReplicaState) {
+// streamChanges writes a line for each change, until the client disconnects or stops reading.
+func (s *Server) streamChanges(r *http.Request, out *lineWriter, changes *watcher, scope stateFilter, last *v1alpha1.RouterReplicaState) {
 	idle := time.NewTicker(heartbeat)
 	defer idle.Stop()
 	for {
@@ -113,7 +113,7 @@ func (s *Server) follow(r *http.Request, out *lineWriter, changes *watcher, scop
 // withTotals adds the router's total counts of procedures and registrations to line, if the request has asked for them. If
 // the router has loaded a new configuration snapshot, it returns the full state instead, because the snapshot affects which
 // procedures are selected.
-func (s *Server) withTotals(line *v1alpha1.RouterState, scope scope, last *v1alpha1.RouterReplicaState) *view.State {
+func (s *Server) withTotals(line *v1alpha1.RouterState, scope stateFilter, last *v1alpha1.RouterReplicaState) *view.State {
 	switch {
 	case !scope.totals || line.Router == nil:
 		return &view.State{RouterState: *line}
@@ -135,7 +135,7 @@ func pauseAfter(took time.Duration) time.Duration {
 const maxPause = 500 * time.Millisecond
 
 // fullState returns the state of the router and of all procedures that scope selects.
-func (s *Server) fullState(scope scope) *view.State {
+func (s *Server) fullState(scope stateFilter) *view.State {
 	replica := s.cfg.Source.State()
 	state := &view.State{RouterState: v1alpha1.RouterState{Complete: true, Router: &replica}}
 	if scope.totals {
@@ -160,7 +160,7 @@ func (s *Server) fullState(scope scope) *view.State {
 }
 
 // addSelected adds the procedures of scope.selection to state, without reading any other procedure.
-func (s *Server) addSelected(state *view.State, scope scope) {
+func (s *Server) addSelected(state *view.State, scope stateFilter) {
 	keys, totals := s.cfg.Lister.Select(*scope.selection)
 	if scope.totals {
 		state.Totals = totals

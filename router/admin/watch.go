@@ -27,8 +27,8 @@ type watcher struct {
 	wake   chan struct{}           // signals a change; has capacity 1
 	wanted func(ProcedureKey) bool // selects procedures; nil selects none
 
-	mu      sync.Mutex
-	replica bool
+	mu            sync.Mutex
+	routerChanged bool
 	// procedures maps each changed procedure to the time of its first unreported change.
 	procedures map[ProcedureKey]time.Time
 	services   map[ServiceKey]serviceChange
@@ -61,18 +61,18 @@ func (w *watchers) changed(services ServiceSource, key ProcedureKey) {
 	defer w.mu.Unlock()
 	for one := range w.all {
 		if one.noteService(services, key) {
-			one.note(ProcedureKey{})
+			one.recordChange(ProcedureKey{})
 		} else {
-			one.note(key)
+			one.recordChange(key)
 		}
 	}
 }
 
-func (w *watcher) note(key ProcedureKey) {
+func (w *watcher) recordChange(key ProcedureKey) {
 	isProcedure := key.URI != "" || key.Match == v1alpha1.MatchPrefix
 	wanted := isProcedure && w.wanted != nil && w.wanted(key)
 	w.mu.Lock()
-	w.replica = true // a change of any procedure changes the router's ListHash
+	w.routerChanged = true // a change of any procedure changes the router's ListHash
 	if _, noted := w.procedures[key]; wanted && !noted {
 		w.procedures[key] = time.Now()
 	}
@@ -87,7 +87,7 @@ func (w *watcher) note(key ProcedureKey) {
 func (w *watcher) take() (replica bool, procedures map[ProcedureKey]time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	replica, procedures = w.replica, w.procedures
-	w.replica, w.procedures = false, map[ProcedureKey]time.Time{}
+	replica, procedures = w.routerChanged, w.procedures
+	w.routerChanged, w.procedures = false, map[ProcedureKey]time.Time{}
 	return replica, procedures
 }

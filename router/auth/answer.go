@@ -13,9 +13,9 @@ import (
 const (
 	maxCRAIterations = 10_000_000
 	maxCRAKeyLength  = 1024
-	// maxPlainIterations limits the iterations when an authenticator returns a password, from which the router must derive
+	// maxPasswordIterations limits the iterations when an authenticator returns a password, from which the router must derive
 	// the key. With more iterations, the authenticator must return the derived key.
-	maxPlainIterations = 100_000
+	maxPasswordIterations = 100_000
 )
 
 // readDerivation reads the parameters of the key derivation from an authenticator's answer.
@@ -34,7 +34,7 @@ func (k *craKey) readDerivation(answer map[string]any) (err error) {
 	if k.keyLength, err = intField(answer, "keylen", 32, maxCRAKeyLength); err != nil {
 		return err
 	}
-	k.isPassword = k.iterations <= maxPlainIterations && !Derived(string(k.secret), int(k.keyLength))
+	k.isPassword = k.iterations <= maxPasswordIterations && !Derived(string(k.secret), int(k.keyLength))
 	return nil
 }
 

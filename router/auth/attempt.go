@@ -64,8 +64,8 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	if len(methods) == 0 {
 		methods = []string{Anonymous}
 	}
-	if r.leavesToTenants(methods[:min(len(methods), maxMethods)], a) {
-		return r.tenants.Admit(ctx, a)
+	if r.fallsBackToTenantRealms(methods[:min(len(methods), maxMethods)], a) {
+		return r.tenantRealms.Admit(ctx, a)
 	}
 	// Build the fake principal that unknown names are challenged with even if the name is known, so that timing does not
 	// reveal which names exist.
@@ -100,21 +100,21 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 			if r.mayOmitAuthID(method, a) {
 				return r.admitWithoutAuthID(ctx, method, a)
 			}
-			if why := a.missingDetail(method); r.offered[method] && why != "" && !r.mayOmitPublicKey(method, a) {
+			if why := a.missingDetail(method); r.usableMethods[method] && why != "" && !r.mayOmitPublicKey(method, a) {
 				missing = why
 				continue
 			}
 			known := r.find(method, a)
 			switch {
 			case known != nil && known.supports(method):
-				return r.prove(method, a, known)
+				return r.challengePrincipal(method, a, known)
 			case known == nil && r.authenticators[method] != nil:
 				return r.admitDynamic(ctx, method, a)
-			case known == nil && r.offered[method] && plain.supports(method):
-				return r.prove(method, a, plain)
+			case known == nil && r.usableMethods[method] && plain.supports(method):
+				return r.challengePrincipal(method, a, plain)
 			}
 		}
-		if open == "" && r.offered[method] {
+		if open == "" && r.usableMethods[method] {
 			open = method
 		}
 	}
@@ -124,7 +124,7 @@ func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
 	case Certificate:
 		return Identity{}, a.deniedCertificate()
 	}
-	return r.prove(open, a, r.decoy(a.name(), open))
+	return r.challengePrincipal(open, a, r.decoy(a.name(), open))
 }
 
 // maxMethods is how many of the authentication methods in a client's HELLO are considered.
@@ -132,7 +132,7 @@ const maxMethods = 16
 
 // challengePrincipal uses the given authentication method to verify that the client is the principal p, and returns the
 // resulting identity.
-func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error) {
+func (r *Realm) challengePrincipal(method string, a *Attempt, p *principal) (Identity, error) {
 	id := p.identity(method)
 	var ok bool
 	var err error
@@ -147,7 +147,7 @@ func (r *Realm) prove(method string, a *Attempt, p *principal) (Identity, error)
 		var key string
 		key, err = proveCryptosign(a, p)
 		ok = key != ""
-		id.basis = &loginBasis{ownsCredential: func(p *principal) bool { return p.keys[key] }}
+		id.verification = &loginVerification{ownsCredential: func(p *principal) bool { return p.keys[key] }}
 	}
 	switch {
 	case err != nil:

@@ -59,8 +59,8 @@ type authenticator struct {
 	// returnsPasswords is true if the authenticator last returned a password and a salt, so that the router had to derive the key. It
 	// then derives a key for unknown names too, so that timing does not reveal them.
 	returnsPasswords atomic.Bool
-	// waiting is how many clients wait for the authenticator to be registered.
-	waiting atomic.Int64
+	// waitingClients is how many clients wait for the authenticator to be registered.
+	waitingClients atomic.Int64
 }
 
 // same reports whether both authenticators call the same procedure in the same realm.
@@ -109,8 +109,8 @@ func (by *authenticator) checkDerivation(returned *craKey) {
 		by, answered, write))
 }
 
-// verdict is the parsed answer of an authenticator that has not refused the client.
-type verdict struct {
+// authenticatorResult is the parsed answer of an authenticator that has not refused the client.
+type authenticatorResult struct {
 	realm  string // empty unless it differs from the requested realm
 	role   *Role
 	authID string
@@ -124,7 +124,7 @@ type verdict struct {
 
 // askAuthenticator calls the authenticator for a client, and parses the answer. The error is a *Refusal to send to the client. Its field
 // Denied is true if the authenticator refused.
-func (r *Realm) askAuthenticator(ctx context.Context, by *authenticator, method string, a *Attempt, ticket *string) (*verdict, error) {
+func (r *Realm) askAuthenticator(ctx context.Context, by *authenticator, method string, a *Attempt, ticket *string) (*authenticatorResult, error) {
 	if a.Caller == nil {
 		return nil, failed(ErrUnreachable, "the authenticator is not reachable")
 	}
@@ -151,13 +151,13 @@ func (r *Realm) askAuthenticator(ctx context.Context, by *authenticator, method 
 		return nil, &Refusal{
 			URI: wamp.ErrAuthenticationFailed, Message: "the authenticator is not reachable", Cause: fmt.Errorf("%v: %w", by, err), Temporary: true}
 	case errors.As(err, &procErr):
-		return nil, refusedBy(procErr)
-	case errors.Is(err, sizelimit.ErrAnswer):
+		return nil, refusalFromError(procErr)
+	case errors.Is(err, sizelimit.ErrUnreadableAnswer):
 		return nil, failed(fmt.Errorf("%v: %w", by, err), "the authenticator's answer is invalid")
 	case err != nil:
 		return nil, denied()
 	}
-	v, err := r.parseVerdict(by, method, a, args, kwargs)
+	v, err := r.parseAuthenticatorResult(by, method, a, args, kwargs)
 	if errors.As(err, &refusal) {
 		return nil, refusal
 	}
@@ -174,9 +174,9 @@ func textOrNull(text string) any {
 	return text
 }
 
-// refusedBy converts an authenticator's ERROR to the refusal that the client receives. Runtime errors are not forwarded,
+// refusalFromError converts an authenticator's ERROR to the refusal that the client receives. Runtime errors are not forwarded,
 // since they may contain internal details.
-func refusedBy(procErr *ProcedureError) error {
+func refusalFromError(procErr *ProcedureError) error {
 	if procErr.URI == "" || procErr.URI == runtimeError {
 		return denied()
 	}
@@ -188,10 +188,10 @@ func refusedBy(procErr *ProcedureError) error {
 }
 
 const (
-	// retryEvery is how often a waiting log-in retries an authenticator that is not registered. retryPerClient is added for
+	// retryInterval is how often a waiting log-in retries an authenticator that is not registered. retryDelayPerClient is added for
 	// each waiting log-in, which bounds the total rate of retries.
-	retryEvery     = 50 * time.Millisecond
-	retryPerClient = 100 * time.Microsecond
+	retryInterval       = 50 * time.Millisecond
+	retryDelayPerClient = 100 * time.Microsecond
 )
 
 // callWithPermit waits until the limit on concurrent calls of the authenticator allows another call, and then makes it.
@@ -233,8 +233,8 @@ func (by *authenticator) call(ctx context.Context, a *Attempt, args []any) (answ
 
 // awaitRetry waits until the next attempt. It returns false when there is no time left.
 func (by *authenticator) awaitRetry(ctx context.Context, until time.Time) bool {
-	pause := retryEvery + time.Duration(by.waiting.Add(1))*retryPerClient
-	defer by.waiting.Add(-1)
+	pause := retryInterval + time.Duration(by.waitingClients.Add(1))*retryDelayPerClient
+	defer by.waitingClients.Add(-1)
 	if time.Now().Add(pause).After(until) {
 		return false
 	}
@@ -248,9 +248,9 @@ func (by *authenticator) awaitRetry(ctx context.Context, until time.Time) bool {
 	}
 }
 
-// parseVerdict parses an authenticator's answer, which is the name of a role or a dictionary. The error is a *Refusal if the
+// parseAuthenticatorResult parses an authenticator's answer, which is the name of a role or a dictionary. The error is a *Refusal if the
 // client may learn the reason.
-func (r *Realm) parseVerdict(by *authenticator, method string, a *Attempt, args []any, kwargs map[string]any) (*verdict, error) {
+func (r *Realm) parseAuthenticatorResult(by *authenticator, method string, a *Attempt, args []any, kwargs map[string]any) (*authenticatorResult, error) {
 	answer := map[string]any{}
 	maps.Copy(answer, kwargs)
 	if len(args) > 0 {
@@ -274,7 +274,7 @@ func (r *Realm) parseVerdict(by *authenticator, method string, a *Attempt, args 
 		return nil, err
 	}
 	name, _ := answer["role"].(string)
-	v := &verdict{role: realm.roles[name]}
+	v := &authenticatorResult{role: realm.roles[name]}
 	if v.role == nil {
 		err := fmt.Errorf("its answer has the role %q, which the realm %s does not have", name, realm.name)
 		if realm.crossbar {
@@ -332,13 +332,13 @@ func (r *Realm) joinedRealm(by *authenticator, a *Attempt, answered any) (*Realm
 }
 
 // identity returns the identity of an authenticated client.
-func (v *verdict) identity(a *Attempt, method string) Identity {
+func (v *authenticatorResult) identity(a *Attempt, method string) Identity {
 	id := Identity{
 		Realm: v.realm, AuthID: orElse(v.authID, orElse(a.name(), a.Guest)), Method: method, Provider: dynamic, Role: v.role, Extra: v.extra,
-		Attributes: v.attributes, basis: &loginBasis{authIDVerified: v.vouchesForName(a, method)},
+		Attributes: v.attributes, verification: &loginVerification{authIDVerified: v.verifiesAuthID(a, method)},
 	}
 	if fields := v.attributeFields; len(fields) > 0 {
-		id.basis.recheck = func(now *Realm) bool { return now.authenticators[method].hasAttributeFields(fields) }
+		id.verification.recheck = func(now *Realm) bool { return now.authenticators[method].hasAttributeFields(fields) }
 	}
 	return id
 }

@@ -120,5 +120,5 @@ func (r *Role) anyPermissionMatches(match wamp.Match, uri string) bool {
 			}
 		}
 	}
-	return r.unfilled.forSomeValue(match, uri, func(filled *Role) bool { return filled.anyPermissionMatches(match, uri) })
+	return r.missingAttribute.forSomeValue(match, uri, func(filled *Role) bool { return filled.anyPermissionMatches(match, uri) })
 }

@@ -2,9 +2,9 @@ package auth
 
 import "errors"
 
-// binding returns the name and the data of the TLS channel binding that the client requests in HELLO.Details.authextra. The
+// channelBinding returns the name and the data of the TLS channel binding that the client requests in HELLO.Details.authextra. The
 // name is empty if the client requests none. An unavailable binding is an error, because the connection may be intercepted.
-func (a *Attempt) binding() (name string, data []byte, err error) {
+func (a *Attempt) channelBinding() (name string, data []byte, err error) {
 	switch asked := a.Extra["channel_binding"].(type) {
 	case nil:
 		return "", nil, nil

@@ -29,11 +29,11 @@ func compileCertificates(c *v1alpha1.CertificateCredential) *certificates {
 // clientCertificate is the certificate that a client presented. The TLS handshake has proved that the client has the private
 // key. The subject and the names can be trusted only if the certificate was verified against a CA.
 type clientCertificate struct {
-	from, to    time.Time
-	verified    bool
-	fingerprint string
-	subject     string
-	names       []string // subject alternative names
+	notBefore, notAfter time.Time
+	verified            bool
+	fingerprint         string
+	subject             string
+	names               []string // subject alternative names
 }
 
 // certificateOf returns the client's certificate, or nil when it presented none.
@@ -44,7 +44,7 @@ func certificateOf(state *tls.ConnectionState) *clientCertificate {
 	leaf := state.PeerCertificates[0]
 	digest := sha256.Sum256(leaf.Raw)
 	s := &clientCertificate{
-		from: leaf.NotBefore, to: leaf.NotAfter, verified: len(state.VerifiedChains) > 0,
+		notBefore: leaf.NotBefore, notAfter: leaf.NotAfter, verified: len(state.VerifiedChains) > 0,
 		fingerprint: hex.EncodeToString(digest[:]), subject: leaf.Subject.String(),
 		names: append(slices.Clone(leaf.DNSNames), leaf.EmailAddresses...),
 	}
@@ -58,7 +58,7 @@ func certificateOf(state *tls.ConnectionState) *clientCertificate {
 func (c *certificates) matches(s *clientCertificate) bool {
 	now := time.Now()
 	switch {
-	case c == nil || now.Before(s.from) || now.After(s.to):
+	case c == nil || now.Before(s.notBefore) || now.After(s.notAfter):
 		return false
 	case c.fingerprints[s.fingerprint]:
 		return true
@@ -83,14 +83,14 @@ func (r *Realm) admitCertificate(a *Attempt) (Identity, bool) {
 	holds := func(p *principal) bool { return p.certificate.matches(certificate) }
 	p := r.principals[a.AuthID]
 	if p == nil || !holds(p) {
-		first := slices.IndexFunc(r.order, holds)
+		first := slices.IndexFunc(r.orderedPrincipals, holds)
 		if first < 0 || a.AuthID != "" && !r.crossbar {
 			return Identity{}, false
 		}
-		p = r.order[first]
+		p = r.orderedPrincipals[first]
 	}
 	id := p.identity(Certificate)
-	id.basis = &loginBasis{ownsCredential: holds}
+	id.verification = &loginVerification{ownsCredential: holds}
 	return id, true
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/attributes"
 )
 
-// maxToken is the size of the largest token that is read, in bytes.
-const maxToken = 16 << 10
+// maxTokenSize is the size of the largest token that is read, in bytes.
+const maxTokenSize = 16 << 10
 
 // verifiedToken holds the claims of a JSON Web Token that has passed verification.
 type verifiedToken struct {
@@ -23,7 +23,7 @@ type verifiedToken struct {
 
 // readClaims returns the claims of a JSON Web Token. They are not verified.
 func readClaims(token string) (claims map[string]any, ok bool) {
-	if len(token) > maxToken || strings.Count(token, ".") != 2 {
+	if len(token) > maxTokenSize || strings.Count(token, ".") != 2 {
 		return nil, false
 	}
 	claims = decodeSegment(strings.Split(token, ".")[1])
@@ -111,9 +111,9 @@ func (i *issuer) attributesOf(p *verifiedToken) (*attributes.Set, error) {
 	return attributes.Select(i.attributeClaims, func(path string) any { return claimAt(p.claims, path) })
 }
 
-// unverifiedBy returns the name of the claim that marks the authid as not verified, or "". That name is the name of the
+// failedVerificationClaim returns the name of the claim that marks the authid as not verified, or "". That name is the name of the
 // authid's claim plus "_verified", as in email_verified or phone_number_verified. For email, Entra ID uses xms_edov instead.
-func (i *issuer) unverifiedBy(p *verifiedToken) string {
+func (i *issuer) failedVerificationClaim(p *verifiedToken) string {
 	marks := []string{i.authIDClaim + "_verified"}
 	if i.authIDClaim == "email" {
 		marks = append(marks, "xms_edov")

@@ -50,7 +50,7 @@ func (r *Realm) admitByCookie(ctx context.Context, claimed *Attempt, by *authent
 	}
 	id := v.identity(&a, Ticket)
 	fields := v.attributeFields
-	id.basis.recheck = func(now *Realm) bool {
+	id.verification.recheck = func(now *Realm) bool {
 		for _, method := range cookieMethods {
 			if current := now.authenticators[method]; current.hasAttributeFields(fields) && current.cookie == by.cookie {
 				return true
@@ -94,7 +94,7 @@ func (a *Attempt) cookie(name string) string {
 func (a *Attempt) trustsSessionCookies() bool {
 	request := a.headers()
 	if origin := request.Get("Origin"); origin != "" {
-		return a.trustsPage(request) || transport.ListsOrigin(a.Origins, origin)
+		return a.trustsOrigin(request) || transport.ListsOrigin(a.Origins, origin)
 	}
 	// Requests for links, images and scripts have no Origin, so check Sec-Fetch-Site. That header is available only during a
 	// connection's first session.

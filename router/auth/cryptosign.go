@@ -14,7 +14,7 @@ import (
 // proveCryptosign follows the WAMP advanced profile, "Cryptosign-based Authentication". It returns
 // the principal's key with which the client signed, or "".
 func proveCryptosign(a *Attempt, p *principal) (string, error) {
-	binding, data, err := a.binding()
+	binding, data, err := a.channelBinding()
 	if err != nil {
 		return "", err
 	}

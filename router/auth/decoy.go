@@ -27,8 +27,8 @@ var processKey = randomSecret()
 func (r *Realm) decoyKey(given []byte, secrets *secrets) []byte {
 	switch {
 	case len(given) > 0:
-	case secrets.read > 0:
-		given = secrets.seen.Sum(nil)
+	case secrets.valuesRead > 0:
+		given = secrets.valuesHash.Sum(nil)
 	default:
 		given = processKey
 	}
@@ -40,7 +40,7 @@ func (r *Realm) decoyKey(given []byte, secrets *secrets) []byte {
 // pseudo-random secrets. If an authentication method is given, it copies a principal that supports that method, if there is
 // any.
 func (r *Realm) decoy(name, method string) *principal {
-	like := r.template(name, method)
+	like := r.decoyTemplate(name, method)
 	d := &principal{authID: name, decoy: true, role: like.role}
 	secret := func(what string) []byte { return r.decoySecret(what, name) }
 	if like.ticket != nil {
@@ -74,24 +74,24 @@ func (r *Realm) decoySecret(what, name string) []byte { return mac(r.key, what+"
 
 // decoyTemplate returns the real principal to imitate when a client with an unknown name is challenged. If no principal
 // supports the given method, because only an authenticator provides it, the result is a principal with default parameters.
-func (r *Realm) template(name, method string) *principal {
-	able := r.order
+func (r *Realm) decoyTemplate(name, method string) *principal {
+	able := r.orderedPrincipals
 	if method != "" {
 		able = nil
-		for _, p := range r.order {
+		for _, p := range r.orderedPrincipals {
 			if p.supports(method) {
 				able = append(able, p)
 			}
 		}
 	}
 	if len(able) == 0 {
-		return &principal{role: r.anyRole(name), ticket: &ticketKey{}, cra: &craKey{}, keys: map[string]bool{}}
+		return &principal{role: r.decoyRole(name), ticket: &ticketKey{}, cra: &craKey{}, keys: map[string]bool{}}
 	}
 	return able[r.keyedHash("like\x00"+name)%uint64(len(able))]
 }
 
-// anyRole picks a role of the realm for the fake principal of an unknown name, the same for each attempt.
-func (r *Realm) anyRole(name string) *Role {
+// decoyRole picks a role of the realm for the fake principal of an unknown name, the same for each attempt.
+func (r *Realm) decoyRole(name string) *Role {
 	names := slices.Sorted(maps.Keys(r.roles))
 	if len(names) == 0 {
 		return &Role{}

@@ -58,12 +58,12 @@ func (r *Realm) newIssuer(t *v1alpha1.TokenIssuer, secrets *secrets) *issuer {
 	return i
 }
 
-// accountMethod is the value of Problem.Method for a log-in with a ServiceAccount token.
-const accountMethod = "the token of a ServiceAccount"
+// serviceAccountMethod is the value of Problem.Method for a log-in with a ServiceAccount token.
+const serviceAccountMethod = "the token of a ServiceAccount"
 
 // newServiceAccountIssuer returns the verifier of Kubernetes ServiceAccount tokens. The operator supplies the issuer's name,
 // its public keys and the cluster's audience.
-func (r *Realm) newAccountIssuer(authID string, secrets *secrets) *issuer {
+func (r *Realm) newServiceAccountIssuer(authID string, secrets *secrets) *issuer {
 	value, err := secrets.publicValue(v1alpha1.ServiceAccountKeys())
 	var about v1alpha1.ServiceAccountIssuer
 	if err == nil {
@@ -72,7 +72,7 @@ func (r *Realm) newAccountIssuer(authID string, secrets *secrets) *issuer {
 	i := &issuer{name: about.Issuer, audience: about.Audience, singleAudience: true, authIDClaim: "sub"}
 	i.setKeys(value, err)
 	if i.keysErr != nil {
-		r.problems = append(r.problems, Problem{Realm: r.name, AuthID: authID, Method: accountMethod, Message: i.keysErr.Error()})
+		r.problems = append(r.problems, Problem{Realm: r.name, AuthID: authID, Method: serviceAccountMethod, Message: i.keysErr.Error()})
 	}
 	return i
 }

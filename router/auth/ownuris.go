@@ -11,15 +11,15 @@ import (
 // ProvenAuthID returns the authid if the client has proved it, and "" if it was generated or if the client was free
 // to choose it.
 func (id Identity) ProvenAuthID() string {
-	if id.Provider == dynamic && id.basisOrZero().authIDVerified || id.Provider != dynamic && id.Method != Anonymous {
+	if id.Provider == dynamic && id.verificationOrZero().authIDVerified || id.Provider != dynamic && id.Method != Anonymous {
 		return id.AuthID
 	}
 	return ""
 }
 
-// vouchesForName reports whether the authenticator has verified the session's authid, so that the client could not choose it
+// verifiesAuthID reports whether the authenticator has verified the session's authid, so that the client could not choose it
 // freely.
-func (v *verdict) vouchesForName(a *Attempt, method string) bool {
+func (v *authenticatorResult) verifiesAuthID(a *Attempt, method string) bool {
 	switch {
 	case method == Anonymous: // an authenticator often just echoes the authid that it was passed
 		return v.authID != "" && v.authID != a.AuthID && v.authID != a.Guest
@@ -45,8 +45,8 @@ func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
 	if !ownuris.IsPlainComponent(authID) {
 		authID = ""
 	}
-	if r.unfilled != nil && attributes != nil {
-		if value := attributes.Get(r.unfilled.attribute); ownuris.ValueProblem(value) == "" {
+	if r.missingAttribute != nil && attributes != nil {
+		if value := attributes.Get(r.missingAttribute.attribute); ownuris.ValueProblem(value) == "" {
 			return r.expand(authID, value)
 		}
 	}
@@ -54,9 +54,9 @@ func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
 		return r
 	}
 	role := r.expand(authID, "")
-	if r.unfilled != nil {
-		role.unfilled = new(*r.unfilled)
-		role.unfilled.authID = authID
+	if r.missingAttribute != nil {
+		role.missingAttribute = new(*r.missingAttribute)
+		role.missingAttribute.authID = authID
 	}
 	return role
 }
@@ -66,9 +66,9 @@ func (r *Role) ForClient(authID string, attributes ownuris.Attributes) *Role {
 func (r *Role) expand(authID, value string) *Role {
 	role := *r
 	role.templated = nil
-	role.unfilled = nil
-	if r.registrable != nil {
-		role.registrable = r.registrable.expand(authID, value)
+	role.missingAttribute = nil
+	if r.withoutMeta != nil {
+		role.withoutMeta = r.withoutMeta.expand(authID, value)
 	}
 	var exact []v1alpha1.Permission
 	var ends map[string]Action

@@ -129,17 +129,17 @@ func TestWhichAuthIDsAnAuthenticatorProves(t *testing.T) {
 	keys := storedCredentials{keys: map[string]bool{"key": true}}
 	for name, x := range map[string]struct {
 		method, claimed string
-		answer          verdict
+		answer          authenticatorResult
 		want            string
 	}{
-		"ticket":                        {Ticket, "d1", verdict{}, "d1"},
-		"ticket, renamed":               {Ticket, "d1", verdict{authID: "d2"}, "d2"},
-		"ticket without a name":         {Ticket, "", verdict{}, ""},
-		"anonymous":                     {Anonymous, "d1", verdict{}, ""},
-		"anonymous, name returned":      {Anonymous, "d1", verdict{authID: "d1"}, ""},
-		"anonymous, named by a cookie":  {Anonymous, "", verdict{authID: "d1"}, "d1"},
-		"cryptosign, only key checked":  {Cryptosign, "d1", verdict{}, ""},
-		"cryptosign, keys of that name": {Cryptosign, "d1", verdict{storedCredentials: keys}, "d1"},
+		"ticket":                        {Ticket, "d1", authenticatorResult{}, "d1"},
+		"ticket, renamed":               {Ticket, "d1", authenticatorResult{authID: "d2"}, "d2"},
+		"ticket without a name":         {Ticket, "", authenticatorResult{}, ""},
+		"anonymous":                     {Anonymous, "d1", authenticatorResult{}, ""},
+		"anonymous, name returned":      {Anonymous, "d1", authenticatorResult{authID: "d1"}, ""},
+		"anonymous, named by a cookie":  {Anonymous, "", authenticatorResult{authID: "d1"}, "d1"},
+		"cryptosign, only key checked":  {Cryptosign, "d1", authenticatorResult{}, ""},
+		"cryptosign, keys of that name": {Cryptosign, "d1", authenticatorResult{storedCredentials: keys}, "d1"},
 	} {
 		if got := x.answer.identity(&Attempt{AuthID: x.claimed, Guest: "guest"}, x.method).ProvenAuthID(); got != x.want {
 			t.Errorf("%s: got %q, want %q", name, got, x.want)

@@ -19,11 +19,11 @@ func (r *Role) AllowsPattern(action Action, match wamp.Match, uri string) bool {
 	if r == nil {
 		return false
 	}
-	if r.unfilled.forSomeValue(match, uri, func(filled *Role) bool { return !filled.AllowsPattern(action, match, uri) }) {
+	if r.missingAttribute.forSomeValue(match, uri, func(filled *Role) bool { return !filled.AllowsPattern(action, match, uri) }) {
 		return false
 	}
-	if r.registrable != nil {
-		r = r.registrable
+	if r.withoutMeta != nil {
+		r = r.withoutMeta
 	}
 	for permitted, allow := range r.exact {
 		if allow&action == 0 && pattern.Matches(match, uri, permitted) {

@@ -106,11 +106,11 @@ func (r *Realm) add(declared *v1alpha1.Principal, secrets *secrets) {
 	}
 	for _, method := range []string{Ticket, WampCRA, SCRAM, oldSCRAM, Cryptosign, Certificate} {
 		if p.supports(method) {
-			r.offered[method] = true
+			r.usableMethods[method] = true
 		}
 	}
 	r.principals[p.authID] = p
-	r.order = append(r.order, p)
+	r.orderedPrincipals = append(r.orderedPrincipals, p)
 }
 
 // find returns the principal that a client claims to be, or nil. Clients with cryptosign may omit

@@ -19,26 +19,26 @@ type Realm struct {
 	roles         map[string]*Role
 	anonymous     *Role // nil when anonymous clients are not admitted
 	principals    map[string]*principal
-	// order lists the principals in the order of their declaration. The fake principal for an unknown name imitates one of
+	// orderedPrincipals lists the principals in the order of their declaration. The fake principal for an unknown name imitates one of
 	// them. byKey maps cryptosign public keys to principals.
-	order []*principal
-	byKey map[string]*principal
-	// ofTenant is true if the WampRealm is in another namespace than its WampCluster.
-	ofTenant bool
+	orderedPrincipals []*principal
+	byKey             map[string]*principal
+	// inTenantNamespace is true if the WampRealm is in another namespace than its WampCluster.
+	inTenantNamespace bool
 	// authenticators maps each authentication method to its authenticator.
 	authenticators map[string]*authenticator
 	// keyRealms and tenantRealms are set only in the merged rules for clients whose HELLO names no realm. keyRealms lists
 	// the realms that a client's cryptosign public key can select. tenantRealms holds the merged rules of the realms outside
 	// the WampCluster's namespace, which apply only if no other realm supports the client's methods.
-	keyRealms []*Realm
-	tenants   *Realm
+	keyRealms    []*Realm
+	tenantRealms *Realm
 	// warn logs a warning about an unsafe configuration. It may be nil. See Options.Warn.
 	warn func(message string)
-	// warned is the set of authids about which a warning has already been logged.
-	warned *sync.Map
-	// offered is the set of authentication methods that at least one client can use.
-	offered map[string]bool
-	tokens  tokens
+	// warnedAuthIDs is the set of authids about which a warning has already been logged.
+	warnedAuthIDs *sync.Map
+	// usableMethods is the set of authentication methods that at least one client can use.
+	usableMethods map[string]bool
+	tokens        tokens
 	// attributeNames is the set of client attributes that the realm declares for any method of log-in.
 	attributeNames map[string]bool
 	// key is the secret from which fake principals for unknown names are derived.
@@ -84,7 +84,7 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	realm := &Realm{
 		name: r.Spec.Realm, crossbar: r.Spec.Dialect == v1alpha1.DialectCrossbar, http: r.Spec.HTTP != nil, roles: make(map[string]*Role, len(r.Spec.Roles)),
 		principals: make(map[string]*principal, len(r.Spec.Principals)), byKey: map[string]*principal{},
-		authenticators: map[string]*authenticator{}, offered: map[string]bool{}, warn: with.Warn, warned: new(sync.Map),
+		authenticators: map[string]*authenticator{}, usableMethods: map[string]bool{}, warn: with.Warn, warnedAuthIDs: new(sync.Map),
 	}
 	realm.attributeNames = grants.DeclaredAttributes(r)
 	realm.perSessionIDs = r.Spec.IDs == v1alpha1.IDsPerSession || r.Spec.IDs == "" && realm.crossbar
@@ -98,17 +98,17 @@ func CompileWith(r *v1alpha1.WampRealm, with Options) *Realm {
 	if r.Spec.Anonymous != nil {
 		realm.anonymous = realm.roles[r.Spec.Anonymous.Role]
 	}
-	secrets := secrets{namespace: r.Namespace, get: with.Secret, seen: newMAC([]byte("wamp-router decoys"))}
+	secrets := secrets{namespace: r.Namespace, get: with.Secret, valuesHash: newMAC([]byte("wamp-router decoys"))}
 	for i := range r.Spec.Principals {
 		realm.add(&r.Spec.Principals[i], &secrets)
 	}
 	realm.key = realm.decoyKey(with.Key, &secrets)
 	realm.compileTokens(r, &secrets)
-	realm.ofTenant = r.Spec.ClusterRef.Key(r.Namespace).Namespace != r.Namespace
+	realm.inTenantNamespace = r.Spec.ClusterRef.Key(r.Namespace).Namespace != r.Namespace
 	for _, a := range r.Spec.Authenticators {
 		for _, method := range a.Methods {
 			realm.authenticators[string(method)] = newAuthenticator(&a, realm.name, string(method), with.Warn)
-			realm.offered[string(method)] = true
+			realm.usableMethods[string(method)] = true
 		}
 	}
 	return realm
@@ -167,12 +167,12 @@ type Identity struct {
 	Attributes *attributes.Set
 	// verification records how the log-in was verified. It is nil if all its fields are zero. It is a pointer to save
 	// memory, because every session has an Identity.
-	basis *loginBasis
+	verification *loginVerification
 }
 
-// loginBasis records how a log-in was verified, so that the session can be checked against changed rules. It does not change
+// loginVerification records how a log-in was verified, so that the session can be checked against changed rules. It does not change
 // once the client is admitted.
-type loginBasis struct {
+type loginVerification struct {
 	// issuer is the issuer of the client's token, or nil if the client used no token.
 	issuer *issuer
 	// authIDVerified is true if an authenticator has verified Identity.AuthID.
@@ -185,11 +185,11 @@ type loginBasis struct {
 }
 
 // verificationOrZero returns the record of how the log-in was verified, or the zero value if there is none.
-func (id *Identity) basisOrZero() loginBasis {
-	if id.basis == nil {
-		return loginBasis{}
+func (id *Identity) verificationOrZero() loginVerification {
+	if id.verification == nil {
+		return loginVerification{}
 	}
-	return *id.basis
+	return *id.verification
 }
 
 // ExtraIsPublic reports whether other clients may read id.Extra. After a SCRAM log-in, Extra is only for the client itself.
@@ -209,15 +209,15 @@ func (r *Realm) StillAdmits(id Identity) bool {
 		return false
 	}
 	switch {
-	case id.basisOrZero().recheck != nil:
-		return id.basis.recheck(r)
+	case id.verificationOrZero().recheck != nil:
+		return id.verification.recheck(r)
 	case id.Provider == dynamic:
 		return r.authenticators[id.Method].hasAttributeFields(nil)
 	case id.Method == Anonymous:
 		return r.anonymous != nil && r.anonymous.Name == id.Role.Name
 	}
 	p := r.principals[id.AuthID]
-	return p.matchesIdentity(id) && p.supports(id.Method) && (id.basisOrZero().ownsCredential == nil || id.basis.ownsCredential(p))
+	return p.matchesIdentity(id) && p.supports(id.Method) && (id.verificationOrZero().ownsCredential == nil || id.verification.ownsCredential(p))
 }
 
 func orElse(text, otherwise string) string {

@@ -6,7 +6,7 @@ import "context"
 // must prove the session's current identity, so only the expiry can differ. The error is a *Refusal.
 func (r *Realm) Renew(ctx context.Context, current Identity, token string) (Identity, error) {
 	by := r.tokens.issuerFor(token)
-	before := current.basisOrZero().issuer
+	before := current.verificationOrZero().issuer
 	if by == nil || before == nil || by.name != before.name || by.singleAudience != before.singleAudience {
 		return Identity{}, refusedToken("this is no token of the issuer with which the session has logged in")
 	}

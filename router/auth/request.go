@@ -32,7 +32,7 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	}
 	digest := sha256.Sum256([]byte(ticket))
 	var owner *principal
-	for _, p := range r.order { // no early exit, so that the time does not depend on the ticket
+	for _, p := range r.orderedPrincipals { // no early exit, so that the time does not depend on the ticket
 		if p.ticket != nil && subtle.ConstantTimeCompare(digest[:], p.ticket.digest[:]) == 1 && owner == nil {
 			owner = p
 		}
@@ -46,7 +46,7 @@ func (r *Realm) AdmitTicket(ctx context.Context, a *Attempt, ticket string) (Ide
 	if by := r.tokens.issuerFor(ticket); by != nil {
 		return r.admitToken(ctx, a, by, ticket)
 	}
-	if foreign := r.foreignToken(ticket); foreign != nil {
+	if foreign := r.unknownIssuerRefusal(ticket); foreign != nil {
 		return Identity{}, foreign
 	}
 	return Identity{}, denied()

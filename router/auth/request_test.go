@@ -30,7 +30,7 @@ func TestMissingAccountKeysClaimNoTokenWithoutAnIssuer(t *testing.T) {
 	if r.tokens.issuerFor(sign(t, issuerKey, map[string]any{"iss": nil})) != nil {
 		t.Error("an issuer decides on the token, so no authenticator gets it")
 	}
-	pod := sign(t, issuerKey, map[string]any{"iss": kubernetes, "sub": accountPrefix + "shop:billing-pods"})
+	pod := sign(t, issuerKey, map[string]any{"iss": kubernetes, "sub": serviceAccountPrefix + "shop:billing-pods"})
 	if got := admitted(r.AdmitTicket(t.Context(), &Attempt{}, pod)); !strings.Contains(got, "no keys") {
 		t.Errorf("the token of a pod gets %q", got)
 	}

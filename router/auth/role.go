@@ -32,11 +32,11 @@ type Role struct {
 	templated []v1alpha1.Permission
 	// missingAttribute restricts the role for a client that has no value for the placeholder {attribute:NAME} in its
 	// permissions. It is nil if no such placeholder is left.
-	unfilled *missingAttributeRules
+	missingAttribute *missingAttributeRules
 
 	// withoutMeta is this role without its permissions on wamp.* URIs, or nil if it has none. Registrations of patterns are
 	// checked against it.
-	registrable *Role
+	withoutMeta *Role
 }
 
 type prefixPermission struct {
@@ -71,7 +71,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 		}
 	}
 	role := &Role{Name: r.Name, trust: r.TrustLevel, exact: exact, templated: own}
-	role.unfilled = newMissingAttributeRules(role)
+	role.missingAttribute = newMissingAttributeRules(role)
 	for uri, allow := range prefixes {
 		role.prefix = append(role.prefix, prefixPermission{uri, allow})
 	}
@@ -80,7 +80,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 		role.wildcard = append(role.wildcard, newWildcard(uri, allow))
 	}
 	slices.SortFunc(role.wildcard, compareWildcards)
-	return role.withRegistrable(r)
+	return role.initWithoutMeta(r)
 }
 
 func comparePrefixes(a, b prefixPermission) int {
@@ -108,8 +108,8 @@ func newWildcard(uri string, allow Action) wildcardPermission {
 // setWildcardFirst sets whether wildcard permissions override prefix permissions. It must be called before the role is used.
 func (r *Role) setWildcardFirst(first bool) {
 	r.wildcardFirst = first
-	if r.registrable != nil {
-		r.registrable.wildcardFirst = first
+	if r.withoutMeta != nil {
+		r.withoutMeta.wildcardFirst = first
 	}
 }
 
@@ -130,8 +130,8 @@ func (r *Role) Actions(uri string) Action {
 		return 0
 	}
 	allow := r.granted(uri)
-	if r.unfilled != nil && allow != 0 {
-		return r.unfilled.restrict(allow, uri)
+	if r.missingAttribute != nil && allow != 0 {
+		return r.missingAttribute.restrict(allow, uri)
 	}
 	return allow
 }
@@ -167,12 +167,12 @@ func (r *Role) byPrefix(uri string) (allow Action, found bool) {
 // initWithoutMeta stores in r a copy of the role without its permissions on wamp.* URIs, and returns r. Pattern
 // registrations are checked against that copy. The router answers wamp.* calls itself, so a permission that restricts them
 // must not prevent a callee from registering a catch-all pattern.
-func (r *Role) withRegistrable(from *v1alpha1.Role) *Role {
+func (r *Role) initWithoutMeta(from *v1alpha1.Role) *Role {
 	rest := slices.DeleteFunc(slices.Clone(from.Permissions), func(p v1alpha1.Permission) bool {
 		return strings.HasPrefix(p.URI, "wamp.") || p.URI == "wamp" && p.Match != v1alpha1.PatternPrefix
 	})
 	if len(rest) < len(from.Permissions) {
-		r.registrable = compileRole(&v1alpha1.Role{Name: from.Name, Permissions: rest})
+		r.withoutMeta = compileRole(&v1alpha1.Role{Name: from.Name, Permissions: rest})
 	}
 	return r
 }

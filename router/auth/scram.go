@@ -40,7 +40,7 @@ func (a *Attempt) nonce() string {
 // that the router has its keys. See the WAMP advanced profile, "Salted Challenge Response Authentication".
 func proveSCRAM(a *Attempt, p *principal) (ok bool, extra map[string]any, err error) {
 	keys, method := p.scram, p.scram.method()
-	binding, data, err := a.binding()
+	binding, data, err := a.channelBinding()
 	if err != nil {
 		return false, nil, err
 	}
@@ -58,7 +58,7 @@ func proveSCRAM(a *Attempt, p *principal) (ok bool, extra map[string]any, err er
 	if method == oldSCRAM { // this variant has no channel binding and does not repeat the nonce
 		return ok, map[string]any{"scram_server_signature": verifier}, nil
 	}
-	return ok && answersBinding(answer, both, binding, data), map[string]any{"verifier": verifier}, nil
+	return ok && echoesNonceAndBinding(answer, both, binding, data), map[string]any{"verifier": verifier}, nil
 }
 
 // scramMessage returns the AuthMessage of RFC 5802, section 3. The variant of SCRAM in Crossbar.io (oldSCRAM) does not
@@ -90,9 +90,9 @@ func (k *scramKeys) check(message, proof string) (ok bool, verifier string) {
 	return ok, base64.StdEncoding.EncodeToString(mac(k.server, message))
 }
 
-// answersBinding reports whether AUTHENTICATE.Extra repeats the nonce and the channel binding. These values are not secret,
+// echoesNonceAndBinding reports whether AUTHENTICATE.Extra repeats the nonce and the channel binding. These values are not secret,
 // so the comparison need not take constant time.
-func answersBinding(answer map[string]any, nonce, binding string, data []byte) bool {
+func echoesNonceAndBinding(answer map[string]any, nonce, binding string, data []byte) bool {
 	gotNonce, _ := answer["nonce"].(string)
 	gotBinding, _ := answer["channel_binding"].(string)
 	gotData, _ := answer["cbind_data"].(string)

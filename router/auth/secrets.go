@@ -14,10 +14,10 @@ import (
 
 // secrets reads the Secrets of a realm's principals.
 type secrets struct {
-	namespace string
-	get       func(namespace, name string) (map[string][]byte, bool)
-	seen      hash.Hash // hash of all secret values that were read
-	read      int       // number of secret values that were read
+	namespace  string
+	get        func(namespace, name string) (map[string][]byte, bool)
+	valuesHash hash.Hash // hash of all secret values that were read
+	valuesRead int       // number of secret values that were read
 }
 
 // value returns the value that ref points to, without surrounding white space such as a final line feed. On an error it also
@@ -38,9 +38,9 @@ func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if len(content) == 0 {
 		return randomSecret(), fmt.Errorf("the key %s of the Secret %s is empty", ref.Key, s.qualifiedName(ref))
 	}
-	_, _ = fmt.Fprintf(s.seen, "%d ", len(content))
-	_, _ = s.seen.Write(content)
-	s.read++
+	_, _ = fmt.Fprintf(s.valuesHash, "%d ", len(content))
+	_, _ = s.valuesHash.Write(content)
+	s.valuesRead++
 	return content, nil
 }
 

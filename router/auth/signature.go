@@ -69,14 +69,14 @@ func (r *Realm) AdmitSigned(q SignedRequest) (Identity, error) {
 		return Identity{}, denied()
 	}
 	if p.signing == nil && q.webhook() && r.warn != nil {
-		if _, again := r.warned.LoadOrStore(p.authID, true); !again {
+		if _, again := r.warnedAuthIDs.LoadOrStore(p.authID, true); !again {
 			r.warn("principal " + p.authID + " signs webhooks with its wampcra secret, so a captured one is valid for every URI of its role: move the secret to http.signatures")
 		}
 	}
 	q.Proves, q.URI = nil, strings.Clone(q.URI) // do not keep the request's body alive
 	id := p.identity(WampCRA)
-	id.basis = &loginBasis{}
-	id.basis.recheck = func(r *Realm) bool {
+	id.verification = &loginVerification{}
+	id.verification.recheck = func(r *Realm) bool {
 		now := r.principals[q.AuthID]
 		return len(now.secretsFor(&q)) > 0 && now.matchesIdentity(id)
 	}

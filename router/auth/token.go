@@ -18,20 +18,20 @@ const tokenProvider = "token"
 // tokens are the issuers whose tokens a realm accepts.
 type tokens struct {
 	issuers []*issuer
-	// accounts verifies the tokens of ServiceAccounts. It is nil unless a principal declares a ServiceAccount.
-	accounts *issuer
+	// serviceAccounts verifies the tokens of ServiceAccounts. It is nil unless a principal declares a ServiceAccount.
+	serviceAccounts *issuer
 	// bySubject maps the claim sub of a ServiceAccount's tokens to its principal.
 	bySubject map[string]*principal
 	// roles are the names of the realm's roles in the order of their declaration.
 	roles []string
 }
 
-// accountPrefix is the prefix of the claim sub in all ServiceAccount tokens.
-const accountPrefix = "system:serviceaccount:"
+// serviceAccountPrefix is the prefix of the claim sub in all ServiceAccount tokens.
+const serviceAccountPrefix = "system:serviceaccount:"
 
 // subjectOf returns the claim sub of a ServiceAccount's tokens.
 func subjectOf(a *v1alpha1.ServiceAccountCredential, namespace string) string {
-	return accountPrefix + orElse(a.Namespace, namespace) + ":" + a.Name
+	return serviceAccountPrefix + orElse(a.Namespace, namespace) + ":" + a.Name
 }
 
 // compileTokens compiles spec.tokens and the ServiceAccounts of principals.
@@ -47,14 +47,14 @@ func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
 		if p.ServiceAccount == nil {
 			continue
 		}
-		if r.tokens.accounts == nil {
-			r.tokens.accounts = r.newAccountIssuer(p.AuthID, secrets)
+		if r.tokens.serviceAccounts == nil {
+			r.tokens.serviceAccounts = r.newServiceAccountIssuer(p.AuthID, secrets)
 			r.tokens.bySubject = map[string]*principal{}
 		}
 		known := r.principals[p.AuthID]
 		known.subject = subjectOf(p.ServiceAccount, declared.Namespace)
 		if first := r.tokens.bySubject[known.subject]; first != nil {
-			r.problems = append(r.problems, Problem{Realm: r.name, AuthID: p.AuthID, Method: accountMethod,
+			r.problems = append(r.problems, Problem{Realm: r.name, AuthID: p.AuthID, Method: serviceAccountMethod,
 				Message: "principal " + first.authID + " has the same ServiceAccount: keep one of the two"})
 			continue
 		}
@@ -63,14 +63,14 @@ func (r *Realm) compileTokens(declared *v1alpha1.WampRealm, secrets *secrets) {
 }
 
 // enabled reports whether the realm accepts tokens.
-func (t *tokens) enabled() bool { return len(t.issuers) > 0 || t.accounts != nil }
+func (t *tokens) enabled() bool { return len(t.issuers) > 0 || t.serviceAccounts != nil }
 
 // all returns the issuers, including that of ServiceAccounts.
 func (t *tokens) all() []*issuer {
-	if t.accounts == nil {
+	if t.serviceAccounts == nil {
 		return t.issuers
 	}
-	return append(slices.Clip(t.issuers), t.accounts)
+	return append(slices.Clip(t.issuers), t.serviceAccounts)
 }
 
 // issuerFor returns the declared issuer that should verify token: the first whose name and audience match, or else the first
@@ -105,8 +105,8 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if err != nil {
 		return Identity{}, err
 	}
-	id := Identity{Method: Ticket, Provider: tokenProvider, Expires: proof.expires, basis: &loginBasis{issuer: by}}
-	if by == r.tokens.accounts {
+	id := Identity{Method: Ticket, Provider: tokenProvider, Expires: proof.expires, verification: &loginVerification{issuer: by}}
+	if by == r.tokens.serviceAccounts {
 		p := r.tokens.bySubject[proof.subject]
 		if p == nil {
 			return Identity{}, refusedToken("no principal of the realm has the ServiceAccount %s: add it to spec.principals of the WampRealm", proof.subject)
@@ -119,10 +119,10 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 		if id.Instance != "" {
 			id.PodNamespace, _ = bound["namespace"].(string)
 		}
-		id.basis.recheck = func(now *Realm) bool { return now.tokens.bySubject[proof.subject].matchesIdentity(id) }
+		id.verification.recheck = func(now *Realm) bool { return now.tokens.bySubject[proof.subject].matchesIdentity(id) }
 		return id, nil
 	}
-	if mark := by.unverifiedBy(proof); mark != "" {
+	if mark := by.failedVerificationClaim(proof); mark != "" {
 		return Identity{}, refusedToken("the claim %s, which is the authid, is not verified (%s): verify it at the issuer", by.authIDClaim, mark)
 	}
 	if id.AuthID = by.authIDOf(proof); id.AuthID == "" {
@@ -134,10 +134,10 @@ func (r *Realm) admitToken(ctx context.Context, a *Attempt, by *issuer, token st
 	if id.Attributes, err = by.attributesOf(proof); err != nil {
 		return Identity{}, refusedToken("%v: select fewer or shorter claims in spec.tokens of the WampRealm", err)
 	}
-	id.basis.recheck = func(now *Realm) bool {
+	id.verification.recheck = func(now *Realm) bool {
 		return slices.ContainsFunc(now.tokens.issuers, func(i *issuer) bool {
 			if i.name != by.name || i.audience != by.audience || !slices.Contains(i.audiencesOf(proof.claims), i.audience) ||
-				i.authIDOf(proof) != id.AuthID || i.unverifiedBy(proof) != "" {
+				i.authIDOf(proof) != id.AuthID || i.failedVerificationClaim(proof) != "" {
 				return false
 			}
 			role := i.roleOf(now, proof, id.Role.Name)
@@ -168,7 +168,7 @@ func (r *Realm) admitByRequestToken(ctx context.Context, a *Attempt) (id Identit
 			return id, true, err
 		}
 	}
-	if a.ignoresCookies || !a.trustsPage(request) {
+	if a.ignoresCookies || !a.trustsOrigin(request) {
 		return Identity{}, false, nil
 	}
 	for _, cookie := range (&http.Request{Header: request}).Cookies() {
@@ -180,10 +180,10 @@ func (r *Realm) admitByRequestToken(ctx context.Context, a *Attempt) (id Identit
 	return Identity{}, false, nil
 }
 
-// trustsPage reports whether the request's cookies may authenticate it. Browsers send cookies with the requests of any web
+// trustsOrigin reports whether the request's cookies may authenticate it. Browsers send cookies with the requests of any web
 // page. So if every origin is allowed, only pages on the router's own host are trusted. The origin "null" is never trusted:
 // local files have it, and so do frames that any page can create.
-func (a *Attempt) trustsPage(request http.Header) bool {
+func (a *Attempt) trustsOrigin(request http.Header) bool {
 	origin := request.Get("Origin")
 	if origin == "" || !a.AnyOrigin && origin != "null" {
 		return true
@@ -217,13 +217,13 @@ func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, handl
 		return id, true, err
 	case a.AuthID == "":
 	case known != nil && known.supports(Ticket):
-		id, err = r.prove(Ticket, &again, known)
+		id, err = r.challengePrincipal(Ticket, &again, known)
 		return id, true, err
 	case known == nil && r.authenticators[Ticket] != nil:
 		id, err = r.admitDynamic(ctx, Ticket, &again)
 		return id, true, err
 	}
-	foreign := r.foreignToken(ticket)
+	foreign := r.unknownIssuerRefusal(ticket)
 	switch {
 	case foreign != nil:
 		return Identity{}, true, foreign
@@ -233,9 +233,9 @@ func (r *Realm) admitTicket(ctx context.Context, a *Attempt) (id Identity, handl
 	return Identity{}, true, denied()
 }
 
-// foreignToken returns the refusal for a token whose issuer the realm does not declare. It returns nil if ticket is not a
+// unknownIssuerRefusal returns the refusal for a token whose issuer the realm does not declare. It returns nil if ticket is not a
 // JWT.
-func (r *Realm) foreignToken(ticket string) error {
+func (r *Realm) unknownIssuerRefusal(ticket string) error {
 	claims, ok := readClaims(ticket)
 	if !ok {
 		return nil
@@ -243,7 +243,7 @@ func (r *Realm) foreignToken(ticket string) error {
 	// A ServiceAccount token also ends up here while its issuer's keys are missing, because the issuer's name arrives with
 	// the keys.
 	subject, _ := claims["sub"].(string)
-	if accounts := r.tokens.accounts; accounts != nil && accounts.keysErr != nil && strings.HasPrefix(subject, accountPrefix) {
+	if accounts := r.tokens.serviceAccounts; accounts != nil && accounts.keysErr != nil && strings.HasPrefix(subject, serviceAccountPrefix) {
 		return accounts.missingKeysRefusal()
 	}
 	return refusedToken("the realm accepts no tokens of the issuer %.200q: add it to spec.tokens of the WampRealm", fmt.Sprint(claims["iss"]))

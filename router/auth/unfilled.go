@@ -48,10 +48,10 @@ func newMissingAttributeRules(declared *Role) *missingAttributeRules {
 // UnfilledAttribute returns the NAME of an {attribute:NAME} placeholder in the role's permissions that has not been replaced
 // by a value, or "". r may be nil.
 func (r *Role) UnfilledAttribute() string {
-	if r == nil || r.unfilled == nil {
+	if r == nil || r.missingAttribute == nil {
 		return ""
 	}
-	return r.unfilled.attribute
+	return r.missingAttribute.attribute
 }
 
 // AttributeValues returns the values for the role's unexpanded {attribute:NAME} placeholder with which a permission could
@@ -61,7 +61,7 @@ func (r *Role) AttributeValues(match wamp.Match, uri string) []string {
 	if r == nil {
 		return nil
 	}
-	return r.unfilled.values(match, uri)
+	return r.missingAttribute.values(match, uri)
 }
 
 func (u *missingAttributeRules) values(match wamp.Match, uri string) (values []string) {
@@ -76,9 +76,9 @@ func (u *missingAttributeRules) values(match wamp.Match, uri string) (values []s
 	}
 	switch match {
 	case wamp.Prefix: // the last component of a prefix may be incomplete
-		values = append(values, components[len(components)-1]+ownuris.StandIn)
+		values = append(values, components[len(components)-1]+ownuris.DummyValue)
 	case wamp.Wildcard:
-		values = append(values, ownuris.StandIn)
+		values = append(values, ownuris.DummyValue)
 	}
 	return values
 }

@@ -50,7 +50,7 @@ func TestAttributeStandsForItsValueOrForTheLeastOfAllValues(t *testing.T) {
 		denied := map[string]Action{}
 		decided := map[string]bool{}
 		for _, value := range values {
-			role := base.ForClient("ann", ownuris.Value(value))
+			role := base.ForClient("ann", ownuris.ConstantAttributes(value))
 			asText := compile(writtenOut(declared, value))
 			for _, uri := range uris {
 				if got, want := role.Actions(uri), asText.Actions(uri); got != want {
@@ -61,7 +61,7 @@ func TestAttributeStandsForItsValueOrForTheLeastOfAllValues(t *testing.T) {
 			}
 		}
 		for _, unusable := range []string{"", "acme.shop", `["acme"]`} {
-			role := base.ForClient("ann", ownuris.Value(unusable))
+			role := base.ForClient("ann", ownuris.ConstantAttributes(unusable))
 			for _, uri := range uris {
 				if got, asks := role.Actions(uri), role.Asks(wamp.Exact, uri) != nil; got != ^denied[uri] || asks == decided[uri] {
 					t.Fatalf("%v: %s allows %b to %q, want %b; asks: %t", declared.Permissions, uri, got, unusable, ^denied[uri], asks)
@@ -75,7 +75,7 @@ func TestRegisteredPatternReachesNoURIThatAnAttributeForbids(t *testing.T) {
 	uris := allURIs("shop", "acme", "acme2")
 	patterns := allURIs("shop", "acme", "")
 	tenantRoles(func(declared v1alpha1.Role, compile func(v1alpha1.Role) *Role) {
-		for _, value := range []ownuris.Value{"", "acme"} {
+		for _, value := range []ownuris.ConstantAttributes{"", "acme"} {
 			role := compile(declared).ForClient("ann", value)
 			forbidden := slices.DeleteFunc(slices.Clone(uris), func(uri string) bool {
 				return role.Allows(Register, uri) || role.Asks(wamp.Exact, uri) != nil
@@ -120,7 +120,7 @@ func TestAttributeOpensNoMetaProcedureAndHidesNoCaller(t *testing.T) {
 		{URI: "a", Match: v1alpha1.PatternPrefix, Allow: call},
 	}})
 	for _, value := range []string{"wamp", `["acme"]`, `{"id":1}`} {
-		if role.ForClient("", ownuris.Value(value)).Allows(Call, value+".session.kill") {
+		if role.ForClient("", ownuris.ConstantAttributes(value)).Allows(Call, value+".session.kill") {
 			t.Errorf("the value %s grants a permission", value)
 		}
 	}

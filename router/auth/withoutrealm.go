@@ -13,7 +13,7 @@ import "slices"
 func WithoutRealm(realms []*Realm) *Realm {
 	var own, others []*Realm
 	for _, r := range realms {
-		if r.ofTenant {
+		if r.inTenantNamespace {
 			others = append(others, r)
 		} else {
 			own = append(own, r)
@@ -24,12 +24,12 @@ func WithoutRealm(realms []*Realm) *Realm {
 		tenants.keyRealms = nil
 	}
 	for method := range merged.authenticators {
-		delete(tenants.offered, method)
+		delete(tenants.usableMethods, method)
 	}
-	if len(merged.offered)+len(merged.keyRealms)+len(tenants.offered)+len(tenants.keyRealms) == 0 {
+	if len(merged.usableMethods)+len(merged.keyRealms)+len(tenants.usableMethods)+len(tenants.keyRealms) == 0 {
 		return nil
 	}
-	merged.tenants = tenants
+	merged.tenantRealms = tenants
 	// Adopt the dialect of the realms in other namespaces only if the realms in the WampCluster's namespace have no
 	// authenticators, because the dialect also selects the details that authenticators receive.
 	if len(merged.authenticators) == 0 {
@@ -41,15 +41,15 @@ func WithoutRealm(realms []*Realm) *Realm {
 // mergeRealms returns the rules for clients that name no realm and may join any of realms. A method for which the realms
 // declare different authenticators maps to a nil authenticator.
 func mergeRealms(realms []*Realm) *Realm {
-	merged := &Realm{authenticators: map[string]*authenticator{}, offered: map[string]bool{}}
+	merged := &Realm{authenticators: map[string]*authenticator{}, usableMethods: map[string]bool{}}
 	for _, r := range realms {
 		for method, by := range r.authenticators {
 			if known, seen := merged.authenticators[method]; !seen {
-				merged.authenticators[method], merged.offered[method] = by, true
+				merged.authenticators[method], merged.usableMethods[method] = by, true
 				merged.crossbar = merged.crossbar || r.crossbar
 			} else if !by.same(known) {
 				merged.authenticators[method] = nil
-				delete(merged.offered, method)
+				delete(merged.usableMethods, method)
 			}
 			if merged.key == nil {
 				merged.key = mac(r.key, "no realm")
@@ -66,15 +66,15 @@ func mergeRealms(realms []*Realm) *Realm {
 
 // fallsBackToTenantRealms reports whether a client that names no realm must be authenticated by the realms outside the
 // WampCluster's namespace. That is the case if only those realms support any of its methods.
-func (r *Realm) leavesToTenants(methods []string, a *Attempt) bool {
-	if r.tenants == nil {
+func (r *Realm) fallsBackToTenantRealms(methods []string, a *Attempt) bool {
+	if r.tenantRealms == nil {
 		return false
 	}
 	own := func(method string) bool {
 		_, declared := r.authenticators[method]
-		return declared || method == Cryptosign && len(r.keyOwners(a)) > 0
+		return declared || method == Cryptosign && len(r.realmsWithKey(a)) > 0
 	}
 	return !slices.ContainsFunc(methods, own) && slices.ContainsFunc(methods, func(method string) bool {
-		return r.tenants.offered[method] || method == Cryptosign && len(r.tenants.keyRealms) > 0
+		return r.tenantRealms.usableMethods[method] || method == Cryptosign && len(r.tenantRealms.keyRealms) > 0
 	})
 }

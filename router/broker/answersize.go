@@ -23,15 +23,15 @@ const (
 
 // fitToAnswer truncates the history page p so that it fits into one message to the session. An event that the session cannot
 // receive even alone is skipped and reported as a gap. It converts payloads, so the caller must hold no lock.
-func (b *Broker) fitToAnswer(to *session.Session, p page) page {
+func (b *Broker) fitToAnswer(to *session.Session, p historyPage) historyPage {
 	room := to.SendLimit() - answerOverhead - len(p.end.String())
-	fitted := page{gap: p.gap, more: true, start: p.start, end: p.start}
+	fitted := historyPage{gap: p.gap, more: true, start: p.start, end: p.start}
 	used := 0
 	for _, e := range p.events {
 		size, err := entrySize(to, e, room)
 		switch {
 		case err != nil:
-			b.undelivered(reasonOf(err), e.Topic, to, err)
+			b.recordUndelivered(reasonOf(err), e.Topic, to, err)
 			fitted.gap = true
 		case used > 0 && used+size > min(room, maxAnswerBytes):
 			return fitted

@@ -44,7 +44,7 @@ const (
 
 // intersectNames parses value as a list of eligible authids or authroles. If the list earlier is not nil, it returns only
 // the names that are in both lists.
-func narrow(earlier []string, key string, value wamp.Value) ([]string, error) {
+func intersectNames(earlier []string, key string, value wamp.Value) ([]string, error) {
 	list, err := parseNames(key, value)
 	return slices.DeleteFunc(list, func(name string) bool { return earlier != nil && !containsSorted(earlier, name) }), err
 }
@@ -59,7 +59,7 @@ func (a *audience) withStandardNames(given wamp.Dict) wamp.Dict {
 	if a.eligibleAuthRole != nil {
 		lists["eligible_authrole"] = a.eligibleAuthRole
 	}
-	return extend(wamp.MustDict(given.Format, lists), given.Format, nil, func(w *wamp.DictWriter) {
+	return extendDict(wamp.MustDict(given.Format, lists), given.Format, nil, func(w *wamp.DictWriter) {
 		for key, value := range given.All() {
 			if lists[key] == nil {
 				w.Value(key, value)
@@ -79,11 +79,11 @@ func (a *audience) parseOption(key string, value wamp.Value) (err error) {
 	case "exclude_authid":
 		a.excludeAuthID, err = parseNames(key, value)
 	case "eligible_authid", thruwayAuthIDs:
-		a.eligibleAuthID, err = narrow(a.eligibleAuthID, key, value)
+		a.eligibleAuthID, err = intersectNames(a.eligibleAuthID, key, value)
 	case "exclude_authrole":
 		a.excludeAuthRole, err = parseNames(key, value)
 	case "eligible_authrole", thruwayAuthRoles:
-		a.eligibleAuthRole, err = narrow(a.eligibleAuthRole, key, value)
+		a.eligibleAuthRole, err = intersectNames(a.eligibleAuthRole, key, value)
 	default:
 		err = a.parseAttribute(key, value)
 	}
@@ -93,7 +93,7 @@ func (a *audience) parseOption(key string, value wamp.Value) (err error) {
 // parseAttribute adds a publish option eligible_NAME or exclude_NAME to a. It ignores the option unless the value is a
 // non-empty list of strings, as the nexus router does.
 func (a *audience) parseAttribute(key string, value wamp.Value) error {
-	name, eligible, ok := attributeIn(key)
+	name, eligible, ok := parseAttributeKey(key)
 	if !ok {
 		return nil
 	}
@@ -138,9 +138,9 @@ func (l *attributeList) admits(s *session.Session) bool {
 
 func (l *attributeList) has(value string) bool { return value != "" && containsSorted(l.values, value) }
 
-// attributeIn parses an option key of the form eligible_NAME or exclude_NAME. ok is false for any other key, and for
+// parseAttributeKey parses an option key of the form eligible_NAME or exclude_NAME. ok is false for any other key, and for
 // standard options such as eligible_authid.
-func attributeIn(key string) (name string, eligible, ok bool) {
+func parseAttributeKey(key string) (name string, eligible, ok bool) {
 	name, eligible = strings.CutPrefix(key, "eligible_")
 	ok = eligible
 	if !eligible {
@@ -160,9 +160,11 @@ func (a *audience) admitsName(authID, authRole string) bool {
 		(a.eligibleAuthRole == nil || containsSorted(a.eligibleAuthRole, authRole))
 }
 
-// bySession reports whether the audience selects or excludes subscribers by session id. Such events are not stored in the
+// selectsBySessionID reports whether the audience selects or excludes subscribers by session id. Such events are not stored in the
 // history, because sessions are short-lived.
-func (a *audience) bySession() bool { return a != nil && (len(a.exclude) > 0 || a.eligible != nil) }
+func (a *audience) selectsBySessionID() bool {
+	return a != nil && (len(a.exclude) > 0 || a.eligible != nil)
+}
 
 func containsSorted[T wamp.ID | string](sorted []T, v T) bool {
 	if len(sorted) == 0 {

@@ -14,46 +14,46 @@ import (
 
 // publisherIdentityOption is the key of the event option in which routers send each other the identity of the publishing
 // session. Older routers ignore it.
-const authorOption = "author"
+const publisherIdentityOption = "author"
 
-// author identifies the session that left a testament, or that published an event which may make an older session's
+// publisherIdentity identifies the session that left a testament, or that published an event which may make an older session's
 // testament obsolete. See successors.go.
-type author struct {
-	session wamp.ID
-	joined  uint64 // when the session joined, in Unix microseconds by its router's clock
-	client  uint64 // a hash of the authid; 0 for all anonymous clients
-	// testament is a hash of the authid, the topic and the payload of the session's first testament on the event's topic. It
+type publisherIdentity struct {
+	session    wamp.ID
+	joinedAt   uint64 // when the session joined, in Unix microseconds by its router's clock
+	authIDHash uint64 // a hash of the authid; 0 for all anonymous clients
+	// testamentHash is a hash of the authid, the topic and the payload of the session's first testament on the event's topic. It
 	// is 0 if the session has no testament there.
-	testament uint64
-	// instance is a hash of the client's instance name. It is 0 if the client has no such name, and in the events of older
+	testamentHash uint64
+	// instanceHash is a hash of the client's instance name. It is 0 if the client has no such name, and in the events of older
 	// routers.
-	instance uint64
-	// late is true if the router publishes the event on a session's behalf, as it does for a testament. The client may
+	instanceHash uint64
+	// publishedByRouter is true if the router publishes the event on a session's behalf, as it does for a testament. The client may
 	// already have replaced that session with a new one.
-	late bool
+	publishedByRouter bool
 }
 
-// authorOn returns the publisher identity to attach to this session's events on topic, by which routers recognize obsolete
+// publisherIdentityFor returns the publisher identity to attach to this session's events on topic, by which routers recognize obsolete
 // testaments. topic is nil if the session has no testament on the event's topic.
-func (c *Client) authorOn(topic *presenceTopic) author {
-	a := author{session: c.session.ID, joined: c.joined}
+func (c *Client) publisherIdentityFor(topic *testamentTopic) publisherIdentity {
+	a := publisherIdentity{session: c.session.ID, joinedAt: c.joinedAt}
 	if who := &c.session.Identity; who.Method != auth.Anonymous {
-		a.client = xxhash.Sum64String(who.AuthID) | 1
+		a.authIDHash = xxhash.Sum64String(who.AuthID) | 1
 	}
 	if name := c.session.Identity.Instance; name != "" {
-		a.instance = xxhash.Sum64String(name) | 1
+		a.instanceHash = xxhash.Sum64String(name) | 1
 	}
 	if topic != nil {
-		a.testament = topic.testament ^ a.client<<1
+		a.testamentHash = topic.testamentHash ^ a.authIDHash<<1
 	}
 	return a
 }
 
 // isDifferentClient reports whether a and other are known to be different clients, even if they share an authid. Both their
 // instance names and their testaments must differ, because either alone can change when a device restarts.
-func (a author) isDifferentClient(other author) bool {
+func (a publisherIdentity) isDifferentClient(other publisherIdentity) bool {
 	differ := func(x, y uint64) bool { return x != 0 && y != 0 && x != y }
-	return differ(a.instance, other.instance) && differ(a.testament, other.testament)
+	return differ(a.instanceHash, other.instanceHash) && differ(a.testamentHash, other.testamentHash)
 }
 
 // testamentHash returns a hash of the topic and payload of e, by which equal testaments of different sessions are
@@ -67,52 +67,52 @@ func testamentHash(e *cluster.Event) uint64 {
 	return h.Sum64() | 1
 }
 
-// The encoded identity of an event's publisher is authorSize bytes long, plus instanceSize bytes if the client has an
+// The encoded identity of an event's publisher is publisherIdentitySize bytes long, plus instanceHashSize bytes if the client has an
 // instance name.
 const (
-	authorSize   = 4*8 + 1
-	instanceSize = 8
+	publisherIdentitySize = 4*8 + 1
+	instanceHashSize      = 8
 )
 
 // addTo returns a copy of an event's options that includes this publisher identity. It removes the options that name the
 // publishing router and its previous event, so that the history treats the event as new.
-func (a author) addTo(options wamp.Dict) wamp.Dict {
-	raw := make([]byte, 0, authorSize+instanceSize)
-	for _, n := range [...]uint64{uint64(a.session), a.joined, a.client, a.testament} {
+func (a publisherIdentity) addTo(options wamp.Dict) wamp.Dict {
+	raw := make([]byte, 0, publisherIdentitySize+instanceHashSize)
+	for _, n := range [...]uint64{uint64(a.session), a.joinedAt, a.authIDHash, a.testamentHash} {
 		raw = binary.BigEndian.AppendUint64(raw, n)
 	}
 	raw = append(raw, 0)
-	if a.late {
-		raw[authorSize-1] = 1
+	if a.publishedByRouter {
+		raw[publisherIdentitySize-1] = 1
 	}
-	if a.instance != 0 {
-		raw = binary.BigEndian.AppendUint64(raw, a.instance)
+	if a.instanceHash != 0 {
+		raw = binary.BigEndian.AppendUint64(raw, a.instanceHash)
 	}
-	w := wamp.StartDict(cmp.Or(options.Format, wamp.MessagePack), make([]byte, 0, len(options.Raw)+2*authorSize))
+	w := wamp.StartDict(cmp.Or(options.Format, wamp.MessagePack), make([]byte, 0, len(options.Raw)+2*publisherIdentitySize))
 	for key, value := range options.All() {
-		if key != authorOption && key != originOption && key != previousOption {
+		if key != publisherIdentityOption && key != originOption && key != previousOption {
 			w.Value(key, value)
 		}
 	}
-	w.Str(authorOption, base64.StdEncoding.EncodeToString(raw))
+	w.Str(publisherIdentityOption, base64.StdEncoding.EncodeToString(raw))
 	return w.Dict()
 }
 
-// authorOf decodes the identity of the publishing session from the options of e. It returns false if e is nil or carries
+// publisherIdentityOf decodes the identity of the publishing session from the options of e. It returns false if e is nil or carries
 // none.
-func authorOf(e *cluster.Event) (author, bool) {
-	if e == nil || len(e.Options.Raw) < authorSize {
-		return author{}, false
+func publisherIdentityOf(e *cluster.Event) (publisherIdentity, bool) {
+	if e == nil || len(e.Options.Raw) < publisherIdentitySize {
+		return publisherIdentity{}, false
 	}
-	text, _ := e.Options.Str(authorOption)
+	text, _ := e.Options.Str(publisherIdentityOption)
 	raw, err := base64.StdEncoding.DecodeString(text)
-	if err != nil || len(raw) < authorSize {
-		return author{}, false
+	if err != nil || len(raw) < publisherIdentitySize {
+		return publisherIdentity{}, false
 	}
 	number := func(i int) uint64 { return binary.BigEndian.Uint64(raw[8*i:]) }
-	by := author{session: wamp.ID(number(0)), joined: number(1), client: number(2), testament: number(3), late: raw[authorSize-1]&1 != 0}
-	if len(raw) >= authorSize+instanceSize {
-		by.instance = binary.BigEndian.Uint64(raw[authorSize:])
+	by := publisherIdentity{session: wamp.ID(number(0)), joinedAt: number(1), authIDHash: number(2), testamentHash: number(3), publishedByRouter: raw[publisherIdentitySize-1]&1 != 0}
+	if len(raw) >= publisherIdentitySize+instanceHashSize {
+		by.instanceHash = binary.BigEndian.Uint64(raw[publisherIdentitySize:])
 	}
 	return by, true
 }

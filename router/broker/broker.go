@@ -53,28 +53,28 @@ type Broker struct {
 	patternCount atomic.Int32
 	byPattern    map[topicName]*topic
 
-	// watched holds the topics and the callback that were passed to Watch, or nil.
-	watched       atomic.Pointer[watched]
-	exporter      atomic.Pointer[func(*cluster.Event)] // receives events for webhooks; see SetExport
-	evict         func(Eviction)                       // ends HTTP event streams; see OnEviction
-	retained      retained
-	losses        retainedLosses
-	history       atomic.Pointer[history]
-	historyIDs    atomic.Pointer[historyIDs]
-	memory        *budget.Budget // the budget for retained events and the history
-	clock         clock
-	journal       journal
-	pins          pins
-	readPermits   readSemaphore
-	droppedEvents dropLog
-	departures    departures
-	successors    successors
-	counts        counts
-	log           *slog.Logger
-	logLimits     [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
+	// topicWatch holds the topics and the callback that were passed to Watch, or nil.
+	topicWatch       atomic.Pointer[topicWatch]
+	exporter         atomic.Pointer[func(*cluster.Event)] // receives events for webhooks; see SetExport
+	evict            func(Eviction)                       // ends HTTP event streams; see OnEviction
+	retained         retained
+	retainedLosses   retainedLosses
+	history          atomic.Pointer[history]
+	historyIDs       atomic.Pointer[historyIDs]
+	memory           *budget.Budget // the budget for retained events and the history
+	clock            clock
+	sequencer        sequencer
+	replays          historyReplays
+	readPermits      readSemaphore
+	droppedEvents    dropLog
+	peerTracker      peerTracker
+	recentPublishers recentPublishers
+	counts           counts
+	log              *slog.Logger
+	logLimits        [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
 
 	malformedLogLimit loglimit.Limit // rate limit for logging invalid PUBLISH options
-	optionNotes       loglimit.Once
+	optionWarnings    loglimit.Once
 
 	// hadPublisher is true once a local session has published or added a testament. Only then can a new history rule lack
 	// earlier events from this router, so that the other routers must be notified; see newrules.go.
@@ -89,16 +89,16 @@ func New(c Config) *Broker {
 	}
 	b.memory = b.limits.Store.join(b)
 	b.retained.init(b.limits, b.noteLoss, b.memory)
-	b.journal.origin = rand.Uint32() | 1
-	b.journal.began = time.Now()
-	b.pins.changed.L = &b.pins.mu
+	b.sequencer.ownRouterID = rand.Uint32() | 1
+	b.sequencer.began = time.Now()
+	b.replays.changed.L = &b.replays.mu
 	b.readPermits = newReadSemaphore()
 	b.SetHistory(nil)
 	return b
 }
 
-// watched holds the arguments of Broker.Watch: a set of topics, and the function to call for each event on them.
-type watched struct {
+// topicWatch holds the arguments of Broker.Watch: a set of topics, and the function to call for each event on them.
+type topicWatch struct {
 	topics map[string]bool
 	call   func()
 }
@@ -107,10 +107,10 @@ type watched struct {
 // on this router. The callback must return quickly. Watch replaces the topics of an earlier Watch.
 func (b *Broker) Watch(topics map[string]bool, call func()) {
 	if len(topics) == 0 {
-		b.watched.Store(nil)
+		b.topicWatch.Store(nil)
 		return
 	}
-	b.watched.Store(&watched{topics, call})
+	b.topicWatch.Store(&topicWatch{topics, call})
 }
 
 // Client is the broker's state of one session: its subscriptions, publications and testaments. Only the goroutine that reads
@@ -129,10 +129,10 @@ type Client struct {
 
 	testaments    atomic.Pointer[testaments] // nil until the session adds a testament
 	hasTestaments atomic.Bool                // lets other goroutines check whether testaments exist
-	// retainedEarly counts the session's retained events on topics where it has no testament yet. Only the first few
-	// (earlyRetained) are tagged with the session's identity, in case a testament follows.
-	retainedEarly uint8
-	joined        uint64 // when the session joined, in Unix microseconds
+	// retainedWithoutTestament counts the session's retained events on topics where it has no testament yet. Only the first few
+	// (maxTaggedWithoutTestament) are tagged with the session's identity, in case a testament follows.
+	retainedWithoutTestament uint8
+	joinedAt                 uint64 // when the session joined, in Unix microseconds
 
 	// mu guards the session's subscriptions. It is held across Realm.Subscribe and Realm.Unsubscribe, so that the cluster
 	// receives one session's changes in order.
@@ -142,12 +142,12 @@ type Client struct {
 	// uris charges the subscriptions' URIs to the memory budget. It is nil before the first subscription.
 	uris *budget.URIs
 
-	late lateAnswers
+	subscribedQueue subscribedQueue
 }
 
 // Join returns the broker's state of a new session.
 func (b *Broker) Join(s *session.Session) *Client {
-	return &Client{broker: b, session: s, joined: uint64(time.Now().UnixMicro())}
+	return &Client{broker: b, session: s, joinedAt: uint64(time.Now().UnixMicro())}
 }
 
 // Forget drops the client's references to its last PUBLISH message, so that the memory can be freed.
@@ -179,7 +179,7 @@ func (c *Client) Leave() {
 // before its next event; otherwise nil.
 func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	switch e.Topic {
-	case summaryTopic:
+	case historySummaryTopic:
 		b.handleAnnouncement(e.Options)
 		return nil
 	case evictionTopic:
@@ -192,7 +192,7 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	}
 	o.remote = true
 	var pressure backpressure
-	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingState(e, &o, nil) }) && o.recorded {
+	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingNewerRetained(e, &o, nil) }) && o.inHistory {
 		// Add the event to the history although a newer session has made it obsolete. Otherwise it would appear to be
 		// missing from its router's sequence of events.
 		b.record(e, 0)

@@ -20,12 +20,12 @@ const (
 // connection ends.
 func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 	s.mu.Lock() // blocks until the answer to SUBSCRIBE has been written completely
-	from := s.follower.at
+	from := s.resumeState.position
 	s.mu.Unlock()
 	b.awaitHistory(ctx, s.match, s.uri, from)
-	pinned := b.pinAt(s.match, s.uri, from)
-	defer b.unpin(pinned)
-	for state := replayBehind; state != replayLive && b.awaitRoom(ctx, s, pinned); {
+	pinned := b.registerReplay(s.match, s.uri, from)
+	defer b.unregisterReplay(pinned)
+	for state := replayBehind; state != replayLive && b.awaitSendBuffer(ctx, s, pinned); {
 		b.readPermits.acquire()
 		state = b.sendPage(ctx, s, pinned)
 		// Send the last few events without releasing the semaphore for history readers. During another wait for it, too many
@@ -39,41 +39,41 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 
 // awaitSendBuffer waits while the send buffer of s is full, and marks its replay of the history as paused meanwhile. It
 // returns false if the replay must stop, because ctx or the session has ended.
-func (b *Broker) awaitRoom(ctx context.Context, s *subscription, pinned *pin) bool {
+func (b *Broker) awaitSendBuffer(ctx context.Context, s *subscription, pinned *historyReplay) bool {
 	to := s.client.session
 	if !to.ClientIsSlow() {
 		return ctx.Err() == nil && to.Open()
 	}
-	b.changePins(func() { pinned.paused = true })
-	defer b.changePins(func() { pinned.paused = false })
+	b.updateReplays(func() { pinned.paused = true })
+	defer b.updateReplays(func() { pinned.paused = false })
 	return to.WaitRoom(ctx) == nil
 }
 
 // sendPage sends the next page of the history to s, or as much as fits into its send buffer. Only the last page is sent with
 // sequencer.mu held, so that no new event is missed between that page and the switch to live events.
-func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *pin) replayState {
-	f := s.follower
+func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *historyReplay) replayState {
+	f := s.resumeState
 	to := s.client.session
 	sentBytes := 0
-	b.journal.mu.Lock()
-	p := b.pageAfter(s.match, s.uri, f.at)
-	last := !p.more && (areSmall(p.events) || p.rewound)
+	b.sequencer.mu.Lock()
+	p := b.pageAfter(s.match, s.uri, f.position)
+	last := !p.more && (maySendUnderLock(p.events) || p.mayRepeatEvents)
 	if last {
-		defer b.journal.mu.Unlock()
+		defer b.sequencer.mu.Unlock()
 	} else {
-		b.journal.mu.Unlock()
+		b.sequencer.mu.Unlock()
 	}
-	p = b.readableBy(to, p, s.answer.Load())
+	p = b.readableBy(to, p, s.authorizerAnswer.Load())
 	b.beginPage(s, p)
 	for _, e := range p.events {
 		sentBytes += eventSize(e)
 		if !b.sendStored(ctx, s, e) || to.Congested() {
-			b.movePin(pinned, f.at, sentBytes)
+			b.advanceReplay(pinned, f.position, sentBytes)
 			return replayBehind
 		}
 	}
-	f.at = p.end
-	b.movePin(pinned, f.at, sentBytes)
+	f.position = p.end
+	b.advanceReplay(pinned, f.position, sentBytes)
 	switch {
 	case p.more:
 		return replayBehind
@@ -83,36 +83,36 @@ func (b *Broker) sendPage(ctx context.Context, s *subscription, pinned *pin) rep
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f.live = true
-	f.caughtUp = p.end.Time
+	f.caughtUpAt = p.end.Time
 	return replayLive
 }
 
 // beginPage sets the history position of s to the start of p, and sends a gap notice if events before p may be missing.
-func (b *Broker) beginPage(s *subscription, p page) {
+func (b *Broker) beginPage(s *subscription, p historyPage) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.follower
-	from := f.at
-	f.at = p.start
-	if f.covered && !b.history.Load().covers(s.match, s.uri) {
-		f.covered = false
-		f.gap = true
+	f := s.resumeState
+	from := f.position
+	f.position = p.start
+	if f.coveredByOneRule && !b.history.Load().covers(s.match, s.uri) {
+		f.coveredByOneRule = false
+		f.missedEvents = true
 	}
-	if (p.gap || f.gap) && !s.ended {
-		f.gap = false
+	if (p.gap || f.missedEvents) && !s.ended {
+		f.missedEvents = false
 		b.notifySkip(s, from)
 	}
 }
 
 // sendStored sends one event of the history to s, and advances its position. It returns false if ctx has ended.
 func (b *Broker) sendStored(ctx context.Context, s *subscription, e *cluster.Event) bool {
-	f := s.follower
-	f.sending.Lock()
-	defer f.sending.Unlock()
+	f := s.resumeState
+	f.sendMu.Lock()
+	defer f.sendMu.Unlock()
 	if ctx.Err() != nil {
 		return false
 	}
-	f.at = f.at.With(e.Origin, sequenceOf(e))
-	b.sendToFollower(s, e, s.detailsWithPosition(e))
+	f.position = f.position.With(e.Origin, sequenceOf(e))
+	b.sendToResumable(s, e, s.detailsWithPosition(e))
 	return true
 }

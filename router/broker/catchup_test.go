@@ -55,7 +55,7 @@ func deliveryWouldWait(b *Broker) bool {
 		sync.Locker
 		TryLock() bool
 	}
-	locks := []tryLocker{&b.retained.mu, &b.journal.mu, &b.history.Load().mu}
+	locks := []tryLocker{&b.retained.mu, &b.sequencer.mu, &b.history.Load().mu}
 	for _, topic := range b.find("h.t", nil) {
 		for _, s := range topic.list() {
 			locks = append(locks, &s.mu)

@@ -14,9 +14,9 @@ import (
 // defersConversion reports whether the subscriber's session converts a large event on its own goroutine
 // (session/deferred.go). That happens only if the current goroutine must not be delayed, because it may be reading the link
 // from another router, or holds the lock that orders history events.
-func (d *delivery) defers(to *session.Session) bool {
+func (d *delivery) defersConversion(to *session.Session) bool {
 	e := d.event
-	return (e.Via.MayBeLinkReader() || d.after != nil) && to.DefersConversion(e.Via, e.Details, e.Payload)
+	return (e.Via.MayBeLinkReader() || d.positionAfter != nil) && to.DefersConversion(e.Via, e.Details, e.Payload)
 }
 
 // writeDeferred queues the event with the subscriber's session, which converts and sends it later. If that fails, a
@@ -27,31 +27,31 @@ func (d *delivery) writeDeferred(s *subscription) {
 	to := s.client.session
 	topic := strings.Clone(e.Topic)
 	format := to.Format()
-	if len(e.Details.Raw) > backlog.LinkWork {
+	if len(e.Details.Raw) > backlog.MaxLinkEncodeBytes {
 		format = e.Details.Format
 	}
-	details := extend(e.Details, format, nil, func(w *wamp.DictWriter) {
-		if d.after != nil {
-			w.Str(cursor.Key, s.follower.at.String())
+	details := extendDict(e.Details, format, nil, func(w *wamp.DictWriter) {
+		if d.positionAfter != nil {
+			w.Str(cursor.Key, s.resumeState.position.String())
 		}
 		if s.match != wamp.Exact {
 			w.Str("topic", topic)
 		}
 	})
 	var gap *wamp.Message
-	if d.after != nil {
-		gap = s.notice(cursor.Gap, false)
+	if d.positionAfter != nil {
+		gap = s.notice(cursor.GapNotice, false)
 	}
 	done := func(err error) *wamp.Message {
 		if err != nil {
-			b.undelivered(reasonOf(err), topic, to, err)
+			b.recordUndelivered(reasonOf(err), topic, to, err)
 			return gap
 		}
 		b.counts.delivered.Add(1)
 		return nil
 	}
 	m := wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: details}
-	if err := to.Defer(e.Via, contract.Deferred{Message: m, Shared: d.sharedFor(to), Done: done}); err != nil {
+	if err := to.Defer(e.Via, contract.Deferred{Message: m, Shared: d.sharedPayloadFor(to), Done: done}); err != nil {
 		done(err)
 	}
 }
@@ -65,7 +65,7 @@ type conversion struct {
 
 // sharedPayloadFor returns a copy of the event's payload that the given session shares with all sessions of the same
 // serialization and size limit. It is converted once, by the first session that needs it.
-func (d *delivery) sharedFor(to *session.Session) *contract.SharedPayload {
+func (d *delivery) sharedPayloadFor(to *session.Session) *contract.SharedPayload {
 	key := conversion{to.Format(), to.SendLimit()}
 	if d.shared == nil {
 		d.shared = map[conversion]*contract.SharedPayload{}

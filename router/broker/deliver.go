@@ -23,10 +23,10 @@ type delivery struct {
 	except    *Client // the publisher, when it is excluded from its own event
 	publisher *Client // nil if the publisher is connected to another router
 	broker    *Broker
-	// recorded is true if the event is stored in the event history. Resumable subscriptions then receive it in a separate
+	// inHistory is true if the event is stored in the event history. Resumable subscriptions then receive it in a separate
 	// delivery, with their position in the history.
-	recorded bool
-	after    *cursor.Position
+	inHistory     bool
+	positionAfter *cursor.Position
 
 	encoded [wamp.CBOR + 1]encodedEvent
 	m       wamp.Message // the EVENT to send, filled in for each subscriber's serialization
@@ -49,15 +49,15 @@ type delivery struct {
 
 // encodedEvent caches an event's payload, details and EVENT message in one serialization.
 type encodedEvent struct {
-	tried   bool
-	limit   int // the size limit that aborted the conversion, or 0
-	err     error
-	payload wamp.Payload
-	details wamp.Dict
+	conversionTried bool
+	limit           int // the size limit that aborted the conversion, or 0
+	err             error
+	payload         wamp.Payload
+	details         wamp.Dict
 	// detailsWithTopic holds the EVENT.Details for subscribers to patterns, which include the key "topic".
-	topic  wamp.Dict
-	buffer []byte // reusable storage for detailsWithTopic
-	frame  []byte // the EVENT for the current subscription; empty when it is not encoded yet
+	detailsWithTopic wamp.Dict
+	buffer           []byte // reusable storage for detailsWithTopic
+	frame            []byte // the EVENT for the current subscription; empty when it is not encoded yet
 	// frameCheck caches whether Autobahn|Python can read frame. It is reset whenever frame is encoded.
 	frameCheck contract.ReadabilityCheck
 	// detailsWithPosition caches the EVENT details that tell a subscriber where in the history to resume, namely at
@@ -83,12 +83,12 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 	if len(topics) == 0 {
 		return backpressure{}
 	}
-	if size := e.Payload.Size(); size >= semaphore.Large {
+	if size := e.Payload.Size(); size >= semaphore.LargeMessageSize {
 		defer largeDeliveries.Take(size)()
 	}
 	d := deliveries.Get().(*delivery)
-	d.event, d.audience, d.except, d.publisher, d.broker = e, o.audience, except, o.from, b
-	d.recorded, d.after = o.recorded, o.after
+	d.event, d.audience, d.except, d.publisher, d.broker = e, o.audience, except, o.localPublisher, b
+	d.inHistory, d.positionAfter = o.inHistory, o.positionAfter
 	d.large = e.Via.TooMuchWork(e.Payload.Size() + len(e.Details.Raw))
 	d.m.Type = wamp.Event
 	d.m.Publication = e.Publication
@@ -115,7 +115,7 @@ func (d *delivery) release() {
 	d.work = 0
 	d.backpressure = backpressure{}
 	for f := range d.encoded {
-		if s := &d.encoded[f]; s.tried {
+		if s := &d.encoded[f]; s.conversionTried {
 			*s = encodedEvent{frame: reuse(s.frame), buffer: reuse(s.buffer)}
 		}
 	}
@@ -148,8 +148,8 @@ func (d *delivery) sendToTopic(t *topic) {
 		if s.client == d.except || !d.audience.admits(s.client.session) || t.match != wamp.Exact && !d.mayReceive(s) {
 			continue
 		}
-		if d.after != nil {
-			d.writeToFollower(s)
+		if d.positionAfter != nil {
+			d.writeToResumable(s)
 			continue
 		}
 		d.write(s, t.match != wamp.Exact, len(subscribers) > 1 && s.id == t.id)
@@ -160,7 +160,7 @@ func (d *delivery) sendToTopic(t *topic) {
 // subscribers may share the subscription id, so the encoded EVENT is cached for them.
 func (d *delivery) write(s *subscription, pattern, several bool) {
 	to := s.client.session
-	deferred := d.large && d.defers(to)
+	deferred := d.large && d.defersConversion(to)
 	var encoded *encodedEvent
 	var err error
 	if !deferred {
@@ -169,55 +169,55 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	}
 	d.m.ID = s.id
 	s.mu.Lock()
-	if !s.ready {
-		d.answerIfOverdue(s)
+	if !s.subscribedSent {
+		d.sendSubscribedIfQueueFull(s)
 	}
 	switch {
 	case s.ended || !pattern && !s.permitted():
 		s.mu.Unlock()
 		return
-	case d.recorded && s.follower != nil:
+	case d.inHistory && s.resumeState != nil:
 		s.mu.Unlock()
-		d.checkRoom(s)
+		d.recordBackpressure(s)
 		return
-	case !s.ready:
-		d.keepEarly(s)
+	case !s.subscribedSent:
+		d.queueUntilSubscribed(s)
 		s.mu.Unlock()
 		return
 	case deferred:
 		d.writeDeferred(s)
 		s.mu.Unlock()
-		d.checkRoom(s)
+		d.recordBackpressure(s)
 		return
 	case err != nil:
 	case several:
 		if len(encoded.frame) == 0 {
-			d.fill(encoded, pattern)
+			d.fillMessage(encoded, pattern)
 			encoded.frame = wamp.Append(encoded.frame, to.Format(), &d.m)
 			encoded.frameCheck = contract.ReadabilityCheck{}
 		}
 		err = to.SendSharedEvent(d.event.Via, encoded.frame, &encoded.frameCheck)
 	default:
-		d.fill(encoded, pattern)
+		d.fillMessage(encoded, pattern)
 		err = to.SendVia(d.event.Via, &d.m)
 	}
 	s.mu.Unlock()
 	if err != nil {
-		d.broker.undelivered(reasonOf(err), d.event.Topic, to, err)
+		d.broker.recordUndelivered(reasonOf(err), d.event.Topic, to, err)
 		return
 	}
 	d.delivered++
-	d.checkRoom(s)
+	d.recordBackpressure(s)
 }
 
-// checkRoom records in d.backpressure whether the send buffer of s is full, in which case the publisher may have to wait.
-func (d *delivery) checkRoom(s *subscription) {
+// recordBackpressure records in d.backpressure whether the send buffer of s is full, in which case the publisher may have to wait.
+func (d *delivery) recordBackpressure(s *subscription) {
 	if s.client.session.Congested() {
 		d.backpressure.slow = s
 	} else {
 		d.backpressure.keptUp = true
 		s.throttle.Reset()
-		s.allowance.Renew()
+		s.burstAllowance.Renew()
 	}
 }
 
@@ -226,10 +226,10 @@ func (d *delivery) checkRoom(s *subscription) {
 func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	f := to.Format()
 	s := &d.encoded[f]
-	if s.tried && (s.limit == 0 || to.SendLimit() <= s.limit) {
+	if s.conversionTried && (s.limit == 0 || to.SendLimit() <= s.limit) {
 		return s
 	}
-	s.tried = true
+	s.conversionTried = true
 	s.limit = 0
 	if e := d.event; e.Payload.Format == f && e.Details.Raw == nil { // the usual case: nothing to convert, so no size limit applies here
 		s.payload = e.Payload
@@ -249,20 +249,20 @@ func (d *delivery) encodedFor(to *session.Session) *encodedEvent {
 	return s
 }
 
-func (d *delivery) fill(s *encodedEvent, pattern bool) {
+func (d *delivery) fillMessage(s *encodedEvent, pattern bool) {
 	d.m.Payload, d.m.Dict = s.payload, s.details
 	if !pattern {
 		return
 	}
-	if s.topic.Raw == nil {
-		s.topic = extend(s.details, s.payload.Format, s.buffer, func(w *wamp.DictWriter) { w.Str("topic", d.event.Topic) })
-		s.buffer = s.topic.Raw
+	if s.detailsWithTopic.Raw == nil {
+		s.detailsWithTopic = extendDict(s.details, s.payload.Format, s.buffer, func(w *wamp.DictWriter) { w.Str("topic", d.event.Topic) })
+		s.buffer = s.detailsWithTopic.Raw
 	}
-	d.m.Dict = s.topic
+	d.m.Dict = s.detailsWithTopic
 }
 
-// extend returns a copy of details in format f, plus the entries that add writes. It reuses buffer, which may be nil.
-func extend(details wamp.Dict, f wamp.Format, buffer []byte, add func(*wamp.DictWriter)) wamp.Dict {
+// extendDict returns a copy of details in format f, plus the entries that add writes. It reuses buffer, which may be nil.
+func extendDict(details wamp.Dict, f wamp.Format, buffer []byte, add func(*wamp.DictWriter)) wamp.Dict {
 	w := wamp.StartDict(f, buffer[:0])
 	for key, value := range details.All() {
 		w.Value(key, value)

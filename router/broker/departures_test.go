@@ -58,8 +58,8 @@ func TestLeavingCausesAGapNoticeOnlyIfEventsAreMissing(t *testing.T) {
 		c.setLinks(false, next, b)
 		pass(time.Minute)
 		f.want("gap")
-		if b.MembersChanged(); len(b.departures.peers) != 1 {
-			a.t.Errorf("members that have left are remembered: %v", b.departures.peers)
+		if b.MembersChanged(); len(b.peerTracker.peers) != 1 {
+			a.t.Errorf("members that have left are remembered: %v", b.peerTracker.peers)
 		}
 	})
 }
@@ -70,7 +70,7 @@ func TestShortSplitCausesNoGapNotice(t *testing.T) {
 		pass(time.Hour)
 		a.setLinks(false, b, c)
 		a.emit(2)
-		pass(returnWait - time.Second)
+		pass(peerAbsenceTimeout - time.Second)
 		a.setLinks(true, b, c)
 		startReplica(a.t, "d1", 10, a, b, c)
 		pass(time.Minute)

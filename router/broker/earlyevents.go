@@ -13,51 +13,51 @@ import (
 // may have been published because of this subscription.
 
 const (
-	maxEarlyEvents = 1000    // maximum number of events queued before SUBSCRIBED, per subscription
-	maxEarlyBytes  = 4 << 20 // maximum total size of the events queued before SUBSCRIBED
+	maxEventsBeforeSubscribed = 1000    // maximum number of events queued before SUBSCRIBED, per subscription
+	maxBytesBeforeSubscribed  = 4 << 20 // maximum total size of the events queued before SUBSCRIBED
 )
 
-// errEarly is logged for an event that is dropped because the queue of events before SUBSCRIBED is full.
-var errEarly = errors.New("too many events arrived before SUBSCRIBED")
+// errQueueFullBeforeSubscribed is logged for an event that is dropped because the queue of events before SUBSCRIBED is full.
+var errQueueFullBeforeSubscribed = errors.New("too many events arrived before SUBSCRIBED")
 
-// earlyEvents queues the events that arrive for a subscription before its SUBSCRIBED is sent. subscription.mu guards it.
-type earlyEvents struct {
+// eventsBeforeSubscribed queues the events that arrive for a subscription before its SUBSCRIBED is sent. subscription.mu guards it.
+type eventsBeforeSubscribed struct {
 	events []*cluster.Event
 	bytes  int
 }
 
 // hasRoom reports whether an event of size bytes still fits into the queue.
-func (q *earlyEvents) hasRoom(size int) bool {
-	return len(q.events) < maxEarlyEvents && q.bytes+size <= maxEarlyBytes
+func (q *eventsBeforeSubscribed) hasRoom(size int) bool {
+	return len(q.events) < maxEventsBeforeSubscribed && q.bytes+size <= maxBytesBeforeSubscribed
 }
 
-// answerIfOverdue sends SUBSCRIBED at once if the event would overflow the queue of events that wait for it, and the cluster
+// sendSubscribedIfQueueFull sends SUBSCRIBED at once if the event would overflow the queue of events that wait for it, and the cluster
 // has already confirmed s. The event would otherwise be lost only because the retained events for s are still being
 // prepared. Called with s.mu held.
-func (d *delivery) answerIfOverdue(s *subscription) {
-	if !s.ready && s.confirmed && !s.beginning && !s.early.hasRoom(eventSize(d.event)) {
+func (d *delivery) sendSubscribedIfQueueFull(s *subscription) {
+	if !s.subscribedSent && s.confirmed && !s.settingUp && !s.queuedEvents.hasRoom(eventSize(d.event)) {
 		d.event.Via.BeforeLongWork()
-		d.broker.answerLocked(nil, s, preparedAnswer{})
+		d.broker.sendSubscribedLocked(nil, s, preparedEvents{})
 	}
 }
 
-// keepEarly queues the event until SUBSCRIBED is sent for s. It returns false if the event is dropped for lack of room.
+// queueUntilSubscribed queues the event until SUBSCRIBED is sent for s. It returns false if the event is dropped for lack of room.
 // Called with s.mu held.
-func (d *delivery) keepEarly(s *subscription) bool {
+func (d *delivery) queueUntilSubscribed(s *subscription) bool {
 	// Skip the client's own event. The client sent the PUBLISH before the SUBSCRIBE, and the router has merely started the
 	// subscription in advance.
-	if s.beginning && s.client == d.publisher {
+	if s.settingUp && s.client == d.publisher {
 		return true
 	}
 	if d.clone == nil {
 		d.clone = cloneEvent(d.event)
 	}
 	size := eventSize(d.clone)
-	if !s.early.hasRoom(size) || s.client.broker.limits.Lasting.Take(size) != nil {
-		d.broker.undelivered(Lost, d.event.Topic, s.client.session, errEarly)
+	if !s.queuedEvents.hasRoom(size) || s.client.broker.limits.Lasting.Take(size) != nil {
+		d.broker.recordUndelivered(Lost, d.event.Topic, s.client.session, errQueueFullBeforeSubscribed)
 		return false
 	}
-	s.early.events, s.early.bytes = append(s.early.events, d.clone), s.early.bytes+size
+	s.queuedEvents.events, s.queuedEvents.bytes = append(s.queuedEvents.events, d.clone), s.queuedEvents.bytes+size
 	return true
 }
 
@@ -72,34 +72,34 @@ func publicationsOf(events []*cluster.Event) map[wamp.ID]bool {
 
 // dropQueuedEvents removes events from the queue that waits for SUBSCRIBED. It removes those for which the function sent
 // returns true, because the subscriber receives them in another way. Called with s.mu held.
-func (s *subscription) dropEarly(sent func(*cluster.Event) bool) {
-	s.early.events = slices.DeleteFunc(s.early.events, func(e *cluster.Event) bool {
+func (s *subscription) dropQueuedEvents(sent func(*cluster.Event) bool) {
+	s.queuedEvents.events = slices.DeleteFunc(s.queuedEvents.events, func(e *cluster.Event) bool {
 		known := sent(e)
 		if known {
 			size := eventSize(e)
-			s.early.bytes -= size
+			s.queuedEvents.bytes -= size
 			s.client.broker.limits.Lasting.Give(size)
 		}
 		return known
 	})
 }
 
-// takeEarly removes and returns the events that were queued before SUBSCRIBED, and releases their memory. Called with s.mu
+// takeQueuedEvents removes and returns the events that were queued before SUBSCRIBED, and releases their memory. Called with s.mu
 // held.
-func (s *subscription) takeEarly() []*cluster.Event {
-	events := s.early.events
-	if s.early.bytes > 0 {
-		s.client.broker.limits.Lasting.Give(s.early.bytes)
+func (s *subscription) takeQueuedEvents() []*cluster.Event {
+	events := s.queuedEvents.events
+	if s.queuedEvents.bytes > 0 {
+		s.client.broker.limits.Lasting.Give(s.queuedEvents.bytes)
 	}
-	s.early = earlyEvents{}
+	s.queuedEvents = eventsBeforeSubscribed{}
 	return events
 }
 
-// writeEarly sends the events that arrived before SUBSCRIBED, in order. An event that is also among the retained events of
+// writeQueuedEvents sends the events that arrived before SUBSCRIBED, in order. An event that is also among the retained events of
 // an answered request is marked as retained. It is still sent in order, so that it does not overtake an older event. Called
 // with s.mu held.
-func (b *Broker) writeEarly(s *subscription, answered []request, prepared preparedAnswer) {
-	early := s.takeEarly()
+func (b *Broker) writeQueuedEvents(s *subscription, answered []subscribeRequest, prepared preparedEvents) {
+	early := s.takeQueuedEvents()
 	unmarked := publicationsOf(early)
 	for _, r := range answered {
 		for _, e := range r.events {
@@ -111,20 +111,20 @@ func (b *Broker) writeEarly(s *subscription, answered []request, prepared prepar
 		if unmarked[e.Publication] {
 			details = func(*wamp.DictWriter) {}
 		}
-		if err := s.write(prepared.convertedOr(e), details); err != nil {
-			b.lostAtStart(s, e, err)
+		if err := s.write(prepared.convertedOrOriginal(e), details); err != nil {
+			b.recordInitialEventLoss(s, e, err)
 			continue
 		}
 		b.counts.delivered.Add(1)
 	}
 }
 
-// lostAtStart counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If s is resumable, it will
+// recordInitialEventLoss counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If s is resumable, it will
 // be warned of the gap. Called with s.mu held.
-func (b *Broker) lostAtStart(s *subscription, e *cluster.Event, err error) {
-	b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
-	if s.follower != nil {
-		s.follower.gap = true
+func (b *Broker) recordInitialEventLoss(s *subscription, e *cluster.Event, err error) {
+	b.recordUndelivered(reasonOf(err), e.Topic, s.client.session, err)
+	if s.resumeState != nil {
+		s.resumeState.missedEvents = true
 	}
 }
 
@@ -136,7 +136,7 @@ func (s *subscription) write(e *cluster.Event, details func(*wamp.DictWriter)) e
 
 // details returns EVENT.Details for the subscriber, with the entries that add writes.
 func (s *subscription) details(e *cluster.Event, add func(*wamp.DictWriter)) wamp.Dict {
-	return extend(e.Details, s.client.session.Format(), nil, func(w *wamp.DictWriter) {
+	return extendDict(e.Details, s.client.session.Format(), nil, func(w *wamp.DictWriter) {
 		add(w)
 		if s.match != wamp.Exact {
 			w.Str("topic", e.Topic)

@@ -14,41 +14,41 @@ import (
 // resumeState is the state of a subscription that receives a history position with each event, so that its client can resume
 // later. A subscription that resumes first replays the history, and gets live events once it has caught up. subscription.mu
 // guards it.
-type follower struct {
-	// at is the history position after the last event or notice that was sent. From SUBSCRIBED until the subscriber has
+type resumeState struct {
+	// position is the history position after the last event or notice that was sent. From SUBSCRIBED until the subscriber has
 	// caught up, only the goroutine that replays the history may use it.
-	at cursor.Position
+	position cursor.Position
 	// sendMu is held instead of subscription.mu while an event is replayed from the history. It is also held to cancel the
 	// replay, so that no event follows UNSUBSCRIBED. It is locked after subscription.mu.
-	sending sync.Mutex
+	sendMu sync.Mutex
 
-	live bool
-	gap  bool               // true if events were missed before SUBSCRIBED, so a gap notice is due
-	stop context.CancelFunc // cancels the replay of the history
-	// covered is true if one history rule covered all topics of the subscription when it last read the history.
-	covered bool
-	// caughtUp is the time at which the replay of the history ended, in Unix microseconds. It is 0 if the subscriber did not
+	live         bool
+	missedEvents bool               // true if events were missed before SUBSCRIBED, so a gap notice is due
+	stop         context.CancelFunc // cancels the replay of the history
+	// coveredByOneRule is true if one history rule covered all topics of the subscription when it last read the history.
+	coveredByOneRule bool
+	// caughtUpAt is the time at which the replay of the history ended, in Unix microseconds. It is 0 if the subscriber did not
 	// resume from an earlier position.
-	caughtUp uint64
+	caughtUpAt uint64
 }
 
 // makeResumable sets up s to receive history positions, and to resume from the position in r, if there is one. It does
 // nothing if the topic has no history. Called with sequencer.mu and s.mu held, before SUBSCRIBED.
-func (b *Broker) follow(s *subscription, r *request) {
+func (b *Broker) makeResumable(s *subscription, r *subscribeRequest) {
 	h := b.history.Load()
 	dropped, since := h.bounds(s.match, s.uri)
-	if since == 0 || s.ready || s.follower != nil {
+	if since == 0 || s.subscribedSent || s.resumeState != nil {
 		return
 	}
-	b.journal.hadResumable = true
-	if r.after == nil {
-		s.follower = &follower{at: b.currentPosition(), live: true}
+	b.sequencer.hadResumable = true
+	if r.resumeAfter == nil {
+		s.resumeState = &resumeState{position: b.currentPosition(), live: true}
 		return
 	}
 	covered := h.covers(s.match, s.uri)
-	s.follower = &follower{at: *r.after, gap: r.after.Issuer != 0 && !covered, covered: covered}
-	s.dropEarly(func(e *cluster.Event) bool { return sequenceOf(e) != 0 })
-	missing := dropped.Union(b.journal.lost)
+	s.resumeState = &resumeState{position: *r.resumeAfter, missedEvents: r.resumeAfter.Issuer != 0 && !covered, coveredByOneRule: covered}
+	s.dropQueuedEvents(func(e *cluster.Event) bool { return sequenceOf(e) != 0 })
+	missing := dropped.Union(b.sequencer.lostUpTo)
 	r.inHistory = func(e *cluster.Event) bool {
 		origin, sequenced := e.Options.Uint(originOption)
 		at := e.Stamp
@@ -57,7 +57,7 @@ func (b *Broker) follow(s *subscription, r *request) {
 		if sequenced && origin == 0 {
 			at, _ = e.Options.Uint(previousOption)
 		}
-		inGap := r.after.Of(uint32(origin)) < at && at <= missing.Of(uint32(origin))
+		inGap := r.resumeAfter.Of(uint32(origin)) < at && at <= missing.Of(uint32(origin))
 		return h.storesTopic(e.Topic) && !inGap
 	}
 }
@@ -65,11 +65,11 @@ func (b *Broker) follow(s *subscription, r *request) {
 // resume starts the goroutine that replays the history, if s resumes from a position. Called directly after SUBSCRIBED, with
 // s.mu held.
 func (b *Broker) resume(s *subscription) {
-	f := s.follower
+	f := s.resumeState
 	if f == nil || f.live || f.stop != nil {
 		return
 	}
-	s.notify(cursor.Start)
+	s.notify(cursor.StartNotice)
 	ctx, stop := context.WithCancel(s.client.session.Context())
 	f.stop = stop
 	go func() {
@@ -81,45 +81,45 @@ func (b *Broker) resume(s *subscription) {
 // sendFirstPosition sends the initial history position to a new resumable subscription that has no history to replay. The
 // position follows the events that were queued before SUBSCRIBED. Called with s.mu held.
 func (s *subscription) sendFirstPosition() {
-	switch f := s.follower; {
+	switch f := s.resumeState; {
 	case f == nil || !f.live:
-	case f.gap:
-		s.notify(cursor.Gap)
+	case f.missedEvents:
+		s.notify(cursor.GapNotice)
 	default:
-		s.notify(cursor.Start)
+		s.notify(cursor.StartNotice)
 	}
 }
 
-// deliverToFollowers sends a new event of the history to the resumable subscriptions, which receive a history position with
+// deliverToResumable sends a new event of the history to the resumable subscriptions, which receive a history position with
 // each event. Called with sequencer.mu held.
-func (b *Broker) deliverToFollowers(e *cluster.Event) {
-	if !b.journal.hadResumable {
+func (b *Broker) deliverToResumable(e *cluster.Event) {
+	if !b.sequencer.hadResumable {
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
 	if err != nil {
 		return
 	}
-	o.after = new(b.currentPosition())
+	o.positionAfter = new(b.currentPosition())
 	b.deliver(e, &o, nil)
 }
 
-// writeToFollower sends the event with its history position to s, if s is resumable, has caught up with the history, and has
+// writeToResumable sends the event with its history position to s, if s is resumable, has caught up with the history, and has
 // not received the event yet.
-func (d *delivery) writeToFollower(s *subscription) {
+func (d *delivery) writeToResumable(s *subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f, e := s.follower, *d.event
-	if f == nil || !f.live || s.ended || s.match == wamp.Exact && !s.permitted() || e.Origin != 0 && e.Stamp <= f.at.Of(e.Origin) {
+	f, e := s.resumeState, *d.event
+	if f == nil || !f.live || s.ended || s.match == wamp.Exact && !s.permitted() || e.Origin != 0 && e.Stamp <= f.position.Of(e.Origin) {
 		return
 	}
-	d.answerIfOverdue(s)
-	f.at = d.after.Union(f.at)
-	if !s.ready {
-		f.gap = !d.keepEarly(s) || f.gap
+	d.sendSubscribedIfQueueFull(s)
+	f.position = d.positionAfter.Union(f.position)
+	if !s.subscribedSent {
+		f.missedEvents = !d.queueUntilSubscribed(s) || f.missedEvents
 		return
 	}
-	if d.large && d.defers(s.client.session) {
+	if d.large && d.defersConversion(s.client.session) {
 		d.writeDeferred(s)
 		return
 	}
@@ -127,31 +127,31 @@ func (d *delivery) writeToFollower(s *subscription) {
 	if in.err == nil {
 		e.Payload = in.payload
 	}
-	if in.detailsWithPosition.Raw == nil || in.position != f.at {
-		in.position = f.at
+	if in.detailsWithPosition.Raw == nil || in.position != f.position {
+		in.position = f.position
 		in.detailsWithPosition = s.detailsWithPosition(&e)
 	}
-	d.broker.sendToFollower(s, &e, in.detailsWithPosition)
+	d.broker.sendToResumable(s, &e, in.detailsWithPosition)
 }
 
 // detailsWithPosition returns the EVENT.Details of e with the subscriber's current history position added. Called with s.mu
 // or resumeState.sendMu held.
 func (s *subscription) detailsWithPosition(e *cluster.Event) wamp.Dict {
-	return s.details(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.follower.at.String()) })
+	return s.details(e, func(w *wamp.DictWriter) { w.Str(cursor.Key, s.resumeState.position.String()) })
 }
 
-// sendToFollower sends e to the resumable subscription s. If that fails, it notifies s of the gap instead. Called with s.mu
+// sendToResumable sends e to the resumable subscription s. If that fails, it notifies s of the gap instead. Called with s.mu
 // or resumeState.sendMu held.
-func (b *Broker) sendToFollower(s *subscription, e *cluster.Event, details wamp.Dict) {
+func (b *Broker) sendToResumable(s *subscription, e *cluster.Event, details wamp.Dict) {
 	if err := s.send(e, details); err != nil {
-		b.undelivered(reasonOf(err), e.Topic, s.client.session, err)
-		s.notify(cursor.Gap)
+		b.recordUndelivered(reasonOf(err), e.Topic, s.client.session, err)
+		s.notify(cursor.GapNotice)
 		return
 	}
 	b.counts.delivered.Add(1)
 }
 
-// notify sends the subscriber a notice with its current history position. kind is cursor.Start or cursor.Gap. Called with
+// notify sends the subscriber a notice with its current history position. kind is cursor.StartNotice or cursor.GapNotice. Called with
 // s.mu or resumeState.sendMu held.
 func (s *subscription) notify(kind string) { s.sendNotice(kind, false) }
 
@@ -169,18 +169,18 @@ func (s *subscription) notice(kind string, lost bool) *wamp.Message {
 	if lost {
 		w.Bool(cursor.LostKey, true)
 	}
-	w.Str(cursor.Key, s.follower.at.String())
+	w.Str(cursor.Key, s.resumeState.position.String())
 	return &wamp.Message{Type: wamp.Event, ID: s.id, Publication: wamp.RandomID(), Dict: w.Dict()}
 }
 
 // reportGaps is called when this router stops waiting for missing history events. It warns each caught-up resumable
 // subscription that may have needed them. Called with sequencer.mu held.
-func (b *Broker) reportGaps() { b.eachLiveFollower(b.reportGap) }
+func (b *Broker) reportGaps() { b.eachCaughtUpSubscription(b.reportGap) }
 
-// eachLiveFollower calls visit, with s.mu held, for each resumable subscription s that has caught up with the history.
+// eachCaughtUpSubscription calls visit, with s.mu held, for each resumable subscription s that has caught up with the history.
 // Called with sequencer.mu held.
-func (b *Broker) eachLiveFollower(visit func(s *subscription)) {
-	if !b.journal.hadResumable {
+func (b *Broker) eachCaughtUpSubscription(visit func(s *subscription)) {
+	if !b.sequencer.hadResumable {
 		return
 	}
 	b.mu.Lock()
@@ -192,7 +192,7 @@ func (b *Broker) eachLiveFollower(visit func(s *subscription)) {
 	for _, t := range topics {
 		for _, s := range t.list() {
 			s.mu.Lock()
-			if s.follower != nil && s.follower.live && !s.ended {
+			if s.resumeState != nil && s.resumeState.live && !s.ended {
 				visit(s)
 			}
 			s.mu.Unlock()
@@ -201,15 +201,15 @@ func (b *Broker) eachLiveFollower(visit func(s *subscription)) {
 }
 
 func (b *Broker) reportGap(s *subscription) {
-	f := s.follower
+	f := s.resumeState
 	dropped, _ := b.history.Load().bounds(s.match, s.uri)
-	missing := dropped.Union(b.journal.lost).Beyond(b.journal.admitted)
-	if f.at.Includes(missing) {
+	missing := dropped.Union(b.sequencer.lostUpTo).Beyond(b.sequencer.acceptedUpTo)
+	if f.position.Includes(missing) {
 		return
 	}
-	from := f.at
-	f.at, f.gap = b.currentPosition().Union(f.at).Union(missing), true
-	if s.ready {
+	from := f.position
+	f.position, f.missedEvents = b.currentPosition().Union(f.position).Union(missing), true
+	if s.subscribedSent {
 		b.notifySkip(s, from)
 	}
 }
@@ -221,12 +221,12 @@ func (c *Client) SendPosition(match wamp.Match, uri string) {
 	if s == nil {
 		return
 	}
-	c.broker.journal.mu.Lock()
-	defer c.broker.journal.mu.Unlock()
+	c.broker.sequencer.mu.Lock()
+	defer c.broker.sequencer.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.follower; f != nil && f.live && s.ready && !s.ended {
-		f.at = c.broker.currentPosition().Union(f.at)
-		s.notify(cursor.Start)
+	if f := s.resumeState; f != nil && f.live && s.subscribedSent && !s.ended {
+		f.position = c.broker.currentPosition().Union(f.position)
+		s.notify(cursor.StartNotice)
 	}
 }

@@ -22,8 +22,8 @@ func TestEachFollowerGetsItsOwnDetails(t *testing.T) {
 			for _, ahead := range []uint64{0, 7, 0} {
 				c := join(t, b, format)
 				c.subscribe(topicURI, map[string]any{"match": match.String(), cursor.Key: ""})
-				f := c.subscriptionTo(match, topicURI).follower
-				f.at = f.at.With(otherOrigin, ahead)
+				f := c.subscriptionTo(match, topicURI).resumeState
+				f.position = f.position.With(otherOrigin, ahead)
 				want[c] = fmt.Sprint(topic, ahead)
 			}
 		}
@@ -69,7 +69,7 @@ func BenchmarkPublishAfterRestarts(b *testing.B) {
 func TestFollowerGetsAGapNoticeForUnsentRetainedEvents(t *testing.T) {
 	b := remembering(HistoryRule{URI: topicURI})
 	join(t, b, wamp.JSON).publish(topicURI, retain)
-	for full, want := range map[bool]string{false: cursor.Start, true: cursor.Gap} {
+	for full, want := range map[bool]string{false: cursor.StartNotice, true: cursor.GapNotice} {
 		c := join(t, b, wamp.JSON)
 		c.conn.SetFull(full)
 		sent := c.subscribe(topicURI, map[string]any{cursor.Key: "", "get_retained": true})

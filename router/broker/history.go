@@ -27,54 +27,54 @@ const defaultHistoryLimit = 1000
 
 // history holds this router's copy of the stored events for one set of HistoryRules. SetHistory replaces it as a whole.
 type history struct {
-	mu     sync.Mutex
-	bytes  int            // bytes that each rule may store
-	memory *budget.Budget // the budget to which the stored events are charged
-	closed bool           // true once SetHistory has replaced this history
-	topics []*topicHistory
+	mu              sync.Mutex
+	maxBytesPerRule int            // bytes that each rule may store
+	memory          *budget.Budget // the budget to which the stored events are charged
+	closed          bool           // true once SetHistory has replaced this history
+	topics          []*topicHistory
 }
 
 // topicHistory holds the stored events of one HistoryRule, the oldest first.
 type topicHistory struct {
-	rule     HistoryRule
-	events   []*cluster.Event
-	byOrigin originIndex
-	lookup   *eventLookup // built on demand to publish testaments; otherwise nil
-	bytes    int
-	full     bool // true if older events were dropped
+	rule      HistoryRule
+	events    []*cluster.Event
+	byOrigin  eventsByRouter
+	lookup    *eventLookup // built on demand to publish testaments; otherwise nil
+	bytes     int
+	truncated bool // true if older events were dropped
 
-	// dropped is the position up to which events are unavailable, because they were dropped or were published before the
+	// droppedUpTo is the position up to which events are unavailable, because they were dropped or were published before the
 	// rule existed.
-	dropped cursor.Position
+	droppedUpTo cursor.Position
 	// since is the time at which the rule took effect, in Unix microseconds. It is the earliest such time among the routers
 	// whose histories were merged into this one.
 	since uint64
 
-	// surplus is the number of oldest events that exceed the rule's limits, and are kept only for readers that are catching
-	// up (replays.go). surplusBytes is their size, which is included in bytes.
-	surplus, surplusBytes int
+	// eventsOverLimit is the number of oldest events that exceed the rule's limits, and are kept only for readers that are catching
+	// up (replays.go). bytesOverLimit is their size, which is included in bytes.
+	eventsOverLimit, bytesOverLimit int
 
-	droppedEvents *dropLog // the broker's record of dropped events
-	pins          *pins    // the broker's list of readers that are catching up
+	droppedEvents *dropLog        // the broker's record of dropped events
+	replays       *historyReplays // the broker's list of readers that are catching up
 }
 
 // SetHistory sets the rules of the event history. Events that no rule covers any more are dropped.
 func (b *Broker) SetHistory(rules []HistoryRule) {
 	defer b.MembersChanged()
 	defer b.makeRoom(nil)
-	b.journal.mu.Lock()
-	defer b.journal.mu.Unlock()
+	b.sequencer.mu.Lock()
+	defer b.sequencer.mu.Unlock()
 	b.historyIDs.Store(newHistoryIDs(b.name, rules))
 	next := &history{memory: b.memory}
 	if len(rules) > 0 {
-		next.bytes = b.limits.HistoryBytes / len(rules)
+		next.maxBytesPerRule = b.limits.HistoryBytes / len(rules)
 	}
 	for _, rule := range rules {
 		if rule.Limit <= 0 {
 			rule.Limit = defaultHistoryLimit
 		}
 		next.topics = append(next.topics, &topicHistory{
-			rule: rule, byOrigin: originIndex{}, dropped: b.journal.admitted, since: b.clock.next(), droppedEvents: &b.droppedEvents, pins: &b.pins,
+			rule: rule, byOrigin: eventsByRouter{}, droppedUpTo: b.sequencer.acceptedUpTo, since: b.clock.next(), droppedEvents: &b.droppedEvents, replays: &b.replays,
 		})
 	}
 	last := b.history.Swap(next)
@@ -97,8 +97,8 @@ func (h *history) inherit(last *history) {
 	for _, t := range h.topics {
 		for _, old := range last.topics {
 			if old.rule.Match == t.rule.Match && old.rule.URI == t.rule.URI {
-				t.dropped, t.since = old.dropped, old.since
-				t.full = old.full
+				t.droppedUpTo, t.since = old.droppedUpTo, old.since
+				t.truncated = old.truncated
 			}
 		}
 	}
@@ -121,7 +121,7 @@ func (h *history) close() (all []*cluster.Event) {
 		h.memory.Give(t.bytes)
 		t.events, t.byOrigin, t.bytes = nil, nil, 0
 		t.lookup = nil
-		t.surplus = 0
+		t.eventsOverLimit = 0
 	}
 	return all
 }
@@ -140,7 +140,7 @@ func (h *history) storesTopic(topic string) bool {
 // storable is false, e is dropped at once together with all earlier events of those rules, because a history must have no
 // holes.
 func (h *history) add(e *cluster.Event, storable bool) bool {
-	limit := h.bytes
+	limit := h.maxBytesPerRule
 	if !storable {
 		limit = 0
 	}
@@ -156,7 +156,7 @@ func (h *history) add(e *cluster.Event, storable bool) bool {
 			h.memory.Force(eventSize(own))
 			t.add(own, limit)
 			if !storable {
-				t.dropFirst(t.surplus)
+				t.dropFirst(t.eventsOverLimit)
 			}
 			h.memory.Give(last + eventSize(own) - t.bytes)
 		}
@@ -192,15 +192,15 @@ func (t *topicHistory) add(e *cluster.Event, limit int) {
 	t.byOrigin.add(e)
 	t.addToLookup(e)
 	t.bytes += eventSize(e)
-	if at < t.surplus {
-		t.surplus++
-		t.surplusBytes += eventSize(e)
+	if at < t.eventsOverLimit {
+		t.eventsOverLimit++
+		t.bytesOverLimit += eventSize(e)
 	}
-	for len(t.events)-t.surplus > t.rule.Limit || t.bytes-t.surplusBytes > limit {
-		t.surplusBytes += eventSize(t.events[t.surplus])
-		t.surplus++
+	for len(t.events)-t.eventsOverLimit > t.rule.Limit || t.bytes-t.bytesOverLimit > limit {
+		t.bytesOverLimit += eventSize(t.events[t.eventsOverLimit])
+		t.eventsOverLimit++
 	}
-	t.pins.charge(t.rule, e)
+	t.replays.addLag(t.rule, e)
 	t.trim()
 }
 
@@ -213,15 +213,15 @@ func (t *topicHistory) dropFirst(n int) {
 		t.byOrigin.remove(e)
 		t.lookup.remove(e)
 		t.bytes -= eventSize(e)
-		if t.surplus > 0 {
-			t.surplus--
-			t.surplusBytes -= eventSize(e)
+		if t.eventsOverLimit > 0 {
+			t.eventsOverLimit--
+			t.bytesOverLimit -= eventSize(e)
 		}
-		t.dropped = t.dropped.With(e.Origin, sequenceOf(e))
+		t.droppedUpTo = t.droppedUpTo.With(e.Origin, sequenceOf(e))
 		t.droppedEvents.note(t.rule, e)
 	}
 	clear(t.events[:n])
-	t.events, t.full = t.events[n:], true
+	t.events, t.truncated = t.events[n:], true
 }
 
 func (h *history) all() (all []*cluster.Event) {
@@ -270,7 +270,7 @@ func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Fi
 		defer b.readPermits.release()
 	}
 	all, full := b.history.Load().matching(match, uri)
-	from, until := f.publications(all)
+	from, until := f.publicationRange(all)
 	all = all[from:until]
 	if f.Reverse {
 		slices.Reverse(all)
@@ -322,8 +322,8 @@ func (h *history) matching(match wamp.Match, uri string) (events []*cluster.Even
 	return events, full
 }
 
-// copyStep is the number of events that copyFrom copies before it releases history.mu to let publishers run.
-const copyStep = 4096
+// copyBatchSize is the number of events that copyFrom copies before it releases history.mu to let publishers run.
+const copyBatchSize = 4096
 
 // copyFrom returns the events of t, beginning with the given event, or with the oldest if that is nil. It omits events that
 // exceed the rule's limits and are kept only for replays. full is true if older events were dropped. It copies in batches,
@@ -332,7 +332,7 @@ func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*clu
 	var parts [][]*cluster.Event
 	for more := true; more; {
 		h.mu.Lock()
-		rest := t.events[t.surplus:]
+		rest := t.events[t.eventsOverLimit:]
 		if first != nil {
 			begin, _ := slices.BinarySearchFunc(rest, first, compareEvents)
 			rest = rest[begin:]
@@ -341,9 +341,9 @@ func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*clu
 			end, _ := slices.BinarySearchFunc(rest, parts[0][0], compareEvents)
 			rest = rest[:end]
 		}
-		more = len(rest) > copyStep
-		parts = slices.Insert(parts, 0, slices.Clone(rest[max(0, len(rest)-copyStep):]))
-		full = t.full || t.surplus > 0 || h.closed
+		more = len(rest) > copyBatchSize
+		parts = slices.Insert(parts, 0, slices.Clone(rest[max(0, len(rest)-copyBatchSize):]))
+		full = t.truncated || t.eventsOverLimit > 0 || h.closed
 		h.mu.Unlock()
 	}
 	if len(parts) == 1 {
@@ -354,15 +354,15 @@ func (h *history) copyFrom(t *topicHistory, first *cluster.Event) (events []*clu
 
 // publicationRange returns the index range of the given events that lies within the filter's publication id bounds. The
 // range is empty if a bound names a publication that is not among the events.
-func (f *Filter) publications(all []*cluster.Event) (from, until int) {
+func (f *Filter) publicationRange(all []*cluster.Event) (from, until int) {
 	from, until = 0, len(all)
 	find := func(id wamp.ID) int {
 		return slices.IndexFunc(all, func(e *cluster.Event) bool { return e.Publication == id })
 	}
 	for _, bound := range []struct {
-		id    wamp.ID
-		lower bool
-		past  int
+		id     wamp.ID
+		lower  bool
+		offset int
 	}{
 		{f.FromPublication, true, 0}, {f.AfterPublication, true, 1},
 		{f.BeforePublication, false, 0}, {f.UntilPublication, false, 1},
@@ -375,9 +375,9 @@ func (f *Filter) publications(all []*cluster.Event) (from, until int) {
 		case at < 0:
 			return 0, 0
 		case bound.lower:
-			from = max(from, at+bound.past)
+			from = max(from, at+bound.offset)
 		default:
-			until = min(until, at+bound.past)
+			until = min(until, at+bound.offset)
 		}
 	}
 	return from, max(from, until)

@@ -16,19 +16,19 @@ import (
 // Publishers are blocked during the scan.
 const maxScan = 256
 
-// originIndex maps a publishing router's id to its stored events under one history rule, oldest first.
-type originIndex map[uint32][]*cluster.Event
+// eventsByRouter maps a publishing router's id to its stored events under one history rule, oldest first.
+type eventsByRouter map[uint32][]*cluster.Event
 
 func compareSequence(a, b *cluster.Event) int {
 	return cmp.Or(cmp.Compare(sequenceOf(a), sequenceOf(b)), compareEvents(a, b))
 }
 
-func (x originIndex) add(e *cluster.Event) {
+func (x eventsByRouter) add(e *cluster.Event) {
 	at, _ := slices.BinarySearchFunc(x[e.Origin], e, compareSequence)
 	x[e.Origin] = slices.Insert(x[e.Origin], at, e)
 }
 
-func (x originIndex) remove(e *cluster.Event) {
+func (x eventsByRouter) remove(e *cluster.Event) {
 	list := x[e.Origin]
 	if len(list) == 1 {
 		delete(x, e.Origin)
@@ -46,7 +46,7 @@ func (x originIndex) remove(e *cluster.Event) {
 
 // eventsBetween returns the events of list whose history timestamp (sequenceOf) is in the interval (after, until]. list must
 // be sorted by that timestamp.
-func between(list []*cluster.Event, after, until uint64) []*cluster.Event {
+func eventsBetween(list []*cluster.Event, after, until uint64) []*cluster.Event {
 	list = list[sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > after }):]
 	return list[:sort.Search(len(list), func(i int) bool { return sequenceOf(list[i]) > until })]
 }
@@ -64,14 +64,14 @@ func (h *history) scan(match wamp.Match, uri string, from, until cursor.Position
 			continue
 		}
 		for origin, list := range t.byOrigin {
-			if list = between(list, from.Of(origin), until.Of(origin)); len(list) > maxScan {
+			if list = eventsBetween(list, from.Of(origin), until.Of(origin)); len(list) > maxScan {
 				horizon, more = min(horizon, sequenceOf(list[maxScan-1])), true
 			}
 			lists = append(lists, list)
 		}
 	}
 	for _, list := range lists {
-		if list = between(list, 0, horizon); len(list) > 0 {
+		if list = eventsBetween(list, 0, horizon); len(list) > 0 {
 			end = end.With(list[0].Origin, sequenceOf(list[len(list)-1]))
 		}
 		for _, e := range list {
@@ -90,7 +90,7 @@ func (h *history) arrivedNear(match wamp.Match, uri string, at uint64) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.ContainsFunc(h.topics, func(t *topicHistory) bool {
-		near := between(t.byOrigin[0], at-min(at, clockMargin), at+clockMargin-1)
+		near := eventsBetween(t.byOrigin[0], at-min(at, clockMargin), at+clockMargin-1)
 		return slices.ContainsFunc(near, func(e *cluster.Event) bool { return pattern.Matches(match, uri, e.Topic) })
 	})
 }

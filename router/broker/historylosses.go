@@ -37,23 +37,23 @@ type dropLog struct {
 // dropKey identifies an entry in the log of events that were dropped from the history. Events for selected subscribers have
 // a separate entry. They prove no loss for other subscribers, so they must not replace the entry of an event for all.
 type dropKey struct {
-	topic     string
-	addressed bool
+	topic       string
+	hasAudience bool
 }
 
 func (k dropKey) cost() int {
-	if k.addressed {
+	if k.hasAudience {
 		return len(k.topic) + dropEntryOverhead + maxDropEntryOptions
 	}
 	return len(k.topic) + dropEntryOverhead
 }
 
 type dropEntry struct {
-	origin uint32
-	stamp  uint64
-	// declared is true if a history rule names exactly this topic. Such entries are kept in preference to the many topics of
+	origin    uint32
+	timestamp uint64
+	// hasExactRule is true if a history rule names exactly this topic. Such entries are kept in preference to the many topics of
 	// a pattern.
-	declared bool
+	hasExactRule bool
 	// options holds the dropped event's options if it was for selected subscribers.
 	options wamp.Dict
 }
@@ -61,12 +61,12 @@ type dropEntry struct {
 // note records that e was dropped from the history of the given rule. It skips events without the id of a publishing router.
 // Each router orders those differently, so they cannot be compared with a reader's position.
 func (x *dropLog) note(rule HistoryRule, e *cluster.Event) {
-	key := dropKey{topic: e.Topic, addressed: mayHaveAudience(e.Options)}
-	if e.Origin == 0 || key.addressed && len(e.Options.Raw) > maxDropEntryOptions {
+	key := dropKey{topic: e.Topic, hasAudience: mayHaveAudience(e.Options)}
+	if e.Origin == 0 || key.hasAudience && len(e.Options.Raw) > maxDropEntryOptions {
 		return
 	}
-	next := dropEntry{origin: e.Origin, stamp: e.Stamp, declared: rule.Match == wamp.Exact}
-	if key.addressed {
+	next := dropEntry{origin: e.Origin, timestamp: e.Stamp, hasExactRule: rule.Match == wamp.Exact}
+	if key.hasAudience {
 		next.options = wamp.Dict{Format: e.Options.Format, Raw: bytes.Clone(e.Options.Raw)}
 	}
 	x.add(key, next)
@@ -83,7 +83,7 @@ func (x *dropLog) add(key dropKey, next dropEntry) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if last := x.byTopic[key]; last != nil {
-		if next.stamp > last.stamp {
+		if next.timestamp > last.timestamp {
 			*last = next
 		}
 		return
@@ -104,7 +104,7 @@ func (x *dropLog) add(key dropKey, next dropEntry) {
 func (x *dropLog) shrink() {
 	x.bytes = 0
 	maps.DeleteFunc(x.byTopic, func(key dropKey, e *dropEntry) bool {
-		if !e.declared || x.bytes >= maxDropLogBytes/2 {
+		if !e.hasExactRule || x.bytes >= maxDropLogBytes/2 {
 			return true
 		}
 		x.bytes += key.cost()
@@ -118,8 +118,8 @@ func (x *dropLog) anyBetween(reader *session.Session, from, until cursor.Positio
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for key, e := range x.byTopic {
-		skipped := from.Of(e.origin) < e.stamp && e.stamp <= until.Of(e.origin)
-		if skipped && wanted(key.topic) && (!key.addressed || isAddressedTo(reader, e.options)) {
+		skipped := from.Of(e.origin) < e.timestamp && e.timestamp <= until.Of(e.origin)
+		if skipped && wanted(key.topic) && (!key.hasAudience || isAddressedTo(reader, e.options)) {
 			return true
 		}
 	}
@@ -133,10 +133,10 @@ func (x *dropLog) encode() map[string]any {
 	defer x.mu.Unlock()
 	encoded := make(map[string]any, len(x.byTopic))
 	for key, e := range x.byTopic {
-		if key.addressed {
+		if key.hasAudience {
 			continue
 		}
-		encoded[key.topic] = map[string]any{"origin": uint64(e.origin), "stamp": e.stamp, "declared": e.declared}
+		encoded[key.topic] = map[string]any{"origin": uint64(e.origin), "stamp": e.timestamp, "declared": e.hasExactRule}
 	}
 	return encoded
 }
@@ -149,6 +149,6 @@ func (x *dropLog) merge(encoded wamp.Value) {
 		origin, _ := fields.Uint("origin")
 		stamp, _ := fields.Uint("stamp")
 		declared, _ := fields.Bool("declared")
-		x.add(dropKey{topic: topic}, dropEntry{origin: uint32(origin), stamp: stamp, declared: declared})
+		x.add(dropKey{topic: topic}, dropEntry{origin: uint32(origin), timestamp: stamp, hasExactRule: declared})
 	}
 }

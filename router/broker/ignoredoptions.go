@@ -13,11 +13,11 @@ import (
 // WAMP requires a router to ignore unknown options. If a publisher misspells an option such as eligible, the event therefore
 // reaches all subscribers, and the router can only log a warning.
 
-// maxNotedName is how many bytes of an option's name are logged.
-const maxNotedName = 128
+// maxLoggedNameLength is how many bytes of an option's name are logged.
+const maxLoggedNameLength = 128
 
-// audienceLike matches the names that begin like eligible or exclude, in any case and with the usual typing errors.
-var audienceLike = regexp.MustCompile(`(?i)^(x?_)?(el+[ie]?g|ex[ck]?lu|excul)`)
+// audienceOptionPattern matches the names that begin like eligible or exclude, in any case and with the usual typing errors.
+var audienceOptionPattern = regexp.MustCompile(`(?i)^(x?_)?(el+[ie]?g|ex[ck]?lu|excul)`)
 
 // isMisspeltAudience reports whether key is an unknown option that looks like a misspelling of eligible or exclude.
 func isMisspeltAudience(key string) bool {
@@ -26,21 +26,21 @@ func isMisspeltAudience(key string) bool {
 		return false
 	}
 	word, _, _ := strings.Cut(key, "_")
-	return word != "eligible" && word != "exclude" && audienceLike.MatchString(key)
+	return word != "eligible" && word != "exclude" && audienceOptionPattern.MatchString(key)
 }
 
-// optionNote is a log message about a publish option that may not select the subscribers that the publisher intended.
-type optionNote struct {
+// optionWarning is a log message about a publish option that may not select the subscribers that the publisher intended.
+type optionWarning struct {
 	option  string
 	level   slog.Level
 	message string
 }
 
-// noteOn returns the log message for a publish option that may not work as intended. It returns false if there is nothing to
+// warningForOption returns the log message for a publish option that may not work as intended. It returns false if there is nothing to
 // log.
-func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) {
-	note := optionNote{option: key[:min(len(key), maxNotedName)], level: slog.LevelWarn}
-	name, eligible, isAttribute := attributeIn(key)
+func warningForOption(key string, value wamp.Value, rules *auth.Realm) (optionWarning, bool) {
+	note := optionWarning{option: key[:min(len(key), maxLoggedNameLength)], level: slog.LevelWarn}
+	name, eligible, isAttribute := parseAttributeKey(key)
 	switch {
 	case isAttribute && rules.DeclaresAttribute(name):
 		note.message = "publish option is null and matches no subscriber"
@@ -62,28 +62,28 @@ func noteOn(key string, value wamp.Value, rules *auth.Realm) (optionNote, bool) 
 	return note, true
 }
 
-// logOptionNotes logs the options of a publication that may not select the intended subscribers. Each message is logged once
+// logOptionWarnings logs the options of a publication that may not select the intended subscribers. Each message is logged once
 // per realm and option.
-func (c *Client) logOptionNotes(topic string, given wamp.Dict) {
+func (c *Client) logOptionWarnings(topic string, given wamp.Dict) {
 	rules := c.session.Access.Load()
 	for key, value := range given.All() {
-		if note, needed := noteOn(key, value, rules); needed {
-			c.logNote(topic, note)
+		if note, needed := warningForOption(key, value, rules); needed {
+			c.logOptionWarning(topic, note)
 		}
 	}
 }
 
 // LogIgnoredKeyword logs an unknown keyword argument of wamp.session.add_testament, once for the realm.
 func (c *Client) LogIgnoredKeyword(topic, keyword string) {
-	c.logNote(topic, optionNote{
-		option: keyword[:min(len(keyword), maxNotedName)], level: slog.LevelWarn,
+	c.logOptionWarning(topic, optionWarning{
+		option: keyword[:min(len(keyword), maxLoggedNameLength)], level: slog.LevelWarn,
 		message: "ignoring unknown keyword argument of a testament; subscribers are selected in publish_options",
 	})
 }
 
-func (c *Client) logNote(topic string, note optionNote) {
+func (c *Client) logOptionWarning(topic string, note optionWarning) {
 	b := c.broker
-	if b.optionNotes.First(note.message, note.option) {
+	if b.optionWarnings.First(note.message, note.option) {
 		b.log.Log(context.Background(), note.level, note.message, "realm", b.name, "option", strings.Clone(note.option),
 			"topic", strings.Clone(topic), "session", c.session.ID, "authid", c.session.Identity.AuthID)
 	}
@@ -97,12 +97,12 @@ func (c *Client) refuseOptions(m *wamp.Message, acknowledge bool, invalid error)
 		return
 	}
 	b := c.broker
-	b.malformedLogLimit.Warn(b.log, "publication refused", "realm", b.name, "topic", clipped(m.URI), "session", c.session.ID,
-		"error", clipped(invalid.Error()))
+	b.malformedLogLimit.Warn(b.log, "publication refused", "realm", b.name, "topic", truncateForLog(m.URI), "session", c.session.ID,
+		"error", truncateForLog(invalid.Error()))
 }
 
-// clipped returns a copy of a client's text that is short enough for a log line.
-func clipped(text string) string {
+// truncateForLog returns a copy of a client's text that is short enough for a log line.
+func truncateForLog(text string) string {
 	const most = 256
 	return strings.Clone(strings.ToValidUTF8(text[:min(len(text), most)], ""))
 }

@@ -15,8 +15,8 @@ const (
 	// missingEventWait is how long history events are held back while an earlier event from the same router is missing. Routers
 	// exchange their histories when they connect, which supplies most missing events.
 	missingEventWait = 5 * time.Second
-	// loadTime is how long a new replica may take to receive the histories of the others.
-	loadTime = time.Minute
+	// historyLoadTime is how long a new replica may take to receive the histories of the others.
+	historyLoadTime = time.Minute
 
 	// originOption and previousOption are the option keys in which routers forward the id of an event's publishing router,
 	// and the timestamp of that router's previous history event.
@@ -25,17 +25,17 @@ const (
 
 // sequencer accepts the history events of each publishing router ("origin") in their original order, and records which
 // events never arrived. This makes a history position mean the same on every router.
-type journal struct {
+type sequencer struct {
 	// mu is locked after retained.mu, and before history.mu and subscription.mu.
 	mu           sync.Mutex
-	origin       uint32
-	admitted     cursor.Position
-	lost         cursor.Position // for each publishing router, the last event that never arrived
+	ownRouterID  uint32
+	acceptedUpTo cursor.Position
+	lostUpTo     cursor.Position // for each publishing router, the last event that never arrived
 	hadResumable bool            // true once any subscription has asked for history positions
 	began        time.Time
 	// hasVeryLateEvents is true if events have arrived so late that resuming clients may skip them. That must be reported as
 	// a possible loss.
-	overdue bool
+	hasVeryLateEvents bool
 
 	// pending maps a publishing router to its events that wait for a missing predecessor, sorted by Stamp.
 	pending      map[uint32][]pendingEvent
@@ -45,7 +45,7 @@ type journal struct {
 
 type pendingEvent struct {
 	*cluster.Event
-	until time.Time
+	deadline time.Time
 }
 
 // sequenceOf returns the timestamp by which e is compared with a history position. That is the timestamp from its publishing
@@ -60,32 +60,32 @@ func sequenceOf(e *cluster.Event) uint64 {
 // currentPosition returns the history position of a subscriber that has received all events accepted so far. Called with
 // sequencer.mu held.
 func (b *Broker) currentPosition() cursor.Position {
-	p := b.journal.admitted
-	p.Issuer, p.Time = b.journal.origin, b.clock.next()
+	p := b.sequencer.acceptedUpTo
+	p.Issuer, p.Time = b.sequencer.ownRouterID, b.clock.next()
 	return p
 }
 
-// admitted returns the history position up to which this router has accepted each router's events in order. It locks
+// acceptedPosition returns the history position up to which this router has accepted each router's events in order. It locks
 // sequencer.mu.
-func (b *Broker) admitted() cursor.Position {
-	b.journal.mu.Lock()
-	defer b.journal.mu.Unlock()
-	return b.journal.admitted
+func (b *Broker) acceptedPosition() cursor.Position {
+	b.sequencer.mu.Lock()
+	defer b.sequencer.mu.Unlock()
+	return b.sequencer.acceptedUpTo
 }
 
 // detectVeryLateEvents checks whether the given history position includes newly arrived events that are very old, as after a
 // long network partition. A resuming client could skip them, because its encoded position omits old timestamps. So the next
 // merge of another router's history then reports a possible loss. Called with sequencer.mu held.
-func (j *journal) noteAge(arrived cursor.Position) {
-	if now := time.Now(); now.Sub(j.began) > loadTime && arrived.Beyond(j.admitted).HasQuiet(now) {
-		j.overdue = true
+func (j *sequencer) detectVeryLateEvents(arrived cursor.Position) {
+	if now := time.Now(); now.Sub(j.began) > historyLoadTime && arrived.Beyond(j.acceptedUpTo).HasQuiet(now) {
+		j.hasVeryLateEvents = true
 	}
 }
 
 // record adds e to the history, and delivers it to the resumable subscriptions once its router's earlier events have
 // arrived. A locally published event has no timestamp yet, and gets one that is greater than the second argument.
 func (b *Broker) record(e *cluster.Event, after uint64) {
-	j := &b.journal
+	j := &b.sequencer
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	origin, sequenced := e.Options.Uint(originOption)
@@ -94,27 +94,27 @@ func (b *Broker) record(e *cluster.Event, after uint64) {
 		e.Origin = uint32(origin)
 		e.Previous, _ = e.Options.Uint(previousOption)
 	case e.Stamp == 0:
-		e.Origin, e.Previous = j.origin, j.admitted.Of(j.origin)
+		e.Origin, e.Previous = j.ownRouterID, j.acceptedUpTo.Of(j.ownRouterID)
 		e.Stamp = b.clock.after(max(after, e.Previous))
 	default: // a testament from a lost router, or an event that the publisher's router has not added to its history
 		e.Previous = b.clock.next()
 	}
 	if !sequenced {
-		e.Options = extend(e.Options, cmp.Or(e.Options.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) {
+		e.Options = extendDict(e.Options, cmp.Or(e.Options.Format, wamp.CBOR), nil, func(w *wamp.DictWriter) {
 			w.Uint(originOption, uint64(e.Origin))
 			w.Uint(previousOption, e.Previous)
 		})
 	}
 	b.addToHistory(e)
-	switch last := j.admitted.Of(e.Origin); {
+	switch last := j.acceptedUpTo.Of(e.Origin); {
 	case e.Origin == 0:
 		if !sequenced {
-			b.deliverToFollowers(e)
+			b.deliverToResumable(e)
 		}
 	case e.Stamp <= last:
 	case e.Previous <= last:
-		b.admit(e)
-		b.admitPending(e.Origin, 0)
+		b.acceptInSequence(e)
+		b.acceptPending(e.Origin, 0)
 	default:
 		b.postpone(e)
 	}
@@ -126,9 +126,9 @@ func (b *Broker) recordReplicated(e *cluster.Event) {
 		if origin == 0 && b.history.Load().hasCopy(e) {
 			return
 		}
-		b.journal.mu.Lock()
-		b.journal.noteAge(cursor.Position{}.With(uint32(origin), e.Stamp))
-		b.journal.mu.Unlock()
+		b.sequencer.mu.Lock()
+		b.sequencer.detectVeryLateEvents(cursor.Position{}.With(uint32(origin), e.Stamp))
+		b.sequencer.mu.Unlock()
 		b.record(e, 0)
 		return
 	}
@@ -136,14 +136,14 @@ func (b *Broker) recordReplicated(e *cluster.Event) {
 	b.addToHistory(e)
 }
 
-func (b *Broker) admit(e *cluster.Event) {
-	b.journal.admitted = b.journal.admitted.With(e.Origin, e.Stamp)
-	b.deliverToFollowers(e)
+func (b *Broker) acceptInSequence(e *cluster.Event) {
+	b.sequencer.acceptedUpTo = b.sequencer.acceptedUpTo.With(e.Origin, e.Stamp)
+	b.deliverToResumable(e)
 }
 
 // postpone queues e until the previous event from the same router arrives, or until missingEventWait has passed.
 func (b *Broker) postpone(e *cluster.Event) {
-	j := &b.journal
+	j := &b.sequencer
 	list := j.pending[e.Origin]
 	at, found := slices.BinarySearchFunc(list, e.Stamp, func(p pendingEvent, stamp uint64) int { return cmp.Compare(p.Stamp, stamp) })
 	if found {
@@ -155,23 +155,23 @@ func (b *Broker) postpone(e *cluster.Event) {
 	j.pending[e.Origin] = slices.Insert(list, at, pendingEvent{cloneEvent(e), time.Now().Add(missingEventWait)})
 	j.pendingBytes += eventSize(e)
 	if j.timer == nil {
-		j.timer = time.AfterFunc(missingEventWait, b.expireHoles)
+		j.timer = time.AfterFunc(missingEventWait, b.expireMissingEvents)
 	}
 	for j.pendingBytes > b.limits.HistoryBytes && len(j.pending[e.Origin]) > 0 {
-		b.skipHole(e.Origin)
+		b.skipMissingEvents(e.Origin)
 	}
 }
 
 // acceptPending accepts the queued history events from one publishing router that no longer wait for an earlier event.
 // Missing events with a timestamp <= complete are not waited for.
-func (b *Broker) admitPending(origin uint32, complete uint64) {
-	j := &b.journal
+func (b *Broker) acceptPending(origin uint32, complete uint64) {
+	j := &b.sequencer
 	list := j.pending[origin]
-	for len(list) > 0 && list[0].Previous <= max(complete, j.admitted.Of(origin)) {
+	for len(list) > 0 && list[0].Previous <= max(complete, j.acceptedUpTo.Of(origin)) {
 		e := list[0].Event
 		list[0], list = pendingEvent{}, list[1:]
 		j.pendingBytes -= eventSize(e)
-		b.admit(e)
+		b.acceptInSequence(e)
 	}
 	if len(list) > 0 {
 		j.pending[origin] = list
@@ -182,21 +182,21 @@ func (b *Broker) admitPending(origin uint32, complete uint64) {
 
 // skipMissingEvents stops waiting for the history events that are missing before the first queued event from one publishing
 // router. It marks them as lost, and warns resumable subscriptions of the gap.
-func (b *Broker) skipHole(origin uint32) {
-	j := &b.journal
+func (b *Broker) skipMissingEvents(origin uint32) {
+	j := &b.sequencer
 	missing := j.pending[origin][0].Previous
-	j.lost = j.lost.With(origin, missing)
+	j.lostUpTo = j.lostUpTo.With(origin, missing)
 	b.reportGaps()
-	b.admitPending(origin, missing)
+	b.acceptPending(origin, missing)
 }
 
-func (b *Broker) expireHoles() {
-	j := &b.journal
+func (b *Broker) expireMissingEvents() {
+	j := &b.sequencer
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for origin := range j.pending {
-		for len(j.pending[origin]) > 0 && !j.pending[origin][0].until.After(time.Now()) {
-			b.skipHole(origin)
+		for len(j.pending[origin]) > 0 && !j.pending[origin][0].deadline.After(time.Now()) {
+			b.skipMissingEvents(origin)
 		}
 	}
 	if len(j.pending) > 0 {

@@ -34,7 +34,7 @@ func TestEventThatNeverArrivesCausesAGapNotice(t *testing.T) {
 		time.Sleep(missingEventWait)
 		synctest.Wait()
 		sent := c.conn.Sent()
-		if len(sent) != 2 || wamptest.Details(sent[0])[cursor.NoticeKey] != cursor.Gap || sent[1].Publication != 2 {
+		if len(sent) != 2 || wamptest.Details(sent[0])[cursor.NoticeKey] != cursor.GapNotice || sent[1].Publication != 2 {
 			t.Fatalf("sent %v, want a gap notice and then the event", types(sent))
 		}
 	})
@@ -55,8 +55,8 @@ func TestEventsAreAdmittedOnceAndInOrder(t *testing.T) {
 		f.want("")
 		resumed.want("1 2 3")
 		ahead.want("")
-		if b.admitted(); b.journal.pendingBytes != 0 {
-			a.t.Errorf("%d bytes are still counted", b.journal.pendingBytes)
+		if b.acceptedPosition(); b.sequencer.pendingBytes != 0 {
+			a.t.Errorf("%d bytes are still counted", b.sequencer.pendingBytes)
 		}
 	})
 }
@@ -106,7 +106,7 @@ func TestSummaryHasWhatWasDropped(t *testing.T) {
 		a.setLinks(true, b)
 		f.want("gap")
 		b.Event(a.accept("other", 5))
-		if !b.admitted().Includes(a.admitted()) {
+		if !b.acceptedPosition().Includes(a.acceptedPosition()) {
 			a.t.Error("an event waits for one that the summary has given up")
 		}
 	})
@@ -166,7 +166,7 @@ func TestResumeInALongHistory(t *testing.T) {
 		if !slices.Equal(got, want) {
 			a.t.Errorf("got %v, want %v", got, want)
 		}
-		if events, _, _ := b.history.Load().scan(wamp.Prefix, "h.", cursor.Position{}, b.admitted()); len(events) > 2*maxScan {
+		if events, _, _ := b.history.Load().scan(wamp.Prefix, "h.", cursor.Position{}, b.acceptedPosition()); len(events) > 2*maxScan {
 			a.t.Errorf("one page examines %d events", len(events))
 		}
 	})

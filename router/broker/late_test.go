@@ -110,9 +110,9 @@ func TestRetainedEventNeedsThePermissionOfTheMoment(t *testing.T) {
 }
 
 func (c *Client) answering() bool {
-	c.late.mu.Lock()
-	defer c.late.mu.Unlock()
-	return c.late.running
+	c.subscribedQueue.mu.Lock()
+	defer c.subscribedQueue.mu.Unlock()
+	return c.subscribedQueue.running
 }
 
 // What a full connection does not get of the retained events is counted, and not looked at.

@@ -17,39 +17,39 @@ import (
 // Each router repeats the retained event for its own subscribers. A single cluster-wide publication could overtake the
 // testament, which each router delivers at its own time when the device's previous router is lost.
 
-// newerState returns the retained event that e must not replace, or nil. That applies if the router publishes e on a
+// retainedByNewerSession returns the retained event that e must not replace, or nil. That applies if the router publishes e on a
 // session's behalf, as for a testament, and a newer open session with the same authid has published the retained event.
-func (b *Broker) newerState(e *cluster.Event) *cluster.Event {
-	by, ok := authorOf(e)
-	if !ok || !by.late {
+func (b *Broker) retainedByNewerSession(e *cluster.Event) *cluster.Event {
+	by, ok := publisherIdentityOf(e)
+	if !ok || !by.publishedByRouter {
 		return nil
 	}
 	b.retained.mu.RLock()
 	state := b.retained.last(e.Topic)
 	b.retained.mu.RUnlock()
-	owner, ok := authorOf(state)
-	if !ok || owner.client != by.client || owner.joined <= by.joined {
+	owner, ok := publisherIdentityOf(state)
+	if !ok || owner.authIDHash != by.authIDHash || owner.joinedAt <= by.joinedAt {
 		return nil
 	}
-	if time.Since(time.UnixMicro(int64(owner.joined))) >= successionTime || !b.isSessionOpen(owner.session) {
+	if time.Since(time.UnixMicro(int64(owner.joinedAt))) >= testamentSuppressionWindow || !b.isSessionOpen(owner.session) {
 		return nil
 	}
 	return state
 }
 
-// repetition is a retained event that was delivered a second time, to follow an older session's testament.
-type repetition struct {
+// redeliveredRetainedEvent is a retained event that was delivered a second time, to follow an older session's testament.
+type redeliveredRetainedEvent struct {
 	event    *cluster.Event
 	audience *audience
 }
 
-// deliverKeepingState stores and delivers e. An event published on a session's behalf, such as a testament, must not replace
+// deliverKeepingNewerRetained stores and delivers e. An event published on a session's behalf, such as a testament, must not replace
 // a newer session's retained event. In that case the retained event is delivered again and returned; otherwise the second
 // result is nil. For an event on a session's behalf, recentPublishers.mu must be held.
-func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Client) (backpressure, *repetition) {
+func (b *Broker) deliverKeepingNewerRetained(e *cluster.Event, o *options, except *Client) (backpressure, *redeliveredRetainedEvent) {
 	var state *cluster.Event
 	if o.retain {
-		state = b.newerState(e)
+		state = b.retainedByNewerSession(e)
 	}
 	if state == nil {
 		return b.storeAndDeliver(e, o, except), nil
@@ -61,13 +61,13 @@ func (b *Broker) deliverKeepingState(e *cluster.Event, o *options, except *Clien
 	if e.Stamp == 0 {
 		e.Stamp = b.clock.after(state.Stamp)
 	}
-	return pressure, b.repeat(state, e)
+	return pressure, b.redeliverRetained(state, e)
 }
 
 // redeliverRetained delivers a retained event (state) again, so that it follows an older session's testament or similar
 // event (late). All routers derive the same publication id and timestamp, so the history contains the redelivery only once.
-func (b *Broker) repeat(state, late *cluster.Event) *repetition {
-	owner, _ := authorOf(state)
+func (b *Broker) redeliverRetained(state, late *cluster.Event) *redeliveredRetainedEvent {
+	owner, _ := publisherIdentityOf(state)
 	e := &cluster.Event{
 		Topic: state.Topic, Publication: late.Publication%wamp.MaxID + 1, Stamp: max(late.Stamp, state.Stamp) + 1,
 		Payload: state.Payload, Details: state.Details, Options: owner.addTo(state.Options),
@@ -79,7 +79,7 @@ func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 	o.retain = false
 	// Decide now whether the history stores the event. Below, the publisher is excluded by session id, and events with such
 	// exclusions are never stored.
-	o.recorded = !o.audience.bySession() && b.history.Load().storesTopic(e.Topic)
+	o.inHistory = !o.audience.selectsBySessionID() && b.history.Load().storesTopic(e.Topic)
 	if o.publisher != 0 {
 		if o.audience == nil {
 			o.audience = &audience{}
@@ -88,12 +88,12 @@ func (b *Broker) repeat(state, late *cluster.Event) *repetition {
 		slices.Sort(o.audience.exclude)
 	}
 	b.storeAndDeliver(e, &o, nil)
-	return &repetition{event: e, audience: o.audience}
+	return &redeliveredRetainedEvent{event: e, audience: o.audience}
 }
 
 // exportRedelivered passes a retained event to the webhooks again, after they have received an older session's testament on
 // its topic. r may be nil.
-func (b *Broker) exportRepetition(r *repetition) {
+func (b *Broker) exportRedelivered(r *redeliveredRetainedEvent) {
 	if r != nil {
 		b.export(r.event, r.audience)
 	}

@@ -35,18 +35,18 @@ func TestOnlyTheStateOfAYoungOpenSessionIsNewer(t *testing.T) {
 	}{
 		"young and open": {session: open, newer: true},
 		"ended":          {session: ended},
-		"old":            {session: open, age: successionTime},
+		"old":            {session: open, age: testamentSuppressionWindow},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := New(Config{Name: "realm1", Realm: realmWithSession{&realm{}, open}})
-				eventOf := func(by author) *cluster.Event {
+				eventOf := func(by publisherIdentity) *cluster.Event {
 					return &cluster.Event{Topic: topicURI, Stamp: 1, Publication: 1, Options: by.addTo(wamp.MustDict(wamp.JSON, retain))}
 				}
 				joined := uint64(time.Now().Add(-test.age).UnixMicro())
-				b.Keep(eventOf(author{session: test.session, client: 1, joined: joined}))
-				testament := eventOf(author{session: 1, client: 1, joined: joined - 1, late: true})
-				if newer := b.newerState(testament) != nil; newer != test.newer {
+				b.Keep(eventOf(publisherIdentity{session: test.session, authIDHash: 1, joinedAt: joined}))
+				testament := eventOf(publisherIdentity{session: 1, authIDHash: 1, joinedAt: joined - 1, publishedByRouter: true})
+				if newer := b.retainedByNewerSession(testament) != nil; newer != test.newer {
 					t.Errorf("the state outranks the testament: %t, want %t", newer, test.newer)
 				}
 			})

@@ -25,21 +25,21 @@ func (b *Broker) announceNewRules(rules []HistoryRule, last *history) {
 // be missing. Subscribers that resume from an earlier position are now warned of a gap, and those that have already resumed
 // are warned at once.
 func (b *Broker) noteNewRule(key string) {
-	b.journal.mu.Lock()
-	defer b.journal.mu.Unlock()
+	b.sequencer.mu.Lock()
+	defer b.sequencer.mu.Unlock()
 	h := b.history.Load()
 	for _, t := range h.topics {
 		if t.rule.key() != key {
 			continue
 		}
 		h.mu.Lock()
-		t.dropped = t.dropped.With(0, b.clock.next())
+		t.droppedUpTo = t.droppedUpTo.With(0, b.clock.next())
 		since := t.since
 		h.mu.Unlock()
-		b.eachLiveFollower(func(s *subscription) {
-			if f := s.follower; f.caughtUp > since && t.rule.sharesTopic(s.match, s.uri) {
-				f.at = b.currentPosition().Union(f.at)
-				s.notify(cursor.Gap)
+		b.eachCaughtUpSubscription(func(s *subscription) {
+			if f := s.resumeState; f.caughtUpAt > since && t.rule.sharesTopic(s.match, s.uri) {
+				f.position = b.currentPosition().Union(f.position)
+				s.notify(cursor.GapNotice)
 			}
 		})
 	}

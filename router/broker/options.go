@@ -13,10 +13,10 @@ import (
 
 // subscribeOptions holds the parsed SUBSCRIBE.Options.
 type subscribeOptions struct {
-	match    wamp.Match
-	retained bool
-	follow   bool             // true if the client wants a history position with each event
-	after    *cursor.Position // the history position to resume from; nil starts at the present
+	match       wamp.Match
+	retained    bool
+	resumable   bool             // true if the client wants a history position with each event
+	resumeAfter *cursor.Position // the history position to resume from; nil starts at the present
 }
 
 // parseSubscribe parses SUBSCRIBE.Options. A null option is treated as absent, because some clients send every option that
@@ -37,7 +37,7 @@ func parseSubscribe(d wamp.Dict) (o subscribeOptions, err error) {
 			}
 		case cursor.Key:
 			text, ok := value.Str()
-			if o.follow = ok; !ok {
+			if o.resumable = ok; !ok {
 				return o, wrongType(key, "a string", value)
 			}
 			if text != "" {
@@ -45,7 +45,7 @@ func parseSubscribe(d wamp.Dict) (o subscribeOptions, err error) {
 				if err != nil {
 					return o, err
 				}
-				o.after = &after
+				o.resumeAfter = &after
 			}
 		case "get_retained":
 			if o.retained, err = boolean(key, value); err != nil {
@@ -59,28 +59,28 @@ func parseSubscribe(d wamp.Dict) (o subscribeOptions, err error) {
 // options holds the parsed PUBLISH.Options, or the subset that is forwarded between routers, plus state for the event's
 // delivery.
 type options struct {
-	acknowledge bool
-	includeMe   bool // exclude_me is false
-	disclose    bool
-	retain      bool
-	passthru    bool
-	traced      bool
-	transparent bool      // true if enc_algo is set, the older form of payload passthru
-	byAttribute bool      // true if any option is eligible_NAME or exclude_NAME, even if null
-	misspelt    bool      // true if an option looks like a misspelt eligible or exclude
-	nullList    bool      // true if an option that begins with "eligible" is null
-	remote      bool      // the event was published at another replica
-	audience    *audience // the selected subscribers; nil means all
+	acknowledge       bool
+	includeMe         bool // exclude_me is false
+	disclose          bool
+	retain            bool
+	passthru          bool
+	traced            bool
+	transparent       bool      // true if enc_algo is set, the older form of payload passthru
+	byAttribute       bool      // true if any option is eligible_NAME or exclude_NAME, even if null
+	hasMisspeltOption bool      // true if an option looks like a misspelt eligible or exclude
+	hasNullEligible   bool      // true if an option that begins with "eligible" is null
+	remote            bool      // the event was published at another replica
+	audience          *audience // the selected subscribers; nil means all
 	// publisher is the session that published a retained event and must not receive it, or 0. The publisher's router sets
 	// it.
 	publisher wamp.ID
-	// recorded is true if the event is added to the event history. Resumable subscriptions then receive it separately, in
+	// inHistory is true if the event is added to the event history. Resumable subscriptions then receive it separately, in
 	// the history's order.
-	recorded bool
-	// after is the history position after the event. It is set only for the delivery to resumable subscriptions.
-	after  *cursor.Position
-	from   *Client        // the client on this replica that published the event, if any
-	answer *access.Answer // the dynamic authorizer's decision on the publication, or nil
+	inHistory bool
+	// positionAfter is the history position after the event. It is set only for the delivery to resumable subscriptions.
+	positionAfter    *cursor.Position
+	localPublisher   *Client        // the client on this replica that published the event, if any
+	authorizerAnswer *access.Answer // the dynamic authorizer's decision on the publication, or nil
 }
 
 // publisherOption is the option key in which routers forward the session id of a retained event's publisher.
@@ -115,7 +115,7 @@ func (a *audience) write(w *wamp.DictWriter, given wamp.Dict) {
 // parseForwarded reads the options of an event from another replica, or of a stored event.
 func parseForwarded(d wamp.Dict) (o options, err error) {
 	o, err = parseOptions(d)
-	_, o.recorded = d.Get(originOption)
+	_, o.inHistory = d.Get(originOption)
 	o.audience.readVerified(d)
 	if err != nil || !o.audience.requiresAttribute() {
 		return o, err
@@ -137,11 +137,11 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 	}
 	firstErr := error(nil)
 	for key, value := range d.All() {
-		if _, _, ok := attributeIn(key); ok {
+		if _, _, ok := parseAttributeKey(key); ok {
 			o.byAttribute = true
 		}
 		if value.IsNull() { // a null option is treated as absent
-			o.nullList = o.nullList || strings.HasPrefix(key, "eligible")
+			o.hasNullEligible = o.hasNullEligible || strings.HasPrefix(key, "eligible")
 			continue
 		}
 		var err error
@@ -168,7 +168,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 					o.audience = &audience{}
 				}
 				err = o.audience.parseOption(key, value)
-				o.misspelt = o.misspelt || isMisspeltAudience(key)
+				o.hasMisspeltOption = o.hasMisspeltOption || isMisspeltAudience(key)
 			case tracecontext.IsKey(key):
 				o.traced = true
 			case key == "enc_algo":
@@ -179,7 +179,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 					err = wrongType(key, "a string", value)
 				}
 			case isMisspeltAudience(key):
-				o.misspelt = true
+				o.hasMisspeltOption = true
 			}
 		}
 		if firstErr == nil {

@@ -16,7 +16,7 @@ func TestNullOptionsAreNotGiven(t *testing.T) {
 		}
 	}
 	none := wamp.MustDict(wamp.CBOR, map[string]any{"exclude_me": nil, "eligible": nil, "retain": nil, "acknowledge": nil})
-	if o, err := parseOptions(none); err != nil || o != (options{nullList: true}) {
+	if o, err := parseOptions(none); err != nil || o != (options{hasNullEligible: true}) {
 		t.Errorf("PUBLISH %+v, %v", o, err)
 	}
 }

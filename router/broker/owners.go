@@ -21,11 +21,11 @@ const (
 	// ownerOption is the option key in which routers forward a hash of the client or tenant that owns a retained event.
 	// Older routers ignore it.
 	ownerOption = "owner"
-	// ownerBits is the size of the hash in ownerOption. All serializations, including JSON, represent 53-bit integers
+	// ownerHashBits is the size of the hash in ownerOption. All serializations, including JSON, represent 53-bit integers
 	// exactly.
-	ownerBits = 53
+	ownerHashBits = 53
 	// btreeDegree is the degree of the B-tree that sorts clients and tenants by how much they retain.
-	ownersDegree = 16
+	btreeDegree = 16
 )
 
 // markOwner tags the retained event e with the client or tenant that it is accounted to, if the client may publish to its
@@ -48,12 +48,12 @@ func (c *Client) markOwner(e *cluster.Event) {
 	for key, value := range e.Options.All() {
 		w.Value(key, value)
 	}
-	w.Uint(ownerOption, xxhash.Sum64String(name)>>(64-ownerBits))
+	w.Uint(ownerOption, xxhash.Sum64String(name)>>(64-ownerHashBits))
 	e.Options = w.Dict()
 }
 
-// owner tracks the retained events of one client or tenant.
-type owner struct {
+// tenantEvents tracks the retained events of one client or tenant.
+type tenantEvents struct {
 	// weight measures how much of the realm's limits on retained events this client or tenant uses, by number and size.
 	weight int
 	// events lists the retained events of this client or tenant as elements of retained.order, the oldest first. It is never
@@ -63,7 +63,7 @@ type owner struct {
 	testaments list.List
 }
 
-func (o *owner) oldest() *list.Element { return firstOf(&o.events) }
+func (o *tenantEvents) oldest() *list.Element { return firstOf(&o.events) }
 
 // firstOf returns the first value of a secondary list of retained events. Each value points to the event's element in the
 // realm's main list, retained.order.
@@ -82,20 +82,20 @@ func insertInOrder(elements *list.List, at *list.Element) *list.Element {
 
 func eventAt(at *list.Element) *cluster.Event { return at.Value.(*cluster.Event) }
 
-// owners indexes the retained events by the client or tenant that owns them, and tracks which are testaments. It decides
+// retainedByTenant indexes the retained events by the client or tenant that owns them, and tracks which are testaments. It decides
 // which event to drop when the realm is full. retained.mu guards it.
-type owners struct {
+type retainedByTenant struct {
 	// bytesPerWeight is the number of bytes that count as much as one more retained event when tenants' usage is compared:
 	// the realm's byte limit divided by its event limit.
 	bytesPerWeight int
-	byHash         map[uint64]*owner
+	byHash         map[uint64]*tenantEvents
 	// byWeight sorts the clients and tenants by how much they retain, the largest first. In a tie, the one with the oldest
 	// event comes first.
-	byWeight *btree.BTreeG[*owner]
+	byWeight *btree.BTreeG[*tenantEvents]
 	// elements maps a retained event's element in the realm's list to its element in the list of its client or tenant.
 	elements map[*list.Element]*list.Element
-	// unowned is how much of the realm's limits is used by retained events that are accounted to no client or tenant.
-	unowned int
+	// unownedWeight is how much of the realm's limits is used by retained events that are accounted to no client or tenant.
+	unownedWeight int
 
 	// testaments lists the elements of retained.order that are testaments, the oldest first. They are the keys of
 	// testamentEntries.
@@ -103,38 +103,40 @@ type owners struct {
 	testamentEntries map[*list.Element]testamentEntry
 	// evictionExemptWeight applies when the realm is full and holds mostly testaments. If no client or tenant retains more
 	// than this, the realm's oldest testament is always the event that is dropped.
-	toleratedWeight int
+	evictionExemptWeight int
 }
 
-func (all *owners) init(l Limits) {
+func (all *retainedByTenant) init(l Limits) {
 	all.bytesPerWeight = max(l.RetainedBytes/l.Retained, 1)
-	all.toleratedWeight = l.Retained / toleratedWeightDivisor
+	all.evictionExemptWeight = l.Retained / evictionExemptDivisor
 	all.testamentEntries = map[*list.Element]testamentEntry{}
-	all.byHash = map[uint64]*owner{}
+	all.byHash = map[uint64]*tenantEvents{}
 	all.elements = map[*list.Element]*list.Element{}
 }
 
-func isHeavier(a, b *owner) bool {
+func isHeavier(a, b *tenantEvents) bool {
 	return cmp.Or(cmp.Compare(b.weight, a.weight), compareEvents(eventAt(a.oldest()), eventAt(b.oldest()))) < 0
 }
 
 // weightOf returns how much of the realm's limits on retained events e uses: 1, plus 1 for every bytesPerWeight bytes.
-func (all *owners) weightOf(e *cluster.Event) int { return 1 + eventSize(e)/all.bytesPerWeight }
+func (all *retainedByTenant) weightOf(e *cluster.Event) int {
+	return 1 + eventSize(e)/all.bytesPerWeight
+}
 
-func (all *owners) add(at *list.Element) {
+func (all *retainedByTenant) add(at *list.Element) {
 	e := eventAt(at)
 	hash, owned := e.Options.Uint(ownerOption)
 	if !owned {
-		all.unowned += all.weightOf(e)
+		all.unownedWeight += all.weightOf(e)
 		all.addTestament(at, nil)
 		return
 	}
 	if all.byWeight == nil {
-		all.byWeight = btree.NewG(ownersDegree, isHeavier)
+		all.byWeight = btree.NewG(btreeDegree, isHeavier)
 	}
 	o := all.byHash[hash]
 	if o == nil {
-		o = &owner{}
+		o = &tenantEvents{}
 		all.byHash[hash] = o
 	} else {
 		all.byWeight.Delete(o)
@@ -145,12 +147,12 @@ func (all *owners) add(at *list.Element) {
 	all.byWeight.ReplaceOrInsert(o)
 }
 
-func (all *owners) remove(at *list.Element) {
+func (all *retainedByTenant) remove(at *list.Element) {
 	all.removeTestament(at)
 	e := eventAt(at)
 	hash, owned := e.Options.Uint(ownerOption)
 	if !owned {
-		all.unowned -= all.weightOf(e)
+		all.unownedWeight -= all.weightOf(e)
 		return
 	}
 	o := all.byHash[hash]
@@ -168,7 +170,7 @@ func (all *owners) remove(at *list.Element) {
 // nextToDrop returns the retained event to drop when the realm is full. That is normally the oldest event of the client or
 // tenant that stores most. If the realm's oldest event is accounted to no client or tenant, it is dropped instead, unless
 // one of them stores more than all such events together.
-func (all *owners) nextToDrop(order *list.List) *list.Element {
+func (all *retainedByTenant) nextToDrop(order *list.List) *list.Element {
 	if 2*all.testaments.Len() > order.Len() {
 		return all.nextToDropAmongTestaments()
 	}
@@ -177,7 +179,7 @@ func (all *owners) nextToDrop(order *list.List) *list.Element {
 		return oldest
 	}
 	heaviest, _ := all.byWeight.Min()
-	if all.elements[oldest] == nil && heaviest.weight <= all.unowned {
+	if all.elements[oldest] == nil && heaviest.weight <= all.unownedWeight {
 		return oldest
 	}
 	return heaviest.oldest()

@@ -58,8 +58,8 @@ func TestWhichRetainedEventsAreDropped(t *testing.T) {
 				t.Errorf("kept %s, want %s", got, c.kept)
 			}
 			b.Forget()
-			index := &b.retained.owners
-			if left := fmt.Sprint(len(index.byHash), len(index.elements), index.unowned, index.testaments.Len(), len(index.testamentEntries)); left != "0 0 0 0 0" {
+			index := &b.retained.byTenant
+			if left := fmt.Sprint(len(index.byHash), len(index.elements), index.unownedWeight, index.testaments.Len(), len(index.testamentEntries)); left != "0 0 0 0 0" {
 				t.Errorf("owners, places, weight and testaments after Forget: %s", left)
 			}
 		})
@@ -70,8 +70,8 @@ func TestTestamentOfAnOlderRouterIsRecognized(t *testing.T) {
 	c := join(t, newBroker(&realm{}), wamp.JSON)
 	offline := &cluster.Event{Topic: topicURI, Payload: wamp.MustPayload(wamp.JSON, []any{"offline"}, nil)}
 	c.session.Identity.Method = "ticket"
-	by := c.authorOn(&presenceTopic{testament: testamentHash(offline)})
-	by.late = true
+	by := c.publisherIdentityFor(&testamentTopic{testamentHash: testamentHash(offline)})
+	by.publishedByRouter = true
 	offline.Options = by.addTo(wamp.MustDict(wamp.JSON, retain))
 	restored := &cluster.Event{Topic: topicURI, Options: offline.Options, Payload: wamp.MustPayload(wamp.JSON, []any{"online"}, nil)}
 	if !isTestament(offline) || isTestament(restored) {

@@ -12,12 +12,12 @@ func (s *subscription) request() access.Request {
 
 // forbidden reports whether the current permissions refuse the subscription, so that it must be revoked.
 func (s *subscription) forbidden() bool {
-	return access.Decide(s.client.session.Role(), s.request(), s.answer.Load()).Refuses(auth.Subscribe)
+	return access.Decide(s.client.session.Role(), s.request(), s.authorizerAnswer.Load()).Refuses(auth.Subscribe)
 }
 
 // receives reports whether the subscriber may get an event on a topic.
 func (s *subscription) receives(topic string) bool {
-	return access.Receives(s.client.session.Role(), topic, s.answer.Load())
+	return access.Receives(s.client.session.Role(), topic, s.authorizerAnswer.Load())
 }
 
 // permitted reports whether an exact subscription may still receive its topic's events. A positive result is cached until
@@ -40,7 +40,7 @@ func (d *delivery) mayReceive(s *subscription) bool {
 		d.role = role
 		d.decision = access.Decide(role, access.Request{Action: auth.Subscribe, URI: d.event.Topic}, nil)
 	}
-	return d.decision.With(s.answer.Load()).Allows(auth.Subscribe)
+	return d.decision.With(s.authorizerAnswer.Load()).Allows(auth.Subscribe)
 }
 
 // Grants returns the permission request and the authorizer's decision for each subscription of the session. It may be called
@@ -50,7 +50,7 @@ func (c *Client) Grants() []access.Grant {
 	defer c.mu.Unlock()
 	grants := make([]access.Grant, 0, len(c.subscriptions))
 	for _, s := range c.subscriptions {
-		grants = append(grants, access.Grant{Request: s.request(), Answer: &s.answer})
+		grants = append(grants, access.Grant{Request: s.request(), Answer: &s.authorizerAnswer})
 	}
 	return grants
 }

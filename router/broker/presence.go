@@ -17,40 +17,40 @@ const (
 	// maxTaggedWithoutTestament is how many of a session's retained events carry the session's identity although it has no
 	// testament on their topic. Routers need the identity to recognize obsolete testaments, and many clients publish their
 	// state before they add the testament.
-	earlyRetained = 8
+	maxTaggedWithoutTestament = 8
 	// maxRepublishedEventSize is the size of the largest retained event that is remembered for a session, to be published
 	// again if other routers publish the session's testament by mistake; see RestorePresence.
-	maxStateSize = 8 << 10
+	maxRepublishedEventSize = 8 << 10
 )
 
-// presence tracks the topics on which a session has testaments, with the session's last retained event on each.
-type presence struct {
+// testamentTopics tracks the topics on which a session has testaments, with the session's last retained event on each.
+type testamentTopics struct {
 	// mu is held while an event is published on any of the topics, so that a republished older event cannot follow a newer
 	// event.
 	mu sync.Mutex
 	// topics is changed only by the goroutine that reads the session's connection, so that goroutine may read it without mu.
-	topics []*presenceTopic
+	topics []*testamentTopic
 }
 
-type presenceTopic struct {
-	name      string
-	testament uint64         // testamentHash of the session's first testament on the topic
-	answer    *access.Answer // the authorizer's decision that allowed the testament, or nil
-	// state is the session's last retained event on the topic, or nil. It is shared with Broker.retained.
-	state *cluster.Event
+type testamentTopic struct {
+	name             string
+	testamentHash    uint64         // testamentHash of the session's first testament on the topic
+	authorizerAnswer *access.Answer // the authorizer's decision that allowed the testament, or nil
+	// lastRetained is the session's last retained event on the topic, or nil. It is shared with Broker.retained.
+	lastRetained *cluster.Event
 }
 
-// presence returns the state of the topics on which the session has testaments, or nil if it has never added a testament.
-func (c *Client) presence() *presence {
+// testamentTopics returns the state of the topics on which the session has testaments, or nil if it has never added a testament.
+func (c *Client) testamentTopics() *testamentTopics {
 	if t := c.testaments.Load(); t != nil {
-		return &t.presence
+		return &t.topics
 	}
 	return nil
 }
 
-// presenceOn returns the session's presenceTopic for topic, or nil if the session has no testament on that topic.
-func (c *Client) presenceOn(topic string) *presenceTopic {
-	p := c.presence()
+// findTestamentTopic returns the session's testamentTopic for topic, or nil if the session has no testament on that topic.
+func (c *Client) findTestamentTopic(topic string) *testamentTopic {
+	p := c.testamentTopics()
 	if p == nil {
 		return nil
 	}
@@ -62,18 +62,18 @@ func (c *Client) presenceOn(topic string) *presenceTopic {
 	return nil
 }
 
-// addPresence starts tracking the session's last retained event on the topic of a new testament, unless it already does, and
+// addTestamentTopic starts tracking the session's last retained event on the topic of a new testament, unless it already does, and
 // returns that topic's state.
-func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *presenceTopic {
-	if t := c.presenceOn(testament.Topic); t != nil {
+func (c *Client) addTestamentTopic(testament *cluster.Event, answer *access.Answer) *testamentTopic {
+	if t := c.findTestamentTopic(testament.Topic); t != nil {
 		return t
 	}
-	p := c.presence()
+	p := c.testamentTopics()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t := &presenceTopic{name: testament.Topic, testament: testamentHash(testament), answer: answer}
-	if c.rememberState(t) {
-		c.broker.noteAuthor(t.state, c.authorOn(t), false)
+	t := &testamentTopic{name: testament.Topic, testamentHash: testamentHash(testament), authorizerAnswer: answer}
+	if c.rememberLastRetained(t) {
+		c.broker.recordPublisher(t.lastRetained, c.publisherIdentityFor(t), false)
 		c.announceTestament(t)
 	}
 	p.topics = append(p.topics, t)
@@ -83,9 +83,9 @@ func (c *Client) addPresence(testament *cluster.Event, answer *access.Answer) *p
 // announceTestament notifies the other routers that a client with an instance name has added a testament after publishing
 // its retained event. They need the testament's hash to distinguish the instance from others with the same authid. No
 // subscriber is eligible for the event.
-func (c *Client) announceTestament(t *presenceTopic) {
-	by := c.authorOn(t)
-	if by.instance == 0 {
+func (c *Client) announceTestament(t *testamentTopic) {
+	by := c.publisherIdentityFor(t)
+	if by.instanceHash == 0 {
 		return
 	}
 	c.broker.realm.Publish(&cluster.Event{
@@ -94,31 +94,31 @@ func (c *Client) announceTestament(t *presenceTopic) {
 	})
 }
 
-// prunePresence stops tracking the topics that none of the given testaments uses.
-func (c *Client) prunePresence(testaments []testament) {
-	p := c.presence()
+// pruneTestamentTopics stops tracking the topics that none of the given testaments uses.
+func (c *Client) pruneTestamentTopics(testaments []testament) {
+	p := c.testamentTopics()
 	if p == nil {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.topics = slices.DeleteFunc(p.topics, func(t *presenceTopic) bool {
+	p.topics = slices.DeleteFunc(p.topics, func(t *testamentTopic) bool {
 		return !slices.ContainsFunc(testaments, func(x testament) bool { return x.event.Topic == t.name })
 	})
 }
 
 // rememberLastRetained stores the topic's last retained event in t, if this session published it and it is small enough.
 // Otherwise it stores nil. It reports whether it stored an event.
-func (c *Client) rememberState(t *presenceTopic) bool {
+func (c *Client) rememberLastRetained(t *testamentTopic) bool {
 	store := &c.broker.retained
 	store.mu.RLock()
 	last := store.last(t.name)
 	store.mu.RUnlock()
-	t.state = nil
-	if by, ok := authorOf(last); ok && by.session == c.session.ID && eventSize(last) <= maxStateSize {
-		t.state = last
+	t.lastRetained = nil
+	if by, ok := publisherIdentityOf(last); ok && by.session == c.session.ID && eventSize(last) <= maxRepublishedEventSize {
+		t.lastRetained = last
 	}
-	return t.state != nil
+	return t.lastRetained != nil
 }
 
 // publishOwn publishes an event from the session's PUBLISH. Where needed, it first tags the event with the publishing
@@ -127,23 +127,23 @@ func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subsc
 	if o.retain {
 		c.markOwner(e)
 	}
-	topic := c.presenceOn(e.Topic)
-	if topic == nil && (!o.retain || c.retainedEarly >= earlyRetained) {
+	topic := c.findTestamentTopic(e.Topic)
+	if topic == nil && (!o.retain || c.retainedWithoutTestament >= maxTaggedWithoutTestament) {
 		return c.broker.publish(e, o, except)
 	}
 	if topic == nil {
-		c.retainedEarly++
+		c.retainedWithoutTestament++
 	} else {
-		p := c.presence()
+		p := c.testamentTopics()
 		p.mu.Lock()
 		defer p.mu.Unlock()
 	}
-	by := c.authorOn(topic)
+	by := c.publisherIdentityFor(topic)
 	e.Options = by.addTo(e.Options)
-	c.broker.noteAuthor(e, by, o.retain)
+	c.broker.recordPublisher(e, by, o.retain)
 	slow := c.broker.publish(e, o, except)
 	if topic != nil && o.retain {
-		c.rememberState(topic)
+		c.rememberLastRetained(topic)
 	}
 	return slow
 }
@@ -151,7 +151,7 @@ func (c *Client) publishOwn(e *cluster.Event, o *options, except *Client) *subsc
 // RestorePresence republishes the session's last retained event on each topic on which it has a testament. It returns false
 // if any such topic has no event to republish. It may be called from any goroutine.
 func (c *Client) RestorePresence() (complete bool) {
-	p := c.presence()
+	p := c.testamentTopics()
 	if p == nil {
 		return true
 	}
@@ -159,25 +159,25 @@ func (c *Client) RestorePresence() (complete bool) {
 	defer p.mu.Unlock()
 	complete = true
 	for _, t := range p.topics {
-		if t.state == nil {
+		if t.lastRetained == nil {
 			complete = false
 			continue
 		}
-		if access.Decide(c.session.Role(), access.Request{Action: auth.Publish, URI: t.name}, t.answer).Allows(auth.Publish) {
+		if access.Decide(c.session.Role(), access.Request{Action: auth.Publish, URI: t.name}, t.authorizerAnswer).Allows(auth.Publish) {
 			c.publishAgain(t)
 		}
 	}
 	return complete
 }
 
-func (c *Client) publishAgain(t *presenceTopic) {
-	by := c.authorOn(t)
-	by.late = true
+func (c *Client) publishAgain(t *testamentTopic) {
+	by := c.publisherIdentityFor(t)
+	by.publishedByRouter = true
 	var except *Client
-	if _, excluded := t.state.Options.Get(publisherOption); excluded {
+	if _, excluded := t.lastRetained.Options.Get(publisherOption); excluded {
 		except = c
 	}
 	c.broker.publishForSession(&cluster.Event{
-		Topic: t.name, Publication: wamp.RandomID(), Payload: t.state.Payload, Details: t.state.Details, Options: by.addTo(t.state.Options),
+		Topic: t.name, Publication: wamp.RandomID(), Payload: t.lastRetained.Payload, Details: t.lastRetained.Details, Options: by.addTo(t.lastRetained.Options),
 	}, except)
 }

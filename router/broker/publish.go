@@ -47,7 +47,7 @@ func (c *Client) Publish(m *wamp.Message) {
 	c.event.Publication = wamp.RandomID()
 	c.event.Payload = m.Payload
 	c.setDetailsAndOptions(&c.event, &o, m.Dict)
-	o.from = c
+	o.localPublisher = c
 	except := c
 	if o.includeMe {
 		except = nil
@@ -57,7 +57,7 @@ func (c *Client) Publish(m *wamp.Message) {
 		_ = s.SendVia(s.Via(), &wamp.Message{Type: wamp.Published, Request: m.Request, ID: c.event.Publication})
 	}
 	if slow != nil && !slow.throttle.Exhausted() {
-		c.publisher.WaitForSlow(uint64(c.event.Publication), m.Payload.Size(), &slow.allowance, func() {
+		c.publisher.WaitForSlow(uint64(c.event.Publication), m.Payload.Size(), &slow.burstAllowance, func() {
 			slow.throttle.Pace(s.Context(), s.Via(), slow.client.session, fanout.SubscriberWait)
 		})
 	}
@@ -82,7 +82,7 @@ func (c *Client) checkPublish(topic string, o *options, given wamp.Dict) *cluste
 		uri, text := c.session.Denial(auth.Publish, topic)
 		return &cluster.Error{URI: uri, Message: text}
 	}
-	o.answer = answer
+	o.authorizerAnswer = answer
 	o.disclose = o.disclose || may&auth.NamePublisher != 0
 	if o.disclose && may&(auth.Disclose|auth.NamePublisher) == 0 {
 		if c.session.Crossbar() {
@@ -94,8 +94,8 @@ func (c *Client) checkPublish(topic string, o *options, given wamp.Dict) *cluste
 	return nil
 }
 
-// maxValidTopic is the maximum length of a topic that is cached per publisher, to skip validating it again.
-const maxValidTopic = 128
+// maxCachedTopicLength is the maximum length of a topic that is cached per publisher, to skip validating it again.
+const maxCachedTopicLength = 128
 
 // checkTopic validates the topic of a publication. It skips the check if uri is the publisher's last valid topic.
 func (c *Client) checkTopic(uri string) error {
@@ -109,7 +109,7 @@ func (c *Client) checkTopic(uri string) error {
 	if uri == "wamp" || strings.HasPrefix(uri, "wamp.") {
 		return errors.New("topics that begin with wamp. are reserved: begin with a domain of your own")
 	}
-	if p != nil && len(uri) <= maxValidTopic {
+	if p != nil && len(uri) <= maxCachedTopicLength {
 		p.ValidTopic = append(p.ValidTopic[:0], uri...)
 	}
 	return nil
@@ -183,12 +183,12 @@ func (b *Broker) publish(e *cluster.Event, o *options, except *Client) *subscrip
 // storeAndDeliver stores an event that is retained or part of a history, and then delivers it on this router. So a
 // subscriber that has received an event finds it in the history. A locally published event has no timestamp (Stamp) yet.
 func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) backpressure {
-	if w := b.watched.Load(); w != nil && w.topics[e.Topic] {
+	if w := b.topicWatch.Load(); w != nil && w.topics[e.Topic] {
 		e.Everywhere = true
 		w.call()
 	}
-	o.recorded = o.recorded || !o.audience.bySession() && b.history.Load().storesTopic(e.Topic)
-	if !o.retain && !o.recorded {
+	o.inHistory = o.inHistory || !o.audience.selectsBySessionID() && b.history.Load().storesTopic(e.Topic)
+	if !o.retain && !o.inHistory {
 		return b.deliver(e, o, except)
 	}
 	defer b.makeRoom(e.Via)
@@ -199,7 +199,7 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) b
 		defer b.retained.mu.Unlock()
 		newest = b.retained.newest(e.Topic)
 	}
-	if o.recorded {
+	if o.inHistory {
 		// The publisher's router lacks the history rule, and has set no timestamp. Set one, or Broker.record would treat the
 		// event as published locally.
 		if o.remote && e.Stamp == 0 {

@@ -15,7 +15,7 @@ const (
 )
 
 // maySendUnderLock reports whether events are small enough in total to be sent while publishers are blocked.
-func areSmall(events []*cluster.Event) bool {
+func maySendUnderLock(events []*cluster.Event) bool {
 	bytes := 0
 	for _, e := range events {
 		bytes += eventSize(e)

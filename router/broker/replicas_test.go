@@ -138,8 +138,8 @@ func (f *reader) read() {
 		switch details[cursor.NoticeKey] {
 		case nil:
 			f.got = append(f.got, fmt.Sprint(m.Publication))
-		case cursor.Gap:
-			f.got = append(f.got, cursor.Gap)
+		case cursor.GapNotice:
+			f.got = append(f.got, cursor.GapNotice)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	}
 	for _, t := range h.topics {
 		if applies(t.rule, match, uri) {
-			dropped, since = t.dropped.Union(dropped), max(since, t.since)
+			dropped, since = t.droppedUpTo.Union(dropped), max(since, t.since)
 		}
 	}
 	return dropped, since
@@ -85,34 +85,34 @@ func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string,
 	}
 }
 
-// page is one batch of history events, which lie between the positions start and end.
-type page struct {
+// historyPage is one batch of history events, which lie between the positions start and end.
+type historyPage struct {
 	gap  bool // events before start may be missing
 	more bool // there are events after end
 	// mayRepeatEvents is true if the next page could repeat events. That happens if another router's clock is ahead, so that
 	// the page's end position has an earlier time than its start or one of its events.
-	rewound    bool
-	start, end cursor.Position
-	events     []*cluster.Event
+	mayRepeatEvents bool
+	start, end      cursor.Position
+	events          []*cluster.Event
 }
 
 // pageAfter returns the next page of history events of a topic or pattern after the given position. Called with sequencer.mu
 // held.
-func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) page {
-	j, h := &b.journal, b.history.Load()
+func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) historyPage {
+	j, h := &b.sequencer, b.history.Load()
 	missing, since := h.bounds(match, uri)
 	// Events from before the history began count as missing only if a router issued the position. A position that was
 	// estimated from a time (Issuer 0) may lie just before that beginning.
-	if missing = missing.Union(j.lost); from.Issuer != 0 {
+	if missing = missing.Union(j.lostUpTo); from.Issuer != 0 {
 		missing = missing.With(0, since)
 	}
-	p := page{gap: !from.Includes(missing), start: from.Union(missing)}
+	p := historyPage{gap: !from.Includes(missing), start: from.Union(missing)}
 	// Events without the id of a publishing router are ordered by arrival. If another router issued the position, such an
 	// event may have arrived after the position there and before it here.
-	p.gap = p.gap || from.Issuer != j.origin && from.Issuer != 0 && h.arrivedNear(match, uri, from.Time)
+	p.gap = p.gap || from.Issuer != j.ownRouterID && from.Issuer != 0 && h.arrivedNear(match, uri, from.Time)
 	after := p.start
 	after.Time = from.Time
-	events, examined, more := h.scan(match, uri, after, j.admitted.With(0, math.MaxUint64))
+	events, examined, more := h.scan(match, uri, after, j.acceptedUpTo.With(0, math.MaxUint64))
 	// Check for dropped events again, because a shortage of memory drops events without sequencer.mu.
 	if dropped, _ := h.bounds(match, uri); !p.start.Includes(dropped) {
 		p.gap, p.start = true, p.start.Union(dropped)
@@ -120,13 +120,13 @@ func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) p
 	// Move the start up to the beginning of the history. Only an estimated position may precede that without a gap, and the
 	// next page starts at an exact position.
 	p.start = p.start.With(0, since)
-	p.start.Issuer = j.origin
+	p.start.Issuer = j.ownRouterID
 	p.events = events
 	p.more = more
 	p.end = p.start.Union(examined)
 	if !more {
 		present := b.currentPosition()
-		p.rewound = p.end.Time > present.Time
+		p.mayRepeatEvents = p.end.Time > present.Time
 		p.end.Time = 0
 		p.end = present.Union(p.end)
 	}
@@ -135,7 +135,7 @@ func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) p
 
 // readableBy returns p with only the events that the session may receive, truncated to Limits.HistoryReply and
 // Limits.HistoryReplyBytes.
-func (b *Broker) readableBy(to *session.Session, p page, answer *access.Answer) page {
+func (b *Broker) readableBy(to *session.Session, p historyPage, answer *access.Answer) historyPage {
 	all := p.events
 	p.events = nil
 	bytes := 0
@@ -164,8 +164,8 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 		return nil, "", false, errNoHistory
 	}
 	if after == "" {
-		b.journal.mu.Lock()
-		defer b.journal.mu.Unlock()
+		b.sequencer.mu.Lock()
+		defer b.sequencer.mu.Unlock()
 		return nil, b.currentPosition().String(), false, nil
 	}
 	from, err := cursor.Parse(after)
@@ -173,16 +173,16 @@ func (b *Broker) HistoryAfter(to *session.Session, match wamp.Match, uri, after 
 		return nil, "", false, err
 	}
 	b.awaitHistory(to.Context(), match, uri, from)
-	pinned := b.pinAt(match, uri, from)
-	defer b.unpin(pinned)
+	pinned := b.registerReplay(match, uri, from)
+	defer b.unregisterReplay(pinned)
 	for {
 		b.readPermits.acquire()
-		b.journal.mu.Lock()
+		b.sequencer.mu.Lock()
 		p := b.pageAfter(match, uri, from)
-		b.journal.mu.Unlock()
+		b.sequencer.mu.Unlock()
 		p = b.readableBy(to, p, f.Answer)
 		b.readPermits.release()
-		b.movePin(pinned, p.end, 0)
+		b.advanceReplay(pinned, p.end, 0)
 		p = b.fitToAnswer(to, p)
 		// Skip empty pages, because clients interpret an answer without events as having caught up.
 		if from, gap = p.end, gap || p.gap; len(p.events) > 0 || !p.more {

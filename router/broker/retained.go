@@ -20,23 +20,23 @@ import (
 type retained struct {
 	mu         sync.RWMutex
 	limits     Limits
-	lost       func(e *cluster.Event, cause string) // called for each event that is dropped for lack of room
+	onDropped  func(e *cluster.Event, cause string) // called for each event that is dropped for lack of room
 	byTopic    map[string][]*list.Element           // maps a topic to its elements of order, the oldest first
 	byAudience map[audienceKey]*list.Element        // indexes the events that are for selected subscribers
 	order      list.List                            // all events (*cluster.Event), sorted by compareEvents
-	owners     owners
+	byTenant   retainedByTenant
 	bytes      int
 	memory     *budget.Budget // the budget to which the events are charged
 }
 
 func (r *retained) init(l Limits, lost func(*cluster.Event, string), memory *budget.Budget) {
 	r.limits = l
-	r.lost = lost
+	r.onDropped = lost
 	r.memory = memory
 	r.byTopic = map[string][]*list.Element{}
 	r.byAudience = map[audienceKey]*list.Element{}
 	r.order.Init()
-	r.owners.init(l)
+	r.byTenant.init(l)
 }
 
 // maxPerTopic is the maximum number of retained events of one topic. A topic has several if they are for different
@@ -76,15 +76,15 @@ func (r *retained) put(e *cluster.Event) {
 			oldest = 1
 		}
 		if older <= oldest {
-			r.lost(e, topicFull)
+			r.onDropped(e, topicFull)
 			return
 		}
-		r.lost(eventAt(known[oldest]), topicFull)
+		r.onDropped(eventAt(known[oldest]), topicFull)
 		r.drop(known[oldest])
 		older--
 	}
 	if eventSize(e) > r.limits.RetainedBytes || !r.limits.storable(e) {
-		r.lost(e, eventTooLarge)
+		r.onDropped(e, eventTooLarge)
 		return
 	}
 	own := cloneEvent(e)
@@ -94,7 +94,7 @@ func (r *retained) put(e *cluster.Event) {
 		key.topic = own.Topic // e.Topic points into the publisher's reusable buffer
 		r.byAudience[key] = at
 	}
-	r.owners.add(at)
+	r.byTenant.add(at)
 	r.memory.Force(eventSize(own))
 	for r.bytes += eventSize(own); r.order.Len() > r.limits.Retained || r.bytes > r.limits.RetainedBytes; {
 		r.dropOldest(realmFull)
@@ -111,8 +111,8 @@ func isRestricted(e *cluster.Event) bool {
 // dropOldest drops one retained event: the oldest of the realm, of the client that stores most (owners.go), or of the
 // testaments (retainedtestaments.go). r must not be empty. Called with mu held.
 func (r *retained) dropOldest(cause string) {
-	at := r.owners.nextToDrop(&r.order)
-	r.lost(eventAt(at), cause)
+	at := r.byTenant.nextToDrop(&r.order)
+	r.onDropped(eventAt(at), cause)
 	r.drop(at)
 }
 
@@ -137,7 +137,7 @@ func (r *retained) insert(e *cluster.Event) *list.Element {
 // drop removes the given retained events from r.order and all indexes, and releases their memory.
 func (r *retained) drop(all ...*list.Element) {
 	for _, at := range slices.Clone(all) { // all may alias the r.byTopic slice that this loop modifies
-		r.owners.remove(at)
+		r.byTenant.remove(at)
 		e := r.order.Remove(at).(*cluster.Event)
 		if key, restricted := audienceKeyOf(e); restricted {
 			delete(r.byAudience, key)
@@ -167,8 +167,8 @@ func (r *retained) last(topic string) *cluster.Event {
 	return nil
 }
 
-// stampOf returns the timestamp of the retained event with e's topic and publication id, or 0. Called with mu held.
-func (r *retained) stampOf(e *cluster.Event) uint64 {
+// timestampOf returns the timestamp of the retained event with e's topic and publication id, or 0. Called with mu held.
+func (r *retained) timestampOf(e *cluster.Event) uint64 {
 	for _, at := range r.byTopic[e.Topic] {
 		if known := at.Value.(*cluster.Event); known.Publication == e.Publication {
 			return known.Stamp

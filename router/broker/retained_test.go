@@ -83,8 +83,8 @@ func TestRetainedEventForChosenSubscribers(t *testing.T) {
 	for stamp := range uint64(2 * maxPerTopic) {
 		b.Keep(event(20+stamp, map[string]any{"eligible": []any{1 + stamp}}))
 	}
-	if kept := b.Stats().Retained; kept != maxPerTopic || b.retained.stampOf(event(10, nil)) != 10 {
-		t.Errorf("%d events are kept, that for everybody: %v", kept, b.retained.stampOf(event(10, nil)) == 10)
+	if kept := b.Stats().Retained; kept != maxPerTopic || b.retained.timestampOf(event(10, nil)) != 10 {
+		t.Errorf("%d events are kept, that for everybody: %v", kept, b.retained.timestampOf(event(10, nil)) == 10)
 	}
 	if lost := b.RetainedLosses(); len(lost) != 1 || lost[0].Events != maxPerTopic+1 || lost[0].Cause != topicFull {
 		t.Errorf("the losses are %+v", lost)

@@ -16,18 +16,18 @@ import (
 // burst, which must not fill a send buffer of the default size, or the remaining retained events would be dropped.
 const maxPreparedBytes = 768 << 10
 
-// preparedAnswer holds the events to send after SUBSCRIBED, selected and converted in advance without a lock. The zero value
+// preparedEvents holds the events to send after SUBSCRIBED, selected and converted in advance without a lock. The zero value
 // means that nothing was prepared.
-type preparedAnswer struct {
+type preparedEvents struct {
 	// retainedPerRequest[i] holds the retained events to send for the subscription's i-th unanswered SUBSCRIBE. Requests
 	// that were added later have no entry.
-	latest [][]*cluster.Event
+	retainedPerRequest [][]*cluster.Event
 	// converted maps an event to a copy whose payload is in the subscriber's serialization.
 	converted map[*cluster.Event]*cluster.Event
 }
 
-// convertedOr returns the copy of e in the subscriber's serialization, or e itself if no copy was prepared.
-func (p preparedAnswer) convertedOr(e *cluster.Event) *cluster.Event {
+// convertedOrOriginal returns the copy of e in the subscriber's serialization, or e itself if no copy was prepared.
+func (p preparedEvents) convertedOrOriginal(e *cluster.Event) *cluster.Event {
 	return cmp.Or(p.converted[e], e)
 }
 
@@ -35,35 +35,35 @@ func (p preparedAnswer) convertedOr(e *cluster.Event) *cluster.Event {
 // it waits for a permit from b.readPermits.
 func (b *Broker) answerWithRetained(s *subscription) {
 	s.mu.Lock()
-	small := !slices.ContainsFunc(s.waiting, func(r request) bool { return !areSmall(r.events) })
+	small := !slices.ContainsFunc(s.pendingRequests, func(r subscribeRequest) bool { return !maySendUnderLock(r.events) })
 	s.mu.Unlock()
 	if small {
-		b.answer(nil, s)
+		b.sendSubscribed(nil, s)
 		return
 	}
 	b.readPermits.acquire()
 	defer b.readPermits.release()
 	defer s.client.session.AwaitDeferred() // hold the read semaphore until the session has compressed the events
-	prepared := b.prepareAnswer(s)
+	prepared := b.prepareEvents(s)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ready { // a publisher may have sent SUBSCRIBED meanwhile, because the event queue was full
-		b.answerLocked(nil, s, prepared)
+	if !s.subscribedSent { // a publisher may have sent SUBSCRIBED meanwhile, because the event queue was full
+		b.sendSubscribedLocked(nil, s, prepared)
 	}
 }
 
-func (b *Broker) prepareAnswer(s *subscription) preparedAnswer {
+func (b *Broker) prepareEvents(s *subscription) preparedEvents {
 	s.mu.Lock()
-	requests := slices.Clone(s.waiting)
-	early := slices.Clone(s.early.events)
+	requests := slices.Clone(s.pendingRequests)
+	early := slices.Clone(s.queuedEvents.events)
 	s.mu.Unlock()
-	prepared := preparedAnswer{converted: map[*cluster.Event]*cluster.Event{}}
+	prepared := preparedEvents{converted: map[*cluster.Event]*cluster.Event{}}
 	for _, r := range requests {
-		prepared.latest = append(prepared.latest, b.selectRetained(s, r))
+		prepared.retainedPerRequest = append(prepared.retainedPerRequest, b.selectRetained(s, r))
 	}
 	to := s.client.session
 	bytes := 0
-	for _, e := range append(slices.Concat(prepared.latest...), early...) {
+	for _, e := range append(slices.Concat(prepared.retainedPerRequest...), early...) {
 		if e.Payload.Format == to.Format() {
 			continue
 		}
@@ -84,7 +84,7 @@ func (b *Broker) prepareAnswer(s *subscription) preparedAnswer {
 
 // selectRetained returns, for each topic in r.events, the last retained event that the subscriber may receive. The result is
 // limited to the newest Limits.RetainedReply events.
-func (b *Broker) selectRetained(s *subscription, r request) (found []*cluster.Event) {
+func (b *Broker) selectRetained(s *subscription, r subscribeRequest) (found []*cluster.Event) {
 	to := s.client.session
 	topics := make(map[string]bool, min(len(r.events), b.limits.RetainedReply))
 	for _, e := range slices.Backward(r.events) {
@@ -107,20 +107,20 @@ func (b *Broker) selectRetained(s *subscription, r request) (found []*cluster.Ev
 
 // sendRetained sends retained events to a new subscriber. Once its send buffer is full, the remaining events are dropped.
 // Called with s.mu held.
-func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared preparedAnswer) {
-	early := publicationsOf(s.early.events)
+func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared preparedEvents) {
+	early := publicationsOf(s.queuedEvents.events)
 	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
 		return early[e.Publication] // it was also queued before SUBSCRIBED, and is sent from there
 	})
 	for i, e := range events {
 		if s.client.session.ClientIsSlow() {
 			for _, e := range events[i:] {
-				b.lostAtStart(s, e, errFull)
+				b.recordInitialEventLoss(s, e, errFull)
 			}
 			return
 		}
 		if err := s.writeRetained(e, prepared); err != nil {
-			b.lostAtStart(s, e, err)
+			b.recordInitialEventLoss(s, e, err)
 			continue
 		}
 		b.counts.delivered.Add(1)
@@ -129,12 +129,12 @@ func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared
 
 // writeRetained sends one retained event. If the events were converted in advance, the session compresses the event later,
 // without s.mu. Called with s.mu held.
-func (s *subscription) writeRetained(e *cluster.Event, prepared preparedAnswer) error {
-	if prepared.latest == nil {
+func (s *subscription) writeRetained(e *cluster.Event, prepared preparedEvents) error {
+	if prepared.retainedPerRequest == nil {
 		return s.write(e, markRetained)
 	}
 	return s.client.session.SendRetained(&wamp.Message{
-		Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: s.details(e, markRetained), Payload: prepared.convertedOr(e).Payload,
+		Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: s.details(e, markRetained), Payload: prepared.convertedOrOriginal(e).Payload,
 	})
 }
 

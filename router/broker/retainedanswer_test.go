@@ -49,7 +49,7 @@ func TestRetainedEventsAreConvertedWhileDeliveriesGoOn(t *testing.T) {
 func TestSlowAnswerLosesNoEvents(t *testing.T) {
 	const retainedEvents = 100
 	for _, position := range []any{nil, ""} {
-		for _, meanwhile := range []int{1, maxEarlyEvents, maxEarlyEvents + 10} {
+		for _, meanwhile := range []int{1, maxEventsBeforeSubscribed, maxEventsBeforeSubscribed + 10} {
 			synctest.Test(t, func(t *testing.T) {
 				source := newFeed(Limits{}, 1, 100)
 				source.retain(retainedEvents)

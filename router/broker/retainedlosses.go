@@ -31,14 +31,14 @@ type lossRecord struct {
 // noteLoss counts and logs a retained event for which there is no room. Called with retained.mu held.
 func (b *Broker) noteLoss(e *cluster.Event, cause string) {
 	b.counts.drop(Forgotten)
-	l := &b.losses.others
+	l := &b.retainedLosses.others
 	if isTestament(e) {
-		l = &b.losses.testaments
+		l = &b.retainedLosses.testaments
 		l.Testaments = true
 	}
 	l.Events++
 	l.Last = time.Now()
-	l.Topic = clipped(e.Topic)
+	l.Topic = truncateForLog(e.Topic)
 	l.Cause = cause
 	if l.Last.Sub(l.logged) >= lossLogInterval {
 		l.logged = l.Last
@@ -51,7 +51,7 @@ func (b *Broker) RetainedLosses() []contract.RetainedLoss {
 	b.retained.mu.RLock()
 	defer b.retained.mu.RUnlock()
 	var all []contract.RetainedLoss
-	for _, l := range []*lossRecord{&b.losses.others, &b.losses.testaments} {
+	for _, l := range []*lossRecord{&b.retainedLosses.others, &b.retainedLosses.testaments} {
 		if l.Events > 0 {
 			all = append(all, l.RetainedLoss)
 		}

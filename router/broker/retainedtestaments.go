@@ -19,13 +19,13 @@ const (
 	// A client or tenant loses its own retained events before another's testament if it stores more than heavyTenantFactor
 	// times as much as the other, and more than 1/evictionExemptDivisor of the realm's limit. The second condition protects
 	// a device that retains a few topics.
-	farMoreFactor          = 2
-	toleratedWeightDivisor = 100
+	heavyTenantFactor     = 2
+	evictionExemptDivisor = 100
 )
 
 // markTestament adds an option to a retained event that identifies it as a testament.
 func markTestament(e *cluster.Event) {
-	e.Options = extend(e.Options, e.Options.Format, nil, func(w *wamp.DictWriter) { w.Bool(testamentOption, true) })
+	e.Options = extendDict(e.Options, e.Options.Format, nil, func(w *wamp.DictWriter) { w.Bool(testamentOption, true) })
 }
 
 // isTestament reports whether a retained event is a testament. Testaments from routers before 0.9.0 lack testamentOption,
@@ -35,21 +35,21 @@ func isTestament(e *cluster.Event) bool {
 	if marked, _ := e.Options.Bool(testamentOption); marked {
 		return true
 	}
-	by, named := authorOf(e)
-	return named && by.late && by.testament == testamentHash(e)^by.client<<1
+	by, named := publisherIdentityOf(e)
+	return named && by.publishedByRouter && by.testamentHash == testamentHash(e)^by.authIDHash<<1
 }
 
 // testamentEntry locates a retained testament in the realm's list of testaments, and in the list of the client or tenant
 // that it is accounted to, if any.
 type testamentEntry struct {
 	inRealm *list.Element
-	owner   *owner
+	owner   *tenantEvents
 	inOwner *list.Element
 }
 
 // addTestament adds a retained event to the lists of testaments, if it is a testament. o is the client or tenant that the
 // event is accounted to, or nil.
-func (all *owners) addTestament(at *list.Element, o *owner) {
+func (all *retainedByTenant) addTestament(at *list.Element, o *tenantEvents) {
 	if !isTestament(eventAt(at)) {
 		return
 	}
@@ -61,7 +61,7 @@ func (all *owners) addTestament(at *list.Element, o *owner) {
 }
 
 // removeTestament removes a retained event from the lists of testaments, if it is a testament.
-func (all *owners) removeTestament(at *list.Element) {
+func (all *retainedByTenant) removeTestament(at *list.Element) {
 	p, found := all.testamentEntries[at]
 	if !found {
 		return
@@ -75,19 +75,19 @@ func (all *owners) removeTestament(at *list.Element) {
 
 // nextToDropAmongTestaments returns the event to drop while most retained events are testaments. That is the oldest
 // testament, unless some client or tenant stores far more than the one that left this testament.
-func (all *owners) nextToDropAmongTestaments() *list.Element {
+func (all *retainedByTenant) nextToDropAmongTestaments() *list.Element {
 	oldest := firstOf(&all.testaments)
 	if len(all.byHash) == 0 {
 		return oldest
 	}
 	// If the testament is accounted to no client or tenant, compare with all such events together.
-	tolerated := all.unowned
+	tolerated := all.unownedWeight
 	if o := all.testamentEntries[oldest].owner; o != nil {
-		tolerated = farMoreFactor * o.weight
+		tolerated = heavyTenantFactor * o.weight
 	}
 	heaviest, _ := all.byWeight.Min()
 	switch {
-	case heaviest.weight <= max(tolerated, all.toleratedWeight):
+	case heaviest.weight <= max(tolerated, all.evictionExemptWeight):
 		return oldest
 	// If the largest holder of retained events has mostly testaments, it is a tenant. The testaments of its departed clients
 	// must not displace its other events.

@@ -45,16 +45,16 @@ type Stats struct {
 }
 
 type counts struct {
-	delivered atomic.Uint64
-	refused   atomic.Uint64
-	full      atomic.Uint64
-	dropped   [reasons]atomic.Uint64
+	delivered        atomic.Uint64
+	refused          atomic.Uint64
+	refusedForMemory atomic.Uint64
+	dropped          [reasons]atomic.Uint64
 }
 
 // Stats returns the broker's current statistics, for metrics. It is expensive, because it iterates over all topics.
 func (b *Broker) Stats() Stats {
 	s := Stats{Topics: b.Topics(), Delivered: b.counts.delivered.Load(), Refused: b.counts.refused.Load(), Dropped: map[string]uint64{}}
-	s.RefusedFull = b.counts.full.Load()
+	s.RefusedFull = b.counts.refusedForMemory.Load()
 	for r := range reasons {
 		s.Dropped[r.String()] = b.counts.dropped[r].Load()
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 )
 
-// storeShare is the divisor that limits stored events to a quarter of a router's or realm's memory budget.
-const storeShare = 4
+// storeBudgetDivisor is the divisor that limits stored events to a quarter of a router's or realm's memory budget.
+const storeBudgetDivisor = 4
 
 // Store limits the retained events and histories of all realms of a router to a share of the router's memory. The realm that
 // stores most loses its oldest events first. So stored events cannot use up the memory for clients, and one realm cannot
@@ -40,7 +40,7 @@ func (s *Store) join(b *Broker) *budget.Budget {
 // budget.
 func (s *Store) full() bool {
 	limit := s.router.Limit()
-	return limit > 0 && (s.bytes.Used() > limit/storeShare || s.router.Used() > limit)
+	return limit > 0 && (s.bytes.Used() > limit/storeBudgetDivisor || s.router.Used() > limit)
 }
 
 // storable reports whether an event fits into the memory for stored events when that is empty. Making room for
@@ -48,7 +48,7 @@ func (s *Store) full() bool {
 func (l *Limits) storable(e *cluster.Event) bool {
 	exceeds := func(memory *budget.Budget) bool {
 		limit := memory.Limit()
-		return limit > 0 && int64(eventSize(e)) > limit/storeShare
+		return limit > 0 && int64(eventSize(e)) > limit/storeBudgetDivisor
 	}
 	return !exceeds(l.Store.router) && !exceeds(l.Cap)
 }
@@ -56,9 +56,9 @@ func (l *Limits) storable(e *cluster.Event) bool {
 // makeRoom drops stored events until they are within their memory limits again. It may wait for history replays that fall
 // behind or still need those events (replays.go), so the caller must hold no lock that a replay needs.
 func (b *Broker) makeRoom(via *backlog.Via) {
-	for b.pins.anyRunning((*pin).fallsBehind) || !b.limits.Store.makeRoom(b) {
+	for b.replays.anyRunning((*historyReplay).fallsBehind) || !b.limits.Store.makeRoom(b) {
 		via.BeforeWait()
-		b.pins.awaitChange()
+		b.replays.awaitChange()
 	}
 }
 
@@ -66,8 +66,8 @@ func (b *Broker) makeRoom(via *backlog.Via) {
 // realm, and then drops events of the largest realm until the store is no longer full. It returns false if it stopped at an
 // event that a history replay in the given broker's realm still needs. The caller must hold no lock.
 func (s *Store) makeRoom(stored *Broker) bool {
-	for most := stored.limits.Cap.Limit() / storeShare; most > 0 && stored.memory.Used() > most; {
-		if stored.history.Load().oldestIsPinned() {
+	for most := stored.limits.Cap.Limit() / storeBudgetDivisor; most > 0 && stored.memory.Used() > most; {
+		if stored.history.Load().replayNeedsOldest() {
 			return false
 		}
 		before := stored.memory.Used()
@@ -91,7 +91,7 @@ func (s *Store) makeRoom(stored *Broker) bool {
 		if most == nil {
 			return true // no events are left to drop, so other data uses the memory
 		}
-		if most == stored && stored.history.Load().oldestIsPinned() {
+		if most == stored && stored.history.Load().replayNeedsOldest() {
 			return false
 		}
 		most.dropOldest()

@@ -78,8 +78,8 @@ func withoutRetain(e *cluster.Event) *cluster.Event {
 // Keep stores a retained or history event copied from another router, unless this router already stores that event or its
 // replacement. The event is delivered only to resumable subscriptions.
 func (b *Broker) Keep(e *cluster.Event) {
-	if e.Topic == summaryTopic {
-		b.applySummary(e.Options)
+	if e.Topic == historySummaryTopic {
+		b.applyHistorySummary(e.Options)
 		return
 	}
 	o, err := parseForwarded(e.Options)
@@ -96,7 +96,7 @@ func (b *Broker) Keep(e *cluster.Event) {
 			}
 		})
 	}
-	if !o.audience.bySession() {
+	if !o.audience.selectsBySessionID() {
 		b.recordReplicated(e)
 	}
 }

@@ -33,23 +33,23 @@ type subscription struct {
 	// settingUp is true until the goroutine that reads the connection has handled the SUBSCRIBE and returned from
 	// Realm.Subscribe. confirmed is true once all routers forward the events. Only that goroutine clears settingUp, and it
 	// then sends SUBSCRIBED if confirmed is already set.
-	beginning, confirmed bool
-	ready                bool        // true once SUBSCRIBED was sent
+	settingUp, confirmed bool
+	subscribedSent       bool        // true once SUBSCRIBED was sent
 	ended                bool        // UNSUBSCRIBED was sent, or the session has ended
 	rules                *auth.Realm // the realm's rules at the last successful permission check
 	throttle             session.Throttle
-	allowance            fanout.Allowance
-	follower             *follower // nil unless the subscriber receives history positions
+	burstAllowance       fanout.Allowance
+	resumeState          *resumeState // nil unless the subscriber receives history positions
 
 	// A usual delivery reads only the fields above, which fit into one cache line.
-	waiting []request // SUBSCRIBE requests that have no SUBSCRIBED yet
-	early   earlyEvents
+	pendingRequests []subscribeRequest // SUBSCRIBE requests that have no SUBSCRIBED yet
+	queuedEvents    eventsBeforeSubscribed
 
 	uri   string
 	match wamp.Match
 
-	answer   atomic.Pointer[access.Answer] // the authorizer's decision; nil if static permissions decided
-	revoking atomic.Bool
+	authorizerAnswer atomic.Pointer[access.Answer] // the authorizer's decision; nil if static permissions decided
+	revoking         atomic.Bool
 
 	topic *topic // the topic that lists this subscription; guarded by Broker.mu
 }
@@ -57,14 +57,14 @@ type subscription struct {
 // subscriptionSize is the approximate memory, in bytes, that a subscription uses in the broker besides its URI.
 const subscriptionSize = 300
 
-// request is a SUBSCRIBE that has not been answered yet.
-type request struct {
-	id       wamp.ID
-	retained bool             // true if the option get_retained is set
-	events   []*cluster.Event // the retained events that matched when the request was added
-	answer   *access.Answer
-	follow   bool // true if the client wants a history position with each event
-	after    *cursor.Position
+// subscribeRequest is a SUBSCRIBE that has not been answered yet.
+type subscribeRequest struct {
+	id               wamp.ID
+	retained         bool             // true if the option get_retained is set
+	events           []*cluster.Event // the retained events that matched when the request was added
+	authorizerAnswer *access.Answer
+	resumable        bool // true if the client wants a history position with each event
+	resumeAfter      *cursor.Position
 	// inHistory reports whether a retained event can be skipped because the subscriber gets it through the history. It is
 	// nil unless the request resumes from a position.
 	inHistory func(*cluster.Event) bool
@@ -89,12 +89,12 @@ func (c *Client) Subscribe(m *wamp.Message) {
 		s.NotAuthorized(wamp.Subscribe, m.Request, auth.Subscribe, m.URI)
 		return
 	}
-	if o.retained || o.follow {
+	if o.retained || o.resumable {
 		s.Via().BeforeWait() // there may be many stored events to look through
 	}
-	if err := c.subscribe(m.URI, o.match, request{id: m.Request, retained: o.retained, answer: answer, follow: o.follow, after: o.after}); err != nil {
+	if err := c.subscribe(m.URI, o.match, subscribeRequest{id: m.Request, retained: o.retained, authorizerAnswer: answer, resumable: o.resumable, resumeAfter: o.resumeAfter}); err != nil {
 		if errors.Is(err, budget.ErrFull) {
-			c.broker.counts.full.Add(1)
+			c.broker.counts.refusedForMemory.Add(1)
 		} else {
 			c.broker.counts.refused.Add(1)
 		}
@@ -104,7 +104,7 @@ func (c *Client) Subscribe(m *wamp.Message) {
 
 // subscribe adds the request r to the session's subscription to a topic or pattern, and creates that subscription if
 // necessary. It returns an error if a limit forbids another subscription.
-func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
+func (c *Client) subscribe(uri string, match wamp.Match, r subscribeRequest) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.subscriptions[topicName{match, uri}]
@@ -116,29 +116,29 @@ func (c *Client) subscribe(uri string, match wamp.Match, r request) error {
 	} else {
 		c.broker.addRequest(s, r)
 	}
-	if !s.beginning {
+	if !s.settingUp {
 		if s.answered() {
-			c.broker.answer(nil, s)
+			c.broker.sendSubscribed(nil, s)
 		}
 		return nil
 	}
 	c.session.BeginChange()
 	s.mu.Lock()
-	s.beginning = false
+	s.settingUp = false
 	confirmed := s.confirmed
 	s.mu.Unlock()
 	switch {
 	case confirmed && r.retained:
 		c.broker.answerWithRetained(s)
 	case confirmed:
-		c.broker.answer(nil, s)
+		c.broker.sendSubscribed(nil, s)
 	}
 	return nil
 }
 
 // begin creates a subscription and announces it to the cluster. r is nil if the subscription is started in advance, while
 // its SUBSCRIBE still waits behind other requests. Called with c.mu held.
-func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription, error) {
+func (c *Client) begin(uri string, match wamp.Match, r *subscribeRequest) (*subscription, error) {
 	limits := &c.broker.limits
 	if len(c.subscriptions) >= limits.Subscriptions {
 		return nil, fmt.Errorf("this session has %d subscriptions, the maximum (limits.subscriptions): unsubscribe from some, or subscribe to a pattern",
@@ -156,7 +156,7 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 	if err := c.uris.Take(uri); err != nil {
 		return nil, err
 	}
-	s := &subscription{client: c, uri: strings.Clone(uri), match: match, beginning: true}
+	s := &subscription{client: c, uri: strings.Clone(uri), match: match, settingUp: true}
 	c.assignIDs(s)
 	c.subscriptions[s.name()] = s
 	c.byID[s.id] = s
@@ -174,10 +174,10 @@ func (c *Client) begin(uri string, match wamp.Match, r *request) (*subscription,
 
 // addRequest appends r to the SUBSCRIBE requests of s that wait for an answer. From then on, events are delivered to s, or
 // queued until SUBSCRIBED. Events that were retained earlier are sent with the answer, if r asks for them.
-func (b *Broker) addRequest(s *subscription, r request) {
+func (b *Broker) addRequest(s *subscription, r subscribeRequest) {
 	// Only a new pattern subscription gets the full search for retained events below. For a repeated SUBSCRIBE, live events
 	// would overtake the retained events during that search.
-	if !r.retained || s.match == wamp.Exact || !s.beginning {
+	if !r.retained || s.match == wamp.Exact || !s.settingUp {
 		b.activate(s, &r, b.limits.RetainedReply)
 		return
 	}
@@ -188,13 +188,13 @@ func (b *Broker) addRequest(s *subscription, r request) {
 		selected := b.selectRetained(s, r)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.waiting[0].events = selected // r is the only unanswered request of a new subscription
+		s.pendingRequests[0].events = selected // r is the only unanswered request of a new subscription
 	}
 }
 
 // activate collects the retained events for r, queues r, and makes s visible to publishers. It holds locks that publishers
 // need. maxRetained limits the number of retained events collected for a pattern.
-func (b *Broker) activate(s *subscription, r *request, maxRetained int) {
+func (b *Broker) activate(s *subscription, r *subscribeRequest, maxRetained int) {
 	// Holding retained.mu ensures that each event is either found as retained or delivered live afterwards.
 	if !b.retained.mu.TryRLock() {
 		s.client.session.Via().BeforeWait() // the lock's holder may be delivering to thousands of subscribers
@@ -204,50 +204,50 @@ func (b *Broker) activate(s *subscription, r *request, maxRetained int) {
 	if r.retained {
 		r.events = b.retained.matching(s.match, s.uri, maxRetained)
 	}
-	if r.follow {
-		b.journal.mu.Lock()
-		defer b.journal.mu.Unlock()
+	if r.resumable {
+		b.sequencer.mu.Lock()
+		defer b.sequencer.mu.Unlock()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.answer.Store(r.answer)
-	if r.follow {
-		b.follow(s, r)
+	s.authorizerAnswer.Store(r.authorizerAnswer)
+	if r.resumable {
+		b.makeResumable(s, r)
 	}
-	s.waiting = append(s.waiting, *r)
+	s.pendingRequests = append(s.pendingRequests, *r)
 	if s.topic == nil && !s.ended {
 		b.addSubscriber(s)
 	}
 }
 
-// answer sends SUBSCRIBED for all waiting requests of s. Call it once every router forwards the subscription's events. It
+// sendSubscribed sends SUBSCRIBED for all waiting requests of s. Call it once every router forwards the subscription's events. It
 // holds s.mu, so that no event overtakes SUBSCRIBED.
-func (b *Broker) answer(via *backlog.Via, s *subscription) {
+func (b *Broker) sendSubscribed(via *backlog.Via, s *subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	b.answerLocked(via, s, preparedAnswer{})
+	b.sendSubscribedLocked(via, s, preparedEvents{})
 }
 
 // sendSubscribedLocked sends SUBSCRIBED and the retained events for each waiting request, and then the queued events. It
 // selects and converts any events that were not prepared in advance. Called with s.mu held.
-func (b *Broker) answerLocked(via *backlog.Via, s *subscription, prepared preparedAnswer) {
+func (b *Broker) sendSubscribedLocked(via *backlog.Via, s *subscription, prepared preparedEvents) {
 	if s.ended {
 		return
 	}
-	for i, r := range s.waiting {
+	for i, r := range s.pendingRequests {
 		_ = s.client.session.SendVia(via, &wamp.Message{Type: wamp.Subscribed, Request: r.id, ID: s.id})
 		b.resume(s)
-		if i < len(prepared.latest) {
-			b.sendRetained(s, prepared.latest[i], prepared)
+		if i < len(prepared.retainedPerRequest) {
+			b.sendRetained(s, prepared.retainedPerRequest[i], prepared)
 		} else {
 			b.sendRetained(s, b.selectRetained(s, r), prepared)
 		}
 	}
-	answered := s.waiting
-	s.waiting = nil
-	if !s.ready {
-		s.ready = true
-		b.writeEarly(s, answered, prepared)
+	answered := s.pendingRequests
+	s.pendingRequests = nil
+	if !s.subscribedSent {
+		s.subscribedSent = true
+		b.writeQueuedEvents(s, answered, prepared)
 		s.sendFirstPosition()
 		s.client.session.EndChange()
 		if s.revoking.Load() { // retry the revocation, because Revoke has no effect before SUBSCRIBED
@@ -260,7 +260,7 @@ func (b *Broker) answerLocked(via *backlog.Via, s *subscription, prepared prepar
 func (s *subscription) answered() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.ready
+	return s.subscribedSent
 }
 
 // Unsubscribe handles UNSUBSCRIBE.
@@ -311,17 +311,17 @@ func (c *Client) unsubscribe(id wamp.ID, force bool) bool {
 func (b *Broker) end(s *subscription, force bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.ready && !force {
+	if !s.subscribedSent && !force {
 		return false
 	}
 	s.ended = true
-	if f := s.follower; f != nil && f.stop != nil {
-		f.sending.Lock()
+	if f := s.resumeState; f != nil && f.stop != nil {
+		f.sendMu.Lock()
 		f.stop()
-		f.sending.Unlock()
+		f.sendMu.Unlock()
 	}
 	b.removeSubscriber(s)
-	s.takeEarly()
+	s.takeQueuedEvents()
 	return true
 }
 
@@ -352,15 +352,15 @@ func (c *Client) PrepareSubscribe(m *wamp.Message) {
 // cancelPrepared ends a subscription that PrepareSubscribe has started, if its SUBSCRIBE is then refused.
 func (c *Client) cancelPrepared(match wamp.Match, uri string) {
 	s := c.subscriptionTo(match, uri)
-	if s != nil && s.beginning {
+	if s != nil && s.settingUp {
 		c.unsubscribe(s.id, true)
 	}
 }
 
-// lateAnswers queues a session's subscriptions that asked for retained events, and that the cluster confirmed only after
+// subscribedQueue queues a session's subscriptions that asked for retained events, and that the cluster confirmed only after
 // Subscribe had returned. A separate goroutine answers them one by one, because the goroutine that confirms subscriptions
 // must not block.
-type lateAnswers struct {
+type subscribedQueue struct {
 	mu      sync.Mutex
 	waiting []*subscription
 	running bool
@@ -371,15 +371,15 @@ type lateAnswers struct {
 func (c *Client) onConfirmed(s *subscription) {
 	s.mu.Lock()
 	s.confirmed = true
-	mustAnswer := !s.beginning
-	retained := slices.ContainsFunc(s.waiting, func(r request) bool { return r.retained })
+	mustAnswer := !s.settingUp
+	retained := slices.ContainsFunc(s.pendingRequests, func(r subscribeRequest) bool { return r.retained })
 	s.mu.Unlock()
 	switch {
 	case !mustAnswer: // Client.subscribe will send SUBSCRIBED on the connection's goroutine
 	case retained:
-		c.answerLate(s)
+		c.queueSubscribed(s)
 	default:
-		c.broker.answer(c.broker.answerVia(), s)
+		c.broker.sendSubscribed(c.broker.confirmationWriteBatch(), s)
 	}
 }
 
@@ -390,39 +390,39 @@ var _ answerWriter = (*cluster.Realm)(nil)
 
 // confirmationWriteBatch returns the object that batches the writes of the goroutine on which the cluster confirms
 // subscriptions. It returns nil if the Realm does not batch writes.
-func (b *Broker) answerVia() *backlog.Via {
+func (b *Broker) confirmationWriteBatch() *backlog.Via {
 	if w, ok := b.realm.(answerWriter); ok {
 		return w.AnswerVia()
 	}
 	return nil
 }
 
-func (c *Client) answerLate(s *subscription) {
-	c.late.mu.Lock()
-	defer c.late.mu.Unlock()
-	c.late.waiting = append(c.late.waiting, s)
-	if !c.late.running {
-		c.late.running = true
-		go c.answerAll()
+func (c *Client) queueSubscribed(s *subscription) {
+	c.subscribedQueue.mu.Lock()
+	defer c.subscribedQueue.mu.Unlock()
+	c.subscribedQueue.waiting = append(c.subscribedQueue.waiting, s)
+	if !c.subscribedQueue.running {
+		c.subscribedQueue.running = true
+		go c.drainSubscribedQueue()
 	}
 }
 
 // drainSubscribedQueue sends SUBSCRIBED and the retained events for each queued subscription, until the queue is empty.
-func (c *Client) answerAll() {
-	for s := c.nextLate(); s != nil; s = c.nextLate() {
+func (c *Client) drainSubscribedQueue() {
+	for s := c.popSubscribedQueue(); s != nil; s = c.popSubscribedQueue() {
 		c.broker.answerWithRetained(s)
 	}
 }
 
-func (c *Client) nextLate() *subscription {
-	c.late.mu.Lock()
-	defer c.late.mu.Unlock()
-	if len(c.late.waiting) == 0 {
-		c.late.waiting, c.late.running = nil, false
+func (c *Client) popSubscribedQueue() *subscription {
+	c.subscribedQueue.mu.Lock()
+	defer c.subscribedQueue.mu.Unlock()
+	if len(c.subscribedQueue.waiting) == 0 {
+		c.subscribedQueue.waiting, c.subscribedQueue.running = nil, false
 		return nil
 	}
-	s := c.late.waiting[0]
-	c.late.waiting[0] = nil
-	c.late.waiting = c.late.waiting[1:]
+	s := c.subscribedQueue.waiting[0]
+	c.subscribedQueue.waiting[0] = nil
+	c.subscribedQueue.waiting = c.subscribedQueue.waiting[1:]
 	return s
 }

@@ -31,18 +31,18 @@ import (
 // subscriber gets the testament before the new session's publication, or not at all.
 
 const (
-	// successionTime is how long after joining a session can suppress the testament of the same client's earlier session. It
+	// testamentSuppressionWindow is how long after joining a session can suppress the testament of the same client's earlier session. It
 	// is longer than routers need to notice a dead connection. Sessions that overlap for longer do not belong to one device.
-	successionTime = 5 * time.Minute
+	testamentSuppressionWindow = 5 * time.Minute
 	// assumeOpenFor is how long after a session's event the session is assumed to be open, because its registry entry may
 	// arrive later than its events.
 	assumeOpenFor = 2 * time.Second
 	// sweepEvery is the interval between removals of expired entries from the table of sessions that may make a testament
 	// obsolete.
 	sweepEvery = time.Minute
-	// maxSuccessors is the maximum number of entries in a realm's table of sessions that may make an earlier session's
+	// maxRecentPublishers is the maximum number of entries in a realm's table of sessions that may make an earlier session's
 	// testament obsolete.
-	maxSuccessors = 1 << 19
+	maxRecentPublishers = 1 << 19
 )
 
 // sessionLister is implemented by a Realm that can look up the sessions of all routers.
@@ -56,39 +56,39 @@ var _ sessionLister = (*cluster.Realm)(nil)
 // recentPublishers records the sessions whose recent events may make an earlier session's testament obsolete, as when a
 // device has reconnected. It keeps the newest session for each key. A key is the hash of a testament, or of a topic together
 // with a client or session.
-type successors struct {
+type recentPublishers struct {
 	// mu guards the fields, and is held while a testament or another event on a session's behalf is delivered. It is locked
 	// before retained.mu.
 	mu    sync.Mutex
-	byKey map[uint64]successor
+	byKey map[uint64]recentPublisher
 	sweep *time.Timer // removes expired entries; nil while byKey is empty
 }
 
-type successor struct {
-	author
-	noted int64 // when the entry was recorded, in Unix microseconds
+type recentPublisher struct {
+	publisherIdentity
+	recordedAt int64 // when the entry was recorded, in Unix microseconds
 }
 
 // replacedRetainedKey returns the key, in the table of recent publishers, for the publisher that replaced the given
 // session's retained event on topic.
-func replacedKey(topic string, session wamp.ID) uint64 {
+func replacedRetainedKey(topic string, session wamp.ID) uint64 {
 	return xxhash.Sum64String(topic) ^ uint64(session)
 }
 
 // instanceKey returns the key, in the table of recent publishers, for publications on topic with the given publisher's
 // authid and instance name.
-func instanceKey(topic string, by author) uint64 {
-	return xxhash.Sum64String(topic) ^ by.client ^ bits.Reverse64(by.instance)
+func instanceKey(topic string, by publisherIdentity) uint64 {
+	return xxhash.Sum64String(topic) ^ by.authIDHash ^ bits.Reverse64(by.instanceHash)
 }
 
 // instanceRetainedKey returns the key, in the table of recent publishers, for retained events on topic with the given
 // publisher's authid and instance name. Its other publications do not suppress a testament, because all processes of a pod
 // share one instance name.
-func stateKey(topic string, by author) uint64 { return ^instanceKey(topic, by) }
+func instanceRetainedKey(topic string, by publisherIdentity) uint64 { return ^instanceKey(topic, by) }
 
 // firstRetainedKey returns the key, in the table of recent publishers, for a client that has published the first retained
 // event of topic.
-func firstKey(topic string, client uint64) uint64 { return ^xxhash.Sum64String(topic) ^ client }
+func firstRetainedKey(topic string, client uint64) uint64 { return ^xxhash.Sum64String(topic) ^ client }
 
 // isSessionOpen reports whether the session is open at any router.
 func (b *Broker) isSessionOpen(session wamp.ID) bool {
@@ -99,18 +99,18 @@ func (b *Broker) isSessionOpen(session wamp.ID) bool {
 	return ok
 }
 
-// isCurrent reports whether the session of s is still open, and joined recently enough to suppress an earlier session's
+// maySuppressTestament reports whether the session of s is still open, and joined recently enough to suppress an earlier session's
 // testament.
-func (b *Broker) isCurrent(s successor) bool {
-	young := time.Since(time.UnixMicro(int64(s.joined))) < successionTime
-	return young && (time.Since(time.UnixMicro(s.noted)) < assumeOpenFor || b.isSessionOpen(s.session))
+func (b *Broker) maySuppressTestament(s recentPublisher) bool {
+	young := time.Since(time.UnixMicro(int64(s.joinedAt))) < testamentSuppressionWindow
+	return young && (time.Since(time.UnixMicro(s.recordedAt)) < assumeOpenFor || b.isSessionOpen(s.session))
 }
 
 // isDifferentClient reports whether the recent publisher s is a different client than the one that left a testament (by). It
 // uses the latest entry of s's session, because an entry from before that session added its own testament lacks the
 // testament's hash. Called with recentPublishers.mu held.
-func (b *Broker) isDifferentClient(s successor, by author, topic string) bool {
-	if latest := b.successors.byKey[instanceKey(topic, s.author)]; latest.session == s.session {
+func (b *Broker) isDifferentClient(s recentPublisher, by publisherIdentity, topic string) bool {
+	if latest := b.recentPublishers.byKey[instanceKey(topic, s.publisherIdentity)]; latest.session == s.session {
 		s = latest
 	}
 	return s.isDifferentClient(by)
@@ -118,9 +118,9 @@ func (b *Broker) isDifferentClient(s successor, by author, topic string) bool {
 
 // areOnlySessions reports whether the two given sessions are the only ones with their authid. It returns false for anonymous
 // clients.
-func (b *Broker) areOnlySessions(s successor, by author) bool {
+func (b *Broker) areOnlySessions(s recentPublisher, by publisherIdentity) bool {
 	realm, ok := b.realm.(sessionLister)
-	if !ok || by.client == 0 {
+	if !ok || by.authIDHash == 0 {
 		return false
 	}
 	only := true
@@ -136,59 +136,59 @@ func (b *Broker) areOnlySessions(s successor, by author) bool {
 // recordPublisher records the publisher of e, since it may make earlier sessions' testaments obsolete. It runs before e is
 // stored and delivered. It also removes the topic's retained event if that was published on behalf of the same client's
 // earlier session, as a testament is, because it can have a later timestamp than e.
-func (b *Broker) noteAuthor(e *cluster.Event, by author, retain bool) {
-	b.successors.mu.Lock()
-	defer b.successors.mu.Unlock()
-	if by.testament != 0 {
-		b.addSuccessor(by.testament, by)
+func (b *Broker) recordPublisher(e *cluster.Event, by publisherIdentity, retain bool) {
+	b.recentPublishers.mu.Lock()
+	defer b.recentPublishers.mu.Unlock()
+	if by.testamentHash != 0 {
+		b.addRecentPublisher(by.testamentHash, by)
 	}
-	if by.instance != 0 && (retain || by.testament != 0) {
-		b.addSuccessor(instanceKey(e.Topic, by), by)
+	if by.instanceHash != 0 && (retain || by.testamentHash != 0) {
+		b.addRecentPublisher(instanceKey(e.Topic, by), by)
 	}
 	if !retain {
 		return
 	}
-	if by.instance != 0 {
-		b.addSuccessor(stateKey(e.Topic, by), by)
+	if by.instanceHash != 0 {
+		b.addRecentPublisher(instanceRetainedKey(e.Topic, by), by)
 	}
 	b.retained.mu.Lock()
 	defer b.retained.mu.Unlock()
 	last := b.retained.last(e.Topic)
 	if last == nil {
-		b.addSuccessor(firstKey(e.Topic, by.client), by)
+		b.addRecentPublisher(firstRetainedKey(e.Topic, by.authIDHash), by)
 	}
-	before, ok := authorOf(last)
-	if !ok || before.client != by.client || before.joined >= by.joined {
+	before, ok := publisherIdentityOf(last)
+	if !ok || before.authIDHash != by.authIDHash || before.joinedAt >= by.joinedAt {
 		return
 	}
 	if !before.isDifferentClient(by) {
-		b.addSuccessor(replacedKey(e.Topic, before.session), by)
+		b.addRecentPublisher(replacedRetainedKey(e.Topic, before.session), by)
 	}
-	if stored := b.retained.byTopic[e.Topic]; before.late {
+	if stored := b.retained.byTopic[e.Topic]; before.publishedByRouter {
 		b.retained.drop(stored[len(stored)-1])
 	}
 }
 
 // addRecentPublisher records under key that the given session may make an earlier session's testament obsolete. It does
 // nothing if the table is full or a newer open session holds that key. Called with recentPublishers.mu held.
-func (b *Broker) addSuccessor(key uint64, by author) {
-	all := &b.successors
+func (b *Broker) addRecentPublisher(key uint64, by publisherIdentity) {
+	all := &b.recentPublishers
 	known, ok := all.byKey[key]
-	if !ok && len(all.byKey) >= maxSuccessors || ok && known.joined > by.joined && b.isCurrent(known) {
+	if !ok && len(all.byKey) >= maxRecentPublishers || ok && known.joinedAt > by.joinedAt && b.maySuppressTestament(known) {
 		return
 	}
 	if all.sweep == nil {
-		all.byKey = map[uint64]successor{}
-		all.sweep = time.AfterFunc(sweepEvery, b.sweepSuccessors)
+		all.byKey = map[uint64]recentPublisher{}
+		all.sweep = time.AfterFunc(sweepEvery, b.sweepRecentPublishers)
 	}
-	all.byKey[key] = successor{author: by, noted: time.Now().UnixMicro()}
+	all.byKey[key] = recentPublisher{publisherIdentity: by, recordedAt: time.Now().UnixMicro()}
 }
 
-func (b *Broker) sweepSuccessors() {
-	all := &b.successors
+func (b *Broker) sweepRecentPublishers() {
+	all := &b.recentPublishers
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	maps.DeleteFunc(all.byKey, func(_ uint64, s successor) bool { return !b.isCurrent(s) })
+	maps.DeleteFunc(all.byKey, func(_ uint64, s recentPublisher) bool { return !b.maySuppressTestament(s) })
 	if len(all.byKey) > 0 {
 		all.sweep.Reset(sweepEvery)
 		return
@@ -200,22 +200,22 @@ func (b *Broker) sweepSuccessors() {
 // unlessSuperseded calls store and returns true, unless e is published on a session's behalf, as a testament is, and a newer
 // session of the same client has made it obsolete.
 func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) bool {
-	by, ok := authorOf(e)
-	if ok && by.late {
-		b.successors.mu.Lock()
-		defer b.successors.mu.Unlock()
-		keys := []uint64{by.testament, replacedKey(e.Topic, by.session), firstKey(e.Topic, by.client)}
-		if retain && by.instance != 0 {
-			keys = append(keys, stateKey(e.Topic, by))
+	by, ok := publisherIdentityOf(e)
+	if ok && by.publishedByRouter {
+		b.recentPublishers.mu.Lock()
+		defer b.recentPublishers.mu.Unlock()
+		keys := []uint64{by.testamentHash, replacedRetainedKey(e.Topic, by.session), firstRetainedKey(e.Topic, by.authIDHash)}
+		if retain && by.instanceHash != 0 {
+			keys = append(keys, instanceRetainedKey(e.Topic, by))
 		}
 		for _, key := range keys {
-			s, found := b.successors.byKey[key]
-			if found && s.joined > by.joined && b.isCurrent(s) && !b.isDifferentClient(s, by, e.Topic) && (retain || b.areOnlySessions(s, by)) {
+			s, found := b.recentPublishers.byKey[key]
+			if found && s.joinedAt > by.joinedAt && b.maySuppressTestament(s) && !b.isDifferentClient(s, by, e.Topic) && (retain || b.areOnlySessions(s, by)) {
 				return false
 			}
 		}
 	} else if ok {
-		b.noteAuthor(e, by, retain)
+		b.recordPublisher(e, by, retain)
 	}
 	store()
 	return true
@@ -225,10 +225,10 @@ func (b *Broker) unlessSuperseded(e *cluster.Event, retain bool, store func()) b
 // session of the same client has made the event obsolete.
 func (b *Broker) publishForSession(e *cluster.Event, except *Client) {
 	o, err := parseForDelivery(e.Options, b.rules())
-	var repeated *repetition
-	if err == nil && b.unlessSuperseded(e, o.retain, func() { _, repeated = b.deliverKeepingState(e, &o, except) }) {
+	var repeated *redeliveredRetainedEvent
+	if err == nil && b.unlessSuperseded(e, o.retain, func() { _, repeated = b.deliverKeepingNewerRetained(e, &o, except) }) {
 		b.realm.Publish(e)
 		b.export(e, o.audience)
-		b.exportRepetition(repeated)
+		b.exportRedelivered(repeated)
 	}
 }

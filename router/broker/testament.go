@@ -34,24 +34,24 @@ func ParseScope(s string) (Scope, error) {
 // testaments holds the testaments of one session. Only the goroutine that reads the session's connection accesses it, except
 // for the field topics.
 type testaments struct {
-	list  []testament // in the order in which they were added
-	bytes int
-	last  uint64
+	list       []testament // in the order in which they were added
+	bytes      int
+	lastNumber uint64
 
-	presence presence
+	topics testamentTopics
 }
 
 type testament struct {
-	number uint64
-	scope  Scope
-	bytes  int
-	event  *cluster.Event
-	answer *access.Answer
+	number           uint64
+	scope            Scope
+	bytes            int
+	event            *cluster.Event
+	authorizerAnswer *access.Answer
 }
 
-// firstNumber maps a scope to the base from which its testaments are numbered. All numbers have the same number of digits,
+// testamentNumberBase maps a scope to the base from which its testaments are numbered. All numbers have the same number of digits,
 // and the scope that is published first has the smaller numbers.
-var firstNumber = [...]uint64{Detached: 1 << 50, Destroyed: 1 << 51}
+var testamentNumberBase = [...]uint64{Detached: 1 << 50, Destroyed: 1 << 51}
 
 // AddTestament stores an event that is published when the session ends or its replica fails. The
 // options are those of PUBLISH. Options and payload are copied.
@@ -88,23 +88,23 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 			"a session may have at most %d testaments, of %d bytes in total: flush some first", limits.Testaments, limits.TestamentBytes)}
 	}
 	if err := limits.Lasting.Take(size); err != nil {
-		c.broker.counts.full.Add(1)
+		c.broker.counts.refusedForMemory.Add(1)
 		return &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
-	by := c.authorOn(c.addPresence(own, o.answer))
-	by.late = true
+	by := c.publisherIdentityFor(c.addTestamentTopic(own, o.authorizerAnswer))
+	by.publishedByRouter = true
 	own.Options = by.addTo(own.Options)
 	if o.retain {
 		markTestament(own)
 	}
-	t.last++
+	t.lastNumber++
 	c.hasTestaments.Store(true)
 	t.bytes += size
-	number := firstNumber[scope] + t.last
-	t.list = append(t.list, testament{number: number, scope: scope, bytes: size, event: own, answer: o.answer})
+	number := testamentNumberBase[scope] + t.lastNumber
+	t.list = append(t.list, testament{number: number, scope: scope, bytes: size, event: own, authorizerAnswer: o.authorizerAnswer})
 	content := encodeTestament(own, &c.session.Identity, c.broker.clock.next())
 	c.broker.realm.SetTestament(cluster.Testament{
-		Session: c.session.ID, Number: number, Content: withAuthorizer(content, o.answer),
+		Session: c.session.ID, Number: number, Content: withAuthorizer(content, o.authorizerAnswer),
 	})
 	return nil
 }
@@ -137,7 +137,7 @@ func (c *Client) FlushTestaments(scope Scope) int {
 		return true
 	})
 	c.hasTestaments.Store(len(t.list) > 0)
-	c.prunePresence(t.list)
+	c.pruneTestamentTopics(t.list)
 	return before - len(t.list)
 }
 
@@ -149,7 +149,7 @@ func (c *Client) publishTestaments() {
 	if c.testaments.Load() == nil {
 		return
 	}
-	c.prunePresence(nil)
+	c.pruneTestamentTopics(nil)
 	reachable := true // false once the authorizer could not be reached
 	for _, scope := range []Scope{Detached, Destroyed} {
 		for _, t := range c.testaments.Load().list {
@@ -157,16 +157,16 @@ func (c *Client) publishTestaments() {
 				continue
 			}
 			r := access.Request{Action: auth.Publish, URI: t.event.Topic}
-			if reachable && c.session.Outdated(r, t.answer) {
-				t.answer, reachable = c.session.Reconsider(r, t.answer)
+			if reachable && c.session.Outdated(r, t.authorizerAnswer) {
+				t.authorizerAnswer, reachable = c.session.Reconsider(r, t.authorizerAnswer)
 			}
-			if !access.Decide(c.session.Role(), r, t.answer).Allows(auth.Publish) {
+			if !access.Decide(c.session.Role(), r, t.authorizerAnswer).Allows(auth.Publish) {
 				continue
 			}
 			// After a GOODBYE the client expects its testaments now. Publish them as its own events, so that a newer session
 			// cannot suppress them.
 			if c.session.SaidGoodbye() {
-				t.event.Options = c.authorOn(nil).addTo(t.event.Options)
+				t.event.Options = c.publisherIdentityFor(nil).addTo(t.event.Options)
 			}
 			c.broker.publishForSession(t.event, nil)
 		}
@@ -188,29 +188,29 @@ func (b *Broker) Testament(content []byte) {
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
-	if by, named := authorOf(e); err != nil || named && b.isSessionOpen(by.session) { // if the session is open again, its router has already rejoined
+	if by, named := publisherIdentityOf(e); err != nil || named && b.isSessionOpen(by.session) { // if the session is open again, its router has already rejoined
 		return
 	}
-	var repeated *repetition
+	var repeated *redeliveredRetainedEvent
 	delivered := b.unlessSuperseded(e, o.retain, func() {
 		if e.Stamp > 0 { // a testament from a router of another version has no Stamp
-			e.Stamp = b.testamentStamp(e)
+			e.Stamp = b.testamentTimestamp(e)
 		}
-		_, repeated = b.deliverKeepingState(e, &o, nil)
+		_, repeated = b.deliverKeepingNewerRetained(e, &o, nil)
 	})
 	if delivered {
 		b.export(e, o.audience)
-		b.exportRepetition(repeated)
+		b.exportRedelivered(repeated)
 	}
 }
 
-// testamentStamp returns a timestamp that makes the testament e the last stored event of its topic. Routers that store the
+// testamentTimestamp returns a timestamp that makes the testament e the last stored event of its topic. Routers that store the
 // same events compute the same timestamp, because none uses its own clock.
-func (b *Broker) testamentStamp(e *cluster.Event) uint64 {
+func (b *Broker) testamentTimestamp(e *cluster.Event) uint64 {
 	stamp := e.Stamp
 	b.retained.mu.RLock()
 	stamp = max(stamp, b.retained.newest(e.Topic)+1)
-	known := b.retained.stampOf(e)
+	known := b.retained.timestampOf(e)
 	b.retained.mu.RUnlock()
 	newest, remembered := b.history.Load().newest(e)
 	if known = max(known, remembered); known > 0 {
@@ -233,7 +233,7 @@ func encodeTestament(e *cluster.Event, who *auth.Identity, stamp uint64) []byte 
 		return d.Raw
 	}
 	// Include all attributes, because the role may depend on different attributes by the time the testament is published.
-	return extend(d, wamp.MessagePack, nil, func(w *wamp.DictWriter) { who.Attributes.AddTo(w, "attributes") }).Raw
+	return extendDict(d, wamp.MessagePack, nil, func(w *wamp.DictWriter) { who.Attributes.AddTo(w, "attributes") }).Raw
 }
 
 // testamentAttributes reads the attributes of a session from its encoded testament.
@@ -285,7 +285,7 @@ func withAuthorizer(content []byte, answer *access.Answer) []byte {
 	if answer == nil {
 		return content
 	}
-	return extend(wamp.Dict{Format: wamp.MessagePack, Raw: content}, wamp.MessagePack, nil, func(w *wamp.DictWriter) {
+	return extendDict(wamp.Dict{Format: wamp.MessagePack, Raw: content}, wamp.MessagePack, nil, func(w *wamp.DictWriter) {
 		w.Str("authorizer", answer.By.Procedure)
 		w.Str("authorizer_realm", answer.By.Realm)
 	}).Raw

@@ -15,17 +15,17 @@ type topic struct {
 
 	// subscribers is read without a lock. Elements within the length of a published slice never
 	// change. Broker.mu guards appends.
-	subscribers atomic.Pointer[[]*subscription]
-	gone        int // number of ended subscriptions still in subscribers; guarded by Broker.mu
+	subscribers      atomic.Pointer[[]*subscription]
+	endedSubscribers int // number of ended subscriptions still in subscribers; guarded by Broker.mu
 }
 
 // topicSize is the approximate memory, in bytes, that a topic uses in the broker. Its URI is not included, because a
 // subscription shares that string.
 const topicSize = 220
 
-// fewSubscribers is the length up to which a topic's subscriber list is compacted whenever a subscriber leaves. Longer lists
+// eagerCompactionLimit is the length up to which a topic's subscriber list is compacted whenever a subscriber leaves. Longer lists
 // are compacted when half of their subscribers have left, so that the cost of many departures stays linear.
-const fewSubscribers = 32
+const eagerCompactionLimit = 32
 
 func (t *topic) list() []*subscription {
 	if s := t.subscribers.Load(); s != nil {
@@ -65,8 +65,8 @@ func (b *Broker) removeSubscriber(s *subscription) {
 	}
 	s.topic = nil
 	list := t.list()
-	switch t.gone++; {
-	case t.gone == len(list):
+	switch t.endedSubscribers++; {
+	case t.endedSubscribers == len(list):
 		b.limits.Lasting.Give(topicSize)
 		if t.match == wamp.Exact {
 			b.topics.Delete(t.uri)
@@ -75,10 +75,10 @@ func (b *Broker) removeSubscriber(s *subscription) {
 			b.patterns.Remove(t.match, t.uri)
 			b.patternCount.Add(-1)
 		}
-	case len(list) <= fewSubscribers || t.gone > len(list)/2:
+	case len(list) <= eagerCompactionLimit || t.endedSubscribers > len(list)/2:
 		left := slices.DeleteFunc(slices.Clone(list), func(o *subscription) bool { return o.topic == nil })
 		t.subscribers.Store(&left)
-		t.gone = 0
+		t.endedSubscribers = 0
 	}
 }
 

@@ -39,7 +39,7 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 			}
 		}
 		unread.Events = max(unread.Events, own) // not a sum, because overlapping rules store the same events
-		unread.Share = max(unread.Share, float64(events)/float64(t.rule.Limit), float64(size)/float64(max(h.bytes, 1)))
+		unread.Share = max(unread.Share, float64(events)/float64(t.rule.Limit), float64(size)/float64(max(h.maxBytesPerRule, 1)))
 	}
 	if unread.Evicted {
 		unread.Share = 1
@@ -90,7 +90,7 @@ func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
 	var oldest []*cluster.Event // the first unread event from each publishing router
 	h.mu.Lock()
 	for origin, list := range t.byOrigin {
-		if later := between(list, from.Of(origin), math.MaxUint64); len(later) > 0 {
+		if later := eventsBetween(list, from.Of(origin), math.MaxUint64); len(later) > 0 {
 			oldest = append(oldest, later[0])
 		}
 	}
@@ -106,6 +106,6 @@ func (h *history) tail(t *topicHistory, from cursor.Position) []*cluster.Event {
 // position before the jump. The warning states whether an event was certainly lost. Called with s.mu held.
 func (b *Broker) notifySkip(s *subscription, from cursor.Position) {
 	reader := s.client.session
-	lost := b.droppedEvents.anyBetween(reader, from, s.follower.at, topicFilter(reader, s.match, s.uri, s.answer.Load()))
-	s.sendNotice(cursor.Gap, lost)
+	lost := b.droppedEvents.anyBetween(reader, from, s.resumeState.position, topicFilter(reader, s.match, s.uri, s.authorizerAnswer.Load()))
+	s.sendNotice(cursor.GapNotice, lost)
 }

@@ -25,7 +25,7 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 		return nil
 	}
 	for key, value := range given.All() {
-		name, eligible, ok := attributeIn(key)
+		name, eligible, ok := parseAttributeKey(key)
 		if !ok || !rules.DeclaresAttribute(name) || !eligible && value.IsNull() {
 			continue
 		}
@@ -49,10 +49,10 @@ func (o *options) verify(given wamp.Dict, rules *auth.Realm) (malformed error) {
 // it makes the options compare the values that were verified at log-in. If it returns an error, the publication must be
 // refused.
 func (c *Client) verifyAudience(topic string, o *options, given wamp.Dict) error {
-	if !o.byAttribute && !o.misspelt && !o.nullList {
+	if !o.byAttribute && !o.hasMisspeltOption && !o.hasNullEligible {
 		return nil
 	}
-	c.logOptionNotes(topic, given)
+	c.logOptionWarnings(topic, given)
 	return o.verify(given, c.session.Access.Load())
 }
 

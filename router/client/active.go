@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	onActive  = "wamp.registration.on_active"
-	getActive = "wamp.registration.get_active"
+	onActiveTopic      = "wamp.registration.on_active"
+	getActiveProcedure = "wamp.registration.get_active"
 	// activeTimeout limits a get_active call. If the router does not answer in time, the callee is reported as a standby.
 	activeTimeout = 5 * time.Second
 )
@@ -32,12 +32,12 @@ type Activation struct {
 // role needs permission to subscribe to wamp.registration.on_active and to call wamp.registration.get_active.
 func (r *Registration) OnActive(ctx context.Context, f func(Activation)) error {
 	w := &activeWatch{r: r, notify: f, changed: make(chan struct{}, 1)}
-	if _, err := r.c.Call(ctx, getActive, r.uri, w.matchKwargs()); err != nil {
-		return fmt.Errorf("%s: %w", getActive, err)
+	if _, err := r.c.Call(ctx, getActiveProcedure, r.uri, w.matchKwargs()); err != nil {
+		return fmt.Errorf("%s: %w", getActiveProcedure, err)
 	}
 	var err error
-	if w.events, err = r.c.Subscribe(ctx, onActive, w.handleEvent); err != nil {
-		return fmt.Errorf("%s: %w", onActive, err)
+	if w.events, err = r.c.Subscribe(ctx, onActiveTopic, w.handleEvent); err != nil {
+		return fmt.Errorf("%s: %w", onActiveTopic, err)
 	}
 	r.c.mu.Lock()
 	defer r.c.mu.Unlock()
@@ -129,11 +129,11 @@ func (w *activeWatch) query(s *session) (Activation, error) {
 	defer cancel()
 	// Use s.ctx, which has no activeTimeout, because a canceled REGISTER would be undone.
 	for _, b := range []*binding{&w.events.binding, &w.r.binding} {
-		if err := b.ensure(s.ctx, s); err != nil {
+		if err := b.ensureEstablished(s.ctx, s); err != nil {
 			return Activation{}, err
 		}
 	}
-	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: getActive}, &outgoingContent{args: []any{w.r.uri}, kwargs: w.matchKwargs()}, nil)
+	answer, err := s.roundTrip(ctx, requestHead{msgType: wamp.Call, uri: getActiveProcedure}, &outgoingContent{args: []any{w.r.uri}, kwargs: w.matchKwargs()}, nil)
 	if err != nil {
 		return Activation{}, err
 	}

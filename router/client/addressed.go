@@ -114,7 +114,7 @@ func (c *Client) callInstance(ctx context.Context, procedure string, body outgoi
 // findCallees asks the router for the procedure's callees, or only for those named body.instance if that is set. It returns
 // at least one callee, or an error that matches ErrNotExecuted.
 func (c *Client) findCallees(ctx context.Context, procedure string, body *outgoingContent) ([]addressed.Callee, error) {
-	find := outgoingContent{args: []any{procedure}, policy: repeatInMove, fromOnConnect: body.fromOnConnect}
+	find := outgoingContent{args: []any{procedure}, policy: resendAfterMove, fromOnConnect: body.fromOnConnect}
 	find.call = &CallOptions{Timeout: body.call.Timeout, Idempotent: body.call.Retry || body.call.Idempotent}
 	if body.instance != "" {
 		find.kwargs = Kwargs{addressed.InstanceKey: string(body.instance)}
@@ -173,13 +173,13 @@ func usesAddressing(procedure string, options Options) bool {
 
 // addressingUnsupportedError returns the error for a call to a specific callee when the router of s lacks that feature, and
 // would pick any callee.
-func cannotAddress(s *session) error {
+func addressingUnsupportedError(s *session) error {
 	text := "the router at " + redact.Address(s.Address) + " cannot call a certain worker: that needs wamp-router 0.10.0"
 	return &Error{URI: wamp.ErrFeatureNotSupported, Args: []any{text}, notExecuted: true}
 }
 
 // isFinalForAddressedCall reports whether err rules out retrying a call to a specific callee, even if the call was not
 // executed.
-func isFinal(err error) bool {
+func isFinalForAddressedCall(err error) bool {
 	return errors.Is(err, ErrNoSuchProcedure) || errors.Is(err, ErrNoAvailableCallee) || errors.Is(err, &Error{URI: wamp.ErrFeatureNotSupported})
 }

@@ -11,7 +11,7 @@ func TestDroppedAudienceIsLoggedOnce(t *testing.T) {
 	var logged strings.Builder
 	defer log.SetOutput(log.Writer())
 	log.SetOutput(&logged)
-	warnedOfAudience.Store(false)
+	warnedOfDroppedFilter.Store(false)
 	c := newClient(Config{})
 	defer c.Close()
 	ctx, cancel := context.WithCancel(t.Context())

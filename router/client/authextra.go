@@ -10,7 +10,7 @@ import (
 
 // reservedExtra lists the authextra keys that Config.AuthExtra may not set, because their presence or absence changes how
 // routers treat a session.
-var reservedExtra = []string{"instance", "repeats_calls", move.AbleKey, move.SucceedsKey}
+var reservedExtra = []string{"instance", "repeats_calls", move.SupportsMovesKey, move.ReplacedSessionKey}
 
 // copyAuthExtra replaces AuthExtra with a deep copy that can be encoded and has no reserved entry.
 func (cfg *Config) copyAuthExtra() error {

@@ -109,9 +109,9 @@ func (b *binding) lockRequests(ctx context.Context) error {
 	}
 }
 
-// ensure sends the binding's REGISTER or SUBSCRIBE in s and waits for the answer. It does nothing if the binding is already
+// ensureEstablished sends the binding's REGISTER or SUBSCRIBE in s and waits for the answer. It does nothing if the binding is already
 // established in s, or has ended.
-func (b *binding) ensure(ctx context.Context, s *session) error {
+func (b *binding) ensureEstablished(ctx context.Context, s *session) error {
 	if err := b.lockRequests(ctx); err != nil {
 		return err
 	}
@@ -119,8 +119,8 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	if on, _, ended := b.state(); on == s || ended {
 		return nil
 	}
-	s.beginBind(b.target())
-	defer s.endBind(b.target())
+	s.beginBind(b.bindingKey())
+	defer s.endBind(b.bindingKey())
 	options := b.options
 	if b.resumeOptions != nil {
 		options = b.resumeOptions()
@@ -131,7 +131,7 @@ func (b *binding) ensure(ctx context.Context, s *session) error {
 	defer stop()
 	w, err := s.roundTrip(asking, requestHead{msgType: b.msgType, uri: b.uri}, &outgoingContent{options: options}, func(s *session, id wamp.ID, abandoned bool) {
 		if abandoned {
-			s.releaseID(b.target(), id, nil)
+			s.releaseID(b.bindingKey(), id, nil)
 			return
 		}
 		s.mu.Lock()
@@ -157,14 +157,14 @@ func (c *Client) addBinding(ctx context.Context, b *binding) error {
 	c.mu.Lock()
 	if c.conflicts(b) {
 		c.mu.Unlock()
-		return errFollowed
+		return errTopicAlreadyFollowed
 	}
 	c.bindingSet[b] = struct{}{}
 	c.mu.Unlock()
 	for {
 		s, err := c.awaitSession(ctx)
 		if err == nil {
-			err = b.ensure(ctx, s)
+			err = b.ensureEstablished(ctx, s)
 		}
 		switch {
 		case err == nil:
@@ -182,9 +182,9 @@ func (c *Client) addBinding(ctx context.Context, b *binding) error {
 	}
 }
 
-// drop ends the registration or subscription b without notifying the router, so that later sessions do not restore it. It
+// dropBinding ends the registration or subscription b without notifying the router, so that later sessions do not restore it. It
 // returns false if b had already ended.
-func (c *Client) drop(b *binding) bool {
+func (c *Client) dropBinding(b *binding) bool {
 	c.mu.Lock()
 	delete(c.bindingSet, b)
 	c.mu.Unlock()
@@ -195,13 +195,13 @@ func (c *Client) drop(b *binding) bool {
 // in any case.
 func (b *binding) release(ctx context.Context) error {
 	if err := b.lockRequests(ctx); err != nil {
-		if b.c.drop(b) {
+		if b.c.dropBinding(b) {
 			go b.lockAndRemove(ctx)
 		}
 		return err
 	}
 	defer func() { <-b.requestLock }()
-	if !b.c.drop(b) {
+	if !b.c.dropBinding(b) {
 		return nil
 	}
 	return b.remove(ctx)
@@ -221,7 +221,7 @@ func (b *binding) remove(ctx context.Context) error {
 	if on == nil {
 		return nil
 	}
-	err := on.releaseID(b.target(), id, b.unbind).wait(ctx)
+	err := on.releaseID(b.bindingKey(), id, b.unbind).wait(ctx)
 	if errors.Is(err, errNotBegun) || errors.Is(err, ErrLost) {
 		return nil // the binding ended with the session
 	}

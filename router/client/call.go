@@ -62,7 +62,7 @@ func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure st
 	}
 	body.progress = nil
 	if c.cfg.Tracer != nil {
-		done = endingSpan(c.startSending(ctx, Operation{URI: procedure}, &body), done)
+		done = withSpanEnd(c.startSending(ctx, Operation{URI: procedure}, &body), done)
 	}
 	if body.call != nil {
 		body.fromOnConnect = c.inOnConnect()
@@ -78,8 +78,8 @@ func (c *Client) Go(ctx context.Context, done func(*Result, error), procedure st
 	a.start()
 }
 
-// endingSpan returns a function that ends the span of a call, and then calls done.
-func endingSpan(end func(error), done func(*Result, error)) func(*Result, error) {
+// withSpanEnd returns a function that ends the span of a call, and then calls done.
+func withSpanEnd(end func(error), done func(*Result, error)) func(*Result, error) {
 	return func(result *Result, err error) {
 		end(err)
 		done(result, err)
@@ -102,7 +102,7 @@ type waiter struct {
 	pool     *sync.Pool
 	ready    chan struct{}
 	progress Progress
-	policy   repeatPolicy
+	policy   resendPolicy
 	uri      string
 	// bind is called with the id from REGISTERED or SUBSCRIBED, before the next message is read. abandoned is true if the
 	// requester has stopped waiting.
@@ -111,10 +111,10 @@ type waiter struct {
 	// backlog is the size in bytes of the progressive results that the Progress function has yet to process.
 	backlog atomic.Int64
 
-	mu     sync.Mutex
-	parts  []*Result
-	result *Result
-	err    error
+	mu                 sync.Mutex
+	progressiveResults []*Result
+	result             *Result
+	err                error
 	// resend is the call's position among the calls to resend in the next session. It is nil unless the session ended or was
 	// replaced before the router began the call.
 	resend    *resendEntry
@@ -138,21 +138,21 @@ func (w *waiter) free() {
 	}
 	w.bind, w.result, w.err, w.done = nil, nil, nil, false
 	w.resend = nil
-	w.policy = noRepeat
+	w.policy = noResend
 	w.pool.Put(w)
 }
 
-func (w *waiter) answered(s *session, request wamp.ID, m *wamp.Message, err error) bool {
+func (w *waiter) onAnswer(s *session, request wamp.ID, m *wamp.Message, err error) bool {
 	if m != nil && isProgressive(m) {
-		w.addPart(s, m)
+		w.addProgressiveResult(s, m)
 		return true
 	}
 	if m != nil && m.Type == wamp.Error {
 		err = s.answerError(m)
 	}
 	var position *resendEntry
-	if s.shouldRepeat(m, err, w.policy) {
-		position = s.addRepeat(request, w.uri, m)
+	if s.shouldResend(m, err, w.policy) {
+		position = s.queueResend(request, w.uri, m)
 		err = errNotBegun
 	}
 	w.mu.Lock()
@@ -199,8 +199,8 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, msgType wamp.
 			}
 		}
 		w.mu.Lock()
-		parts, done := w.parts, w.done
-		w.parts = nil
+		parts, done := w.progressiveResults, w.done
+		w.progressiveResults = nil
 		w.mu.Unlock()
 		if !w.deliver(ctx, parts) {
 			w.cancel(s, id, msgType)
@@ -280,7 +280,7 @@ func (s *session) roundTrip(ctx context.Context, o requestHead, body *outgoingCo
 // expected.
 func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *outgoingContent, r receiver) (id wamp.ID, err error) {
 	if body.resend != nil {
-		return s.sendRepeat(ctx, o, body, r)
+		return s.resendCall(ctx, o, body, r)
 	}
 	if err := ctx.Err(); err != nil {
 		return 0, err
@@ -308,7 +308,7 @@ func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *outgoi
 		options = merged(Options{"receive_progress": true}, options)
 	}
 	if !s.abilities.AddressedCalls && o.msgType == wamp.Call && usesAddressing(o.uri, options) {
-		return 0, cannotAddress(s)
+		return 0, addressingUnsupportedError(s)
 	}
 	if options != nil {
 		if b.m.Dict, err = s.encodeOptions(options); err != nil {
@@ -409,7 +409,7 @@ func (a *asyncCall) start() {
 	}
 }
 
-func (a *asyncCall) answered(s *session, request wamp.ID, m *wamp.Message, err error) bool {
+func (a *asyncCall) onAnswer(s *session, request wamp.ID, m *wamp.Message, err error) bool {
 	if m != nil && isProgressive(m) {
 		return true
 	}
@@ -420,8 +420,8 @@ func (a *asyncCall) answered(s *session, request wamp.ID, m *wamp.Message, err e
 		err = s.answerError(m)
 	}
 	switch {
-	case s.shouldRepeat(m, err, a.body.policy):
-		a.body.resend = s.addRepeat(request, a.procedure, m)
+	case s.shouldResend(m, err, a.body.policy):
+		a.body.resend = s.queueResend(request, a.procedure, m)
 		go a.start()
 		return true
 	case err != nil:

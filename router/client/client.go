@@ -126,11 +126,11 @@ type Session struct {
 // Client is a connection to a WAMP realm. It reconnects automatically when its session ends.
 type Client struct {
 	cfg Config
-	// redialsNext is true if a hanging connection attempt is raced against the next address, rather than against the same
+	// redialsNextAddress is true if a hanging connection attempt is raced against the next address, rather than against the same
 	// address. See Config.RedialAfter.
-	redialsNext bool
-	// watchesIdle is true if Config.SilenceTimeout also applies while the client is idle, as in a Service.
-	watchesIdle bool
+	redialsNextAddress bool
+	// checksSilenceWhenIdle is true if Config.SilenceTimeout also applies while the client is idle, as in a Service.
+	checksSilenceWhenIdle bool
 	// logsRetries is true if Config.OnError is a Service's default function, which logs the error.
 	logsRetries bool
 	ctx         context.Context // ends with Close
@@ -151,11 +151,11 @@ type Client struct {
 	// onConnectLock is a mutex that is held while Config.OnConnect runs.
 	onConnectLock chan struct{}
 
-	mu         sync.Mutex
-	changed    chan struct{} // closed and replaced when a session becomes current
-	sessions   map[*session]struct{}
-	bindingSet map[*binding]struct{}
-	follows    bool // true once Follow has been called
+	mu              sync.Mutex
+	changed         chan struct{} // closed and replaced when a session becomes current
+	sessions        map[*session]struct{}
+	bindingSet      map[*binding]struct{}
+	hasCalledFollow bool // true once Follow has been called
 }
 
 var errNoAddress = errors.New("no address to connect to")
@@ -202,7 +202,7 @@ func newClient(cfg Config) *Client {
 		cfg.KeepAlive = defaultKeepAlive
 	}
 	c := &Client{
-		cfg: cfg, redialsNext: redialsNext, changed: make(chan struct{}), sessions: map[*session]struct{}{}, bindingSet: map[*binding]struct{}{},
+		cfg: cfg, redialsNextAddress: redialsNext, changed: make(chan struct{}), sessions: map[*session]struct{}{}, bindingSet: map[*binding]struct{}{},
 		onConnectLock: make(chan struct{}, 1), loginMu: new(sync.Mutex),
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
@@ -305,7 +305,7 @@ func (c *Client) run(s *session) {
 			return
 		}
 		if next != nil {
-			c.replace(s, next)
+			c.replaceSession(s, next)
 			s = next
 			continue
 		}
@@ -335,12 +335,12 @@ func (c *Client) run(s *session) {
 			}
 		}
 		retries.succeeded()
-		c.replace(s, next)
+		c.replaceSession(s, next)
 		s = next
 	}
 }
 
-func (c *Client) report(err error) {
+func (c *Client) reportError(err error) {
 	if c.cfg.OnError != nil {
 		c.cfg.OnError(err)
 	}
@@ -415,7 +415,7 @@ func (c *Client) restoreAll(s *session) error {
 	all := c.bindings()
 	return inParallel(len(all), func(i int) error {
 		b := all[i]
-		err := b.ensure(s.ctx, s)
+		err := b.ensureEstablished(s.ctx, s)
 		on, _, _ := b.state()
 		// Ignore a binding that has never been established: its Register or Subscribe call is still running, and returns the
 		// error itself.

@@ -71,7 +71,7 @@ func (s *Service) Procedure(uri string, handler Handler, options ...RegisterOpti
 // serviceHandler wraps handler for a Service. The wrapper adds the invocation to the context, runs the hooks, and logs each
 // error except an *Error that the handler or a hook returns deliberately.
 func (s *Service) serviceHandler(handler Handler) Handler {
-	var refused refusalLog
+	var refused argumentErrorLog
 	return func(ctx context.Context, call *Invocation) (any, error) {
 		s.runningHandlers.Add(1)
 		defer s.runningHandlers.Add(-1)
@@ -83,7 +83,7 @@ func (s *Service) serviceHandler(handler Handler) Handler {
 		_, invalid := errors.AsType[argumentError](err)
 		if invalid {
 			refused.write(call.Procedure, err)
-		} else if !chosen || answer != nil && (answer.notExecuted || answer.blamesCallee) {
+		} else if !chosen || answer != nil && (answer.notExecuted || answer.isCalleeFailure) {
 			slog.Error("WAMP handler failed", "uri", call.Procedure, "error", err)
 		}
 		return result, err
@@ -132,7 +132,7 @@ func (s *Service) declareSubscription(topic string, options []SubscribeOptions, 
 	}
 	s.declare(func() {
 		s.subscriptions = append(s.subscriptions, declaration{"subscription to " + topic, bind})
-		s.subscribed = append(s.subscribed, latest)
+		s.latestSubscriptions = append(s.latestSubscriptions, latest)
 	})
 }
 

@@ -25,23 +25,23 @@ type dialResult struct {
 	err          error
 }
 
-// headStart is how long an address may hang before the next address is tried in parallel. It does not apply if Config.Spread
+// fallbackDelay is how long an address may hang before the next address is tried in parallel. It does not apply if Config.Spread
 // or Config.RedialAfter is set.
-const headStart = 2 * time.Second
+const fallbackDelay = 2 * time.Second
 
-// headStartWithin returns how long an address may hang before the next is tried in parallel: headStart, or half of the time
+// fallbackDelayWithin returns how long an address may hang before the next is tried in parallel: fallbackDelay, or half of the time
 // that ctx has left if that is shorter.
-func headStartWithin(ctx context.Context) time.Duration {
+func fallbackDelayWithin(ctx context.Context) time.Duration {
 	deadline, ok := ctx.Deadline()
 	if !ok {
-		return headStart
+		return fallbackDelay
 	}
-	return min(headStart, time.Until(deadline)/2)
+	return min(fallbackDelay, time.Until(deadline)/2)
 }
 
 // dial connects to Config.Addresses[first]. While that attempt hangs, it starts parallel attempts, and returns the first to
 // succeed. With c.redialsNext, they go to the following addresses. Otherwise dial tries the same address again, where a load
-// balancer can choose another router, and tries each following address only after headStart. No attempt is canceled before
+// balancer can choose another router, and tries each following address only after fallbackDelay. No attempt is canceled before
 // dialTimeout, so a slow network connects too.
 func (c *Client) dial(ctx context.Context, first int) dialResult {
 	// Get the headers before the timers start, so that a slow HeaderFunc does not look like a slow address.
@@ -80,8 +80,8 @@ func (c *Client) dial(ctx context.Context, first int) dialResult {
 		latest = to % len(c.cfg.Addresses)
 		begin(latest)
 		fallback = nil
-		if !c.redialsNext && (latest+1)%len(c.cfg.Addresses) != first {
-			fallback = time.After(headStartWithin(ctx))
+		if !c.redialsNextAddress && (latest+1)%len(c.cfg.Addresses) != first {
+			fallback = time.After(fallbackDelayWithin(ctx))
 		}
 	}
 
@@ -109,7 +109,7 @@ func (c *Client) dial(ctx context.Context, first int) dialResult {
 			if ctx.Err() != nil {
 				continue
 			}
-			if c.redialsNext {
+			if c.redialsNextAddress {
 				advance(latest + 1)
 			} else {
 				begin(first)

@@ -46,7 +46,7 @@ func ConfigFromEnv() (Config, error) {
 		Addresses: redact.Fields(os.Getenv("WAMP_ADDRESS")),
 		Realm:     cmp.Or(os.Getenv("WAMP_REALM"), "realm1"),
 		Instance:  cmp.Or(os.Getenv("INSTANCE"), fmt.Sprintf("%s-%d", host, os.Getpid())),
-		Proxy:     os.Getenv(tunnel.Variable),
+		Proxy:     os.Getenv(tunnel.ProxyEnvVar),
 	}
 	if len(cfg.Addresses) == 0 {
 		cfg.Addresses = []string{"ws://localhost:8080/ws"}

@@ -62,7 +62,7 @@ type Error struct {
 	// isCalleeFailure is true if a call of this client failed with a URI that routers count as a failure of the callee
 	// (timeout or unavailable). A handler that passes such an error on must answer with another URI, or outlier detection
 	// would count the failure against this client.
-	blamesCallee bool
+	isCalleeFailure bool
 	// noLease is true if this error refused a REGISTER, and the router stated that the session can hold no lease for the
 	// procedure.
 	noLease bool
@@ -114,26 +114,26 @@ func (s *session) answerError(m *wamp.Message) error {
 	if !ok || m.Of != wamp.Call {
 		return err
 	}
-	e.blamesCallee = blamesCallee(e.URI)
-	markable := s.abilities.MarksRefusals && refusals.HasURI(e.URI) || s.abilities.MarksTimeouts && e.URI == wamp.ErrTimeout
-	e.notExecuted = markable && e.Kwargs[refusals.Mark] == true
+	e.isCalleeFailure = isCalleeFailure(e.URI)
+	markable := s.abilities.MarksRefusals && refusals.IsRefusalURI(e.URI) || s.abilities.MarksTimeouts && e.URI == wamp.ErrTimeout
+	e.notExecuted = markable && e.Kwargs[refusals.NotExecutedKey] == true
 	return err
 }
 
-// blamesCallee reports whether outlier detection counts an answer with this error URI as a failure.
-func blamesCallee(uri string) bool { return uri == wamp.ErrTimeout || uri == wamp.ErrUnavailable }
+// isCalleeFailure reports whether outlier detection counts an answer with this error URI as a failure.
+func isCalleeFailure(uri string) bool { return uri == wamp.ErrTimeout || uri == wamp.ErrUnavailable }
 
 // timeoutError returns a wamp.error.timeout with the given text, for a timeout that the client itself has detected.
 func timeoutError(text string) *Error {
-	return &Error{URI: wamp.ErrTimeout, Args: []any{text}, blamesCallee: true}
+	return &Error{URI: wamp.ErrTimeout, Args: []any{text}, isCalleeFailure: true}
 }
 
-// asCause wraps e in a wamp.error.runtime_error, with e's URI in the keyword argument "cause". A handler answers with it
+// wrapInRuntimeError wraps e in a wamp.error.runtime_error, with e's URI in the keyword argument "cause". A handler answers with it
 // when its own call has failed with e.
-func (e *Error) asCause() *Error {
+func (e *Error) wrapInRuntimeError() *Error {
 	kwargs := Kwargs{}
 	maps.Copy(kwargs, e.Kwargs)
-	delete(kwargs, refusals.Mark)
+	delete(kwargs, refusals.NotExecutedKey)
 	kwargs["cause"] = e.URI
 	return &Error{URI: runtimeError, Args: e.Args, Kwargs: kwargs}
 }

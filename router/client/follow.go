@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
 )
 
-var errFollowed = errors.New("a client that follows a topic can have no other subscription to it")
+var errTopicAlreadyFollowed = errors.New("a client that follows a topic can have no other subscription to it")
 
 // followState tracks a subscription's position in the event history, for Follow and Service.Events. It is guarded by
 // Subscription.queueMu.
@@ -48,7 +48,7 @@ func newResumingSubscription(handler func(*Event), onGap func(), around hooks) *
 // conflicts reports whether the client has another subscription to b's topic, and either of the two was made by Follow. The
 // router would give both the same subscription id. c.mu must be held.
 func (c *Client) conflicts(b *binding) bool {
-	if c.follows = c.follows || b.resumeOptions != nil; !c.follows {
+	if c.hasCalledFollow = c.hasCalledFollow || b.resumeOptions != nil; !c.hasCalledFollow {
 		return false
 	}
 	for other := range c.bindingSet {
@@ -73,7 +73,7 @@ func (sub *Subscription) withPosition() Options {
 }
 
 // handleSubscribed updates the state of a Follow subscription on each SUBSCRIBED. After a reconnect without a known
-// position, it reports a gap. With a position, it gives the router confirmWait to confirm the resumption.
+// position, it reports a gap. With a position, it gives the router resumeConfirmTimeout to confirm the resumption.
 func (sub *Subscription) handleSubscribed() {
 	sub.queueMu.Lock()
 	defer sub.queueMu.Unlock()
@@ -83,14 +83,14 @@ func (sub *Subscription) handleSubscribed() {
 		}
 		f.sessions++
 		if n := f.sessions; f.resuming {
-			time.AfterFunc(confirmWait, func() { sub.giveUpResuming(n) })
+			time.AfterFunc(resumeConfirmTimeout, func() { sub.giveUpResuming(n) })
 		}
 	}
 }
 
-// confirmWait is how long the router may take after SUBSCRIBED to confirm that it resumes from the event history. A router
+// resumeConfirmTimeout is how long the router may take after SUBSCRIBED to confirm that it resumes from the event history. A router
 // without that history never confirms.
-const confirmWait = 5 * time.Second
+const resumeConfirmTimeout = 5 * time.Second
 
 func (sub *Subscription) giveUpResuming(session int) {
 	if _, _, ended := sub.state(); ended {
@@ -104,25 +104,25 @@ func (sub *Subscription) giveUpResuming(session int) {
 	}
 }
 
-// track records e's position in the event history, and queues a gap if events may be missing. It reports whether e should be
+// trackPosition records e's position in the event history, and queues a gap if events may be missing. It reports whether e should be
 // passed to the handler. sub.queueMu must be held.
-func (sub *Subscription) track(e *Event) bool {
+func (sub *Subscription) trackPosition(e *Event) bool {
 	f := sub.following
 	if f.overflowed {
 		return false
 	}
 	notice, isNotice := e.details.Str(cursor.NoticeKey)
 	if f.resuming && !isNotice { // the router ignored the request to resume
-		f.position, notice = "", cursor.Gap
+		f.position, notice = "", cursor.GapNotice
 	}
 	f.resuming = false
 	if at, ok := e.details.Str(cursor.Key); ok {
 		f.position = strings.Clone(at)
 		if f.overflow == nil {
-			e.details = cursor.Without(e.details)
+			e.details = cursor.WithoutPosition(e.details)
 		}
 	}
-	if notice == cursor.Gap {
+	if notice == cursor.GapNotice {
 		if lost, _ := e.details.Bool(cursor.LostKey); lost && f.onLoss != nil {
 			f.onLoss()
 		}

@@ -82,7 +82,7 @@ func checkHeaderName(name string) error {
 	if name == "" {
 		return errors.New("a header has an empty name")
 	}
-	if at := strings.IndexFunc(name, isOutsideToken); at >= 0 {
+	if at := strings.IndexFunc(name, isInvalidInHeaderName); at >= 0 {
 		// Quote only the valid prefix. The rest may be a secret, as in "Authorization: Bearer …".
 		return fmt.Errorf("a header's name has an invalid character after %q", name[:at])
 	}
@@ -93,7 +93,7 @@ func checkHeaderName(name string) error {
 	return nil
 }
 
-// isOutsideToken reports whether a character is forbidden in a header's name (RFC 9110, section 5.6.2).
-func isOutsideToken(r rune) bool {
+// isInvalidInHeaderName reports whether a character is forbidden in a header's name (RFC 9110, section 5.6.2).
+func isInvalidInHeaderName(r rune) bool {
 	return r <= ' ' || r > '~' || strings.ContainsRune(`"(),/:;<=>?@[\]{}`, r)
 }

@@ -21,8 +21,8 @@ const (
 	// longRunJobBackoff caps the restart delay of a job that ran for longer than maxJobBackoff before it failed. If several
 	// instances share the service's calls, the delay is still long enough for routers to give the job to another instance.
 	longRunJobBackoff = 2 * time.Second
-	// stableJobRun is how long a job must have run for its earlier failures to be forgotten.
-	stableJobRun = 5 * time.Minute
+	// jobBackoffResetAfter is how long a job must have run for its earlier failures to be forgotten.
+	jobBackoffResetAfter = 5 * time.Minute
 )
 
 // job is a background job of a Service. While the job runs, only its goroutine may access its fields.
@@ -105,7 +105,7 @@ func (j *job) run(ctx context.Context, lease *Lease) (failed bool) {
 		return false
 	}
 	switch ran := time.Since(began); {
-	case ran > stableJobRun:
+	case ran > jobBackoffResetAfter:
 		j.backoff = firstJobBackoff
 	case ran > maxJobBackoff:
 		j.backoff = min(j.backoff, longRunJobBackoff)

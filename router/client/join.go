@@ -68,12 +68,12 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 	s := &session{
 		c: c, addressIndex: d.addressIndex, conn: conn, format: conn.Format(), ended: make(chan struct{}), restored: make(chan struct{}),
 		procedures: map[wamp.ID][]*Registration{}, topics: map[wamp.ID][]*Subscription{},
-		unregistering: map[wamp.ID]*Registration{}, pendingBinds: map[target]*pendingBind{},
+		unregistering: map[wamp.ID]*Registration{}, pendingBinds: map[bindingKey]*pendingBind{},
 	}
 	s.Session = Session{ID: uint64(welcome.ID), Address: address, extra: welcomeExtra(welcome)}
 	s.AuthID, s.AuthRole, s.agent = stringDetail(welcome, "authid"), stringDetail(welcome, "authrole"), stringDetail(welcome, "agent")
 	s.abilities = abilities.Read(welcome.Dict)
-	s.supportsLeave = dealerHas(welcome.Dict, leaveFeature)
+	s.supportsLeave = hasDealerFeature(welcome.Dict, leaveFeature)
 	s.ctx, s.cancelCtx = context.WithCancel(c.ctx)
 	s.watchdog = newSlowHandlerWatchdog(s.read, func() { s.conn.Flush(false) })
 	s.watchSilence(d)
@@ -86,7 +86,7 @@ func (c *Client) open(ctx context.Context, at int, predecessor uint64) (*session
 	}
 	c.sessions[s] = struct{}{}
 	c.mu.Unlock()
-	if c.watchesIdle {
+	if c.checksSilenceWhenIdle {
 		s.mu.Lock()
 		s.startSilenceWatch()
 		s.mu.Unlock()
@@ -116,9 +116,9 @@ func (c *Client) handshake(conn transport.Conn, predecessor uint64, signature *s
 	if l.begin != nil {
 		attempt = l.begin()
 	}
-	authExtra := map[string]any{move.AbleKey: true}
+	authExtra := map[string]any{move.SupportsMovesKey: true}
 	maps.Copy(authExtra, c.cfg.AuthExtra)
-	setOption(authExtra, move.SucceedsKey, predecessor)
+	setOption(authExtra, move.ReplacedSessionKey, predecessor)
 	maps.Copy(authExtra, attempt.extra)
 	if c.cfg.Instance != "" {
 		authExtra["instance"] = c.cfg.Instance

@@ -14,11 +14,11 @@ import (
 const (
 	leaseProcedure   = "wamp.service.lease"
 	releaseProcedure = "wamp.service.release"
-	// leaseRetry is the pause after a request for a lease has failed.
-	leaseRetry = 200 * time.Millisecond
-	// refusalRetry is the pause after a lease request is refused for a reason that lasts until the WampService, the
+	// leaseRetryPause is the pause after a request for a lease has failed.
+	leaseRetryPause = 200 * time.Millisecond
+	// leaseRefusalPause is the pause after a lease request is refused for a reason that lasts until the WampService, the
 	// WampProcedure or the permissions change.
-	refusalRetry = time.Second
+	leaseRefusalPause = time.Second
 	// releaseTimeout limits the call that releases a lease. If that call fails, the lease expires by itself.
 	releaseTimeout = 2 * time.Second
 )
@@ -28,12 +28,12 @@ type Lease struct {
 	// Term is a number that grows with each change of the active instance. With failover.exclusive it is a fencing token.
 	Term uint64
 
-	valid context.Context
+	heldCtx context.Context
 }
 
 // Context returns a context that ends only when the lease is lost. Use it for a step that should be
 // completed although the job has been asked to stop.
-func (l *Lease) Context() context.Context { return l.valid }
+func (l *Lease) Context() context.Context { return l.heldCtx }
 
 // Term returns the term in which the router delivered the call, or 0 if the procedure has no failover. The term grows with
 // each change of the active instance. With failover.exclusive it is a fencing token.
@@ -83,7 +83,7 @@ func (c *Client) leaseLoop(ctx context.Context, r *Registration, once func(*sess
 		}
 		// A session that is moving to another router loses its registrations, so a refusal is expected.
 		if !isLastingRefusal(err) || s.isMoving() {
-			pause(ctx, leaseRetry)
+			pause(ctx, leaseRetryPause)
 			continue
 		}
 		refusal, _ := errors.AsType[*Error](err)
@@ -91,7 +91,7 @@ func (c *Client) leaseLoop(ctx context.Context, r *Registration, once func(*sess
 			reported = refusal.URI
 			c.reportLeaseError(err)
 		}
-		pause(ctx, refusalRetry)
+		pause(ctx, leaseRefusalPause)
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func (c *Client) reportLeaseError(err error) {
 	if c.cfg.OnError == nil {
 		slog.Warn("background job cannot run", "error", err)
 	}
-	c.report(err)
+	c.reportError(err)
 }
 
 // leaseGrant is the result of wamp.service.lease.
@@ -135,7 +135,7 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if err := r.ensure(s.ctx, s); err != nil { // use s.ctx, because canceling ctx would undo the REGISTER
+	if err := r.ensureEstablished(s.ctx, s); err != nil { // use s.ctx, because canceling ctx would undo the REGISTER
 		return fmt.Errorf("no lease for %s: %w", r.uri, err)
 	}
 	first, err := r.requestLease(ctx, s)
@@ -181,7 +181,7 @@ func (r *Registration) runJob(ctx context.Context, s *session, first leaseGrant,
 	})
 	// Stop the renewals before renewals.Wait runs, even if job panics.
 	defer lose()
-	job(wanted, &Lease{Term: first.Term, valid: valid})
+	job(wanted, &Lease{Term: first.Term, heldCtx: valid})
 }
 
 // requestLease acquires or renews the lease. It is a long poll: the router answers when the lease's state changes, or after

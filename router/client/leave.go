@@ -14,8 +14,8 @@ const (
 	leaveFeature = "service_leave"
 )
 
-// dealerHas reports whether the details of WELCOME announce a feature of the dealer.
-func dealerHas(details wamp.Dict, feature string) bool {
+// hasDealerFeature reports whether the details of WELCOME announce a feature of the dealer.
+func hasDealerFeature(details wamp.Dict, feature string) bool {
 	for _, key := range []string{"roles", "dealer", "features"} {
 		value, _ := details.Get(key)
 		details, _ = value.Dict()

@@ -80,7 +80,7 @@ func localError(ctx context.Context, format wamp.Format, err error) error {
 		return timeoutError("no result within the timeout")
 	}
 	e := toAnswer(err, ctx.Err())
-	answer := &Error{URI: e.URI, blamesCallee: blamesCallee(e.URI)}
+	answer := &Error{URI: e.URI, isCalleeFailure: isCalleeFailure(e.URI)}
 	payload, err := e.payload(format)
 	if err == nil {
 		answer.Args, answer.Kwargs, err = payload.Decode()
@@ -88,7 +88,7 @@ func localError(ctx context.Context, format wamp.Format, err error) error {
 	if err != nil {
 		answer.Args = []any{err.Error()}
 	}
-	if refusals.HasURI(e.URI) && e.Kwargs[refusals.Mark] != nil {
+	if refusals.IsRefusalURI(e.URI) && e.Kwargs[refusals.NotExecutedKey] != nil {
 		return &Error{URI: wamp.ErrRuntime, Args: answer.Args}
 	}
 	return answer

@@ -46,8 +46,8 @@ type loginAttempt struct {
 	extra  map[string]any // HELLO.Details.authextra
 	answer func(challenge map[string]any) (signature string, extra map[string]any, err error)
 	check  func(welcome *wamp.Message) error
-	// padded is true if the secret begins or ends with white space.
-	padded bool
+	// hasOuterSpace is true if the secret begins or ends with white space.
+	hasOuterSpace bool
 }
 
 // explainAbort returns the error for an ABORT during the log-in. signature is the one sent in AUTHENTICATE, or "" if none
@@ -55,14 +55,14 @@ type loginAttempt struct {
 // because a password may really end in a space.
 func (p *loginAttempt) explainAbort(abort *wamp.Message, signature string) error {
 	err := newError(abort)
-	padded := p.padded || isPadded(signature) // with the ticket method, the signature is the secret itself
+	padded := p.hasOuterSpace || hasOuterSpace(signature) // with the ticket method, the signature is the secret itself
 	if padded && errors.Is(err, ErrAuthenticationDenied) {
 		return fmt.Errorf("%w; the secret begins or ends with white space", err)
 	}
 	return err
 }
 
-func isPadded(secret string) bool { return secret != strings.TrimSpace(secret) }
+func hasOuterSpace(secret string) bool { return secret != strings.TrimSpace(secret) }
 
 // Ticket logs in with a secret that is sent as it is: use it over TLS.
 func Ticket(authID, ticket string) *Login {
@@ -122,7 +122,7 @@ func LoginFunc(read func() (*Login, error)) (*Login, error) {
 // CRA logs in with a shared secret by WAMP-CRA. If the router stores a salted key, pass the original password as secret.
 func CRA(authID, secret string) *Login {
 	return &Login{method: "wampcra", authID: authID, begin: func() loginAttempt {
-		return loginAttempt{padded: isPadded(secret), answer: func(extra map[string]any) (string, map[string]any, error) {
+		return loginAttempt{hasOuterSpace: hasOuterSpace(secret), answer: func(extra map[string]any) (string, map[string]any, error) {
 			key := secret
 			if salt, ok := extra["salt"].(string); ok && salt != "" {
 				iterations, length := intOrDefault(extra["iterations"], 1000), intOrDefault(extra["keylen"], 32)
@@ -147,7 +147,7 @@ func SCRAM(authID, secret string) *Login {
 	return &Login{method: scramMethod, authID: authID, begin: func() loginAttempt {
 		nonce := rand.Text()
 		nonce = base64.StdEncoding.EncodeToString([]byte(nonce))
-		p := loginAttempt{padded: isPadded(secret), extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
+		p := loginAttempt{hasOuterSpace: hasOuterSpace(secret), extra: map[string]any{"nonce": nonce, "channel_binding": nil}}
 		verifier := ""
 		p.answer = func(extra map[string]any) (answer string, _ map[string]any, err error) {
 			answer, verifier, err = scram(authID, secret, nonce, extra)

@@ -34,8 +34,8 @@ type Progress func(*Result)
 type Message struct {
 	payload wamp.Payload
 	details wamp.Dict
-	// small stores the bytes of payload and details if they fit, which saves an allocation.
-	small [48]byte
+	// inlineBuffer stores the bytes of payload and details if they fit, which saves an allocation.
+	inlineBuffer [48]byte
 }
 
 // fill copies the payload and details of a received message into m, because the receive buffer is reused. The bytes may be
@@ -46,8 +46,8 @@ func (m *Message) fill(from *wamp.Message) {
 	if len(details) <= 2 { // an empty dictionary, in any serialization
 		details = nil
 	}
-	b := m.small[:0]
-	if n := from.Payload.Size() + len(details); n > len(m.small) {
+	b := m.inlineBuffer[:0]
+	if n := from.Payload.Size() + len(details); n > len(m.inlineBuffer) {
 		b = make([]byte, 0, n)
 	}
 	keep := func(part []byte) []byte {
@@ -231,7 +231,7 @@ type outgoingContent struct {
 	instance  Instance
 	// encoded, if not nil, is an already encoded payload that replaces args and kwargs.
 	encoded *wamp.Payload
-	policy  repeatPolicy
+	policy  resendPolicy
 	// resend is the call's position among the calls to resend. It is set from when a stopping router returns the call
 	// unexecuted until the call is sent again.
 	resend *resendEntry
@@ -247,7 +247,7 @@ func splitCallArgs(args []any) (outgoingContent, error) {
 		return outgoingContent{}, err
 	}
 	c, err := splitArgs(args)
-	c.policy = repeatInMove
+	c.policy = resendAfterMove
 	c.instance = instance
 	if c.publish != nil {
 		return c, errMisplacedOptions

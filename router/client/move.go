@@ -36,7 +36,7 @@ func (s *session) beginMove() {
 	go func() {
 		next := s.openSuccessor()
 		if next != nil {
-			s.moveOut()
+			s.completeMove()
 		}
 		successor <- next
 	}()
@@ -85,7 +85,7 @@ func (s *session) openSuccessor() *session {
 
 // completeMove calls wamp.session.prepare_move and wamp.session.move at the stopping router, after which s only finishes its
 // open calls. If the router refuses either step, the client keeps using s until s ends.
-func (s *session) moveOut() {
+func (s *session) completeMove() {
 	if s.callMoveStep(move.PrepareProcedure) != nil {
 		return
 	}

@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// gapReportedFor is how long lease requests keep reporting a gap in a topic's events. Routers show a gap for the same
+	// gapReportDuration is how long lease requests keep reporting a gap in a topic's events. Routers show a gap for the same
 	// time, and after a reconnect the new router would not know of it otherwise.
-	gapReportedFor = 5 * time.Minute
+	gapReportDuration = 5 * time.Minute
 	// maxProgressEntries limits how many topic positions and gaps a lease request reports, since the request must stay
 	// small. Routers ignore further entries.
 	maxProgressEntries = 32
@@ -21,10 +21,10 @@ type readingProgress struct {
 	mu sync.Mutex
 	// positions maps the subscription of each running loop to the history position up to which the loop has handled events.
 	positions map[*Subscription]string
-	gaps      map[readTopic]gapTimes
+	gaps      map[topicKey]gapTimes
 }
 
-type readTopic struct {
+type topicKey struct {
 	uri, match string
 }
 
@@ -33,12 +33,12 @@ type gapTimes struct {
 	gap, loss time.Time
 }
 
-func newReadTopic(uri string, options Options) readTopic {
+func newTopicKey(uri string, options Options) topicKey {
 	match, given := options["match"].(string)
 	if !given {
 		match = "exact"
 	}
-	return readTopic{uri, match}
+	return topicKey{uri, match}
 }
 
 func (p *readingProgress) advance(sub *Subscription, position string) {
@@ -56,11 +56,11 @@ func (p *readingProgress) end(sub *Subscription) {
 	delete(p.positions, sub)
 }
 
-func (p *readingProgress) noteGap(topic readTopic, lost bool) {
+func (p *readingProgress) noteGap(topic topicKey, lost bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.gaps == nil {
-		p.gaps = map[readTopic]gapTimes{}
+		p.gaps = map[topicKey]gapTimes{}
 	}
 	// Prune here too, because a service without a job never calls report.
 	p.forgetOldGaps()
@@ -73,7 +73,7 @@ func (p *readingProgress) noteGap(topic readTopic, lost bool) {
 }
 
 func (p *readingProgress) forgetOldGaps() {
-	maps.DeleteFunc(p.gaps, func(_ readTopic, times gapTimes) bool { return time.Since(times.gap) >= gapReportedFor })
+	maps.DeleteFunc(p.gaps, func(_ topicKey, times gapTimes) bool { return time.Since(times.gap) >= gapReportDuration })
 }
 
 // report returns the value of a lease request's keyword argument "reading": an entry for each topic with a recent gap in its
@@ -91,7 +91,7 @@ func (p *readingProgress) report() []any {
 		entries = append(entries, entry)
 	}
 	for sub, position := range p.positions {
-		topic := newReadTopic(sub.uri, sub.options)
+		topic := newTopicKey(sub.uri, sub.options)
 		entries = append(entries, map[string]any{"topic": topic.uri, "match": topic.match, "position": position, "waiting": sub.unhandled.Load()})
 	}
 	return entries[:min(len(entries), maxProgressEntries)]

@@ -16,7 +16,7 @@ func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err er
 	if body.call != nil {
 		return errMisplacedOptions
 	}
-	warnOfDroppedAudience(topic, args, body.options)
+	warnOfDroppedFilter(topic, args, body.options)
 	if body.publish != nil {
 		body.options = merged(body.publish.options(), body.options)
 	}

@@ -53,8 +53,8 @@ type eventReader struct {
 	yield   func(Entry, error) bool
 	// position is the history position of the last yielded entry, or the starting position before the first.
 	position string
-	// begun is true once the subscription has delivered anything.
-	begun bool
+	// receivedAny is true once the subscription has delivered anything.
+	receivedAny bool
 }
 
 // read connects a new client, subscribes at r.position, and yields the entries. It returns true if the loop has fallen so
@@ -67,7 +67,7 @@ func (r *eventReader) read(parent context.Context) (again bool) {
 	cfg.OnConnect = nil
 	cfg.Tracer = nil // the loop's body is not a handler, so it gets no spans
 	c := newClient(cfg)
-	c.watchesIdle = true
+	c.checksSilenceWhenIdle = true
 	c.logsRetries = r.service.client.logsRetries
 	c.loginMu = r.service.client.loginMu
 	c.running.Go(c.connectAndRun)
@@ -121,8 +121,8 @@ func (r *eventReader) yieldEntry(ctx context.Context, e *Event) bool {
 	if ctx.Err() != nil {
 		return false
 	}
-	first := !r.begun
-	r.begun = true
+	first := !r.receivedAny
+	r.receivedAny = true
 	if e == nil {
 		r.noteGap(false)
 		return r.yield(Entry{Gap: true, Position: r.position}, nil)
@@ -139,13 +139,13 @@ func (r *eventReader) yieldEntry(ctx context.Context, e *Event) bool {
 		return r.position == previous || r.yield(Entry{Position: r.position}, nil)
 	}
 	if hasHistory {
-		e.details = cursor.Without(e.details)
+		e.details = cursor.WithoutPosition(e.details)
 	}
 	return r.yield(Entry{Event: e, Position: r.position}, nil)
 }
 
 func (r *eventReader) noteGap(lost bool) {
-	r.service.client.progress.noteGap(newReadTopic(r.topic, r.options), lost)
+	r.service.client.progress.noteGap(newTopicKey(r.topic, r.options), lost)
 }
 
 func (r *eventReader) fail(ctx context.Context, err error) {

@@ -7,23 +7,23 @@ import (
 )
 
 const (
-	// refusalInterval is the minimum time between two log lines about invalid arguments for one procedure.
-	refusalInterval = 10 * time.Second
-	// maxRefusalText is the number of characters to which a logged argument error is truncated. The error can quote a
+	// argumentErrorLogInterval is the minimum time between two log lines about invalid arguments for one procedure.
+	argumentErrorLogInterval = 10 * time.Second
+	// maxArgumentErrorText is the number of characters to which a logged argument error is truncated. The error can quote a
 	// caller's value of any length.
-	maxRefusalText = 300
+	maxArgumentErrorText = 300
 )
 
-// refusalLog logs the calls of one procedure whose arguments do not decode. It is rate-limited, so that callers cannot flood
+// argumentErrorLog logs the calls of one procedure whose arguments do not decode. It is rate-limited, so that callers cannot flood
 // the log.
-type refusalLog struct {
+type argumentErrorLog struct {
 	mu   sync.Mutex
 	next time.Time
 	// omitted counts the errors that were suppressed since the last log line.
 	omitted int
 }
 
-func (l *refusalLog) write(uri string, err error) {
+func (l *argumentErrorLog) write(uri string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
@@ -32,7 +32,7 @@ func (l *refusalLog) write(uri string, err error) {
 		return
 	}
 	text := []rune(err.Error())
-	slog.Warn("WAMP handler refused its arguments", "uri", uri, "error", string(text[:min(len(text), maxRefusalText)]), "omitted", l.omitted)
-	l.next = now.Add(refusalInterval)
+	slog.Warn("WAMP handler refused its arguments", "uri", uri, "error", string(text[:min(len(text), maxArgumentErrorText)]), "omitted", l.omitted)
+	l.next = now.Add(argumentErrorLogInterval)
 	l.omitted = 0
 }

@@ -139,7 +139,7 @@ func (s *session) handleInvocation(m *wamp.Message) bool {
 	i := &Invocation{Procedure: r.uri, s: s, id: m.Request, registration: r}
 	i.fill(m)
 	i.ctx.call = &i.Message
-	s.serving.put(i.id, i)
+	s.runningInvocations.put(i.id, i)
 	s.mu.Unlock()
 	if i.details.Raw != nil {
 		if called, _ := i.details.Str("procedure"); called != "" {
@@ -191,8 +191,8 @@ func (i *Invocation) answer(reads bool) {
 	}
 	i.reply(reads, canceled)
 	s.mu.Lock()
-	s.serving.take(i.id)
-	if s.serving.n == 0 && s.idle != nil {
+	s.runningInvocations.take(i.id)
+	if s.runningInvocations.n == 0 && s.idle != nil {
 		close(s.idle)
 		s.idle = nil
 	}
@@ -262,8 +262,8 @@ func (s *session) yield(id wamp.ID, body *outgoingContent, reads bool) (err erro
 // toAnswer returns the ERROR for the error of a handler. canceled is the error of the handler's context.
 func toAnswer(err, canceled error) *Error {
 	if e, chosen := errors.AsType[*Error](err); chosen {
-		if e.blamesCallee {
-			return e.asCause()
+		if e.isCalleeFailure {
+			return e.wrapInRuntimeError()
 		}
 		return e
 	}
@@ -279,7 +279,7 @@ func toAnswer(err, canceled error) *Error {
 func answerURI(err, canceled error) string {
 	e, chosen := errors.AsType[*Error](err)
 	switch {
-	case chosen && (e == nil || e.blamesCallee):
+	case chosen && (e == nil || e.isCalleeFailure):
 		return runtimeError
 	case chosen:
 		return e.URI

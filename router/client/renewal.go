@@ -16,13 +16,13 @@ const (
 	minRenewalRetryPause = time.Second
 )
 
-// renewal replaces a session's token before the token expires. Only one goroutine uses it.
-type renewal struct {
+// tokenRenewal replaces a session's token before the token expires. Only one goroutine uses it.
+type tokenRenewal struct {
 	s       *session
 	expires time.Time
-	// used is the latest token that the router has accepted or denied. It is not sent again.
-	used    string
-	retries retryLog
+	// lastSentToken is the latest token that the router has accepted or denied. It is not sent again.
+	lastSentToken string
+	retries       retryLog
 }
 
 // startRenewal starts the goroutine that renews the session's token, if the router has announced the token's expiry and the
@@ -32,12 +32,12 @@ func (s *session) startRenewal(token string) {
 	if s.abilities.TokenExpiresIn == 0 || login == nil || login.freshTicket == nil {
 		return
 	}
-	r := &renewal{s: s, expires: time.Now().Add(s.abilities.TokenExpiresIn), used: token}
+	r := &tokenRenewal{s: s, expires: time.Now().Add(s.abilities.TokenExpiresIn), lastSentToken: token}
 	r.retries = retryLog{client: s.c, subject: "token renewal"}
 	go r.run()
 }
 
-func (r *renewal) run() {
+func (r *tokenRenewal) run() {
 	wait := time.Until(r.expires) / 2
 	for pause(r.s.ctx, max(wait, minRenewalPause)) && time.Now().Before(r.expires) {
 		wait = r.attempt()
@@ -46,7 +46,7 @@ func (r *renewal) run() {
 
 // attempt fetches a token from the Login, and sends it to the router if it is new. It returns the time until the next
 // attempt.
-func (r *renewal) attempt() time.Duration {
+func (r *tokenRenewal) attempt() time.Duration {
 	soon := max(time.Until(r.expires)/10, minRenewalRetryPause)
 	c := r.s.c
 	c.loginMu.Lock()
@@ -56,23 +56,23 @@ func (r *renewal) attempt() time.Duration {
 		r.report(err)
 		return soon
 	}
-	if token == r.used { // many token sources return a new token only shortly before the old one expires
+	if token == r.lastSentToken { // many token sources return a new token only shortly before the old one expires
 		return soon
 	}
 	err = r.sendToken(token)
 	if err == nil {
 		r.retries.succeeded()
-		r.used = token
+		r.lastSentToken = token
 		return time.Until(r.expires) / 2
 	}
 	r.report(err)
 	if errors.Is(err, ErrAuthenticationDenied) {
-		r.used = token
+		r.lastSentToken = token
 	}
 	return soon
 }
 
-func (r *renewal) sendToken(token string) error {
+func (r *tokenRenewal) sendToken(token string) error {
 	sent := time.Now()
 	answer, err := r.s.roundTrip(r.s.ctx, requestHead{msgType: wamp.Call, uri: contract.RenewTokenProcedure}, &outgoingContent{args: []any{token}}, nil)
 	if err != nil {
@@ -88,7 +88,7 @@ func (r *renewal) sendToken(token string) error {
 }
 
 // report passes a failed renewal to Config.OnError, unless the end of the session caused it.
-func (r *renewal) report(err error) {
+func (r *tokenRenewal) report(err error) {
 	if r.s.ctx.Err() == nil && !errors.Is(err, errNotBegun) && !errors.Is(err, ErrLost) {
 		r.retries.failed(fmt.Errorf("the token was not renewed: %w", err))
 	}

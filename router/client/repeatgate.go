@@ -29,31 +29,31 @@ const (
 	setupWaitDivisor = 4
 )
 
-// repeatGate delays the calls that are resent after leaving a stopping router, until the new session has restored its
+// resendGate delays the calls that are resent after leaving a stopping router, until the new session has restored its
 // registrations and subscriptions and has run OnConnect.
-type repeatGate struct {
+type resendGate struct {
 	// uris and prefixes identify the procedures of the calls that wait to be resent. They do not change once proceduresKnown
 	// is closed.
-	uris     map[string]bool
-	prefixes []string
-	listed   chan struct{}
+	uris            map[string]bool
+	prefixes        []string
+	proceduresKnown chan struct{}
 
 	mu      sync.Mutex
 	changed sync.Cond
-	// released is a request id of the old session: calls up to this id may be resent. It never decreases.
-	released wamp.ID
+	// releasedUpTo is a request id of the old session: calls up to this id may be resent. It never decreases.
+	releasedUpTo wamp.ID
 }
 
-// newRepeatGate returns the gate that delays resent calls until the session that replaces old is set up. It returns nil if
+// newResendGate returns the gate that delays resent calls until the session that replaces old is set up. It returns nil if
 // old did not move to another router, or if the new session needs no setup.
-func (c *Client) newRepeatGate(old *session) *repeatGate {
+func (c *Client) newResendGate(old *session) *resendGate {
 	old.mu.Lock()
 	moved := old.moved
 	old.mu.Unlock()
 	if !moved || c.cfg.OnConnect == nil && len(c.bindings()) == 0 {
 		return nil
 	}
-	h := &repeatGate{uris: map[string]bool{}, listed: make(chan struct{})}
+	h := &resendGate{uris: map[string]bool{}, proceduresKnown: make(chan struct{})}
 	h.changed.L = &h.mu
 	time.AfterFunc(maxSetupWait, h.releaseAll)
 	return h
@@ -61,51 +61,51 @@ func (c *Client) newRepeatGate(old *session) *repeatGate {
 
 // setProcedures records the URIs of the calls to resend, and the URI prefixes of the pattern registrations that they
 // matched. It closes h.proceduresKnown, and must be called only once.
-func (h *repeatGate) setProcedures(repeats []*resendEntry) {
+func (h *resendGate) setProcedures(repeats []*resendEntry) {
 	for _, r := range repeats {
 		h.uris[r.uri] = true
 		if r.hasPrefix && !slices.Contains(h.prefixes, r.prefix) {
 			h.prefixes = append(h.prefixes, r.prefix)
 		}
 	}
-	close(h.listed)
+	close(h.proceduresKnown)
 }
 
 // covers reports whether uri may belong to the same procedure as a call that waits to be resent.
-func (h *repeatGate) covers(uri string) bool {
+func (h *resendGate) covers(uri string) bool {
 	return h.uris[uri] || slices.ContainsFunc(h.prefixes, func(prefix string) bool { return strings.HasPrefix(uri, prefix) })
 }
 
 // matchesOnlyEmptyPrefix reports whether it is unknown if uri belongs to the same registration as a call that waits to be
 // resent. That is so if no waiting call has this uri, but the URI prefix recorded for one is empty, and so matches every
 // URI.
-func (h *repeatGate) matchesOnlyEmptyPrefix(uri string) bool {
+func (h *resendGate) matchesOnlyEmptyPrefix(uri string) bool {
 	return !h.uris[uri] && slices.Contains(h.prefixes, "")
 }
 
 // await blocks until the call with this request id in the old session may be resent.
-func (h *repeatGate) await(request wamp.ID) {
+func (h *resendGate) await(request wamp.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for h.released < request {
+	for h.releasedUpTo < request {
 		h.changed.Wait()
 	}
 }
 
 // release allows all calls up to and including this request id to be resent.
-func (h *repeatGate) release(request wamp.ID) {
+func (h *resendGate) release(request wamp.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.released = max(h.released, request)
+	h.releasedUpTo = max(h.releasedUpTo, request)
 	h.changed.Signal()
 }
 
 // releaseAll allows all delayed calls to be resent.
-func (h *repeatGate) releaseAll() { h.release(wamp.MaxID) }
+func (h *resendGate) releaseAll() { h.release(wamp.MaxID) }
 
 // releaseBeforeDeadline starts a timer that allows the calls up to this request id to be resent after 1/setupWaitDivisor of ctx's
 // remaining time. It does nothing if ctx has no deadline. stop cancels the timer.
-func (h *repeatGate) releaseBeforeDeadline(ctx context.Context, request wamp.ID) (stop func()) {
+func (h *resendGate) releaseBeforeDeadline(ctx context.Context, request wamp.ID) (stop func()) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		return func() {}
@@ -121,7 +121,7 @@ func (c *Client) callOnConnect(s *session) { c.cfg.OnConnect(s.Session) }
 // waiting to be resent. It inspects the stack, because OnConnect receives no context that could mark its calls.
 func (c *Client) inOnConnect() bool {
 	s := c.current.Load()
-	if s == nil || !s.repeating.Load() || c.cfg.OnConnect == nil {
+	if s == nil || !s.resending.Load() || c.cfg.OnConnect == nil {
 		return false
 	}
 	name := runtime.FuncForPC(reflect.ValueOf((*Client).callOnConnect).Pointer()).Name()

@@ -14,24 +14,24 @@ import (
 // A router that ends a session hands back the calls that have reached no callee: with an ERROR, or by leaving them
 // unanswered at GOODBYE. The reader goroutine queues a resendEntry for each such call. The next session resends these calls
 // one at a time, in the order of their request ids. New calls and events wait until all are sent, to keep their order
-// (guarantee P7). If the resent calls must first wait for the new session's setup (repeatGate), only calls of the same
+// (guarantee P7). If the resent calls must first wait for the new session's setup (resendGate), only calls of the same
 // procedures wait.
 
-// repeatPolicy determines whether a call that a stopping router has not executed is resent, in order, in the next session.
-type repeatPolicy uint8
+// resendPolicy determines whether a call that a stopping router has not executed is resent, in order, in the next session.
+type resendPolicy uint8
 
 const (
-	// noRepeat excludes a request from ordered resending. It is for requests that are tied to one session, or whose order
+	// noResend excludes a request from ordered resending. It is for requests that are tied to one session, or whose order
 	// does not matter.
-	noRepeat repeatPolicy = iota
+	noResend resendPolicy = iota
 	// resendAfterMove resends a call that a stopping router has refused only if the client has moved to another router.
 	// Otherwise the stopping router may be the last one.
-	repeatInMove
-	repeatAlways
+	resendAfterMove
+	resendAlways
 )
 
 // resendEntry is a call's position in the queue of calls that the next session resends. Later calls wait for it, so the call
-// must either be resent or give up the position with endRepeat.
+// must either be resent or give up the position with leaveResendQueue.
 type resendEntry struct {
 	from    *session
 	request wamp.ID
@@ -45,10 +45,10 @@ type resendEntry struct {
 	done  chan struct{}
 }
 
-// shouldRepeat reports whether a call that failed with err should be resent in the next session. m is the router's ERROR, or
+// shouldResend reports whether a call that failed with err should be resent in the next session. m is the router's ERROR, or
 // nil if no answer arrived.
-func (s *session) shouldRepeat(m *wamp.Message, err error, policy repeatPolicy) bool {
-	if policy == noRepeat || err == nil {
+func (s *session) shouldResend(m *wamp.Message, err error, policy resendPolicy) bool {
+	if policy == noResend || err == nil {
 		return false
 	}
 	if m == nil {
@@ -57,18 +57,18 @@ func (s *session) shouldRepeat(m *wamp.Message, err error, policy repeatPolicy) 
 	if m.URI != wamp.ErrUnavailable || !errors.Is(err, ErrNotExecuted) {
 		return false
 	}
-	marked, _ := m.Dict.Bool(move.HandedBackKey)
+	marked, _ := m.Dict.Bool(move.MustRepeatKey)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.moved || marked && policy == repeatAlways
+	return s.moved || marked && policy == resendAlways
 }
 
-// addRepeat queues an unexecuted call for resending in the next session. It returns nil if the next session has already
+// queueResend queues an unexecuted call for resending in the next session. It returns nil if the next session has already
 // taken the queue; the call is then sent like a new call. refusal is the router's ERROR, or nil.
-func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) *resendEntry {
+func (s *session) queueResend(request wamp.ID, uri string, refusal *wamp.Message) *resendEntry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.repeatsTaken {
+	if s.resendQueueTaken {
 		return nil
 	}
 	r := &resendEntry{from: s, request: request, uri: uri, ready: make(chan *session, 1), done: make(chan struct{})}
@@ -82,40 +82,40 @@ func (s *session) addRepeat(request wamp.ID, uri string, refusal *wamp.Message) 
 			r.hasPrefix = true
 		}
 	}
-	s.repeats = append(s.repeats, r)
+	s.resendQueue = append(s.resendQueue, r)
 	return r
 }
 
-// takeRepeats removes and returns the calls to resend, sorted by request id. It blocks until the list is complete. s must no
+// takeResendQueue removes and returns the calls to resend, sorted by request id. It blocks until the list is complete. s must no
 // longer be the current session.
-func (s *session) takeRepeats() []*resendEntry {
-	if s.repeating.Load() {
-		<-s.repeated
+func (s *session) takeResendQueue() []*resendEntry {
+	if s.resending.Load() {
+		<-s.resendsDone
 	}
 	s.mu.Lock()
-	incomplete := s.routerStopping && !s.moved && (s.open.n > 0 || s.closed)
+	incomplete := s.routerStopping && !s.moved && (s.openRequests.n > 0 || s.closed)
 	s.mu.Unlock()
 	if incomplete {
 		<-s.ended // only the router's second GOODBYE shows which calls it has not begun
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	repeats := s.repeats
-	s.repeats = nil
-	s.repeatsTaken = true
+	repeats := s.resendQueue
+	s.resendQueue = nil
+	s.resendQueueTaken = true
 	slices.SortStableFunc(repeats, func(a, b *resendEntry) int { return cmp.Compare(a.request, b.request) })
 	return repeats
 }
 
 // replaceSession makes next the current session. It starts a goroutine that lets the old session's unexecuted calls be
 // resent there, in order.
-func (c *Client) replace(old, next *session) {
-	next.gate = c.newRepeatGate(old)
-	next.repeated = make(chan struct{})
-	next.repeating.Store(true)
+func (c *Client) replaceSession(old, next *session) {
+	next.gate = c.newResendGate(old)
+	next.resendsDone = make(chan struct{})
+	next.resending.Store(true)
 	c.setCurrent(next)
 	go func() {
-		repeats := old.takeRepeats()
+		repeats := old.takeResendQueue()
 		if next.gate != nil {
 			next.gate.setProcedures(repeats)
 		}
@@ -126,8 +126,8 @@ func (c *Client) replace(old, next *session) {
 			r.ready <- next
 			<-r.done
 		}
-		next.repeating.Store(false)
-		close(next.repeated)
+		next.resending.Store(false)
+		close(next.resendsDone)
 	}()
 }
 
@@ -138,22 +138,22 @@ func (c *Client) sessionFor(ctx, connecting context.Context, o requestHead, body
 	if body.resend != nil {
 		s, err := body.resend.awaitReady(ctx, connecting)
 		if err != nil {
-			body.endRepeat()
+			body.leaveResendQueue()
 		}
 		return s, err
 	}
 	s, err := c.awaitSession(connecting)
-	if err != nil || !s.repeating.Load() {
+	if err != nil || !s.resending.Load() {
 		return s, err
 	}
-	return s, s.awaitRepeats(ctx, o, body)
+	return s, s.awaitResends(ctx, o, body)
 }
 
-// awaitRepeats blocks a new request until the previous session's calls have been resent, unless s.gate allows the request to
+// awaitResends blocks a new request until the previous session's calls have been resent, unless s.gate allows the request to
 // overtake them.
-func (s *session) awaitRepeats(ctx context.Context, o requestHead, body *outgoingContent) error {
+func (s *session) awaitResends(ctx context.Context, o requestHead, body *outgoingContent) error {
 	if s.gate != nil {
-		if err := s.c.await(ctx, s.gate.listed); err != nil {
+		if err := s.c.await(ctx, s.gate.proceduresKnown); err != nil {
 			return err
 		}
 		if o.msgType != wamp.Call || !s.gate.covers(o.uri) || body.fromOnConnect || s.c.inOnConnect() {
@@ -165,7 +165,7 @@ func (s *session) awaitRepeats(ctx context.Context, o requestHead, body *outgoin
 		stop := s.gate.releaseBeforeDeadline(ctx, wamp.MaxID)
 		defer stop()
 	}
-	return s.c.await(ctx, s.repeated)
+	return s.c.await(ctx, s.resendsDone)
 }
 
 // await waits until done is closed. It returns an error if ctx ends first, or the client is closed.
@@ -205,21 +205,21 @@ func (r *resendEntry) awaitReady(ctx, connecting context.Context) (*session, err
 	}
 }
 
-// sendRepeat resends a call that is at the head of the resend queue, and then unblocks the next call.
-func (s *session) sendRepeat(ctx context.Context, o requestHead, body *outgoingContent, r receiver) (wamp.ID, error) {
+// resendCall resends a call that is at the head of the resend queue, and then unblocks the next call.
+func (s *session) resendCall(ctx context.Context, o requestHead, body *outgoingContent, r receiver) (wamp.ID, error) {
 	defer close(body.resend.done)
 	// Clear body.resend before sending, since the answer may arrive before encodeAndSend returns.
 	body.resend = nil
 	id, err := s.encodeAndSend(ctx, o, body, r)
 	if errors.Is(err, errNotBegun) {
 		// This session has ended too. Queue the call behind those that it has already resent.
-		body.resend = s.addRepeat(wamp.MaxID, o.uri, nil)
+		body.resend = s.queueResend(wamp.MaxID, o.uri, nil)
 	}
 	return id, err
 }
 
-// endRepeat gives up the call's position in the resend queue, if it has one, so that later calls can proceed.
-func (c *outgoingContent) endRepeat() {
+// leaveResendQueue gives up the call's position in the resend queue, if it has one, so that later calls can proceed.
+func (c *outgoingContent) leaveResendQueue() {
 	if c.resend != nil {
 		close(c.resend.done)
 		c.resend = nil

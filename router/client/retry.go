@@ -59,7 +59,7 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, body out
 		a.options.TransactionHash = rand.Text()
 	}
 	if a.options.Retry {
-		a.body.policy = repeatAlways
+		a.body.policy = resendAlways
 	}
 	a.body.call = nil
 	a.body.options = merged(a.options.options(), body.options)
@@ -92,7 +92,7 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, body out
 
 // run sends the call until it is answered or must not be repeated.
 func (a *retryingCall) run(ctx context.Context) (*Result, error) {
-	defer a.body.endRepeat()
+	defer a.body.leaveResendQueue()
 	lastRepeat, limited := ctx.Deadline()
 	if !limited {
 		lastRepeat = time.Now().Add(defaultRetryTime)
@@ -179,7 +179,7 @@ func (a *retryingCall) mayRepeat(s *session, err error) bool {
 		// In clienttest, fail at once if the test has not faked the procedure.
 		return false
 	}
-	if usesAddressing(a.procedure, a.body.options) && isFinal(err) {
+	if usesAddressing(a.procedure, a.body.options) && isFinalForAddressedCall(err) {
 		return false
 	}
 	if errors.Is(err, ErrNotExecuted) {
@@ -189,7 +189,7 @@ func (a *retryingCall) mayRepeat(s *session, err error) bool {
 		return false
 	}
 	answer, ok := errors.AsType[*Error](err)
-	if ok && !s.abilities.MarksRefusals && refusals.HasURI(answer.URI) {
+	if ok && !s.abilities.MarksRefusals && refusals.IsRefusalURI(answer.URI) {
 		return true
 	}
 	return errors.Is(err, ErrLost) || errors.Is(err, ErrCanceled)

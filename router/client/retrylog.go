@@ -25,7 +25,7 @@ func (l *retryLog) failed(err error) {
 		}
 		l.logged[err.Error()] = true
 	}
-	l.client.report(err)
+	l.client.reportError(err)
 }
 
 func (l *retryLog) succeeded() {

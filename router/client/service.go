@@ -37,7 +37,7 @@ type Service struct {
 	// callsBeforeDrain counts the open outgoing calls that began before the stopping service had unregistered and answered
 	// its last invocation. callsAfterDrain counts those that began afterwards. A stop waits for the former without a limit,
 	// and for the latter only for eventGrace.
-	earlyCalls, lateCalls atomic.Int64
+	callsBeforeDrain, callsAfterDrain atomic.Int64
 	// runningHandlers counts the running procedure handlers, including handlers that callLocally runs and handlers whose
 	// session was lost.
 	runningHandlers atomic.Int64
@@ -49,10 +49,10 @@ type Service struct {
 	started       bool
 	procedures    []declaration
 	subscriptions []declaration
-	// subscribed holds the most recent Subscription for each entry of subscriptions.
-	subscribed []*atomic.Pointer[Subscription]
-	jobs       []*job
-	hooks      hooks
+	// latestSubscriptions holds the most recent Subscription for each entry of subscriptions.
+	latestSubscriptions []*atomic.Pointer[Subscription]
+	jobs                []*job
+	hooks               hooks
 	// handlers maps the URI of each exact-match procedure to its handler.
 	handlers   map[string]Handler
 	signatures []Signature
@@ -84,7 +84,7 @@ func NewService(configure ...func(*Config)) *Service {
 	}
 	err = cmp.Or(err, checkAddresses(cfg.Addresses), cfg.prepare())
 	c := newClient(cfg)
-	c.watchesIdle = true
+	c.checksSilenceWhenIdle = true
 	c.logsRetries = logsRetries
 	return &Service{
 		client:    c,
@@ -175,20 +175,20 @@ func (s *Service) beginCall() (early, ok bool) {
 		return false, false
 	}
 	if s.drained {
-		s.lateCalls.Add(1)
+		s.callsAfterDrain.Add(1)
 		return false, true
 	}
 	s.calls.Add(1)
-	s.earlyCalls.Add(1)
+	s.callsBeforeDrain.Add(1)
 	return true, true
 }
 
 func (s *Service) endCall(early bool) {
 	if !early {
-		s.lateCalls.Add(-1)
+		s.callsAfterDrain.Add(-1)
 		return
 	}
-	s.earlyCalls.Add(-1)
+	s.callsBeforeDrain.Add(-1)
 	s.calls.Done()
 }
 
@@ -277,7 +277,7 @@ func (s *Service) finish(ctx context.Context) {
 	s.client.handOver(ctx)
 	s.unregistered.Store(true)
 	if err := s.client.stopServing(ctx); err != nil && !errors.Is(err, ErrClosed) {
-		s.client.report(err)
+		s.client.reportError(err)
 	}
 	s.mu.Lock()
 	s.drained = true
@@ -287,9 +287,9 @@ func (s *Service) finish(ctx context.Context) {
 	s.closing = true
 	s.mu.Unlock()
 	s.calls.Wait()
-	left = waitWhile(left, func() bool { return s.lateCalls.Load() > 0 })
+	left = waitWhile(left, func() bool { return s.callsAfterDrain.Load() > 0 })
 	left = s.finishEvents(left) // events that arrived during the wait for the calls
-	if s.lateCalls.Load() > 0 {
+	if s.callsAfterDrain.Load() > 0 {
 		s.client.abandonRequests()
 	}
 	s.client.Close()
@@ -297,7 +297,7 @@ func (s *Service) finish(ctx context.Context) {
 	if n := s.runningHandlers.Load(); n > 0 {
 		slog.Warn("WAMP service has stopped before its handlers returned", "handlers", n)
 	}
-	for _, latest := range s.subscribed {
+	for _, latest := range s.latestSubscriptions {
 		if sub := latest.Load(); sub != nil {
 			sub.logUnhandled()
 		}
@@ -318,21 +318,21 @@ func (s *Service) finishEvents(limit time.Duration) time.Duration {
 func waitWhile(limit time.Duration, busy func() bool) time.Duration {
 	deadline := time.Now().Add(limit)
 	for busy() && time.Now().Before(deadline) {
-		time.Sleep(pausePoll)
+		time.Sleep(pausePollInterval)
 	}
 	return time.Until(deadline)
 }
 
 // endBusySubscriptions ends the subscriptions whose handlers are running, and reports whether there are any. It keeps idle
 // subscriptions, since a handler or an open call may depend on their events. For the same reason it ends none while
-// s.earlyCalls is above zero.
+// s.callsBeforeDrain is above zero.
 func (s *Service) endBusySubscriptions() (busy bool) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	for _, latest := range s.subscribed {
+	for _, latest := range s.latestSubscriptions {
 		if sub := latest.Load(); sub != nil && sub.isRunning() {
 			busy = true
-			if s.earlyCalls.Load() == 0 {
+			if s.callsBeforeDrain.Load() == 0 {
 				_ = sub.Unsubscribe(ended) // the router's answer does not matter
 			}
 		}

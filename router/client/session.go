@@ -23,7 +23,7 @@ const goodbyeTimeout = 2 * time.Second
 // with either the final answer m, or the reason err why none will come. m is valid only during the call. onAnswer returns
 // false if it has blocked for so long that another goroutine has taken over reading the connection.
 type receiver interface {
-	answered(s *session, request wamp.ID, m *wamp.Message, err error) bool
+	onAnswer(s *session, request wamp.ID, m *wamp.Message, err error) bool
 }
 
 // session is one WAMP session on one connection, with its open requests and invocations. A Client opens a new session at
@@ -51,16 +51,16 @@ type session struct {
 	restored chan struct{}
 	// resending is true while this session resends the previous session's unexecuted calls. resendsDone is closed when all
 	// are sent.
-	repeating atomic.Bool
-	repeated  chan struct{}
+	resending   atomic.Bool
+	resendsDone chan struct{}
 	// gate, if not nil, delays the resent calls until this session is set up. It is assigned before the session becomes
 	// current.
-	gate *repeatGate
+	gate *resendGate
 
-	mu          sync.Mutex
-	lastRequest wamp.ID
-	open        table[receiver]
-	serving     table[*Invocation]
+	mu                 sync.Mutex
+	lastRequest        wamp.ID
+	openRequests       table[receiver]
+	runningInvocations table[*Invocation]
 	// procedures and topics map the router's registration and subscription ids to the client's objects that share each id.
 	// No list is empty. Registrations are sorted oldest first, and the newest handles the invocations.
 	procedures map[wamp.ID][]*Registration
@@ -68,7 +68,7 @@ type session struct {
 	// unregistering maps an id to the last Registration that used it, which keeps handling invocations until UNREGISTERED
 	// arrives.
 	unregistering map[wamp.ID]*Registration
-	pendingBinds  map[target]*pendingBind
+	pendingBinds  map[bindingKey]*pendingBind
 	closing       bool // true once either side has sent GOODBYE, or the session has ended
 	// routerStopping is true if the router sent GOODBYE because it is stopping; it still answers the requests that it has
 	// begun. mayResend is true once its second GOODBYE confirms that it has done so, and unanswered requests can be sent
@@ -85,8 +85,8 @@ type session struct {
 	moved bool
 	// resendQueue lists the unexecuted calls to resend in the next session. Nothing is added once that session has taken the
 	// list, which sets resendQueueTaken.
-	repeats      []*resendEntry
-	repeatsTaken bool
+	resendQueue      []*resendEntry
+	resendQueueTaken bool
 }
 
 // scratch holds the reusable buffers for encoding and sending one message.
@@ -129,16 +129,16 @@ func (s *session) requestLocked(b *scratch, r receiver) (wamp.ID, error) {
 	// so while such code runs, only Client.Go (which callbacks call) leaves messages to the reader. In all other cases the
 	// message is written at once if no request is open, and otherwise by the connection's writer, which batches messages.
 	_, async := r.(*asyncCall)
-	if b.via.Soon = async || !s.watchdog.busy(); s.open.n > 0 {
+	if b.via.Soon = async || !s.watchdog.busy(); s.openRequests.n > 0 {
 		b.via.Busy()
 	}
 	if r != nil {
-		s.open.put(s.lastRequest, r)
+		s.openRequests.put(s.lastRequest, r)
 		s.startSilenceWatch()
 	}
 	if err := s.conn.SendVia(&b.via, &b.m); err != nil {
 		if r != nil {
-			s.open.take(s.lastRequest)
+			s.openRequests.take(s.lastRequest)
 		}
 		s.lastRequest-- // a gap in the ids is a protocol error (WAMP basic profile, "Protocol Errors")
 		return 0, s.handleSendError(err)
@@ -173,7 +173,7 @@ func (s *session) handleSendError(err error) error {
 // forget removes an open request, so that its answer is ignored. It returns false if the request has already ended.
 func (s *session) forget(id wamp.ID) bool {
 	s.mu.Lock()
-	_, ok := s.open.take(id)
+	_, ok := s.openRequests.take(id)
 	s.mu.Unlock()
 	return ok
 }
@@ -217,7 +217,7 @@ func (s *session) handle(m *wamp.Message) (reads bool, err error) {
 		s.handleEvent(m)
 	case wamp.Interrupt:
 		s.mu.Lock()
-		i, ok := s.serving.get(m.Request)
+		i, ok := s.runningInvocations.get(m.Request)
 		s.mu.Unlock()
 		if ok {
 			i.ctx.cancel(context.Canceled)
@@ -248,11 +248,11 @@ func (s *session) handleAnswer(m *wamp.Message) bool {
 	}
 	more := isProgressive(m)
 	s.mu.Lock()
-	r, ok := s.open.get(m.Request)
+	r, ok := s.openRequests.get(m.Request)
 	if ok && !more {
-		s.open.take(m.Request)
+		s.openRequests.take(m.Request)
 	}
-	lastAnswer := s.closing && s.open.n == 0 && s.routerStopping
+	lastAnswer := s.closing && s.openRequests.n == 0 && s.routerStopping
 	s.mu.Unlock()
 	if lastAnswer {
 		s.replyGoodbye()
@@ -260,7 +260,7 @@ func (s *session) handleAnswer(m *wamp.Message) bool {
 	if !ok { // the request was canceled
 		return true
 	}
-	return r.answered(s, m.Request, m, nil)
+	return r.onAnswer(s, m.Request, m, nil)
 }
 
 // handleGoodbye handles a GOODBYE from the router. If it follows an earlier GOODBYE of either side, the returned error ends
@@ -280,7 +280,7 @@ func (s *session) handleGoodbye(m *wamp.Message) error {
 		s.routerStopping = strings.HasPrefix(s.agent, "wamp-router/") && m.URI == wamp.CloseSystemShutdown
 		s.closeReason = why
 	}
-	waits := s.open.n > 0
+	waits := s.openRequests.n > 0
 	s.mu.Unlock()
 	if already {
 		return why
@@ -332,9 +332,9 @@ func (s *session) end(err error) {
 	if s.closeReason == nil {
 		s.closeReason = err
 	}
-	open := s.open
-	s.open = table[receiver]{}
-	serving := s.serving.takeAll()
+	open := s.openRequests
+	s.openRequests = table[receiver]{}
+	serving := s.runningInvocations.takeAll()
 	s.mu.Unlock()
 	lost := ErrLost
 	switch {
@@ -347,7 +347,7 @@ func (s *session) end(err error) {
 		i.ctx.cancel(context.Canceled)
 	}
 	for id, r := range open.entries {
-		r.answered(s, id, nil, lost)
+		r.onAnswer(s, id, nil, lost)
 	}
 	s.cancelCtx()
 	s.c.mu.Lock()
@@ -373,7 +373,7 @@ func (s *session) reason() error {
 // awaitIdle blocks until all running invocations are answered, or the session or ctx ends.
 func (s *session) awaitIdle(ctx context.Context) error {
 	s.mu.Lock()
-	if s.serving.n == 0 {
+	if s.runningInvocations.n == 0 {
 		s.mu.Unlock()
 		return nil
 	}

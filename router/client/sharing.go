@@ -12,12 +12,12 @@ import (
 
 // bindingKey identifies a procedure or topic with its match policy. The router may give the same id to all of a session's
 // registrations or subscriptions with the same key.
-type target struct {
+type bindingKey struct {
 	msgType wamp.MessageType // REGISTER or SUBSCRIBE
 	key     string
 }
 
-func (b *binding) target() target { return target{b.msgType, b.key()} }
+func (b *binding) bindingKey() bindingKey { return bindingKey{b.msgType, b.key()} }
 
 // pendingBind tracks the REGISTER or SUBSCRIBE requests in flight for one procedure or topic.
 type pendingBind struct {
@@ -29,7 +29,7 @@ type pendingBind struct {
 
 // beginBind records a REGISTER or SUBSCRIBE in flight for the procedure or topic t. Until the matching endBind, no
 // UNREGISTER or UNSUBSCRIBE is sent for t, because the answer may carry the id that it would end.
-func (s *session) beginBind(t target) {
+func (s *session) beginBind(t bindingKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.pendingBinds[t] == nil {
@@ -38,7 +38,7 @@ func (s *session) beginBind(t target) {
 	s.pendingBinds[t].requests++
 }
 
-func (s *session) endBind(t target) {
+func (s *session) endBind(t bindingKey) {
 	s.mu.Lock()
 	a := s.pendingBinds[t]
 	a.requests--
@@ -56,7 +56,7 @@ func (s *session) endBind(t target) {
 // releaseID sends UNREGISTER or UNSUBSCRIBE for id, unless a binding still uses the id or may be about to. It does not wait
 // for the answer. unbind, if not nil, is called first and under the same lock, so that two bindings cannot both find that
 // they were the id's last user.
-func (s *session) releaseID(t target, id wamp.ID, unbind func(*session, wamp.ID)) *removal {
+func (s *session) releaseID(t bindingKey, id wamp.ID, unbind func(*session, wamp.ID)) *unbindRequest {
 	b := scratchPool.Get().(*scratch)
 	defer b.free()
 	defer b.via.Flush()
@@ -65,7 +65,7 @@ func (s *session) releaseID(t target, id wamp.ID, unbind func(*session, wamp.ID)
 	if unbind != nil {
 		unbind(s, id)
 	}
-	r := &removal{id: id, result: make(chan error, 1)}
+	r := &unbindRequest{id: id, result: make(chan error, 1)}
 	b.m.ID = id
 	b.m.Type = wamp.Unsubscribe
 	holders := len(s.topics[id])
@@ -88,15 +88,15 @@ func (s *session) releaseID(t target, id wamp.ID, unbind func(*session, wamp.ID)
 	return r
 }
 
-// removal receives the answer to an UNREGISTER or UNSUBSCRIBE, also if the program no longer waits for it.
-type removal struct {
+// unbindRequest receives the answer to an UNREGISTER or UNSUBSCRIBE, also if the program no longer waits for it.
+type unbindRequest struct {
 	id wamp.ID
 	// unregistering is the entry of session.unregistering to delete when UNREGISTERED arrives, or nil.
 	unregistering *Registration
 	result        chan error
 }
 
-func (r *removal) answered(s *session, _ wamp.ID, m *wamp.Message, err error) bool {
+func (r *unbindRequest) onAnswer(s *session, _ wamp.ID, m *wamp.Message, err error) bool {
 	if m != nil && m.Type == wamp.Error {
 		err = s.answerError(m)
 	}
@@ -111,7 +111,7 @@ func (r *removal) answered(s *session, _ wamp.ID, m *wamp.Message, err error) bo
 
 // wait blocks until the removal has ended or ctx has, and returns the error. A result that is already available takes
 // precedence over the error of ctx.
-func (r *removal) wait(ctx context.Context) error {
+func (r *unbindRequest) wait(ctx context.Context) error {
 	if len(r.result) > 0 {
 		return <-r.result
 	}

@@ -65,8 +65,8 @@ func (s *session) startSilenceWatch() {
 func (s *session) checkSilence() {
 	w := s.silence
 	s.mu.Lock()
-	idle := s.open.n == 0 && s.serving.n == 0 && len(s.procedures) == 0
-	if s.closed || idle && !s.c.watchesIdle {
+	idle := s.openRequests.n == 0 && s.runningInvocations.n == 0 && len(s.procedures) == 0
+	if s.closed || idle && !s.c.checksSilenceWhenIdle {
 		w.running = false
 		s.mu.Unlock()
 		return

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// stopCheck is the interval at which a stopping service checks which jobs or handlers are delaying it.
-const stopCheck = 5 * time.Second
+// slowStopCheckInterval is the interval at which a stopping service checks which jobs or handlers are delaying it.
+const slowStopCheckInterval = 5 * time.Second
 
 // explainSlowStop logs which jobs or handlers are delaying the service's stop, and logs again when they change. A handler
 // that waits for Run to return would otherwise hang silently. The stop begins when ctx ends, and is over when stopped is
@@ -21,7 +21,7 @@ func (s *Service) explainSlowStop(ctx context.Context, stopped <-chan struct{}) 
 	case <-stopped:
 		return
 	}
-	check := time.NewTicker(stopCheck)
+	check := time.NewTicker(slowStopCheckInterval)
 	defer check.Stop()
 	logged := ""
 	for {
@@ -57,7 +57,7 @@ func (c *Client) runningProcedures() []string {
 	uris := map[string]bool{}
 	for _, s := range sessions {
 		s.mu.Lock()
-		for call := range s.serving.all {
+		for call := range s.runningInvocations.all {
 			uris[call.registration.uri] = true
 		}
 		s.mu.Unlock()

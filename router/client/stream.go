@@ -18,9 +18,9 @@ const (
 	pauseBacklog = 16 << 20
 	// maxBacklog is the size in bytes of a call's unprocessed progressive results above which the call is canceled.
 	maxBacklog = 64 << 20
-	// pausePoll is how often a session that has paused reading checks whether to resume. A stopping Service polls at the
+	// pausePollInterval is how often a session that has paused reading checks whether to resume. A stopping Service polls at the
 	// same interval.
-	pausePoll = 10 * time.Millisecond
+	pausePollInterval = 10 * time.Millisecond
 	// messageOverhead estimates the bytes of memory that a queued message uses in addition to its payload and details.
 	messageOverhead = 200
 )
@@ -28,36 +28,36 @@ const (
 // size estimates the bytes of memory that the message uses.
 func (m *Message) size() int { return m.payload.Size() + len(m.details.Raw) + messageOverhead }
 
-// addPart queues a progressive result for the Progress function. It runs on the reader goroutine, and may block it to slow
+// addProgressiveResult queues a progressive result for the Progress function. It runs on the reader goroutine, and may block it to slow
 // the stream down.
-func (w *waiter) addPart(s *session, m *wamp.Message) {
+func (w *waiter) addProgressiveResult(s *session, m *wamp.Message) {
 	if w.progress == nil {
 		return
 	}
 	if w.backlog.Load() > maxBacklog {
-		w.overflow(s, m.Request)
+		w.cancelOnOverflow(s, m.Request)
 		return
 	}
 	part := newResult(m)
 	w.backlog.Add(int64(part.size()))
 	w.mu.Lock()
-	w.parts = append(w.parts, part)
+	w.progressiveResults = append(w.progressiveResults, part)
 	w.mu.Unlock()
 	w.wake()
-	for w.backlog.Load() > pauseBacklog && s.mayPauseFor(m.Request) && pause(s.c.ctx, pausePoll) {
+	for w.backlog.Load() > pauseBacklog && s.mayPauseFor(m.Request) && pause(s.c.ctx, pausePollInterval) {
 		// Other goroutines may have queued messages for this goroutine to write, so write them during the pause.
 		s.conn.Flush(false)
 	}
 }
 
-// overflow cancels a call that has too many unprocessed progressive results. The results already queued are still delivered.
-func (w *waiter) overflow(s *session, call wamp.ID) {
+// cancelOnOverflow cancels a call that has too many unprocessed progressive results. The results already queued are still delivered.
+func (w *waiter) cancelOnOverflow(s *session, call wamp.ID) {
 	if !s.forget(call) {
 		return
 	}
 	s.cancel(call)
 	text := fmt.Sprintf("the stream was canceled because more than %d MiB of results waited for its Progress function", maxBacklog>>20)
-	w.answered(s, call, nil, &Error{URI: wamp.ErrCanceled, Args: []any{text}})
+	w.onAnswer(s, call, nil, &Error{URI: wamp.ErrCanceled, Args: []any{text}})
 }
 
 // deliver passes progressive results to the Progress function. It reports false if ctx ends before the last one.
@@ -80,11 +80,11 @@ func (w *waiter) deliver(ctx context.Context, parts []*Result) bool {
 func (s *session) mayPauseFor(stream wamp.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, open := s.open.get(stream)
-	if !open || s.closing || len(s.procedures) > 0 || len(s.topics) > 0 || s.serving.n > 0 {
+	_, open := s.openRequests.get(stream)
+	if !open || s.closing || len(s.procedures) > 0 || len(s.topics) > 0 || s.runningInvocations.n > 0 {
 		return false
 	}
-	for r := range s.open.all {
+	for r := range s.openRequests.all {
 		w, waits := r.(*waiter)
 		if !waits || w.backlog.Load() == 0 {
 			return false

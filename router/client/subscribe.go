@@ -39,7 +39,7 @@ type Subscription struct {
 	running bool
 	dropped uint64
 	// loggedDrops is the total number of dropped events as of the last log line about them.
-	logged uint64
+	loggedDrops uint64
 	// unhandled counts the events that the handler has not finished, including the batch that run has already taken from the
 	// queue.
 	unhandled atomic.Int64
@@ -137,14 +137,14 @@ func (sub *Subscription) wantsRetained() bool {
 func (sub *Subscription) add(e *Event) {
 	sub.queueMu.Lock()
 	defer sub.queueMu.Unlock()
-	if sub.following != nil && !sub.track(e) {
+	if sub.following != nil && !sub.trackPosition(e) {
 		return
 	}
 	if len(sub.events) >= maxQueuedEvents || sub.bytes >= maxQueuedEventBytes {
 		if sub.signalOverflow() {
 			return
 		}
-		if sub.dropped == sub.logged {
+		if sub.dropped == sub.loggedDrops {
 			slog.Warn("dropping WAMP events because their handler is too slow", "topic", sub.uri, "waiting", sub.unhandled.Load())
 		}
 		sub.dropped++
@@ -225,9 +225,9 @@ func (sub *Subscription) handleInSpan(e *Event) {
 
 // logDropped logs how many events were dropped since it last logged, if any. sub.queueMu must be held.
 func (sub *Subscription) logDropped() {
-	if sub.dropped > sub.logged {
-		slog.Warn("WAMP events were dropped because their handler was too slow", "topic", sub.uri, "dropped", sub.dropped-sub.logged)
-		sub.logged = sub.dropped
+	if sub.dropped > sub.loggedDrops {
+		slog.Warn("WAMP events were dropped because their handler was too slow", "topic", sub.uri, "dropped", sub.dropped-sub.loggedDrops)
+		sub.loggedDrops = sub.dropped
 	}
 }
 

@@ -16,8 +16,8 @@ func init() {
 	inside.Attach = func(service any, dial inside.Dial) (inside.Service, error) { return service.(*Service).attach(dial) }
 }
 
-// underTest gives package clienttest control of a Service and its jobs. It implements inside.Service.
-type underTest struct {
+// serviceUnderTest gives package clienttest control of a Service and its jobs. It implements inside.Service.
+type serviceUnderTest struct {
 	service *Service
 	jobs    []*job
 }
@@ -34,17 +34,17 @@ func (s *Service) attach(dial inside.Dial) (inside.Service, error) {
 	cfg.Login = nil
 	cfg.HeaderFunc = nil
 	s.configErr = nil // errors in the environment's connection settings no longer matter
-	attached := &underTest{service: s, jobs: s.jobs}
+	attached := &serviceUnderTest{service: s, jobs: s.jobs}
 	s.jobs = nil
 	return attached, nil
 }
 
-func (u *underTest) RunJobs(wanted, valid context.Context, term uint64) error {
+func (u *serviceUnderTest) RunJobs(wanted, valid context.Context, term uint64) error {
 	failures := make([]error, len(u.jobs))
 	var running sync.WaitGroup
 	for i, j := range u.jobs {
 		running.Go(func() {
-			err := j.runRecovering(wanted, &Lease{Term: term, valid: valid})
+			err := j.runRecovering(wanted, &Lease{Term: term, heldCtx: valid})
 			if wanted.Err() == nil || !errors.Is(err, context.Canceled) {
 				failures[i] = err
 			}
@@ -54,7 +54,7 @@ func (u *underTest) RunJobs(wanted, valid context.Context, term uint64) error {
 	return errors.Join(failures...)
 }
 
-func (u *underTest) Reads(topic string) bool {
+func (u *serviceUnderTest) IsReadingTopic(topic string) bool {
 	for key := range u.service.eventReaders.Range {
 		if key.(*Subscription).uri == topic {
 			return true
@@ -63,7 +63,7 @@ func (u *underTest) Reads(topic string) bool {
 	return false
 }
 
-func (u *underTest) Idle(ctx context.Context) bool {
+func (u *serviceUnderTest) Idle(ctx context.Context) bool {
 	clients := []*Client{u.service.client}
 	for key := range u.service.eventReaders.Range {
 		clients = append(clients, key.(*Subscription).c)

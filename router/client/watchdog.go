@@ -13,7 +13,7 @@ const (
 	blockedChecks, blockedChecksIfLate = 2, 5
 	// checksBeforeOffload is how many consecutive checks must find the reader goroutine running handlers of one registration
 	// (or callbacks of Client.Go). Those handlers then get their own goroutines, so that they can use several CPUs.
-	busyChecks = 16
+	checksBeforeOffload = 16
 	// minOffloaded and maxOffloaded bound how many calls of a slow handler run in their own goroutines before the reader
 	// goroutine tries running the handler itself again.
 	minOffloaded = 1 << 10
@@ -45,7 +45,7 @@ type slowHandlerWatchdog struct {
 // handlerGroup records whether related handlers have been slow and need their own goroutines. Each registration has one
 // group, and each session has one for the callbacks of Client.Go.
 type handlerGroup struct {
-	remaining atomic.Int64 // how many more handler calls get their own goroutine
+	offloadsLeft atomic.Int64 // how many more handler calls get their own goroutine
 	// lastOffloaded is how many calls were given their own goroutines when the handlers were last found slow. It grows
 	// fourfold while they stay slow.
 	lastOffloaded atomic.Int64
@@ -53,13 +53,13 @@ type handlerGroup struct {
 
 // shouldOffload reports whether the group's next handler call gets its own goroutine, and if so decrements k.offloadsLeft.
 func (k *handlerGroup) shouldOffload() bool {
-	return k.remaining.Load() > 0 && k.remaining.Add(-1) >= 0
+	return k.offloadsLeft.Load() > 0 && k.offloadsLeft.Add(-1) >= 0
 }
 
 func (k *handlerGroup) startOffloading() {
 	n := min(max(4*k.lastOffloaded.Load(), minOffloaded), maxOffloaded)
 	k.lastOffloaded.Store(n)
-	k.remaining.Store(n)
+	k.offloadsLeft.Store(n)
 }
 
 func newSlowHandlerWatchdog(read, flush func()) *slowHandlerWatchdog {
@@ -119,7 +119,7 @@ func (g *slowHandlerWatchdog) check() {
 		return
 	case late:
 	case running && k == g.lastGroup:
-		if g.sameGroupChecks++; g.sameGroupChecks >= busyChecks {
+		if g.sameGroupChecks++; g.sameGroupChecks >= checksBeforeOffload {
 			k.startOffloading()
 			g.sameGroupChecks = 0
 		}

@@ -21,7 +21,7 @@ const (
 
 // AnswerVia returns the object that batches the socket writes of REGISTERED and SUBSCRIBED messages. Only the done callbacks
 // of Register and Subscribe may use it.
-func (r *Realm) AnswerVia() *backlog.Via { return r.node.answers }
+func (r *Realm) AnswerVia() *backlog.Via { return r.node.replyBatch }
 
 // runCallbacks calls callbacks in order, and flushes the messages that they have buffered for clients.
 func (n *Node) runCallbacks(callbacks []func()) {
@@ -29,22 +29,22 @@ func (n *Node) runCallbacks(callbacks []func()) {
 		for _, callback := range part {
 			callback()
 		}
-		n.writeAnswers()
+		n.flushReplies()
 	}
 }
 
-// writeAnswers flushes the messages that callbacks have buffered for clients. It does not block. It must be called before a
+// flushReplies flushes the messages that callbacks have buffered for clients. It does not block. It must be called before a
 // callback that may block.
-func (n *Node) writeAnswers() {
-	connections := n.answers.LeaveLoop(nil)
+func (n *Node) flushReplies() {
+	connections := n.replyBatch.LeaveLoop(nil)
 	if len(connections) <= maxInlineFlushes {
-		writeTo(connections)
+		flushConnections(connections)
 		return
 	}
-	n.wg.Go(func() { writeTo(connections) })
+	n.wg.Go(func() { flushConnections(connections) })
 }
 
-func writeTo(connections []backlog.Flusher) {
+func flushConnections(connections []backlog.Flusher) {
 	for _, c := range connections {
 		c.Flush(true)
 	}

@@ -17,7 +17,7 @@ type flushFunc func()
 func (f flushFunc) Flush(bool) { f() }
 
 func nodeWithAnswers() *Node {
-	return &Node{table: registry.New(), answers: new(backlog.Via), callbacks: newQueue[func()](), metaEvents: newMetaQueue()}
+	return &Node{table: registry.New(), replyBatch: new(backlog.Via), callbacks: newQueue[func()](), metaEvents: newMetaQueue()}
 }
 
 func TestCallbacksDoNotWaitForTheWritesOfManyAnswers(t *testing.T) {
@@ -29,7 +29,7 @@ func TestCallbacksDoNotWaitForTheWritesOfManyAnswers(t *testing.T) {
 			<-slow
 			written++
 		})
-		answer := func() { n.answers.Promise(connection) }
+		answer := func() { n.replyBatch.Promise(connection) }
 		n.runCallbacks(slices.Repeat([]func(){answer}, maxInlineFlushes+1)) // the bubble deadlocks if this waits
 		close(slow)
 		n.wg.Wait()
@@ -51,7 +51,7 @@ func TestAnswersAreWrittenBeforeARevocation(t *testing.T) {
 	n := nodeWithAnswers()
 	var order []string
 	n.host = revokingHost{revoked: func() { order = append(order, "revoked") }}
-	answer := func() { n.answers.Promise(flushFunc(func() { order = append(order, "written") })) }
+	answer := func() { n.replyBatch.Promise(flushFunc(func() { order = append(order, "written") })) }
 	(&driver{n}).Output(control.Output{Callbacks: []func(){answer}, Revoked: []registry.RecordKey{{}}})
 	n.runCallbacks(n.callbacks.waiting)
 	if !slices.Equal(order, []string{"written", "revoked"}) {

@@ -10,7 +10,7 @@ import (
 // MaxAttempts returns how often an idempotent call of the URI may be delivered, or 0 if no WampProcedure or WampService sets
 // that limit.
 func (r *Realm) MaxAttempts(uri string) (most int) {
-	return r.node.calls.Settings(r.name, uri, r.serving(uri)).MaxAttempts
+	return r.node.calls.Settings(r.name, uri, r.procedureForCall(uri)).MaxAttempts
 }
 
 // CanResend reports whether a call that was lost with the callee session may be retried at another callee: the

@@ -11,8 +11,8 @@ const (
 	minPause = 100 * time.Microsecond
 	// maxPause is the longest pause, so that bulk work continues even on a busy machine.
 	maxPause = 50 * time.Millisecond
-	// busyDelay is the scheduling delay above which the CPUs are considered overloaded.
-	busyDelay = time.Millisecond
+	// overloadedSchedulingDelay is the scheduling delay above which the CPUs are considered overloaded.
+	overloadedSchedulingDelay = time.Millisecond
 )
 
 // backoff slows down bulk work, such as a burst of registrations, while the CPUs are overloaded. It measures how late its
@@ -36,7 +36,7 @@ func (p *backoff) pause(ctx context.Context) {
 
 // adapt computes the next pause. late is how much longer than planned the last pause took.
 func (p *backoff) adapt(late time.Duration) {
-	if late > busyDelay {
+	if late > overloadedSchedulingDelay {
 		p.next = min(max(2*p.next, late), maxPause)
 	} else {
 		p.next = p.next * 3 / 4

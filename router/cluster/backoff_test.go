@@ -24,7 +24,7 @@ func TestBackoffFollowsTheProcessors(t *testing.T) {
 		t.Errorf("the pause is %v, want %v at most", p.next, maxPause)
 	}
 	for range 40 {
-		p.adapt(busyDelay)
+		p.adapt(overloadedSchedulingDelay)
 	}
 	if p.next >= minPause {
 		t.Errorf("the pause is still %v", p.next)

@@ -35,7 +35,7 @@ func (d *driver) Output(out control.Output) {
 	n := d.node
 	n.callbacks.add(out.Callbacks...)
 	if len(out.Revoked)+len(out.SessionMessages) > 0 {
-		n.callbacks.add(n.writeAnswers) // flush first: the following callbacks may block on a session
+		n.callbacks.add(n.flushReplies) // flush first: the following callbacks may block on a session
 	}
 	for _, k := range out.Revoked {
 		n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })
@@ -56,7 +56,7 @@ func (d *driver) AfterStep(out control.Output) {
 		n.host.Changed(registry.ProcedureKey{})
 	}
 	for _, request := range out.KeptRequests {
-		n.wg.Go(func() { n.events.SendKept(request) })
+		n.wg.Go(func() { n.events.SendRetained(request) })
 	}
 }
 
@@ -73,8 +73,8 @@ func (n *Node) stepInOrder(session wamp.ID, f func(*control.Machine)) {
 	n.core.StepInOrder(realm, session, f)
 }
 
-// admit passes the sessions' queued requests to the control state machine in batches, until the node closes.
-func (n *Node) admit() {
+// processQueuedRequests passes the sessions' queued requests to the control state machine in batches, until the node closes.
+func (n *Node) processQueuedRequests() {
 	var delay backoff
 	for {
 		select {

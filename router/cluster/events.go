@@ -9,7 +9,7 @@ import (
 // Subscribe announces a subscription to the other replicas. done is called when every live replica
 // forwards events here. Like Register, it blocks while too many requests are waiting.
 func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
-	r.node.subscribing.Add(1)
+	r.node.pendingSubscriptions.Add(1)
 	r.node.core.Submit(r.node.ctx, s.Via, r.name, s.Session, func(m *control.Machine) {
 		k := r.subscriptionKey(s)
 		_, ok := m.OwnRecord(k)
@@ -19,7 +19,7 @@ func (r *Realm) Subscribe(s Subscription, done func(subscription wamp.ID)) {
 		id := m.Table.Topics.FindOrAdd(k).ID
 		m.Confirm(func() {
 			done(id)
-			r.node.subscribing.Add(-1)
+			r.node.pendingSubscriptions.Add(-1)
 		})
 	})
 }

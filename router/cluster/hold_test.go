@@ -36,7 +36,7 @@ func (c *holdCaller) Sent(n uint64) { c.number = n }
 
 func (n *Node) parked() (calls, queues int) {
 	n.calls.EachQueue(func(q *waiting.Queue) {
-		calls += q.Len(waiting.ForCallee) + q.Len(waiting.ForRoom) + q.Len(waiting.Behind)
+		calls += q.Len(waiting.ForCallee) + q.Len(waiting.ForCapacity) + q.Len(waiting.ForEarlierCall)
 		queues++
 	})
 	return calls, queues
@@ -89,7 +89,7 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 				t.Fatalf("call %d got the answer %q, the callee got %v", i, got, callee.got)
 			}
 		}
-		if calls, queues := n.parked(); calls+queues != 0 || n.calls.Queues() != 0 {
+		if calls, queues := n.parked(); calls+queues != 0 || n.calls.QueueCount() != 0 {
 			t.Errorf("%d calls are left under %d URIs", calls, queues)
 		}
 	})
@@ -148,7 +148,7 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 			t.Errorf("%d calls are left", calls)
 		}
 		realm.Cancel(callers[999].number, &Interruption{Caller: callers[999]})
-		if calls, queues := n.parked(); calls+queues != 0 || n.calls.Queues() != 0 {
+		if calls, queues := n.parked(); calls+queues != 0 || n.calls.QueueCount() != 0 {
 			t.Errorf("%d calls are left under %d URIs", calls, queues)
 		}
 	})

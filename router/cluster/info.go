@@ -69,10 +69,10 @@ func (n *Node) Procedures(yield func(registry.ProcedureInfo) bool) {
 // machine.
 func (n *Node) CalleeCounts(yield func(realm string, callees int) bool) {
 	more := true
-	batch := make([]*registry.Procedure, 0, countBatch)
+	batch := make([]*registry.Procedure, 0, calleeCountBatchSize)
 	n.table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) {
 		batch = append(batch, p)
-		if len(batch) == countBatch {
+		if len(batch) == calleeCountBatchSize {
 			more = more && yieldCalleeCounts(batch, yield)
 			batch = batch[:0]
 		}
@@ -82,15 +82,15 @@ func (n *Node) CalleeCounts(yield func(realm string, callees int) bool) {
 	}
 }
 
-// countBatch is the number of procedures that yieldCalleeCounts reads together.
-const countBatch = 256
+// calleeCountBatchSize is the number of procedures that yieldCalleeCounts reads together.
+const calleeCountBatchSize = 256
 
 // yieldCalleeCounts implements CalleeCounts for one batch of procedures. It returns false if yield has ended the iteration.
 //
 // In a large table, nearly every pointer leads to a cache miss. Each loop follows one pointer of all procedures, so that
 // the processor waits for many misses at once. A single loop takes twice the time.
 func yieldCalleeCounts(batch []*registry.Procedure, yield func(realm string, callees int) bool) bool {
-	var lists [countBatch]*registry.CalleeList
+	var lists [calleeCountBatchSize]*registry.CalleeList
 	for i, p := range batch {
 		lists[i] = p.Callees()
 	}
@@ -99,7 +99,7 @@ func yieldCalleeCounts(batch []*registry.Procedure, yield func(realm string, cal
 			lists[i] = registry.NoCallees
 		}
 	}
-	var counts [countBatch]int
+	var counts [calleeCountBatchSize]int
 	for i := range batch {
 		counts[i] = lists[i].CalleeCount()
 	}
@@ -156,7 +156,7 @@ func (n *Node) LastTurn(key registry.ProcedureKey) (stamp uint64, deals bool) {
 	if !found {
 		return 0, false
 	}
-	turn, deals := n.turn(p)
+	turn, deals := n.rotationPosition(p)
 	return turn.Stamp, deals
 }
 
@@ -167,10 +167,10 @@ func (n *Node) Turn(registration wamp.ID) (turn registry.Turn, deals bool) {
 	if !found {
 		return registry.Turn{}, false
 	}
-	return n.turn(p)
+	return n.rotationPosition(p)
 }
 
-func (n *Node) turn(p *registry.Procedure) (turn registry.Turn, deals bool) {
+func (n *Node) rotationPosition(p *registry.Procedure) (turn registry.Turn, deals bool) {
 	if n.calls.OwnedEpoch(p.Slot) == 0 || p.Callees().Chooser != registry.Owner {
 		return registry.Turn{}, false
 	}
@@ -185,12 +185,12 @@ func (n *Node) turn(p *registry.Procedure) (turn registry.Turn, deals bool) {
 // Procedure describes the procedure that was registered with exactly this URI and match.
 func (r *Realm) Procedure(match registry.Match, uri string) (registry.ProcedureInfo, bool) {
 	info, _ := r.node.Procedure(registry.ProcedureKey{Realm: r.name, Match: match, URI: uri})
-	return registered(info)
+	return withoutDepartedCallees(info)
 }
 
-// registered returns info without the callees that have left. The bool is true if callees remain, and info describes a real
+// withoutDepartedCallees returns info without the callees that have left. The bool is true if callees remain, and info describes a real
 // procedure instead of the registry's internal entry for a service.
-func registered(info registry.ProcedureInfo) (registry.ProcedureInfo, bool) {
+func withoutDepartedCallees(info registry.ProcedureInfo) (registry.ProcedureInfo, bool) {
 	info.Callees = slices.DeleteFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Left })
 	return info, len(info.Callees) > 0 && !info.IsService()
 }
@@ -209,7 +209,7 @@ func (r *Realm) Declared(match registry.Match, uri string) (registry.Policy, boo
 func (r *Realm) Registration(id wamp.ID) (registry.ProcedureInfo, bool) {
 	p, ok := r.node.table.Procedures.Get(id)
 	if ok && p.Key.Realm == r.name {
-		return registered(p.Info())
+		return withoutDepartedCallees(p.Info())
 	}
 	return registry.ProcedureInfo{}, false
 }
@@ -222,7 +222,7 @@ func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
 	}
 	p := r.node.table.MatchPattern(r.name, uri)
 	if p != nil {
-		return registered(p.Info())
+		return withoutDepartedCallees(p.Info())
 	}
 	return registry.ProcedureInfo{}, false
 }
@@ -230,7 +230,7 @@ func (r *Realm) BestMatch(uri string) (registry.ProcedureInfo, bool) {
 // Procedures yields all procedures of the realm that have callees, in no order.
 func (r *Realm) Procedures(yield func(registry.ProcedureInfo) bool) {
 	for info := range r.node.Procedures {
-		info, ok := registered(info)
+		info, ok := withoutDepartedCallees(info)
 		if ok && info.Realm == r.name && !yield(info) {
 			return
 		}

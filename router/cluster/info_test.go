@@ -35,7 +35,7 @@ func TestCalleeCountsAllocateNothingForAProcedure(t *testing.T) {
 }
 
 func TestCalleeCountsStopWithTheLoop(t *testing.T) {
-	const procedures = 2*countBatch + 1
+	const procedures = 2*calleeCountBatchSize + 1
 	node := startNodes(t, 1)[0]
 	realm := node.Realm("realm1")
 	for i := range procedures {
@@ -43,7 +43,7 @@ func TestCalleeCountsStopWithTheLoop(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, wanted := range []int{1, countBatch, countBatch + 1, procedures} {
+	for _, wanted := range []int{1, calleeCountBatchSize, calleeCountBatchSize + 1, procedures} {
 		yielded := 0
 		node.CalleeCounts(func(string, int) bool {
 			yielded++

@@ -26,7 +26,7 @@ func TestGrownRouterAnswersLinkChecksAfterAConfirmedHeartbeat(t *testing.T) {
 		to := holder.table.Member(voter.self.Hash)
 		answers := func() bool {
 			sent := registry.MonotonicNanos(time.Now())
-			peer.Send(to, nil, wire.Fence{Number: isLinkCheck | uint64(sent)})
+			peer.Send(to, nil, wire.Fence{Number: linkCheckBit | uint64(sent)})
 			time.Sleep(time.Second)
 			return to.LastLinkCheck.Load() == sent
 		}

@@ -24,7 +24,7 @@ func (l *nodeLink) ping(via *backlog.Via, large bool) {
 func (n *Node) onPing(l *nodeLink, f *wire.Frame) {
 	ping := f.Ping()
 	if ping.Answer {
-		n.linkHealth.Answered(l.Replica, time.Since(l.UpSince)-ping.Sent)
+		n.linkHealth.RecordRoundTrip(l.Replica, time.Since(l.UpSince)-ping.Sent)
 		return
 	}
 	ping.Answer = true
@@ -44,8 +44,8 @@ func (n *Node) relayOf(l *link.Link) *registry.Member {
 	return nil
 }
 
-// recordEnd records why a link has ended, once.
-func (n *Node) recordEnd(l *nodeLink, err error) {
+// recordLinkEnd records why a link has ended, once.
+func (n *Node) recordLinkEnd(l *nodeLink, err error) {
 	reason := linkhealth.ReasonOf(err)
 	if errors.Is(err, link.ErrClosed) { // the other side has replaced the link
 		reason = linkhealth.Reset
@@ -53,5 +53,5 @@ func (n *Node) recordEnd(l *nodeLink, err error) {
 	if reason == linkhealth.Reset && !l.Direct() && l.relay != nil && l.relay.Draining.Load() {
 		reason = linkhealth.Planned
 	}
-	l.endRecorded.Do(func() { n.linkHealth.Broke(l.Replica, string(l.To), reason) })
+	l.endRecorded.Do(func() { n.linkHealth.RecordLinkDown(l.Replica, string(l.To), reason) })
 }

@@ -47,7 +47,7 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 		}
 		load := all[key]
 		if load != nil {
-			load.Waiting += q.Len(waiting.ForCallee) + q.Len(waiting.ForRoom) + q.Len(waiting.Behind)
+			load.Waiting += q.Len(waiting.ForCallee) + q.Len(waiting.ForCapacity) + q.Len(waiting.ForEarlierCall)
 		}
 	})
 	for called, count := range blocked {
@@ -63,7 +63,7 @@ func (n *Node) Load(blocked map[Called]int) map[registry.ProcedureKey]*Procedure
 // limit. since is when the oldest call began to wait. f must not block, because it delays those calls.
 func (n *Node) EachBacklog(f func(key registry.ProcedureKey, calls int, since time.Time)) {
 	n.calls.EachQueue(func(q *waiting.Queue) {
-		calls, since := q.AtLimit()
+		calls, since := q.CallsWaitingAtLimit()
 		if calls > 0 {
 			f(q.Key, calls, since)
 		}
@@ -79,7 +79,7 @@ func (r *Realm) HeldCalls() (n int) {
 // QueuedCalls returns the number of the realm's calls that are queued at this router because their callees are busy, or
 // behind earlier calls.
 func (r *Realm) QueuedCalls() (n int) {
-	r.node.calls.EachQueueOf(r.name, func(q *waiting.Queue) { n += q.Len(waiting.ForRoom) + q.Len(waiting.Behind) })
+	r.node.calls.EachQueueOf(r.name, func(q *waiting.Queue) { n += q.Len(waiting.ForCapacity) + q.Len(waiting.ForEarlierCall) })
 	return n
 }
 

@@ -28,29 +28,29 @@ type metaQueue struct {
 	mu sync.Mutex
 	// byRealm and order hold the queues of the realms with an event that is waiting or being published. order is their
 	// round-robin order, with the current realm first.
-	byRealm map[string]*realmEvents
-	order   []*realmEvents
-	spare   *realmEvents // an emptied realm queue, kept to save an allocation
-	last    uint64       // the sequence number of the item queued last
+	byRealm       map[string]*realmEvents
+	order         []*realmEvents
+	reusableQueue *realmEvents // an emptied realm queue, kept to save an allocation
+	lastSequence  uint64       // the sequence number of the item queued last
 }
 
 // realmEvents holds the queued meta events and callbacks of one realm.
 type realmEvents struct {
-	name        string
-	others      fifo[metaItem]
-	activations fifo[activation]
+	name               string
+	otherEvents        fifo[metaItem]
+	activeCalleeEvents fifo[activeCalleeEvent]
 }
 
 // metaItem is either a meta event, or a callback that runs after the earlier events are published.
 type metaItem struct {
-	number uint64
-	event  control.MetaEvent
-	then   func()
+	sequence uint64
+	event    control.MetaEvent
+	callback func()
 }
 
-type activation struct {
+type activeCalleeEvent struct {
 	metaItem
-	since time.Time
+	queuedAt time.Time
 }
 
 func newMetaQueue() *metaQueue {
@@ -69,18 +69,18 @@ func (q *metaQueue) add(events []control.MetaEvent) {
 		if realm == nil || realm.name != e.Realm {
 			realm = q.realm(e.Realm)
 		}
-		q.last++
+		q.lastSequence++
 		if e.Kind == control.RegistrationActive {
-			realm.activations.push(activation{metaItem{number: q.last, event: *e}, time.Now()})
+			realm.activeCalleeEvents.push(activeCalleeEvent{metaItem{sequence: q.lastSequence, event: *e}, time.Now()})
 		} else {
-			realm.others.push(metaItem{number: q.last, event: *e})
+			realm.otherEvents.push(metaItem{sequence: q.lastSequence, event: *e})
 		}
 	}
 }
 
 // afterPublished arranges for f to be called once the currently queued events of the selected realms are published. f always
 // runs on the goroutine that publishes them.
-func (q *metaQueue) after(selected func(realm string) bool, f func()) {
+func (q *metaQueue) afterPublished(selected func(realm string) bool, f func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	var realms []*realmEvents
@@ -93,9 +93,9 @@ func (q *metaQueue) after(selected func(realm string) bool, f func()) {
 		realms = append(realms, q.realm(""))
 	}
 	left := len(realms) // needs no lock: only the publishing goroutine uses it from here on
-	q.last++
+	q.lastSequence++
 	for _, realm := range realms {
-		realm.others.push(metaItem{number: q.last, then: func() {
+		realm.otherEvents.push(metaItem{sequence: q.lastSequence, callback: func() {
 			left--
 			if left == 0 {
 				f()
@@ -110,8 +110,8 @@ func (q *metaQueue) realm(name string) *realmEvents {
 	if realm := q.byRealm[name]; realm != nil {
 		return realm
 	}
-	realm := q.spare
-	q.spare = nil
+	realm := q.reusableQueue
+	q.reusableQueue = nil
 	if realm == nil {
 		realm = &realmEvents{}
 	}
@@ -135,8 +135,8 @@ func (q *metaQueue) serve(ctx context.Context, publish func(*control.MetaEvent))
 		case <-q.wake:
 		}
 		for turn := time.Now(); ctx.Err() == nil && q.next(&item, &turn); item = (metaItem{}) {
-			if item.then != nil {
-				item.then()
+			if item.callback != nil {
+				item.callback()
 			} else {
 				publish(&item.event)
 			}
@@ -146,37 +146,37 @@ func (q *metaQueue) serve(ctx context.Context, publish func(*control.MetaEvent))
 
 // next pops the next event or callback into item, and returns false if there is none. Realms are served in time slices.
 // sliceStart is when the current realm's slice began; next updates it when it moves on to another realm.
-func (q *metaQueue) next(item *metaItem, turn *time.Time) bool {
+func (q *metaQueue) next(item *metaItem, sliceStart *time.Time) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.order) > 0 {
 		realm := q.order[0]
-		empty := realm.others.len()+realm.activations.len() == 0
-		if !empty && (len(q.order) == 1 || time.Since(*turn) < realmTimeSlice) {
+		empty := realm.otherEvents.len()+realm.activeCalleeEvents.len() == 0
+		if !empty && (len(q.order) == 1 || time.Since(*sliceStart) < realmTimeSlice) {
 			*item = realm.pop()
 			return true
 		}
 		q.order = slices.Delete(q.order, 0, 1)
 		if empty {
 			delete(q.byRealm, realm.name)
-			q.spare = realm
+			q.reusableQueue = realm
 		} else {
 			q.order = append(q.order, realm)
 		}
-		*turn = time.Now()
+		*sliceStart = time.Now()
 	}
 	return false
 }
 
 func (r *realmEvents) pop() metaItem {
-	if r.activations.len() == 0 {
-		return r.others.pop()
+	if r.activeCalleeEvents.len() == 0 {
+		return r.otherEvents.pop()
 	}
-	first := r.activations.first()
-	if r.others.len() > 0 && r.others.first().number < first.number && time.Since(first.since) < maxActivationDelay {
-		return r.others.pop()
+	first := r.activeCalleeEvents.first()
+	if r.otherEvents.len() > 0 && r.otherEvents.first().sequence < first.sequence && time.Since(first.queuedAt) < maxActivationDelay {
+		return r.otherEvents.pop()
 	}
-	return r.activations.pop().metaItem
+	return r.activeCalleeEvents.pop().metaItem
 }
 
 // fifo is a queue that reuses its memory. The zero value is empty.

@@ -23,8 +23,8 @@ func TestActivationsDoNotWaitBehindABacklogOfMetaEvents(t *testing.T) {
 		began := time.Now()
 		at := map[string]time.Duration{}
 		ctx, stop := context.WithCancel(t.Context())
-		q.after(func(realm string) bool { return realm == "shop" }, func() { at["after shop"] = time.Since(began) })
-		q.after(func(string) bool { return true }, stop)
+		q.afterPublished(func(realm string) bool { return realm == "shop" }, func() { at["after shop"] = time.Since(began) })
+		q.afterPublished(func(string) bool { return true }, stop)
 		q.serve(ctx, func(e *control.MetaEvent) {
 			at[e.URI] = time.Since(began)
 			time.Sleep(each)

@@ -14,7 +14,7 @@ func (n *Node) SendNote(to *registry.Member, content string) bool {
 
 // receiveIncidentHistory reports whether f carries a part of another router's incident history. If so, it passes the content
 // to the Host.
-func (n *Node) receiveNote(from *registry.Member, f *wire.Frame) bool {
+func (n *Node) receiveIncidentHistory(from *registry.Member, f *wire.Frame) bool {
 	if f.Kind != wire.KindNote {
 		return false
 	}

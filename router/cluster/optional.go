@@ -8,5 +8,5 @@ import (
 // Packages registry and events find these interfaces by type assertion.
 var _ interface {
 	contract.GracePeriodLink
-	events.Carrier
+	events.LinkProvider
 } = (*nodeLink)(nil)

@@ -20,7 +20,7 @@ func (r *Realm) SubscribedElsewhere(topic string) bool {
 // every router with subscribers of topic, and here. done must not block.
 func (r *Realm) AfterMetaEvents(topic string, done func()) {
 	n := r.node
-	here := func() { n.metaEvents.after(func(realm string) bool { return realm == r.name }, done) }
+	here := func() { n.metaEvents.afterPublished(func(realm string) bool { return realm == r.name }, done) }
 	to := n.table.Topics.Receivers(r.name, topic)
 	if len(to) == 0 {
 		here()
@@ -34,16 +34,16 @@ func (r *Realm) AfterMetaEvents(topic string, done func()) {
 
 // AwaitDelivery waits until the frames that this replica has sent so far are delivered at the replicas with subscribers of
 // topic. If calls is true, it also waits for all calls, including those that another replica forwards. It waits at most
-// barrier.Wait.
+// barrier.Timeout.
 func (r *Realm) AwaitDelivery(topic string, calls bool) {
 	n := r.node
 	to := n.table.Topics.Receivers(r.name, topic)
-	conditions := barrier.Subscribed | barrier.OfRealm(r.name)
+	conditions := barrier.AfterSubscriptions | barrier.OfRealm(r.name)
 	if calls {
 		to = n.table.AllMembers()
-		conditions |= barrier.Relayed
+		conditions |= barrier.AfterForwardedCalls
 	}
-	ctx, cancel := context.WithTimeout(n.ctx, barrier.Wait)
+	ctx, cancel := context.WithTimeout(n.ctx, barrier.Timeout)
 	defer cancel()
 	events.AwaitQueued(ctx, r.name, to)
 	remoteDone := make(chan struct{})
@@ -60,11 +60,11 @@ func (r *Realm) AwaitDelivery(topic string, calls bool) {
 
 // afterSubscribed calls done once all replicas have confirmed this router's pending subscriptions.
 func (n *Node) afterSubscribed(done func()) {
-	if n.subscribing.Load() == 0 {
+	if n.pendingSubscriptions.Load() == 0 {
 		done()
 		return
 	}
-	go n.core.SubmitBehindAll(n.ctx, func(m *control.Machine) { m.Confirm(done) })
+	go n.core.SubmitAfterAllQueued(n.ctx, func(m *control.Machine) { m.Confirm(done) })
 }
 
 // afterAcknowledgedMetaEvents calls done once this router has published the meta events for all registry changes that it has
@@ -74,6 +74,6 @@ func (n *Node) afterAcknowledgedMetaEvents(realms func(string) bool, done func()
 	n.callbacks.add(func() {
 		n.core.Lock()
 		defer n.core.Unlock()
-		n.metaEvents.after(realms, done)
+		n.metaEvents.afterPublished(realms, done)
 	})
 }

@@ -55,7 +55,7 @@ func (r *Realm) Retry(c *Call) {
 // Ended notifies the cluster that a local callee can accept more calls, as after an answer. It must be called for
 // registrations whose deliveries have Delivery.Reports set. via is the connection on which the answer arrived, or nil.
 func (r *Realm) Ended(via *backlog.Via, registration, session wamp.ID) {
-	r.node.calls.Ended(via, registration, session)
+	r.node.calls.CallEnded(via, registration, session)
 }
 
 // CallFailed records for outlier detection that a local callee has failed a call: it did not answer in time, or answered
@@ -88,7 +88,7 @@ func (r *Realm) Withdraw(call uint64) bool {
 // Waits reports whether a local client's call is in a queue of this replica. call is the call's number, as last passed to
 // Caller.Sent. No lock of the dealer may be held.
 func (r *Realm) Waits(call uint64) bool {
-	return r.node.calls.Waits(call)
+	return r.node.calls.IsQueued(call)
 }
 
 // QueueDeadline returns when a call that is queued for a busy callee times out under spec.queue. It returns false for all

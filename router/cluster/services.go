@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// fewProcedures is how many registrations of a session can be removed without delaying a take-over noticeably.
-	fewProcedures = 32
+	// maxQuickRemovals is how many registrations of a session can be removed without delaying a take-over noticeably.
+	maxQuickRemovals = 32
 	// takeOverHeadStart is how long Resign waits at most for a standby to take over, before a session's many registrations
 	// are removed.
 	takeOverHeadStart = 50 * time.Millisecond
@@ -23,7 +23,7 @@ const (
 // CloseSession must follow.
 func (n *Node) Resign(session wamp.ID, endCalls func()) {
 	var services []registry.ProcedureKey
-	n.stepInOrder(session, func(m *control.Machine) { services = m.Resign(session, fewProcedures) })
+	n.stepInOrder(session, func(m *control.Machine) { services = m.Resign(session, maxQuickRemovals) })
 	if len(services) == 0 {
 		return
 	}
@@ -172,7 +172,7 @@ func (r *Realm) ElectsServices() bool { return true }
 
 // ListedProcedures returns the procedures that a service names by their exact URI.
 func (n *Node) ListedProcedures(service registry.ProcedureKey) (keys []registry.ProcedureKey) {
-	for _, uri := range n.calls.Declared(service.Realm).Listed(service.ServiceID()) {
+	for _, uri := range n.calls.DeclaredSettings(service.Realm).ExactURIs(service.ServiceID()) {
 		keys = append(keys, registry.ProcedureKey{Realm: service.Realm, URI: uri})
 	}
 	return keys

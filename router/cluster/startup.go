@@ -66,6 +66,6 @@ func (n *Node) waitToServe() {
 
 func (n *Node) tryToServe(state *founding.Findings) {
 	var why string
-	n.step(func(m *control.Machine) { why = m.TryToServe(&n.starting, state) })
+	n.step(func(m *control.Machine) { why = m.TryToServe(&n.startupState, state) })
 	n.gossip.Search.SetWaiting(why)
 }

@@ -16,10 +16,10 @@ func (r *Realm) HasTimeouts() bool {
 
 // Timeout returns the declared timeout of a call of the URI that is made now. 0 means none.
 func (r *Realm) Timeout(uri string) time.Duration {
-	if !r.node.calls.Declared(r.name).Matches(uri) {
+	if !r.node.calls.DeclaredSettings(r.name).Matches(uri) {
 		return 0 // fast path that skips the lookup of the registration
 	}
-	return r.node.calls.Settings(r.name, uri, r.serving(uri)).Timeout
+	return r.node.calls.Settings(r.name, uri, r.procedureForCall(uri)).Timeout
 }
 
 // DeclaredTimeout returns the declared timeout of a registered procedure, or 0 if there is none. For a pattern, it returns
@@ -46,21 +46,21 @@ func (r *Realm) FinishWithin(match registry.Match, uri string) time.Duration {
 // called is the call's URI. The parameters match and registered are the match policy and URI of the registration that
 // received the call.
 func (r *Realm) DuringHandover(called string, match registry.Match, registered string) callsettings.HandoverPolicy {
-	return r.node.calls.Declared(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})
+	return r.node.calls.DeclaredSettings(r.name).DuringHandover(called, callsettings.Name{Match: match, URI: registered})
 }
 
 // Pool returns the declared overload settings of a procedure, such as spec.queue. It never returns nil.
 func (r *Realm) Pool(match registry.Match, uri string) *callsettings.Pool {
 	declared := r.node.table.Declaration(ProcedureKey{Realm: r.name, Match: match, URI: uri})
 	if declared == nil {
-		return callsettings.NoPool
+		return callsettings.DefaultPool
 	}
 	return &declared.Pool
 }
 
 // Serving returns the registration id of the procedure that gets a call of the URI now, or 0.
 func (r *Realm) Serving(uri string) wamp.ID {
-	p := r.serving(uri)
+	p := r.procedureForCall(uri)
 	if p != nil {
 		return p.ID
 	}
@@ -69,12 +69,14 @@ func (r *Realm) Serving(uri string) wamp.ID {
 
 // ServingKey returns the key of the procedure that gets a call of the URI now. It reports false if there is none.
 func (r *Realm) ServingKey(uri string) (ProcedureKey, bool) {
-	p := r.serving(uri)
+	p := r.procedureForCall(uri)
 	if p == nil {
 		return ProcedureKey{}, false
 	}
 	return p.Key, true
 }
 
-// serving returns the procedure that gets a call of the URI now, or nil.
-func (r *Realm) serving(uri string) *registry.Procedure { return r.node.calls.Serving(r.name, uri) }
+// procedureForCall returns the procedure that gets a call of the URI now, or nil.
+func (r *Realm) procedureForCall(uri string) *registry.Procedure {
+	return r.node.calls.ProcedureFor(r.name, uri)
+}

@@ -51,7 +51,7 @@ func checkFolder(path string) error {
 
 // Warnings describes the settings in the manifests that a router accepts, but that are probably mistakes.
 func (d *Documents) Warnings() (warnings []string) {
-	for _, refused := range d.refused {
+	for _, refused := range d.schemaViolations {
 		warnings = append(warnings, refused.Error())
 	}
 	warnings = append(warnings, d.advice...)

@@ -24,7 +24,7 @@ func decode(file string, doc *yaml.Node, into any) []*Problem {
 // decodeKnown is like decode, but if the callback is not nil, unknown fields are not errors: it skips them, and passes the
 // path of each to the callback.
 func decodeKnown(file string, doc *yaml.Node, into any, unknown func(path string)) []*Problem {
-	d := &decoder{file: file, unknown: unknown}
+	d := &decoder{file: file, onUnknownField: unknown}
 	value := d.value(doc, reflect.TypeOf(into).Elem(), "")
 	if len(d.problems) > 0 {
 		return d.problems
@@ -41,15 +41,15 @@ func decodeKnown(file string, doc *yaml.Node, into any, unknown func(path string
 
 // decoder checks a YAML document against a Go type, and converts it to a value that can be marshaled as JSON.
 type decoder struct {
-	file     string
-	unknown  func(path string)
-	problems []*Problem
-	nodes    int
-	// expanding is the stack of YAML anchors whose aliases are being expanded. It detects cycles.
-	expanding []*yaml.Node
-	// rounded holds a warning for each fraction that was truncated to an integer. These are not errors, because routers
+	file           string
+	onUnknownField func(path string)
+	problems       []*Problem
+	nodes          int
+	// anchorStack is the stack of YAML anchors whose aliases are being expanded. It detects cycles.
+	anchorStack []*yaml.Node
+	// fractionWarnings holds a warning for each fraction that was truncated to an integer. These are not errors, because routers
 	// already run with such files.
-	rounded []*Problem
+	fractionWarnings []*Problem
 }
 
 func (d *decoder) problem(n *yaml.Node, path, format string, args ...any) {
@@ -97,13 +97,13 @@ func (d *decoder) value(n *yaml.Node, t reflect.Type, path string) any {
 // alias expands a YAML alias. It rejects a cycle, because the ever longer field paths would exhaust memory long before
 // maxNodes is reached.
 func (d *decoder) alias(n *yaml.Node, t reflect.Type, path string) any {
-	if slices.Contains(d.expanding, n.Alias) {
+	if slices.Contains(d.anchorStack, n.Alias) {
 		d.problem(n, path, "this alias refers to a value that contains it")
 		return nil
 	}
-	d.expanding = append(d.expanding, n.Alias)
+	d.anchorStack = append(d.anchorStack, n.Alias)
 	value := d.value(n.Alias, t, path)
-	d.expanding = d.expanding[:len(d.expanding)-1]
+	d.anchorStack = d.anchorStack[:len(d.anchorStack)-1]
 	return value
 }
 
@@ -116,8 +116,8 @@ func (d *decoder) structure(n *yaml.Node, t reflect.Type, path string) any {
 	out := make(map[string]any, len(n.Content)/2)
 	d.pairs(n, path, func(key, value *yaml.Node, at string) {
 		field, ok := known[key.Value]
-		if !ok && d.unknown != nil {
-			d.unknown(at)
+		if !ok && d.onUnknownField != nil {
+			d.onUnknownField(at)
 			return
 		}
 		if !ok {
@@ -216,7 +216,7 @@ func (d *decoder) noteFraction(n *yaml.Node, read reflect.Value, path string) {
 	var written float64
 	if n.Tag == "!!float" && !read.CanFloat() && n.Decode(&written) == nil && written != math.Trunc(written) {
 		message := fmt.Sprintf("%s is not a whole number, and is read as %v", n.Value, read)
-		d.rounded = append(d.rounded, &Problem{File: d.file, Line: n.Line, Path: path, Message: message})
+		d.fractionWarnings = append(d.fractionWarnings, &Problem{File: d.file, Line: n.Line, Path: path, Message: message})
 	}
 }
 

@@ -48,7 +48,7 @@ type Documents struct {
 	advice []string
 	// schemaViolations lists the values that the Kubernetes API server would refuse. misreadValues lists those among them
 	// that a router would misinterpret, such as a fraction in an integer field.
-	refused, misread []error
+	schemaViolations, misreadValues []error
 }
 
 // LoadDocuments reads every WampRealm, WampProcedure, WampService, Secret and WampCluster in the files at paths. For a
@@ -68,7 +68,7 @@ func ParseDocuments(name string, content []byte) (*Documents, error) {
 }
 
 func parseDocuments(files []file) (*Documents, error) {
-	p := parser{docs: &Documents{Hash: hash(files)}, locations: map[string]string{}, refused: map[any]bool{}}
+	p := parser{docs: &Documents{Hash: hash(files)}, locations: map[string]string{}, deniedByRealm: map[any]bool{}}
 	for _, f := range files {
 		p.file(f)
 	}
@@ -93,19 +93,19 @@ type parser struct {
 	problems  []*Problem
 	// userDocuments holds the resources from users' manifests, for the checks that run after all files are read.
 	userDocuments []userDocument
-	// refused is the set of objects that are not served, because their WampRealm does not grant access to their namespace.
-	refused map[any]bool
+	// deniedByRealm is the set of objects that are not served, because their WampRealm does not grant access to their namespace.
+	deniedByRealm map[any]bool
 	// unknown collects the unsupported fields of procedures and services in the operator's snapshot.
 	unknown unknownFields
 }
 
 func (p *parser) file(f file) {
-	if f.unrelated {
+	if f.fromOtherTool {
 		p.docs.Ignored = append(p.docs.Ignored, f.path+" is skipped: it has neither kind nor apiVersion")
 		return
 	}
 	if f.fromOperator {
-		f.content = optional.Reveal(f.content)
+		f.content = optional.Uncomment(f.content)
 	}
 	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(f.content)))
 	for {
@@ -148,7 +148,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		p.list(f, doc)
 		return
 	case "":
-		if other := otherRouter(doc); other != "" {
+		if other := detectOtherRouterFormat(doc); other != "" {
 			problem(doc.Line, "this is a configuration of %s: convert it with wamp-router convert %s", other, path)
 			return
 		}
@@ -156,7 +156,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 			v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService)
 		return
 	default:
-		if isForeign(version, kind) {
+		if isForeignKind(version, kind) {
 			p.docs.Ignored = append(p.docs.Ignored, fmt.Sprintf("%s:%d: this %s is skipped: routers do not read that kind", path, doc.Line, kind))
 			return
 		}
@@ -209,9 +209,9 @@ func (p *parser) document(f file, doc *yaml.Node) {
 // servedKinds lists the kinds that an unknown kind is compared with, to detect a misspelling.
 var servedKinds = []string{v1alpha1.KindWampRealm, v1alpha1.KindWampProcedure, v1alpha1.KindWampService, kindSecret}
 
-// isForeign reports whether an apiVersion and kind belong to Kubernetes or another project, as a Deployment's do. It returns
+// isForeignKind reports whether an apiVersion and kind belong to Kubernetes or another project, as a Deployment's do. It returns
 // false for a likely misspelling of one of servedKinds.
-func isForeign(version, kind string) bool {
+func isForeignKind(version, kind string) bool {
 	group, _, _ := strings.Cut(version, "/")
 	similar := func(served string) bool { return editDistance(strings.ToLower(served), strings.ToLower(kind)) <= 2 }
 	return version != "" && group != v1alpha1.GroupVersion.Group && !slices.ContainsFunc(servedKinds, similar)
@@ -283,8 +283,8 @@ func topLevelField(doc *yaml.Node, name string) (string, int) {
 	return "", doc.Line
 }
 
-// otherRouter returns "Crossbar.io" or "nexus" if doc looks like a configuration file of that router, and otherwise "".
-func otherRouter(doc *yaml.Node) string {
+// detectOtherRouterFormat returns "Crossbar.io" or "nexus" if doc looks like a configuration file of that router, and otherwise "".
+func detectOtherRouterFormat(doc *yaml.Node) string {
 	var config struct {
 		Workers yaml.Node
 		Router  struct{ Realms yaml.Node }
@@ -353,9 +353,9 @@ steps:
 
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)$`)
 
-// countsFromZero matches the YAML parser's structural errors, whose line numbers start at 0. In its other errors they start
+// zeroBasedLineError matches the YAML parser's structural errors, whose line numbers start at 0. In its other errors they start
 // at 1.
-var countsFromZero = regexp.MustCompile("^did not find expected (key|node|'-'|','|<)")
+var zeroBasedLineError = regexp.MustCompile("^did not find expected (key|node|'-'|','|<)")
 
 // unknownAnchor matches a YAML error that must not be shown verbatim: the supposed anchor name may be an unquoted password
 // that begins with "*".
@@ -391,7 +391,7 @@ func syntaxProblem(path string, content []byte, err error) *Problem {
 	}
 	if m := yamlLine.FindStringSubmatch(err.Error()); m != nil {
 		p.Line, _ = strconv.Atoi(m[1])
-		if countsFromZero.MatchString(m[2]) {
+		if zeroBasedLineError.MatchString(m[2]) {
 			p.Line++
 		}
 		p.Message = "this is not YAML, here or in the line above: " + m[2]

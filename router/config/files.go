@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// maxFile is the maximum size in bytes of a file that this package reads. It is well above a ConfigMap's limit of 1 MiB.
-const maxFile = 16 << 20
+// maxFileSize is the maximum size in bytes of a file that this package reads. It is well above a ConfigMap's limit of 1 MiB.
+const maxFileSize = 16 << 20
 
 // file holds the content and metadata of one manifest file.
 type file struct {
@@ -23,8 +23,8 @@ type file struct {
 	// fromOperator is true if the file is part of the operator's snapshot. The operator may be of a later release than this
 	// router.
 	fromOperator bool
-	// unrelated is true if the file belongs to another tool, as compose.yaml does, and is skipped. See LoadProject.
-	unrelated bool
+	// fromOtherTool is true if the file belongs to another tool, as compose.yaml does, and is skipped. See LoadProject.
+	fromOtherTool bool
 }
 
 // readFiles reads the files, and the *.yaml and *.yml files in the folders, in order. Names that
@@ -36,13 +36,13 @@ func readFiles(paths []string) ([]file, error) {
 	for _, path := range paths {
 		info, err := os.Stat(path)
 		if err != nil {
-			return nil, unreadable(path, err)
+			return nil, readError(path, err)
 		}
 		names := []string{path}
 		if info.IsDir() {
 			entries, err := os.ReadDir(path)
 			if err != nil {
-				return nil, unreadable(path, err)
+				return nil, readError(path, err)
 			}
 			names = names[:0]
 			for _, e := range entries { // sorted by name
@@ -55,7 +55,7 @@ func readFiles(paths []string) ([]file, error) {
 		for _, name := range names {
 			info, err := os.Stat(name)
 			if err != nil {
-				return nil, unreadable(name, err)
+				return nil, readError(name, err)
 			}
 			if slices.ContainsFunc(read, func(other os.FileInfo) bool { return os.SameFile(info, other) }) {
 				continue
@@ -75,19 +75,19 @@ func readFiles(paths []string) ([]file, error) {
 func readFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, readError(path, err)
 	}
-	if info.Size() > maxFile {
-		return nil, &Problem{File: path, Message: fmt.Sprintf("%d bytes are more than the %d that a file may have: split it", info.Size(), maxFile)}
+	if info.Size() > maxFileSize {
+		return nil, &Problem{File: path, Message: fmt.Sprintf("%d bytes are more than the %d that a file may have: split it", info.Size(), maxFileSize)}
 	}
 	content, err := os.ReadFile(path)
 	if err != nil {
-		return nil, unreadable(path, err)
+		return nil, readError(path, err)
 	}
 	return content, nil
 }
 
-func unreadable(path string, err error) error {
+func readError(path string, err error) error {
 	var inner *os.PathError
 	if errors.As(err, &inner) {
 		err = inner.Err

@@ -33,7 +33,7 @@ func (p *parser) enforceGrants() {
 			if realm := realms[o.Spec.Realm]; realm != nil {
 				if err := realm.CheckProcedureNamespace(o.Namespace); err != nil {
 					refuse("not served", err)
-					p.refused[o] = true
+					p.deniedByRealm[o] = true
 					p.docs.Procedures = slices.DeleteFunc(p.docs.Procedures, func(other *v1alpha1.WampProcedure) bool { return other == o })
 				}
 			}
@@ -41,7 +41,7 @@ func (p *parser) enforceGrants() {
 			if realm := realms[o.Spec.Realm]; realm != nil {
 				if err := realm.CheckProcedureNamespace(o.Namespace); err != nil {
 					refuse("not served", err)
-					p.refused[o] = true
+					p.deniedByRealm[o] = true
 					p.docs.Services = slices.DeleteFunc(p.docs.Services, func(other *v1alpha1.WampService) bool { return other == o })
 				}
 			}

@@ -20,13 +20,13 @@ import (
 // integer field. It checks the configuration file and the peers file beside it. Errors in these files are left to LoadRouter
 // and LoadPeers.
 func Misread(configuration string) []*Problem {
-	return append(misreadIn[v1alpha1.RouterConfiguration](configuration, v1alpha1.KindRouterConfiguration),
-		misreadIn[v1alpha1.RouterPeers](PeersFile(configuration), v1alpha1.KindRouterPeers)...)
+	return append(misreadSettingsIn[v1alpha1.RouterConfiguration](configuration, v1alpha1.KindRouterConfiguration),
+		misreadSettingsIn[v1alpha1.RouterPeers](PeersFile(configuration), v1alpha1.KindRouterPeers)...)
 }
 
 // misreadSettingsIn returns a Problem for each setting in one file that a router accepts but does not use as written. The
 // file should contain a document of type T with the given kind.
-func misreadIn[T any](path, kind string) []*Problem {
+func misreadSettingsIn[T any](path, kind string) []*Problem {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a second read of a named pipe would block
 		return nil
 	}
@@ -40,11 +40,11 @@ func misreadIn[T any](path, kind string) []*Problem {
 	}
 	d := &decoder{file: path}
 	d.value(&doc, reflect.TypeFor[T](), "")
-	return slices.Concat(d.rounded, gossipHostName(path, doc.Content[0]), furtherDocument(path, content))
+	return slices.Concat(d.fractionWarnings, gossipHostName(path, doc.Content[0]), checkSingleDocument(path, content))
 }
 
-// furtherDocument returns a problem if anything but empty documents follows the first YAML document of a file.
-func furtherDocument(path string, content []byte) []*Problem {
+// checkSingleDocument returns a problem if anything but empty documents follows the first YAML document of a file.
+func checkSingleDocument(path string, content []byte) []*Problem {
 	stream := yaml.NewDecoder(bytes.NewReader(rewriteJSONEscapes(content)))
 	for first := true; ; first = false {
 		var doc yaml.Node

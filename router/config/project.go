@@ -25,7 +25,7 @@ func LoadProject(paths []string) (*Documents, error) {
 
 // WatchProject is like [Watch], but skips other tools' files as [LoadProject] does.
 func WatchProject(ctx context.Context, log *slog.Logger, paths []string, apply func(*Documents, error)) {
-	w := &watcher{log: log, paths: paths, apply: apply, project: true}
+	w := &watcher{log: log, paths: paths, apply: apply, skipOtherToolsFiles: true}
 	watchFolders(ctx, log, paths, w.load)
 }
 
@@ -34,7 +34,7 @@ func WatchProject(ctx context.Context, log *slog.Logger, paths []string, apply f
 func markUnrelated(files []file, paths []string) {
 	for i, f := range files {
 		named := slices.ContainsFunc(paths, func(path string) bool { return filepath.Clean(path) == filepath.Clean(f.path) })
-		files[i].unrelated = !named && isUnrelated(f.content)
+		files[i].fromOtherTool = !named && isUnrelated(f.content)
 	}
 }
 
@@ -48,7 +48,7 @@ func isUnrelated(content []byte) bool {
 		}
 		kind, _ := topLevelField(doc.Content[0], "kind")
 		version, _ := topLevelField(doc.Content[0], "apiVersion")
-		if kind != "" || version != "" || otherRouter(doc.Content[0]) != "" {
+		if kind != "" || version != "" || detectOtherRouterFormat(doc.Content[0]) != "" {
 			return false
 		}
 	}

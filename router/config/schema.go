@@ -9,11 +9,11 @@ import (
 
 // RefusedByKubernetes returns the values in the documents that the API server would refuse, as *Problem. Earlier releases
 // served such documents, so a router serves them with a warning.
-func (d *Documents) RefusedByKubernetes() []error { return d.refused }
+func (d *Documents) RefusedByKubernetes() []error { return d.schemaViolations }
 
 // NotServedAsWritten returns an error for each value that the API server would refuse and that a router would misinterpret,
 // such as a fraction in an integer field. They make "wamp-router check -f" fail.
-func (d *Documents) NotServedAsWritten() []error { return d.misread }
+func (d *Documents) NotServedAsWritten() []error { return d.misreadValues }
 
 // checkSchema validates an otherwise valid resource against its CRD's schema, and records the violations as warnings. It
 // skips the operator's snapshot, whose resources the API server has already validated.
@@ -23,9 +23,9 @@ func (p *parser) checkSchema(f file, kind string, doc *yaml.Node) {
 	}
 	for _, v := range schemas.Check(kind, doc) {
 		problem := &Problem{File: f.path, Line: v.Line, Path: v.Path, Message: v.Message + "; Kubernetes refuses this document"}
-		p.docs.refused = append(p.docs.refused, problem)
+		p.docs.schemaViolations = append(p.docs.schemaViolations, problem)
 		if v.Misread {
-			p.docs.misread = append(p.docs.misread, problem)
+			p.docs.misreadValues = append(p.docs.misreadValues, problem)
 		}
 	}
 }

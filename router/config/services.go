@@ -26,10 +26,10 @@ func (p *parser) checkServices() {
 	if len(p.docs.Services) == 0 {
 		return
 	}
-	claims := services.Claims{Policy: p.docs.PartitionPolicy()}
+	claims := services.ConflictChecker{Policy: p.docs.PartitionPolicy()}
 	locations := map[any]string{}
 	for _, d := range p.userDocuments {
-		if p.refused[d.object] {
+		if p.deniedByRealm[d.object] {
 			continue
 		}
 		locations[d.object] = fmt.Sprintf("%s:%d", d.path, d.doc.Line)

@@ -20,7 +20,7 @@ spec:
 `
 
 func TestServiceInASnapshot(t *testing.T) {
-	hidden, err := optional.Hide([]byte(billingService + "  ofALaterRelease: true\n"))
+	hidden, err := optional.CommentOut([]byte(billingService + "  ofALaterRelease: true\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,8 +17,8 @@ const (
 	debounceDelay = 20 * time.Millisecond
 	// pollInterval is how often the files are reread regardless of notifications, which some file systems lack.
 	pollInterval = 10 * time.Second
-	// emptyWait is how long a truncated file must stay empty before its resources are removed.
-	emptyWait = 10 * time.Second
+	// truncatedFileGrace is how long a truncated file must stay empty before its resources are removed.
+	truncatedFileGrace = 10 * time.Second
 )
 
 // Watch loads the manifests at paths and calls apply with them: once at the start, and then whenever their content changes,
@@ -97,15 +97,15 @@ type watcher struct {
 	paths []string
 	apply func(*Documents, error)
 	last  string // the content hash or error at the last call of apply
-	// project is true if other tools' files are skipped, as in LoadProject.
-	project bool
+	// skipOtherToolsFiles is true if other tools' files are skipped, as in LoadProject.
+	skipOtherToolsFiles bool
 	// nonEmpty maps the path of each file that had content at the last load to its FileInfo.
 	nonEmpty map[string]os.FileInfo
 	// emptySince is the time at which a file in nonEmpty was first found truncated. It is zero while there is no such file.
 	emptySince time.Time
 }
 
-// awaitsContent reports whether a file was truncated less than emptyWait ago. A shell truncates the file in "command > file"
+// awaitsContent reports whether a file was truncated less than truncatedFileGrace ago. A shell truncates the file in "command > file"
 // before the command writes anything. Applying the empty file would end all sessions of its realms.
 func (w *watcher) awaitsContent(files []file) bool {
 	i := slices.IndexFunc(files, func(f file) bool { return len(f.content) == 0 && os.SameFile(f.info, w.nonEmpty[f.path]) })
@@ -115,9 +115,9 @@ func (w *watcher) awaitsContent(files []file) bool {
 	}
 	if w.emptySince.IsZero() {
 		w.emptySince = time.Now()
-		w.log.Info("file is empty, its previous documents stay in use while it may be rewritten", "file", files[i].path, "wait", emptyWait)
+		w.log.Info("file is empty, its previous documents stay in use while it may be rewritten", "file", files[i].path, "wait", truncatedFileGrace)
 	}
-	return time.Since(w.emptySince) < emptyWait
+	return time.Since(w.emptySince) < truncatedFileGrace
 }
 
 func (w *watcher) recordNonEmpty(files []file) {
@@ -152,7 +152,7 @@ func (w *watcher) load() {
 		w.apply(nil, err)
 		return
 	}
-	if w.project {
+	if w.skipOtherToolsFiles {
 		markUnrelated(files, w.paths)
 	}
 	w.apply(parseDocuments(files))

@@ -88,7 +88,7 @@ func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
 		for range 3 {
 			write(t, dir, "docs.yaml", "")
 			w.load()
-			time.Sleep(emptyWait / 2)
+			time.Sleep(truncatedFileGrace / 2)
 			w.load()
 			write(t, dir, "docs.yaml", goodRealm)
 			w.load()
@@ -99,7 +99,7 @@ func TestFileThatIsEmptiedInPlaceKeepsItsDocumentsForAWhile(t *testing.T) {
 
 		write(t, dir, "docs.yaml", "")
 		w.load()
-		time.Sleep(emptyWait)
+		time.Sleep(truncatedFileGrace)
 		w.load()
 		if !slices.Equal(realms, []int{1, 0}) {
 			t.Fatalf("after the file stayed empty, the numbers of realms were %v", realms)

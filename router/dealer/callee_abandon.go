@@ -49,10 +49,10 @@ func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason stri
 		return
 	}
 	if reason == wamp.ErrTimeout {
-		inv.overdue = true
-		inv.registration.addOverdue(1)
+		inv.timedOut = true
+		inv.registration.addTimedOut(1)
 	}
-	inv.progressed = false
+	inv.hasRecentProgress = false
 	inv.caller = abandonedCaller{since: time.Now(), expiry: cl.startAbandonTimer(id, inv, reason)}
 }
 
@@ -61,7 +61,7 @@ func (cl *calleeSide) abandonInvocation(id wamp.ID, inv *invocation, reason stri
 func (cl *calleeSide) reserveAbandoned(reg *registration) bool {
 	memory := cl.dealer.limits.Calls
 	switch {
-	case cl.abandoned >= maxAbandoned:
+	case cl.abandonedInvocations >= maxAbandoned:
 		return false
 	case reg.capacity() > 0:
 		// Exceed the budget if necessary. Dropping the invocation would send the callee more calls than its concurrency
@@ -70,8 +70,8 @@ func (cl *calleeSide) reserveAbandoned(reg *registration) bool {
 	case memory.Take(abandonedSize) != nil:
 		return false
 	}
-	cl.abandoned++
-	cl.dealer.abandoned.add(cl, 1)
+	cl.abandonedInvocations++
+	cl.dealer.abandonedInvocations.add(cl, 1)
 	return true
 }
 
@@ -83,8 +83,8 @@ func (cl *calleeSide) releaseAbandoned(inv *invocation) {
 		caller.expiry.Stop()
 	}
 	if ok {
-		cl.abandoned--
-		cl.dealer.abandoned.add(cl, -1)
+		cl.abandonedInvocations--
+		cl.dealer.abandonedInvocations.add(cl, -1)
 		cl.dealer.limits.Calls.Give(abandonedSize)
 	}
 }

@@ -14,13 +14,13 @@ import (
 func (cl *calleeSide) endInvocation(id wamp.ID) invocation {
 	inv, ok := cl.invocations.Take(id)
 	if ok {
-		cl.beginGap(&inv)
+		cl.beginHandoverPause(&inv)
 		inv.registration.addOpen(-1)
 		inv.registration.usage.end(id, &inv)
 		cl.dealer.noteInvocationEnded(inv.registration)
 		cl.releaseAbandoned(&inv)
-		if inv.overdue {
-			inv.registration.addOverdue(-1)
+		if inv.timedOut {
+			inv.registration.addTimedOut(-1)
 		}
 		cl.noteLoadChange(inv.registration)
 		if len(inv.registration.queue) > 0 {
@@ -99,7 +99,7 @@ func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 		cl.session.Abort("ERROR with ppt_scheme: " + unannouncedPPT("callee"))
 		return
 	}
-	uri, payload := refusals.PassedOn(m.URI, m.Payload)
+	uri, payload := refusals.ConvertCalleeError(m.URI, m.Payload)
 	cl.mu.Lock()
 	inv := cl.endInvocation(cl.session.InvocationID(m.Request))
 	served := inv.countAnswered(cl.session.Via(), true)

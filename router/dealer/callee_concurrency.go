@@ -19,15 +19,15 @@ import (
 // A registration's own queue holds calls that were accepted but cannot be written yet: before REGISTERED, or while an
 // earlier call of the same caller is in transit.
 const (
-	maxQueued      = 1000     // calls in one registration's queue
-	maxQueuedBytes = 16 << 20 // total size of one registration's queue
-	maxPieces      = 1000     // queued messages of one progressive call
+	maxQueued       = 1000     // calls in one registration's queue
+	maxQueuedBytes  = 16 << 20 // total size of one registration's queue
+	maxQueuedChunks = 1000     // queued messages of one progressive call
 )
 
 // queuedCall is a call in a registration's queue. For a progressive call, it includes the later messages that have arrived.
 type queuedCall struct {
 	delivery cluster.Delivery // a copy, with the payload still in the caller's serialization
-	pieces   []piece
+	chunks   []callChunk
 	memory   reservation
 	// role is the caller's role, and rules are the realm's permissions at the time when the call was queued; see
 	// recheckQueued.
@@ -35,13 +35,13 @@ type queuedCall struct {
 	rules *auth.Realm
 	// outOfOrder is true while the call is held back because an earlier call of the same caller has not arrived; see
 	// cluster.Delivery.
-	early bool
-	since time.Time // when the call was queued; zero if tracing is off
+	outOfOrder bool
+	since      time.Time // when the call was queued; zero if tracing is off
 }
 
 func (w *queuedCall) size() int {
 	n := len(w.delivery.Details.Raw) + w.delivery.Payload.Size()
-	for _, more := range w.pieces {
+	for _, more := range w.chunks {
 		n += more.payload.Size()
 	}
 	return n
@@ -86,11 +86,11 @@ func (cl *calleeSide) ApplyDeclared() {
 
 // applyDeclaration updates the limits and counters of reg from its WampProcedure or WampService. Called with mu held.
 func (cl *calleeSide) applyDeclaration(reg *registration) {
-	reg.declaredAs = cl.dealer.declaredID(reg)
-	reg.limit = cl.dealer.concurrencyLimit(reg.declaredAs, reg.requestedLimit)
-	reg.setPool(cl, cl.dealer.realm.Pool(reg.match, reg.uri))
-	reg.updateServedCounts(cl.dealer, reg.declaredAs)
-	reg.trafficCounts = cl.entryCounts(reg.declaredAs)
+	reg.declarationID = cl.dealer.declaredID(reg)
+	reg.limit = cl.dealer.concurrencyLimit(reg.declarationID, reg.requestedLimit)
+	reg.setOverloadSettings(cl, cl.dealer.realm.Pool(reg.match, reg.uri))
+	reg.updateServedCounts(cl.dealer, reg.declarationID)
+	reg.trafficCounts = cl.trafficEntryCounts(reg.declarationID)
 }
 
 // busy reports whether the concurrency limit is reached.
@@ -111,7 +111,7 @@ func (cl *calleeSide) enqueue(reg *registration, d *cluster.Delivery) error {
 		return err
 	}
 	call.Must = true
-	w := &queuedCall{delivery: cloneDelivery(&call), memory: reserved, role: string(d.Role), rules: cl.session.Access.Load(), early: d.Early}
+	w := &queuedCall{delivery: cloneDelivery(&call), memory: reserved, role: string(d.Role), rules: cl.session.Access.Load(), outOfOrder: d.Early}
 	role := d.Caller.Role()
 	if role != nil {
 		w.role = string(role)
@@ -131,9 +131,9 @@ func (cl *calleeSide) countQueued(reg *registration, calls, bytes int) {
 	reg.instance.add(calls)
 	cl.queuedCalls += int32(calls)
 	cl.dealer.counts.queued.Add(int64(calls))
-	if (calls < 0 || bytes < 0) && cl.queueRoom != nil {
-		close(cl.queueRoom)
-		cl.queueRoom = nil
+	if (calls < 0 || bytes < 0) && cl.queueShrunk != nil {
+		close(cl.queueShrunk)
+		cl.queueShrunk = nil
 	}
 }
 
@@ -142,7 +142,7 @@ func (cl *calleeSide) countQueued(reg *registration, calls, bytes int) {
 func (cl *calleeSide) dispatch(reg *registration) {
 	// If the session has ended, Leave returns its queued calls to the cluster.
 	for reg.confirmed && !reg.busy() && cl.session.Open() {
-		w := reg.next()
+		w := reg.popWritableCall()
 		if w == nil {
 			break
 		}
@@ -160,11 +160,11 @@ func (cl *calleeSide) dispatch(reg *registration) {
 			err = cl.invokeQueued(reg, &w.delivery)
 		}
 		if err == nil {
-			err = cl.invokePieces(w)
+			err = cl.invokeQueuedChunks(w)
 		}
 		if err != nil {
 			after := cl.ensureAfterUnlock()
-			after.unwritten = append(after.unwritten, failedDelivery{w, err})
+			after.failedDeliveries = append(after.failedDeliveries, failedDelivery{w, err})
 			continue
 		}
 		w.memory.release()
@@ -181,9 +181,9 @@ func (cl *calleeSide) invokeQueued(reg *registration, d *cluster.Delivery) error
 	return cl.invoke(reg, d, payload)
 }
 
-// invokePieces writes an INVOCATION for each later message of a progressive call that was queued. Called with mu held.
-func (cl *calleeSide) invokePieces(w *queuedCall) error {
-	for _, more := range w.pieces {
+// invokeQueuedChunks writes an INVOCATION for each later message of a progressive call that was queued. Called with mu held.
+func (cl *calleeSide) invokeQueuedChunks(w *queuedCall) error {
+	for _, more := range w.chunks {
 		id, inv := cl.findInvocation(w.delivery.Caller)
 		err := cl.invokeNext(id, inv, more.payload, more.flags)
 		if err == nil {
@@ -197,10 +197,10 @@ func (cl *calleeSide) invokePieces(w *queuedCall) error {
 	return nil
 }
 
-// next removes and returns the first queued call that may be written, or returns nil.
-func (r *registration) next() *queuedCall {
+// popWritableCall removes and returns the first queued call that may be written, or returns nil.
+func (r *registration) popWritableCall() *queuedCall {
 	at := 0
-	for at < len(r.queue) && r.queue[at].early {
+	for at < len(r.queue) && r.queue[at].outOfOrder {
 		at++
 	}
 	if at == len(r.queue) {
@@ -223,8 +223,8 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 	reg := cl.registrations[registration]
 	if reg != nil {
 		for at, w := range reg.queue {
-			if w.early && cluster.SameCall(w.delivery.Caller, caller) {
-				w.early = false
+			if w.outOfOrder && cluster.SameCall(w.delivery.Caller, caller) {
+				w.outOfOrder = false
 				// Move the call to the end of the queue, since its caller's earlier calls may be queued behind it.
 				if !reg.confirmed || reg.busy() {
 					reg.queue = append(slices.Delete(reg.queue, at, at+1), w)
@@ -234,10 +234,10 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 			}
 		}
 	}
-	after := cl.after.take()
+	after := cl.afterUnlock.take()
 	cl.mu.Unlock()
 	// If every INVOCATION was written, no call has ended, and the cluster need not be notified.
-	if len(after.unwritten) > 0 {
+	if len(after.failedDeliveries) > 0 {
 		// Use a new goroutine: the cluster calls Release with locks held, and needs them to take a call back.
 		go cl.finishDeferred(nil, after)
 	}
@@ -292,10 +292,10 @@ func (cl *calleeSide) waitQueue(ctx context.Context) error {
 		cl.mu.Unlock()
 		return nil
 	}
-	if cl.queueRoom == nil {
-		cl.queueRoom = make(chan struct{})
+	if cl.queueShrunk == nil {
+		cl.queueShrunk = make(chan struct{})
 	}
-	room := cl.queueRoom
+	room := cl.queueShrunk
 	cl.mu.Unlock()
 	poll := time.NewTimer(queuePoll)
 	defer poll.Stop()

@@ -27,17 +27,17 @@ func (cl *calleeSide) sendInvocation(via *backlog.Via, m *wamp.Message) error {
 	if !cl.session.MustDefer(via, m) {
 		return send(cl.session, via, *m)
 	}
-	done := onRefusal(m.Request, cl.invocationRefused)
+	done := onRefusal(m.Request, cl.onInvocationRefused)
 	return cl.session.Defer(via, contract.Deferred{Message: *m, OldestInvocation: cl.oldestInvocation, Done: done})
 }
 
-// sendNextPiece sends a later INVOCATION of a progressive call, or queues it for the session to convert and send. Called
+// sendNextChunk sends a later INVOCATION of a progressive call, or queues it for the session to convert and send. Called
 // with mu held.
-func (cl *calleeSide) sendNextPiece(m *wamp.Message) error {
+func (cl *calleeSide) sendNextChunk(m *wamp.Message) error {
 	if !cl.session.MustDefer(nil, m) {
 		return send(cl.session, nil, *m)
 	}
-	return cl.session.Defer(nil, contract.Deferred{Message: *m, Done: onRefusal(m.Request, cl.pieceRefused)})
+	return cl.session.Defer(nil, contract.Deferred{Message: *m, Done: onRefusal(m.Request, cl.onChunkRefused)})
 }
 
 // onRefusal returns the completion callback for a message that the session sends asynchronously. The callback calls the
@@ -53,7 +53,7 @@ func onRefusal(id wamp.ID, refused func(wamp.ID, error)) func(error) *wamp.Messa
 }
 
 // onInvocationRefused ends a call whose INVOCATION could not be sent to the callee, and answers its caller with an error.
-func (cl *calleeSide) invocationRefused(id wamp.ID, err error) {
+func (cl *calleeSide) onInvocationRefused(id wamp.ID, err error) {
 	cl.mu.Lock()
 	inv := cl.endInvocation(id)
 	inv.span.End("refused")
@@ -64,9 +64,9 @@ func (cl *calleeSide) invocationRefused(id wamp.ID, err error) {
 	}
 }
 
-// pieceRefused handles a later message of a progressive call that could not be sent to the callee. It interrupts the
+// onChunkRefused handles a later message of a progressive call that could not be sent to the callee. It interrupts the
 // invocation, and answers the caller with an error.
-func (cl *calleeSide) pieceRefused(id wamp.ID, err error) {
+func (cl *calleeSide) onChunkRefused(id wamp.ID, err error) {
 	cl.mu.Lock()
 	inv := cl.invocations.Get(id)
 	if inv == nil {

@@ -8,7 +8,7 @@ import (
 
 // invocationDetails returns INVOCATION.Details: d.Details, adapted to the callee's features and to the options of reg.
 func (cl *calleeSide) invocationDetails(d *cluster.Delivery, reg *registration) wamp.Dict {
-	progress := d.Flags&cluster.ReceiveProgress != 0 && cl.session.Has(calleeProgress)
+	progress := d.Flags&cluster.ReceiveProgress != 0 && cl.session.Has(progressiveResultsFeature)
 	timeout := d.Timeout > 0 && reg.forwardTimeout
 	hidden := d.Flags&cluster.Disclosed == 0 && (!reg.discloseCaller || reg.hidesCallers) && namesCaller(d.Details)
 	if d.URI == "" && d.Flags&cluster.Progress == 0 && !progress && !timeout && !hidden {

@@ -14,20 +14,20 @@ import (
 )
 
 var (
-	_ contract.QuiescingCallee = (*Client)(nil)
-	_ contract.WorkingCallee   = (*Client)(nil)
-	_ contract.ServiceCallee   = (*Client)(nil)
-	_ contract.Pingable        = (*Client)(nil)
+	_ contract.QuiescingCallee     = (*Client)(nil)
+	_ contract.WorkReporter        = (*Client)(nil)
+	_ contract.ServiceWorkReporter = (*Client)(nil)
+	_ contract.Pingable            = (*Client)(nil)
 )
 
 // Unfinished returns the unanswered invocations of a registration. It omits those whose caller stopped waiting before the
-// given time. It implements contract.WorkingCallee.
+// given time. It implements contract.WorkReporter.
 func (cl *calleeSide) Unfinished(registration wamp.ID, ended time.Time) (work contract.Work) {
 	return cl.unfinished(func(id wamp.ID, _ wamp.Match, _ string) bool { return id == registration }, ended)
 }
 
 // UnfinishedOf returns the unanswered invocations of all selected registrations. It omits those whose caller stopped waiting
-// before the given time. It implements contract.ServiceCallee.
+// before the given time. It implements contract.ServiceWorkReporter.
 func (cl *calleeSide) UnfinishedOf(selects func(match wamp.Match, uri string) bool, ended time.Time) contract.Work {
 	return cl.unfinished(func(_ wamp.ID, match wamp.Match, uri string) bool { return selects(match, uri) }, ended)
 }
@@ -44,7 +44,7 @@ func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool,
 	for id, inv := range cl.invocations.All() {
 		reg := inv.registration
 		a, abandoned := inv.caller.(abandonedCaller)
-		if inv.forgotten || abandoned && !a.since.After(ended) || !selects(reg.id, reg.match, reg.uri) {
+		if inv.noLongerAwaited || abandoned && !a.since.After(ended) || !selects(reg.id, reg.match, reg.uri) {
 			continue
 		}
 		age := time.Duration(now - inv.since)
@@ -54,11 +54,11 @@ func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool,
 			continue
 		case callsettings.Overlap:
 			overlapping = append(overlapping, id)
-			overlapsLong = overlapsLong || age >= longcalls.RunOutAge
+			overlapsLong = overlapsLong || age >= longcalls.LongCallAge
 			continue
 		}
-		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.nested && !inv.callback, HasTerm: inv.hasTerm})
-		if age < longcalls.RunOutAge && !reg.history.Summary().Slow() {
+		work.Add(contract.Work{Oldest: id, Newest: id, Calling: calling && !inv.admittedAsNested && !inv.admittedAsCallback, HasTerm: inv.hasTerm})
+		if age < longcalls.LongCallAge && !reg.durationHistory.Summary().Slow() {
 			hasShort = true
 			continue
 		}
@@ -69,7 +69,7 @@ func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool,
 	work.Ending = ending
 	work.Overlapping = overlapping
 	work.OverlapsLong = overlapsLong
-	work.Gap = cl.describeGap()
+	work.Gap = cl.describeHandoverPause()
 	if calling && cl.invocations.Len() > 0 {
 		work.Awaited, work.Waiting = cl.ownOpenCalls(selects)
 	}
@@ -81,7 +81,7 @@ func (cl *calleeSide) unfinished(selects func(wamp.ID, wamp.Match, string) bool,
 func (cl *calleeSide) ownOpenCalls(selects func(wamp.ID, wamp.Match, string) bool) (awaited bool, waiting []string) {
 	open := map[*call]string{}
 	for _, c := range cl.parent.calls.All() {
-		if c.Open() && c.figures != nil && selects(0, c.figures.Match, c.figures.URI) {
+		if c.Open() && c.stats != nil && selects(0, c.stats.Match, c.stats.URI) {
 			open[c] = c.uri
 		}
 	}
@@ -105,15 +105,15 @@ func (d *Dealer) declaredID(reg *registration) wamp.ID {
 	return reg.id
 }
 
-// admitFinishing reports whether a callee that is being replaced in a handover still gets the call d, because its open
+// admitDuringHandover reports whether a callee that is being replaced in a handover still gets the call d, because its open
 // invocations may depend on d. It returns the election term for the call, and records the reason in inv. Called with mu
 // held.
-func (cl *calleeSide) admitFinishing(d *cluster.Delivery, inv *invocation) (term uint64, ok bool) {
-	term, inv.nested = cl.admitNested(d)
-	if !inv.nested {
-		term, inv.callback = d.AdmittedAsCallback()
+func (cl *calleeSide) admitDuringHandover(d *cluster.Delivery, inv *invocation) (term uint64, ok bool) {
+	term, inv.admittedAsNested = cl.admitNested(d)
+	if !inv.admittedAsNested {
+		term, inv.admittedAsCallback = d.AdmittedAsCallback()
 	}
-	return term, inv.nested || inv.callback
+	return term, inv.admittedAsNested || inv.admittedAsCallback
 }
 
 // termDetail is the key in INVOCATION.Details for the election term, which callees use for fencing.
@@ -129,7 +129,7 @@ func (cl *calleeSide) admitNested(d *cluster.Delivery) (term uint64, ok bool) {
 	}
 	for _, inv := range cl.invocations.All() {
 		_, finishing := d.Finishing(inv.registration.id, cl.session.ID)
-		if finishing && !inv.nested && cl.policyOf(&inv) == callsettings.Wait {
+		if finishing && !inv.admittedAsNested && cl.policyOf(&inv) == callsettings.Wait {
 			return d.Finishing(d.Registration, cl.session.ID)
 		}
 	}

@@ -21,19 +21,19 @@ func (d *Dealer) SetDrainTimeout(timeout time.Duration) { d.drainTimeout = timeo
 func (cl *calleeSide) ForgetOldCalls() (forgotten int) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if cl.abandoned == 0 {
+	if cl.abandonedInvocations == 0 {
 		return 0
 	}
 	var due []wamp.ID // the ring must not change while it is iterated
 	for id, inv := range cl.invocations.All() {
-		if inv.forgotten {
+		if inv.noLongerAwaited {
 			forgotten++
 		} else if cl.endedLongAgo(&inv) {
 			due = append(due, id)
 		}
 	}
 	for _, id := range due {
-		cl.invocations.Get(id).forgotten = true
+		cl.invocations.Get(id).noLongerAwaited = true
 	}
 	return forgotten + len(due)
 }

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// gapLength is how long a registration accepts no call after a long call has ended. It spans several of the periodic
+	// handoverPauseLength is how long a registration accepts no call after a long call has ended. It spans several of the periodic
 	// checks that choose the active callee, so that a waiting handover notices the pause.
-	gapLength = backlog.Moment(250 * time.Millisecond)
-	// minGapInterval is the minimum time between the starts of two pauses after long calls, so that these pauses cannot
+	handoverPauseLength = backlog.Moment(250 * time.Millisecond)
+	// minHandoverPauseInterval is the minimum time between the starts of two pauses after long calls, so that these pauses cannot
 	// block a registration's calls continuously.
-	minGapInterval = backlog.Moment(time.Second)
+	minHandoverPauseInterval = backlog.Moment(time.Second)
 )
 
-// gap describes the latest short period in which a registration accepted no call because a long call had just ended. Such
+// pauseAfterLongCall describes the latest short period in which a registration accepted no call because a long call had just ended. Such
 // periods give a handover a chance to begin between consecutive long calls.
-type gap struct {
+type pauseAfterLongCall struct {
 	// registration is the registration that was last paused after a long call. It is nil until the first pause.
 	registration *registration
 	began        backlog.Moment
@@ -31,13 +31,13 @@ type gap struct {
 }
 
 // AwaitGap sets whether a registration briefly accepts no calls after a long call has ended, so that a waiting handover can
-// find the callee idle. It implements contract.SlowCallee, and may be called from any goroutine.
+// find the callee idle. It implements contract.LongCallTracker, and may be called from any goroutine.
 func (cl *calleeSide) AwaitGap(awaits bool) {
 	cl.mu.Lock()
-	stopped := cl.inGap()
-	cl.gap = nil
+	stopped := cl.pausedForHandover()
+	cl.handoverPause = nil
 	if awaits {
-		cl.gap = &gap{awaitedSince: backlog.Now()}
+		cl.handoverPause = &pauseAfterLongCall{awaitedSince: backlog.Now()}
 	}
 	if stopped != nil {
 		cl.noteLoadChange(stopped)
@@ -47,18 +47,18 @@ func (cl *calleeSide) AwaitGap(awaits bool) {
 
 // beginHandoverPause is called when an invocation has ended. If that was a long call and a handover is waiting for the
 // callee to become idle, the registration accepts no calls for a moment. Called with mu held.
-func (cl *calleeSide) beginGap(ended *invocation) {
-	if cl.gap == nil || ended.age() < longcalls.QuickCall || cl.policyOf(ended) != callsettings.Wait {
+func (cl *calleeSide) beginHandoverPause(ended *invocation) {
+	if cl.handoverPause == nil || ended.age() < longcalls.MaxQuickDuration || cl.policyOf(ended) != callsettings.Wait {
 		return
 	}
 	now := backlog.Now()
-	if cl.gap.registration != nil && now-cl.gap.began < minGapInterval {
+	if cl.handoverPause.registration != nil && now-cl.handoverPause.began < minHandoverPauseInterval {
 		return
 	}
-	cl.gap.registration = ended.registration
-	cl.gap.began = now
-	if now >= cl.gap.othersEndBy+gapLength && ended.registration.history.Summary().Quick() && cl.othersBeganSoonAfter(ended) {
-		cl.gap.othersEndBy = now + backlog.Moment(longcalls.AffordablePause)
+	cl.handoverPause.registration = ended.registration
+	cl.handoverPause.began = now
+	if now >= cl.handoverPause.othersEndBy+handoverPauseLength && ended.registration.durationHistory.Summary().Quick() && cl.othersBeganSoonAfter(ended) {
+		cl.handoverPause.othersEndBy = now + backlog.Moment(longcalls.MaxSafePause)
 	}
 }
 
@@ -67,19 +67,19 @@ func (cl *calleeSide) beginGap(ended *invocation) {
 // or shortly after it. A long call from before the handover makes the result false, since the handover waits for that call
 // without pausing new calls. Called with mu held.
 func (cl *calleeSide) othersBeganSoonAfter(ended *invocation) bool {
-	latest := longcalls.AffordablePause
-	if timeout := ended.registration.history.Summary().Timeout; timeout > 0 {
+	latest := longcalls.MaxSafePause
+	if timeout := ended.registration.durationHistory.Summary().Timeout; timeout > 0 {
 		latest = min(latest, timeout*4/5) // a call that waits during the pause still needs part of its timeout to run
 	}
 	found := false
 	for _, inv := range cl.invocations.All() {
-		if inv.age() < longcalls.QuickCall || cl.policyOf(&inv) != callsettings.Wait {
+		if inv.age() < longcalls.MaxQuickDuration || cl.policyOf(&inv) != callsettings.Wait {
 			continue
 		}
 		later := time.Duration(inv.since - ended.since)
 		// A call that began earlier has already run longer than the ended call.
-		trails := later > -longcalls.QuickCall && later <= latest
-		if !trails || inv.registration != ended.registration || inv.since < cl.gap.awaitedSince {
+		trails := later > -longcalls.MaxQuickDuration && later <= latest
+		if !trails || inv.registration != ended.registration || inv.since < cl.handoverPause.awaitedSince {
 			return false
 		}
 		found = true
@@ -89,23 +89,23 @@ func (cl *calleeSide) othersBeganSoonAfter(ended *invocation) bool {
 
 // describeHandoverPause returns which procedure is briefly paused because a long call has just ended, and whether the other
 // long calls are expected to end soon. The election of the active callee uses this to time a handover. Called with mu held.
-func (cl *calleeSide) describeGap() (described longcalls.Gap) {
-	if reg := cl.inGap(); reg != nil {
+func (cl *calleeSide) describeHandoverPause() (described longcalls.Gap) {
+	if reg := cl.pausedForHandover(); reg != nil {
 		described.Procedure = &longcalls.Procedure{Match: reg.match, URI: reg.uri}
 	}
-	if cl.gap != nil && cl.gap.othersEndBy != 0 {
-		over := backlog.Now() - cl.gap.othersEndBy
-		described.Trailed = over < gapLength
+	if cl.handoverPause != nil && cl.handoverPause.othersEndBy != 0 {
+		over := backlog.Now() - cl.handoverPause.othersEndBy
+		described.Trailed = over < handoverPauseLength
 		described.Overdue = described.Trailed && over >= 0
 	}
 	return described
 }
 
-// inGap returns the registration that is briefly blocked because one of its long calls has just ended, or nil. Called with
+// pausedForHandover returns the registration that is briefly blocked because one of its long calls has just ended, or nil. Called with
 // mu held.
-func (cl *calleeSide) inGap() *registration {
-	if cl.gap == nil || backlog.Now()-cl.gap.began >= gapLength {
+func (cl *calleeSide) pausedForHandover() *registration {
+	if cl.handoverPause == nil || backlog.Now()-cl.handoverPause.began >= handoverPauseLength {
 		return nil
 	}
-	return cl.gap.registration
+	return cl.handoverPause.registration
 }

@@ -13,10 +13,10 @@ import (
 // calleeAwaitingGap returns a callee whose handover waits for a gap, and a registration that has answered a quick call.
 // That is for a pattern, so that its calls need no realm for their duringHandover.
 func calleeAwaitingGap(timeout time.Duration) (*calleeSide, *registration) {
-	reg := &registration{match: wamp.Prefix, history: &longcalls.History{}}
-	reg.history.NoteBegun(backlog.Now(), uint32(timeout.Milliseconds()), false)
-	reg.history.NoteAnswered(backlog.Now(), time.Millisecond, false)
-	return &calleeSide{gap: &gap{awaitedSince: backlog.Now()}}, reg
+	reg := &registration{match: wamp.Prefix, durationHistory: &longcalls.History{}}
+	reg.durationHistory.NoteBegun(backlog.Now(), uint32(timeout.Milliseconds()), false)
+	reg.durationHistory.NoteAnswered(backlog.Now(), time.Millisecond, false)
+	return &calleeSide{handoverPause: &pauseAfterLongCall{awaitedSince: backlog.Now()}}, reg
 }
 
 func TestGapsDoNotAddUpToAPause(t *testing.T) {
@@ -25,8 +25,8 @@ func TestGapsDoNotAddUpToAPause(t *testing.T) {
 		cl, reg := calleeAwaitingGap(0)
 		var paused time.Duration
 		for range 4 * time.Second / every {
-			cl.beginGap(&invocation{registration: reg, since: backlog.Now() - backlog.Moment(longcalls.QuickCall)})
-			if cl.inGap() != nil {
+			cl.beginHandoverPause(&invocation{registration: reg, since: backlog.Now() - backlog.Moment(longcalls.MaxQuickDuration)})
+			if cl.pausedForHandover() != nil {
 				paused += every
 			}
 			time.Sleep(every)
@@ -53,7 +53,7 @@ func TestTrailingCallMustEndWithinTheTimeoutOfPausedCalls(t *testing.T) {
 			first := &invocation{registration: reg, since: backlog.Now()}
 			time.Sleep(test.later)
 			cl.invocations.Put(2, invocation{registration: reg, since: backlog.Now()})
-			time.Sleep(longcalls.QuickCall)
+			time.Sleep(longcalls.MaxQuickDuration)
 			if got := cl.othersBeganSoonAfter(first); got != test.trailed {
 				t.Errorf("timeout %v, a call that began %v later: trailed is %t", test.timeout, test.later, got)
 			}

@@ -17,7 +17,7 @@ import (
 // A late answer to a call that has already ended only shows that the callee is not hung.
 func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 	_, abandoned := inv.caller.(abandonedCaller)
-	obeysInterrupt := inv.killed && failure == wamp.ErrCanceled || inv.counted && failure != ""
+	obeysInterrupt := inv.killed && failure == wamp.ErrCanceled || inv.countedAsInterrupted && failure != ""
 	if inv.caller == nil || !inv.registration.detectsOutliers || obeysInterrupt {
 		return
 	}
@@ -27,23 +27,23 @@ func (cl *calleeSide) recordAnswer(inv *invocation, failure string) {
 		return
 	}
 	reg.failing = false
-	reg.silence = 0
+	reg.unansweredTime = 0
 	switch {
 	case failure == wamp.ErrTimeout && reg.forwardTimeout && !reachedTimeout(cl.dealer.realm.DeclaredTimeout(reg.id), inv.age()):
 		// Not a failure: the callee enforced a forwarded timeout that was shorter than the declared timeout.
 	case failure == wamp.ErrUnavailable || failure == wamp.ErrTimeout:
-		cl.recordFailure(reg, inv.period)
+		cl.recordFailure(reg, inv.ejectionsAtDelivery)
 	case reg.listsError(failure):
 		reg.ensureHealth().NoteListedError()
-		cl.recordFailure(reg, inv.period)
+		cl.recordFailure(reg, inv.ejectionsAtDelivery)
 	default:
-		reg.health.Answered(inv.period)
+		reg.health.Answered(inv.ejectionsAtDelivery)
 	}
 }
 
 // listsError reports whether outlierDetection.errors contains uri.
 func (r *registration) listsError(uri string) bool {
-	return r.pool.Errors != nil && slices.Contains(*r.pool.Errors, uri)
+	return r.overloadSettings.Errors != nil && slices.Contains(*r.overloadSettings.Errors, uri)
 }
 
 // ownError returns the URI of a callee's ERROR, or "" if the callee only passes on the error of a nested call. Outlier
@@ -53,9 +53,9 @@ func (i *invocation) ownError(m *wamp.Message) string {
 		return m.URI
 	}
 	switch {
-	case (m.URI == wamp.ErrTimeout || m.URI == wamp.ErrUnavailable) && refusals.IsMarked(m.Payload):
+	case (m.URI == wamp.ErrTimeout || m.URI == wamp.ErrUnavailable) && refusals.IsNotExecuted(m.Payload):
 		return ""
-	case i.registration.listsError(m.URI) && (refusals.IsMarked(m.Payload) || refusals.HasCause(m.Payload)):
+	case i.registration.listsError(m.URI) && (refusals.IsNotExecuted(m.Payload) || refusals.HasCause(m.Payload)):
 		return ""
 	}
 	return m.URI
@@ -89,10 +89,10 @@ func (cl *calleeSide) recordInterrupt(id wamp.ID, inv *invocation, i *cluster.In
 	timedOut := i.Reason == wamp.ErrTimeout
 	failed := timedOut && reg.timeoutIsFailure(inv, timeout)
 	for range cl.countUnanswered(inv, timeout, failed) {
-		cl.recordFailure(reg, inv.period)
+		cl.recordFailure(reg, inv.ejectionsAtDelivery)
 	}
-	if timedOut && !sendsInterrupt && reg.capacity() > 0 && !reg.keepsPlaces() {
-		cl.watchOverdue(id, timeout)
+	if timedOut && !sendsInterrupt && reg.capacity() > 0 && !reg.countsInterruptedCalls() {
+		cl.watchTimedOutCalls(id, timeout)
 	}
 }
 
@@ -106,19 +106,19 @@ func (r *registration) timeoutIsFailure(inv *invocation, timeout time.Duration) 
 	if r.failing && r.capacity() > 0 {
 		// If the callee hangs, later calls wait in a queue and arrive with little of their timeout left. No single call then
 		// spends a full timeout at the callee, so add up the times that they spend there.
-		r.silence += elapsed / time.Duration(r.capacity())
+		r.unansweredTime += elapsed / time.Duration(r.capacity())
 	}
-	if !reachedTimeout(timeout, max(elapsed, r.silence)) {
+	if !reachedTimeout(timeout, max(elapsed, r.unansweredTime)) {
 		return false
 	}
 	r.failing = true
-	r.silence = 0
+	r.unansweredTime = 0
 	return true
 }
 
-// watchOverdue checks once per timeout, until invocation id ends, whether timed-out calls fill the callee's concurrency
+// watchTimedOutCalls checks once per timeout, until invocation id ends, whether timed-out calls fill the callee's concurrency
 // limit, and records a failure if so. Such a callee gets no new calls, so it could not fail in any other way.
-func (cl *calleeSide) watchOverdue(id wamp.ID, timeout time.Duration) {
+func (cl *calleeSide) watchTimedOutCalls(id wamp.ID, timeout time.Duration) {
 	time.AfterFunc(timeout, func() {
 		cl.mu.Lock()
 		defer cl.mu.Unlock()
@@ -127,10 +127,10 @@ func (cl *calleeSide) watchOverdue(id wamp.ID, timeout time.Duration) {
 			return
 		}
 		reg := inv.registration
-		if reg.isFullOfOverdue() {
+		if reg.isFullOfTimedOutCalls() {
 			cl.recordFailure(reg, reg.health.Period())
 		}
-		cl.watchOverdue(id, timeout)
+		cl.watchTimedOutCalls(id, timeout)
 	})
 }
 

@@ -18,7 +18,7 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 		cl.unlock(nil)
 		w.memory.release()
 		if i.Mode == cluster.Kill {
-			w.delivery.Caller.Answer(failure(wamp.ErrCanceled, refusals.CanceledInWait))
+			w.delivery.Caller.Answer(failure(wamp.ErrCanceled, refusals.CanceledWhileWaitingText))
 		}
 		return true
 	}
@@ -29,20 +29,20 @@ func (cl *calleeSide) Interrupt(i *cluster.Interruption) bool {
 	}
 	caller := inv.caller
 	sendsInterrupt := i.Mode != cluster.Skip && cl.session.Has(session.CalleeCanceling)
-	keepsPlace := sendsInterrupt && i.Mode == cluster.KillNoWait && inv.registration.keepsPlaces()
+	keepsPlace := sendsInterrupt && i.Mode == cluster.KillNoWait && inv.registration.countsInterruptedCalls()
 	cl.recordInterrupt(id, inv, i, sendsInterrupt)
 	if i.Reason == wamp.ErrTimeout || inv.isSlow(inv.age()) {
 		cl.recordDelivery(inv, i.Reason)
 	}
-	if i.Reason == wamp.ErrTimeout && !inv.overdue {
+	if i.Reason == wamp.ErrTimeout && !inv.timedOut {
 		cl.logInvocationTimeout(inv)
-		inv.countTimeoutForEntry()
+		inv.countTimeoutForTrafficEntry()
 	}
 	switch {
 	case !sendsInterrupt:
 		cl.abandonInvocation(id, inv, i.Reason)
 	case keepsPlace:
-		inv.keepPlace(cl, id, i.Reason)
+		inv.interruptAndKeepOpen(cl, id, i.Reason)
 	case i.Mode == cluster.KillNoWait: // the callee need not answer
 		cl.killInvocation(id, inv, i.Reason)
 	// Send only one INTERRUPT, even if the cancellation arrives by two routes.

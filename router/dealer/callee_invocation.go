@@ -17,35 +17,35 @@ type invocation struct {
 	registration *registration
 	progress     bool // the caller accepts progressive results
 	// notResendable is true if the call would not be sent to another callee if this callee were lost; see GiveUpCalls.
-	pinned  bool
-	overdue bool // the call has timed out, but the callee has not answered yet
-	// nested is true for a call of the callee to itself that was admitted during a handover; see admitNested.
-	nested bool
+	notResendable bool
+	timedOut      bool // the call has timed out, but the callee has not answered yet
+	// admittedAsNested is true for a call of the callee to itself that was admitted during a handover; see admitNested.
+	admittedAsNested bool
 	// admittedAsCallback is true for another service's call that this callee got although it is being replaced in a
 	// handover, because its open calls may depend on that call.
-	callback bool
-	hasTerm  bool // the INVOCATION carried an election term
-	killed   bool // the callee got INTERRUPT with mode kill
-	streamed bool // the callee has sent a progressive result
-	// progressed is true if the callee has sent a progressive result since the call ended for its caller, or since the
+	admittedAsCallback bool
+	hasTerm            bool // the INVOCATION carried an election term
+	killed             bool // the callee got INTERRUPT with mode kill
+	streamed           bool // the callee has sent a progressive result
+	// hasRecentProgress is true if the callee has sent a progressive result since the call ended for its caller, or since the
 	// invocation's expiry timer (startAbandonTimer) last fired.
-	progressed bool
-	// forgotten is true if the router no longer waits for the answer; see ForgetOldCalls.
-	forgotten bool
-	// addressed is true if the caller chose the callee. The statistics for spec.traffic leave such calls out.
-	addressed bool
-	size      uint8 // bit length of the payload's size; see sizeClass
+	hasRecentProgress bool
+	// noLongerAwaited is true if the router no longer waits for the answer; see ForgetOldCalls.
+	noLongerAwaited bool
+	// calleeChosenByCaller is true if the caller chose the callee. The statistics for spec.traffic leave such calls out.
+	calleeChosenByCaller bool
+	sizeBitLength        uint8 // bit length of the payload's size; see sizeClass
 	// bytesSinceCallerLagged is the size of the progressive results that were sent since the caller fell behind in reading
 	// them; see calleeSide.throttleStream.
-	bytesAhead int32
+	bytesSinceCallerLagged int32
 	// ejectionsAtDelivery is how often outlier detection had ejected and readmitted the callee when the call was delivered.
 	// It is used to ignore the outcome of a call from before the latest ejection.
-	period uint32
+	ejectionsAtDelivery uint32
 	// handoverPolicy is the duringHandover setting of the called URI, if the registration is a pattern. For an exact
 	// registration it is always Wait, and policyOf looks up the current setting instead.
-	policy callsettings.HandoverPolicy
-	// counted is true if the statistics already count the call as interrupted, so its late answer must not be counted.
-	counted bool
+	handoverPolicy callsettings.HandoverPolicy
+	// countedAsInterrupted is true if the statistics already count the call as interrupted, so its late answer must not be counted.
+	countedAsInterrupted bool
 	// since is when the INVOCATION was sent.
 	since backlog.Moment
 	span  *tracing.Span // nil if the call is not traced
@@ -72,7 +72,7 @@ func (i *invocation) dropCopy() {
 
 // storeInvocationID stores the id of an invocation in the caller's state of the call, so that the invocation can be found
 // without a search. Called with mu held.
-func noteInvocation(caller cluster.Caller, id wamp.ID) {
+func storeInvocationID(caller cluster.Caller, id wamp.ID) {
 	c := trackerOf(caller)
 	if c != nil {
 		c.invocation.Store(uint64(id))

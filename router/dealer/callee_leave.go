@@ -41,7 +41,7 @@ func (cl *calleeSide) takeAllCalls() (lost []cluster.Caller, queued []*queuedCal
 	for _, inv := range cl.invocations.Ascending() { // a fixed order keeps simulations reproducible
 		lost = append(lost, inv.caller)
 		if inv.caller.Open() {
-			inv.countForEntry(inv.age(), true)
+			inv.countForTrafficEntry(inv.age(), true)
 			cl.recordDelivery(&inv, wamp.ErrCanceled)
 		}
 		inv.registration.addOpen(-1)
@@ -60,7 +60,7 @@ func (cl *calleeSide) takeAllCalls() (lost []cluster.Caller, queued []*queuedCal
 
 // answerLost sends each of the given callers an error that says that the callee's session has ended. suspect is the caller
 // whose call may have crashed or disconnected the callee, or nil.
-func (cl *calleeSide) answerLost(lost []cluster.Caller, suspect cluster.Caller, why suspicion) {
+func (cl *calleeSide) answerLost(lost []cluster.Caller, suspect cluster.Caller, why disconnectCause) {
 	for _, caller := range lost {
 		answer := failure(wamp.ErrCanceled, cl.withEndCause("the callee's session ended before it answered"))
 		answer.Lost = true

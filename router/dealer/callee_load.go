@@ -12,10 +12,10 @@ func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 	defer cl.mu.Unlock()
 	all := make(map[wamp.ID]departure.Workload, len(cl.registrations))
 	for id, reg := range cl.registrations {
-		all[id] = departure.Workload{Limit: reg.capacity(), Ended: reg.invoked - uint32(reg.open), Latest: reg.recentDurations}
+		all[id] = departure.Workload{Limit: reg.capacity(), Ended: reg.totalInvocations - uint32(reg.open), Latest: reg.recentDurations}
 	}
 	for id, inv := range cl.invocations.All() {
-		if inv.forgotten {
+		if inv.noLongerAwaited {
 			continue
 		}
 		w := all[inv.registration.id]
@@ -32,7 +32,7 @@ func (cl *calleeSide) Workloads() map[wamp.ID]departure.Workload {
 // It does nothing while reg is registered.
 func (d *Dealer) noteInvocationEnded(reg *registration) {
 	if reg.removed {
-		d.finishing.add(reg.id, -1)
+		d.openAfterUnregister.add(reg.id, -1)
 	}
 }
 

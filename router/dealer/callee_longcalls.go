@@ -14,25 +14,25 @@ import (
 // This file records how long a callee's calls take, so that a handover can decide which calls to wait for. Its unexported
 // functions are called with mu held.
 
-var _ contract.SlowCallee = (*Client)(nil)
+var _ contract.LongCallTracker = (*Client)(nil)
 
 // recordCallStart records the start of a call in its registration's statistics of call durations, which handovers use. For a
 // pattern registration, it also stores the duringHandover setting of the called URI in inv.
-func (cl *calleeSide) noteBegun(inv *invocation, d *cluster.Delivery) {
+func (cl *calleeSide) recordCallStart(inv *invocation, d *cluster.Delivery) {
 	reg := inv.registration
 	if reg.match != wamp.Exact {
-		inv.policy = cl.dealer.realm.DuringHandover(d.URI, reg.match, reg.uri)
+		inv.handoverPolicy = cl.dealer.realm.DuringHandover(d.URI, reg.match, reg.uri)
 	}
-	if reg.history == nil {
-		reg.history = &longcalls.History{}
+	if reg.durationHistory == nil {
+		reg.durationHistory = &longcalls.History{}
 	}
-	reg.history.NoteBegun(inv.since, d.Timeout, cl.gap != nil)
+	reg.durationHistory.NoteBegun(inv.since, d.Timeout, cl.handoverPause != nil)
 }
 
 // noteAnswered adds an answered call to the registration's statistics of call durations, which handovers use.
 func (i *invocation) noteAnswered(took time.Duration, failed bool) {
-	h := i.registration.history
-	if h == nil || i.policy != callsettings.Wait {
+	h := i.registration.durationHistory
+	if h == nil || i.handoverPolicy != callsettings.Wait {
 		return
 	}
 	h.NoteAnswered(i.since, took, i.streamed && !failed)
@@ -41,8 +41,8 @@ func (i *invocation) noteAnswered(took time.Duration, failed bool) {
 // noteInterrupted adds a call that has ended without an answer to the registration's statistics of call durations, which
 // handovers use.
 func (i *invocation) noteInterrupted() {
-	h := i.registration.history
-	if h != nil && i.policy == callsettings.Wait {
+	h := i.registration.durationHistory
+	if h != nil && i.handoverPolicy == callsettings.Wait {
 		h.NoteInterrupted(i.age(), i.streamed)
 	}
 }
@@ -52,7 +52,7 @@ func (i *invocation) noteInterrupted() {
 func (cl *calleeSide) policyOf(inv *invocation) callsettings.HandoverPolicy {
 	reg := inv.registration
 	if reg.match != wamp.Exact {
-		return inv.policy
+		return inv.handoverPolicy
 	}
 	return cl.dealer.realm.DuringHandover(reg.uri, reg.match, reg.uri)
 }
@@ -62,17 +62,17 @@ func (i *invocation) longCall(id wamp.ID, age time.Duration) longcalls.Call {
 	reg := i.registration
 	return longcalls.Call{
 		ID: id, Age: age, Procedure: longcalls.Procedure{Match: reg.match, URI: reg.uri}, Stream: i.progress, Streamed: i.streamed,
-		Overtaken: reg.history.HasAnsweredAfter(i.since), History: reg.history.Summary(),
+		Overtaken: reg.durationHistory.HasAnsweredAfter(i.since), History: reg.durationHistory.Summary(),
 	}
 }
 
 // SlowProcedures returns the session's procedures that would delay a handover: their last two calls were slow, and one of
-// those lasted at least the given duration. It implements contract.SlowCallee.
+// those lasted at least the given duration. It implements contract.LongCallTracker.
 func (cl *calleeSide) SlowProcedures(took time.Duration) (slow []longcalls.Procedure) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	for _, reg := range cl.registrations {
-		history := reg.history.Summary()
+		history := reg.durationHistory.Summary()
 		if history.Slow() && history.Longer >= took && cl.policyOf(&invocation{registration: reg}) == callsettings.Wait {
 			slow = append(slow, longcalls.Procedure{Match: reg.match, URI: reg.uri})
 		}
@@ -81,7 +81,7 @@ func (cl *calleeSide) SlowProcedures(took time.Duration) (slow []longcalls.Proce
 }
 
 // NoteDelay records in the call log that a call has delayed a handover, with advice on the setting duringHandover. It
-// implements contract.SlowCallee.
+// implements contract.LongCallTracker.
 func (cl *calleeSide) NoteDelay(call longcalls.Call) {
 	advice := "set duringHandover: Overlap if its calls may finish beside the successor"
 	if call.Stream && !call.History.FinishesStreams {

@@ -21,7 +21,7 @@ func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, erro
 			// progressive call, since keeping the call waiting would need more memory. The other is a call from another
 			// router that fits into the callee's small allowance beyond the budget, since its caller has no allowance on
 			// this router.
-			small := bytes <= copyOverhead || c == nil && s.budget.Used()+int64(s.bytes) <= spareBytes
+			small := bytes <= copyOverhead || c == nil && s.budget.Used()+int64(s.bytes) <= overBudgetAllowance
 			if !small || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
 				return reservation{}, cluster.NoRoom{Waiter: room}
 			}

@@ -10,13 +10,13 @@ import (
 
 // registerOptions are REGISTER.Options.
 type registerOptions struct {
-	invoke         cluster.Policy
-	match          cluster.Match
-	discloseCaller bool
-	forwardTimeout bool
-	force          bool // force_reregister
-	concurrency    uint64
-	answer         *access.Answer // nil unless an authorizer allowed the REGISTER
+	invoke           cluster.Policy
+	match            cluster.Match
+	discloseCaller   bool
+	forwardTimeout   bool
+	force            bool // force_reregister
+	concurrency      uint64
+	authorizerAnswer *access.Answer // nil unless an authorizer allowed the REGISTER
 }
 
 // parseRegister reads REGISTER.Options. Unknown options are ignored, as the WAMP specification

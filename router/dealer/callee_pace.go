@@ -20,85 +20,85 @@ const (
 	// minReadRate is the rate, in bytes per second, at which results for a slow caller are read from a callee that has other
 	// work.
 	minReadRate = 32 << 20
-	// pacePoll is the interval at which the router checks whether a callee that is paused for a slow caller has other work.
-	pacePoll = 10 * time.Millisecond
+	// throttlePollInterval is the interval at which the router checks whether a callee that is paused for a slow caller has other work.
+	throttlePollInterval = 10 * time.Millisecond
 	// busyAfterRequest is how long a streaming callee is assumed to have other work after it has sent a request. During that
 	// time, a slow caller cannot stop the router from reading the callee's connection.
-	activeFor = 10 * time.Second
+	busyAfterRequest = 10 * time.Second
 	// stallAfter is the minimum time for which the router waits for a caller to read its progressive results before it
 	// treats the caller as stalled. Because of TCP buffers, a caller can read for seconds without visible progress.
 	stallAfter = 3 * time.Second
 	// callerStalled is a sentinel for invocation.bytesSinceCallerLagged. It means that a wait for the caller to read its
 	// results has timed out.
-	stalled = 1 << 30
+	callerStalled = 1 << 30
 )
 
-// pacing is the flow control state of a callee that sends progressive results. Only the goroutine that reads the connection
+// streamFlowControl is the flow control state of a callee that sends progressive results. Only the goroutine that reads the connection
 // uses it.
-type pacing struct {
+type streamFlowControl struct {
 	// requests is the number of requests that the callee had sent at its last progressive result.
 	requests    uint32
 	activeUntil time.Time
 	// nextReadAt is when the callee's progressive results so far would have been read at minReadRate. It is used to limit
 	// the callee to that rate.
-	due time.Time
+	nextReadAt time.Time
 }
 
 // noteRequests records that the callee has work besides streaming, if it has sent requests since its last progressive
 // result. Such a callee is throttled less. first is true for a stream's first result; requests before that result are
 // ignored.
 func (cl *calleeSide) noteRequests(first bool) {
-	if cl.pacing == nil {
-		cl.pacing = &pacing{}
+	if cl.flowControl == nil {
+		cl.flowControl = &streamFlowControl{}
 	}
-	p := cl.pacing
+	p := cl.flowControl
 	requests := cl.session.Requests()
 	if requests != p.requests && !first {
-		p.activeUntil = time.Now().Add(activeFor)
+		p.activeUntil = time.Now().Add(busyAfterRequest)
 	}
 	p.requests = requests
 }
 
-// pace blocks the reading of the callee's connection after a progressive result of size bytes, if the caller is far behind.
+// throttleStream blocks the reading of the callee's connection after a progressive result of size bytes, if the caller is far behind.
 // ahead is the number of bytes that the stream has sent since the caller fell behind.
-func (cl *calleeSide) pace(id wamp.ID, caller cluster.Caller, ahead, size int) {
+func (cl *calleeSide) throttleStream(id wamp.ID, caller cluster.Caller, ahead, size int) {
 	room := caller.Room()
 	if room == nil && ahead == 0 {
 		return
 	}
-	p := cl.pacing
+	p := cl.flowControl
 	began := time.Now()
 	timeout := stallAfter + time.Duration(ahead>>20)*slowCallerWait
 	for ; room != nil; room = caller.Room() {
-		if time.Until(p.due) < pacePoll && (ahead == stalled || !cl.onlyStreams(id)) {
+		if time.Until(p.nextReadAt) < throttlePollInterval && (ahead == callerStalled || !cl.hasOnlySlowStreams(id)) {
 			break
 		}
 		cl.session.Via().BeforeWait()
-		ctx, cancel := context.WithTimeout(cl.session.Context(), pacePoll)
+		ctx, cancel := context.WithTimeout(cl.session.Context(), throttlePollInterval)
 		closed := room.WaitRoom(ctx) != nil && ctx.Err() == nil || cl.session.Context().Err() != nil
 		cancel()
 		if closed || time.Since(began) >= timeout {
-			ahead = stalled
+			ahead = callerStalled
 			break
 		}
 	}
 	if room == nil {
 		ahead = 0
 	} else {
-		ahead = min(ahead+size, stalled)
-		p.due = began.Add(max(p.due.Sub(began), 0) + time.Duration(size)*time.Second/minReadRate)
+		ahead = min(ahead+size, callerStalled)
+		p.nextReadAt = began.Add(max(p.nextReadAt.Sub(began), 0) + time.Duration(size)*time.Second/minReadRate)
 	}
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	inv := cl.invocations.Get(id)
 	if inv != nil {
-		inv.bytesAhead = int32(ahead)
+		inv.bytesSinceCallerLagged = int32(ahead)
 	}
 }
 
-// onlyStreams reports whether the callee has no work besides invocation id and other streams with slow callers.
-func (cl *calleeSide) onlyStreams(id wamp.ID) bool {
-	if cl.parent.callsOpen.Load() > 0 || time.Now().Before(cl.pacing.activeUntil) {
+// hasOnlySlowStreams reports whether the callee has no work besides invocation id and other streams with slow callers.
+func (cl *calleeSide) hasOnlySlowStreams(id wamp.ID) bool {
+	if cl.parent.callsOpen.Load() > 0 || time.Now().Before(cl.flowControl.activeUntil) {
 		return false
 	}
 	if cl.parent.leaseRequests.Load() == 0 && cl.session.RunningJobs.RenewalOverdue() {
@@ -107,7 +107,7 @@ func (cl *calleeSide) onlyStreams(id wamp.ID) bool {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	for other, inv := range cl.invocations.All() {
-		if other != id && inv.bytesAhead == 0 {
+		if other != id && inv.bytesSinceCallerLagged == 0 {
 			return false
 		}
 	}

@@ -19,13 +19,15 @@ import (
 // call has ended.
 const minAbandonTimeout = 30 * time.Second
 
-// keepsPlaces reports whether an interrupted call counts against the registration's concurrency limits until the callee has
+// countsInterruptedCalls reports whether an interrupted call counts against the registration's concurrency limits until the callee has
 // answered.
-func (r *registration) keepsPlaces() bool { return r.pool.Queue != nil && r.capacity() > 0 }
+func (r *registration) countsInterruptedCalls() bool {
+	return r.overloadSettings.Queue != nil && r.capacity() > 0
+}
 
 // interruptAndKeepOpen interrupts an invocation whose call has ended, but leaves it open, so that it still counts against
 // the callee's concurrency limit. Called with cl.mu held.
-func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
+func (i *invocation) interruptAndKeepOpen(cl *calleeSide, id wamp.ID, reason string) {
 	if !i.killed {
 		i.killed = true
 		sendInterrupt(cl.session, id, "kill", reason) // unlike killnowait, this mode asks for an answer
@@ -35,7 +37,7 @@ func (i *invocation) keepPlace(cl *calleeSide, id wamp.ID, reason string) {
 		return
 	}
 	i.countInterrupted(reason)
-	i.counted = true
+	i.countedAsInterrupted = true
 	i.span.End(reason)
 	i.span = nil
 }
@@ -59,7 +61,7 @@ func (cl *calleeSide) abandonTimeout(inv *invocation, timeout time.Duration) (ti
 // and must be recorded first. Called with cl.mu held.
 func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason string) *time.Timer {
 	reg := inv.registration
-	if !reg.keepsPlaces() {
+	if !reg.countsInterruptedCalls() {
 		return nil
 	}
 	timeout := cl.dealer.realm.DeclaredTimeout(reg.id)
@@ -68,7 +70,7 @@ func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason stri
 		return nil
 	}
 	outcome := strings.Clone(reason) // reason may point into a read buffer
-	watched := inv.overdue && reg.detectsOutliers && timeout > 0
+	watched := inv.timedOut && reg.detectsOutliers && timeout > 0
 	left := kept
 	step := kept
 	if watched {
@@ -83,11 +85,11 @@ func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason stri
 			return
 		}
 		left -= step // the remaining time may become negative at the timer's last firing
-		if watched && left >= 0 && reg.isFullOfOverdue() {
+		if watched && left >= 0 && reg.isFullOfTimedOutCalls() {
 			cl.recordFailure(reg, reg.health.Period())
 		}
-		if open.progressed && !open.killed { // the timeout of a stream begins anew with each result
-			open.progressed = false
+		if open.hasRecentProgress && !open.killed { // the timeout of a stream begins anew with each result
+			open.hasRecentProgress = false
 			left = kept
 		}
 		if left > 0 {
@@ -101,32 +103,32 @@ func (cl *calleeSide) startAbandonTimer(id wamp.ID, inv *invocation, reason stri
 }
 
 // KeptPlaces lists the registrations whose concurrency limit is partly used by unanswered invocations whose callers stopped
-// waiting at least view.KeptPlaceAge ago. It leaves the service of each entry empty.
-func (d *Dealer) KeptPlaces() []view.KeptPlaces {
-	var all []view.KeptPlaces
-	for callee := range d.abandoned.all() {
-		all = slices.AppendSeq(all, maps.Values(callee.keptPlaces()))
+// waiting at least view.MinAbandonedCallAge ago. It leaves the service of each entry empty.
+func (d *Dealer) KeptPlaces() []view.AbandonedCalls {
+	var all []view.AbandonedCalls
+	for callee := range d.abandonedInvocations.all() {
+		all = slices.AppendSeq(all, maps.Values(callee.oldAbandonedCalls()))
 	}
 	return all
 }
 
-// keptPlaces returns, for each registration of the session, the calls that ended long ago but still count against its
+// oldAbandonedCalls returns, for each registration of the session, the calls that ended long ago but still count against its
 // concurrency limit.
-func (cl *calleeSide) keptPlaces() map[*registration]view.KeptPlaces {
+func (cl *calleeSide) oldAbandonedCalls() map[*registration]view.AbandonedCalls {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	found := map[*registration]view.KeptPlaces{}
+	found := map[*registration]view.AbandonedCalls{}
 	for _, inv := range cl.invocations.All() {
 		reg := inv.registration
 		caller, abandoned := inv.caller.(abandonedCaller)
 		usesPlace := reg.instance != nil || reg.limit > 0 && !reg.removed
-		if !abandoned || !usesPlace || time.Since(caller.since) < view.KeptPlaceAge {
+		if !abandoned || !usesPlace || time.Since(caller.since) < view.MinAbandonedCallAge {
 			continue
 		}
 		kept := found[reg]
 		kept.Subject = view.Subject{Realm: cl.dealer.name, URI: reg.uri, Match: v1alpha1.MatchPolicy(reg.match.String())}
-		kept.Add(view.KeptPlaces{
-			Calls: 1, OldestMillis: time.Since(caller.since).Milliseconds(), Unbounded: caller.expiry == nil,
+		kept.Add(view.AbandonedCalls{
+			Calls: 1, OldestMillis: time.Since(caller.since).Milliseconds(), NoTimeLimit: caller.expiry == nil,
 			Instance: clientlog.Truncate(cl.name()), Session: uint64(cl.session.ID),
 		})
 		found[reg] = kept

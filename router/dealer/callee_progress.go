@@ -18,29 +18,29 @@ func (cl *calleeSide) progress(id wamp.ID) {
 		return
 	}
 	cl.noteRequests(!inv.streamed)
-	inv.pinned = true
+	inv.notResendable = true
 	inv.streamed = true
-	inv.progressed = true
+	inv.hasRecentProgress = true
 	cl.recordAnswer(inv, "")
 	if inv.copy != nil {
 		inv.copy.reroute = false // the caller has received a part of the result
 	}
 	caller := inv.caller
-	ahead := int(inv.bytesAhead)
+	ahead := int(inv.bytesSinceCallerLagged)
 	cl.mu.Unlock()
 	caller.Answer(&cl.answer)
-	cl.pace(id, caller, ahead, cl.answer.Payload.Size()+1)
+	cl.throttleStream(id, caller, ahead, cl.answer.Payload.Size()+1)
 }
 
 // Continue delivers a later message of a progressive call to the callee. It implements cluster.Callee.
 func (cl *calleeSide) Continue(d *cluster.Delivery) error {
-	_, err := cl.deliverPiece(d)
+	_, err := cl.deliverChunk(d)
 	return err
 }
 
-// deliverPiece writes a later INVOCATION of a progressive call, or queues it if the call is still queued. found is false if
+// deliverChunk writes a later INVOCATION of a progressive call, or queues it if the call is still queued. found is false if
 // the call is not at this callee.
-func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) {
+func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) {
 	if !cl.session.Open() {
 		return true, nil // the call ends with the session
 	}
@@ -61,7 +61,7 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 		}
 		defer cl.mu.Unlock()
 		w := reg.queue[at]
-		if len(w.pieces) >= maxPieces || reg.queuedBytes+payload.Size() > maxQueuedBytes {
+		if len(w.chunks) >= maxQueuedChunks || reg.queuedBytes+payload.Size() > maxQueuedBytes {
 			return true, cluster.ErrBusy
 		}
 		more, err := cl.reserve(d, payload.Size())
@@ -69,7 +69,7 @@ func (cl *calleeSide) deliverPiece(d *cluster.Delivery) (found bool, err error) 
 			return true, err
 		}
 		w.memory.bytes += more.bytes
-		w.pieces = append(w.pieces, piece{payload.Clone(), d.Flags})
+		w.chunks = append(w.chunks, callChunk{payload.Clone(), d.Flags})
 		cl.countQueued(reg, 0, payload.Size())
 		return true, nil
 	}
@@ -107,7 +107,7 @@ func (cl *calleeSide) invokeNext(id wamp.ID, inv *invocation, payload wamp.Paylo
 	if inv.hasTerm {
 		details = cl.withTerm(details, inv.copy.term)
 	}
-	return cl.sendNextPiece(&wamp.Message{
-		Type: wamp.Invocation, Request: id, ID: inv.registration.givenID, Dict: details, Payload: payload,
+	return cl.sendNextChunk(&wamp.Message{
+		Type: wamp.Invocation, Request: id, ID: inv.registration.clientVisibleID, Dict: details, Payload: payload,
 	})
 }

@@ -15,10 +15,10 @@ func (i *invocation) isSlow(ran time.Duration) bool {
 	switch {
 	case i.registration == nil:
 		return false
-	case i.registration.served == nil:
+	case i.registration.callStats == nil:
 		return ran > view.SlowAfter
 	}
-	return ran > i.registration.served.figures.slowAfter()
+	return ran > i.registration.callStats.procedureStats.slowAfter()
 }
 
 // recordDelivery adds a failed or slow invocation to the call log, with the name of this callee. Called with mu held.
@@ -31,11 +31,11 @@ func (cl *calleeSide) recordDelivery(inv *invocation, errorURI string) {
 		Ref:   calllog.Ref{Router: ref.Replica, Session: uint64(ref.Caller), Number: cmp.Or(ref.Number, uint64(ref.Request))},
 		Realm: cl.dealer.name, Procedure: inv.registration.uri, Error: errorURI, Instance: cl.name(), Ran: inv.age(),
 	})
-	if reg := inv.registration; reg.served != nil && inv.since != 0 && view.IsRejection(errorURI) {
+	if reg := inv.registration; reg.callStats != nil && inv.since != 0 && view.IsRejection(errorURI) {
 		cl.dealer.endedCalls.AddRejection(calllog.Callee{
 			Realm: cl.dealer.name, Procedure: calllog.Pattern{Match: reg.match, URI: reg.uri},
-			Session: uint64(cl.session.ID), Instance: cl.name(), Calls: &reg.served.Times,
-		}, errorURI, reg.served.recent.Calls())
+			Session: uint64(cl.session.ID), Instance: cl.name(), Calls: &reg.callStats.Times,
+		}, errorURI, reg.callStats.recent.Calls())
 	}
 }
 

@@ -68,7 +68,7 @@ func (cl *calleeSide) noteRefusedRegistration(match cluster.Match, uri, reason s
 
 // isDeclared reports whether a URI is that of a declared procedure, or is selected by a declared pattern.
 func (d *Dealer) isDeclared(uri string) bool {
-	all := d.figures.Load()
+	all := d.stats.Load()
 	if all == nil {
 		return false
 	}

@@ -23,12 +23,12 @@ import (
 // registration is a procedure that the session has registered or is registering. The cluster may
 // route calls to it shortly before it confirms the registration.
 type registration struct {
-	// declaredAs is the id under which the procedure's limits and statistics are stored: its own id, or the id of the
+	// declarationID is the id under which the procedure's limits and statistics are stored: its own id, or the id of the
 	// WampService pattern that selects it.
-	declaredAs wamp.ID
+	declarationID wamp.ID
 	// id is the procedure's local id on this router. It stays reserved until the registration is removed.
 	id               wamp.ID
-	givenID          wamp.ID // the id sent in REGISTERED; 0 until then
+	clientVisibleID  wamp.ID // the id sent in REGISTERED; 0 until then
 	uri              string
 	match            wamp.Match
 	authorizerAnswer atomic.Pointer[access.Answer]
@@ -40,36 +40,36 @@ type registration struct {
 	requestedLimit   int    // the concurrency that the callee requested; 0 is no limit
 	limit            int    // the effective concurrency limit; 0 is no limit
 	open             int    // open invocations
-	invoked          uint32 // total number of invocations
-	overdue          int    // open invocations that have timed out
+	totalInvocations uint32 // total number of invocations
+	timedOut         int    // open invocations that have timed out
 	// reportsLoad is true if the cluster must be notified, through Realm.Ended, whenever a call of this registration ends.
 	reportsLoad bool
 	// notifyOnFreeCapacity is true if the cluster must be notified the next time that the registration may be able to accept
 	// more calls; see Client.Room.
-	roomAwaited bool
-	// awaitsOutput is true while a goroutine waits for room in the send buffer, to report that the callee accepts calls
+	notifyOnFreeCapacity bool
+	// awaitsSendBuffer is true while a goroutine waits for room in the send buffer, to report that the callee accepts calls
 	// again.
-	awaitsOutput bool
-	paused       bool // only the session's own calls are accepted; see Client.Pause
+	awaitsSendBuffer bool
+	paused           bool // only the session's own calls are accepted; see Client.Pause
 	// removed is true once the registration has ended. Its open invocations are then counted in Dealer.Finishing.
 	removed bool
 	failing bool // the callee has answered no call since a call timed out
-	// silence adds up the time that timed-out calls have spent at a failing callee; see timeoutIsFailure.
-	silence         time.Duration
+	// unansweredTime adds up the time that timed-out calls have spent at a failing callee; see timeoutIsFailure.
+	unansweredTime  time.Duration
 	detectsOutliers bool                  // outlier detection applies; see cluster.Delivery.Watched
 	health          *cluster.CalleeHealth // outlier detection state; nil until a call has failed
 	// unanswered tracks the calls that callers have given up since the callee's last answer. It is nil if there are none.
 	unanswered *unansweredCalls
 	answeredAt backlog.Moment // time of the last answer; set only with outlier detection
-	served     *ServedCounts  // call statistics; nil if the procedure is not declared
+	callStats  *ServedCounts  // call statistics; nil if the procedure is not declared
 	// trafficCounts holds the statistics of the spec.traffic entry that matches the callee. It is nil without spec.traffic.
 	trafficCounts *ServedCounts
 	// recentDurations holds the durations of the last answered calls, other than streams.
-	recentDurations departure.Durations
-	history         *longcalls.History // call durations, for handovers; nil until the first call
-	queue           []*queuedCall
-	queuedBytes     int
-	pool            *callsettings.Pool // overload settings; never nil
+	recentDurations  departure.Durations
+	durationHistory  *longcalls.History // call durations, for handovers; nil until the first call
+	queue            []*queuedCall
+	queuedBytes      int
+	overloadSettings *callsettings.Pool // overload settings; never nil
 	// instance counts the callee's calls across the whole service. It is nil without instanceConcurrency.
 	instance *instanceLoad
 	// usage counts the invocations by their caller's router. It is nil unless queue.share is Time and queue.fairness is set.
@@ -95,7 +95,7 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 		return
 	}
 	decision, answer := s.Decide(access.Request{Action: auth.Register, Match: options.match, URI: m.URI}, m.Dict)
-	options.answer = answer
+	options.authorizerAnswer = answer
 	refuse = func(uri, text string) {
 		cl.noteRefusedRegistration(options.match, m.URI, text)
 		// Do not reveal to a role without the permission whether the procedure is declared with a lease.
@@ -115,7 +115,7 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 		mayDisclose = true
 	}
 	if !mayDisclose {
-		refuse(wamp.ErrOptionDisallowedDiscloseMe, notDisclosed(s.Identity.Role.Name, "disclose_caller", m.URI))
+		refuse(wamp.ErrOptionDisallowedDiscloseMe, disclosureDeniedText(s.Identity.Role.Name, "disclose_caller", m.URI))
 		return
 	}
 	if options.force && !s.Crossbar() && !s.Allowed(auth.Call, removeCallee) {
@@ -158,7 +158,7 @@ func (cl *calleeSide) beginRegister(uri string, options *registerOptions) (wamp.
 func (cl *calleeSide) addRegistration(id wamp.ID, uri string, options *registerOptions) error {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	if cl.quiescing || cl.gone {
+	if cl.quiescing || cl.sessionEnded {
 		return contract.ErrQuiescing
 	}
 	reg := cl.registrations[id]
@@ -192,7 +192,7 @@ func (cl *calleeSide) addRegistration(id wamp.ID, uri string, options *registerO
 func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
 	r.requestedLimit = int(min(o.concurrency, math.MaxInt32))
 	cl.applyDeclaration(r)
-	r.authorizerAnswer.Store(o.answer)
+	r.authorizerAnswer.Store(o.authorizerAnswer)
 	r.forwardTimeout = o.forwardTimeout
 	r.discloseCaller = o.discloseCaller
 }
@@ -215,7 +215,7 @@ func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg 
 func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, options *registerOptions, err error) {
 	cl.mu.Lock()
 	reg := cl.registrations[id]
-	if cl.gone || reg == nil {
+	if cl.sessionEnded || reg == nil {
 		cl.mu.Unlock()
 		return
 	}
@@ -226,9 +226,9 @@ func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, opti
 		}
 	} else {
 		reg.confirmed = true
-		cl.assignGivenID(reg)
+		cl.assignClientVisibleID(reg)
 		cl.applyOptions(reg, options)
-		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.givenID})
+		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.clientVisibleID})
 	}
 	cl.dispatch(reg)
 	var queued []*queuedCall
@@ -248,10 +248,10 @@ func (cl *calleeSide) remove(id wamp.ID) []*queuedCall {
 		return nil
 	}
 	delete(cl.registrations, id)
-	delete(cl.byGivenID, reg.givenID)
+	delete(cl.byClientVisibleID, reg.clientVisibleID)
 	cl.dealer.realm.ReleaseProcedureID(id)
 	reg.removed = true
-	cl.dealer.finishing.add(id, reg.open)
+	cl.dealer.openAfterUnregister.add(id, reg.open)
 	cl.uris.Give(reg.uri)
 	return cl.takeQueue(reg)
 }
@@ -274,7 +274,7 @@ func (cl *calleeSide) Unregister(m *wamp.Message) {
 func (cl *calleeSide) answerUnregister(id, request wamp.ID, err error) {
 	defer cl.session.EndChange()
 	cl.mu.Lock()
-	if cl.gone {
+	if cl.sessionEnded {
 		cl.mu.Unlock()
 		return
 	}

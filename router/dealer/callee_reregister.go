@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// forceWait bounds how long a REGISTER with force_reregister waits for the removal of other callees. If their router has
+	// forceRegisterTimeout bounds how long a REGISTER with force_reregister waits for the removal of other callees. If their router has
 	// failed, the cluster detects that within this time.
-	forceWait = 3 * time.Second
+	forceRegisterTimeout = 3 * time.Second
 	// forceRemoveEvery is the interval at which force_reregister repeats its request to remove the other callees. A callee
 	// whose REGISTERED is in transit cannot be removed yet.
-	forceRemoveEvery = 100 * time.Millisecond
-	forcePoll        = 2 * time.Millisecond
+	forceRemoveEvery        = 100 * time.Millisecond
+	forceRemovePollInterval = 2 * time.Millisecond
 	// forceRegisterRetryInterval is the time between two attempts of a REGISTER with force_reregister.
-	forceRetry = 10 * time.Millisecond
+	forceRegisterRetryInterval = 10 * time.Millisecond
 
 	// removeCallee is the procedure that removes one callee. A permission to call it includes the
 	// option force_reregister.
@@ -32,7 +32,7 @@ const (
 // callee is not read meanwhile.
 func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registration, options *registerOptions) {
 	cl.session.Via().BeforeWait()
-	ctx, cancel := context.WithTimeout(cl.session.Context(), forceWait)
+	ctx, cancel := context.WithTimeout(cl.session.Context(), forceRegisterTimeout)
 	defer cancel()
 	for {
 		answer := make(chan error, 1)
@@ -58,7 +58,7 @@ func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registrati
 		}
 		// The router that decides on the procedure's registrations may learn slightly later that the other callees are
 		// removed.
-		sleep(ctx, forceRetry)
+		sleep(ctx, forceRegisterRetryInterval)
 	}
 }
 
@@ -96,7 +96,7 @@ func (cl *calleeSide) removeOthers(ctx context.Context, id wamp.ID, registered b
 				cl.dealer.meta.RemoveCallee(id, callee, reason)
 			}
 		}
-		sleep(ctx, forcePoll)
+		sleep(ctx, forceRemovePollInterval)
 	}
 }
 

@@ -33,7 +33,7 @@ func TestTakeOver(t *testing.T) {
 		took     time.Duration
 		told     int
 	}{
-		"callees that stay":                  {refusal: exists, callees: []wamp.ID{1}, want: "ERROR", took: forceWait, told: 30},
+		"callees that stay":                  {refusal: exists, callees: []wamp.ID{1}, want: "ERROR", took: forceRegisterTimeout, told: 30},
 		"callees that go":                    {refusal: exists, callees: []wamp.ID{1}, leaveAt: 250 * time.Millisecond, want: "REGISTERED", took: 260 * time.Millisecond, told: 3},
 		"another policy":                     {refusal: other, callees: []wamp.ID{1}, leaveAt: 50 * time.Millisecond, want: "REGISTERED", took: 60 * time.Millisecond, told: 1},
 		"another policy than declared":       {refusal: other, declared: &shared, callees: []wamp.ID{1}, want: "ERROR"},
@@ -41,7 +41,7 @@ func TestTakeOver(t *testing.T) {
 		"from itself":                        {refusal: exists, own: true, want: "REGISTERED"},
 		"another policy than its own":        {refusal: other, own: true, want: "ERROR"},
 		"something else":                     {refusal: &cluster.Error{URI: wamp.ErrUnavailable}, callees: []wamp.ID{1}, want: "ERROR"},
-		"a place beside others, that stay":   {callees: []wamp.ID{1}, own: true, want: "REGISTERED", took: forceWait, told: 30},
+		"a place beside others, that stay":   {callees: []wamp.ID{1}, own: true, want: "REGISTERED", took: forceRegisterTimeout, told: 30},
 		"a place that another one took over": {callees: []wamp.ID{1}, want: "REGISTERED"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,7 +77,7 @@ func TestTakeOver(t *testing.T) {
 					t.Errorf("%s after %v, want %s after %v", sent, took, c.want, c.took)
 				}
 				told := others.told[1]
-				if c.took == forceWait {
+				if c.took == forceRegisterTimeout {
 					told = min(told, c.told) // the last moment may bring one more
 				}
 				if told != c.told || len(others.told) > 1 {

@@ -11,7 +11,7 @@ import (
 
 // mayDecline reports whether a call goes to another callee if this one answers wamp.error.unavailable.
 func (r *registration) mayDecline(callee *session.Session) bool {
-	return callee.Has(session.CalleeReroute) || r.pool.Reroute
+	return callee.Has(session.CalleeReroute) || r.overloadSettings.Reroute
 }
 
 // copyDelivery copies a call that is being delivered, so that it can be rerouted or continued. Of a progressive call, only
@@ -73,7 +73,7 @@ func (k *deliveryCopy) release() {
 func (cl *calleeSide) detach(d *cluster.Delivery) {
 	c := trackerOf(d.Caller)
 	if c != nil {
-		c.leftCallee(cl)
+		c.clearCallee(cl)
 	}
 }
 

@@ -19,15 +19,15 @@ func (cl *calleeSide) Revoke(registration wamp.ID, reason string) bool {
 	}
 	cl.dealer.realm.Unregister(cl.session.ID, registration, func(err error) {
 		if err == nil {
-			cl.revoked(registration, reason)
+			cl.finishRevoke(registration, reason)
 		}
 	})
 	return true
 }
 
-func (cl *calleeSide) revoked(registration wamp.ID, reason string) {
+func (cl *calleeSide) finishRevoke(registration wamp.ID, reason string) {
 	cl.mu.Lock()
-	if cl.gone {
+	if cl.sessionEnded {
 		cl.mu.Unlock()
 		return
 	}
@@ -35,7 +35,7 @@ func (cl *calleeSide) revoked(registration wamp.ID, reason string) {
 	back := cl.remove(registration)
 	if reg != nil && cl.session.Has(session.CalleeRevocation) {
 		w := wamp.StartDict(cl.session.Format(), nil)
-		w.Uint("registration", uint64(reg.givenID))
+		w.Uint("registration", uint64(reg.clientVisibleID))
 		if reason != "" {
 			w.Str("reason", reason)
 		}

@@ -18,30 +18,30 @@ func (cl *calleeSide) Room(registration wamp.ID) (int, error) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	reg := cl.registrations[registration]
-	if cl.gone || cl.quiescing || reg == nil || !cl.session.Open() {
+	if cl.sessionEnded || cl.quiescing || reg == nil || !cl.session.Open() {
 		return 0, cluster.ErrGone
 	}
-	reg.roomAwaited = true
+	reg.notifyOnFreeCapacity = true
 	switch {
-	case reg.paused, reg == cl.inGap():
+	case reg.paused, reg == cl.pausedForHandover():
 		return 0, waiting.ErrPaused
-	case reg.room() <= 0:
+	case reg.freeCapacity() <= 0:
 		return 0, cluster.ErrLimit
 	case cl.session.Full():
-		if !reg.awaitsOutput {
-			reg.awaitsOutput = true
+		if !reg.awaitsSendBuffer {
+			reg.awaitsSendBuffer = true
 			go cl.reportWhenWritable(reg)
 		}
 		return 0, cluster.ErrBusy
 	}
-	return reg.room(), nil
+	return reg.freeCapacity(), nil
 }
 
-// room returns how many more calls both the registration's concurrency limit and instanceConcurrency allow.
-func (r *registration) room() int { return min(r.ownRoom(), r.sharedRoom()) }
+// freeCapacity returns how many more calls both the registration's concurrency limit and instanceConcurrency allow.
+func (r *registration) freeCapacity() int { return min(r.ownFreeCapacity(), r.freeInstanceCapacity()) }
 
-// ownRoom returns how many more calls the registration's own concurrency limit allows, or waiting.Unlimited.
-func (r *registration) ownRoom() int {
+// ownFreeCapacity returns how many more calls the registration's own concurrency limit allows, or waiting.Unlimited.
+func (r *registration) ownFreeCapacity() int {
 	if r.limit == 0 {
 		return waiting.Unlimited
 	}
@@ -55,7 +55,7 @@ func (cl *calleeSide) reportWhenWritable(reg *registration) {
 		return
 	}
 	cl.mu.Lock()
-	reg.awaitsOutput = false
+	reg.awaitsSendBuffer = false
 	cl.noteLoadChange(reg)
 	cl.unlock(nil)
 }

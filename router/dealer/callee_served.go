@@ -19,8 +19,8 @@ type ServedCounts struct {
 	// Succeeded counts the calls that returned a result. It is updated only in the statistics of a spec.traffic entry.
 	Succeeded atomic.Uint64
 
-	// figures holds the statistics of the whole procedure. It is nil in the counts of a spec.traffic entry.
-	figures *Figures
+	// procedureStats holds the statistics of the whole procedure. It is nil in the counts of a spec.traffic entry.
+	procedureStats *Figures
 	// recent counts the calls that have ended recently, whereas Times covers all calls. The callee's mu guards it.
 	recent view.RecentCount
 }
@@ -28,30 +28,30 @@ type ServedCounts struct {
 // updateServedCounts creates the registration's call statistics if id is a declared procedure, and removes them otherwise.
 // Existing counts are kept.
 func (r *registration) updateServedCounts(d *Dealer, id wamp.ID) {
-	all := d.figures.Load()
+	all := d.stats.Load()
 	declared := all != nil && all.byID[id] != nil
 	switch {
 	case !declared:
-		r.served = nil
-	case r.served == nil:
-		r.served = &ServedCounts{figures: all.byID[id]}
+		r.callStats = nil
+	case r.callStats == nil:
+		r.callStats = &ServedCounts{procedureStats: all.byID[id]}
 	default: // the procedure may now belong to another WampProcedure or WampService
-		r.served.figures = all.byID[id]
+		r.callStats.procedureStats = all.byID[id]
 	}
 }
 
 // countAnswered adds the callee's final answer to the statistics. It returns the time since the INVOCATION, or 0 if that is
 // unknown or the call is already counted. Called with mu held.
 func (i *invocation) countAnswered(via *backlog.Via, failed bool) time.Duration {
-	if i.since == 0 || i.counted {
+	if i.since == 0 || i.countedAsInterrupted {
 		return 0
 	}
 	var d time.Duration
-	if i.registration.served == nil {
+	if i.registration.callStats == nil {
 		d = max(1, time.Duration(via.Now()-i.since))
 	} else {
 		d = i.observe(via, failed)
-		i.countForEntry(d, failed)
+		i.countForTrafficEntry(d, failed)
 	}
 	i.noteAnswered(d, failed)
 	if !i.streamed {
@@ -63,10 +63,10 @@ func (i *invocation) countAnswered(via *backlog.Via, failed bool) time.Duration 
 // observe adds the call to the callee's ServedCounts, and returns the time since the INVOCATION.
 func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 	d := max(1, time.Duration(via.Now()-i.since))
-	i.registration.served.Times.Observe(d)
-	i.registration.served.recent.Add(time.Duration(i.since) + d)
+	i.registration.callStats.Times.Observe(d)
+	i.registration.callStats.recent.Add(time.Duration(i.since) + d)
 	if failed {
-		i.registration.served.Failed.Add(1)
+		i.registration.callStats.Failed.Add(1)
 	}
 	return d
 }
@@ -74,12 +74,12 @@ func (i *invocation) observe(via *backlog.Via, failed bool) time.Duration {
 // countInterrupted adds a call that ends without an answer to the statistics. Called with mu held.
 func (i *invocation) countInterrupted(reason string) {
 	i.noteInterrupted()
-	if i.since == 0 || i.registration.served == nil {
+	if i.since == 0 || i.registration.callStats == nil {
 		return
 	}
 	i.observe(nil, false)
 	if reason == wamp.ErrTimeout {
-		i.registration.served.TimedOut.Add(1)
+		i.registration.callStats.TimedOut.Add(1)
 	}
 }
 
@@ -90,7 +90,7 @@ func (cl *calleeSide) Served(registration wamp.ID) *ServedCounts {
 	defer cl.mu.Unlock()
 	reg := cl.registrations[registration]
 	if reg != nil {
-		return reg.served
+		return reg.callStats
 	}
 	return nil
 }

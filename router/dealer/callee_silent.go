@@ -19,10 +19,10 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 	add := func(id wamp.ID) {
 		reg := cl.registrations[id]
 		if reg != nil && reg.confirmed {
-			limits = limits.Min(declared[reg.declaredAs])
+			limits = limits.Min(declared[reg.declarationID])
 		}
 	}
-	figures := cl.dealer.figures.Load()
+	figures := cl.dealer.stats.Load()
 	covered := figures != nil && len(figures.servicePatterns) > 0
 	if !covered && len(declared) < len(cl.registrations) { // iterate over the smaller map; either can be very large
 		for id := range declared {
@@ -53,7 +53,7 @@ func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 		inv := cl.invocations.Get(id)
 		c := trackerOf(inv.caller)
 		if c != nil {
-			c.leftCallee(cl)
+			c.clearCallee(cl)
 		}
 		lost = append(lost, inv.caller)
 		cl.abandonInvocation(id, inv, wamp.ErrCanceled)
@@ -79,7 +79,7 @@ func (cl *calleeSide) CanGiveUpCalls(canResend func(registration wamp.ID) bool) 
 }
 
 func (i *invocation) resendable(canResend func(registration wamp.ID) bool) bool {
-	return !i.pinned && i.caller.Open() && canResend(i.registration.id)
+	return !i.notResendable && i.caller.Open() && canResend(i.registration.id)
 }
 
 // WhenResponsive calls f when the callee has answered a ping, or at once if it cannot be pinged.
@@ -117,7 +117,7 @@ var _ contract.Suspectable = (*Client)(nil)
 
 // SetLivenessDoubt sets the action to take if the session does not answer its current ping. It implements
 // contract.Suspectable.
-func (cl *calleeSide) SetLivenessDoubt(d liveness.Doubt) {
+func (cl *calleeSide) SetLivenessDoubt(d liveness.SuspicionLevel) {
 	conn := cl.session.Liveness()
 	if conn != nil {
 		conn.Watch().SetDoubt(d)

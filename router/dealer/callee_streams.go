@@ -42,13 +42,13 @@ func (cl *calleeSide) EndStreams(invocations []wamp.ID, reason string) {
 	}
 }
 
-const givenUpReason = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
+const streamOutlastedHandoverText = "the stream was ended because streams of this procedure outlasted failover.finishWithin in a planned handover: open it again"
 
 // GiveUpStream records in the call log that a stream has delayed a handover, and ends the stream after the given delay. It
-// implements contract.SlowCallee, and may be called from any goroutine.
+// implements contract.LongCallTracker, and may be called from any goroutine.
 func (cl *calleeSide) GiveUpStream(call longcalls.Call, after time.Duration) {
 	cl.NoteDelay(call)
-	end := func() { cl.EndStreams([]wamp.ID{call.ID}, givenUpReason) }
+	end := func() { cl.EndStreams([]wamp.ID{call.ID}, streamOutlastedHandoverText) }
 	if after <= 0 {
 		end()
 		return

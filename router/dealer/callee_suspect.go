@@ -12,9 +12,9 @@ import (
 // sizeClass returns the bit length of a size. Unlike the size, it fits into the padding of the struct invocation.
 func sizeClass(bytes int) uint8 { return uint8(bits.Len(uint(bytes))) }
 
-// findSuspect returns the caller of the open invocation that may have crashed or disconnected the callee, and the reason to
+// findPoisonCall returns the caller of the open invocation that may have crashed or disconnected the callee, and the reason to
 // think so. It returns nil if there is none. Called with mu held.
-func (cl *calleeSide) findSuspect() (cluster.Caller, suspicion) {
+func (cl *calleeSide) findPoisonCall() (cluster.Caller, disconnectCause) {
 	var oldest, largest invocation
 	var oldestID wamp.ID
 	for id, inv := range cl.invocations.All() {
@@ -22,15 +22,15 @@ func (cl *calleeSide) findSuspect() (cluster.Caller, suspicion) {
 			oldestID = id
 			oldest = inv
 		}
-		if inv.size > largest.size && inv.deliveredWithin(sizeWindow) {
+		if inv.sizeBitLength > largest.sizeBitLength && inv.deliveredWithin(oversizeDisconnectWindow) {
 			largest = inv
 		}
 	}
 	switch {
-	case largest.size >= sizeClass(largeCall):
-		return largest.caller, suspectSize
+	case largest.sizeBitLength >= sizeClass(largeCall):
+		return largest.caller, causeOversizedCall
 	case oldest.deliveredWithin(crashWindow):
-		return oldest.caller, suspectCrash
+		return oldest.caller, causeCrash
 	}
 	return nil, ""
 }
@@ -38,5 +38,5 @@ func (cl *calleeSide) findSuspect() (cluster.Caller, suspicion) {
 // deliveredWithin reports whether the INVOCATION was sent at most d ago. It always returns false for an undeclared
 // procedure, whose calls are never resent.
 func (i *invocation) deliveredWithin(d time.Duration) bool {
-	return i.since != 0 && i.registration.served != nil && time.Duration(backlog.Now()-i.since) <= d
+	return i.since != 0 && i.registration.callStats != nil && time.Duration(backlog.Now()-i.since) <= d
 }

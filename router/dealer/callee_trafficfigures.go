@@ -28,9 +28,9 @@ const (
 
 // trafficStats counts the calls of a declared procedure at this router's callees, by spec.traffic entry. An entry keeps its
 // counts as long as its `instances` value is unchanged, even if callees leave or its percentage changes.
-type trafficFigures struct {
-	group *trafficGroup
-	own   *countsByEntry
+type trafficStats struct {
+	group           *trafficGroup
+	procedureCounts *countsByTrafficEntry
 }
 
 // trafficGroup holds the state that all procedures with the same spec.traffic share.
@@ -39,20 +39,20 @@ type trafficGroup struct {
 	// entries lists the `instances` value of each spec.traffic entry, and "" for the callees that match no entry.
 	entries []string
 	// quota is how many more sets of call counters may be allocated for individual procedures of the group.
-	quota     atomic.Int64
-	remainder *countsByEntry
+	quota          atomic.Int64
+	overflowCounts *countsByTrafficEntry
 }
 
-// countsByEntry maps each spec.traffic entry, identified by its `instances` value, to its call statistics. It is safe for
+// countsByTrafficEntry maps each spec.traffic entry, identified by its `instances` value, to its call statistics. It is safe for
 // concurrent use.
-type countsByEntry struct {
+type countsByTrafficEntry struct {
 	mu     sync.Mutex
 	counts map[string]*ServedCounts
 }
 
 // get returns the counts of a spec.traffic entry. Missing counts are created if mayAdd returns true; otherwise get returns
 // nil.
-func (c *countsByEntry) get(entry string, mayAdd func() bool) *ServedCounts {
+func (c *countsByTrafficEntry) get(entry string, mayAdd func() bool) *ServedCounts {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.counts[entry] == nil && mayAdd() {
@@ -64,15 +64,15 @@ func (c *countsByEntry) get(entry string, mayAdd func() bool) *ServedCounts {
 	return c.counts[entry]
 }
 
-// keep deletes the counts whose key is not in entries, and returns how many are left.
-func (c *countsByEntry) keep(entries []string) int {
+// retainOnly deletes the counts whose key is not in entries, and returns how many are left.
+func (c *countsByTrafficEntry) retainOnly(entries []string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.counts, func(entry string, _ *ServedCounts) bool { return !slices.Contains(entries, entry) })
 	return len(c.counts)
 }
 
-func (c *countsByEntry) hasCalls() bool {
+func (c *countsByTrafficEntry) hasCalls() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var took latency.Counts
@@ -85,7 +85,7 @@ func (c *countsByEntry) hasCalls() bool {
 // noCounts is the zero value that is reported for a spec.traffic entry that has never had a callee. It is never modified.
 var noCounts ServedCounts
 
-func (c *countsByEntry) each(entries []string, yield func(string, *ServedCounts) bool) {
+func (c *countsByTrafficEntry) each(entries []string, yield func(string, *ServedCounts) bool) {
 	for _, entry := range entries {
 		counts := c.get(entry, func() bool { return false })
 		if !yield(entry, cmp.Or(counts, &noCounts)) {
@@ -98,7 +98,7 @@ func (c *countsByEntry) each(entries []string, yield func(string, *ServedCounts)
 // are treated as one service, and share a limit on the number of call counters; see TrafficRemainder. If it reports a
 // change, call ApplyDeclared for every session of the realm.
 func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed bool) {
-	var before map[wamp.ID]*trafficFigures
+	var before map[wamp.ID]*trafficStats
 	last := d.traffic.Load()
 	if last != nil {
 		before = *last
@@ -108,7 +108,7 @@ func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed boo
 		sharing[traffic] = append(sharing[traffic], id)
 	}
 	changed = len(before) != len(declared)
-	now := make(map[wamp.ID]*trafficFigures, len(declared))
+	now := make(map[wamp.ID]*trafficStats, len(declared))
 	continued := map[*trafficGroup]bool{}
 	for traffic, ids := range sharing {
 		group := newTrafficGroup(traffic, len(ids))
@@ -116,17 +116,17 @@ func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed boo
 		if at >= 0 {
 			old := before[ids[at]].group
 			continued[old] = true
-			group.remainder = old.remainder
-			group.remainder.keep(group.entries)
+			group.overflowCounts = old.overflowCounts
+			group.overflowCounts.retainOnly(group.entries)
 		}
 		for _, id := range ids {
-			figures := &trafficFigures{group: group, own: &countsByEntry{}}
+			figures := &trafficStats{group: group, procedureCounts: &countsByTrafficEntry{}}
 			old := before[id]
 			if old != nil {
-				figures.own = old.own
-				group.quota.Add(-int64(old.own.keep(group.entries)))
+				figures.procedureCounts = old.procedureCounts
+				group.quota.Add(-int64(old.procedureCounts.retainOnly(group.entries)))
 			}
-			changed = changed || old == nil || old.group.remainder != group.remainder || !slices.Equal(old.group.traffic.Rules, traffic.Rules)
+			changed = changed || old == nil || old.group.overflowCounts != group.overflowCounts || !slices.Equal(old.group.traffic.Rules, traffic.Rules)
 			now[id] = figures
 		}
 	}
@@ -135,7 +135,7 @@ func (d *Dealer) SetTraffic(declared map[wamp.ID]*registry.Traffic) (changed boo
 }
 
 func newTrafficGroup(traffic *registry.Traffic, procedures int) *trafficGroup {
-	group := &trafficGroup{traffic: traffic, entries: []string{""}, remainder: &countsByEntry{}}
+	group := &trafficGroup{traffic: traffic, entries: []string{""}, overflowCounts: &countsByTrafficEntry{}}
 	for _, rule := range traffic.Rules {
 		group.entries = append(group.entries, rule.Instances)
 	}
@@ -145,7 +145,7 @@ func newTrafficGroup(traffic *registry.Traffic, procedures int) *trafficGroup {
 	return group
 }
 
-func (d *Dealer) trafficOf(id wamp.ID) *trafficFigures {
+func (d *Dealer) trafficOf(id wamp.ID) *trafficStats {
 	all := d.traffic.Load()
 	if all != nil {
 		return (*all)[id]
@@ -160,7 +160,7 @@ func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	return func(yield func(string, *ServedCounts) bool) {
 		figures := d.trafficOf(id)
 		if figures != nil {
-			figures.own.each(figures.group.entries, yield)
+			figures.procedureCounts.each(figures.group.entries, yield)
 		}
 	}
 }
@@ -169,7 +169,7 @@ func (d *Dealer) TrafficCounts(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 // service, so it saves time by skipping the entries that have never had a callee.
 func (d *Dealer) HasTrafficCalls(id wamp.ID) bool {
 	figures := d.trafficOf(id)
-	return figures != nil && figures.own.hasCalls()
+	return figures != nil && figures.procedureCounts.hasCalls()
 }
 
 // TrafficRemainder is like TrafficCounts, but yields the overflow counters of the procedure's service. They count the calls
@@ -178,14 +178,14 @@ func (d *Dealer) TrafficRemainder(id wamp.ID) iter.Seq2[string, *ServedCounts] {
 	return func(yield func(string, *ServedCounts) bool) {
 		figures := d.trafficOf(id)
 		if figures != nil {
-			figures.group.remainder.each(figures.group.entries, yield)
+			figures.group.overflowCounts.each(figures.group.entries, yield)
 		}
 	}
 }
 
-// entryCounts returns the counters of procedure id for the spec.traffic entry that matches this session, or nil without
+// trafficEntryCounts returns the counters of procedure id for the spec.traffic entry that matches this session, or nil without
 // spec.traffic.
-func (cl *calleeSide) entryCounts(id wamp.ID) *ServedCounts {
+func (cl *calleeSide) trafficEntryCounts(id wamp.ID) *ServedCounts {
 	figures := cl.dealer.trafficOf(id)
 	if figures == nil {
 		return nil
@@ -197,18 +197,18 @@ func (cl *calleeSide) entryCounts(id wamp.ID) *ServedCounts {
 	if rule >= 0 {
 		entry = group.traffic.Rules[rule].Instances
 	}
-	own := figures.own.get(entry, func() bool { return group.quota.Add(-1) >= 0 })
+	own := figures.procedureCounts.get(entry, func() bool { return group.quota.Add(-1) >= 0 })
 	if own != nil {
 		return own
 	}
-	return group.remainder.get(entry, func() bool { return true })
+	return group.overflowCounts.get(entry, func() bool { return true })
 }
 
-// countForEntry adds an ended call to the statistics of its spec.traffic entry, unless the call was counted when it timed
+// countForTrafficEntry adds an ended call to the statistics of its spec.traffic entry, unless the call was counted when it timed
 // out. Called with mu held.
-func (i *invocation) countForEntry(took time.Duration, failed bool) {
+func (i *invocation) countForTrafficEntry(took time.Duration, failed bool) {
 	entry := i.registration.trafficCounts
-	if entry == nil || i.overdue || i.addressed {
+	if entry == nil || i.timedOut || i.calleeChosenByCaller {
 		return
 	}
 	entry.Times.Observe(took)
@@ -219,11 +219,11 @@ func (i *invocation) countForEntry(took time.Duration, failed bool) {
 	}
 }
 
-// countTimeoutForEntry adds a timeout to the statistics of the call's spec.traffic entry. That cannot wait for the answer,
+// countTimeoutForTrafficEntry adds a timeout to the statistics of the call's spec.traffic entry. That cannot wait for the answer,
 // because a frozen callee never answers. Called with mu held.
-func (i *invocation) countTimeoutForEntry() {
+func (i *invocation) countTimeoutForTrafficEntry() {
 	entry := i.registration.trafficCounts
-	if entry != nil && !i.addressed {
+	if entry != nil && !i.calleeChosenByCaller {
 		entry.Times.Observe(i.age())
 		entry.TimedOut.Add(1)
 	}

@@ -22,13 +22,13 @@ const minUnansweredAge = 3 * time.Second
 type unansweredCalls struct {
 	// ejectionsAtDelivery is how often outlier detection had ejected and readmitted the callee when the calls were
 	// delivered.
-	period uint32
+	ejectionsAtDelivery uint32
 	// pending is the number of unanswered calls that are not yet recorded as failures.
 	pending int
 	// total is the time during which at least one unanswered call was open, and lastEndedAt is when the last of these calls
 	// ended.
-	total time.Duration
-	until backlog.Moment
+	total       time.Duration
+	lastEndedAt backlog.Moment
 }
 
 func (r *registration) noteAnswer() {
@@ -51,7 +51,7 @@ func (cl *calleeSide) countUnanswered(inv *invocation, timeout time.Duration, fa
 		failures = 1
 	}
 	r := inv.registration
-	if inv.age() < minUnansweredAge || inv.streamed || inv.killed || inv.period != r.health.Period() {
+	if inv.age() < minUnansweredAge || inv.streamed || inv.killed || inv.ejectionsAtDelivery != r.health.Period() {
 		return failures
 	}
 	now := backlog.Now()
@@ -60,12 +60,12 @@ func (cl *calleeSide) countUnanswered(inv *invocation, timeout time.Duration, fa
 	if silent < minUnansweredAge || cl.parent.awaitsNestedCall(inv, now) {
 		return failures
 	}
-	if r.unanswered == nil || r.unanswered.period != inv.period || r.unanswered.until < answeredAt {
-		r.unanswered = &unansweredCalls{period: inv.period}
+	if r.unanswered == nil || r.unanswered.ejectionsAtDelivery != inv.ejectionsAtDelivery || r.unanswered.lastEndedAt < answeredAt {
+		r.unanswered = &unansweredCalls{ejectionsAtDelivery: inv.ejectionsAtDelivery}
 	}
 	u := r.unanswered
-	u.total += min(silent, time.Duration(now-u.until))
-	u.until = now
+	u.total += min(silent, time.Duration(now-u.lastEndedAt))
+	u.lastEndedAt = now
 	if !failed {
 		u.pending++
 	}

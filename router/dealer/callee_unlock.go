@@ -8,8 +8,8 @@ import (
 // afterUnlock is the work that has to wait until mu is released. It must be empty while mu is free. So a function that may
 // have called noteLoadChange, dispatch or endInvocation releases mu with calleeSide.unlock, which does the work.
 type afterUnlock struct {
-	ended     []wamp.ID        // registrations whose change of load must be reported to the cluster
-	unwritten []failedDelivery // queued calls whose INVOCATION could not be written
+	loadChanged      []wamp.ID        // registrations whose change of load must be reported to the cluster
+	failedDeliveries []failedDelivery // queued calls whose INVOCATION could not be written
 }
 
 // take returns the pending work and clears it. a may be nil.
@@ -23,36 +23,36 @@ func (a *afterUnlock) take() (work afterUnlock) {
 
 // ensureAfterUnlock returns the list of work to do once mu is released, and creates it if necessary. Called with mu held.
 func (cl *calleeSide) ensureAfterUnlock() *afterUnlock {
-	if cl.after == nil {
-		cl.after = &afterUnlock{}
+	if cl.afterUnlock == nil {
+		cl.afterUnlock = &afterUnlock{}
 	}
-	return cl.after
+	return cl.afterUnlock
 }
 
 // noteLoadChange records that reg may be able to accept more calls. If the cluster has asked for such changes, it is
 // notified when calleeSide.unlock releases mu. Called with mu held.
 func (cl *calleeSide) noteLoadChange(reg *registration) {
-	if reg.reportsLoad || reg.roomAwaited || reg.instance != nil {
-		reg.roomAwaited = false
+	if reg.reportsLoad || reg.notifyOnFreeCapacity || reg.instance != nil {
+		reg.notifyOnFreeCapacity = false
 		after := cl.ensureAfterUnlock()
-		after.ended = append(after.ended, reg.id)
+		after.loadChanged = append(after.loadChanged, reg.id)
 	}
 }
 
 // unlock releases mu. It then reports changes of load to the cluster, and answers the queued calls that could not be
 // written. via is the connection on which the current message arrived, or nil.
 func (cl *calleeSide) unlock(via *backlog.Via) {
-	after := cl.after.take()
+	after := cl.afterUnlock.take()
 	cl.mu.Unlock()
 	cl.finishDeferred(via, after)
 }
 
 // finishDeferred does the work that has waited until mu was released.
 func (cl *calleeSide) finishDeferred(via *backlog.Via, after afterUnlock) {
-	for _, id := range after.ended {
+	for _, id := range after.loadChanged {
 		cl.dealer.realm.Ended(via, id, cl.session.ID)
 	}
-	cl.refuseDeliveries(after.unwritten)
+	cl.refuseDeliveries(after.failedDeliveries)
 }
 
 // failedDelivery is a queued call that could not be written.

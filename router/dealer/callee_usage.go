@@ -16,14 +16,14 @@ type routerUsage struct {
 	byRouter map[string]*contract.Usage
 	// byInvocation maps the id of each open invocation to the entry of byRouter that counts it.
 	byInvocation map[wamp.ID]*contract.Usage
-	// last is the duration of the invocation that ended most recently, from any router.
-	last time.Duration
+	// lastDuration is the duration of the invocation that ended most recently, from any router.
+	lastDuration time.Duration
 }
 
 // beginUsage counts a new invocation for its caller's router, if callers get fair shares of the callee's time
 // (queue.fairness with `queue.share: Time`).
 func (r *registration) beginUsage(id wamp.ID, caller cluster.Caller) {
-	if !r.pool.SharesTime() || r.pool.Queue.Fairness.By == "" {
+	if !r.overloadSettings.SharesTime() || r.overloadSettings.Queue.Fairness.By == "" {
 		return
 	}
 	if r.usage == nil {
@@ -47,9 +47,9 @@ func (u *routerUsage) end(id wamp.ID, inv *invocation) {
 	if u == nil || u.byInvocation[id] == nil {
 		return
 	}
-	u.last = inv.age()
+	u.lastDuration = inv.age()
 	u.byInvocation[id].Open--
-	u.byInvocation[id].Last = u.last
+	u.byInvocation[id].Last = u.lastDuration
 	delete(u.byInvocation, id)
 }
 
@@ -62,11 +62,11 @@ func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage contract
 	if reg == nil || reg.usage == nil {
 		return usage
 	}
-	reg.roomAwaited = true
+	reg.notifyOnFreeCapacity = true
 	if found := reg.usage.byRouter[router]; found != nil {
 		usage = *found
 	}
-	usage.Last = cmp.Or(usage.Last, reg.usage.last)
+	usage.Last = cmp.Or(usage.Last, reg.usage.lastDuration)
 	return usage
 }
 
@@ -76,12 +76,12 @@ func (cl *calleeSide) Usage(registration wamp.ID, router string) (usage contract
 // held.
 func (cl *calleeSide) postponeLoadReport(inv *invocation) bool {
 	reg := inv.registration
-	if reg == nil || reg.usage == nil || cl.after == nil {
+	if reg == nil || reg.usage == nil || cl.afterUnlock == nil {
 		return false
 	}
-	at := slices.Index(cl.after.ended, reg.id)
+	at := slices.Index(cl.afterUnlock.loadChanged, reg.id)
 	if at >= 0 {
-		cl.after.ended = slices.Delete(cl.after.ended, at, at+1)
+		cl.afterUnlock.loadChanged = slices.Delete(cl.afterUnlock.loadChanged, at, at+1)
 	}
 	return at >= 0
 }

@@ -11,9 +11,9 @@ import (
 
 // This file handles calls whose caller chooses the callee by its session id. See package addressed.
 
-// setAddressee stores in c the session id of the callee that the CALL's options name. If the option is invalid or not
+// setTargetCallee stores in c the session id of the callee that the CALL's options name. If the option is invalid or not
 // permitted, it refuses the call and returns false.
-func (cl *callerSide) setAddressee(c *call, m *wamp.Message) bool {
+func (cl *callerSide) setTargetCallee(c *call, m *wamp.Message) bool {
 	session, _ := m.Dict.Uint(addressed.Option)
 	// Refuse null too: ignoring the option would send the call to an unintended callee.
 	if session == 0 || wamp.ID(session) > wamp.MaxID {
@@ -28,7 +28,7 @@ func (cl *callerSide) setAddressee(c *call, m *wamp.Message) bool {
 	if c.extras == nil {
 		c.extras = &callExtras{}
 	}
-	c.extras.addressee = wamp.ID(session)
+	c.extras.targetCallee = wamp.ID(session)
 	// With this flag, the call is not resent to another callee if the chosen callee stops responding.
 	cl.call.Flags |= cluster.LastAttempt
 	return true
@@ -43,17 +43,17 @@ func (c *call) Addressee() wamp.ID {
 	if c.extras == nil {
 		return 0
 	}
-	return c.extras.addressee
+	return c.extras.targetCallee
 }
 
 // AddresseeWithdrawn records that the callee that the caller chose is drained, is leaving or has left. It implements
 // contract.Caller.
-func (c *call) AddresseeWithdrawn() { c.extras.addresseeWithdrawn.Store(true) }
+func (c *call) AddresseeWithdrawn() { c.extras.targetCalleeWithdrawn.Store(true) }
 
 // answerCalleeLookup answers the meta call with which a client lists a procedure's callees in order to call a specific one.
 // A failed lookup is treated like a refused call: the error is marked as not executed, and a router without a majority sends
 // the client to another router.
-func (c *call) answerFind(result wamp.Payload, err error) {
+func (c *call) answerCalleeLookup(result wamp.Payload, err error) {
 	refusal, refused := errors.AsType[*cluster.Error](err)
 	if !refused {
 		c.answerMeta(result, err)

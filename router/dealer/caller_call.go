@@ -15,12 +15,12 @@ import (
 // call is the state of one CALL of a client. It implements cluster.Caller, and sends the answers to the client.
 type call struct {
 	callTracker
-	client  *callerSide
-	request wamp.ID
-	rules   *auth.Realm // the realm's permissions when the call began
-	grant   *callGrant  // nil unless an authorizer allowed the call
-	extras  *callExtras
-	figures *Figures // call statistics; nil if the procedure is not declared
+	client        *callerSide
+	request       wamp.ID
+	rules         *auth.Realm        // the realm's permissions when the call began
+	authorization *callAuthorization // nil unless an authorizer allowed the call
+	extras        *callExtras
+	stats         *Figures // call statistics; nil if the procedure is not declared
 	// since is when the call began. It is 0 for a call of a meta procedure, which is not measured.
 	since backlog.Moment
 	// uri is the called URI, truncated for the call log. If it is empty, the call is not logged. It is empty for meta

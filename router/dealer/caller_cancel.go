@@ -42,11 +42,11 @@ func (cl *callerSide) Cancel(m *wamp.Message) {
 // that got the cancellation did not accept the call and will not answer.
 func (c *call) Sent(number uint64) {
 	if c.extras != nil {
-		c.extras.sent.Store(int64(backlog.Now()))
+		c.extras.sentAt.Store(int64(backlog.Now()))
 	}
 	c.callTracker.Sent(number)
 	if c.killed.Load() {
-		c.Answer(failure(wamp.ErrCanceled, refusals.CanceledInWait))
+		c.Answer(failure(wamp.ErrCanceled, refusals.CanceledWhileWaitingText))
 	}
 }
 

@@ -26,7 +26,7 @@ func (c *call) deferAnswer(m *wamp.Message, a *cluster.Answer) {
 	done := func(err error) *wamp.Message {
 		c.countFinal(nil, outcome, uri, served, err)
 		c.client.callEnded()
-		return c.replacement(err)
+		return c.replacementError(err)
 	}
 	c.client.callsOpen.Add(1)
 	if err := c.client.session.Defer(a.Via, contract.Deferred{Message: *m, Done: done}); err != nil {
@@ -42,12 +42,12 @@ func (c *call) deferProgress(via *backlog.Via, m *wamp.Message) error {
 			defer c.extras.mu.Unlock()
 			c.abort(refusalURI(err), func() {})
 		}
-		return c.replacement(err)
+		return c.replacementError(err)
 	}})
 }
 
-// replacement returns the ERROR to send if err means that the client cannot accept an answer. Otherwise it returns nil.
-func (c *call) replacement(err error) *wamp.Message {
+// replacementError returns the ERROR to send if err means that the client cannot accept an answer. Otherwise it returns nil.
+func (c *call) replacementError(err error) *wamp.Message {
 	text := c.refusalText(err)
 	if text == "" {
 		return nil

@@ -8,30 +8,30 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// identity caches the INVOCATION.Details that are the same for all calls of a session: its trust
+// callerDetailsCache caches the INVOCATION.Details that are the same for all calls of a session: its trust
 // level, and the caller's identity where it is always disclosed.
-type identity struct {
-	rules     *auth.Realm
-	trust     uint64
-	trusted   bool
-	plain     wamp.Dict
-	disclosed wamp.Dict // the details with the caller's identity; empty until first needed
+type callerDetailsCache struct {
+	rules         *auth.Realm
+	trustLevel    uint64
+	hasTrustLevel bool
+	undisclosed   wamp.Dict
+	disclosed     wamp.Dict // the details with the caller's identity; empty until first needed
 }
 
 // setDefaultDetails sets the INVOCATION.Details of a call without options.
 func (cl *callerSide) setDefaultDetails(may auth.Action) {
 	rules := cl.session.Access.Load()
 	if rules != cl.identity.rules {
-		cl.identity = identity{rules: rules}
-		cl.identity.trust, cl.identity.trusted = cl.session.TrustLevel()
-		if cl.identity.trusted {
+		cl.identity = callerDetailsCache{rules: rules}
+		cl.identity.trustLevel, cl.identity.hasTrustLevel = cl.session.TrustLevel()
+		if cl.identity.hasTrustLevel {
 			w := wamp.StartDict(cl.session.Format(), nil)
-			w.Uint("trustlevel", cl.identity.trust)
-			cl.identity.plain = w.Dict()
+			w.Uint("trustlevel", cl.identity.trustLevel)
+			cl.identity.undisclosed = w.Dict()
 		}
 	}
 	if may&auth.NameCaller == 0 {
-		cl.call.Details = cl.identity.plain
+		cl.call.Details = cl.identity.undisclosed
 		return
 	}
 	if len(cl.identity.disclosed.Raw) == 0 {
@@ -48,8 +48,8 @@ func (cl *callerSide) writeIdentity(w *wamp.DictWriter, disclose bool) {
 	if disclose {
 		writeCaller(w, cl.session)
 	}
-	if cl.identity.trusted {
-		w.Uint("trustlevel", cl.identity.trust)
+	if cl.identity.hasTrustLevel {
+		w.Uint("trustlevel", cl.identity.trustLevel)
 	}
 }
 
@@ -71,7 +71,7 @@ func (cl *callerSide) callDetails(options wamp.Dict, disclose, passthru bool) wa
 // prepareForRegistration adapts a call to the flags of the registration that will get it; the cluster calls it as
 // cluster.Call.Describe. As needed, it copies an idempotent call, extends the timeout for a callee that enforces it, and
 // adds the caller's identity. It returns INVOCATION.Details, and a Waiter if there is no memory for the copy.
-func describe(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, cluster.Waiter) {
+func prepareForRegistration(c *cluster.Call, flags cluster.RegistrationFlags) (wamp.Dict, cluster.Waiter) {
 	if flags&cluster.Idempotent != 0 {
 		room := copyForResend(c)
 		if room != nil {

@@ -8,21 +8,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// figuresOf returns the statistics of the declared procedure that serves uri, or nil. Most clients call the same procedure
+// statsOf returns the statistics of the declared procedure that serves uri, or nil. Most clients call the same procedure
 // repeatedly, so the last result is cached.
-func (cl *callerSide) figuresOf(uri string) *Figures {
-	all := cl.dealer.figures.Load()
+func (cl *callerSide) statsOf(uri string) *Figures {
+	all := cl.dealer.stats.Load()
 	switch {
 	case all == nil:
 		return nil
-	case cl.cachedFrom == all && cl.cachedFigures.URI == uri:
-		return cl.cachedFigures
+	case cl.cachedStatsIndex == all && cl.cachedStats.URI == uri:
+		return cl.cachedStats
 	}
 	best := all.exact[uri]
 	switch {
 	case best != nil && !all.matchedByPattern[best]:
-		cl.cachedFrom = all
-		cl.cachedFigures = best
+		cl.cachedStatsIndex = all
+		cl.cachedStats = best
 		return best
 	case best == nil && all.patterns != nil:
 		best, _ = all.patterns.Best(uri)
@@ -88,11 +88,11 @@ func (c *call) measureError(via *backlog.Via, outcome Outcome, errorURI string, 
 		return
 	}
 	took := time.Duration(via.Now() - c.since)
-	if c.figures != nil {
-		c.figures.count(via, outcome, took, served)
+	if c.stats != nil {
+		c.stats.count(via, outcome, took, served)
 	}
 	endedByPolicy := outcome == Canceled && errorURI != "" && !c.killed.Load()
-	if !endedByPolicy && (outcome != OK || took > c.figures.slowAfter()) {
+	if !endedByPolicy && (outcome != OK || took > c.stats.slowAfter()) {
 		c.record(outcome, errorURI, took, served)
 	}
 }

@@ -13,47 +13,47 @@ import (
 // A call can wait for a long time. If an authorizer allowed the call and then invalidates its cached answers, the router
 // asks the authorizer again, as it does for subscriptions. The new answer applies when the call leaves its queue.
 
-// callGrant is an authorizer's answer for an open call.
-type callGrant struct {
+// callAuthorization is an authorizer's answer for an open call.
+type callAuthorization struct {
 	call    *call
 	request access.Request
 	answer  atomic.Pointer[access.Answer]
 }
 
-// callGrants holds the authorizer's answers for the calls of one session. Entries of ended calls are removed whenever the
+// callAuthorizations holds the authorizer's answers for the calls of one session. Entries of ended calls are removed whenever the
 // list has doubled in length.
-type callGrants struct {
+type callAuthorizations struct {
 	mu      sync.Mutex
-	all     []*callGrant
+	all     []*callAuthorization
 	pruneAt int
 }
 
-// keepGrant stores the authorizer's answer that allowed c, so that the call can be authorized again. It does nothing if
+// storeAuthorization stores the authorizer's answer that allowed c, so that the call can be authorized again. It does nothing if
 // answer is nil.
-func (cl *callerSide) keepGrant(c *call, uri string, answer *access.Answer) {
+func (cl *callerSide) storeAuthorization(c *call, uri string, answer *access.Answer) {
 	const fewGrants = 16
 	if answer == nil {
 		return
 	}
-	c.grant = &callGrant{call: c, request: access.Request{Action: auth.Call, URI: strings.Clone(uri)}}
-	c.grant.answer.Store(answer)
-	if cl.grants.Load() == nil {
-		cl.grants.Store(&callGrants{})
+	c.authorization = &callAuthorization{call: c, request: access.Request{Action: auth.Call, URI: strings.Clone(uri)}}
+	c.authorization.answer.Store(answer)
+	if cl.authorizations.Load() == nil {
+		cl.authorizations.Store(&callAuthorizations{})
 	}
-	g := cl.grants.Load()
+	g := cl.authorizations.Load()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.all) >= g.pruneAt {
-		g.all = slices.DeleteFunc(g.all, func(grant *callGrant) bool { return !grant.call.Open() })
+		g.all = slices.DeleteFunc(g.all, func(grant *callAuthorization) bool { return !grant.call.Open() })
 		g.pruneAt = max(fewGrants, 2*len(g.all))
 	}
-	g.all = append(g.all, c.grant)
+	g.all = append(g.all, c.authorization)
 }
 
 // CallGrants returns the session's open calls that an authorizer has allowed. It leaves out calls that are running at a
 // callee on this router and cannot go to another callee. It may be called from any goroutine.
 func (cl *callerSide) CallGrants() []access.Grant {
-	g := cl.grants.Load()
+	g := cl.authorizations.Load()
 	if g == nil {
 		return nil
 	}
@@ -87,7 +87,7 @@ func (c *call) isAtLastCallee() bool {
 // longer allowed ends at its next CALL message or progressive result.
 func (cl *callerSide) StreamGrants() (grants []access.Grant, recheck func()) {
 	var streams []*callExtras
-	if g := cl.grants.Load(); g != nil {
+	if g := cl.authorizations.Load(); g != nil {
 		for _, grant := range g.all { // only this goroutine changes the list
 			if c := grant.call; c.Open() && c.extras != nil && c.extras.stream.uri != "" {
 				grants = append(grants, access.Grant{Request: grant.request, Answer: &grant.answer})
@@ -106,5 +106,5 @@ func (cl *callerSide) StreamGrants() (grants []access.Grant, recheck func()) {
 
 // revoked reports whether the authorizer that allowed the call has refused it since.
 func (c *call) revoked() bool {
-	return c.grant != nil && access.Decide(c.client.session.Role(), c.grant.request, c.grant.answer.Load()).Refuses(auth.Call)
+	return c.authorization != nil && access.Decide(c.client.session.Role(), c.authorization.request, c.authorization.answer.Load()).Refuses(auth.Call)
 }

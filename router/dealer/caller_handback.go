@@ -18,7 +18,7 @@ import (
 
 // HandBackCall refuses a CALL as not executed, because its session is ending or moving to another router.
 func (cl *callerSide) HandBackCall(m *wamp.Message, text string) {
-	cl.unhandledCall(m, wamp.ErrUnavailable).finish(cl.handBackAnswer(m.URI, text))
+	cl.unhandledCall(m, wamp.ErrUnavailable).finish(cl.retryInNewSessionError(m.URI, text))
 }
 
 // HandBackWaitingCalls refuses the queued calls of a client that will repeat them in its new session, and returns their URIs
@@ -27,8 +27,8 @@ func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
 	now := time.Now()
 	moment := backlog.Now()
 	for _, c := range cl.withdrawCalls(cl.dealer.realm.Withdraw) {
-		a := cl.handBackAnswer(c.uri, text)
-		since := c.InheritedSince()
+		a := cl.retryInNewSessionError(c.uri, text)
+		since := c.InheritedStartTime()
 		if since.IsZero() {
 			since = now.Add(time.Duration(c.since - moment))
 		}
@@ -45,14 +45,14 @@ func (cl *callerSide) HandBackWaitingCalls(text string) (calls []ages.Call) {
 	return calls
 }
 
-// handBackAnswer returns the error for a call of uri that is not executed because its session is ending or moving to another
+// retryInNewSessionError returns the error for a call of uri that is not executed because its session is ending or moving to another
 // router.
-func (cl *callerSide) handBackAnswer(uri, text string) *cluster.Answer {
+func (cl *callerSide) retryInNewSessionError(uri, text string) *cluster.Answer {
 	a := notExecuted(wamp.ErrUnavailable, text)
 	if !cl.session.Has(session.CallerOrderedRepeats) {
 		return a
 	}
-	details := map[string]any{move.HandedBackKey: true}
+	details := map[string]any{move.MustRepeatKey: true}
 	if key, ok := cl.dealer.realm.ServingKey(uri); ok && key.Match != wamp.Exact {
 		details[move.PrefixKey] = commonPrefix(key.URI)
 	}
@@ -83,7 +83,7 @@ func (cl *callerSide) withdrawCalls(withdraw func(call uint64) bool) (withdrawn 
 	cl.mu.Unlock()
 	// Withdraw the newest call first, so that no call is delivered after an earlier call was withdrawn.
 	for _, c := range slices.Backward(open) {
-		if withdraw(c.sentNumber.Load()) && c.endSilently() {
+		if withdraw(c.clusterCallID.Load()) && c.endSilently() {
 			withdrawn = append(withdrawn, c)
 		}
 	}
@@ -91,9 +91,9 @@ func (cl *callerSide) withdrawCalls(withdraw func(call uint64) bool) (withdrawn 
 	return withdrawn
 }
 
-// inheritAge gives a repeated call the start time that it had at the client's previous router, if list has an entry for its
+// restoreStartTime gives a repeated call the start time that it had at the client's previous router, if list has an entry for its
 // URI.
-func (c *call) inheritAge(list *ages.List) {
+func (c *call) restoreStartTime(list *ages.List) {
 	since := list.Take(c.uri, time.Now())
 	if since.IsZero() {
 		return
@@ -101,13 +101,13 @@ func (c *call) inheritAge(list *ages.List) {
 	if c.extras == nil {
 		c.extras = &callExtras{}
 	}
-	c.extras.inheritedSince = &since
+	c.extras.originalStartTime = &since
 }
 
-// InheritedSince returns when a repeated call began at the client's previous router. It implements contract.Caller.
-func (c *call) InheritedSince() time.Time {
-	if c.extras == nil || c.extras.inheritedSince == nil {
+// InheritedStartTime returns when a repeated call began at the client's previous router. It implements contract.Caller.
+func (c *call) InheritedStartTime() time.Time {
+	if c.extras == nil || c.extras.originalStartTime == nil {
 		return time.Time{}
 	}
-	return *c.extras.inheritedSince
+	return *c.extras.originalStartTime
 }

@@ -80,7 +80,7 @@ func (d *Dealer) CallInternal(ctx context.Context, procedure string, args []any,
 	reserved := reservation{c.Memory(), copyOverhead + payload.Size()}
 	reserved.budget.Force(reserved.bytes)
 	defer reserved.release()
-	request := cluster.Call{URI: procedure, Caller: c, Payload: payload, Describe: describe, Must: true}
+	request := cluster.Call{URI: procedure, Caller: c, Payload: payload, Describe: prepareForRegistration, Must: true}
 	for waiter := d.realm.Call(&request); waiter != nil; waiter = d.realm.Call(&request) {
 		_ = waiter.WaitRoom(ctx)
 		if ctx.Err() != nil {

@@ -11,9 +11,9 @@ const (
 	// callEndWait is how long a CALL beyond Limits.CallsInFlight waits for another call to end.
 	// After a timeout the next calls do not wait, until the session is below the limit again.
 	callEndWait = time.Second
-	// refusalFactor is the ratio of a session's hard limits, at which calls are refused, to its configured limits, at which
+	// hardLimitFactor is the ratio of a session's hard limits, at which calls are refused, to its configured limits, at which
 	// calls wait.
-	refusalFactor = 4
+	hardLimitFactor = 4
 )
 
 // admitCall waits while the session has too many calls in flight. It returns false when the call is
@@ -28,7 +28,7 @@ func (cl *callerSide) admitCall() bool {
 	if !cl.skipCallWait && !cl.parent.hasInvocations() {
 		cl.skipCallWait = !cl.awaitCallEnd(limit)
 	}
-	return int64(cl.callsOpen.Load()) < limit*refusalFactor
+	return int64(cl.callsOpen.Load()) < limit*hardLimitFactor
 }
 
 // awaitCallEnd waits until fewer than limit calls are open. It returns false on a timeout.

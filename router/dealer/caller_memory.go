@@ -10,24 +10,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// shortage is the state of a session whose calls have hit a memory limit. Only the goroutine that reads the connection uses
+// memoryShortage is the state of a session whose calls have hit a memory limit. Only the goroutine that reads the connection uses
 // it.
-type shortage struct {
+type memoryShortage struct {
 	// refusedAt is when a call was last refused for lack of memory. For a short time after that (callEndWait), calls are
 	// refused without waiting for memory.
 	refusedAt backlog.Moment
 	// baseline is the lowest memory use of the session's calls since the router's budget for calls ran out. exhaustedAt is
-	// when a call last found that budget exhausted. See mayUseSpare.
+	// when a call last found that budget exhausted. See mayExceedCallBudget.
 	baseline    int64
 	exhaustedAt backlog.Moment
 }
 
 // ensureMemoryShortage returns the session's record of hitting memory limits, and creates it at the first use.
-func (cl *callerSide) ensureShortage() *shortage {
-	if cl.shortage == nil {
-		cl.shortage = &shortage{}
+func (cl *callerSide) ensureMemoryShortage() *memoryShortage {
+	if cl.memoryShortage == nil {
+		cl.memoryShortage = &memoryShortage{}
 	}
-	return cl.shortage
+	return cl.memoryShortage
 }
 
 // Memory returns the budget to which copies of the call are charged. It implements cluster.Caller.
@@ -78,12 +78,12 @@ func (cl *callerSide) admitMemory() bool {
 // memoryExhausted reports whether the calls of the session take so much memory that further ones
 // are refused.
 func (cl *callerSide) memoryExhausted() bool {
-	return cl.memory.Used() > refusalFactor*max(cl.memory.Limit(), largestMessage)
+	return cl.memory.Used() > hardLimitFactor*max(cl.memory.Limit(), largestMessage)
 }
 
 // waitMemory waits until there may be memory for a copy of cl.call. It returns false if it has refused the call. A session
 // with open invocations waits at most briefly: its connection must be read, since its answers may free the memory.
-func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room) bool {
+func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Shortfall) bool {
 	hasInvocations := cl.parent.hasInvocations()
 	if room.Of(cl.memory) && !cl.memoryExhausted() && (hasInvocations || cl.checksMemoryFirst && !cl.session.Continues()) {
 		// The session may exceed its own memory limit, but not the router's.
@@ -96,7 +96,7 @@ func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room
 			return true
 		}
 	}
-	if !room.Of(cl.memory) && !room.OfFlow() && cl.mayUseSpare(copyOverhead+cl.call.Payload.Size()) {
+	if !room.Of(cl.memory) && !room.OfFlow() && cl.mayExceedCallBudget(copyOverhead+cl.call.Payload.Size()) {
 		cl.call.Must = true
 		return true
 	}
@@ -111,7 +111,7 @@ func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room
 		}
 		return true
 	}
-	s := cl.ensureShortage()
+	s := cl.ensureMemoryShortage()
 	if !room.Of(cl.memory) && (s.refusedAt == 0 || time.Duration(backlog.Now()-s.refusedAt) > callEndWait) {
 		short, cancel := context.WithTimeout(ctx, calleeMemoryWait)
 		defer cancel()
@@ -125,24 +125,24 @@ func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Room
 	return false
 }
 
-// mayUseSpare reports whether a call of size bytes is accepted although the router's budget for calls is used up. Each
-// session may use spareBytes, or one call of any size, from the rest of the router's memory. So only sessions that keep
+// mayExceedCallBudget reports whether a call of size bytes is accepted although the router's budget for calls is used up. Each
+// session may use overBudgetAllowance, or one call of any size, from the rest of the router's memory. So only sessions that keep
 // calling are slowed down, and the connections of the others are still read.
-func (cl *callerSide) mayUseSpare(size int) bool {
-	s := cl.ensureShortage()
+func (cl *callerSide) mayExceedCallBudget(size int) bool {
+	s := cl.ensureMemoryShortage()
 	used := cl.memory.Used()
 	now := backlog.Now()
 	if s.exhaustedAt == 0 || time.Duration(now-s.exhaustedAt) > maxBlockTime || used < s.baseline {
 		s.baseline = used
 	}
 	s.exhaustedAt = now
-	return cl.checksMemoryFirst && (used == s.baseline || used+int64(size) <= s.baseline+spareBytes) && cl.memory.Spare(size)
+	return cl.checksMemoryFirst && (used == s.baseline || used+int64(size) <= s.baseline+overBudgetAllowance) && cl.memory.Spare(size)
 }
 
 const awaitAnswersAdvice = "wait for answers before calling again"
 
 // noMemoryText returns an error text that names the exhausted memory budget.
-func (cl *callerSide) noMemoryText(room *budget.Room) string {
+func (cl *callerSide) noMemoryText(room *budget.Shortfall) string {
 	if room.OfFlow() {
 		return "the waiting calls of this caller's flow (queue.fairness) have used up their share of the memory"
 	}
@@ -152,10 +152,10 @@ func (cl *callerSide) noMemoryText(room *budget.Room) string {
 	if !room.Of(cl.memory) {
 		return "the router's memory for clients (limits.memory) is used up"
 	}
-	return cl.memoryText()
+	return cl.sessionMemoryLimitText()
 }
 
-func (cl *callerSide) memoryText() string {
+func (cl *callerSide) sessionMemoryLimitText() string {
 	return fmt.Sprintf("waiting and repeatable calls of this session take %d bytes; limits.callMemory is %d",
 		cl.memory.Used(), cl.memory.Limit())
 }

@@ -27,7 +27,7 @@ func (cl *callerSide) callMeta(m *wamp.Message) {
 	}
 	c := &call{client: cl, request: m.Request}
 	if contract.IsLeaseProcedure(m.URI) {
-		c.uri = cl.called
+		c.uri = cl.lastCalledURI
 	}
 	if cl.startMeta(c, m) {
 		return
@@ -37,7 +37,7 @@ func (cl *callerSide) callMeta(m *wamp.Message) {
 		return
 	}
 	if m.URI == addressed.FindProcedure {
-		c.answerFind(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
+		c.answerCalleeLookup(cl.dealer.meta.Call(cl.session, m.URI, m.Dict, m.Payload))
 		return
 	}
 	slow, ok := cl.dealer.meta.(slowmeta.Procedures)
@@ -71,7 +71,7 @@ func (cl *callerSide) startMeta(c *call, m *wamp.Message) bool {
 	if !started {
 		cl.callsOpen.Add(-1)
 	} else if cancel != nil {
-		c.extras.setWake(func() { go cancel() })
+		c.extras.setOnEnd(func() { go cancel() })
 		cl.mu.Lock()
 		cl.calls.Put(c.request, c)
 		cl.mu.Unlock()

@@ -36,9 +36,9 @@ func (cl *callerSide) EachOpenCall(f func(OpenCall)) {
 		if !c.Open() || c.since == 0 {
 			continue
 		}
-		open := OpenCall{Request: request, URI: c.uri, Age: time.Duration(now - c.since), Number: c.sentNumber.Load()}
-		if c.figures != nil {
-			open.Declared = c.figures.URI
+		open := OpenCall{Request: request, URI: c.uri, Age: time.Duration(now - c.since), Number: c.clusterCallID.Load()}
+		if c.stats != nil {
+			open.Declared = c.stats.URI
 		}
 		f(open)
 	}
@@ -51,7 +51,7 @@ func (cl *callerSide) ReadsStream(age time.Duration) bool {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	for _, c := range cl.calls.All() {
-		if c.Open() && c.extras != nil && c.extras.streamed.Load() && c.since <= latest && !cl.readsEndingStream(c) {
+		if c.Open() && c.extras != nil && c.extras.streamed.Load() && c.since <= latest && !cl.isCancelableStream(c) {
 			return true
 		}
 	}

@@ -35,7 +35,7 @@ func (cl *callerSide) parseCallOptions(m *wamp.Message, may auth.Action) bool {
 			transparent = !value.IsNull()
 		case transactionHash:
 			custom = true
-		case addressed.Option: // setAddressee parses the value
+		case addressed.Option: // setTargetCallee parses the value
 			cl.call.Flags |= cluster.Addressed
 		case "rkey":
 			cl.call.Key = cluster.KeyHash(value)
@@ -61,7 +61,7 @@ func (cl *callerSide) parseCallOptions(m *wamp.Message, may auth.Action) bool {
 		disclose = false
 	}
 	if disclose && may&(auth.Disclose|auth.NameCaller) == 0 {
-		cl.refuseCall(m.Request, wamp.ErrOptionDisallowedDiscloseMe, notDisclosed(cl.session.Identity.Role.Name, "disclose_me", m.URI))
+		cl.refuseCall(m.Request, wamp.ErrOptionDisallowedDiscloseMe, disclosureDeniedText(cl.session.Identity.Role.Name, "disclose_me", m.URI))
 		return false
 	}
 	if passthru && !cl.session.Has(callerPPT) {
@@ -114,7 +114,7 @@ func (cl *callerSide) parseFlag(key string, value wamp.Value, flag cluster.CallF
 func (cl *callerSide) logIgnoredOption(option, procedure string) {
 	const message = "ignoring an unsupported option of CALL: the invocation policy chooses one callee"
 	l := &cl.dealer.log
-	if l.logger == nil || !l.ignored.First(message, option) {
+	if l.logger == nil || !l.ignoredOptions.First(message, option) {
 		return
 	}
 	l.logger.Warn(message, "realm", cl.dealer.name, "option", strings.Clone(option),

@@ -32,9 +32,9 @@ func lostInOutage() *cluster.Answer {
 	return a
 }
 
-// takeOutage reports whether the answer for a lost call is marked as caused by the outage of an HTTP service, and removes
+// takeOutageDetail reports whether the answer for a lost call is marked as caused by the outage of an HTTP service, and removes
 // that mark (outageDetail).
-func takeOutage(a *cluster.Answer) bool {
+func takeOutageDetail(a *cluster.Answer) bool {
 	_, found := a.Details.Get(outageDetail)
 	if found {
 		a.Details = wamp.Dict{}

@@ -6,16 +6,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 )
 
-// pieceBacklog queues the later messages of a progressive call while the call waits for a callee, or until the callee has
+// chunkBacklog queues the later messages of a progressive call while the call waits for a callee, or until the callee has
 // accepted the earlier messages. callExtras.mu guards it.
-type pieceBacklog struct {
-	pieces []piece
+type chunkBacklog struct {
+	chunks []callChunk
 	stop   context.CancelFunc
 }
 
-// sendPiece sends a later message of a progressive call, or adds it to the call's backlog. It returns a Waiter if there is
+// sendChunk sends a later message of a progressive call, or adds it to the call's backlog. It returns a Waiter if there is
 // no memory for the backlog entry.
-func (c *call) sendPiece(next *cluster.Call) cluster.Waiter {
+func (c *call) sendChunk(next *cluster.Call) cluster.Waiter {
 	x := c.extras
 	x.mu.Lock()
 	behind := x.backlog != nil
@@ -23,7 +23,7 @@ func (c *call) sendPiece(next *cluster.Call) cluster.Waiter {
 	if !behind && c.forward(next) == nil {
 		return nil
 	}
-	p := piece{next.Payload, next.Flags}
+	p := callChunk{next.Payload, next.Flags}
 	if next.Must {
 		c.Memory().Force(p.size())
 	} else {
@@ -37,16 +37,16 @@ func (c *call) sendPiece(next *cluster.Call) cluster.Waiter {
 	defer x.mu.Unlock()
 	if x.backlog == nil {
 		ctx, stop := context.WithCancel(c.client.session.Context())
-		x.backlog = &pieceBacklog{stop: stop}
+		x.backlog = &chunkBacklog{stop: stop}
 		go c.sendBacklog(ctx)
 	}
-	x.backlog.pieces = append(x.backlog.pieces, p)
+	x.backlog.chunks = append(x.backlog.chunks, p)
 	return nil
 }
 
 // sendBacklog sends the queued messages of a progressive call in order. Once the call has ended, it drops them.
 func (c *call) sendBacklog(ctx context.Context) {
-	for p, ok := c.extras.nextPiece(); ok; p, ok = c.extras.nextPiece() {
+	for p, ok := c.extras.nextChunk(); ok; p, ok = c.extras.nextChunk() {
 		next := cluster.Call{Caller: c, Payload: p.payload, Flags: p.flags, Must: true}
 		for ctx.Err() == nil && c.deliverable() {
 			room := c.forward(&next)
@@ -54,7 +54,7 @@ func (c *call) sendBacklog(ctx context.Context) {
 				break
 			}
 			if room.WaitRoom(ctx) != nil {
-				sleep(ctx, locationPoll) // a connection has closed, so the call ends soon; do not spin
+				sleep(ctx, unknownCalleePollInterval) // a connection has closed, so the call ends soon; do not spin
 			}
 		}
 		c.Memory().Give(p.size())
@@ -63,17 +63,17 @@ func (c *call) sendBacklog(ctx context.Context) {
 
 // nextChunk removes and returns the oldest queued message of a progressive call. If there is none, it deletes the queue and
 // returns false.
-func (m *callExtras) nextPiece() (p piece, ok bool) {
+func (m *callExtras) nextChunk() (p callChunk, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	b := m.backlog
-	if len(b.pieces) == 0 {
+	if len(b.chunks) == 0 {
 		b.stop()
 		m.backlog = nil
 		return p, false
 	}
-	p = b.pieces[0]
-	b.pieces[0] = piece{}
-	b.pieces = b.pieces[1:]
+	p = b.chunks[0]
+	b.chunks[0] = callChunk{}
+	b.chunks = b.chunks[1:]
 	return p, true
 }

@@ -54,8 +54,8 @@ func (c *call) abort(errorURI string, sendError func()) {
 	go c.interrupt(c.client.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
 }
 
-// inProgress is {progress: true} in each serialization.
-var inProgress = func() (dicts [wamp.CBOR + 1]wamp.Dict) {
+// progressTrueDetails is {progress: true} in each serialization.
+var progressTrueDetails = func() (dicts [wamp.CBOR + 1]wamp.Dict) {
 	for _, f := range wamp.Formats {
 		dicts[f] = wamp.MustDict(f, map[string]any{"progress": true})
 	}
@@ -65,7 +65,7 @@ var inProgress = func() (dicts [wamp.CBOR + 1]wamp.Dict) {
 // progressDetails returns the RESULT.Details of a progressive result.
 func progressDetails(s *session.Session, details wamp.Dict) wamp.Dict {
 	if !hasEntries(details) {
-		return inProgress[s.Format()]
+		return progressTrueDetails[s.Format()]
 	}
 	w := wamp.StartDict(formatToExtend(s, details), nil)
 	w.Bool("progress", true)
@@ -77,7 +77,7 @@ func progressDetails(s *session.Session, details wamp.Dict) wamp.Dict {
 
 // unknownCalleePollInterval is the interval at which a later message of a progressive call is retried while it is not known
 // which callee has got the first message.
-const locationPoll = 5 * time.Millisecond
+const unknownCalleePollInterval = 5 * time.Millisecond
 
 // continueCall handles a later CALL of a progressive call (WAMP advanced profile, "Progressive Call Invocations"). The
 // message goes to the callee that got the first CALL, or is dropped if the call has ended.
@@ -90,7 +90,7 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 	if c.killed.Load() {
 		return // the caller has canceled the call
 	}
-	if c.extras == nil || !c.extras.sentInPieces {
+	if c.extras == nil || !c.extras.sentInChunks {
 		// The message continues another call, which was refused because it reused the request id of c.
 		return
 	}
@@ -107,9 +107,9 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 	if on {
 		cl.call.Flags = cluster.Progress
 	}
-	waiter := c.sendPiece(&cl.call)
+	waiter := c.sendChunk(&cl.call)
 	if waiter != nil {
-		cl.wait(c, waiter, c.sendPiece)
+		cl.wait(c, waiter, c.sendChunk)
 		if !c.Open() { // the callee will never get the rest of the call
 			c.interrupt(cl.dealer.realm, &cluster.Interruption{Caller: c, Mode: cluster.KillNoWait, Reason: wamp.ErrCanceled})
 		}
@@ -120,7 +120,7 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 	cl := c.callee.Load()
 	if cl != nil {
-		found, err := cl.deliverPiece(&cluster.Delivery{Caller: c, Payload: piece.Payload, Flags: piece.Flags, Must: piece.Must})
+		found, err := cl.deliverChunk(&cluster.Delivery{Caller: c, Payload: piece.Payload, Flags: piece.Flags, Must: piece.Must})
 		noRoom, memory := errors.AsType[cluster.NoRoom](err)
 		switch {
 		case memory:
@@ -131,21 +131,21 @@ func (c *call) forward(piece *cluster.Call) cluster.Waiter {
 			return nil
 		}
 	}
-	number := c.sentNumber.Load()
+	number := c.clusterCallID.Load()
 	if number != 0 {
 		return c.client.dealer.realm.Continue(number, piece)
 	}
 	if c.Open() {
-		return locationWait{} // the call is in transit, so its callee is not known yet
+		return unknownCalleeWaiter{} // the call is in transit, so its callee is not known yet
 	}
 	return nil
 }
 
-// locationWait is a cluster.Waiter that sleeps briefly, for a call whose callee is not known yet.
-type locationWait struct{}
+// unknownCalleeWaiter is a cluster.Waiter that sleeps briefly, for a call whose callee is not known yet.
+type unknownCalleeWaiter struct{}
 
 // WaitRoom sleeps for one poll interval, or until ctx ends. It implements cluster.Waiter.
-func (locationWait) WaitRoom(ctx context.Context) error {
-	sleep(ctx, locationPoll)
+func (unknownCalleeWaiter) WaitRoom(ctx context.Context) error {
+	sleep(ctx, unknownCalleePollInterval)
 	return ctx.Err()
 }

@@ -16,9 +16,9 @@ import (
 
 // storeCalledURI copies the URI of the current CALL to cl.lastCalledURI, since uri points into the read buffer. Most clients
 // call the same procedure repeatedly, which needs no new copy.
-func (cl *callerSide) noteCalled(uri string) {
-	if cl.called != uri {
-		cl.called = strings.Clone(uri[:min(len(uri), calllog.MaxText)])
+func (cl *callerSide) storeCalledURI(uri string) {
+	if cl.lastCalledURI != uri {
+		cl.lastCalledURI = strings.Clone(uri[:min(len(uri), calllog.MaxText)])
 	}
 }
 
@@ -45,25 +45,25 @@ func (c *call) keepTraceID(details wamp.Dict) {
 func (c *call) record(outcome Outcome, errorURI string, took, served time.Duration) {
 	cause, listed := c.causeOf(outcome, errorURI, took)
 	if cause == calllog.GivenUp && (c.extras == nil || !c.extras.streamed.Load()) {
-		c.figures.countGivenUp()
+		c.stats.countCanceledByCaller()
 	}
 	if !listed || c.uri == "" {
 		return
 	}
-	ended := calllog.Call{Cause: cause, URI: c.uri, Error: errorURI, Number: c.sentNumber.Load(), Took: took, Ran: served}
+	ended := calllog.Call{Cause: cause, URI: c.uri, Error: errorURI, Number: c.clusterCallID.Load(), Took: took, Ran: served}
 	ended.Ref.Number = uint64(c.request)
 	ended.TimedOutWaiting = c.extras != nil && c.extras.timedOutWaiting.Load()
-	ended.AddresseeWithdrawn = c.extras != nil && c.extras.addresseeWithdrawn.Load()
+	ended.AddresseeWithdrawn = c.extras != nil && c.extras.targetCalleeWithdrawn.Load()
 	if c.extras != nil && c.extras.traceID != [16]byte{} {
 		ended.TraceID = hex.EncodeToString(c.extras.traceID[:])
 	}
-	c.client.addEnded(&ended, c.figures)
+	c.client.addToCallLog(&ended, c.stats)
 }
 
 // causeOf returns the cause under which the call appears in the call log, and false if it is not logged. A stream that has
 // begun is never logged as slow or as given up.
 func (c *call) causeOf(outcome Outcome, errorURI string, took time.Duration) (cause calllog.Cause, listed bool) {
-	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.sentInPieces)
+	streamed := c.extras != nil && (c.extras.streamed.Load() || c.extras.sentInChunks)
 	if (outcome == TimedOut || outcome == Canceled) && c.waitedForUnknownURI() {
 		return calllog.UnknownURI, true
 	}
@@ -104,7 +104,7 @@ func (c *call) endedByDrain() bool {
 // waitedForUnknownURI reports whether the call waited for a callee only because a service's pattern matches its URI,
 // although the service has no such procedure. The caller may give up before that wait ends.
 func (c *call) waitedForUnknownURI() bool {
-	return c.figures != nil && !c.expectsCallee() && c.client.dealer.realm.Serving(c.uri) == 0
+	return c.stats != nil && !c.expectsCallee() && c.client.dealer.realm.Serving(c.uri) == 0
 }
 
 // expectsCallee reports whether the called URI should have a callee, so that a missing callee is not the caller's mistake.
@@ -112,12 +112,12 @@ func (c *call) waitedForUnknownURI() bool {
 func (c *call) expectsCallee() bool {
 	d := c.client.dealer
 	switch {
-	case c.figures == nil:
+	case c.stats == nil:
 		return false
-	case c.figures.Match == wamp.Exact || d.endedCalls == nil:
+	case c.stats.Match == wamp.Exact || d.endedCalls == nil:
 		return true
 	}
-	return d.endedCalls.Past.ExpectsCallee(d.name, calllog.Pattern{Match: c.figures.Match, URI: c.figures.URI}, c.uri)
+	return d.endedCalls.Past.ExpectsCallee(d.name, calllog.Pattern{Match: c.stats.Match, URI: c.stats.URI}, c.uri)
 }
 
 // countAnswer increments total, except for calls of the lease procedures, which client libraries make automatically.
@@ -152,22 +152,22 @@ func (cl *callerSide) denyCall(m *wamp.Message) {
 	if log != nil && s.LastAnswer() == nil && log.Past.CouldCall(cl.dealer.name, ended.Role, ended.AuthID, ended.Attributes, m.URI) {
 		ended.Cause = calllog.PermissionRemoved
 	}
-	figures := cl.figuresOf(m.URI)
+	figures := cl.statsOf(m.URI)
 	if figures != nil {
 		figures.count(s.Via(), Refused, 0, 0)
 	}
-	cl.addEnded(&ended, figures)
+	cl.addToCallLog(&ended, figures)
 }
 
 // recordRefusal adds the current CALL to the call log as refused. The caller has made a mistake or reached a limit, so the
 // procedure's statistics do not count the call.
 func (cl *callerSide) recordRefusal(errorURI, text string) {
-	cl.addEnded(&calllog.Call{Cause: calllog.Refused, URI: cl.called, Error: errorURI, Detail: text}, nil)
+	cl.addToCallLog(&calllog.Call{Cause: calllog.Refused, URI: cl.lastCalledURI, Error: errorURI, Detail: text}, nil)
 }
 
 // addToCallLog fills in the realm, caller and declaration of an ended call, and adds it to the call log. It also counts the
 // call's cause in the procedure's statistics, which may be nil.
-func (cl *callerSide) addEnded(ended *calllog.Call, figures *Figures) {
+func (cl *callerSide) addToCallLog(ended *calllog.Call, figures *Figures) {
 	ended.Realm = cl.dealer.name
 	ended.Caller = cl.name()
 	ended.Ref.Session = uint64(cl.session.ID)

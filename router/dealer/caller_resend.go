@@ -14,19 +14,19 @@ import (
 
 // defaultMaxAttempts is how many callees may be lost while they run an idempotent call before its caller gets an error,
 // unless maxAttempts is declared. The call fails earlier if it seems to crash or disconnect its callees; see suspect.go.
-const maxLosses = 16
+const defaultMaxAttempts = 16
 
 // callCopy is a copy of a call to an idempotent procedure. It is sent to another callee when the
 // first callee is lost.
 type callCopy struct {
-	call   cluster.Call
-	bytes  arena // backs the payload and the details of call
-	memory reservation
-	losses int
+	call        cluster.Call
+	bytes       arena // backs the payload and the details of call
+	memory      reservation
+	calleesLost int
 	// settings are the procedure's declared settings at the time of the copy.
 	settings *callsettings.Settings
-	// suspicions counts the lost callees that this call may itself have crashed or disconnected.
-	suspicions int
+	// suspectedCrashes counts the lost callees that this call may itself have crashed or disconnected.
+	suspectedCrashes int
 	// outageSince is when the call was first lost in the outage of an HTTP service, or zero. See caller_outage.go.
 	outageSince time.Time
 }
@@ -89,7 +89,7 @@ func (c *callTracker) dropCopy() {
 		return
 	}
 	s.memory.release()
-	if s.losses == 0 && cap(s.bytes) <= maxRecycled {
+	if s.calleesLost == 0 && cap(s.bytes) <= maxRecycled {
 		uri := s.call.URI // keep the string: the next call probably has the same URI
 		s.call = cluster.Call{}
 		s.call.URI = uri
@@ -100,8 +100,8 @@ func (c *callTracker) dropCopy() {
 // resend sends a call that was lost with its callee to another callee. It returns false if the call has no copy, was
 // canceled or was lost too often. The caller must then get the answer a, whose text resend may have changed.
 func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
-	why := takeSuspicion(a)
-	outage := takeOutage(a)
+	why := takeDisconnectCause(a)
+	outage := takeOutageDetail(a)
 	s := c.copy.Swap(nil)
 	if s == nil {
 		return false
@@ -110,16 +110,16 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 		s.memory.release()
 		return false
 	}
-	s.losses++
-	if s.losses >= s.maxAttempts() {
+	s.calleesLost++
+	if s.calleesLost >= s.maxAttempts() {
 		s.memory.release()
-		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again (failover.maxAttempts)", s.losses))
+		a.Payload = textPayload(fmt.Sprintf("the call was lost with its callee %d times, and is not sent again (failover.maxAttempts)", s.calleesLost))
 		return false
 	}
-	delay, again := s.countSuspicion(why)
+	delay, again := s.countSuspectedCrash(why)
 	if !again {
 		s.memory.release()
-		a.Payload = textPayload(d.giveUp(s, why))
+		a.Payload = textPayload(d.reportPoisonCall(s, why))
 		return false
 	}
 	if outage && s.outageSince.IsZero() {
@@ -131,14 +131,14 @@ func (c *callTracker) resend(d *Dealer, a *cluster.Answer) bool {
 }
 
 // maxAttempts returns how many callees may be lost while they run the call before the call fails.
-func (s *callCopy) maxAttempts() int { return cmp.Or(s.settings.MaxAttempts, maxLosses) }
+func (s *callCopy) maxAttempts() int { return cmp.Or(s.settings.MaxAttempts, defaultMaxAttempts) }
 
 // sendCopy resends the call in s after delay, and keeps s for a further attempt.
 func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 	call := s.call
-	call.Lost = s.losses
+	call.Lost = s.calleesLost
 	call.Must = true
-	if s.losses+1 == s.maxAttempts() {
+	if s.calleesLost+1 == s.maxAttempts() {
 		call.Flags |= cluster.LastAttempt
 	}
 	c.storeCopy(s)
@@ -147,30 +147,30 @@ func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 
 // countSuspectedCrash records that the call may have ended its callee's session, unless the given cause is empty. It returns
 // the delay before the call is resent, or false if the call must not be resent.
-func (s *callCopy) countSuspicion(why suspicion) (delay time.Duration, again bool) {
+func (s *callCopy) countSuspectedCrash(why disconnectCause) (delay time.Duration, again bool) {
 	if why == "" {
 		return 0, true
 	}
-	s.suspicions++
-	tooOften := s.suspicions >= maxSuspicions || why == suspectSize && s.suspicions >= maxSizeSuspicions
+	s.suspectedCrashes++
+	tooOften := s.suspectedCrashes >= maxSuspectedCrashes || why == causeOversizedCall && s.suspectedCrashes >= maxOversizeDisconnects
 	switch {
 	case tooOften && s.settings.MaxAttempts == 0:
 		return 0, false
-	case s.suspicions == maxSuspicions-1:
+	case s.suspectedCrashes == maxSuspectedCrashes-1:
 		return lastAttemptDelay, true
 	}
 	return 0, true
 }
 
-// giveUp logs that a call is not resent because it seems to crash or disconnect its callees, and returns the error text for
+// reportPoisonCall logs that a call is not resent because it seems to crash or disconnect its callees, and returns the error text for
 // its caller.
-func (d *Dealer) giveUp(s *callCopy, why suspicion) string {
+func (d *Dealer) reportPoisonCall(s *callCopy, why disconnectCause) string {
 	size := s.call.Payload.Size()
 	cause := "it may crash them"
-	if why == suspectSize {
+	if why == causeOversizedCall {
 		cause = "it may be larger than their library accepts"
 	}
-	d.log.callGivenUp(d.name, s.call.URI, size, s.suspicions, cause)
+	d.log.logPoisonCall(d.name, s.call.URI, size, s.suspectedCrashes, cause)
 	return fmt.Sprintf("the call of %s with %d bytes is not sent again: the sessions of %d callees ended when they got it, and %s",
-		s.call.URI, size, s.suspicions, cause)
+		s.call.URI, size, s.suspectedCrashes, cause)
 }

@@ -75,10 +75,10 @@ func TestLostCallIsSentAgain(t *testing.T) {
 			l.lose()
 		}, 1, "ERROR"},
 		"too often": {cluster.Idempotent, nil, func(l *lossy) {
-			for range 2 * maxLosses {
+			for range 2 * defaultMaxAttempts {
 				l.lose()
 			}
-		}, maxLosses - 1, "ERROR"},
+		}, defaultMaxAttempts - 1, "ERROR"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -10,23 +10,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// readsEndingStream reports whether c is an open stream whose duringHandover is End. It returns false for a stream younger
-// than longcalls.QuickCall, which may be about to finish. Called with mu held.
-func (cl *callerSide) readsEndingStream(c *call) bool {
-	if !c.Open() || c.figures == nil || c.extras == nil || !c.extras.progress {
+// isCancelableStream reports whether c is an open stream whose duringHandover is End. It returns false for a stream younger
+// than longcalls.MaxQuickDuration, which may be about to finish. Called with mu held.
+func (cl *callerSide) isCancelableStream(c *call) bool {
+	if !c.Open() || c.stats == nil || c.extras == nil || !c.extras.progress {
 		return false
 	}
-	young := time.Duration(backlog.Now()-c.since) < longcalls.QuickCall
-	return !young && cl.dealer.realm.DuringHandover(c.extras.stream.uri, c.figures.Match, c.figures.URI) == callsettings.End
+	young := time.Duration(backlog.Now()-c.since) < longcalls.MaxQuickDuration
+	return !young && cl.dealer.realm.DuringHandover(c.extras.stream.uri, c.stats.Match, c.stats.URI) == callsettings.End
 }
 
-// endingStreams returns the session's own streams that the router may cancel: their duringHandover is End, and they have
-// been open for at least longcalls.QuickCall.
-func (cl *callerSide) endingStreams() (streams []*call) {
+// cancelableStreams returns the session's own streams that the router may cancel: their duringHandover is End, and they have
+// been open for at least longcalls.MaxQuickDuration.
+func (cl *callerSide) cancelableStreams() (streams []*call) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	for _, c := range cl.calls.Ascending() {
-		if cl.readsEndingStream(c) {
+		if cl.isCancelableStream(c) {
 			streams = append(streams, c)
 		}
 	}
@@ -34,13 +34,13 @@ func (cl *callerSide) endingStreams() (streams []*call) {
 }
 
 // EndingStreams counts the session's own streams that EndOwnStreams would cancel: their duringHandover is End, and they have
-// been open for at least longcalls.QuickCall.
-func (cl *callerSide) EndingStreams() int { return len(cl.endingStreams()) }
+// been open for at least longcalls.MaxQuickDuration.
+func (cl *callerSide) EndingStreams() int { return len(cl.cancelableStreams()) }
 
 // EndOwnStreams cancels the session's own calls that ask for progressive results and whose duringHandover is End. It may be
 // called from any goroutine.
 func (cl *callerSide) EndOwnStreams() {
-	for _, c := range cl.endingStreams() {
+	for _, c := range cl.cancelableStreams() {
 		answer := failure(wamp.ErrCanceled, callerLeavesReason)
 		answer.Payload.Kwargs = endedByPolicy
 		c.Answer(answer)

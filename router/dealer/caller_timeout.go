@@ -20,7 +20,7 @@ type callExtras struct {
 	// mu keeps the answers in order: no progressive result follows the final one.
 	mu                sync.Mutex
 	progress          bool // the caller accepts progressive results
-	sentInPieces      bool // the caller sends the call in several CALL messages
+	sentInChunks      bool // the caller sends the call in several CALL messages
 	stopped           bool
 	stream            streamPermission // for rechecking the permission of a progressive call
 	timeout           time.Duration    // maximum time until the first result, and between results
@@ -31,21 +31,21 @@ type callExtras struct {
 
 	timer   *time.Timer
 	started backlog.Moment // when the timeout began
-	// sent is when the call was last queued or sent to another router, as a backlog.Moment.
-	sent     atomic.Int64
+	// sentAt is when the call was last queued or sent to another router, as a backlog.Moment.
+	sentAt   atomic.Int64
 	streamed atomic.Bool   // a progressive result was sent
-	backlog  *pieceBacklog // queued messages of a progressive call, or nil
+	backlog  *chunkBacklog // queued messages of a progressive call, or nil
 	span     *tracing.Span // nil if the call is not traced
-	// wake is called when the call ends. It cancels a wait for memory, or a running meta procedure.
-	wake    context.CancelFunc
+	// onEnd is called when the call ends. It cancels a wait for memory, or a running meta procedure.
+	onEnd   context.CancelFunc
 	traceID [16]byte // zero if the call carries no trace context
-	// inheritedSince is when the call began at the client's previous router. It is nil unless the client repeats the call
+	// originalStartTime is when the call began at the client's previous router. It is nil unless the client repeats the call
 	// after a move. It never changes.
-	inheritedSince *time.Time
-	// addressee is the session that the call names as its callee, or 0. It never changes.
-	addressee wamp.ID
-	// addresseeWithdrawn is true if the call is refused because the callee that it names is drained, is leaving or has left.
-	addresseeWithdrawn atomic.Bool
+	originalStartTime *time.Time
+	// targetCallee is the session that the call names as its callee, or 0. It never changes.
+	targetCallee wamp.ID
+	// targetCalleeWithdrawn is true if the call is refused because the callee that it names is drained, is leaving or has left.
+	targetCalleeWithdrawn atomic.Bool
 	// timedOutWaiting is true if the call timed out while it was still queued.
 	timedOutWaiting atomic.Bool
 	// resent is set once the call was lost with a callee and is sent again.
@@ -105,7 +105,7 @@ func (c *call) expire() {
 	if !c.Open() {
 		return
 	}
-	withdrawn := c.client.dealer.realm.Withdraw(c.sentNumber.Load())
+	withdrawn := c.client.dealer.realm.Withdraw(c.clusterCallID.Load())
 	// This locks the callee's mutex, so it must run before the call's mutex is locked.
 	explanation := c.explainTimeout(withdrawn)
 	c.extras.mu.Lock()
@@ -131,7 +131,7 @@ func (c *call) expire() {
 // timeoutAnswer returns the error for a call that has timed out. unsent is true if the call has certainly reached no callee.
 func (cl *callerSide) timeoutAnswer(text string, unsent bool) *cluster.Answer {
 	if unsent && cl.session.MarksTimeouts() {
-		return &cluster.Answer{Error: wamp.ErrTimeout, Payload: refusals.TimedOut(text)}
+		return &cluster.Answer{Error: wamp.ErrTimeout, Payload: refusals.TimeoutPayload(text)}
 	}
 	return failure(wamp.ErrTimeout, text)
 }
@@ -146,11 +146,11 @@ func (m *callExtras) extendForCallee() {
 	}
 }
 
-// setWake sets a function to call when the call ends. If the call has already ended, it calls wake at once.
-func (m *callExtras) setWake(wake context.CancelFunc) {
+// setOnEnd sets a function to call when the call ends. If the call has already ended, it calls wake at once.
+func (m *callExtras) setOnEnd(wake context.CancelFunc) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.wake = wake
+	m.onEnd = wake
 	if m.stopped {
 		wake()
 	}
@@ -166,8 +166,8 @@ func (m *callExtras) stop() {
 	if m.backlog != nil {
 		m.backlog.stop()
 	}
-	if m.wake != nil {
-		m.wake()
+	if m.onEnd != nil {
+		m.onEnd()
 	}
 }
 
@@ -185,8 +185,8 @@ func (c *call) stateAtTimeout() (running bool, since time.Duration) {
 		}
 	}
 	// The call is at another router, possibly after its callee on this router was lost.
-	if c.client.dealer.realm.InFlight(c.sentNumber.Load()) {
-		return true, time.Duration(now - backlog.Moment(c.extras.sent.Load()))
+	if c.client.dealer.realm.InFlight(c.clusterCallID.Load()) {
+		return true, time.Duration(now - backlog.Moment(c.extras.sentAt.Load()))
 	}
 	return false, time.Duration(now - c.since)
 }
@@ -200,8 +200,8 @@ func (c *call) explainTimeout(withdrawn bool) string {
 		return fmt.Sprintf("the call ran at a callee for %v", since)
 	}
 	procedure := "(not declared)"
-	if c.figures != nil {
-		procedure = c.figures.URI
+	if c.stats != nil {
+		procedure = c.stats.URI
 	}
 	c.client.dealer.logTimeout("call timed out while it waited for a callee", procedure, "waited", since, "caller", uint64(c.client.session.ID))
 	if c.extras.resent.Load() {

@@ -19,7 +19,7 @@ type callTracker struct {
 	callee     atomic.Pointer[calleeSide]
 	invocation atomic.Uint64
 	// clusterCallID is the id that the cluster assigned when it last queued the call or sent it to another router, or 0.
-	sentNumber atomic.Uint64
+	clusterCallID atomic.Uint64
 	// copy is set while the call may be sent again after its callee is lost.
 	copy atomic.Pointer[callCopy]
 }
@@ -31,8 +31,8 @@ func (c *callTracker) Open() bool { return !c.ended.Load() }
 // cluster.Caller.
 func (c *callTracker) Sent(number uint64) {
 	for {
-		now := c.sentNumber.Load()
-		if number <= now || c.sentNumber.CompareAndSwap(now, number) {
+		now := c.clusterCallID.Load()
+		if number <= now || c.clusterCallID.CompareAndSwap(now, number) {
 			return // if calls of Sent race, the higher number wins
 		}
 	}
@@ -41,8 +41,8 @@ func (c *callTracker) Sent(number uint64) {
 // deliverable reports whether the call has neither ended nor been canceled.
 func (c *callTracker) deliverable() bool { return !c.ended.Load() && !c.killed.Load() }
 
-// leftCallee records that the call is no longer at the local callee cl.
-func (c *callTracker) leftCallee(cl *calleeSide) {
+// clearCallee records that the call is no longer at the local callee cl.
+func (c *callTracker) clearCallee(cl *calleeSide) {
 	c.invocation.Store(0)
 	c.callee.CompareAndSwap(cl, nil)
 }
@@ -54,7 +54,7 @@ func (c *callTracker) interrupt(realm Realm, i *cluster.Interruption) bool {
 	if cl != nil && cl.Interrupt(i) {
 		return true
 	}
-	number := c.sentNumber.Load()
+	number := c.clusterCallID.Load()
 	if number != 0 {
 		realm.Cancel(number, i)
 		return true

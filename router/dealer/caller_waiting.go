@@ -32,7 +32,7 @@ func (cl *callerSide) CallsWaitUntil(t time.Time) bool {
 	cl.mu.Lock()
 	for _, c := range cl.calls.Ascending() {
 		if c.Open() {
-			open = append(open, c.sentNumber.Load())
+			open = append(open, c.clusterCallID.Load())
 		}
 	}
 	cl.mu.Unlock()
@@ -45,30 +45,30 @@ func (cl *callerSide) CallsWaitUntil(t time.Time) bool {
 	})
 }
 
-// Serving reports whether the caller's session is handling an invocation, so that this may be a nested call. It implements
+// MayBeNested reports whether the caller's session is handling an invocation, so that this may be a nested call. It implements
 // contract.Caller.
-func (c *call) Serving() bool {
+func (c *call) MayBeNested() bool {
 	_, invocations := c.client.parent.OpenCalls()
 	return invocations > 0
 }
 
-// Flow returns the key by which a fair queue groups this call with others. The queue shares the callees' capacity among the
+// FairnessGroup returns the key by which a fair queue groups this call with others. The queue shares the callees' capacity among the
 // groups. It implements contract.Caller.
-func (c *call) Flow(by, attribute string) contract.Flow {
+func (c *call) FairnessGroup(by, attribute string) contract.FairnessGroup {
 	s := c.client.session
 	switch {
 	case v1alpha1.FlowSource(by) == v1alpha1.FlowByAuthID:
-		return contract.Flow{Value: s.Identity.ProvenAuthID()}
+		return contract.FairnessGroup{Value: s.Identity.ProvenAuthID()}
 	case v1alpha1.FlowSource(by) == v1alpha1.FlowByAttribute:
 		all := s.Identity.Attributes.Value()
 		value, _ := wamp.Dict(all).Str(attribute)
-		return contract.Flow{Value: value}
+		return contract.FairnessGroup{Value: value}
 	case s.Info().Protocol == transport.HTTP:
 		// The fair queue treats all HTTP callers as one caller. Each request has its own session, and would otherwise get a
 		// full share of its own.
-		return contract.Flow{}
+		return contract.FairnessGroup{}
 	}
-	return contract.Flow{Session: s.ID}
+	return contract.FairnessGroup{Session: s.ID}
 }
 
 // RefuseOverloaded sends the error for a call that has waited as long as spec.queue allows. It always returns true, so that
@@ -82,17 +82,17 @@ func (c *call) RefuseOverloaded(via *backlog.Via, payload wamp.Payload) bool {
 	if s.Crossbar() && s.Info().Protocol != transport.HTTP {
 		uri = refusals.CrossbarOverloaded
 	}
-	c.figures.countQueueRefusal()
+	c.stats.countQueueRefusal()
 	c.finishAs(uri, &cluster.Answer{Via: via, Error: wamp.ErrTimeout, Payload: payload})
 	c.client.callEnded()
 	return true
 }
 
-// Is reports whether the caller's session has this id.
-func (c *call) Is(session wamp.ID) bool { return session == c.client.session.ID }
+// IsFromSession reports whether the caller's session has this id.
+func (c *call) IsFromSession(session wamp.ID) bool { return session == c.client.session.ID }
 
-// Waited adds a span for the time in the queue to the call's trace.
-func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {
+// RecordWait adds a span for the time in the queue to the call's trace.
+func (c *call) RecordWait(uri string, details wamp.Dict, since time.Time) {
 	d := c.client.dealer
 	if d.tracer != nil {
 		_, parent := traceOf(details)
@@ -100,8 +100,8 @@ func (c *call) Waited(uri string, details wamp.Dict, since time.Time) {
 	}
 }
 
-// Copy returns the payload that is kept for resending an idempotent call, or false if there is none.
-func (c *call) Copy() (wamp.Payload, bool) {
+// RetainedPayload returns the payload that is kept for resending an idempotent call, or false if there is none.
+func (c *call) RetainedPayload() (wamp.Payload, bool) {
 	s := c.copy.Swap(nil)
 	if s == nil {
 		return wamp.Payload{}, false

@@ -48,7 +48,7 @@ func (d *Dealer) Join(s *session.Session) *Client {
 	cl.parent = cl
 	cl.callerSide.connection = &cl.connection
 	cl.calleeSide.connection = &cl.connection
-	cl.calls.Forget = hasEnded
+	cl.calls.IsObsolete = hasEnded
 	cl.role = new([]byte)
 	role := s.Identity.Role
 	if role != nil {
@@ -72,19 +72,19 @@ func (cl *Client) OpenCalls() (calls, invocations int) {
 // interrupts the session's own calls. The cluster has already removed the registrations.
 func (cl *Client) Leave() {
 	cl.mu.Lock()
-	suspect, why := cl.findSuspect()
+	suspect, why := cl.findPoisonCall()
 	lost, queued := cl.takeAllCalls()
 	for id := range cl.registrations {
 		cl.dealer.realm.ReleaseProcedureID(id)
 	}
-	cl.gone = true
+	cl.sessionEnded = true
 	cl.registrations = nil
-	cl.byGivenID = nil
+	cl.byClientVisibleID = nil
 	cl.uris.Close()
 	cl.mu.Unlock()
 	cl.answerLost(lost, suspect, why)
 	cl.returnCalls(queued)
-	cl.leaveCalls()
+	cl.endCallsOnLeave()
 	if cl.callsOpen.Load() > 0 {
 		// Wait for the answers that are still being converted, since they are counted only when they are sent.
 		cl.session.AwaitDeferred()

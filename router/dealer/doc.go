@@ -32,7 +32,7 @@
 //
 //   - A call that is canceled, times out or loses its caller is interrupted (callee_interrupt.go). The cluster sends the
 //     cancellation along the path that the call took.
-//   - caller_pieces.go and callee_pace.go handle progressive calls and results. Each CALL message of a progressive call is a
+//   - caller_chunks.go and callee_flowcontrol.go handle progressive calls and results. Each CALL message of a progressive call is a
 //     *chunk*.
 //   - A call that its callee answers with wamp.error.unavailable goes to another callee (callee_reroute.go).
 //   - The caller's dealer keeps a copy of an idempotent call, and sends it again if the call is lost (caller_resend.go). It

@@ -38,7 +38,7 @@ func TestCallsInFlight(t *testing.T) {
 			t.Errorf("held for %v, until a call ended", time.Since(began))
 		}
 		began = time.Now()
-		for range limit * (refusalFactor - 1) {
+		for range limit * (hardLimitFactor - 1) {
 			call()
 		}
 		if took := time.Since(began); took != callEndWait {

@@ -367,7 +367,7 @@ func TestSessionWithTooMuchKeptIsSlowedDown(t *testing.T) {
 			{8 << 10, 0, wamp.ErrNoSuchProcedure},
 			{9 << 10, callEndWait, wamp.ErrNoSuchProcedure},
 			{9 << 10, 0, wamp.ErrNoSuchProcedure},
-			{refusalFactor*largestMessage + 1, 0, wamp.ErrUnavailable},
+			{hardLimitFactor*largestMessage + 1, 0, wamp.ErrUnavailable},
 			{0, 0, wamp.ErrNoSuchProcedure},
 			{9 << 10, callEndWait, wamp.ErrNoSuchProcedure},
 		} {

@@ -28,7 +28,7 @@ func send(s *session.Session, via *backlog.Via, m wamp.Message) error {
 // That is the session's serialization, unless details is large. Large details keep their serialization, and are converted
 // when they are sent.
 func formatToExtend(s *session.Session, details wamp.Dict) wamp.Format {
-	if len(details.Raw) > backlog.LinkWork {
+	if len(details.Raw) > backlog.MaxLinkEncodeBytes {
 		return details.Format
 	}
 	return s.Format()
@@ -48,13 +48,13 @@ func notExecuted(uri, text string) *cluster.Answer {
 	return &cluster.Answer{Error: uri, Payload: refusals.Payload(uri, text)}
 }
 
-// piece holds a later CALL message of a progressive call while the message is queued.
-type piece struct {
+// callChunk holds a later CALL message of a progressive call while the message is queued.
+type callChunk struct {
 	payload wamp.Payload
 	flags   cluster.CallFlags
 }
 
-func (p piece) size() int { return copyOverhead + p.payload.Size() }
+func (p callChunk) size() int { return copyOverhead + p.payload.Size() }
 
 // endedByPolicyKey is the keyword argument that marks the error of a call that was ended because its duringHandover is End.
 // The caller's router, which may not be the callee's, does not count such a call as failed.

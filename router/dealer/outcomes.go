@@ -11,7 +11,7 @@ func (f *Figures) Ended() (byOutcome [outcomes]uint64, late uint64) {
 		for outcome := range s.outcomes {
 			byOutcome[outcome] += s.outcomes[outcome].Load()
 		}
-		late += s.late.Load()
+		late += s.overLatencyTarget.Load()
 	}
 	return byOutcome, late
 }

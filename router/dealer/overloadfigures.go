@@ -14,10 +14,10 @@ func (f *Figures) countQueueRefusal() {
 	}
 }
 
-// countGivenUp counts a call whose caller canceled it or disconnected before any result. f may be nil.
-func (f *Figures) countGivenUp() {
+// countCanceledByCaller counts a call whose caller canceled it or disconnected before any result. f may be nil.
+func (f *Figures) countCanceledByCaller() {
 	if f != nil {
-		countShed(&f.givenUp)
+		countShed(&f.canceledByCallers)
 	}
 }
 
@@ -31,7 +31,9 @@ func countShed(meter *atomic.Pointer[shedding.Meter]) {
 
 // RecentlyGivenUp returns the number of calls in the last minute whose callers canceled them or disconnected before any
 // result.
-func (f *Figures) RecentlyGivenUp() uint64 { return f.givenUp.Load().Counts(time.Now()).Recent }
+func (f *Figures) RecentlyGivenUp() uint64 {
+	return f.canceledByCallers.Load().Counts(time.Now()).Recent
+}
 
 // QueueRefusals returns the counts of the calls that the queue of the procedure has refused.
 func (f *Figures) QueueRefusals() shedding.Counts { return f.refusals.Load().Counts(time.Now()) }

@@ -80,7 +80,7 @@ func (q *request) respond(status int, parts ...[]byte) {
 	}
 	ctx := q.ctx
 	// Write a small response even if the request was canceled, since it may report the reason.
-	if ctx == nil || length <= budget.Small {
+	if ctx == nil || length <= budget.MaxSmallRequest {
 		ctx = context.Background()
 	}
 	h := q.w.Header()
@@ -143,7 +143,7 @@ func (q *request) fail(a *answer) {
 	status := http.StatusOK
 	if q.uri != "" || q.stream != nil || q.results != nil {
 		status = statusOf(a.error)
-		if a.error == wamp.ErrTimeout && refusals.IsMarked(a.payload) { // the call timed out in the queue (spec.queue), so a retry is safe
+		if a.error == wamp.ErrTimeout && refusals.IsNotExecuted(a.payload) { // the call timed out in the queue (spec.queue), so a retry is safe
 			status = http.StatusServiceUnavailable
 		}
 		if status == http.StatusServiceUnavailable {
@@ -159,11 +159,11 @@ func (q *request) retryAfter(d time.Duration) {
 
 // The constant fragments of a result's JSON. They are never modified.
 var (
-	openArgs    = []byte(`{"args":`)
-	openKwargs  = []byte(`{"kwargs":`)
-	thenKwargs  = []byte(`,"kwargs":`)
-	closeResult = []byte("}")
-	nullResult  = []byte(`{"args":[null]}`)
+	openArgs        = []byte(`{"args":`)
+	openKwargs      = []byte(`{"kwargs":`)
+	kwargsAfterArgs = []byte(`,"kwargs":`)
+	closeResult     = []byte("}")
+	nullResult      = []byte(`{"args":[null]}`)
 )
 
 // resultParts returns the JSON of a result in parts, without allocating; unused parts are empty. As in Crossbar.io, args is
@@ -171,7 +171,7 @@ var (
 func resultParts(p wamp.Payload) [5][]byte {
 	switch args, kwargs := !empty(p.Args), !empty(p.Kwargs); {
 	case args && kwargs:
-		return [5][]byte{openArgs, p.Args, thenKwargs, p.Kwargs, closeResult}
+		return [5][]byte{openArgs, p.Args, kwargsAfterArgs, p.Kwargs, closeResult}
 	case args:
 		return [5][]byte{openArgs, p.Args, closeResult}
 	case kwargs:

@@ -16,12 +16,12 @@ import (
 // a text, do not count against a client's backlog, and cost the sender's goroutine nothing.
 
 const (
-	// escapedChunk is how many bytes of escaped text are buffered before a write.
-	escapedChunk = 16 << 10
+	// escapedChunkSize is how many bytes of escaped text are buffered before a write.
+	escapedChunkSize = 16 << 10
 	// longestEscape is the length of the longest JSON escape of one character: a surrogate pair.
 	longestEscape = len(`\ud83d\ude00`)
-	// maxGrowth is the largest factor by which escaping can lengthen valid UTF-8.
-	maxGrowth = 3
+	// maxEscapeGrowth is the largest factor by which escaping can lengthen valid UTF-8.
+	maxEscapeGrowth = 3
 )
 
 // writeASCII writes text with JSON escapes in place of non-ASCII characters, and reports whether all was written. text must
@@ -30,7 +30,7 @@ func (o *output) writeASCII(ctx context.Context, text []byte) bool {
 	if isASCII(text) {
 		return o.write(ctx, text)
 	}
-	chunk := make([]byte, 0, min(maxGrowth*len(text), escapedChunk+longestEscape))
+	chunk := make([]byte, 0, min(maxEscapeGrowth*len(text), escapedChunkSize+longestEscape))
 	for len(text) > 0 {
 		chunk, text = escapeChunk(chunk[:0], text)
 		if !o.write(ctx, chunk) {
@@ -56,10 +56,10 @@ func isASCII(text []byte) bool {
 	return seen&highBits == 0
 }
 
-// escapeChunk appends text to chunk, with JSON escapes for non-ASCII characters, until chunk has escapedChunk bytes. It
+// escapeChunk appends text to chunk, with JSON escapes for non-ASCII characters, until chunk has escapedChunkSize bytes. It
 // returns the extended chunk and the unprocessed rest of text.
 func escapeChunk(chunk, text []byte) (filled, rest []byte) {
-	for len(text) > 0 && len(chunk) < escapedChunk {
+	for len(text) > 0 && len(chunk) < escapedChunkSize {
 		if text[0] < utf8.RuneSelf {
 			chunk = append(chunk, text[0])
 			text = text[1:]

@@ -36,7 +36,7 @@ func TestEveryCharacterSurvivesItsEscape(t *testing.T) {
 	for rest := want; len(rest) > 0; {
 		var chunk []byte
 		chunk, rest = escapeChunk(nil, rest)
-		if len(chunk) > escapedChunk+longestEscape || slices.Max(chunk) > unicode.MaxASCII {
+		if len(chunk) > escapedChunkSize+longestEscape || slices.Max(chunk) > unicode.MaxASCII {
 			t.Fatalf("a chunk has %d bytes, up to %#x", len(chunk), slices.Max(chunk))
 		}
 		escaped = append(escaped, chunk...)

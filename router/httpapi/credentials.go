@@ -26,14 +26,14 @@ type Credentials struct {
 	ticket string
 	// verifier checks the request's signature, and is nil for an unsigned request. For a signed request, the fields body,
 	// action and uri must be set before Check is called.
-	proves signatureVerifier
-	scheme v1alpha1.SignatureScheme
-	body   []byte
-	action auth.Action
-	uri    string
-	// standardFallback verifies a Standard Webhooks signature that came in addition to the header of another scheme, or is
+	verifier signatureVerifier
+	scheme   v1alpha1.SignatureScheme
+	body     []byte
+	action   auth.Action
+	uri      string
+	// fallbackVerifier verifies a Standard Webhooks signature that came in addition to the header of another scheme, or is
 	// nil. GitLab sends both if a webhook has a secret token and a signing token.
-	standardFallback signatureVerifier
+	fallbackVerifier signatureVerifier
 }
 
 // signatureVerifier reports whether a request's signature or token is valid for secret and body.
@@ -45,9 +45,9 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 	case auth.Ticket:
 		return rules.AdmitTicket(ctx, a, c.ticket)
 	case auth.WampCRA:
-		identity, err := c.checkSigned(rules, c.scheme, c.proves)
-		if err != nil && c.standardFallback != nil {
-			return c.checkSigned(rules, v1alpha1.SchemeStandardWebhooks, c.standardFallback)
+		identity, err := c.checkSigned(rules, c.scheme, c.verifier)
+		if err != nil && c.fallbackVerifier != nil {
+			return c.checkSigned(rules, v1alpha1.SchemeStandardWebhooks, c.fallbackVerifier)
 		}
 		return identity, err
 	}
@@ -60,7 +60,7 @@ func (c *Credentials) Check(ctx context.Context, rules *auth.Realm, a *auth.Atte
 
 func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureScheme, proves signatureVerifier) (auth.Identity, error) {
 	return rules.AdmitSigned(auth.SignedRequest{
-		AuthID: c.AuthID, Scheme: scheme, Action: c.action, URI: c.uri, Ambiguous: c.ambiguous(scheme),
+		AuthID: c.AuthID, Scheme: scheme, Action: c.action, URI: c.uri, Ambiguous: c.mayBeRepurposed(scheme),
 		Proves: func(secret []byte) bool { return proves(secret, c.body) },
 	})
 }
@@ -68,7 +68,7 @@ func (c *Credentials) checkSigned(rules *auth.Realm, scheme v1alpha1.SignatureSc
 // mayBeRepurposed reports whether a webhook's signature could have been made for another purpose and replayed. The sender
 // chooses the body, so it could submit other text that was signed with the same secret. Such text is a WAMP-CRA challenge,
 // or the signed text of a Crossbar.io request or of another webhook scheme. The latter two are recognized by not being JSON.
-func (c *Credentials) ambiguous(scheme v1alpha1.SignatureScheme) bool {
+func (c *Credentials) mayBeRepurposed(scheme v1alpha1.SignatureScheme) bool {
 	if scheme == v1alpha1.SchemeCrossbar || scheme == v1alpha1.SchemeGitLab {
 		return false
 	}
@@ -94,7 +94,7 @@ func (q *request) credentials() (c *Credentials, why string) {
 			if !q.isWebhook() {
 				return nil, "the signature of a webhook is valid only for a call or a publication with its URI in the path"
 			}
-			return webhookOf(r, authID, time.Now())
+			return webhookCredentials(r, authID, time.Now())
 		}
 		if query.Has("key") || query.Has("signature") {
 			return signatureOf(query, q.signedPath(query), time.Now())
@@ -167,7 +167,7 @@ func signatureOf(query url.Values, target string, now time.Time) (c *Credentials
 	head := []byte(key + timestamp + query.Get("seq") + query.Get("nonce") + target)
 	text := strings.TrimRight(strings.NewReplacer("+", "-", "/", "_").Replace(query.Get("signature")), "=")
 	signature, err := base64.RawURLEncoding.DecodeString(text)
-	return &Credentials{Method: auth.WampCRA, AuthID: key, scheme: v1alpha1.SchemeCrossbar, proves: func(secret, body []byte) bool {
+	return &Credentials{Method: auth.WampCRA, AuthID: key, scheme: v1alpha1.SchemeCrossbar, verifier: func(secret, body []byte) bool {
 		return hmac.Equal(signature, hmacSHA256(secret, head, body)) && err == nil
 	}}, ""
 }

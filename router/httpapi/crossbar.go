@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lenient reports whether the request body is parsed as tolerantly as the HTTP bridge of Crossbar.io parses it.
-func (q *request) lenient() bool { return q.uri == "" && q.realm.Access.Load().Crossbar() }
+// parsesLikeCrossbar reports whether the request body is parsed as tolerantly as the HTTP bridge of Crossbar.io parses it.
+func (q *request) parsesLikeCrossbar() bool { return q.uri == "" && q.realm.Access.Load().Crossbar() }
 
 // ignoredByCrossbar reports whether Crossbar.io ignores a field of the request body: an unknown field, or a value that is
 // falsy in Python, such as the [] that PHP writes for an empty dictionary. "procedure" and "topic" are never ignored, so

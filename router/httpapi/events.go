@@ -25,9 +25,9 @@ const (
 	// idle stream.
 	keepAliveInterval = 15 * time.Second
 	keepAliveComment  = ":\n\n"
-	// minRetry is the shortest reconnection delay that browsers are told to use. Random jitter of up to the same length is
+	// minReconnectDelay is the shortest reconnection delay that browsers are told to use. Random jitter of up to the same length is
 	// added, so that the clients of a stopping router do not all reconnect at once.
-	minRetry = 500 * time.Millisecond
+	minReconnectDelay = 500 * time.Millisecond
 )
 
 // subscription holds the parameters of a request for an event stream.
@@ -107,7 +107,7 @@ func (q *request) events(*input) {
 		return
 	}
 	q.beginStream()
-	if q.write(appendRetry(nil, minRetry)) {
+	if q.write(appendRetry(nil, minReconnectDelay)) {
 		q.sendEvents(&s)
 	}
 }
@@ -122,7 +122,7 @@ func (q *request) authorizerIsDown() bool {
 	if raised, ok := errors.AsType[*auth.ProcedureError](last.Err); ok {
 		return raised.URI == wamp.ErrRuntime
 	}
-	return errors.Is(last.Err, auth.ErrUnreachable) || errors.Is(last.Err, context.DeadlineExceeded) || errors.Is(last.Err, opencalls.ErrSilent)
+	return errors.Is(last.Err, auth.ErrUnreachable) || errors.Is(last.Err, context.DeadlineExceeded) || errors.Is(last.Err, opencalls.ErrNotAnswering)
 }
 
 func (q *request) beginStream() {
@@ -163,7 +163,7 @@ func (q *request) sendEvents(s *subscription) {
 			return
 		case <-q.server.endStreams:
 			q.subscriber.SendPosition(s.match, s.topic)
-			q.sendWaiting()
+			q.sendQueuedEvents()
 			return
 		case <-alive.C:
 			q.subscriber.SendPosition(s.match, s.topic)
@@ -171,21 +171,21 @@ func (q *request) sendEvents(s *subscription) {
 				return
 			}
 		case <-q.stream.ready:
-			if !q.sendWaiting() {
+			if !q.sendQueuedEvents() {
 				return
 			}
 		}
 	}
 }
 
-func (q *request) sendWaiting() bool {
+func (q *request) sendQueuedEvents() bool {
 	events, ok := q.stream.take()
 	for i, text := range events {
 		if !q.write(text) {
 			return false
 		}
 		events[i] = nil
-		q.unread.refund(cap(text))
+		q.responseMemory.refund(cap(text))
 	}
 	return ok
 }

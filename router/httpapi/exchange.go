@@ -15,10 +15,10 @@ import (
 // exchange implements session.Conn for the session of one HTTP request. It stores the first answer that the dealer or broker
 // sends.
 type exchange struct {
-	info    *transport.Info
-	via     backlog.Via
-	unread  *unreadAccount
-	answers chan *answer // has a capacity of 1
+	info           *transport.Info
+	via            backlog.Via
+	responseMemory *responseReservation
+	answers        chan *answer // has a capacity of 1
 
 	refusedInMinority atomic.Bool
 }
@@ -51,7 +51,7 @@ func (x *exchange) Send(m *wamp.Message) error {
 		text, _ := m.Dict.Str("message")
 		a.error, a.payload = m.URI, wamp.MustPayload(wamp.JSON, []any{text}, nil)
 	}
-	if !x.unread.take(a.payload.Size()) {
+	if !x.responseMemory.take(a.payload.Size()) {
 		return transport.ErrOverflow
 	}
 	a.payload = a.payload.Clone()

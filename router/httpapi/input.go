@@ -51,7 +51,7 @@ func (q *request) parse(body []byte) (*input, error) {
 	}
 	in.fields = dict
 	for key, field := range dict.All() {
-		if q.lenient() && ignoredByCrossbar(key, field) {
+		if q.parsesLikeCrossbar() && ignoredByCrossbar(key, field) {
 			continue
 		}
 		if err := in.set(q, key, field); err != nil {
@@ -103,7 +103,7 @@ func (in *input) set(q *request, key string, value wamp.Value) error {
 		if _, names := dict.Get(addressed.Option); names && q.operation.action == auth.Call {
 			return errors.New("the option " + addressed.Option + " is for WAMP clients: an HTTP request cannot name its callee")
 		}
-		if q.lenient() {
+		if q.parsesLikeCrossbar() {
 			dict = withAudienceLists(dict)
 		}
 		in.options = dict

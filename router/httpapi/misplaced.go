@@ -70,7 +70,7 @@ func (q *request) logMisplacedOptions(in *input) {
 		}
 		return
 	}
-	if q.lenient() {
+	if q.parsesLikeCrossbar() {
 		for name := range in.fields.All() {
 			check(warnOptionInBody, name)
 		}

@@ -87,7 +87,7 @@ func (q *request) openAPI(*input) {
 		q.refuse(http.StatusInternalServerError, wamp.ErrUnavailable, "the document cannot be written")
 		return
 	}
-	if !q.unread.take(len(text)) {
+	if !q.responseMemory.take(len(text)) {
 		q.refuse(http.StatusServiceUnavailable, wamp.ErrUnavailable, errNoMemory.Error())
 		return
 	}

@@ -27,8 +27,8 @@ type output struct {
 	// partial is true while only a part of a text has been written. Only the request's goroutine uses it.
 	partial bool
 
-	mu    sync.Mutex
-	since time.Time // when the current write began; zero between writes
+	mu             sync.Mutex
+	writeStartedAt time.Time // when the current write began; zero between writes
 }
 
 // write writes text until ctx ends, and reports whether all was written.
@@ -62,21 +62,21 @@ func (o *output) trackWrite(ctx context.Context, write func() error) bool {
 func (o *output) setWriteStart(since time.Time) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.since = since
+	o.writeStartedAt = since
 }
 
 // stalled reports whether the client has stopped reading.
 func (o *output) stalled() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return !o.since.IsZero() && time.Since(o.since) >= stallTime
+	return !o.writeStartedAt.IsZero() && time.Since(o.writeStartedAt) >= stallTime
 }
 
 // interrupt ends a blocked write, by setting a short deadline. Cancel the write's context first.
 func (o *output) interrupt() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !o.since.IsZero() {
+	if !o.writeStartedAt.IsZero() {
 		_ = http.NewResponseController(o.w).SetWriteDeadline(time.Now().Add(interruptGrace))
 	}
 }

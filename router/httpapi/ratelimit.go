@@ -21,7 +21,7 @@ type rateLimit struct {
 
 	mu      sync.Mutex
 	senders map[sender]*rate.Limiter
-	swept   time.Time
+	sweptAt time.Time
 }
 
 // sender is the key of a rate limiter: a principal, or all anonymous clients with the same address.
@@ -30,8 +30,8 @@ type sender struct {
 	address       netip.Prefix
 }
 
-// sweepEvery is how often the rate limiters with a full token bucket are deleted.
-const sweepEvery = 10 * time.Second
+// sweepInterval is how often the rate limiters with a full token bucket are deleted.
+const sweepInterval = 10 * time.Second
 
 func newRateLimit(perSecond, burst int, exempt func(*session.Session) bool) *rateLimit {
 	return &rateLimit{rate: perSecond, burst: max(burst, perSecond), exempt: exempt, senders: map[sender]*rate.Limiter{}}
@@ -53,8 +53,8 @@ func (r *rateLimit) take(s *session.Session, peer net.Addr) time.Duration {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now.Sub(r.swept) > sweepEvery {
-		r.swept = now
+	if now.Sub(r.sweptAt) > sweepInterval {
+		r.sweptAt = now
 		for who, l := range r.senders {
 			if l.TokensAt(now) >= float64(r.burst) {
 				delete(r.senders, who)

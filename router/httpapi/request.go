@@ -38,11 +38,11 @@ type request struct {
 	longLived bool
 
 	// ctx is canceled when the client disconnects, or by request.end with a cause.
-	ctx      context.Context
-	cancel   context.CancelCauseFunc
-	output   output
-	unread   unreadAccount
-	releases []func() // free the memory of the request body
+	ctx              context.Context
+	cancel           context.CancelCauseFunc
+	output           output
+	responseMemory   responseReservation
+	bodyReleaseFuncs []func() // free the memory of the request body
 }
 
 func (q *request) serve() {
@@ -106,8 +106,8 @@ func (q *request) open(streamed bool) {
 	if q.operation.action == auth.Publish {
 		sessionCtx = q.detachFromClient()
 	}
-	q.unread = unreadAccount{pool: &q.server.unread, stalled: q.output.stalled, drop: q.end}
-	q.exchange = &exchange{info: q.r.Info(), unread: &q.unread, answers: make(chan *answer, 1)}
+	q.responseMemory = responseReservation{pool: &q.server.responseBudget, stalled: q.output.stalled, drop: q.end}
+	q.exchange = &exchange{info: q.r.Info(), responseMemory: &q.responseMemory, answers: make(chan *answer, 1)}
 	q.longLived = streamed || q.operation.stream || q.operation.action == auth.Publish && q.eventMode() == batchMode
 	var conn session.Conn = q.exchange
 	if q.operation.stream {
@@ -137,13 +137,13 @@ func (q *request) detachFromClient() context.Context {
 func (q *request) close() {
 	q.realm.admitted.remove(q)
 	q.releaseBody()
-	q.unread.close()
+	q.responseMemory.close()
 	q.cancel(nil)
 }
 
 // read authenticates the request, and returns its parsed body. It returns nil after writing an error response.
 func (q *request) read(c *Credentials) *input {
-	signed := c.proves != nil
+	signed := c.verifier != nil
 	if !signed && !q.admit(c) { // authenticate before a large body is read
 		return nil
 	}
@@ -294,7 +294,7 @@ func withTrace(options wamp.Dict, h http.Header) wamp.Dict {
 }
 
 // withOptionEnabled returns a copy of options in which the named option is true.
-func withTrue(options wamp.Dict, name string) wamp.Dict {
+func withOptionEnabled(options wamp.Dict, name string) wamp.Dict {
 	w := wamp.StartDict(wamp.JSON, nil)
 	for key, value := range options.All() {
 		if key != name {
@@ -320,8 +320,8 @@ func (q *request) startCall(in *input) *dealer.Client {
 }
 
 func (q *request) call(in *input) {
-	q.realm.open.Add(1)
-	defer q.realm.open.Add(-1)
+	q.realm.openCalls.Add(1)
+	defer q.realm.openCalls.Add(-1)
 	if q.results != nil {
 		if q.streamCall(in) {
 			q.server.results.Add(1)
@@ -371,7 +371,7 @@ func (q *request) publish(in *input) {
 // publishOne publishes one event, and returns the broker's acknowledgement. It returns nil after writing an error response,
 // or if the client has disconnected.
 func (q *request) publishOne(in *input) *answer {
-	options := withTrue(in.options, "acknowledge")
+	options := withOptionEnabled(in.options, "acknowledge")
 	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(options, q.r.Header), Payload: in.payload}
 	q.session.Handling(m)
 	q.realm.Broker.Join(q.session).Publish(m)

@@ -17,9 +17,9 @@ const (
 )
 
 // maxBlock is the size of the largest buffer that several progressive results share. A client that keeps up needs two
-// buffers: one being written and one being filled. Together they fit in budget.Small, the amount of memory that every
+// buffers: one being written and one being filled. Together they fit in budget.MaxSmallRequest, the amount of memory that every
 // request may always use.
-const maxBlock = budget.Small / 2
+const maxBlock = budget.MaxSmallRequest / 2
 
 // resultStream implements session.Conn for a streamed call. It queues progressive results in blocks of whole server-sent
 // events, so that a small result needs no allocation or write of its own. The embedded exchange stores the final result or
@@ -30,7 +30,7 @@ type resultStream struct {
 	slowDownBytes int
 	// lastBlockSize is the length of the last buffer of progressive results that was dequeued. It is used to size the next
 	// buffer. Guarded by mu.
-	lastBlock int
+	lastBlockSize int
 }
 
 var _ contract.LagReporter = (*resultStream)(nil)
@@ -58,7 +58,7 @@ func (s *resultStream) Send(m *wamp.Message) error {
 		s.bytes += size
 		return nil
 	}
-	expected := min(2*max(s.bytes, s.lastBlock), maxBlock)
+	expected := min(2*max(s.bytes, s.lastBlockSize), maxBlock)
 	block := make([]byte, 0, max(size, expected))
 	return s.push(appendEvent(block, progressEvent, parts[:]))
 }
@@ -70,7 +70,7 @@ func (s *resultStream) SendVia(_ *backlog.Via, m *wamp.Message) error { return s
 func (s *resultStream) FarBehind() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.bytes > s.softLimit && (s.bytes > s.slowDownBytes || s.unread.pool.underMemoryPressure())
+	return s.bytes > s.softLimit && (s.bytes > s.slowDownBytes || s.responseMemory.pool.underMemoryPressure())
 }
 
 // takeBlock dequeues the oldest block of progressive results, or returns nil. Taking one block at a time lowers the number
@@ -85,9 +85,9 @@ func (s *resultStream) takeBlock() []byte {
 	s.waiting[0] = nil
 	s.waiting = s.waiting[1:]
 	s.bytes -= len(block)
-	s.lastBlock = len(block)
+	s.lastBlockSize = len(block)
 	if s.bytes <= s.softLimit {
-		s.signalRoom()
+		s.wakeWaiters()
 	}
 	return block
 }

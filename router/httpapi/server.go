@@ -27,15 +27,15 @@ type Realm struct {
 	Access *atomic.Pointer[auth.Realm]
 
 	procedures     atomic.Pointer[[]Procedure]
-	open           atomic.Int64
+	openCalls      atomic.Int64
 	admitted       activeRequests
 	optionWarnings loglimit.Once
-	uploads        uploads
+	uploads        uploadBudgets
 	uploadsOnce    sync.Once
 }
 
 // Open returns the number of the realm's HTTP calls that are still in progress.
-func (r *Realm) Open() int { return int(r.open.Load()) }
+func (r *Realm) Open() int { return int(r.openCalls.Load()) }
 
 // Config configures a Server.
 type Config struct {
@@ -69,18 +69,18 @@ type Config struct {
 
 // Server serves the HTTP requests of all realms.
 type Server struct {
-	cfg       Config
-	rateLimit *rateLimit
-	uploads   uploads
-	unread    unreadBudget
-	open      atomic.Int64
+	cfg            Config
+	rateLimit      *rateLimit
+	uploads        uploadBudgets
+	responseBudget responseBudget
+	openRequests   atomic.Int64
 	// endStreams is closed at the start of Drain, to end the event streams, whose clients reconnect. stop is closed when the
 	// drain times out, to end all open requests.
 	endStreams, stop         chan struct{}
 	endStreamsOnce, stopOnce sync.Once
-	// refusing is canceled when the server begins to refuse new streamed calls.
-	refusing      context.Context
-	beginRefusing context.CancelFunc
+	// streamedCallsCtx is canceled when the server begins to refuse new streamed calls.
+	streamedCallsCtx  context.Context
+	stopStreamedCalls context.CancelFunc
 
 	results, failures atomic.Uint64
 }
@@ -89,9 +89,9 @@ type Server struct {
 func New(cfg Config) *Server {
 	refusing, beginRefusing := context.WithCancel(context.Background())
 	return &Server{
-		refusing: refusing, beginRefusing: beginRefusing,
+		streamedCallsCtx: refusing, stopStreamedCalls: beginRefusing,
 		cfg: cfg, rateLimit: newRateLimit(cfg.Rate, cfg.Burst, cfg.RateExempt), endStreams: make(chan struct{}), stop: make(chan struct{}),
-		uploads: newUploads(cfg.Memory.Limit()), unread: unreadBudget{memory: cfg.Memory, large: map[*unreadAccount]struct{}{}},
+		uploads: newUploadBudgets(cfg.Memory.Limit()), responseBudget: responseBudget{memory: cfg.Memory, large: map[*responseReservation]struct{}{}},
 	}
 }
 
@@ -99,7 +99,7 @@ func New(cfg Config) *Server {
 func (s *Server) Answered() (results, failures uint64) { return s.results.Load(), s.failures.Load() }
 
 const (
-	drainCheck = 5 * time.Millisecond
+	drainPollInterval = 5 * time.Millisecond
 	// stopWait is how long a Drain that has timed out waits for the remaining requests to write their error responses.
 	stopWait = time.Second
 )
@@ -119,9 +119,9 @@ func (s *Server) Drain(ctx context.Context) {
 }
 
 func (s *Server) awaitIdle(ctx context.Context) bool {
-	ticker := time.NewTicker(drainCheck)
+	ticker := time.NewTicker(drainPollInterval)
 	defer ticker.Stop()
-	for s.open.Load() > 0 {
+	for s.openRequests.Load() > 0 {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -170,8 +170,8 @@ func (s *Server) Handler(path string) transport.RequestHandler {
 	uri, err := url.PathUnescape(escaped)
 	return func(w http.ResponseWriter, r *transport.Request) {
 		q := &request{server: s, realm: realm, w: w, r: r, uri: uri, operation: operations[verb], output: output{w: w, r: r}}
-		s.open.Add(1)
-		defer s.open.Add(-1)
+		s.openRequests.Add(1)
+		defer s.openRequests.Add(-1)
 		if err != nil {
 			q.operation = nil
 		}

@@ -27,11 +27,11 @@ type stream struct {
 	position string
 	ready    chan struct{} // signals that events are queued, or that the stream has ended
 
-	mu      sync.Mutex
-	waiting [][]byte
-	bytes   int           // the total size of the queued events
-	ended   bool          // true after an overflow, or after the client has disconnected
-	room    chan struct{} // closed when the queue has room again; nil unless WaitRoom waits
+	mu             sync.Mutex
+	waiting        [][]byte
+	bytes          int           // the total size of the queued events
+	ended          bool          // true after an overflow, or after the client has disconnected
+	spaceAvailable chan struct{} // closed when the queue has room again; nil unless WaitRoom waits
 }
 
 func newStream(x *exchange, topic string, cfg *Config, end func(error)) *stream {
@@ -59,7 +59,7 @@ func (s *stream) Send(m *wamp.Message) error {
 // push appends text to the queue. If that would exceed the hard limit or the memory budget, it ends the request instead.
 // Called with mu held.
 func (s *stream) push(text []byte) error {
-	if s.bytes > 0 && s.bytes+len(text) > s.hardLimit || !s.unread.take(cap(text)) {
+	if s.bytes > 0 && s.bytes+len(text) > s.hardLimit || !s.responseMemory.take(cap(text)) {
 		s.endRequest(transport.ErrOverflow)
 		s.end()
 		return transport.ErrOverflow
@@ -87,9 +87,9 @@ func (s *stream) format(m *wamp.Message) (text []byte) {
 		topic = s.topic
 	}
 	switch notice {
-	case cursor.Start:
+	case cursor.StartNotice:
 		return append(text, '\n')
-	case cursor.Gap:
+	case cursor.GapNotice:
 		return append(text, "event: gap\ndata: {}\n\n"...)
 	}
 	return appendData(text, topic, m.Dict, m.Payload)
@@ -128,10 +128,10 @@ func (s *stream) WaitRoom(ctx context.Context) error {
 		s.mu.Unlock()
 		return nil
 	}
-	if s.room == nil {
-		s.room = make(chan struct{})
+	if s.spaceAvailable == nil {
+		s.spaceAvailable = make(chan struct{})
 	}
-	room := s.room
+	room := s.spaceAvailable
 	s.mu.Unlock()
 	select {
 	case <-room:
@@ -161,14 +161,14 @@ func (s *stream) take() (events [][]byte, ok bool) {
 // drop empties the queue of events. Called with mu held.
 func (s *stream) drop() {
 	s.waiting, s.bytes = nil, 0
-	s.signalRoom()
+	s.wakeWaiters()
 }
 
-// signalRoom wakes the goroutines that are blocked in WaitRoom. Called with mu held.
-func (s *stream) signalRoom() {
-	if s.room != nil {
-		close(s.room)
-		s.room = nil
+// wakeWaiters wakes the goroutines that are blocked in WaitRoom. Called with mu held.
+func (s *stream) wakeWaiters() {
+	if s.spaceAvailable != nil {
+		close(s.spaceAvailable)
+		s.spaceAvailable = nil
 	}
 }
 

@@ -23,21 +23,21 @@ import (
 const (
 	// streamParameter is the query parameter that asks for a streamed call.
 	streamParameter = "stream"
-	// statusWait is how long the HTTP status of a streamed call is held back for the first result. Then the response begins
+	// maxStatusDelay is how long the HTTP status of a streamed call is held back for the first result. Then the response begins
 	// anyway, because HAProxy's stock configuration gives up after 50 s of silence, and nginx after 60 s. A call that times
 	// out after 45 s still gets its error status.
-	statusWait = 46 * time.Second
+	maxStatusDelay = 46 * time.Second
 	// stoppingCheckInterval is how often a stopping router checks whether a streamed call must end. One check is not enough,
 	// for two reasons. A running call can go back to waiting for a callee. And the procedure setting "duringHandover: End"
 	// does not end a stream that has only just begun.
-	stoppingCheck = 250 * time.Millisecond
+	stoppingCheckInterval = 250 * time.Millisecond
 
 	stoppingText = "the call was not executed because the router stops: repeat it"
 )
 
 // RefuseStreamedCalls makes the server refuse, from now on, all streamed calls that have not reached a callee. It also ends
 // the streamed calls of procedures whose duringHandover is End. Drain calls it.
-func (s *Server) RefuseStreamedCalls() { s.beginRefusing() }
+func (s *Server) RefuseStreamedCalls() { s.stopStreamedCalls() }
 
 // asksForStream reports whether the request is a streamed call.
 func (q *request) asksForStream() bool { return q.streamValue() == "true" }
@@ -55,16 +55,16 @@ func (q *request) streamValue() string {
 
 // streamCall makes a streamed call, and reports whether it ended in a result.
 func (q *request) streamCall(in *input) bool {
-	if q.server.refusing.Err() != nil {
+	if q.server.streamedCallsCtx.Err() != nil {
 		payload, _ := q.session.Convert(refusals.Payload(wamp.ErrUnavailable, stoppingText)) // this payload always converts to JSON
 		q.fail(&answer{error: wamp.ErrUnavailable, payload: payload})
 		return false
 	}
-	in.options = withTrue(in.options, "receive_progress")
-	c := streamedCall{request: q, caller: q.startCall(in), keepAlive: time.NewTicker(statusWait)}
+	in.options = withOptionEnabled(in.options, "receive_progress")
+	c := streamedCall{request: q, caller: q.startCall(in), keepAlive: time.NewTicker(maxStatusDelay)}
 	defer c.keepAlive.Stop()
 	q.exchange.via.Flush()
-	stopWatching := context.AfterFunc(q.server.refusing, c.endOnDrain)
+	stopWatching := context.AfterFunc(q.server.streamedCallsCtx, c.endOnDrain)
 	defer stopWatching()
 	if a := c.forward(); a != nil && c.sendProgress() && c.sendLast(a) {
 		return a.error == ""
@@ -76,9 +76,9 @@ func (q *request) streamCall(in *input) bool {
 // streamedCall writes the response to a streamed call.
 type streamedCall struct {
 	*request
-	caller    *dealer.Client
-	keepAlive *time.Ticker
-	began     bool // the status 200 is written
+	caller        *dealer.Client
+	keepAlive     *time.Ticker
+	headerWritten bool // the status 200 is written
 }
 
 // forward sends progressive results until the call ends, and returns the final result or error. It returns nil if the
@@ -89,7 +89,7 @@ func (c *streamedCall) forward() *answer {
 		case a := <-c.exchange.answers:
 			return a
 		case <-c.results.ready:
-			if !c.sendProgress() || c.began && !c.output.flush(c.ctx) {
+			if !c.sendProgress() || c.headerWritten && !c.output.flush(c.ctx) {
 				return nil
 			}
 		case <-c.keepAlive.C:
@@ -107,7 +107,7 @@ func (c *streamedCall) forward() *answer {
 // running call if the procedure has duringHandover: End, or if the router's drain times out. It has its own goroutine, since
 // a slow client can block the request's goroutine in a write.
 func (c *streamedCall) endOnDrain() {
-	check := time.NewTicker(stoppingCheck)
+	check := time.NewTicker(stoppingCheckInterval)
 	defer check.Stop()
 	for {
 		select {
@@ -124,8 +124,8 @@ func (c *streamedCall) endOnDrain() {
 }
 
 func (c *streamedCall) begin() {
-	if !c.began {
-		c.began = true
+	if !c.headerWritten {
+		c.headerWritten = true
 		c.beginStream()
 		c.keepAlive.Reset(keepAliveInterval)
 	}
@@ -138,14 +138,14 @@ func (c *streamedCall) sendProgress() bool {
 		if !c.write(block) {
 			return false
 		}
-		c.unread.refund(cap(block))
+		c.responseMemory.refund(cap(block))
 	}
 	return c.ctx.Err() == nil
 }
 
 // sendLast writes the final result or error, and reports whether the write succeeded.
 func (c *streamedCall) sendLast(a *answer) bool {
-	if a.error != "" && !c.began {
+	if a.error != "" && !c.headerWritten {
 		c.fail(a)
 		return true
 	}
@@ -163,12 +163,12 @@ func (c *streamedCall) sendLast(a *answer) bool {
 func (c *streamedCall) abort() {
 	c.caller.Leave()
 	c.results.close()
-	c.unread.close()
+	c.responseMemory.close()
 	cause := context.Cause(c.ctx)
 	switch {
 	case cause == nil || c.output.partial || c.r.Context().Err() != nil:
 		c.output.breakConnection()
-	case c.began:
+	case c.headerWritten:
 		a := &answer{error: wamp.ErrCanceled, payload: wamp.MustPayload(wamp.JSON, []any{cause.Error()}, nil)}
 		c.output.writeASCII(c.r.Context(), lastEvent(a))
 		c.output.flush(c.r.Context())

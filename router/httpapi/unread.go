@@ -13,20 +13,20 @@ import (
 // budget.
 var errNoMemory = errors.New("the router has no memory left for the answer (limits.memory)")
 
-// unreadBudget tracks the bytes of results and events that HTTP clients have yet to read. They may use three eighths of the
+// responseBudget tracks the bytes of results and events that HTTP clients have yet to read. They may use three eighths of the
 // router's memory budget, or one eighth while the budget is exhausted. Beyond that, requests are dropped, so that clients
-// that do read are still served. Each request may always hold budget.Small bytes.
-type unreadBudget struct {
+// that do read are still served. Each request may always hold budget.MaxSmallRequest bytes.
+type responseBudget struct {
 	memory *budget.Budget
 
 	mu    sync.Mutex
 	bytes int64
-	large map[*unreadAccount]struct{} // the requests whose unread response exceeds budget.Small bytes
+	large map[*responseReservation]struct{} // the requests whose unread response exceeds budget.MaxSmallRequest bytes
 }
 
-// unreadAccount tracks the bytes that the client of one HTTP request has yet to read.
-type unreadAccount struct {
-	pool    *unreadBudget
+// responseReservation tracks the bytes that the client of one HTTP request has yet to read.
+type responseReservation struct {
+	pool    *responseBudget
 	stalled func() bool
 	drop    func(cause error) // must not block
 
@@ -37,15 +37,15 @@ type unreadAccount struct {
 
 // take reserves n more bytes for the request's unread response. If they do not fit in the memory budget, it cancels the
 // request and returns false.
-func (a *unreadAccount) take(n int) bool {
+func (a *responseReservation) take(n int) bool {
 	u := a.pool
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if a.closed {
 		return false
 	}
-	if a.bytes+n > budget.Small {
-		if !u.fits(n) && !u.makeRoom(a, n) {
+	if a.bytes+n > budget.MaxSmallRequest {
+		if !u.fits(n) && !u.evictToFit(a, n) {
 			a.evict()
 			return false
 		}
@@ -57,14 +57,14 @@ func (a *unreadAccount) take(n int) bool {
 	return true
 }
 
-func (u *unreadBudget) fits(n int) bool {
+func (u *responseBudget) fits(n int) bool {
 	limit, after := u.memory.Limit(), u.bytes+int64(n)
 	return limit == 0 || len(u.large) == 0 || after <= limit/8 || after <= limit/8*3 && u.memory.Used()+int64(n) <= limit
 }
 
 // underMemoryPressure reports whether the responses that HTTP clients have yet to read use more than an eighth of the
 // router's memory budget, or more than half of that budget is in use overall.
-func (u *unreadBudget) underMemoryPressure() bool {
+func (u *responseBudget) underMemoryPressure() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	limit := u.memory.Limit()
@@ -74,14 +74,14 @@ func (u *unreadBudget) underMemoryPressure() bool {
 // evictToFit cancels other requests until n more bytes fit in memory for the given request, and reports whether they fit. It
 // starts with the request with the most unread bytes. It cancels a request only if its client has stopped reading, or if it
 // holds at least twice as much as the given request would.
-func (u *unreadBudget) makeRoom(taker *unreadAccount, n int) bool {
-	var slow []*unreadAccount
+func (u *responseBudget) evictToFit(taker *responseReservation, n int) bool {
+	var slow []*responseReservation
 	for a := range u.large {
 		if a != taker && (a.bytes >= 2*(taker.bytes+n) || a.stalled()) {
 			slow = append(slow, a)
 		}
 	}
-	slices.SortFunc(slow, func(a, b *unreadAccount) int { return cmp.Compare(b.bytes, a.bytes) })
+	slices.SortFunc(slow, func(a, b *responseReservation) int { return cmp.Compare(b.bytes, a.bytes) })
 	for _, a := range slow {
 		if a.evict(); u.fits(n) {
 			return true
@@ -91,7 +91,7 @@ func (u *unreadBudget) makeRoom(taker *unreadAccount, n int) bool {
 }
 
 // refund returns n bytes to the memory budget, after they were written to the client.
-func (a *unreadAccount) refund(n int) {
+func (a *responseReservation) refund(n int) {
 	a.pool.mu.Lock()
 	defer a.pool.mu.Unlock()
 	if !a.closed {
@@ -100,7 +100,7 @@ func (a *unreadAccount) refund(n int) {
 }
 
 // close returns all bytes reserved for the response to the memory budget. Later reservations fail.
-func (a *unreadAccount) close() {
+func (a *responseReservation) close() {
 	a.pool.mu.Lock()
 	defer a.pool.mu.Unlock()
 	a.closed = true
@@ -108,16 +108,16 @@ func (a *unreadAccount) close() {
 }
 
 // evict releases the memory reserved for the response, and cancels its request. Both evict and release require a.pool.mu.
-func (a *unreadAccount) evict() {
+func (a *responseReservation) evict() {
 	a.closed = true
 	a.release(a.bytes)
 	a.drop(errNoMemory)
 }
 
-func (a *unreadAccount) release(n int) {
+func (a *responseReservation) release(n int) {
 	a.pool.bytes -= int64(n)
 	a.pool.memory.Give(n)
-	if a.bytes -= n; a.bytes <= budget.Small {
+	if a.bytes -= n; a.bytes <= budget.MaxSmallRequest {
 		delete(a.pool.large, a)
 	}
 }

@@ -11,9 +11,9 @@ func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 	t.Parallel()
 	const mib = 1 << 20
 	memory := budget.New(16*mib, nil) // 6 MiB may be unread
-	u := &New(Config{Memory: memory}).unread
+	u := &New(Config{Memory: memory}).responseBudget
 	var dropped []string
-	var all []*unreadAccount
+	var all []*responseReservation
 	for _, step := range []struct {
 		name    string
 		bytes   int
@@ -22,18 +22,18 @@ func TestUnreadDropsClientsThatDoNotRead(t *testing.T) {
 	}{
 		{"large", 4 * mib, false, nil},
 		{"stalled", 2 * mib, true, nil},
-		{"small", budget.Small, true, nil},
+		{"small", budget.MaxSmallRequest, true, nil},
 		{"too large", 3 * mib, false, []string{"stalled", "too large"}},
 		{"modest", 2 * mib, false, []string{"large"}},
 	} {
 		dropped = nil
-		a := &unreadAccount{pool: u, stalled: func() bool { return step.stalled }, drop: func(error) { dropped = append(dropped, step.name) }}
+		a := &responseReservation{pool: u, stalled: func() bool { return step.stalled }, drop: func(error) { dropped = append(dropped, step.name) }}
 		if ok := a.take(step.bytes); ok == slices.Contains(step.drops, step.name) || !slices.Equal(dropped, step.drops) {
 			t.Errorf("%s: taken %t, dropped %q, want %q", step.name, ok, dropped, step.drops)
 		}
 		all = append(all, a)
 	}
-	if got := memory.Used(); got != 2*mib+budget.Small {
+	if got := memory.Used(); got != 2*mib+budget.MaxSmallRequest {
 		t.Errorf("%d bytes are counted", got)
 	}
 	for _, a := range all {

@@ -10,22 +10,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// uploads limits how much of the router's memory large request bodies can take. A body reserves its whole
+// uploadBudgets limits how much of the router's memory large request bodies can take. A body reserves its whole
 // size here before it is read, so bodies never wait for each other when they are half read.
-type uploads struct {
+type uploadBudgets struct {
 	verified *budget.Budget // for bodies from admitted senders, including anonymous ones
 	signed   *budget.Budget // for signed bodies, whose sender is verified only after the read
 }
 
-// newUploads returns the budgets for the request bodies of all realms together. memory is the router's memory limit.
-func newUploads(memory int64) uploads {
+// newUploadBudgets returns the budgets for the request bodies of all realms together. memory is the router's memory limit.
+func newUploadBudgets(memory int64) uploadBudgets {
 	all := budget.New(memory/8*3, nil)
-	return uploads{verified: all, signed: budget.New(memory/4, all)}
+	return uploadBudgets{verified: all, signed: budget.New(memory/4, all)}
 }
 
 // forRealm returns new budgets for one realm, which may use only a fraction of u.
-func (u uploads) forRealm() uploads {
-	return uploads{verified: budget.New(u.verified.Limit()/2, u.verified), signed: budget.New(u.signed.Limit()/4, u.signed)}
+func (u uploadBudgets) forRealm() uploadBudgets {
+	return uploadBudgets{verified: budget.New(u.verified.Limit()/2, u.verified), signed: budget.New(u.signed.Limit()/4, u.signed)}
 }
 
 // upload wraps a request body, and reserves memory for it once the body turns out to be large.
@@ -36,7 +36,7 @@ type upload struct {
 }
 
 func (u *upload) Read(p []byte) (int, error) {
-	if reserve := u.reserve; reserve != nil && u.read >= budget.Small {
+	if reserve := u.reserve; reserve != nil && u.read >= budget.MaxSmallRequest {
 		u.reserve = nil
 		if err := reserve(); err != nil {
 			return 0, errors.Join(transport.ErrNoMemory, err)
@@ -49,7 +49,7 @@ func (u *upload) Read(p []byte) (int, error) {
 
 // readBody returns the request body, which is valid until releaseBody. It returns false after writing an error response.
 func (q *request) readBody(signed bool) ([]byte, bool) {
-	if original := q.r.Body; q.r.ContentLength < 0 || q.r.ContentLength > budget.Small {
+	if original := q.r.Body; q.r.ContentLength < 0 || q.r.ContentLength > budget.MaxSmallRequest {
 		q.r.Body = &upload{ReadCloser: original, reserve: func() error { return q.reserveBody(signed) }}
 		defer func() { q.r.Body = original }()
 	}
@@ -58,7 +58,7 @@ func (q *request) readBody(signed bool) ([]byte, bool) {
 		q.refuse(failed.Status, bodyErrors[failed.Status], failed.Reason)
 		return nil, false
 	}
-	q.releases = append(q.releases, release)
+	q.bodyReleaseFuncs = append(q.bodyReleaseFuncs, release)
 	return body, true
 }
 
@@ -78,14 +78,14 @@ func (q *request) reserveBody(signed bool) error {
 	if err := quota.Acquire(ctx, size); err != nil {
 		return err
 	}
-	q.releases = append(q.releases, func() { quota.Give(size) })
+	q.bodyReleaseFuncs = append(q.bodyReleaseFuncs, func() { quota.Give(size) })
 	return nil
 }
 
 // releaseBody frees the memory of the request body. Nothing may refer to the body afterwards.
 func (q *request) releaseBody() {
-	for _, release := range q.releases {
+	for _, release := range q.bodyReleaseFuncs {
 		release()
 	}
-	q.releases = nil
+	q.bodyReleaseFuncs = nil
 }

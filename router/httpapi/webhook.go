@@ -24,17 +24,17 @@ import (
 // any other.
 const webhookParameter = "webhook"
 
-// webhookProofs lists the headers with which senders of webhooks authenticate, each with its parser. GitLab sends a plain
+// webhookSchemes lists the headers with which senders of webhooks authenticate, each with its parser. GitLab sends a plain
 // token; the others sign the body.
-var webhookProofs = []struct {
+var webhookSchemes = []struct {
 	header string
 	scheme v1alpha1.SignatureScheme
 	read   func(r *http.Request, value string, now time.Time) (proves signatureVerifier, why string)
 }{
-	{"X-Hub-Signature-256", v1alpha1.SchemeGitHub, gitHubProof},
-	{"X-Gitlab-Token", v1alpha1.SchemeGitLab, gitLabProof},
-	{"Stripe-Signature", v1alpha1.SchemeStripe, stripeProof},
-	{"Webhook-Signature", v1alpha1.SchemeStandardWebhooks, standardProof},
+	{"X-Hub-Signature-256", v1alpha1.SchemeGitHub, gitHubVerifier},
+	{"X-Gitlab-Token", v1alpha1.SchemeGitLab, gitLabVerifier},
+	{"Stripe-Signature", v1alpha1.SchemeStripe, stripeVerifier},
+	{"Webhook-Signature", v1alpha1.SchemeStandardWebhooks, standardWebhooksVerifier},
 }
 
 var (
@@ -44,23 +44,23 @@ var (
 	secretHeaders = append([]string{"X-Gitlab-Token", "X-Hub-Signature", "X-Hub-Signature-256", "Stripe-Signature", "Webhook-Signature"}, credentialHeaders...)
 )
 
-// webhookOf returns the credentials of a webhook, or why they are not well-formed.
-func webhookOf(r *http.Request, authID string, now time.Time) (c *Credentials, why string) {
-	for _, p := range webhookProofs {
+// webhookCredentials returns the credentials of a webhook, or why they are not well-formed.
+func webhookCredentials(r *http.Request, authID string, now time.Time) (c *Credentials, why string) {
+	for _, p := range webhookSchemes {
 		value := r.Header.Get(p.header)
 		if value == "" {
 			continue
 		}
 		c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
-		c.proves, why = p.read(r, value, now)
+		c.verifier, why = p.read(r, value, now)
 		if signature := r.Header.Get("Webhook-Signature"); signature != "" && p.scheme != v1alpha1.SchemeStandardWebhooks {
 			// If this signature is malformed, only the other scheme's header is checked.
-			c.standardFallback, _ = standardProof(r, signature, now)
+			c.fallbackVerifier, _ = standardWebhooksVerifier(r, signature, now)
 		}
 		return c, why
 	}
-	names := make([]string, 0, len(webhookProofs))
-	for _, p := range webhookProofs {
+	names := make([]string, 0, len(webhookSchemes))
+	for _, p := range webhookSchemes {
 		names = append(names, p.header)
 	}
 	return nil, "the webhook has no signature: it needs one of the headers " + strings.Join(names, ", ")
@@ -74,9 +74,9 @@ func hmacSHA256(secret []byte, parts ...[]byte) []byte {
 	return h.Sum(nil)
 }
 
-// gitHubProof returns a verifier for the header X-Hub-Signature-256, or the reason why value is malformed. It follows
+// gitHubVerifier returns a verifier for the header X-Hub-Signature-256, or the reason why value is malformed. It follows
 // GitHub's "Validating webhook deliveries".
-func gitHubProof(_ *http.Request, value string, _ time.Time) (signatureVerifier, string) {
+func gitHubVerifier(_ *http.Request, value string, _ time.Time) (signatureVerifier, string) {
 	signature, err := hex.DecodeString(strings.TrimPrefix(value, "sha256="))
 	if err != nil {
 		return nil, "the header X-Hub-Signature-256 is malformed"
@@ -84,8 +84,8 @@ func gitHubProof(_ *http.Request, value string, _ time.Time) (signatureVerifier,
 	return func(secret, body []byte) bool { return hmac.Equal(signature, hmacSHA256(secret, body)) }, ""
 }
 
-// gitLabProof returns a verifier that compares value, the token of a GitLab webhook, with the secret in constant time.
-func gitLabProof(_ *http.Request, value string, _ time.Time) (signatureVerifier, string) {
+// gitLabVerifier returns a verifier that compares value, the token of a GitLab webhook, with the secret in constant time.
+func gitLabVerifier(_ *http.Request, value string, _ time.Time) (signatureVerifier, string) {
 	given := sha256.Sum256([]byte(value))
 	return func(secret, _ []byte) bool {
 		wanted := sha256.Sum256(secret)
@@ -93,9 +93,9 @@ func gitLabProof(_ *http.Request, value string, _ time.Time) (signatureVerifier,
 	}, ""
 }
 
-// stripeProof returns a verifier for the header Stripe-Signature, or the reason why value is invalid. The header is
+// stripeVerifier returns a verifier for the header Stripe-Signature, or the reason why value is invalid. The header is
 // t=TIME,v1=SIGNATURE, with one v1 for each of Stripe's currently valid secrets.
-func stripeProof(_ *http.Request, value string, now time.Time) (signatureVerifier, string) {
+func stripeVerifier(_ *http.Request, value string, now time.Time) (signatureVerifier, string) {
 	var stamp string
 	var signatures [][]byte
 	for field := range strings.SplitSeq(value, ",") {
@@ -118,9 +118,9 @@ func stripeProof(_ *http.Request, value string, now time.Time) (signatureVerifie
 	}, ""
 }
 
-// standardProof returns a verifier for a Standard Webhooks signature, or the reason why the timestamp is invalid. The
+// standardWebhooksVerifier returns a verifier for a Standard Webhooks signature, or the reason why the timestamp is invalid. The
 // secrets of that specification are in base64, with the prefix whsec_.
-func standardProof(r *http.Request, value string, now time.Time) (signatureVerifier, string) {
+func standardWebhooksVerifier(r *http.Request, value string, now time.Time) (signatureVerifier, string) {
 	id, stamp := r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp")
 	if why := checkTimestamp("Webhook-Timestamp", stamp, now); why != "" {
 		return nil, why

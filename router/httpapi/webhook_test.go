@@ -27,18 +27,18 @@ func TestWebhookProofs(t *testing.T) {
 		for name, value := range c.headers {
 			r.Header.Set(name, value)
 		}
-		credentials, why := webhookOf(r, "sender", at)
+		credentials, why := webhookCredentials(r, "sender", at)
 		if why != "" {
 			t.Errorf("%s: %s", c.name, why)
 			continue
 		}
-		if !credentials.proves([]byte(c.secret), []byte(c.body)) {
+		if !credentials.verifier([]byte(c.secret), []byte(c.body)) {
 			t.Errorf("%s: a correct signature is refused", c.name)
 		}
-		if credentials.proves([]byte("another"), []byte(c.body)) || c.name != "GitLab" && credentials.proves([]byte(c.secret), []byte(c.body+" ")) {
+		if credentials.verifier([]byte("another"), []byte(c.body)) || c.name != "GitLab" && credentials.verifier([]byte(c.secret), []byte(c.body+" ")) {
 			t.Errorf("%s: a wrong signature is accepted", c.name)
 		}
-		if _, why := webhookOf(r, "sender", at.Add(time.Hour)); (why != "") != (c.name == "Stripe" || c.name == "Standard Webhooks") {
+		if _, why := webhookCredentials(r, "sender", at.Add(time.Hour)); (why != "") != (c.name == "Stripe" || c.name == "Standard Webhooks") {
 			t.Errorf("%s: after an hour: %q", c.name, why)
 		}
 	}

@@ -78,9 +78,9 @@ func (a *arguments) procedureName() (cluster.Match, string, error) {
 	return match, uri, err
 }
 
-// activation returns the procedure or service that a call selects, and its active callee. It fails for the policies
+// findActiveCallee returns the procedure or service that a call selects, and its active callee. It fails for the policies
 // roundrobin and random, which have no single active callee.
-func (m *Meta) activation(a *arguments) (p cluster.ProcedureInfo, active control.Activation, err error) {
+func (m *Meta) findActiveCallee(a *arguments) (p cluster.ProcedureInfo, active control.Activation, err error) {
 	id, name, err := m.registrationOrURI(a)
 	if err != nil {
 		return p, active, err
@@ -99,9 +99,9 @@ func (m *Meta) activation(a *arguments) (p cluster.ProcedureInfo, active control
 }
 
 func (m *Meta) getActive(a *arguments) (result, error) {
-	p, active, err := m.activation(a)
+	p, active, err := m.findActiveCallee(a)
 	details := activeDetails(m.registrationID(a.caller.ID, &p), p.URI, p.Match, &active)
-	return single(m.withService(details, p.Match, p.URI)), err
+	return singleResult(m.withService(details, p.Match, p.URI)), err
 }
 
 // Start begins a call of a meta procedure that may have to wait, such as a switchover, and passes the answer to done once.
@@ -145,7 +145,7 @@ func (m *Meta) parseSwitchover(a *arguments) (s control.Switchover, err error) {
 			return s, a.invalid(fmt.Sprintf("%.40q", name), "is unknown: use match, service, to, timeout or force")
 		}
 	}
-	p, _, err := m.activation(a)
+	p, _, err := m.findActiveCallee(a)
 	if err != nil {
 		return s, err
 	}

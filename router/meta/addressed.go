@@ -9,21 +9,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// addressingRealm is implemented by a Realm in which a caller can direct a call to a specific callee of a procedure.
-type addressingRealm interface {
+// directCallRealm is implemented by a Realm in which a caller can direct a call to a specific callee of a procedure.
+type directCallRealm interface {
 	Addressees(uri string) ([]addressed.Callee, error)
 }
 
-var _ addressingRealm = (*cluster.Realm)(nil)
+var _ directCallRealm = (*cluster.Realm)(nil)
 
 // findCallees implements addressed.FindProcedure, which lists the callees to which a call of a procedure can be directed.
 // The caller needs permission to call that procedure.
 func (m *Meta) findCallees(a *arguments) (result, error) {
-	realm, ok := m.realm.(addressingRealm)
+	realm, ok := m.realm.(directCallRealm)
 	if !ok {
 		return result{}, &cluster.Error{URI: wamp.ErrFeatureNotSupported, Message: "the callees of this realm cannot be addressed"}
 	}
-	uri, instance, err := parseFind(a)
+	uri, instance, err := parseFindCallees(a)
 	if err != nil {
 		return result{}, err
 	}
@@ -39,12 +39,12 @@ func (m *Meta) findCallees(a *arguments) (result, error) {
 	if refusal != nil {
 		return result{}, &cluster.Error{URI: refusal.URI, Message: refusal.Text}
 	}
-	return single(list), nil
+	return singleResult(list), nil
 }
 
 // parseFindCallees parses the arguments of the meta procedure that lists a procedure's callees. instance is empty if it is
 // not given.
-func parseFind(a *arguments) (uri, instance string, err error) {
+func parseFindCallees(a *arguments) (uri, instance string, err error) {
 	// Reject unknown keywords: if a mistyped "instance" were ignored, the answer would list all callees.
 	for name := range a.dict.All() {
 		if name != addressed.ProcedureKey && name != addressed.InstanceKey {

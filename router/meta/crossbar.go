@@ -47,7 +47,7 @@ func (m *Meta) crossbarEvents(a *arguments, match wamp.Match, uri string, filter
 	for _, e := range events {
 		list = append(list, crossbarEvent(e, a.caller.Realm))
 	}
-	return a.withEventSizes(events, single(list))
+	return a.withEventSizes(events, singleResult(list))
 }
 
 func crossbarEvent(e *cluster.Event, realm string) map[string]any {

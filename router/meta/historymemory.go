@@ -23,13 +23,13 @@ const (
 	eventOverhead = 256
 	// maxExpansion is the largest factor by which a payload grows in another serialization: one byte may become "false," in
 	// JSON.
-	maxExpansion = 6
-	historyWait  = 10 * time.Second
+	maxExpansion         = 6
+	historyMemoryTimeout = 10 * time.Second
 )
 
-// encodingHistories limits how many get_events answers are encoded at once, because each growing buffer leaves garbage for
+// historyEncodingSemaphore limits how many get_events answers are encoded at once, because each growing buffer leaves garbage for
 // the GC.
-var encodingHistories semaphore.Semaphore
+var historyEncodingSemaphore semaphore.Semaphore
 
 // withEventSizes returns r with the estimated size of events filled in, and whether any of them must be converted to the
 // caller's serialization.
@@ -63,13 +63,13 @@ func (m *Meta) answerHistory(caller *session.Session, p wamp.Payload, done func(
 		}
 		defer m.memory.Give(reserved)
 	}
-	releasePermit := encodingHistories.Take(size)
+	releasePermit := historyEncodingSemaphore.Take(size)
 	payload, err := m.encode(caller, r)
 	releasePermit()
 	done(payload, err)
 }
 
-// reserve reserves memory for encoding an answer of size bytes. It waits up to historyWait until the budget also has room to
+// reserve reserves memory for encoding an answer of size bytes. It waits up to historyMemoryTimeout until the budget also has room to
 // queue the answer. It returns the number of bytes that the caller must release.
 func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
 	memory := m.memory
@@ -78,12 +78,12 @@ func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
 	}
 	// 3*size is acquired below, and must not exceed half of the budget.
 	size = min(size, int(memory.Limit()/6))
-	ctx, cancel := context.WithTimeout(ctx, historyWait)
+	ctx, cancel := context.WithTimeout(ctx, historyMemoryTimeout)
 	defer cancel()
 	err := memory.Acquire(ctx, 3*size)
 	if err != nil {
 		return 0, &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
-			"the router had no memory for this history within %v (limits.memory): try again, or ask for fewer events with limit", historyWait)}
+			"the router had no memory for this history within %v (limits.memory): try again, or ask for fewer events with limit", historyMemoryTimeout)}
 	}
 	// The send queue charges the answer to the budget itself, so release that share.
 	memory.Give(size)

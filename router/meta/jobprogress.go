@@ -18,24 +18,24 @@ const (
 	maxAge     = 24 * time.Hour
 )
 
-// noteReadings passes the argument "reading" of a lease call to Config.Jobs. The argument describes the job's progress in
+// reportJobProgress passes the argument "reading" of a lease call to Config.Jobs. The argument describes the job's progress in
 // the topics that it consumes. If it is omitted, the job consumes no topic.
 //
 // The job's position is compared with the event history as soon as it arrives. By the next renewal of the lease, the history
 // may have dropped the events at that position even though the job keeps up.
-func (m *Meta) noteReadings(a *arguments, procedure cluster.ProcedureKey) {
+func (m *Meta) reportJobProgress(a *arguments, procedure cluster.ProcedureKey) {
 	if m.jobs == nil {
 		return
 	}
 	m.jobs(contract.JobEvent{
-		Kind: contract.JobReads, Session: a.caller.ID, Realm: a.caller.Realm, Match: procedure.Match, URI: procedure.URI,
-		Readings: func() []contract.Reading { return m.readings(a) },
+		Kind: contract.JobReportsProgress, Session: a.caller.ID, Realm: a.caller.Realm, Match: procedure.Match, URI: procedure.URI,
+		Readings: func() []contract.TopicProgress { return m.parseJobProgress(a) },
 	})
 }
 
-// readings parses the argument "reading", in which a job reports its progress for each topic. Invalid entries are skipped,
+// parseJobProgress parses the argument "reading", in which a job reports its progress for each topic. Invalid entries are skipped,
 // because rejecting the call could make the job lose its lease.
-func (m *Meta) readings(a *arguments) []contract.Reading {
+func (m *Meta) parseJobProgress(a *arguments) []contract.TopicProgress {
 	value, given := a.get(keywordOnly, "reading")
 	if !given {
 		return nil
@@ -44,27 +44,27 @@ func (m *Meta) readings(a *arguments) []contract.Reading {
 	if !isList {
 		return nil
 	}
-	var found []contract.Reading
+	var found []contract.TopicProgress
 	for entry := range entries {
-		if reading, valid := m.reading(a.caller, entry); valid {
+		if reading, valid := m.parseTopicProgress(a.caller, entry); valid {
 			found = append(found, reading)
 		}
-		if len(found) == contract.MaxReadings {
+		if len(found) == contract.MaxProgressTopics {
 			break
 		}
 	}
 	return found
 }
 
-func (m *Meta) reading(caller *session.Session, entry wamp.Value) (contract.Reading, bool) {
+func (m *Meta) parseTopicProgress(caller *session.Session, entry wamp.Value) (contract.TopicProgress, bool) {
 	fields, _ := entry.Dict()
 	topic, hasTopic := fields.Str("topic")
 	policy, _ := fields.Str("match")
 	match, err := wamp.ParseMatch(policy)
 	if !hasTopic || err != nil || caller.CheckURI(topic, match) != nil {
-		return contract.Reading{}, false
+		return contract.TopicProgress{}, false
 	}
-	reading := contract.Reading{Topic: strings.Clone(topic), LastGap: timeAgo(fields, "gap_ago"), LastLoss: timeAgo(fields, "loss_ago")}
+	reading := contract.TopicProgress{Topic: strings.Clone(topic), LastGap: timeAgo(fields, "gap_ago"), LastLoss: timeAgo(fields, "loss_ago")}
 	waiting, _ := fields.Uint("waiting")
 	// Ignore the history position of an idle job. It may be old although the job has missed no event.
 	if waiting == 0 {

@@ -28,9 +28,9 @@ func (m *Meta) noteJobFailure(a *arguments, procedure cluster.ProcedureKey) {
 func (m *Meta) noteLease(caller *session.Session, procedure cluster.ProcedureKey, l *control.Leased) {
 	switch {
 	case l.Held:
-		m.noteJob(contract.JobHolds, caller, procedure)
+		m.noteJob(contract.JobHoldsLease, caller, procedure)
 	case l.Error == nil:
-		m.noteJob(contract.JobWaits, caller, procedure)
+		m.noteJob(contract.JobAwaitsLease, caller, procedure)
 	case l.Error.URI == wamp.ErrInvalidArgument || l.Error.URI == wamp.ErrNoSuchRegistration:
 		m.noteJob(contract.JobRefused, caller, procedure)
 	}

@@ -130,7 +130,7 @@ func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Paylo
 			done(wamp.Payload{}, l.Error)
 		}
 	})
-	m.noteReadings(a, target.procedure) // last, so that this work cannot delay the renewal of the lease
+	m.reportJobProgress(a, target.procedure) // last, so that this work cannot delay the renewal of the lease
 }
 
 // runningJobsOf returns s.RunningJobs, which it creates on first use. Only the goroutine that reads the session's connection
@@ -151,7 +151,7 @@ func (m *Meta) releaseLease(a *arguments) (result, error) {
 		m.noteJobFailure(a, target.procedure)
 		m.noteJob(contract.JobReleased, a.caller, target.procedure)
 		realm.ReleaseLease(target.procedure, a.caller.ID)
-		m.noteReadings(a, target.procedure)
+		m.reportJobProgress(a, target.procedure)
 	}
 	return result{}, err
 }

@@ -94,7 +94,7 @@ type result struct {
 	needsConversion bool
 }
 
-func single(v any) result { return result{args: []any{v}} }
+func singleResult(v any) result { return result{args: []any{v}} }
 
 const (
 	addTestament    = "wamp.session.add_testament"

@@ -15,19 +15,19 @@ func registrationDetails(id wamp.ID, created time.Time, uri string, match cluste
 	}
 }
 
-// byMatch maps the name of a match policy to a []wamp.ID. It is the result of wamp.registration.list and
+// idsByMatchPolicy maps the name of a match policy to a []wamp.ID. It is the result of wamp.registration.list and
 // wamp.subscription.list.
-type byMatch map[string]any
+type idsByMatchPolicy map[string]any
 
-func newByMatch() byMatch {
-	return byMatch{wamp.Exact.String(): []wamp.ID{}, wamp.Prefix.String(): []wamp.ID{}, wamp.Wildcard.String(): []wamp.ID{}}
+func newIDsByMatchPolicy() idsByMatchPolicy {
+	return idsByMatchPolicy{wamp.Exact.String(): []wamp.ID{}, wamp.Prefix.String(): []wamp.ID{}, wamp.Wildcard.String(): []wamp.ID{}}
 }
 
-func (l byMatch) add(match wamp.Match, id wamp.ID) {
+func (l idsByMatchPolicy) add(match wamp.Match, id wamp.ID) {
 	l[match.String()] = append(l[match.String()].([]wamp.ID), id)
 }
 
-func (l byMatch) sorted() map[string]any {
+func (l idsByMatchPolicy) sorted() map[string]any {
 	for _, ids := range l {
 		slices.Sort(ids.([]wamp.ID))
 	}
@@ -39,13 +39,13 @@ func (m *Meta) registrationList(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	list := newByMatch()
+	list := newIDsByMatchPolicy()
 	for p := range m.realm.Procedures {
 		if callee == 0 || slices.ContainsFunc(p.Callees, func(c cluster.CalleeInfo) bool { return c.Session == callee }) {
 			list.add(p.Match, m.listedID(a, callee, p.PublicID, func(of wamp.ID) wamp.ID { return m.registrationID(of, &p) }))
 		}
 	}
-	return single(list.sorted()), nil
+	return singleResult(list.sorted()), nil
 }
 
 func (m *Meta) registrationLookup(a *arguments) (result, error) {
@@ -58,9 +58,9 @@ func (m *Meta) registrationLookup(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if p, ok := m.realm.Procedure(match, uri); ok {
-		return single(m.registrationID(a.caller.ID, &p)), nil
+		return singleResult(m.registrationID(a.caller.ID, &p)), nil
 	}
-	return single(nil), nil
+	return singleResult(nil), nil
 }
 
 func (m *Meta) registrationMatch(a *arguments) (result, error) {
@@ -69,9 +69,9 @@ func (m *Meta) registrationMatch(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if p, ok := m.realm.BestMatch(uri); ok {
-		return single(m.registrationID(a.caller.ID, &p)), nil
+		return singleResult(m.registrationID(a.caller.ID, &p)), nil
 	}
-	return single(nil), nil
+	return singleResult(nil), nil
 }
 
 // registration looks up the registration whose id is the call's first argument.
@@ -89,7 +89,7 @@ func (m *Meta) registration(a *arguments) (cluster.ProcedureInfo, error) {
 
 func (m *Meta) registrationGet(a *arguments) (result, error) {
 	p, err := m.registration(a)
-	return single(registrationDetails(m.registrationID(a.caller.ID, &p), p.Created, p.URI, p.Match, p.Invoke)), err
+	return singleResult(registrationDetails(m.registrationID(a.caller.ID, &p), p.Created, p.URI, p.Match, p.Invoke)), err
 }
 
 func (m *Meta) listCallees(a *arguments) (result, error) {
@@ -98,12 +98,12 @@ func (m *Meta) listCallees(a *arguments) (result, error) {
 	for _, c := range p.Callees {
 		ids = append(ids, c.Session)
 	}
-	return single(ids), err
+	return singleResult(ids), err
 }
 
 func (m *Meta) countCallees(a *arguments) (result, error) {
 	p, err := m.registration(a)
-	return single(len(p.Callees)), err
+	return singleResult(len(p.Callees)), err
 }
 
 // removeCallee removes a callee from a registration (WAMP advanced profile, "Registration

@@ -14,7 +14,7 @@ import (
 func Info(s *session.Session) *cluster.SessionInfo {
 	details := map[string]any{
 		"session": uint64(s.ID), "authid": s.Identity.AuthID, "authrole": s.Identity.Role.Name,
-		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": recordedTransport(s),
+		"authmethod": s.Identity.Method, "authprovider": s.Identity.Provider, "transport": replicatedTransportDetails(s),
 	}
 	if s.Identity.Instance != "" {
 		details["instance"] = s.Identity.Instance
@@ -31,9 +31,9 @@ func Info(s *session.Session) *cluster.SessionInfo {
 	}
 }
 
-// recordedTransport returns the transport details of s that are replicated to all routers. For a connection through a proxy,
+// replicatedTransportDetails returns the transport details of s that are replicated to all routers. For a connection through a proxy,
 // "peer" is the proxy's address, and the key [registry.ForwardedPeer] holds the client's.
-func recordedTransport(s *session.Session) map[string]any {
+func replicatedTransportDetails(s *session.Session) map[string]any {
 	transport := s.PublicTransport()
 	if proxy := s.Info().Proxy; proxy != nil {
 		transport[registry.ForwardedPeer] = transport["peer"]
@@ -69,9 +69,9 @@ func (m *Meta) sessions(wanted func(*cluster.SessionInfo) bool) []wamp.ID {
 	return ids
 }
 
-// inRoles returns the ids of the sessions whose role is listed in the call's first argument, or of all sessions if that
+// sessionsInRoles returns the ids of the sessions whose role is listed in the call's first argument, or of all sessions if that
 // argument is omitted.
-func (m *Meta) inRoles(a *arguments) ([]wamp.ID, error) {
+func (m *Meta) sessionsInRoles(a *arguments) ([]wamp.ID, error) {
 	roles, filter, err := a.strings(0, "filter_authroles")
 	if err != nil {
 		return nil, err
@@ -82,13 +82,13 @@ func (m *Meta) inRoles(a *arguments) ([]wamp.ID, error) {
 }
 
 func (m *Meta) sessionCount(a *arguments) (result, error) {
-	ids, err := m.inRoles(a)
-	return single(len(ids)), err
+	ids, err := m.sessionsInRoles(a)
+	return singleResult(len(ids)), err
 }
 
 func (m *Meta) sessionList(a *arguments) (result, error) {
-	ids, err := m.inRoles(a)
-	return single(ids), err
+	ids, err := m.sessionsInRoles(a)
+	return singleResult(ids), err
 }
 
 func (m *Meta) sessionGet(a *arguments) (result, error) {
@@ -100,7 +100,7 @@ func (m *Meta) sessionGet(a *arguments) (result, error) {
 	if !ok {
 		return result{}, noSuchSession(id)
 	}
-	return single(details(&info)), nil
+	return singleResult(details(&info)), nil
 }
 
 func noSuchSession(id wamp.ID) error {

@@ -18,13 +18,13 @@ func (m *Meta) subscriptionList(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	list := newByMatch()
+	list := newIDsByMatchPolicy()
 	for s := range m.realm.Subscriptions {
 		if subscriber == 0 || slices.Contains(s.Sessions, subscriber) {
 			list.add(s.Match, m.listedID(a, subscriber, s.ID, func(of wamp.ID) wamp.ID { return m.subscriptionID(of, &s) }))
 		}
 	}
-	return single(list.sorted()), nil
+	return singleResult(list.sorted()), nil
 }
 
 // subscriptionLookup returns the subscription id of a topic or pattern. A topic with an event history has an id even without
@@ -39,12 +39,12 @@ func (m *Meta) subscriptionLookup(a *arguments) (result, error) {
 		return result{}, err
 	}
 	if s, ok := m.realm.SubscriptionOf(match, uri); ok {
-		return single(m.subscriptionID(a.caller.ID, &s)), nil
+		return singleResult(m.subscriptionID(a.caller.ID, &s)), nil
 	}
 	if id, ok := m.broker.HistoryID(match, uri); ok {
-		return single(id), nil
+		return singleResult(id), nil
 	}
-	return single(nil), nil
+	return singleResult(nil), nil
 }
 
 func (m *Meta) subscriptionMatch(a *arguments) (result, error) {
@@ -58,9 +58,9 @@ func (m *Meta) subscriptionMatch(a *arguments) (result, error) {
 				ids[i] = m.subscriptionID(a.caller.ID, &s)
 			}
 		}
-		return single(ids), nil
+		return singleResult(ids), nil
 	}
-	return single(nil), nil
+	return singleResult(nil), nil
 }
 
 // subscription looks up the subscription whose id is the call's first argument. It fails if there are no subscribers.
@@ -82,17 +82,17 @@ func noSuchSubscription(id wamp.ID) error {
 
 func (m *Meta) subscriptionGet(a *arguments) (result, error) {
 	s, err := m.subscription(a)
-	return single(subscriptionDetails(m.subscriptionID(a.caller.ID, &s), s.Created, s.Topic, s.Match)), err
+	return singleResult(subscriptionDetails(m.subscriptionID(a.caller.ID, &s), s.Created, s.Topic, s.Match)), err
 }
 
 func (m *Meta) listSubscribers(a *arguments) (result, error) {
 	s, err := m.subscription(a)
-	return single(append([]wamp.ID{}, s.Sessions...)), err
+	return singleResult(append([]wamp.ID{}, s.Sessions...)), err
 }
 
 func (m *Meta) countSubscribers(a *arguments) (result, error) {
 	s, err := m.subscription(a)
-	return single(len(s.Sessions)), err
+	return singleResult(len(s.Sessions)), err
 }
 
 // removeSubscriber removes a subscription from a session (WAMP advanced profile, "Subscription

@@ -64,7 +64,7 @@ func (m *Meta) addTestament(a *arguments) (result, error) {
 		}
 	}
 	if m.crossbar() {
-		return single(client.LastTestament()), nil
+		return singleResult(client.LastTestament()), nil
 	}
 	return result{}, nil
 }
@@ -79,7 +79,7 @@ func (m *Meta) flushTestaments(a *arguments) (result, error) {
 		flushed = client.FlushTestaments(scope)
 	}
 	if m.crossbar() {
-		return single(flushed), nil
+		return singleResult(flushed), nil
 	}
 	return result{}, nil
 }

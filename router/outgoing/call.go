@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxCallPause is the longest backoff between two HTTP requests for one call. If Retry-After asks for more, the call is not
+// maxCallBackoff is the longest backoff between two HTTP requests for one call. If Retry-After asks for more, the call is not
 // retried.
-const maxCallPause = 5 * time.Second
+const maxCallBackoff = 5 * time.Second
 
 // format converts a WAMP call to an HTTP request, and the HTTP response to the call's answer.
 type format interface {
@@ -62,7 +62,7 @@ func (c *callee) answerTo(ctx context.Context, spec *serviceSpec, a *attempt, bo
 	case ctx.Err() != nil:
 		return failure(wamp.ErrCanceled, "the call was canceled; the HTTP service may have received it")
 	case a.err != nil:
-		c.lines.Warn(c.log, "request to HTTP service failed", "error", a.String())
+		c.logLimit.Warn(c.log, "request to HTTP service failed", "error", a.String())
 		return spec.failureOf(a)
 	}
 	result := spec.format.answer(a, body)
@@ -75,14 +75,14 @@ func (c *callee) answerTo(ctx context.Context, spec *serviceSpec, a *attempt, bo
 // sendWithRetries sends r, and retries it as far as spec allows. It returns the last attempt, and whether the HTTP service
 // may have executed an earlier attempt.
 func (c *callee) sendWithRetries(ctx context.Context, spec *serviceSpec, r *request, body *responseBody) (last *attempt, mayHaveRun bool) {
-	pauses := newBackoff(maxCallPause)
+	pauses := newBackoff(maxCallBackoff)
 	for left := spec.retries; ; left-- {
 		a := c.cfg.Client.send(ctx, &spec.target, r, body.read)
 		c.requests.add(a)
 		if left == 0 || !spec.shouldRetry(a) {
 			return a, mayHaveRun
 		}
-		if asked := retryAfter(a.header); asked > maxCallPause || !pause(ctx, max(asked, pauses.NextBackOff()), nil) {
+		if asked := retryAfter(a.header); asked > maxCallBackoff || !pause(ctx, max(asked, pauses.NextBackOff()), nil) {
 			return a, mayHaveRun
 		}
 		mayHaveRun = mayHaveRun || !a.declined()

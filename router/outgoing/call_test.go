@@ -19,10 +19,10 @@ import (
 func TestUnreachableService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, dials := NewClient("test", netip.Addr{}), 0
-		client.guard.lookup = func(context.Context, string, string) ([]netip.Addr, error) {
+		client.dialer.lookup = func(context.Context, string, string) ([]netip.Addr, error) {
 			return []netip.Addr{netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")}, nil
 		}
-		client.guard.dial = func(_ context.Context, _, address string) (net.Conn, error) {
+		client.dialer.dial = func(_ context.Context, _, address string) (net.Conn, error) {
 			dials++
 			return nil, errors.New(address + " refused")
 		}

@@ -19,8 +19,8 @@ const (
 	// maxOpenCalls is the most concurrent calls that one router sends to a procedure's HTTP service, unless the procedure
 	// declares a lower limit.
 	maxOpenCalls = 256
-	// maxRegisterPause is the longest backoff before a refused registration is retried.
-	maxRegisterPause = 5 * time.Second
+	// maxRegisterBackoff is the longest backoff before a refused registration is retried.
+	maxRegisterBackoff = 5 * time.Second
 )
 
 // callee is a built-in callee that forwards the calls of one procedure to an HTTP service, with a goroutine for each call.
@@ -32,19 +32,19 @@ type callee struct {
 	session  wamp.ID
 	dealer   *dealer.Client
 	log      *slog.Logger
-	lines    loglimit.Limit
+	logLimit loglimit.Limit
 	requests requestCounts
 
-	ctx          context.Context // canceled to abort the open calls
-	wanted       context.Context // canceled to unregister the procedure
-	retire       context.CancelFunc
-	unregistered chan wamp.Payload // receives the reason why the registration was refused or revoked
-	calls        sync.WaitGroup
-	cancels      sync.Map // maps an invocation's wamp.ID to its context.CancelFunc
+	ctx             context.Context // canceled to abort the open calls
+	registrationCtx context.Context // canceled to unregister the procedure
+	unregister      context.CancelFunc
+	unregistered    chan wamp.Payload // receives the reason why the registration was refused or revoked
+	calls           sync.WaitGroup
+	cancels         sync.Map // maps an invocation's wamp.ID to its context.CancelFunc
 
-	// reader serializes the calls of those dealer.Client methods that normally only a connection's reader goroutine calls.
-	reader sync.Mutex
-	conn   conn
+	// dealerMu serializes the calls of those dealer.Client methods that normally only a connection's reader goroutine calls.
+	dealerMu sync.Mutex
+	conn     conn
 	// awaitDeferred waits until the session has delivered to this callee all messages that it is still converting in the
 	// background.
 	awaitDeferred func()
@@ -53,7 +53,7 @@ type callee struct {
 func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKey, spec *serviceSpec) *callee {
 	c := &callee{cfg: cfg, key: key, ctx: ctx, unregistered: make(chan wamp.Payload, 1), log: cfg.Logger.With("realm", key.Realm, "procedure", key.URI)}
 	c.spec.Store(spec)
-	c.wanted, c.retire = context.WithCancel(ctx)
+	c.registrationCtx, c.unregister = context.WithCancel(ctx)
 	c.conn.receive = c.receive
 	realm := cfg.Realm(key.Realm)
 	s := session.NewRequest(ctx, cfg.Sessions, &c.conn)
@@ -66,14 +66,14 @@ func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKe
 
 // run keeps the procedure registered until c.unregister is called, and then waits for the open calls to end.
 func (c *callee) run() {
-	for pauses := newBackoff(maxRegisterPause); c.wanted.Err() == nil; {
+	for pauses := newBackoff(maxRegisterBackoff); c.registrationCtx.Err() == nil; {
 		c.dealer.RegisterInternal(c.key.Match, c.key.URI, c.spec.Load().invoke, maxOpenCalls)
 		select {
-		case <-c.wanted.Done():
+		case <-c.registrationCtx.Done():
 		case why := <-c.unregistered:
 			args, _, _ := why.Decode()
 			c.log.Warn("HTTP service is not registered, retrying", "error", args)
-			pause(c.wanted, pauses.NextBackOff(), nil)
+			pause(c.registrationCtx, pauses.NextBackOff(), nil)
 		}
 	}
 	c.dealer.Quiesce()
@@ -83,9 +83,9 @@ func (c *callee) run() {
 		return open == 0
 	})
 	c.node.CloseSession(c.session)
-	c.reader.Lock()
+	c.dealerMu.Lock()
 	c.dealer.Leave()
-	c.reader.Unlock()
+	c.dealerMu.Unlock()
 	c.awaitDeferred() // no call may begin during or after Wait
 	c.calls.Wait()
 }
@@ -143,8 +143,8 @@ func (c *callee) reply(invocation wamp.ID, a answer) {
 	if c.ctx.Err() != nil {
 		return // the end of the session reports the call as lost, so that an idempotent call is retried
 	}
-	c.reader.Lock()
-	defer c.reader.Unlock()
+	c.dealerMu.Lock()
+	defer c.dealerMu.Unlock()
 	if a.error == "" {
 		c.dealer.Yield(&wamp.Message{Type: wamp.Yield, Request: invocation, Payload: a.payload})
 	} else {

@@ -38,30 +38,30 @@ const (
 // hosts' addresses.
 type Client struct {
 	agent   string
-	guard   guard // enforces spec.egress; copied for each http.Transport
+	dialer  egressDialer // enforces spec.egress; copied for each http.Transport
 	current atomic.Pointer[http.Client]
 }
 
 // NewClient returns a client that allows no host yet. api is the address of the Kubernetes API, or zero.
 func NewClient(userAgent string, api netip.Addr) *Client {
-	c := &Client{agent: userAgent, guard: guard{api: api, lookup: net.DefaultResolver.LookupNetIP, dial: new(net.Dialer).DialContext}}
-	c.current.Store(newHTTPClient(c.guard))
+	c := &Client{agent: userAgent, dialer: egressDialer{api: api, lookup: net.DefaultResolver.LookupNetIP, dial: new(net.Dialer).DialContext}}
+	c.current.Store(newHTTPClient(c.dialer))
 	return c
 }
 
 // SetEgress sets the allowed hosts. Later requests use no connection from before a change. It must not be
 // called concurrently with itself.
 func (c *Client) SetEgress(egress *v1alpha1.Egress) {
-	if !reflect.DeepEqual(c.guard.egress, egress) {
-		c.guard.egress = egress
-		c.current.Swap(newHTTPClient(c.guard)).CloseIdleConnections()
+	if !reflect.DeepEqual(c.dialer.egress, egress) {
+		c.dialer.egress = egress
+		c.current.Swap(newHTTPClient(c.dialer)).CloseIdleConnections()
 	}
 }
 
 // Close closes the connections. Call it after the last request.
 func (c *Client) Close() { c.current.Load().CloseIdleConnections() }
 
-func newHTTPClient(g guard) *http.Client {
+func newHTTPClient(g egressDialer) *http.Client {
 	g.roots = sync.OnceValue(func() *x509.CertPool { return trustedRoots(g.egress) })
 	return &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
 		DialContext:    func(ctx context.Context, _, to string) (net.Conn, error) { return g.open(ctx, to, false) },

@@ -34,13 +34,13 @@ type fakeNetwork struct {
 
 func newFakeNetwork(t *testing.T, server *httptest.Server, names map[string]string) *fakeNetwork {
 	n := &fakeNetwork{Client: NewClient("test", netip.MustParseAddr("10.96.0.1")), names: names}
-	n.guard.lookup = func(_ context.Context, _, host string) (all []netip.Addr, _ error) {
+	n.dialer.lookup = func(_ context.Context, _, host string) (all []netip.Addr, _ error) {
 		for address := range strings.FieldsSeq(n.names[host]) {
 			all = append(all, netip.MustParseAddr(address))
 		}
 		return all, nil
 	}
-	n.guard.dial = func(_ context.Context, _, address string) (net.Conn, error) {
+	n.dialer.dial = func(_ context.Context, _, address string) (net.Conn, error) {
 		n.dialed = append(n.dialed, address)
 		return net.Dial("tcp", server.Listener.Addr().String())
 	}

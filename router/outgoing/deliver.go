@@ -11,20 +11,20 @@ import (
 const (
 	// The longest pauses between two attempts to deliver an event: with normal backoff, when Retry-After asks for more, and
 	// during a drain.
-	maxWebhookPause = 30 * time.Second
-	maxAskedPause   = 5 * time.Minute
-	maxDrainPause   = time.Second
-	// gonePause is how long a URL gets no request after the status 410.
-	gonePause = 5 * time.Minute
+	maxWebhookBackoff = 30 * time.Second
+	maxRetryAfter     = 5 * time.Minute
+	maxDrainBackoff   = time.Second
+	// pauseAfterStatusGone is how long a URL gets no request after the status 410.
+	pauseAfterStatusGone = 5 * time.Minute
 	// maxRejections is the number of rejections, such as 400 Bad Request, after which a webhook's event is dropped.
 	maxRejections = 3
 	// maxDiscarded is how much of a response is read so that its connection can be used again.
 	maxDiscarded = 64 << 10
 )
 
-// rejections are the HTTP statuses with which a receiver objects to the event itself. Standard Webhooks treats them like
+// rejectionStatuses are the HTTP statuses with which a receiver objects to the event itself. Standard Webhooks treats them like
 // other failures, but retrying such an event until maxAge would block later events.
-var rejections = []int{
+var rejectionStatuses = []int{
 	http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity,
 }
 
@@ -36,14 +36,14 @@ type goneURL struct {
 
 // deliver sends an event until it is accepted, rejected or too old, or the webhook is closed.
 func (w *webhook) deliver(e *event) {
-	pauses, rejected := newBackoff(maxWebhookPause), 0
+	pauses, rejected := newBackoff(maxWebhookBackoff), 0
 	for w.ctx.Err() == nil {
 		w.logOverflows()
 		spec, changed := w.current()
 		expires := e.at.Add(spec.maxAge)
 		if !time.Now().Before(expires) {
 			w.expired.Add(1)
-			w.lines.Warn(w.log, "event dropped: not delivered within maxAge", "topic", e.uri, "publication", e.publication)
+			w.logLimit.Warn(w.log, "event dropped: not delivered within maxAge", "topic", e.uri, "publication", e.publication)
 			return
 		}
 		if gone := w.gone.Load(); gone != nil && gone.url == spec.url && time.Now().Before(gone.until) && !w.draining.Load() {
@@ -53,15 +53,15 @@ func (w *webhook) deliver(e *event) {
 		body, err := e.encode("topic")
 		if err != nil {
 			w.rejected.Add(1)
-			w.lines.Warn(w.log, "event dropped: it cannot be sent as JSON", "topic", e.uri, "publication", e.publication, "error", err)
+			w.logLimit.Warn(w.log, "event dropped: it cannot be sent as JSON", "topic", e.uri, "publication", e.publication, "error", err)
 			return
 		}
 		a := w.send(spec, e, body)
 		w.requests.add(a)
 		if a.status == http.StatusGone {
-			w.gone.Store(&goneURL{spec.url, time.Now().Add(gonePause)})
+			w.gone.Store(&goneURL{spec.url, time.Now().Add(pauseAfterStatusGone)})
 		}
-		if slices.Contains(rejections, a.status) {
+		if slices.Contains(rejectionStatuses, a.status) {
 			rejected++
 		}
 		switch {
@@ -70,16 +70,16 @@ func (w *webhook) deliver(e *event) {
 			return
 		case a.status == http.StatusGone, rejected == maxRejections:
 			w.rejected.Add(1)
-			w.lines.Warn(w.log, "event dropped: rejected by the receiver", "topic", e.uri, "publication", e.publication, "status", a.status)
+			w.logLimit.Warn(w.log, "event dropped: rejected by the receiver", "topic", e.uri, "publication", e.publication, "status", a.status)
 			return
 		case w.ctx.Err() != nil:
 			return
 		}
-		d := min(max(pauses.NextBackOff(), retryAfter(a.header)), maxAskedPause, time.Until(expires))
+		d := min(max(pauses.NextBackOff(), retryAfter(a.header)), maxRetryAfter, time.Until(expires))
 		if w.draining.Load() {
-			d = min(d, maxDrainPause)
+			d = min(d, maxDrainBackoff)
 		}
-		w.lines.Warn(w.log, "webhook request failed", "error", a.String(), "retryIn", d.Round(time.Millisecond), "queued", w.queued.Load())
+		w.logLimit.Warn(w.log, "webhook request failed", "error", a.String(), "retryIn", d.Round(time.Millisecond), "queued", w.queued.Load())
 		pause(w.ctx, d, changed)
 	}
 }
@@ -98,6 +98,6 @@ func discardBody(response *http.Response) error {
 
 func (w *webhook) logOverflows() {
 	if total := w.overflowed.Load(); w.overflowsLogged.Swap(total) < total {
-		w.lines.Warn(w.log, "events dropped: the queue is full (queueLength, limits.memory)", "total", total)
+		w.logLimit.Warn(w.log, "events dropped: the queue is full (queueLength, limits.memory)", "total", total)
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxHeadArgument is the largest size, in bytes, of each of the call arguments method, url, headers and params.
-const maxHeadArgument = 16 << 10
+// maxNonBodyArgumentSize is the largest size, in bytes, of each of the call arguments method, url, headers and params.
+const maxNonBodyArgumentSize = 16 << 10
 
 var (
 	// requestArguments names the call arguments that describe an HTTP request, in their positional order.
@@ -139,8 +139,8 @@ func (d *requestDescription) set(name string, value wamp.Value) (err error) {
 	case value.IsNull():
 	case name == "body":
 		d.body, err = textOf(value)
-	case len(value.Raw) > maxHeadArgument:
-		err = fmt.Errorf("exceeds %d bytes", maxHeadArgument)
+	case len(value.Raw) > maxNonBodyArgumentSize:
+		err = fmt.Errorf("exceeds %d bytes", maxNonBodyArgumentSize)
 	case name == "method":
 		d.method, err = textOf(value)
 	case name == "url":
@@ -221,13 +221,13 @@ func resolveBelow(declared, reference string, params url.Values) (string, error)
 	for name, values := range params {
 		query[name] = append(query[name], values...)
 	}
-	u.RawQuery = restoreBare(encodeWithDeclared(query, declaredQuery), u.RawQuery+"&"+declaredQuery)
+	u.RawQuery = restoreValuelessParams(encodeWithDeclared(query, declaredQuery), u.RawQuery+"&"+declaredQuery)
 	return u.String(), nil
 }
 
 // restoreValuelessParams removes from an encoded query the "=" that package url adds to a parameter without a value, as in
 // ?wsdl. The second argument is the original query. If a name occurs there several times, its last occurrence decides.
-func restoreBare(encoded, written string) string {
+func restoreValuelessParams(encoded, written string) string {
 	bare := map[string]bool{}
 	for parameter := range strings.SplitSeq(written, "&") {
 		escaped, _, hasValue := strings.Cut(parameter, "=")

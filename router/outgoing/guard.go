@@ -24,9 +24,9 @@ const (
 // denial is the error of a request that the configuration does not allow.
 type denial struct{ error }
 
-// guard opens the connections that spec.egress allows. It dials the IP address that it has checked, so DNS rebinding cannot
+// egressDialer opens the connections that spec.egress allows. It dials the IP address that it has checked, so DNS rebinding cannot
 // redirect a request.
-type guard struct {
+type egressDialer struct {
 	egress *v1alpha1.Egress
 	api    netip.Addr            // the address of the Kubernetes API
 	roots  func() *x509.CertPool // returns the trusted certificate authorities
@@ -35,7 +35,7 @@ type guard struct {
 }
 
 // open returns a connection to host:port, with TLS if secure is set.
-func (g *guard) open(ctx context.Context, hostPort string, secure bool) (net.Conn, error) {
+func (g *egressDialer) open(ctx context.Context, hostPort string, secure bool) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	host, digits, err := net.SplitHostPort(hostPort)
@@ -58,7 +58,7 @@ func (g *guard) open(ctx context.Context, hostPort string, secure bool) (net.Con
 }
 
 // resolve returns the IP addresses of host that spec.egress allows, or an error if there are none.
-func (g *guard) resolve(ctx context.Context, host string, port uint16) (allowed []netip.AddrPort, err error) {
+func (g *egressDialer) resolve(ctx context.Context, host string, port uint16) (allowed []netip.AddrPort, err error) {
 	if err := g.egress.CheckHost(host, port); err != nil {
 		return nil, denial{err}
 	}
@@ -82,7 +82,7 @@ func (g *guard) resolve(ctx context.Context, host string, port uint16) (allowed 
 }
 
 // dialFirst connects to the first address that accepts.
-func (g *guard) dialFirst(ctx context.Context, addresses []netip.AddrPort) (net.Conn, netip.AddrPort, error) {
+func (g *egressDialer) dialFirst(ctx context.Context, addresses []netip.AddrPort) (net.Conn, netip.AddrPort, error) {
 	last := len(addresses) - 1
 	for _, to := range addresses[:last] {
 		soon, cancel := context.WithTimeout(ctx, addressTimeout)
@@ -98,7 +98,7 @@ func (g *guard) dialFirst(ctx context.Context, addresses []netip.AddrPort) (net.
 
 // handshake starts TLS on conn, and refuses the Kubernetes API server unless spec.egress allows it. It recognizes that
 // server by its certificate, because the server has other addresses besides its Service's.
-func (g *guard) handshake(ctx context.Context, conn net.Conn, host string, to netip.AddrPort) (net.Conn, error) {
+func (g *egressDialer) handshake(ctx context.Context, conn net.Conn, host string, to netip.AddrPort) (net.Conn, error) {
 	secured := tls.Client(conn, &tls.Config{
 		ServerName: host, RootCAs: g.roots(), MinVersion: tls.VersionTLS12,
 		VerifyConnection: func(state tls.ConnectionState) error {

@@ -17,15 +17,15 @@ import (
 
 // webhook queues and delivers the events of one webhook. Its worker goroutines run only while events are queued.
 type webhook struct {
-	client *Client
-	memory *budget.Budget
-	log    *slog.Logger
-	lines  loglimit.Limit
-	spec   atomic.Pointer[webhookSpec]
-	gone   atomic.Pointer[goneURL] // nil until a response has the status 410
-	ctx    context.Context         // canceled by close
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
+	client   *Client
+	memory   *budget.Budget
+	log      *slog.Logger
+	logLimit loglimit.Limit
+	spec     atomic.Pointer[webhookSpec]
+	gone     atomic.Pointer[goneURL] // nil until a response has the status 410
+	ctx      context.Context         // canceled by close
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
 
 	draining                                 atomic.Bool
 	queued                                   atomic.Int64 // events that wait or are being sent

@@ -73,7 +73,7 @@ func (s *Services) replace(specs map[cluster.ProcedureKey]*serviceSpec) {
 	}
 	for key, c := range s.declared {
 		if spec := specs[key]; spec == nil || spec.invoke != c.spec.Load().invoke {
-			c.retire()
+			c.unregister()
 			delete(s.declared, key)
 		}
 	}
@@ -136,6 +136,6 @@ func (s *Services) stop() {
 	defer s.mu.Unlock()
 	s.stopped = true
 	for _, c := range s.declared {
-		c.retire()
+		c.unregister()
 	}
 }

@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	firstPause = 100 * time.Millisecond
-	// pollEvery is how often a drain checks for remaining work.
-	pollEvery = 5 * time.Millisecond
+	initialBackoff = 100 * time.Millisecond
+	// drainPollInterval is how often a drain checks for remaining work.
+	drainPollInterval = 5 * time.Millisecond
 )
 
 // newBackoff returns an exponential backoff that doubles up to the given maximum, with 25 % jitter.
 func newBackoff(longest time.Duration) *backoff.ExponentialBackOff {
-	return &backoff.ExponentialBackOff{InitialInterval: firstPause, RandomizationFactor: 0.25, Multiplier: 2, MaxInterval: longest}
+	return &backoff.ExponentialBackOff{InitialInterval: initialBackoff, RandomizationFactor: 0.25, Multiplier: 2, MaxInterval: longest}
 }
 
 // retryAfter returns the delay that the header Retry-After in h asks for, or 0.
@@ -45,6 +45,6 @@ func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 // await waits until done returns true or ctx ends.
 func await(ctx context.Context, done func() bool) {
 	for ctx.Err() == nil && !done() {
-		pause(ctx, pollEvery, nil)
+		pause(ctx, drainPollInterval, nil)
 	}
 }

@@ -166,7 +166,7 @@ func TestGoneSuspendsAWebhook(t *testing.T) {
 	t.Parallel()
 	withHooks(t, http.StatusGone, func(t *testing.T, h *hooks) {
 		h.publish("a", 3)
-		time.Sleep(gonePause - time.Second)
+		time.Sleep(pauseAfterStatusGone - time.Second)
 		if ids := h.answer(http.StatusGone); len(ids) != 1 {
 			t.Errorf("sent %v to a URL that is gone", ids)
 		}

@@ -161,10 +161,10 @@ func (p *Index[V]) eachPrefix(uri string, f func(V) bool) {
 // bestWildcard returns the value of the matching wildcard pattern with the most literal components from the left.
 func (p *Index[V]) bestWildcard(uri string) (v V, ok bool) {
 	var best *shape
-	var buf [usualURI]byte
+	var buf [uriBufferSize]byte
 	key := bufferFor(buf[:0], uri)
-	for _, s := range p.shapes.of(uri) {
-		if best != nil && s.named <= best.named {
+	for _, s := range p.shapes.forURI(uri) {
+		if best != nil && s.literalMask <= best.literalMask {
 			continue
 		}
 		if found := p.wildcard(s, key, uri); found != nil {
@@ -176,9 +176,9 @@ func (p *Index[V]) bestWildcard(uri string) (v V, ok bool) {
 
 // eachWildcard calls f for the values of the matching wildcard patterns.
 func (p *Index[V]) eachWildcard(uri string, f func(V)) {
-	var buf [usualURI]byte
+	var buf [uriBufferSize]byte
 	key := bufferFor(buf[:0], uri)
-	for _, s := range p.shapes.of(uri) {
+	for _, s := range p.shapes.forURI(uri) {
 		if v := p.wildcard(s, key, uri); v != nil {
 			f(v.(V))
 		}

@@ -13,16 +13,16 @@ import (
 type shape struct {
 	// literalMask is a bitmap of the pattern's literal components. It starts at the highest bit of the first byte, and has
 	// no trailing zero bytes. So of two masks, the greater string has a literal in the first component in which they differ.
-	named string
+	literalMask string
 	// patterns is the number of patterns that have their wildcards at these positions. Index.mu guards it.
 	patterns int
 }
 
 // shapeGroup holds the shapes (the positions of the wildcards) of all patterns that have the same number of components.
 type shapeGroup struct {
-	components int
-	byNamed    map[string]*shape // indexes list by the bitmap of literal components; guarded by Index.mu
-	unused     int               // number of shapes in list without patterns; guarded by Index.mu
+	components    int
+	byLiteralMask map[string]*shape // indexes list by the bitmap of literal components; guarded by Index.mu
+	unused        int               // number of shapes in list without patterns; guarded by Index.mu
 	// list holds the shapes, and is read without a lock. Elements within its length never change. New shapes are appended,
 	// and the list is compacted into a copy only when half of its shapes have no patterns.
 	list atomic.Pointer[[]*shape]
@@ -38,7 +38,7 @@ type shapes struct {
 func byComponents(s *shapeGroup, components int) int { return s.components - components }
 
 // forURI returns the shapes (the positions of the wildcards) of the patterns that have as many components as uri.
-func (s *shapes) of(uri string) []*shape {
+func (s *shapes) forURI(uri string) []*shape {
 	all := load(&s.all)
 	if len(all) == 0 {
 		return nil
@@ -57,18 +57,18 @@ func (s *shapes) add(pattern string) {
 	all := load(&s.all)
 	at, found := slices.BinarySearchFunc(all, components, byComponents)
 	if !found {
-		all = slices.Insert(slices.Clone(all), at, &shapeGroup{components: components, byNamed: map[string]*shape{}})
+		all = slices.Insert(slices.Clone(all), at, &shapeGroup{components: components, byLiteralMask: map[string]*shape{}})
 		defer s.all.Store(&all)
 	}
 	in := all[at]
-	if known := in.byNamed[named]; known != nil {
+	if known := in.byLiteralMask[named]; known != nil {
 		if known.patterns++; known.patterns == 1 {
 			in.unused--
 		}
 		return
 	}
-	added := &shape{named: named, patterns: 1}
-	in.byNamed[named] = added
+	added := &shape{literalMask: named, patterns: 1}
+	in.byLiteralMask[named] = added
 	list := append(load(&in.list), added)
 	in.list.Store(&list)
 }
@@ -80,21 +80,21 @@ func (s *shapes) remove(pattern string) {
 	all := load(&s.all)
 	at, _ := slices.BinarySearchFunc(all, components, byComponents)
 	in := all[at]
-	left := in.byNamed[named]
+	left := in.byLiteralMask[named]
 	if left.patterns--; left.patterns > 0 {
 		return
 	}
 	switch in.unused++; {
-	case in.unused == len(in.byNamed):
+	case in.unused == len(in.byLiteralMask):
 		all = slices.Delete(slices.Clone(all), at, at+1)
 		s.all.Store(&all)
-	case in.unused > len(in.byNamed)/2:
+	case in.unused > len(in.byLiteralMask)/2:
 		var list []*shape
 		for _, known := range load(&in.list) {
 			if known.patterns > 0 {
 				list = append(list, known)
 			} else {
-				delete(in.byNamed, known.named)
+				delete(in.byLiteralMask, known.literalMask)
 			}
 		}
 		in.unused = 0
@@ -121,8 +121,8 @@ func shapeOf(pattern string) (named string, components int) {
 	return string(bits[:last]), components
 }
 
-// usualURI is the length of a URI up to which a lookup allocates nothing.
-const usualURI = 256
+// uriBufferSize is the length of a URI up to which a lookup allocates nothing.
+const uriBufferSize = 256
 
 // bufferFor returns buf if it has the capacity for uri, and otherwise a new buffer.
 func bufferFor(buf []byte, uri string) []byte {
@@ -141,7 +141,7 @@ func (s *shape) patternFor(buf []byte, uri string) (pattern string, ok bool) {
 		if end >= 0 {
 			component = uri[:end]
 		}
-		if at/8 < len(s.named) && s.named[at/8]&(0x80>>(at%8)) != 0 {
+		if at/8 < len(s.literalMask) && s.literalMask[at/8]&(0x80>>(at%8)) != 0 {
 			if component == "" {
 				return "", false
 			}

@@ -16,7 +16,7 @@ func (s *Session) abort(r *Refusal) *wamp.Message {
 	if r.URI == "" {
 		return nil
 	}
-	s.report(r, s.handler != nil && !s.left)
+	s.report(r, s.handler != nil && !s.leaveCalled)
 	return s.abortMessage(r)
 }
 

@@ -52,7 +52,7 @@ func (s *Session) Has(f Features) bool { return s.protocol.Features.Has(f) }
 
 // Continues reports whether the CALL that is being handled continues an earlier call with the same id (WAMP advanced
 // profile, "Progressive Call Invocations"). That call may have ended. The result is valid only during Handler.Handle.
-func (s *Session) Continues() bool { return s.continues }
+func (s *Session) Continues() bool { return s.continuesCall }
 
 // Info returns the properties of the connection.
 func (s *Session) Info() *transport.Info { return s.conn.Info() }

@@ -15,17 +15,17 @@ const (
 	// as free memory.
 	inboxPoll = 50 * time.Millisecond
 	// stuckAfter is how long a session's full queue of waiting requests may make no progress before it counts as deadlocked.
-	stuckAfter = 2 * changesWait
-	// lastRequestsWait is how long the router handles the waiting requests of a client that has left, before it ends that
+	stuckAfter = 2 * routingChangeTimeout
+	// inboxDrainTimeout is how long the router handles the waiting requests of a client that has left, before it ends that
 	// client's calls and invocations.
-	lastRequestsWait = 100 * time.Millisecond
+	inboxDrainTimeout = 100 * time.Millisecond
 )
 
 // reserve reserves memory for a message of the waiting request r. It blocks until there is enough, which slows the client
 // down. It returns false if r has left the inbox meanwhile.
 func (s *Session) reserve(r *request, size int) bool {
 	size += requestOverhead
-	s.advanceUntil(func() bool {
+	s.processInboxUntil(func() bool {
 		if r.element == nil {
 			return true
 		}
@@ -50,10 +50,10 @@ func (s *Session) release(r *request) {
 // not be refused, since their waits are bounded.
 func (s *Session) breakDeadlock() bool {
 	in, timeout := s.inbox, stuckAfter
-	if in.notReady {
+	if in.handlerNotReady {
 		timeout = inboxPoll
 	}
-	if s.admitter == nil || time.Since(in.progressAt) < timeout || !s.admitter.Awaited() && len(s.protocol.progressive) == 0 && !s.PeerClosed() {
+	if s.admitter == nil || time.Since(in.progressAt) < timeout || !s.admitter.HasOpenInvocations() && len(s.protocol.progressive) == 0 && !s.PeerClosed() {
 		return false
 	}
 	for e := in.requests.Back(); e != nil; e = e.Prev() {
@@ -66,16 +66,16 @@ func (s *Session) breakDeadlock() bool {
 	return false
 }
 
-// advanceUntil handles waiting requests without reading the connection, until done returns true or the inbox is empty.
+// processInboxUntil handles waiting requests without reading the connection, until done returns true or the inbox is empty.
 // Before each wait it calls unblock, which reports whether it removed a request.
-func (s *Session) advanceUntil(done, unblock func() bool) {
+func (s *Session) processInboxUntil(done, unblock func() bool) {
 	if done() {
 		return
 	}
 	woken := make(chan struct{}, 1)
-	s.woken.Store(&woken)
-	defer s.woken.Store(nil)
-	for s.advance(); s.inbox != nil && !done(); s.advance() {
+	s.wakeReader.Store(&woken)
+	defer s.wakeReader.Store(nil)
+	for s.processInbox(); s.inbox != nil && !done(); s.processInbox() {
 		if unblock() {
 			continue
 		}
@@ -89,19 +89,19 @@ func (s *Session) advanceUntil(done, unblock func() bool) {
 	}
 }
 
-// finishWaiting handles the requests that are still in the inbox after the client has left. After lastRequestsWait, it ends
+// drainInbox handles the requests that are still in the inbox after the client has left. After inboxDrainTimeout, it ends
 // the client's calls and invocations, and drops all requests except publications. Those are still useful without the
 // session.
-func (s *Session) finishWaiting() {
-	giveUp, late := time.Now().Add(lastRequestsWait), false
-	s.advanceUntil(func() bool { return s.inbox == nil }, func() bool {
+func (s *Session) drainInbox() {
+	giveUp, late := time.Now().Add(inboxDrainTimeout), false
+	s.processInboxUntil(func() bool { return s.inbox == nil }, func() bool {
 		if late || time.Now().Before(giveUp) {
 			return false
 		}
 		late = true
 		s.dropWaiting(func(r *request) bool { return r.Type != wamp.Publish })
 		if s.admitter != nil {
-			s.beforeEndOfCalls()
+			s.markCallsUnanswered()
 			s.admitter.EndCalls()
 		}
 		return true

@@ -28,8 +28,8 @@ func TestSettleWaitsForChanges(t *testing.T) {
 			t.Errorf("waited %v, want 30ms", took)
 		}
 		s.BeginChange() // which is never answered
-		if took := waited(); took != changesWait {
-			t.Errorf("waited %v, want %v", took, changesWait)
+		if took := waited(); took != routingChangeTimeout {
+			t.Errorf("waited %v, want %v", took, routingChangeTimeout)
 		}
 		if took := waited(); took != 0 {
 			t.Errorf("waited %v once more", took)

@@ -37,13 +37,15 @@ type authorizerReply struct {
 // authorizerQuestions holds the questions that an authorizer must answer before a message can be handled. Each may be nil.
 type authorizerQuestions struct {
 	// forMessageURI asks the authorizer whether the client may use the URI that the message names.
-	own *access.Question
-	// second asks the authorizer for the additional permission needed to look up callees or to call a specific callee; see
-	// secondURI.
-	second *access.Question
+	forMessageURI *access.Question
+	// forExtraPermission asks the authorizer for the additional permission needed to look up callees or to call a specific callee; see
+	// extraPermissionURI.
+	forExtraPermission *access.Question
 }
 
-func (q authorizerQuestions) empty() bool { return q.own == nil && q.second == nil }
+func (q authorizerQuestions) empty() bool {
+	return q.forMessageURI == nil && q.forExtraPermission == nil
+}
 
 // Decide authorizes r by the realm's current permissions. If an authorizer has to decide, Decide waits for its answer and
 // returns that too. Only the goroutine that reads the connection may call it.
@@ -58,7 +60,7 @@ func (s *Session) Decide(r access.Request, options wamp.Dict) (access.Decision, 
 		s.lastAnswer = early.answer
 	} else if s.lastAnswer = s.cachedAnswer(*d.Ask, r); s.lastAnswer == nil {
 		s.Via().BeforeWait()
-		s.lastAnswer = s.answerTo(*d.Ask, r, options)
+		s.lastAnswer = s.authorizerAnswerFor(*d.Ask, r, options)
 	}
 	return access.Decide(s.Role(), r, s.lastAnswer), s.lastAnswer // look the role up again: it may have changed during the wait
 }
@@ -97,7 +99,7 @@ func (s *Session) Reconsider(r access.Request, last *access.Answer) (answer *acc
 	if by == nil {
 		return last, true
 	}
-	if answer = s.answerTo(*by, r, last.Options()); answer.Err != nil && last != nil && last.By == *by {
+	if answer = s.authorizerAnswerFor(*by, r, last.Options()); answer.Err != nil && last != nil && last.By == *by {
 		return last, false
 	}
 	return answer, true
@@ -110,19 +112,19 @@ func (s *Session) cachedAnswer(by auth.Authorizer, r access.Request) *access.Ans
 	return nil
 }
 
-func (s *Session) answerTo(by auth.Authorizer, r access.Request, options wamp.Dict) *access.Answer {
+func (s *Session) authorizerAnswerFor(by auth.Authorizer, r access.Request, options wamp.Dict) *access.Answer {
 	switch {
 	case s.Authorize != nil:
 		return &access.Answer{By: by, May: s.Authorize(&by, r.Action, r.Match, r.URI, options)}
 	case s.cfg.Authorizers == nil:
 		return &access.Answer{By: by}
 	}
-	return s.ask(access.NewQuestion(by, r, options)).answer
+	return s.callAuthorizer(access.NewQuestion(by, r, options)).answer
 }
 
-// questionsFor returns the questions that an authorizer must answer before m can be handled. Only the goroutine that reads
+// authorizerQuestionsFor returns the questions that an authorizer must answer before m can be handled. Only the goroutine that reads
 // the connection may call it.
-func (s *Session) questionsFor(m *wamp.Message) authorizerQuestions {
+func (s *Session) authorizerQuestionsFor(m *wamp.Message) authorizerQuestions {
 	role := s.Role()
 	if !role.HasAuthorizer() || s.Authorize != nil || s.cfg.Authorizers == nil {
 		return authorizerQuestions{}
@@ -139,21 +141,21 @@ func (s *Session) questionsFor(m *wamp.Message) authorizerQuestions {
 	if m.Type == wamp.Call && (move.IsProcedure(m.URI) || m.URI == contract.RenewTokenProcedure) {
 		return authorizerQuestions{}
 	}
-	own, refused := s.questionAbout(role, r, m.Dict)
-	q := authorizerQuestions{own: own}
+	own, refused := s.authorizerQuestionAbout(role, r, m.Dict)
+	q := authorizerQuestions{forMessageURI: own}
 	if refused || m.Type != wamp.Call {
 		return q
 	}
-	uri := secondURI(m)
+	uri := extraPermissionURI(m)
 	if uri != "" && s.CheckURI(uri, wamp.Exact) == nil {
-		q.second, _ = s.questionAbout(role, access.Request{Action: auth.Call, URI: uri}, m.Dict)
+		q.forExtraPermission, _ = s.authorizerQuestionAbout(role, access.Request{Action: auth.Call, URI: uri}, m.Dict)
 	}
 	return q
 }
 
-// questionAbout returns the question to send to the authorizer about r. If the role's permissions or a cached answer already
+// authorizerQuestionAbout returns the question to send to the authorizer about r. If the role's permissions or a cached answer already
 // decide r, it returns nil, and reports whether they refuse r.
-func (s *Session) questionAbout(role *auth.Role, r access.Request, options wamp.Dict) (_ *access.Question, refused bool) {
+func (s *Session) authorizerQuestionAbout(role *auth.Role, r access.Request, options wamp.Dict) (_ *access.Question, refused bool) {
 	d := access.Decide(role, r, nil)
 	if d.Ask == nil {
 		return nil, d.Refuses(r.Action)
@@ -165,10 +167,10 @@ func (s *Session) questionAbout(role *auth.Role, r access.Request, options wamp.
 	return nil, d.With(answer).Refuses(r.Action)
 }
 
-// secondURI returns the URI that a caller must be allowed to call in addition to the URI of its CALL, or "". Looking up a
+// extraPermissionURI returns the URI that a caller must be allowed to call in addition to the URI of its CALL, or "". Looking up a
 // procedure's callees and calling a specific callee each need two permissions: for that procedure and for
 // addressed.FindProcedure.
-func secondURI(call *wamp.Message) string {
+func extraPermissionURI(call *wamp.Message) string {
 	if call.URI == addressed.FindProcedure {
 		return addressed.ProcedureIn(call.Payload)
 	}
@@ -182,21 +184,21 @@ var requestActions = map[wamp.MessageType]auth.Action{
 	wamp.Call: auth.Call, wamp.Register: auth.Register, wamp.Publish: auth.Publish, wamp.Subscribe: auth.Subscribe,
 }
 
-// askInOrder sends the questions of q, which must not be empty, to the authorizer and waits for the answers. It skips the
+// callAuthorizerInOrder sends the questions of q, which must not be empty, to the authorizer and waits for the answers. It skips the
 // second question if the first answer refuses the message. It may be called from any goroutine.
-func (s *Session) askInOrder(q authorizerQuestions) *authorizerReply {
-	if q.own == nil {
-		return s.ask(q.second)
+func (s *Session) callAuthorizerInOrder(q authorizerQuestions) *authorizerReply {
+	if q.forMessageURI == nil {
+		return s.callAuthorizer(q.forExtraPermission)
 	}
-	own := s.ask(q.own)
-	if q.second != nil && !access.Decide(s.Role(), q.own.Request, own.answer).Refuses(auth.Call) {
-		own.next = s.ask(q.second)
+	own := s.callAuthorizer(q.forMessageURI)
+	if q.forExtraPermission != nil && !access.Decide(s.Role(), q.forMessageURI.Request, own.answer).Refuses(auth.Call) {
+		own.next = s.callAuthorizer(q.forExtraPermission)
 	}
 	return own
 }
 
-// ask sends q to the authorizer and waits for the answer. It may be called from any goroutine.
-func (s *Session) ask(q *access.Question) *authorizerReply {
+// callAuthorizer sends q to the authorizer and waits for the answer. It may be called from any goroutine.
+func (s *Session) callAuthorizer(q *access.Question) *authorizerReply {
 	who := &s.Identity
 	about := map[string]any{
 		"realm": s.Realm, "session": uint64(s.ID), "authid": who.AuthID, "authrole": who.Role.Name,

@@ -37,7 +37,7 @@ func (s *Session) canDefer() bool {
 
 // sendBufferState returns the state of the connection's send buffer. It panics if the connection cannot report that, so
 // check canDefer first.
-func (s *Session) output() contract.Output { return s.conn.(contract.OutputReporter).Output() }
+func (s *Session) sendBufferState() contract.Output { return s.conn.(contract.OutputReporter).Output() }
 
 // bytesToConvert returns how many bytes of details and payload are not in the client's serialization.
 func (s *Session) bytesToConvert(details *wamp.Dict, payload *wamp.Payload) (n int) {
@@ -91,8 +91,8 @@ func (s *Session) sendsDirectly() bool {
 	return s.queue.Load() == nil && !s.compressed && !s.plainAutobahn.Load()
 }
 
-// sendChecked is the slow path of Send and SendVia. It may queue m, and then blocks while the send queue is at its limit.
-func (s *Session) sendChecked(via *backlog.Via, m *wamp.Message) error {
+// sendSlowPath is the slow path of Send and SendVia. It may queue m, and then blocks while the send queue is at its limit.
+func (s *Session) sendSlowPath(via *backlog.Via, m *wamp.Message) error {
 	if !s.beginSend(m.Type) {
 		return nil
 	}
@@ -119,16 +119,16 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 		}
 		return s.conn.SendVia(via, m)
 	}
-	limit := s.output().MaxMessage
+	limit := s.sendBufferState().MaxMessage
 	if limit > 0 && len(wamp.Append(make([]byte, 0, size), s.format, m)) > limit {
 		return transport.ErrTooLarge
 	}
 	return s.queueMessage(via, copyForQueue(contract.Deferred{Message: *m}))
 }
 
-// sendEncodedChecked is the slow path for sending an encoded message. The caller must have entered the sendGate, which this
+// sendEncodedSlowPath is the slow path for sending an encoded message. The caller must have entered the sendGate, which this
 // function leaves.
-func (s *Session) sendEncodedChecked(via *backlog.Via, message []byte, check *contract.ReadabilityCheck) error {
+func (s *Session) sendEncodedSlowPath(via *backlog.Via, message []byte, check *contract.ReadabilityCheck) error {
 	defer s.awaitQueueLimit(via, len(message)) // may block, so it must run after gate.leave
 	defer s.gate.leave()
 	if s.plainAutobahn.Load() {
@@ -143,7 +143,7 @@ func (s *Session) sendEncodedChecked(via *backlog.Via, message []byte, check *co
 	if !s.mustQueue(via, wamp.Event, len(message)) {
 		return s.writeEncoded(via, message)
 	}
-	limit := s.output().MaxMessage
+	limit := s.sendBufferState().MaxMessage
 	if limit > 0 && len(message) > limit {
 		return transport.ErrTooLarge
 	}
@@ -173,7 +173,9 @@ func (s *Session) mustQueue(via *backlog.Via, t wamp.MessageType, size int) bool
 	return via.TooMuchWork(size)
 }
 
-func (s *Session) compresses(size int) bool { return s.compressed && size >= s.output().CompressFrom }
+func (s *Session) compresses(size int) bool {
+	return s.compressed && size >= s.sendBufferState().CompressFrom
+}
 
 // prepare returns a message in the client's serialization, or the reason why the client cannot read it.
 func (s *Session) prepare(m *wamp.Message) (*wamp.Message, error) {
@@ -238,8 +240,8 @@ func (s *Session) Congested() bool { return s.queue.Load().congested() || s.conn
 // congestedByDeferred reports whether the send queue is congested although the connection's buffer has room.
 func (s *Session) congestedByDeferred() bool { return s.queue.Load().congested() && !s.conn.Full() }
 
-// awaitQueueRoom waits until lacksRoom is false for the session's queue, or ctx ends.
-func (s *Session) awaitQueueRoom(ctx context.Context, lacksRoom func(*sendQueue) bool) error {
+// awaitQueueSpace waits until lacksRoom is false for the session's queue, or ctx ends.
+func (s *Session) awaitQueueSpace(ctx context.Context, lacksRoom func(*sendQueue) bool) error {
 	q := s.queue.Load()
 	if q == nil {
 		return nil
@@ -252,7 +254,7 @@ func (s *Session) awaitQueueRoom(ctx context.Context, lacksRoom func(*sendQueue)
 // first.
 func (s *Session) awaitQueueLimit(via *backlog.Via, size int) {
 	q := s.queue.Load()
-	if q != nil && (via != nil || size > backlog.LinkWork) {
+	if q != nil && (via != nil || size > backlog.MaxLinkEncodeBytes) {
 		// This needs no timeout, since the queue's goroutine never waits for the client.
 		_ = q.waitWhile(context.Background(), via, q.atLimit)
 	}

@@ -25,9 +25,9 @@ import (
 
 var (
 	// beyondBound is too large for a link's reader to convert or compress.
-	beyondBound = strings.Repeat("x", backlog.LinkWork+1)
+	beyondBound = strings.Repeat("x", backlog.MaxLinkEncodeBytes+1)
 	// growing fits a limited client in MessagePack, and not in JSON.
-	growing = strings.Repeat("\x01", backlog.LinkWork+1)
+	growing = strings.Repeat("\x01", backlog.MaxLinkEncodeBytes+1)
 )
 
 // clientKind describes a client whose peers use MessagePack.
@@ -264,7 +264,7 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 			t.Run(work+"/small "+name, func(t *testing.T) {
 				runLinked(t, kind, func(t *testing.T, l *linked) {
 					defer session.HoldEncoders(t)()
-					load.send(l, beyondBound[:backlog.LinkWork/2])
+					load.send(l, beyondBound[:backlog.MaxLinkEncodeBytes/2])
 					l.expect(load.delivered...)
 				})
 			})
@@ -467,7 +467,7 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 			_, err := l.receiver.Await(answer)
 			l.must(err)
 		}
-		if used := l.Metrics(1).Sum("client_memory_bytes"); used > backlog.LinkWork {
+		if used := l.Metrics(1).Sum("client_memory_bytes"); used > backlog.MaxLinkEncodeBytes {
 			t.Errorf("%v bytes are still taken", used)
 		}
 	})

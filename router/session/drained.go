@@ -33,30 +33,30 @@ const (
 type startedRequests struct {
 	last       atomic.Uint64
 	publishing atomic.Bool
-	// goodbye sends a GOODBYE that was delayed until the current publication is handled. It is nil if none is pending.
+	// delayedGoodbye sends a GOODBYE that was delayed until the current publication is handled. It is nil if none is pending.
 	// Session.welcomeMu guards it.
-	goodbye func()
+	delayedGoodbye func()
 }
 
 // recordAndHandle passes the current request to the handler. It first records a CALL or PUBLISH as started, so that GOODBYE
 // can state which requests may have been executed. It must not be used for a lease renewal that overtakes earlier requests.
-func (s *Session) handleRecorded() {
-	if s.started == nil || s.in.Type != wamp.Call && s.in.Type != wamp.Publish {
+func (s *Session) recordAndHandle() {
+	if s.startedRequests == nil || s.in.Type != wamp.Call && s.in.Type != wamp.Publish {
 		s.handle(false)
 		return
 	}
 	if s.in.Type == wamp.Publish {
-		s.started.publishing.Store(true)
+		s.startedRequests.publishing.Store(true)
 		defer s.endPublication()
 	}
-	s.started.last.Store(max(s.started.last.Load(), uint64(s.in.Request)))
+	s.startedRequests.last.Store(max(s.startedRequests.last.Load(), uint64(s.in.Request)))
 	if s.Open() {
 		s.handle(false)
 	}
 }
 
 func (s *Session) endPublication() {
-	s.started.publishing.Store(false)
+	s.startedRequests.publishing.Store(false)
 	if !s.Open() {
 		s.sendDelayedGoodbye()
 	}
@@ -65,12 +65,12 @@ func (s *Session) endPublication() {
 // sendGoodbye sends the router's GOODBYE. At shutdown it may delay the GOODBYE until the publication that is being handled
 // has got its PUBLISHED. Called with welcomeMu held, when the session is no longer open.
 func (s *Session) sendGoodbye(reason, message string) {
-	if s.started == nil || reason != wamp.CloseSystemShutdown || !s.started.publishing.Load() {
+	if s.startedRequests == nil || reason != wamp.CloseSystemShutdown || !s.startedRequests.publishing.Load() {
 		s.sendClosing(s.buildGoodbye(reason, message))
 		return
 	}
 	timer := time.AfterFunc(publicationWait, s.sendDelayedGoodbye)
-	s.started.goodbye = func() {
+	s.startedRequests.delayedGoodbye = func() {
 		timer.Stop()
 		s.sendClosing(s.buildGoodbye(reason, message))
 	}
@@ -79,8 +79,8 @@ func (s *Session) sendGoodbye(reason, message string) {
 func (s *Session) sendDelayedGoodbye() {
 	s.welcomeMu.Lock()
 	defer s.welcomeMu.Unlock()
-	if send := s.started.goodbye; send != nil {
-		s.started.goodbye = nil
+	if send := s.startedRequests.delayedGoodbye; send != nil {
+		s.startedRequests.delayedGoodbye = nil
 		send()
 	}
 }
@@ -95,7 +95,7 @@ func (s *Session) buildGoodbye(reason, message string) *wamp.Message {
 		details["message"] = message
 	}
 	switch {
-	case s.started == nil:
+	case s.startedRequests == nil:
 	case s.evicted.Load():
 		// With this reason the client would repeat all its open calls, even those that have run.
 		if reason == wamp.CloseDrained {
@@ -105,7 +105,7 @@ func (s *Session) buildGoodbye(reason, message string) *wamp.Message {
 	case s.answeredAll():
 		reason = wamp.CloseDrained
 	default:
-		details[lastRequestKey] = s.started.last.Load()
+		details[lastRequestKey] = s.startedRequests.last.Load()
 	}
 	farewell := goodbye(reason)
 	if len(details) > 0 {
@@ -118,12 +118,12 @@ func (s *Session) buildGoodbye(reason, message string) *wamp.Message {
 // call as open until its answer is sent.
 func (s *Session) answeredAll() bool {
 	h, ok := s.handler.(OpenCalls)
-	return ok && !s.callsEnded && !s.started.publishing.Load() && h.OpenCalls() == 0
+	return ok && !s.callsEnded && !s.startedRequests.publishing.Load() && h.OpenCalls() == 0
 }
 
-// beforeEndOfCalls must be called before open calls are ended without an answer. Otherwise GOODBYE could wrongly state that
+// markCallsUnanswered must be called before open calls are ended without an answer. Otherwise GOODBYE could wrongly state that
 // every started call was answered.
-func (s *Session) beforeEndOfCalls() {
+func (s *Session) markCallsUnanswered() {
 	s.welcomeMu.Lock()
 	defer s.welcomeMu.Unlock()
 	s.callsEnded = true

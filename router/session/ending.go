@@ -2,18 +2,18 @@ package session
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// ending says which side ended a session, and whether it sent GOODBYE. It is set before Handler.Leave is called.
-type ending uint8
+// endKind says which side ended a session, and whether it sent GOODBYE. It is set before Handler.Leave is called.
+type endKind uint8
 
 const (
-	endedByRouter ending = iota
+	endedByRouter endKind = iota
 	endedByGoodbye
 	endedAbruptly
 )
 
-// endingOf classifies the end of a session. from is the session's phase before it closed, and farewell is the router's last
+// classifyEnd classifies the end of a session. from is the session's phase before it closed, and farewell is the router's last
 // message, or nil.
-func endingOf(from phase, farewell *wamp.Message) ending {
+func classifyEnd(from phase, farewell *wamp.Message) endKind {
 	switch {
 	case from == leaving:
 		return endedByRouter
@@ -24,7 +24,7 @@ func endingOf(from phase, farewell *wamp.Message) ending {
 }
 
 // EndedAbruptly reports whether the session has ended without any GOODBYE. It is valid only during Handler.Leave.
-func (s *Session) EndedAbruptly() bool { return s.ending == endedAbruptly }
+func (s *Session) EndedAbruptly() bool { return s.endKind == endedAbruptly }
 
 // EndedByRouter reports whether the router said GOODBYE first. It is valid only during Handler.Leave.
-func (s *Session) EndedByRouter() bool { return s.ending == endedByRouter }
+func (s *Session) EndedByRouter() bool { return s.endKind == endedByRouter }

@@ -6,7 +6,7 @@ import (
 )
 
 // SoftEvents is how many deferred events a session takes before it slows publishers down.
-const SoftEvents = softEvents
+const SoftEvents = softEventLimit
 
 // HoldEncoders stops all deferred conversion and compression until release is called. The test must not be parallel.
 func HoldEncoders(t *testing.T) (release func()) {

@@ -14,8 +14,8 @@ const GoClient = "wamp-operator-go"
 const (
 	// finishWithin is how long calls that are open at GOODBYE may still be answered by their callees.
 	// It is shorter than the time after which the connection is closed.
-	finishWithin = 500 * time.Millisecond
-	finishCheck  = 5 * time.Millisecond
+	finishWithin          = 500 * time.Millisecond
+	openCallsPollInterval = 5 * time.Millisecond
 )
 
 // Finishes reports whether the router has sent GOODBYE, and still answers each call that it has started. A second GOODBYE
@@ -40,7 +40,7 @@ func (s *Session) MarksTimeouts() bool { return s.RepeatsCalls() && !s.Crossbar(
 //
 // The exception is the Go client at shutdown, which waits for answers after GOODBYE. Its calls stay queued for up to
 // finishWithin, and the dealer refuses the remaining calls when the session ends.
-func (s *Session) withdrawCalls(reason string) {
+func (s *Session) refuseQueuedCalls(reason string) {
 	awaitsAnswers := s.isGoClient && reason == wamp.CloseSystemShutdown
 	handler, ok := s.handler.(contract.CallWithdrawer)
 	if ok && s.RepeatsCalls() && !awaitsAnswers && !s.evicted.Load() {
@@ -63,12 +63,12 @@ func (s *Session) awaitCalls() bool {
 		return false
 	}
 	now := backlog.Now()
-	if s.finishBy == 0 {
-		s.finishBy = now + backlog.Moment(finishWithin)
+	if s.lastAnswerDeadline == 0 {
+		s.lastAnswerDeadline = now + backlog.Moment(finishWithin)
 	}
-	if now >= s.finishBy {
+	if now >= s.lastAnswerDeadline {
 		return false
 	}
-	time.AfterFunc(finishCheck, s.conn.Wake)
+	time.AfterFunc(openCallsPollInterval, s.conn.Wake)
 	return true
 }

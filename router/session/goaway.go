@@ -7,13 +7,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// stopping is the message for clients that connect while the router stops.
-const stopping = "this router is stopping: reconnect to reach another one"
+// routerStoppingText is the message for clients that connect while the router stops.
+const routerStoppingText = "this router is stopping: reconnect to reach another one"
 
 // Stopping returns the refusal for clients that connect while this router stops and others run: see
 // [Session.GoAway].
 func Stopping() *Refusal {
-	return &Refusal{URI: wamp.CloseSystemShutdown, Message: stopping, Temporary: true}
+	return &Refusal{URI: wamp.CloseSystemShutdown, Message: routerStoppingText, Temporary: true}
 }
 
 // GoAway ends the session because this router stops while others run: the client is to connect
@@ -21,15 +21,15 @@ func Stopping() *Refusal {
 // Closing"). Some libraries never connect again after a GOODBYE. For them the connection ends with
 // WebSocket's close code 1001 "going away" instead (RFC 6455, section 7.4.1). It returns at once
 // and may be called at any time from any goroutine.
-func (s *Session) GoAway() { s.sendAway(stopping, "") }
+func (s *Session) GoAway() { s.closeForReconnect(routerStoppingText, "") }
 
 // Expire ends the session because the client's credentials have expired. As after GoAway, the client is expected to
 // reconnect. message explains the cause to the client.
-func (s *Session) Expire(message string) { s.sendAway(message, message) }
+func (s *Session) Expire(message string) { s.closeForReconnect(message, message) }
 
-func (s *Session) sendAway(closing, goodbye string) {
+func (s *Session) closeForReconnect(closing, goodbye string) {
 	s.welcomeMu.Lock()
-	silent := s.stopsAtGoodbye
+	silent := s.neverReconnectsAfterGoodbye
 	var ended bool
 	if silent {
 		ended = s.protocol.Leaving() || s.protocol.GiveUp()
@@ -43,7 +43,7 @@ func (s *Session) sendAway(closing, goodbye string) {
 	}
 }
 
-// stopsAtGoodbye reports whether the client's library is known to reconnect after a lost connection, but not after GOODBYE
+// neverReconnectsAfterGoodbye reports whether the client's library is known to reconnect after a lost connection, but not after GOODBYE
 // or ABORT. These libraries are:
 //
 //   - Wampy.js (see its isSayingGoodbye) and Loowy, its port to Lua. Both send their names as the agent.
@@ -52,7 +52,7 @@ func (s *Session) sendAway(closing, goodbye string) {
 //   - Dart's connectanum, which sends Dart's User-Agent.
 //
 // A client that is matched by mistake merely sees a lost connection. Any other client can ask for this treatment in its URL.
-func stopsAtGoodbye(info *transport.Info, agent string) bool {
+func neverReconnectsAfterGoodbye(info *transport.Info, agent string) bool {
 	if info.Request.Get(transport.GoodbyeHeader) == "false" {
 		return true
 	}

@@ -44,7 +44,7 @@ func TestWhoStopsAtGoodbye(t *testing.T) {
 			if c.origin != "" {
 				info.Header.Set("Origin", c.origin)
 			}
-			if got := stopsAtGoodbye(info, c.agent); got != c.want {
+			if got := neverReconnectsAfterGoodbye(info, c.agent); got != c.want {
 				t.Errorf("stops at GOODBYE: %t, want %t", got, c.want)
 			}
 		})

@@ -11,33 +11,33 @@ import (
 // strict clients abort at a gap in the ids (WAMP basic profile, "IDs"). So the id that the client sees is the dealer's id
 // minus the number of skipped ids below it.
 type skippedIDs struct {
-	// old counts the ids of unsent INVOCATIONs that are below all ids still in use.
-	old wamp.ID
+	// oldCount counts the ids of unsent INVOCATIONs that are below all ids still in use.
+	oldCount wamp.ID
 	// recent lists, in ascending order, the ids of unsent INVOCATIONs that are not yet included in oldCount.
 	recent []wamp.ID
 }
 
-func (s *skippedIDs) empty() bool { return s.old == 0 && len(s.recent) == 0 }
+func (s *skippedIDs) empty() bool { return s.oldCount == 0 && len(s.recent) == 0 }
 
 // add records a skipped id, which must be above all earlier skipped ids. The caller guarantees that no id below oldest is
 // still in use.
 func (s *skippedIDs) add(id, oldest wamp.ID) {
 	s.recent = append(s.recent, id)
 	below, _ := slices.BinarySearch(s.recent, oldest)
-	s.old += wamp.ID(below)
+	s.oldCount += wamp.ID(below)
 	s.recent = slices.Delete(s.recent, 0, below)
 }
 
 // toClient translates the dealer's id of an open invocation to the id that the client sees.
 func (s *skippedIDs) toClient(id wamp.ID) wamp.ID {
 	below, _ := slices.BinarySearch(s.recent, id)
-	return id - s.old - wamp.ID(below)
+	return id - s.oldCount - wamp.ID(below)
 }
 
 // toDealer translates the invocation id that the client sees to the dealer's id. If id belongs to no open invocation,
 // neither does the result.
 func (s *skippedIDs) toDealer(id wamp.ID) wamp.ID {
-	id += s.old
+	id += s.oldCount
 	below := sort.Search(len(s.recent), func(i int) bool { return s.recent[i] > id+wamp.ID(i) })
 	return id + wamp.ID(below)
 }

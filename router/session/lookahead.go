@@ -12,19 +12,19 @@ import (
 // maxAuthorizerCalls is the maximum number of concurrent authorizer calls for one session.
 const maxAuthorizerCalls = 64
 
-// answerGrace is how long a new answer of an authorizer stays valid for its request, even if the authorizer has invalidated
+// authorizerAnswerGrace is how long a new answer of an authorizer stays valid for its request, even if the authorizer has invalidated
 // its answers meanwhile. Without it, an authorizer that invalidates faster than it answers would block all requests. The
 // realm's recheck of permissions after an invalidation lasts longer than this.
-const answerGrace = time.Second
+const authorizerAnswerGrace = time.Second
 
-// lookahead is the state for asking authorizers about several waiting requests concurrently, before they reach the front of
+// authorizationPrefetch is the state for asking authorizers about several waiting requests concurrently, before they reach the front of
 // the inbox.
-type lookahead struct {
+type authorizationPrefetch struct {
 	// nextToAuthorize is the oldest waiting request that has not yet been checked for whether it needs an authorizer call.
 	nextToAuthorize *list.Element
-	// first maps a message type and URI to the first authorizer call about them. Later requests with the same key wait for
+	// firstCallByKey maps a message type and URI to the first authorizer call about them. Later requests with the same key wait for
 	// its answer, since that may be cacheable.
-	first map[authorizerCallKey]*authorizerCall
+	firstCallByKey map[authorizerCallKey]*authorizerCall
 }
 
 type authorizerCallKey struct {
@@ -40,18 +40,18 @@ type authorizerCall struct {
 
 func (i *authorizerCall) answered() bool { return i.reply.Load() != nil }
 
-// hasStaleAnswer reports whether the authorizer's answer about r has been invalidated, and is older than answerGrace.
+// hasStaleAnswer reports whether the authorizer's answer about r has been invalidated, and is older than authorizerAnswerGrace.
 func (s *Session) hasStaleAnswer(r *request) bool {
 	if r.authorization == nil {
 		return false
 	}
 	got := r.authorization.reply.Load()
-	return got != nil && !s.cfg.Authorizers.Current(got.answer) && time.Since(r.authorization.arrived) > answerGrace
+	return got != nil && !s.cfg.Authorizers.Current(got.answer) && time.Since(r.authorization.arrived) > authorizerAnswerGrace
 }
 
 // prefetchAuthorizations starts the authorizer calls for the waiting requests, and reports whether the oldest request can
 // now be authorized without waiting.
-func (s *Session) decidable(oldest *request) bool {
+func (s *Session) prefetchAuthorizations(oldest *request) bool {
 	in := s.inbox
 	if s.hasStaleAnswer(oldest) {
 		in.nextToAuthorize = oldest.element // the answers about later requests are likely to be stale too
@@ -76,11 +76,11 @@ func (s *Session) startAuthorizerCall(r *request) bool {
 		return true
 	}
 	in := s.inbox
-	first := in.first[authorizerCallKey{r.Type, r.URI}]
+	first := in.firstCallByKey[authorizerCallKey{r.Type, r.URI}]
 	if first != nil && !first.answered() {
 		return false
 	}
-	open := s.questionsFor(&r.Message)
+	open := s.authorizerQuestionsFor(&r.Message)
 	if open.empty() {
 		return true
 	}
@@ -90,17 +90,17 @@ func (s *Session) startAuthorizerCall(r *request) bool {
 	r.authorization = &authorizerCall{}
 	s.authorizerCalls.Add(1)
 	go func(i *authorizerCall) {
-		got := s.askInOrder(open)
+		got := s.callAuthorizerInOrder(open)
 		i.arrived = time.Now()
 		i.reply.Store(got)
 		s.authorizerCalls.Add(-1)
 		s.Wake()
 	}(r.authorization)
 	if first == nil {
-		if in.first == nil || len(in.first) >= maxAuthorizerCalls {
-			in.first = map[authorizerCallKey]*authorizerCall{}
+		if in.firstCallByKey == nil || len(in.firstCallByKey) >= maxAuthorizerCalls {
+			in.firstCallByKey = map[authorizerCallKey]*authorizerCall{}
 		}
-		in.first[authorizerCallKey{r.Type, strings.Clone(r.URI)}] = r.authorization
+		in.firstCallByKey[authorizerCallKey{r.Type, strings.Clone(r.URI)}] = r.authorization
 	}
 	return true
 }

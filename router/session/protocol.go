@@ -33,9 +33,9 @@ const (
 type phase = uint32
 
 const (
-	opening    phase = iota // before HELLO
-	deciding                // the router checks the HELLO or AUTHENTICATE
-	challenged              // the router sent CHALLENGE and waits for AUTHENTICATE
+	opening        phase = iota // before HELLO
+	authenticating              // the router checks the HELLO or AUTHENTICATE
+	challenged                  // the router sent CHALLENGE and waits for AUTHENTICATE
 	joined
 	leaving // the router sent GOODBYE and waits for the client's
 	closed
@@ -70,7 +70,7 @@ func (p *Protocol) Receive(m *wamp.Message) (Step, error) {
 		return p.inHandshake(m, wamp.Hello, Admit, opening, "HELLO: a session begins with HELLO")
 	case challenged:
 		return p.inHandshake(m, wamp.Authenticate, Verify, challenged, "AUTHENTICATE: answer the CHALLENGE first")
-	case deciding:
+	case authenticating:
 		return Ignore, violation("%s before the router answered", m.Type)
 	case leaving:
 		if m.Type == wamp.Goodbye || m.Type == wamp.Abort {
@@ -85,7 +85,7 @@ func (p *Protocol) Receive(m *wamp.Message) (Step, error) {
 func (p *Protocol) inHandshake(m *wamp.Message, want wamp.MessageType, step Step, from phase, why string) (Step, error) {
 	switch m.Type {
 	case want:
-		if p.phase.CompareAndSwap(from, deciding) {
+		if p.phase.CompareAndSwap(from, authenticating) {
 			return step, nil
 		}
 		return Ignore, nil // another goroutine has closed the session
@@ -132,10 +132,10 @@ func (p *Protocol) call(m *wamp.Message) Step {
 
 // Challenged records that the router sends CHALLENGE and expects AUTHENTICATE. It returns false if the session was closed in
 // the meantime.
-func (p *Protocol) Challenged() bool { return p.phase.CompareAndSwap(deciding, challenged) }
+func (p *Protocol) Challenged() bool { return p.phase.CompareAndSwap(authenticating, challenged) }
 
 // Joined opens the session. It returns false when the router closed it in the meantime.
-func (p *Protocol) Joined() bool { return p.phase.CompareAndSwap(deciding, joined) }
+func (p *Protocol) Joined() bool { return p.phase.CompareAndSwap(authenticating, joined) }
 
 // Leaving records that the router is sending GOODBYE. It returns false if no session is open.
 func (p *Protocol) Leaving() bool { return p.phase.CompareAndSwap(joined, leaving) }

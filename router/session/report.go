@@ -35,8 +35,8 @@ func (s *Session) report(r *Refusal, joined bool) {
 	s.cfg.Ended(e)
 }
 
-// dropped reports whether err means that the router dropped the connection because of a size, time or memory limit.
-func dropped(err error) bool {
+// isDroppedByRouter reports whether err means that the router dropped the connection because of a size, time or memory limit.
+func isDroppedByRouter(err error) bool {
 	for _, why := range []error{transport.ErrOverflow, transport.ErrStalled, transport.ErrSilent, transport.ErrNoMemory} {
 		if errors.Is(err, why) {
 			return true

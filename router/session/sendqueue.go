@@ -19,10 +19,10 @@ import (
 const (
 	// queuedOverhead is the approximate memory, in bytes, that a queued message uses in addition to its content.
 	queuedOverhead = 256
-	// A session is congested when more than softEvents events wait for conversion or compression. Above maxEvents, its
+	// A session is congested when more than softEventLimit events wait for conversion or compression. Above maxEvents, its
 	// senders block. With limits in bytes alone, small events for many sessions could pile up minutes of work.
-	softEvents = 64
-	maxEvents  = 256
+	softEventLimit = 64
+	maxEvents      = 256
 )
 
 // beforeEncoding is a test hook that runs before a queued message is converted or compressed. It is nil in production.
@@ -38,14 +38,14 @@ type sendQueue struct {
 	// running is true from the first push until the last message has been sent. It changes with mu held.
 	running atomic.Bool
 
-	mu       sync.Mutex
-	messages []*queuedMessage // messages[0] is being sent
-	bytes    int              // memory of the messages, also charged to Config.Memory
-	events   int              // number of queued events that count against the limits softEvents and maxEvents
-	refusing bool             // the first message has failed, and its sender is being notified
-	detached bool             // the session no longer points to this queue, and nothing is added
-	advanced chan struct{}    // closed when a message leaves the queue or fails; nil while no goroutine waits
-	skipped  skippedIDs
+	mu               sync.Mutex
+	messages         []*queuedMessage // messages[0] is being sent
+	bytes            int              // memory of the messages, also charged to Config.Memory
+	events           int              // number of queued events that count against the limits softEventLimit and maxEvents
+	reportingFailure bool             // the first message has failed, and its sender is being notified
+	detached         bool             // the session no longer points to this queue, and nothing is added
+	changed          chan struct{}    // closed when a message leaves the queue or fails; nil while no goroutine waits
+	skipped          skippedIDs
 }
 
 // queuedMessage is an entry of a sendQueue.
@@ -54,11 +54,11 @@ type queuedMessage struct {
 	encoded []byte // sent instead of Message if it is not nil
 	action  func() // called instead of sending if it is not nil
 
-	size       int
-	converts   bool
-	compresses bool
-	fromLink   bool
-	retained   bool // exempt from the limits for events; see SendRetained
+	size           int
+	converts       bool
+	compresses     bool
+	fromRouterLink bool
+	retained       bool // exempt from the limits for events; see SendRetained
 }
 
 // copyForQueue returns a queue entry with a deep copy of the message, which may point into the sender's read buffer.
@@ -107,11 +107,11 @@ func (e *queuedMessage) continues(refused *queuedMessage) bool {
 
 // queueMessage adds a message to the queue, unless the connection is closed.
 func (s *Session) queueMessage(via *backlog.Via, e *queuedMessage) error {
-	if s.output().Closed {
+	if s.sendBufferState().Closed {
 		return transport.ErrClosed
 	}
 	e.compresses = s.compresses(e.size)
-	e.fromLink = via.MayBeLinkReader()
+	e.fromRouterLink = via.MayBeLinkReader()
 	s.push(e)
 	return nil
 }
@@ -163,7 +163,7 @@ func (q *sendQueue) run(first *queuedMessage) {
 	batched := 0 // bytes of the events that wait for via.Flush
 	for e := first; e != nil; e = q.next() {
 		batched += e.size
-		joinsBatch := e.Type == wamp.Event && batched <= backlog.LinkWork
+		joinsBatch := e.Type == wamp.Event && batched <= backlog.MaxLinkEncodeBytes
 		if !joinsBatch {
 			via.Flush()
 			batched = 0
@@ -190,7 +190,7 @@ func (q *sendQueue) next() *queuedMessage {
 	q.release(q.messages[0])
 	q.messages[0] = nil
 	q.messages = q.messages[1:]
-	q.refusing = false
+	q.reportingFailure = false
 	q.wakeWaiters()
 	if len(q.messages) > 0 {
 		return q.messages[0]
@@ -207,14 +207,14 @@ func (q *sendQueue) next() *queuedMessage {
 // write converts a message and passes it to the connection, which compresses it.
 func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 	s := q.session
-	if s.output().Closed {
+	if s.sendBufferState().Closed {
 		return transport.ErrClosed
 	}
 	if e.needsEncoding() {
 		if hold := beforeEncoding.Load(); hold != nil {
 			(*hold)()
 		}
-		defer semaphore.AcquireEncoder(e.size, e.fromLink).Unlock()
+		defer semaphore.AcquireEncoder(e.size, e.fromRouterLink).Unlock()
 	}
 	if e.encoded != nil {
 		return s.writeEncoded(via, e.encoded)
@@ -236,13 +236,13 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 // the same call, and sends the sender's replacement, if any; see contract.Deferred.Done.
 func (q *sendQueue) refuse(e *queuedMessage, err error) {
 	q.mu.Lock()
-	q.refusing = true
+	q.reportingFailure = true
 	q.wakeWaiters()
 	q.mu.Unlock()
 
 	replacement := e.finish(err)
 	conn := q.session.conn
-	if q.session.output().Closed {
+	if q.session.sendBufferState().Closed {
 		return // all later messages fail too
 	}
 	for _, dropped := range q.dropContinuations(e) {
@@ -283,7 +283,7 @@ func (q *sendQueue) full() bool { return q != nil && q.check((*sendQueue).fullLo
 // be nil.
 func (q *sendQueue) fullFor(size int) bool {
 	return q != nil && q.check(func(q *sendQueue) bool {
-		out := q.session.output()
+		out := q.session.sendBufferState()
 		return q.fullLocked() && q.bytes-q.messages[0].cost()+size+out.Unread > out.SoftLimit
 	})
 }
@@ -291,7 +291,7 @@ func (q *sendQueue) fullFor(size int) bool {
 // farBehind reports whether the queued messages alone exceed the connection's soft limit. Conversion may multiply their
 // size, so they slow streams down sooner than messages in the connection's buffer do. q may be nil.
 func (q *sendQueue) farBehind() bool {
-	return q != nil && q.check(func(q *sendQueue) bool { return q.bytes > q.session.output().SoftLimit })
+	return q != nil && q.check(func(q *sendQueue) bool { return q.bytes > q.session.sendBufferState().SoftLimit })
 }
 
 // check evaluates condition with mu held.
@@ -304,26 +304,26 @@ func (q *sendQueue) check(condition func(*sendQueue) bool) bool {
 // fullLocked reports whether messages are queued and, together with the connection's buffer, exceed the connection's soft
 // limit. Called with mu held.
 func (q *sendQueue) fullLocked() bool {
-	out := q.session.output()
+	out := q.session.sendBufferState()
 	return q.bytes > 0 && q.bytes+out.Unread > out.SoftLimit
 }
 
-// congested reports whether publishers should wait: the queue is full, or more than softEvents events wait for conversion or
+// congested reports whether publishers should wait: the queue is full, or more than softEventLimit events wait for conversion or
 // compression. q may be nil.
 func (q *sendQueue) congested() bool { return q != nil && q.check((*sendQueue).congestedLocked) }
 
 // congestedLocked reports whether publishers should wait, because the queue is full or holds too many events. Called with mu
 // held.
-func (q *sendQueue) congestedLocked() bool { return q.events > softEvents || q.fullLocked() }
+func (q *sendQueue) congestedLocked() bool { return q.events > softEventLimit || q.fullLocked() }
 
 // atLimit reports whether the queue is so large that senders must block. Its thresholds are well below those at which
 // clients are disconnected, for two reasons. The messages behind a slow conversion reach the connection in one burst, and
 // queued copies use the same memory as the buffers of all clients. Called with mu held.
 func (q *sendQueue) atLimit() bool {
-	if q.refusing || q.bytes <= budget.Small {
+	if q.reportingFailure || q.bytes <= budget.MaxSmallRequest {
 		return false
 	}
-	out := q.session.output()
+	out := q.session.sendBufferState()
 	memory := q.session.cfg.Memory
 	lowOnMemory := memory.Limit() > 0 && memory.Used() > memory.Limit()/2
 	behindFirst := q.bytes - q.messages[0].cost()
@@ -339,10 +339,10 @@ func (q *sendQueue) waitWhile(ctx context.Context, via *backlog.Via, condition f
 			q.mu.Unlock()
 			return nil
 		}
-		if q.advanced == nil {
-			q.advanced = make(chan struct{})
+		if q.changed == nil {
+			q.changed = make(chan struct{})
 		}
-		advanced := q.advanced
+		advanced := q.changed
 		q.mu.Unlock()
 		via.BeforeWait()
 		select {
@@ -355,8 +355,8 @@ func (q *sendQueue) waitWhile(ctx context.Context, via *backlog.Via, condition f
 
 // wakeWaiters makes waitWhile check its condition again. Called with mu held.
 func (q *sendQueue) wakeWaiters() {
-	if q.advanced != nil {
-		close(q.advanced)
-		q.advanced = nil
+	if q.changed != nil {
+		close(q.changed)
+		q.changed = nil
 	}
 }

@@ -17,8 +17,8 @@ func (s *Session) SuspendHandshake() (resume func() context.Context) {
 	return func() context.Context {
 		s.deadline = backlog.Now() + backlog.Moment(left)
 		s.handshake.Reset(left)
-		s.joining.cancel()
-		s.joining.ctx, s.joining.cancel = context.WithTimeout(s.ctx, left)
-		return s.joining.ctx
+		s.joinState.cancel()
+		s.joinState.ctx, s.joinState.cancel = context.WithTimeout(s.ctx, left)
+		return s.joinState.ctx
 	}
 }

@@ -17,12 +17,12 @@ import (
 // pendingConn holds the state of an accepted connection until its handshake ends. If the connection serves plain HTTP
 // requests, it does so until the connection closes.
 type pendingConn struct {
-	nc     net.Conn  // the raw connection from Accept
-	tls    *tls.Conn // nil without TLS
-	remote net.Addr  // the client's address, as reported by a trusted proxy
-	early  []byte    // octets that were read while looking for a PROXY header
-	from   netip.Prefix
-	local  bool // true for a Unix socket
+	nc      net.Conn  // the raw connection from Accept
+	tls     *tls.Conn // nil without TLS
+	remote  net.Addr  // the client's address, as reported by a trusted proxy
+	peeked  []byte    // octets that were read while looking for a PROXY header
+	network netip.Prefix
+	local   bool // true for a Unix socket
 	// gotRequest is true once an HTTP request has arrived. Later read timeouts come from net/http itself, and do not
 	// indicate a slow handshake.
 	gotRequest    atomic.Bool
@@ -41,32 +41,32 @@ type pendingConn struct {
 // takeNetwork returns and clears the network under which the connection is counted for MaxPerAddress. The caller becomes
 // responsible for calling uncountAddress.
 func (a *pendingConn) takeNetwork() netip.Prefix {
-	network := a.from
-	a.from = netip.Prefix{}
+	network := a.network
+	a.network = netip.Prefix{}
 	return network
 }
 
 // perAddressSetting is the name of Config.MaxPerAddress in a router's configuration.
 const perAddressSetting = "limits.connectionsPerAddress"
 
-// maxRefusals is how many connections above a limit may be sent a refusal concurrently. Further connections are just closed,
+// maxConcurrentRefusals is how many connections above a limit may be sent a refusal concurrently. Further connections are just closed,
 // so that refusals stay cheap.
-const maxRefusals = 64
+const maxConcurrentRefusals = 64
 
 // refusalTimeout limits the time spent on sending a refusal to a connection above a limit.
 const refusalTimeout = time.Second
 
-// overLimit is the error for a connection or long-poll session that exceeds a connection limit. Its text is sent to the
+// connLimitError is the error for a connection or long-poll session that exceeds a connection limit. Its text is sent to the
 // client.
-type overLimit string
+type connLimitError string
 
 const (
-	overTotal   overLimit = "This router has reached its limit of connections. Try again later."
-	overAddress overLimit = "This router has reached its limit of connections from your address."
-	overFiles   overLimit = "This router has reached its limit of connections, because it may open no more files. Try again later."
+	errTotalLimit     connLimitError = "This router has reached its limit of connections. Try again later."
+	errAddressLimit   connLimitError = "This router has reached its limit of connections from your address."
+	errOpenFilesLimit connLimitError = "This router has reached its limit of connections, because it may open no more files. Try again later."
 )
 
-func (o overLimit) Error() string { return string(o) }
+func (o connLimitError) Error() string { return string(o) }
 
 // admit starts the handshake of a new connection.
 func (s *Server) admit(nc net.Conn) {
@@ -79,7 +79,7 @@ func (s *Server) admit(nc net.Conn) {
 	a := &pendingConn{nc: nc, remote: nc.RemoteAddr(), local: nc.LocalAddr().Network() == "unix"}
 	if s.freeDescriptors(nc) < reservedDescriptors {
 		s.Stats.RefusedFull.Add(1)
-		s.refuseWithReason(a, overFiles)
+		s.refuseWithReason(a, errOpenFilesLimit)
 		return
 	}
 	if err := s.countConn(); err != nil {
@@ -91,8 +91,8 @@ func (s *Server) admit(nc net.Conn) {
 	s.handlers.Add(1)
 	go func() {
 		err := s.handshake(a)
-		if over := overLimit(""); errors.As(err, &over) {
-			if s.refusing.Add(1) <= maxRefusals {
+		if over := connLimitError(""); errors.As(err, &over) {
+			if s.refusing.Add(1) <= maxConcurrentRefusals {
 				s.sendRefusal(a, over)
 			}
 			s.refusing.Add(-1)
@@ -107,7 +107,7 @@ func (s *Server) admit(nc net.Conn) {
 func (s *Server) countConn() error {
 	if n := s.Stats.Open.Add(1); s.cfg.MaxConnections > 0 && n > int64(s.cfg.MaxConnections) {
 		s.Stats.Open.Add(-1)
-		return overTotal
+		return errTotalLimit
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (s *Server) readProxyAddress(a *pendingConn) error {
 	if err == nil && client != nil {
 		a.remote = client
 	}
-	a.early = early
+	a.peeked = early
 	return err
 }
 
@@ -137,15 +137,15 @@ func (s *Server) countAddress(a *pendingConn) error {
 	defer s.mu.Unlock()
 	if s.addresses[network] >= s.cfg.MaxPerAddress {
 		s.Stats.RefusedAddress.Add(1)
-		return overAddress
+		return errAddressLimit
 	}
 	s.addresses[network]++
-	a.from = network
+	a.network = network
 	return nil
 }
 
-// uncount subtracts a connection from the number of open connections, and from the number for the client's network.
-func (s *Server) uncount(from netip.Prefix) {
+// uncountConn subtracts a connection from the number of open connections, and from the number for the client's network.
+func (s *Server) uncountConn(from netip.Prefix) {
 	s.Stats.Open.Add(-1)
 	s.uncountAddress(from)
 }
@@ -169,8 +169,8 @@ func (s *Server) endHandshake(a *pendingConn) {
 	s.mu.Unlock()
 }
 
-// refused reports a refused HTTP request to the callback s.Refused, if that is set.
-func (s *Server) refused(request context.Context, why string) {
+// reportRefusal reports a refused HTTP request to the callback s.Refused, if that is set.
+func (s *Server) reportRefusal(request context.Context, why string) {
 	if a, ok := request.Value(pendingConnKey{}).(*pendingConn); ok && s.Refused != nil {
 		s.Refused(a.remote, why)
 	}
@@ -187,11 +187,11 @@ func (s *Server) refuse(a *pendingConn, err error) {
 		switch {
 		case a.timedOut.Load() || errors.As(err, &late) && late.Timeout():
 			s.Stats.RefusedSlow.Add(1)
-		case !a.originRefused.Load() && !errors.Is(err, overAddress):
+		case !a.originRefused.Load() && !errors.Is(err, errAddressLimit):
 			s.Stats.RefusedOther.Add(1)
 		}
 	}
-	s.uncount(a.takeNetwork())
+	s.uncountConn(a.takeNetwork())
 	s.handlers.Done()
 }
 
@@ -199,7 +199,7 @@ func (s *Server) refuse(a *pendingConn, err error) {
 // with mu held.
 func (s *Server) refuseWithReason(a *pendingConn, err error) {
 	s.Stats.Refused.Add(1)
-	if s.refusing.Add(1) > maxRefusals || s.freeDescriptors(a.nc) < reservedDescriptors/2 {
+	if s.refusing.Add(1) > maxConcurrentRefusals || s.freeDescriptors(a.nc) < reservedDescriptors/2 {
 		s.refusing.Add(-1)
 		_ = a.nc.Close()
 		return
@@ -227,7 +227,7 @@ func (s *Server) sendRefusal(a *pendingConn, why error) {
 		return
 	}
 	nc := a.stream()
-	first, err := a.first()
+	first, err := a.firstBytes()
 	if err != nil {
 		return
 	}
@@ -237,7 +237,7 @@ func (s *Server) sendRefusal(a *pendingConn, why error) {
 	case isMethodStart(first[0]):
 		_, _ = fmt.Fprintf(nc, "HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain; charset=utf-8\r\n"+
 			"Content-Length: %d\r\nRetry-After: 5\r\nConnection: close\r\n\r\n%s\n", len(why.Error())+1, why)
-		if errors.Is(why, overAddress) {
+		if errors.Is(why, errAddressLimit) {
 			s.warnOfSharedAddress(a, refusedHeader(nc, first), perAddressSetting)
 		}
 	default:
@@ -256,10 +256,10 @@ func (a *pendingConn) stream() net.Conn {
 	return a.nc
 }
 
-// first returns the first octet from the client, and any octets that were read before.
-func (a *pendingConn) first() ([]byte, error) {
-	if first := a.early; len(first) > 0 {
-		a.early = nil
+// firstBytes returns the first octet from the client, and any octets that were read before.
+func (a *pendingConn) firstBytes() ([]byte, error) {
+	if first := a.peeked; len(first) > 0 {
+		a.peeked = nil
 		return first, nil
 	}
 	first := make([]byte, 1)
@@ -270,14 +270,14 @@ func (a *pendingConn) first() ([]byte, error) {
 // prefixedConn is a connection whose first octets were already read. Read returns them again.
 type prefixedConn struct {
 	net.Conn
-	early []byte
+	peeked []byte
 }
 
 func (c *prefixedConn) Read(b []byte) (int, error) {
-	if len(c.early) == 0 {
+	if len(c.peeked) == 0 {
 		return c.Conn.Read(b)
 	}
-	n := copy(b, c.early)
-	c.early = c.early[n:]
+	n := copy(b, c.peeked)
+	c.peeked = c.peeked[n:]
 	return n, nil
 }

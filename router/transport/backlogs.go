@@ -18,7 +18,7 @@ import (
 const guaranteedBacklog = 32 << 10
 
 // budgetExhausted reports whether the memory budget is too low for another chunk of an outbound buffer.
-func usedUp(memory *budget.Budget) bool {
+func budgetExhausted(memory *budget.Budget) bool {
 	limit := memory.Limit()
 	return limit > 0 && memory.Used()+writeChunk > limit
 }
@@ -26,17 +26,17 @@ func usedUp(memory *budget.Budget) bool {
 // reserve makes room for n bytes at the end of the outbound buffer, and charges any growth to the memory budget. Called with
 // out.mu held.
 func (p *conn) reserve(n int) {
-	p.out.buf.Room(n)
-	grown := p.out.buf.Grown
+	p.out.buf.EnsureCapacity(n)
+	grown := p.out.buf.MemoryDelta
 	if grown == 0 {
 		return
 	}
-	p.out.buf.Grown = 0
+	p.out.buf.MemoryDelta = 0
 	if grown < 0 {
 		p.releaseOutputMemory(-grown)
 		return
 	}
-	p.watcher.backlogs.Add(int64(grown))
+	p.watcher.backlogBytes.Add(int64(grown))
 	if p.cfg.Memory.Take(grown) != nil {
 		p.cfg.Memory.Force(grown)
 		p.out.overBudget = true
@@ -46,7 +46,7 @@ func (p *conn) reserve(n int) {
 // releaseOutputMemory returns cost bytes, which were charged for the outbound buffer, to the memory budget.
 func (p *conn) releaseOutputMemory(cost int) {
 	if cost > 0 {
-		p.watcher.backlogs.Add(int64(-cost))
+		p.watcher.backlogBytes.Add(int64(-cost))
 		p.cfg.Memory.Give(cost)
 	}
 }
@@ -69,14 +69,14 @@ func (p *conn) mayQueue(queued, n int64) bool {
 		return true
 	}
 	w, limit := p.watcher, p.watcher.memory.Limit()
-	if w.excess() > 0 {
+	if w.excessBacklog() > 0 {
 		select {
-		case w.shedding <- struct{}{}:
+		case w.backlogExceeded <- struct{}{}:
 		default: // already signaled
 		}
 	}
 	// A large message is still accepted for a peer that has read nearly all earlier output.
-	if queued+n <= int64(p.cfg.SoftLimit) || queued <= guaranteedBacklog && (w.excess() <= 0 || w.memory.Used() <= limit+limit/4) {
+	if queued+n <= int64(p.cfg.SoftLimit) || queued <= guaranteedBacklog && (w.excessBacklog() <= 0 || w.memory.Used() <= limit+limit/4) {
 		return true
 	}
 	p.stats.MemoryRefused.Add(1)
@@ -90,32 +90,32 @@ func (p *conn) dropOverflow() error {
 	return ErrOverflow
 }
 
-// excess returns by how many bytes the outbound queues of all connections exceed a quarter of the memory budget. It returns
+// excessBacklog returns by how many bytes the outbound queues of all connections exceed a quarter of the memory budget. It returns
 // 0 unless the budget is used up.
-func (w *watcher) excess() int64 {
-	if !usedUp(w.memory) {
+func (w *watcher) excessBacklog() int64 {
+	if !budgetExhausted(w.memory) {
 		return 0
 	}
-	return w.backlogs.Load() - w.memory.Limit()/4
+	return w.backlogBytes.Load() - w.memory.Limit()/4
 }
 
 // stalledReaderGrace is how long a peer must have read nothing before it may be disconnected to free the memory of its
 // outbound queue. A peer that is reading makes some progress within this time.
-const shedAfter = 50 * time.Millisecond
+const stalledReaderGrace = 50 * time.Millisecond
 
-// shed disconnects peers that read nothing, starting with the largest outbound queue, until all queues together are within
+// dropLargestBacklogs disconnects peers that read nothing, starting with the largest outbound queue, until all queues together are within
 // their limit.
-func (w *watcher) shed(stop chan struct{}) {
+func (w *watcher) dropLargestBacklogs(stop chan struct{}) {
 	began := monotonic()
 	w.clock.Store(began)
 	select {
 	case <-stop:
 		return
-	case <-time.After(shedAfter):
+	case <-time.After(stalledReaderGrace):
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	excess := w.excess()
+	excess := w.excessBacklog()
 	if excess <= 0 {
 		return
 	}

@@ -107,11 +107,11 @@ type conn struct {
 	nc      net.Conn    // a *tls.Conn under TLS
 	sock    stream      // reads from nc and writes to it
 	loop    *loopReader // nil outside of an event loop
-	header  keptHeader
+	header  compactHeader
 	request atomic.Pointer[http.Header] // all headers of the opening HTTP request; see Info.Request
 	remote  net.Addr                    // the client's address
 	proxy   net.Addr                    // the trusted proxy's address, or nil; see Info.Proxy
-	from    netip.Prefix                // the network under which MaxPerAddress counts the connection
+	network netip.Prefix                // the network under which MaxPerAddress counts the connection
 	state   *tls.ConnectionState        // the TLS state if nc is not a *tls.Conn, as with long-poll
 	stats   *Stats
 	watcher *watcher
@@ -119,22 +119,22 @@ type conn struct {
 	in  inbound
 	via backlog.Via // batches the reading goroutine's writes; only that goroutine uses it
 
-	readEvidence readEvidence // evidence of how far the peer has read; see progress.go
+	peerReadSignals peerReadSignals // evidence of how far the peer has read; see progress.go
 
 	readLimit atomic.Pointer[sizeLimit] // the size limit of received messages; set by the reading goroutine
 	done      chan struct{}
 
-	failure    atomic.Pointer[error] // why this side dropped the connection, if it did
-	onEnd      atomic.Pointer[func(error) *wamp.Message]
-	readSince  atomic.Int64 // when the current wait for input began, on the watcher's clock, or 0
-	writeSince atomic.Int64 // when the current blocking write began, on the watcher's clock, or 0
-	closeBy    atomic.Int64 // the deadline for closing, on the watcher's clock; 0 while open
-	pinged     atomic.Int32 // pings since the last byte arrived
-	woken      atomic.Bool  // true if ReadMessage must return ErrWoken
+	failure         atomic.Pointer[error] // why this side dropped the connection, if it did
+	onEnd           atomic.Pointer[func(error) *wamp.Message]
+	readSince       atomic.Int64 // when the current wait for input began, on the watcher's clock, or 0
+	writeSince      atomic.Int64 // when the current blocking write began, on the watcher's clock, or 0
+	closeDeadline   atomic.Int64 // the deadline for closing, on the watcher's clock; 0 while open
+	unansweredPings atomic.Int32 // pings since the last byte arrived
+	woken           atomic.Bool  // true if ReadMessage must return ErrWoken
 	// handling is true while the reading goroutine handles messages. It will then write deferred output before it waits; see
 	// deferWrite.
-	handling atomic.Bool
-	deferred atomic.Bool // true if queued output may be waiting for the reading goroutine to write it
+	handling         atomic.Bool
+	hasDeferredWrite atomic.Bool // true if queued output may be waiting for the reading goroutine to write it
 
 	// These fields track the memory of received messages (memory.go). The reading goroutine sets them.
 	inputMemory atomic.Int64                       // bytes of input buffers charged to the budget
@@ -158,7 +158,7 @@ type outbound struct {
 	overBudget     bool          // buf has grown although the memory budget is used up
 	idleSweeps     uint8         // consecutive periodic checks that found the writer asleep
 	wake           chan struct{} // wakes the current writer goroutine
-	room           chan struct{} // closed when the queue has room again; nil without waiters
+	spaceAvailable chan struct{} // closed when the queue has room again; nil without waiters
 	queued         atomic.Int64  // bytes in buf and those being written
 	code           CloseCode     // the close code for the last error of ReadMessage
 	reason         string
@@ -171,9 +171,9 @@ type connParams struct {
 	format  wamp.Format
 	framing framing
 	packing *packing
-	early   []byte      // octets that were read beyond the handshake
-	header  keptHeader  // the part of the request's headers that is kept
-	request http.Header // all headers of the HTTP request
+	peeked  []byte        // octets that were read beyond the handshake
+	header  compactHeader // the part of the request's headers that is kept
+	request http.Header   // all headers of the HTTP request
 	remote  net.Addr
 	proxy   net.Addr
 	state   *tls.ConnectionState // the TLS state if nc is not a *tls.Conn, as with long-poll
@@ -202,7 +202,7 @@ func newConn(l connParams, cfg *Config, stats *Stats, w *watcher) *conn {
 		}
 		p.sock = sock
 	}
-	p.in.start(l.early)
+	p.in.start(l.peeked)
 	w.add(p)
 	return p
 }
@@ -246,16 +246,16 @@ func (p *conn) fail(err error) {
 		return
 	}
 	if p.packing != nil {
-		p.sealBatch()
+		p.finishBatch()
 	}
 	before := p.out.buf.Len()
-	p.releaseOutputMemory(p.out.buf.DropWhole())
+	p.releaseOutputMemory(p.out.buf.DropUnstarted())
 	p.out.queued.Add(int64(p.out.buf.Len() - before))
 	p.out.messages = 0
 	_ = p.nc.SetReadDeadline(time.Unix(1, 0)) // wakes the reading goroutine
 	code, reason := closeCode(err)
-	within := reasonTimeout
-	if usedUp(p.cfg.Memory) { // hurry, because the partly written frame holds memory
+	within := closeReasonTimeout
+	if budgetExhausted(p.cfg.Memory) { // hurry, because the partly written frame holds memory
 		within = linger
 	}
 	p.close(code, reason, last, within)
@@ -275,7 +275,7 @@ func (p *conn) lastMessage(why error) *wamp.Message {
 
 // closeReasonOr returns the reason why this side has dropped or closed the connection. If it has done neither, it returns
 // fallback.
-func (p *conn) failed(fallback error) error {
+func (p *conn) closeReasonOr(fallback error) error {
 	if err := p.failure.Load(); err != nil {
 		return *err
 	}

@@ -55,8 +55,8 @@ func (c *Compression) offer() httphead.Option {
 	return wsflate.Parameters{ServerNoContextTakeover: !c.ContextTakeover, ClientNoContextTakeover: !c.ContextTakeover}.Option()
 }
 
-// agreed returns the deflater for the parameters in the server's handshake response, or nil if the server does not compress.
-func (c *Compression) agreed(answer []httphead.Option) (*deflater, error) {
+// deflaterFromResponse returns the deflater for the parameters in the server's handshake response, or nil if the server does not compress.
+func (c *Compression) deflaterFromResponse(answer []httphead.Option) (*deflater, error) {
 	for _, option := range answer {
 		var p wsflate.Parameters
 		if string(option.Name) != wsflate.ExtensionName {
@@ -195,12 +195,12 @@ func (d *deflater) decompress(message []byte, limit *sizeLimit, charge func(old,
 		}
 	}
 	d.inflated = out
-	d.remember(out)
+	d.appendToWindow(out)
 	return out, nil
 }
 
-// remember appends a decompressed message to the sliding window, if later messages may refer to it.
-func (d *deflater) remember(message []byte) {
+// appendToWindow appends a decompressed message to the sliding window, if later messages may refer to it.
+func (d *deflater) appendToWindow(message []byte) {
 	if !d.inputTakeover {
 		return
 	}

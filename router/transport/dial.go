@@ -132,7 +132,7 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 	}
 	var deflate *deflater
 	if d.cfg.Compression != nil {
-		if deflate, err = d.cfg.Compression.agreed(hs.Extensions); err != nil {
+		if deflate, err = d.cfg.Compression.deflaterFromResponse(hs.Extensions); err != nil {
 			_ = nc.Close()
 			return nil, fmt.Errorf("WebSocket handshake: %w", err)
 		}
@@ -143,7 +143,7 @@ func (d *Dialer) dialWebSocket(ctx context.Context, u *url.URL, f wamp.Format) (
 	}
 	p := newConn(connParams{
 		nc: nc, kind: WebSocket, format: f, framing: newWSFraming(f, true, deflate != nil),
-		packing: newPacking(batch, deflate), early: early, remote: nc.RemoteAddr(), dialed: true,
+		packing: newPacking(batch, deflate), peeked: early, remote: nc.RemoteAddr(), dialed: true,
 	}, d.cfg, &d.Stats, d.watcher)
 	if br != nil {
 		ws.PutReader(br)

@@ -13,7 +13,7 @@ const maxRefusalText = 512
 
 // secretMatchLength is how many leading bytes of a word from a request header must appear in a server's error text for that
 // text to be withheld as a possible leak. A prefix suffices, because the server may quote only the beginning of a token.
-const quotedPrefix = 8
+const secretMatchLength = 8
 
 // refusalText returns, as one line, the explanation in an HTTP response that refuses a WebSocket handshake.
 // It returns "" if the response is not plain text, such as the HTML page of a proxy.
@@ -40,7 +40,7 @@ func withoutHeaderValues(explanation string, sent http.Header) string {
 			continue
 		}
 		for word := range strings.FieldsFuncSeq(strings.Join(values, " "), isSeparator) {
-			if strings.Contains(explanation, word[:min(len(word), quotedPrefix)]) {
+			if strings.Contains(explanation, word[:min(len(word), secretMatchLength)]) {
 				return "the explanation is omitted, because it may quote a header of the request"
 			}
 		}

@@ -65,9 +65,9 @@ type ProtocolError struct {
 	Oversized *sizelimit.Error
 }
 
-// noteHead stores head, the first bytes of an oversized message, in err. It does nothing unless err is a ProtocolError whose
+// attachOversizedPrefix stores head, the first bytes of an oversized message, in err. It does nothing unless err is a ProtocolError whose
 // Oversized is nil.
-func noteHead(err error, head []byte) {
+func attachOversizedPrefix(err error, head []byte) {
 	broken, ok := errors.AsType[*ProtocolError](err)
 	if ok && broken.Oversized == nil {
 		broken.Oversized = sizelimit.NewError(errors.New(broken.Reason), head)

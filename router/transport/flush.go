@@ -22,7 +22,7 @@ func (p *conn) Flush(now bool) {
 	p.out.writer = state
 	p.out.buf.PutBack(rest)
 	if p.out.queued.Load() <= int64(p.cfg.SoftLimit)/2 {
-		p.out.release()
+		p.out.wakeWaiters()
 	}
 	if p.out.buf.Len() > 0 || p.closing.Load() {
 		p.wakeAndUnlock(nil, 0)
@@ -39,7 +39,7 @@ func (p *conn) writeSome(pieces []backlog.Piece) []backlog.Piece {
 		p.countWritten(n)
 		p.out.queued.Add(int64(-n))
 		if n < len(b) {
-			pieces[i].Written(n)
+			pieces[i].MarkWritten(n)
 			return pieces[i:]
 		}
 		p.releasePiece(&pieces[i])
@@ -60,7 +60,7 @@ func (p *conn) deferWrite() bool {
 	}
 	// Set this flag before loading p.handling. writeDeferred uses the opposite order, so one of the two sees the other's
 	// store.
-	p.deferred.Store(true)
+	p.hasDeferredWrite.Store(true)
 	return p.handling.Load()
 }
 
@@ -72,8 +72,8 @@ func (p *conn) writeDeferred() {
 	}
 	p.in.frames = 0
 	p.handling.Store(false)
-	if p.deferred.Load() {
-		p.deferred.Store(false)
+	if p.hasDeferredWrite.Load() {
+		p.hasDeferredWrite.Store(false)
 		p.Flush(true)
 	}
 }

@@ -95,7 +95,7 @@ func (r *Request) WarnOfSharedAddress(limit string) {
 // refusedHeader reads the headers of a request that was refused after its first octets. It returns nil if they are
 // malformed or miss the connection's deadline.
 func refusedHeader(nc net.Conn, first []byte) http.Header {
-	head := io.LimitReader(&prefixedConn{Conn: nc, early: first}, maxHeaderBytes)
+	head := io.LimitReader(&prefixedConn{Conn: nc, peeked: first}, maxHeaderBytes)
 	request, err := http.ReadRequest(bufio.NewReader(head))
 	if err != nil {
 		return nil

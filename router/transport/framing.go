@@ -31,9 +31,9 @@ type framing interface {
 	parse(b []byte, most *sizeLimit, f *frame) (ok bool, err error)
 	// headerSize returns the size of the header of a frame with n bytes of payload.
 	headerSize(n int) int
-	// seal writes the header into the first bytes of b. The payload follows it, and is masked where
+	// writeHeader writes the header into the first bytes of b. The payload follows it, and is masked where
 	// the transport requires that.
-	seal(b []byte, kind frameKind, payload int)
+	writeHeader(b []byte, kind frameKind, payload int)
 	// maxPayload returns the largest payload that the peer accepts.
 	maxPayload() int
 }

@@ -13,32 +13,32 @@ import (
 // client that has pinged before gets a pong at each periodic check at which a ping may be waiting. Clients that never ping
 // get no such pongs.
 type heartbeat struct {
-	wanted atomic.Bool // the client has sent a ping
-	input  atomic.Bool // bytes have arrived since the last ping or pong, and since the last check
+	clientPings atomic.Bool // the client has sent a ping
+	hasNewInput atomic.Bool // bytes have arrived since the last ping or pong, and since the last check
 }
 
 // noteInput records that bytes have arrived.
 func (h *heartbeat) noteInput() {
-	if h.wanted.Load() && !h.input.Load() {
-		h.input.Store(true)
+	if h.clientPings.Load() && !h.hasNewInput.Load() {
+		h.hasNewInput.Store(true)
 	}
 }
 
 // noteControl records that a ping or a pong was received. The argument more is true if further bytes have arrived behind it.
 func (h *heartbeat) noteControl(kind frameKind, more bool) {
 	if kind == framePing {
-		h.wanted.Store(true)
+		h.clientPings.Store(true)
 	}
-	h.input.Store(more)
+	h.hasNewInput.Store(more)
 }
 
 // heartbeatDue reports whether the client should get an unsolicited pong at this periodic check. Queued output makes the
 // pong unnecessary.
 func (p *conn) heartbeatDue() bool {
-	if !p.heartbeat.wanted.Load() || p.in.dialed { // in.dialed never changes, so any goroutine may read it
+	if !p.heartbeat.clientPings.Load() || p.in.dialed { // in.dialed never changes, so any goroutine may read it
 		return false
 	}
-	input := p.heartbeat.input.Swap(false)
+	input := p.heartbeat.hasNewInput.Swap(false)
 	blocked := p.readSince.Load() == 0
 	return (input || blocked) && p.out.queued.Load() == 0
 }

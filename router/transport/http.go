@@ -50,10 +50,10 @@ func isMethodStart(b byte) bool { return b >= 'A' && b <= 'Z' }
 // again, and fails unless the first word is an HTTP method.
 type httpConn struct {
 	net.Conn
-	pending *pendingConn
-	early   []byte // octets that were already read, and that Read has not returned yet
-	word    []byte // the first bytes, until they are known to be an HTTP method
-	known   bool
+	pending          *pendingConn
+	peeked           []byte // octets that were already read, and that Read has not returned yet
+	methodPrefix     []byte // the first bytes, until they are known to be an HTTP method
+	methodRecognized bool
 }
 
 var errNotHTTP = errors.New("the first octets are no HTTP request")
@@ -62,16 +62,16 @@ func (c *httpConn) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
-	if len(c.early) > 0 {
-		n = copy(b, c.early)
-		c.early = c.early[n:]
+	if len(c.peeked) > 0 {
+		n = copy(b, c.peeked)
+		c.peeked = c.peeked[n:]
 	} else {
 		n, err = c.Conn.Read(b)
 	}
 	if late := net.Error(nil); err != nil && errors.As(err, &late) && late.Timeout() && !c.pending.gotRequest.Load() {
 		c.pending.timedOut.Store(true)
 	}
-	if !c.known && !c.mayBeHTTP(b[:n]) {
+	if !c.methodRecognized && !c.mayBeHTTP(b[:n]) {
 		return 0, errNotHTTP
 	}
 	return n, err
@@ -79,11 +79,11 @@ func (c *httpConn) Read(b []byte) (n int, err error) {
 
 // mayBeHTTP adds b to the bytes read so far, and reports whether they can still be the start of an HTTP request.
 func (c *httpConn) mayBeHTTP(b []byte) bool {
-	c.word = append(c.word, b[:min(len(b), 16)]...)
+	c.methodPrefix = append(c.methodPrefix, b[:min(len(b), 16)]...)
 	for _, m := range methods {
-		if n := min(len(m), len(c.word)); string(c.word[:n]) == m[:n] {
-			if c.known = n == len(m); c.known {
-				c.word = nil
+		if n := min(len(m), len(c.methodPrefix)); string(c.methodPrefix[:n]) == m[:n] {
+			if c.methodRecognized = n == len(m); c.methodRecognized {
+				c.methodPrefix = nil
 			}
 			return true
 		}
@@ -141,7 +141,7 @@ func (s *Server) startHTTP() {
 		ErrorLog: slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug),
 	}
 	if s.Requests != nil {
-		s.http.IdleTimeout = requestsIdle
+		s.http.IdleTimeout = httpIdleTimeout
 	}
 	if s.cfg.LongPoll != nil {
 		// Exceed the idle timeout of a long-poll session, so that no request uses a connection that is just being closed.
@@ -184,9 +184,9 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		defer s.endForwarded(from)
 		if err := s.beginForwarded(from, r.Header); err != nil {
 			from.served.Store(true)
-			s.refused(r.Context(), err.Error())
+			s.reportRefusal(r.Context(), err.Error())
 			s.warnOfSharedAddress(from, r.Header, perAddressSetting)
-			s.tooMany(w, err)
+			s.refuseOverLimit(w, err)
 			return
 		}
 	}
@@ -225,7 +225,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *Server) upgrade(w http.ResponseWriter, r *http.Request) {
 	format, batch, complaint := chooseSubprotocol(r.Header.Values("Sec-WebSocket-Protocol"))
 	if complaint != "" {
-		s.refused(r.Context(), complaint)
+		s.reportRefusal(r.Context(), complaint)
 		http.Error(w, complaint, http.StatusBadRequest)
 		return
 	}
@@ -254,7 +254,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request) {
 	}
 	l := connParams{
 		nc: nc, kind: WebSocket, format: format, framing: newWSFraming(format, false, deflate != nil),
-		packing: newPacking(batch, deflate), early: early, header: keepHeader(r.Header), request: wholeHeader(r), remote: a.remote, proxy: a.proxy,
+		packing: newPacking(batch, deflate), peeked: early, header: keepHeader(r.Header), request: wholeHeader(r), remote: a.remote, proxy: a.proxy,
 	}
 	if err := nc.SetDeadline(time.Time{}); err != nil {
 		s.refuse(a, err)
@@ -307,10 +307,10 @@ func copyParameter(r *http.Request, prefix, header string) {
 	}
 }
 
-// keptHeader stores HTTP headers as pairs of name and value, which needs a tenth of the memory of an http.Header.
-type keptHeader [][2]string
+// compactHeader stores HTTP headers as pairs of name and value, which needs a tenth of the memory of an http.Header.
+type compactHeader [][2]string
 
-func (k keptHeader) expand() http.Header {
+func (k compactHeader) expand() http.Header {
 	if k == nil {
 		return nil
 	}
@@ -322,8 +322,8 @@ func (k keptHeader) expand() http.Header {
 }
 
 // keepHeader copies the headers that sessions use. They are kept for the lifetime of the session.
-func keepHeader(h http.Header) keptHeader {
-	kept := keptHeader{}
+func keepHeader(h http.Header) compactHeader {
+	kept := compactHeader{}
 	for _, name := range []string{"Origin", "Cookie", "User-Agent", "X-Forwarded-For"} {
 		for _, v := range h.Values(name) {
 			kept = append(kept, [2]string{name, strings.Clone(v)})

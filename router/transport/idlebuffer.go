@@ -40,5 +40,5 @@ func (p *conn) releaseBuffer() {
 		idleBuffers.Put((*[idleReadBufferSize]byte)(in.buf))
 	}
 	_ = p.chargeBuffer(len(in.buf), 0)
-	in.buf, in.r, in.w, in.want = nil, 0, 0, idleReadBufferSize
+	in.buf, in.r, in.w, in.targetSize = nil, 0, 0, idleReadBufferSize
 }

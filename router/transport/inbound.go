@@ -20,36 +20,36 @@ const (
 	maxKeptReadBuffer  = 16 << 20 // largest buffer that is kept after a large message, unless memory is short
 	quietPeriod        = 5 * time.Second
 
-	smallReads = 64 // the buffer is halved after this many reads in a row used less than a quarter of it
+	smallReadsBeforeShrink = 64 // the buffer is halved after this many reads in a row used less than a quarter of it
 )
 
 // inbound is the state of a connection's reading goroutine. buf[r:w] holds the bytes that have arrived and are not parsed
 // yet.
 type inbound struct {
-	buf                []byte
-	r, w               int
-	use                bufferUse
-	want               int          // the buffer size that suits recent traffic
-	small              int          // consecutive reads that used less than a quarter of the target buffer size
-	frame              frame        // the header of the last frame
-	parts              []byte       // the fragments of the current message so far
-	open               bool         // true while a fragmented message is incomplete
-	deflated           bool         // true if the fragmented message is compressed
-	messages           int          // messages read but not yet added to Stats
-	err                error        // the first error, which is returned from then on
-	limiter            *rateLimiter // nil without a message rate limit
-	frames             int          // frames handled since the last read or pass of the event loop; see framesBeforeYield
-	begun              bool         // the last ReadMessage was interrupted, and the next one continues it
-	maxUncharged       int          // buffers up to this size are not charged to the memory budget
-	bytesSinceProgress int          // bytes of a large message received since its progress was last recorded
-	dialed             bool         // true for a client, whose reading goroutine may also write; see deferWrite
-	began              int64        // watcher.now() at the start of the current wait for input, or 0
-	pongsRefilledAt    int64        // when the token bucket for pongs is full again; see mayPong
+	buf                 []byte
+	r, w                int
+	use                 bufferUse
+	targetSize          int          // the buffer size that suits recent traffic
+	smallReadCount      int          // consecutive reads that used less than a quarter of the target buffer size
+	frame               frame        // the header of the last frame
+	fragments           []byte       // the fragments of the current message so far
+	inFragmentedMessage bool         // true while a fragmented message is incomplete
+	deflated            bool         // true if the fragmented message is compressed
+	messages            int          // messages read but not yet added to Stats
+	err                 error        // the first error, which is returned from then on
+	limiter             *rateLimiter // nil without a message rate limit
+	frames              int          // frames handled since the last read or pass of the event loop; see framesBeforeYield
+	readInterrupted     bool         // the last ReadMessage was interrupted, and the next one continues it
+	maxUncharged        int          // buffers up to this size are not charged to the memory budget
+	bytesSinceProgress  int          // bytes of a large message received since its progress was last recorded
+	dialed              bool         // true for a client, whose reading goroutine may also write; see deferWrite
+	waitStartedAt       int64        // watcher.now() at the start of the current wait for input, or 0
+	pongsRefilledAt     int64        // when the token bucket for pongs is full again; see mayPong
 }
 
 func (in *inbound) start(early []byte) {
-	in.want = max(idleReadBufferSize, len(early))
-	in.buf = make([]byte, in.want)
+	in.targetSize = max(idleReadBufferSize, len(early))
+	in.buf = make([]byte, in.targetSize)
 	in.w = copy(in.buf, early)
 }
 
@@ -60,7 +60,7 @@ func (p *conn) ReadMessage() ([]byte, error) {
 		var message []byte
 		if message, in.err = p.readMessage(); in.err == nil {
 			in.messages++
-			in.begun, in.use = false, bufferActive
+			in.readInterrupted, in.use = false, bufferActive
 			if p.progressAt.Load() != 0 {
 				p.progressAt.Store(0)
 			}
@@ -95,15 +95,15 @@ func (p *conn) endReading() {
 // An idle connection keeps the stack frames of all functions from readMessage to the system call. These frames must be small
 // for the stack to shrink to 4 KiB, so the errors are created outside those functions.
 var (
-	errMessageInside    = protocolError(CloseProtocolError, "a WebSocket message begins inside another")
-	errNothingContinued = protocolError(CloseProtocolError, "a WebSocket message is continued that never began")
+	errInterleavedMessage     = protocolError(CloseProtocolError, "a WebSocket message begins inside another")
+	errUnexpectedContinuation = protocolError(CloseProtocolError, "a WebSocket message is continued that never began")
 )
 
 // beginMessage runs once before each message is read. It applies the rate limit, and releases the memory of the previous
 // message. batched is true if both messages are in the same batch.
 func (p *conn) beginMessage(batched bool) {
-	p.in.begun = true
-	if p.in.frame.length >= flushAfter && !batched && p.loop != nil {
+	p.in.readInterrupted = true
+	if p.in.frame.length >= minImmediateFlushSize && !batched && p.loop != nil {
 		p.via.Flush()
 	}
 	p.awaitRate()
@@ -114,18 +114,18 @@ func (p *conn) beginMessage(batched bool) {
 
 func (p *conn) readMessage() ([]byte, error) {
 	in := &p.in
-	batched := p.packing != nil && len(p.packing.rest) > 0
-	if !in.begun {
+	batched := p.packing != nil && len(p.packing.unreadBatch) > 0
+	if !in.readInterrupted {
 		p.beginMessage(batched)
 	}
 	if batched {
 		if err := p.countFrame(0); err != nil {
 			return nil, err
 		}
-		return p.nextOfBatch(p.packing.rest)
+		return p.nextOfBatch(p.packing.unreadBatch)
 	}
 	if p.closing.Load() {
-		return nil, p.failed(ErrClosed)
+		return nil, p.closeReasonOr(ErrClosed)
 	}
 	for {
 		payload, err := p.readFrame()
@@ -135,27 +135,27 @@ func (p *conn) readMessage() ([]byte, error) {
 		}
 		switch f.kind {
 		case frameData:
-			if in.open {
-				return nil, errMessageInside
+			if in.inFragmentedMessage {
+				return nil, errInterleavedMessage
 			}
 			if f.fin {
 				return p.unpackWhole(payload, f.deflated)
 			}
-			in.open, in.deflated = true, f.deflated
-			in.parts = in.parts[:0]
-			if err := p.keepPart(payload); err != nil {
+			in.inFragmentedMessage, in.deflated = true, f.deflated
+			in.fragments = in.fragments[:0]
+			if err := p.appendFragment(payload); err != nil {
 				return nil, err
 			}
 		case frameContinued:
-			if !in.open {
-				return nil, errNothingContinued
+			if !in.inFragmentedMessage {
+				return nil, errUnexpectedContinuation
 			}
-			if err := p.keepPart(payload); err != nil {
+			if err := p.appendFragment(payload); err != nil {
 				return nil, err
 			}
 			if f.fin {
-				in.open = false
-				return p.unpackWhole(in.parts, in.deflated)
+				in.inFragmentedMessage = false
+				return p.unpackWhole(in.fragments, in.deflated)
 			}
 		case framePing:
 			p.noPings.Store(false) // a library that sends pings also answers them
@@ -175,26 +175,26 @@ func (p *conn) readMessage() ([]byte, error) {
 // noteControl records a ping or a pong.
 func (p *conn) noteControl(kind frameKind) {
 	p.heartbeat.noteControl(kind, p.in.w > p.in.r)
-	if !p.in.open { // the read took this control frame for the start of a large message, which would then seem stalled
+	if !p.in.inFragmentedMessage { // the read took this control frame for the start of a large message, which would then seem stalled
 		p.progressAt.Store(0)
 	}
 }
 
-// keepPart appends a part of a fragmented message to the earlier ones.
-func (p *conn) keepPart(payload []byte) error {
+// appendFragment appends a part of a fragmented message to the earlier ones.
+func (p *conn) appendFragment(payload []byte) error {
 	in, most := &p.in, p.readLimit.Load()
-	n := len(in.parts) + len(payload)
+	n := len(in.fragments) + len(payload)
 	if n > most.bytes {
 		return most.exceeded(uint64(n))
 	}
-	if n > cap(in.parts) {
-		size := max(n, min(2*cap(in.parts), most.bytes))
-		if err := p.chargeBuffer(cap(in.parts), size); err != nil {
+	if n > cap(in.fragments) {
+		size := max(n, min(2*cap(in.fragments), most.bytes))
+		if err := p.chargeBuffer(cap(in.fragments), size); err != nil {
 			return err
 		}
-		in.parts = bufcopy.Resize(in.parts, size)[:len(in.parts)]
+		in.fragments = bufcopy.Resize(in.fragments, size)[:len(in.fragments)]
 	}
-	in.parts = append(in.parts, payload...)
+	in.fragments = append(in.fragments, payload...)
 	return nil
 }
 
@@ -239,19 +239,19 @@ func (p *conn) readFrame() ([]byte, error) {
 // framesBeforeYield is how many frames of one read are handled before the goroutine yields the processor. Clients that wait
 // for answers rarely send that many at once. Clients that send continuously would otherwise keep the processor until the
 // scheduler preempts them after ten milliseconds. An event loop moves on to its next connection after the same number.
-const framesAtOnce = 64
+const framesBeforeYield = 64
 
 // bytesPerCountedFrame makes a reader of large frames yield the processor sooner: this many bytes of payload count as one
-// more frame toward the limit framesAtOnce.
+// more frame toward the limit framesBeforeYield.
 const bytesPerCountedFrame = 4 << 10
 
-// countFrame counts a frame, or a message of a batch, before it is handled. After framesAtOnce it yields the processor. In
+// countFrame counts a frame, or a message of a batch, before it is handled. After framesBeforeYield it yields the processor. In
 // an event loop it returns ErrSuspended instead, so that other connections are served.
 func (p *conn) countFrame(length int) error {
-	if p.in.frames >= framesAtOnce {
+	if p.in.frames >= framesBeforeYield {
 		if p.maySuspend() {
-			p.loop.endSolo()
-			p.loop.next = eventloop.Later
+			p.loop.returnToLoop()
+			p.loop.next = eventloop.AfterOthers
 			return ErrSuspended
 		}
 		p.in.frames = 0
@@ -291,13 +291,13 @@ func (p *conn) fill(total int) error {
 		p.woken.Store(false)
 		return ErrWoken
 	}
-	if in.began == 0 {
-		in.began = p.watcher.now()
+	if in.waitStartedAt == 0 {
+		in.waitStartedAt = p.watcher.now()
 	}
 	if in.w > in.r && p.inputMemory.Load() > 0 {
 		p.progressAt.CompareAndSwap(0, p.watcher.now())
 	}
-	p.readSince.Store(in.began)
+	p.readSince.Store(in.waitStartedAt)
 	n, err := p.read(in.buf[in.w:], total)
 	if errors.Is(err, ErrSuspended) { // keep readSince, since the wait for the peer continues
 		p.releaseBuffer()
@@ -310,16 +310,16 @@ func (p *conn) fill(total int) error {
 		}
 		in.w += n
 		p.stats.BytesIn.Add(uint64(n))
-		p.pinged.Store(0)
+		p.unansweredPings.Store(0)
 		p.heartbeat.noteInput()
 		p.watch.Load().Input()
-		in.adapt(time.Duration(p.watcher.now() - in.began))
-		in.began = 0
+		in.adaptBufferSize(time.Duration(p.watcher.now() - in.waitStartedAt))
+		in.waitStartedAt = 0
 		if p.inputMemory.Load() > 0 {
-			p.progress(n)
+			p.recordInputProgress(n)
 		}
 		if p.closing.Load() {
-			return p.failed(ErrClosed)
+			return p.closeReasonOr(ErrClosed)
 		}
 		return nil
 	}
@@ -331,7 +331,7 @@ func (p *conn) readFailed(err error) error {
 	in := &p.in
 	switch {
 	case p.closing.Load():
-		return p.failed(err)
+		return p.closeReasonOr(err)
 	case errors.Is(err, io.EOF) && in.r != in.w:
 		return fmt.Errorf("reading from the peer: %w", io.ErrUnexpectedEOF)
 	case errors.Is(err, io.EOF):
@@ -339,7 +339,7 @@ func (p *conn) readFailed(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		p.reclaimed()
+		p.afterReadInterrupt()
 		return nil
 	}
 	return fmt.Errorf("reading from the peer: %w", err)
@@ -349,7 +349,7 @@ func (p *conn) readFailed(err error) error {
 // total is 0 if it is unknown. The buffer grows to at most twice the bytes that have arrived, so a peer cannot allocate
 // memory just by announcing a length.
 func (in *inbound) sizeFor(total int) int {
-	have, size := in.w-in.r, in.want
+	have, size := in.w-in.r, in.targetSize
 	switch {
 	case total <= size:
 		return size
@@ -360,7 +360,7 @@ func (in *inbound) sizeFor(total int) int {
 	default:
 		size = max(size, min(total, 2*have))
 	}
-	in.want = max(in.want, min(size, maxKeptReadBuffer))
+	in.targetSize = max(in.targetSize, min(size, maxKeptReadBuffer))
 	return size
 }
 
@@ -392,17 +392,17 @@ func (in *inbound) compact(total int) {
 
 // adaptBufferSize adjusts the target size of the read buffer after a read. A read that filled the buffer increases it, many
 // small reads decrease it, and a long wait resets it to the minimum.
-func (in *inbound) adapt(waited time.Duration) {
+func (in *inbound) adaptBufferSize(waited time.Duration) {
 	switch {
 	case waited >= quietPeriod:
-		in.want, in.small = idleReadBufferSize, 0
+		in.targetSize, in.smallReadCount = idleReadBufferSize, 0
 	case in.w == len(in.buf):
-		in.want, in.small = max(in.want, min(2*in.want, busyReadBufferSize)), 0
-	case in.w-in.r >= in.want/4:
-		in.small = 0
+		in.targetSize, in.smallReadCount = max(in.targetSize, min(2*in.targetSize, busyReadBufferSize)), 0
+	case in.w-in.r >= in.targetSize/4:
+		in.smallReadCount = 0
 	default:
-		if in.small++; in.small == smallReads {
-			in.want, in.small = max(in.want/2, idleReadBufferSize), 0
+		if in.smallReadCount++; in.smallReadCount == smallReadsBeforeShrink {
+			in.targetSize, in.smallReadCount = max(in.targetSize/2, idleReadBufferSize), 0
 		}
 	}
 }

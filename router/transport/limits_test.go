@@ -86,7 +86,7 @@ func TestConnectionFlood(t *testing.T) {
 	c := dial(t, &Dialer{}, "tcp://"+address, wamp.JSON)
 	other := dial(t, &Dialer{}, "ws://"+address, wamp.JSON)
 	var flood []net.Conn
-	for range 3 * maxRefusals {
+	for range 3 * maxConcurrentRefusals {
 		flood = append(flood, connect(t, address))
 	}
 	calls(t, c, 100, func(int) string { return "x" })
@@ -94,7 +94,7 @@ func TestConnectionFlood(t *testing.T) {
 	for _, nc := range flood {
 		expectEnd(t, nc) // most of them at once, the others when they said nothing for a second
 	}
-	if n := s.Stats.RefusedFull.Load(); n != 3*maxRefusals {
+	if n := s.Stats.RefusedFull.Load(); n != 3*maxConcurrentRefusals {
 		t.Errorf("%d refused", n)
 	}
 	if n := s.Stats.Open.Load(); n != 2 {
@@ -148,7 +148,7 @@ func TestMaxPerAddress(t *testing.T) {
 // The bucket lets a burst pass, then the rate, and never more than both, whenever it is asked.
 func TestPace(t *testing.T) {
 	now := time.Unix(0, 0)
-	p := &rateLimiter{rate: 100, burst: 20, tokens: 20, filled: now}
+	p := &rateLimiter{rate: 100, burst: 20, tokens: 20, refilledAt: now}
 	passed := 0
 	for range 100_000 {
 		wait := p.take(func() time.Time { return now })

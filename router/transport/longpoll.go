@@ -108,15 +108,15 @@ func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format
 	opener.served.Store(true)
 	if err := s.countConn(); err != nil {
 		s.Stats.RefusedFull.Add(1)
-		s.tooMany(w, err)
+		s.refuseOverLimit(w, err)
 		return
 	}
 	// The session has its own pendingConn, since it outlives the connection that opened it.
 	a := &pendingConn{remote: opener.remote, local: opener.local}
 	if err := s.countAddress(a); err != nil {
-		s.uncount(a.from)
+		s.uncountConn(a.network)
 		s.warnOfSharedAddress(opener, r.Header, perAddressSetting)
-		s.tooMany(w, err)
+		s.refuseOverLimit(w, err)
 		return
 	}
 	p, l := s.newPoll(opener, r, f, k)
@@ -125,7 +125,7 @@ func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format
 		s.mu.Unlock()
 		l.Abort()
 		p.end()
-		s.uncount(a.from)
+		s.uncountConn(a.network)
 		http.Error(w, "This router is stopping.", http.StatusServiceUnavailable)
 		return
 	}
@@ -137,21 +137,21 @@ func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format
 	_ = json.NewEncoder(w).Encode(map[string]string{"protocol": subprotocol(f, k), "transport": p.id})
 }
 
-func (s *Server) tooMany(w http.ResponseWriter, why error) {
+func (s *Server) refuseOverLimit(w http.ResponseWriter, why error) {
 	s.Stats.Refused.Add(1)
 	w.Header().Set("Retry-After", "5")
 	http.Error(w, why.Error(), http.StatusServiceUnavailable)
 }
 
-func (s *Server) newPoll(opener *pendingConn, r *http.Request, f wamp.Format, k batching) (*poll, *conn) {
+func (s *Server) newPoll(opener *pendingConn, r *http.Request, f wamp.Format, k batching) (*longPollSession, *conn) {
 	near, far := net.Pipe()
 	cfg := *s.cfg
 	// Long-poll needs no pings, because polls show that the client is alive. A client reads nothing between polls, so
 	// WriteTimeout must exceed the idle timeout.
 	cfg.KeepAlive, cfg.WriteTimeout = -1, s.cfg.LongPoll.IdleTimeout+time.Second
-	p := &poll{id: rand.Text(), batch: k, httpEnd: far, timeout: s.cfg.LongPoll.IdleTimeout, fetched: make(chan struct{}, 1)}
+	p := &longPollSession{id: rand.Text(), batch: k, httpEnd: far, timeout: s.cfg.LongPoll.IdleTimeout, fetched: make(chan struct{}, 1)}
 	l := connParams{
-		nc: &pollEnd{Conn: near, local: opener.nc.LocalAddr()}, kind: LongPoll, format: f, framing: &pollFraming{batch: k},
+		nc: &pollPipeConn{Conn: near, local: opener.nc.LocalAddr()}, kind: LongPoll, format: f, framing: &pollFraming{batch: k},
 		header: keepHeader(r.Header), request: wholeHeader(r), remote: opener.remote, proxy: opener.proxy,
 	}
 	if opener.tls != nil {
@@ -164,9 +164,9 @@ func (s *Server) newPoll(opener *pendingConn, r *http.Request, f wamp.Format, k 
 }
 
 // servePoll runs Server.Handler for a long-poll session, and removes the session afterwards.
-func (s *Server) servePoll(a *pendingConn, p *poll, l *conn) {
+func (s *Server) servePoll(a *pendingConn, p *longPollSession, l *conn) {
 	s.Stats.Accepted.Add(1)
-	l.from = a.from
+	l.network = a.network
 	s.run(l)
 	p.end()
 	p.awaitFetched(s.httpConns.done)
@@ -178,7 +178,7 @@ func (s *Server) servePoll(a *pendingConn, p *poll, l *conn) {
 	p.reading.Unlock()
 }
 
-func (s *Server) pollSend(w http.ResponseWriter, r *http.Request, p *poll) {
+func (s *Server) pollSend(w http.ResponseWriter, r *http.Request, p *longPollSession) {
 	most := p.conn.readLimit.Load()
 	body, tooLong := s.body(w, r, most)
 	if tooLong > 0 && *most != p.conn.cfg.sessionLimit {
@@ -212,7 +212,7 @@ func (s *Server) pollSend(w http.ResponseWriter, r *http.Request, p *poll) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-func (s *Server) pollReceive(w http.ResponseWriter, r *http.Request, p *poll) {
+func (s *Server) pollReceive(w http.ResponseWriter, r *http.Request, p *longPollSession) {
 	control := http.NewResponseController(w)
 	_ = control.SetWriteDeadline(time.Time{})
 	// The body of the request is ignored, but must be read before

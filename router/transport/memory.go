@@ -25,20 +25,20 @@ const (
 func (w *watcher) setMemory(memory *budget.Budget) {
 	w.memory = memory
 	if memory != nil {
-		w.inputs = budget.NewWithReserve(0, memory)
-		w.resizeInputs()
+		w.inputBudget = budget.NewWithReserve(0, memory)
+		w.resizeInputBudget()
 	}
 }
 
-// resizeInputs sets the budget for received messages to half of the router's memory limit, which can change.
-func (w *watcher) resizeInputs() {
-	if w.inputs != nil {
-		w.inputs.SetLimit(w.memory.Limit() / 2)
+// resizeInputBudget sets the budget for received messages to half of the router's memory limit, which can change.
+func (w *watcher) resizeInputBudget() {
+	if w.inputBudget != nil {
+		w.inputBudget.SetLimit(w.memory.Limit() / 2)
 	}
 }
 
-// memoryAwaited reports whether a connection, or another part of the router, waits for memory.
-func (w *watcher) memoryAwaited() bool { return w.inputs.Waiting() || w.memory.Waiting() }
+// hasMemoryWaiters reports whether a connection, or another part of the router, waits for memory.
+func (w *watcher) hasMemoryWaiters() bool { return w.inputBudget.Waiting() || w.memory.Waiting() }
 
 // cost returns how many bytes a read buffer of the given size is charged to the memory budget.
 func (in *inbound) cost(size int) int {
@@ -57,7 +57,7 @@ func (p *conn) chargeBuffer(old, size int) error {
 	n := p.in.cost(size) - p.in.cost(old)
 	switch {
 	case n < 0:
-		p.watcher.inputs.Give(-n)
+		p.watcher.inputBudget.Give(-n)
 	case n > 0:
 		if err := p.takeMemory(n); err != nil {
 			return err
@@ -70,13 +70,13 @@ func (p *conn) chargeBuffer(old, size int) error {
 // takeMemory reserves n bytes in the budget for received messages. It blocks while there is no memory, so the connection is
 // not read meanwhile.
 func (p *conn) takeMemory(n int) error {
-	memory, waited := p.watcher.inputs, false
+	memory, waited := p.watcher.inputBudget, false
 	for {
 		room := memory.Take(n)
 		if room == nil {
 			break
 		}
-		if p.watcher.favored.CompareAndSwap(nil, p) || p.watcher.favored.Load() == p {
+		if p.watcher.budgetExempt.CompareAndSwap(nil, p) || p.watcher.budgetExempt.Load() == p {
 			memory.Force(n)
 			break
 		}
@@ -96,24 +96,24 @@ func (p *conn) takeMemory(n int) error {
 }
 
 // awaitMemory blocks until there may be memory, or the connection ends.
-func (p *conn) awaitMemory(room *budget.Room) error {
+func (p *conn) awaitMemory(room *budget.Shortfall) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	p.memoryWait.Store(&cancel)
 	defer p.memoryWait.Store(nil)
 	p.progressAt.CompareAndSwap(0, p.watcher.now())
-	if !p.closing.Load() && p.watcher.favored.Load() != nil {
+	if !p.closing.Load() && p.watcher.budgetExempt.Load() != nil {
 		_ = room.WaitRoom(ctx)
 	}
 	if p.closing.Load() {
-		return p.failed(ErrClosed)
+		return p.closeReasonOr(ErrClosed)
 	}
 	return nil
 }
 
 // recordInputProgress records the arrival of n more bytes of a large message. A slow trickle is not progress: unless an
 // eighth of the message's memory arrives within HandshakeTimeout, the message is considered stalled.
-func (p *conn) progress(n int) {
+func (p *conn) recordInputProgress(n int) {
 	if p.in.bytesSinceProgress += n; p.progressAt.Load() == 0 || p.in.bytesSinceProgress >= int(p.inputMemory.Load()/8) {
 		p.in.bytesSinceProgress = 0
 		p.progressAt.Store(p.watcher.now())
@@ -124,13 +124,13 @@ func (p *conn) progress(n int) {
 // next message.
 func (p *conn) releaseMessage() {
 	in := &p.in
-	p.watcher.unfavor(p)
-	if in.want > busyReadBufferSize && p.watcher.memoryAwaited() {
-		in.want = busyReadBufferSize
+	p.watcher.endBudgetExemption(p)
+	if in.targetSize > busyReadBufferSize && p.watcher.hasMemoryWaiters() {
+		in.targetSize = busyReadBufferSize
 	}
-	if cap(in.parts) > busyReadBufferSize {
-		_ = p.chargeBuffer(cap(in.parts), 0)
-		in.parts = nil
+	if cap(in.fragments) > busyReadBufferSize {
+		_ = p.chargeBuffer(cap(in.fragments), 0)
+		in.fragments = nil
 	}
 	if p.packing == nil || p.packing.deflate == nil {
 		return
@@ -143,9 +143,9 @@ func (p *conn) releaseMessage() {
 
 // dropInput frees all buffers for received messages. Nothing is read afterwards.
 func (p *conn) dropInput() {
-	p.in.buf, p.in.parts, p.in.r, p.in.w = nil, nil, 0, 0
+	p.in.buf, p.in.fragments, p.in.r, p.in.w = nil, nil, 0, 0
 	if p.packing != nil {
-		p.packing.rest = nil
+		p.packing.unreadBatch = nil
 		if p.packing.deflate != nil {
 			p.packing.deflate.inflated = nil
 		}
@@ -157,8 +157,8 @@ func (p *conn) dropInput() {
 // buffers, so any goroutine may call it when the connection ends.
 func (p *conn) releaseInputMemory() {
 	p.progressAt.Store(0)
-	p.watcher.inputs.Give(int(p.inputMemory.Swap(0)))
-	p.watcher.unfavor(p)
+	p.watcher.inputBudget.Give(int(p.inputMemory.Swap(0)))
+	p.watcher.endBudgetExemption(p)
 }
 
 // Joined implements Conn.
@@ -180,14 +180,14 @@ func (p *conn) setInputLimits(most *sizeLimit, free int) {
 	p.readLimit.Store(most)
 	in := &p.in
 	in.maxUncharged = free
-	held := in.cost(len(in.buf)) + in.cost(cap(in.parts))
+	held := in.cost(len(in.buf)) + in.cost(cap(in.fragments))
 	if p.packing != nil && p.packing.deflate != nil {
 		held += in.cost(cap(p.packing.deflate.inflated))
 	}
 	if more := held - int(p.inputMemory.Swap(int64(held))); more > 0 {
-		p.watcher.inputs.Force(more)
+		p.watcher.inputBudget.Force(more)
 	} else {
-		p.watcher.inputs.Give(-more)
+		p.watcher.inputBudget.Give(-more)
 	}
 }
 
@@ -195,19 +195,19 @@ func (p *conn) setInputLimits(most *sizeLimit, free int) {
 // exempt from the budget: it gets the memory that it needs, even beyond the limit, until its message has been handled. Then
 // the exemption passes to the waiting connection that holds the most memory.
 
-// unfavor ends p's permission to exceed the memory budget, if p has it, and passes the permission to a waiting connection.
-func (w *watcher) unfavor(p *conn) {
-	if w.favored.Load() == p && w.favored.CompareAndSwap(p, nil) && w.memoryAwaited() {
+// endBudgetExemption ends p's permission to exceed the memory budget, if p has it, and passes the permission to a waiting connection.
+func (w *watcher) endBudgetExemption(p *conn) {
+	if w.budgetExempt.Load() == p && w.budgetExempt.CompareAndSwap(p, nil) && w.hasMemoryWaiters() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.favor()
+		w.grantBudgetExemption()
 	}
 }
 
-// favor permits the waiting connection that holds the most memory to exceed the budget, unless a connection already has that
+// grantBudgetExemption permits the waiting connection that holds the most memory to exceed the budget, unless a connection already has that
 // permission. Called with mu held.
-func (w *watcher) favor() {
-	if w.favored.Load() != nil {
+func (w *watcher) grantBudgetExemption() {
+	if w.budgetExempt.Load() != nil {
 		return
 	}
 	var next *conn
@@ -216,7 +216,7 @@ func (w *watcher) favor() {
 			next = p
 		}
 	}
-	if next != nil && w.favored.CompareAndSwap(nil, next) {
+	if next != nil && w.budgetExempt.CompareAndSwap(nil, next) {
 		if wake := next.memoryWait.Load(); wake != nil {
 			(*wake)()
 		}
@@ -226,7 +226,7 @@ func (w *watcher) favor() {
 // dropStalled drops the connections whose incoming large message has made no progress for HandshakeTimeout, but only while
 // others wait for memory. Called with mu held.
 func (w *watcher) dropStalled(now int64) {
-	if !w.memoryAwaited() {
+	if !w.hasMemoryWaiters() {
 		return
 	}
 	for p := range w.conns {
@@ -237,10 +237,10 @@ func (w *watcher) dropStalled(now int64) {
 	}
 	// The connection that may exceed the budget may have ended just as it was chosen. It then neither holds memory nor waits
 	// for any.
-	if p := w.favored.Load(); p != nil && p.inputMemory.Load() == 0 && p.memoryWait.Load() == nil {
-		w.favored.CompareAndSwap(p, nil)
+	if p := w.budgetExempt.Load(); p != nil && p.inputMemory.Load() == 0 && p.memoryWait.Load() == nil {
+		w.budgetExempt.CompareAndSwap(p, nil)
 	}
-	w.favor()
+	w.grantBudgetExemption()
 }
 
 func (p *conn) dropForMemory() {
@@ -251,13 +251,13 @@ func (p *conn) dropForMemory() {
 
 // shouldFreeBuffer reports whether the read buffer should be freed, given how many nanoseconds the peer has been silent. A
 // buffer that is charged to the memory budget is freed sooner.
-func (p *conn) idle(since int64) bool {
-	return since >= int64(quietPeriod) || p.inputMemory.Load() > 0 && (since >= int64(quietPeriod/5) || p.watcher.memoryAwaited())
+func (p *conn) shouldFreeBuffer(since int64) bool {
+	return since >= int64(quietPeriod) || p.inputMemory.Load() > 0 && (since >= int64(quietPeriod/5) || p.watcher.hasMemoryWaiters())
 }
 
-// reclaim wakes the reading goroutine, so that it releases a buffer that a quiet connection does
+// requestBufferRelease wakes the reading goroutine, so that it releases a buffer that a quiet connection does
 // not need. It never blocks.
-func (p *conn) reclaim() {
+func (p *conn) requestBufferRelease() {
 	if !p.out.mu.TryLock() {
 		return
 	}
@@ -269,12 +269,12 @@ func (p *conn) reclaim() {
 
 // afterReadInterrupt runs on the reading goroutine after another goroutine has interrupted its read, to wake it or to free
 // its buffer. It clears the read deadline, and lets the read buffer shrink.
-func (p *conn) reclaimed() {
+func (p *conn) afterReadInterrupt() {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
 	if !p.closing.Load() {
 		_ = p.nc.SetReadDeadline(time.Time{})
 	}
-	p.in.want, p.in.small, p.in.use = idleReadBufferSize, 0, bufferStale
+	p.in.targetSize, p.in.smallReadCount, p.in.use = idleReadBufferSize, 0, bufferStale
 	p.largeBuffer.Store(false)
 }

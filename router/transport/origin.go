@@ -18,7 +18,7 @@ import (
 // This router accepts the own host on any port, so that a page from the same machine works.
 
 // originMatches reports whether an entry of the allowed origins, which may have a wildcard for subdomains, matches o.
-func allows(allowed string, o weborigin.Origin) bool {
+func originMatches(allowed string, o weborigin.Origin) bool {
 	a, below, ok := weborigin.ParseAllowed(allowed)
 	switch {
 	case !ok || a.Scheme != o.Scheme || a.Port != o.Port:
@@ -29,8 +29,8 @@ func allows(allowed string, o weborigin.Origin) bool {
 	return a.Host == o.Host
 }
 
-// localPage reports whether an origin is that of a page from this machine or from a file.
-func localPage(text string) bool {
+// isLocalOrigin reports whether an origin is that of a page from this machine or from a file.
+func isLocalOrigin(text string) bool {
 	if text == weborigin.Null || text == weborigin.File {
 		return true
 	}
@@ -63,7 +63,7 @@ func (c *Config) originAllowed(r *http.Request) bool {
 	if len(r.Header.Values("Origin")) > 1 {
 		return false
 	}
-	if c.LocalPages && localPage(text) {
+	if c.LocalPages && isLocalOrigin(text) {
 		return true
 	}
 	switch text {
@@ -79,13 +79,13 @@ func (c *Config) originAllowed(r *http.Request) bool {
 	if len(c.Origins) == 0 {
 		return isHostOf(o, r)
 	}
-	return slices.ContainsFunc(c.Origins, func(allowed string) bool { return allows(allowed, o) })
+	return slices.ContainsFunc(c.Origins, func(allowed string) bool { return originMatches(allowed, o) })
 }
 
 // ListsOrigin reports whether an entry of origins matches the web origin text. It ignores the entry "*".
 func ListsOrigin(origins []string, text string) bool {
 	o, ok := weborigin.Parse(text)
-	return ok && slices.ContainsFunc(origins, func(allowed string) bool { return allows(allowed, o) })
+	return ok && slices.ContainsFunc(origins, func(allowed string) bool { return originMatches(allowed, o) })
 }
 
 // isHostOf reports whether the origin has the host to which a request was sent.
@@ -108,10 +108,10 @@ func (s *Server) originRefusal(r *http.Request) string {
 	text := r.Header.Get("Origin")
 	if o, ok := weborigin.Parse(text); ok && len(s.cfg.Origins) > 0 && isHostOf(o, r) {
 		const remedy = "that is the router's own address, which some programs send too: add it to allowedOrigins, or make the program send no Origin"
-		s.refused(r.Context(), fmt.Sprintf("pages of the origin %q may not connect; %s", text, remedy))
+		s.reportRefusal(r.Context(), fmt.Sprintf("pages of the origin %q may not connect; %s", text, remedy))
 		return fmt.Sprintf("Pages of the origin %q may not connect here; %s.", text, remedy)
 	}
-	s.refused(r.Context(), fmt.Sprintf("pages of the origin %q may not connect", text))
+	s.reportRefusal(r.Context(), fmt.Sprintf("pages of the origin %q may not connect", text))
 	hint := "pages of this host may"
 	if len(s.cfg.Origins) > 0 {
 		hint = "the allowed origins of this router do not name it"

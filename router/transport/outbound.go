@@ -20,18 +20,18 @@ func (p *conn) SendVia(via *backlog.Via, m *wamp.Message) error {
 	if foreign {
 		return p.sendTranscoded(via, m)
 	}
-	if m.Type == wamp.Invocation && !p.readEvidence.invoked.Load() {
-		p.readEvidence.invoked.Store(true)
+	if m.Type == wamp.Invocation && !p.peerReadSignals.invocationQueued.Load() {
+		p.peerReadSignals.invocationQueued.Store(true)
 	}
 	if p.packing != nil {
 		return p.sendPacked(via, m, nil)
 	}
 	p.out.mu.Lock()
-	start, head, err := p.begin(wamp.SizeHint(m))
+	start, head, err := p.beginFrame(wamp.SizeHint(m))
 	if err == nil {
 		p.out.buf.Last = wamp.Append(p.out.buf.Last, p.format, m)
 	}
-	return p.finish(via, frameData, start, head, err)
+	return p.finishFrame(via, frameData, start, head, err)
 }
 
 // sendTranscoded sends a message that has parts in another serialization. It transcodes them before out.mu is locked.
@@ -56,18 +56,18 @@ func (p *conn) SendEncodedVia(via *backlog.Via, message []byte) error {
 		return p.sendPacked(via, nil, message)
 	}
 	p.out.mu.Lock()
-	start, head, err := p.begin(len(message))
+	start, head, err := p.beginFrame(len(message))
 	if err == nil {
 		p.out.buf.Last = append(p.out.buf.Last, message...)
 	}
-	return p.finish(via, frameData, start, head, err)
+	return p.finishFrame(via, frameData, start, head, err)
 }
 
 // zeros are appended to reserve space for a header.
 var zeros [16]byte
 
-// begin starts a data frame of about n bytes and reserves its header. Called with mu held.
-func (p *conn) begin(n int) (start, head int, err error) {
+// beginFrame starts a data frame of about n bytes and reserves its header. Called with mu held.
+func (p *conn) beginFrame(n int) (start, head int, err error) {
 	if p.closing.Load() {
 		return 0, 0, ErrClosed
 	}
@@ -79,7 +79,7 @@ func (p *conn) begin(n int) (start, head int, err error) {
 
 // finishFrame completes the frame that beginFrame started, or removes it after an error, and releases out.mu. The header's
 // size was estimated from the size of the message; the payload is moved only if that estimate was wrong.
-func (p *conn) finish(via *backlog.Via, kind frameKind, start, head int, err error) error {
+func (p *conn) finishFrame(via *backlog.Via, kind frameKind, start, head int, err error) error {
 	if err != nil {
 		p.out.mu.Unlock()
 		return err
@@ -97,7 +97,7 @@ func (p *conn) finish(via *backlog.Via, kind frameKind, start, head int, err err
 		}
 		return p.dropOverflow()
 	}
-	p.framing.seal(p.out.buf.Last[start:], kind, n)
+	p.framing.writeHeader(p.out.buf.Last[start:], kind, n)
 	p.out.messages++
 	p.wakeAndUnlock(via, head+n)
 	return nil
@@ -152,12 +152,12 @@ func (p *conn) wakeAndUnlock(via *backlog.Via, n int) {
 // sendControl queues a control frame. Called with mu held, which it releases.
 func (p *conn) sendControl(via *backlog.Via, kind frameKind, payload []byte) {
 	if p.packing != nil {
-		p.sealBatch()
+		p.finishBatch()
 	}
 	p.reserve(len(payload) + len(zeros))
 	start, head := len(p.out.buf.Last), p.framing.headerSize(len(payload))
 	p.out.buf.Last = append(append(p.out.buf.Last, zeros[:head]...), payload...)
-	p.framing.seal(p.out.buf.Last[start:], kind, len(payload))
+	p.framing.writeHeader(p.out.buf.Last[start:], kind, len(payload))
 	p.wakeAndUnlock(via, head+len(payload))
 }
 
@@ -189,7 +189,7 @@ func (p *conn) pong(payload []byte) {
 // These constants limit the rate of pongs while a connection's outbound queue is full.
 const (
 	// pongInterval is the average time between two pongs to a peer whose outbound queue is full.
-	pongEvery = 100 * time.Millisecond
+	pongInterval = 100 * time.Millisecond
 	// pongBurst is how many pongs may be sent at once to a peer whose outbound queue is full. Pings arrive together after
 	// the network or the router has stalled.
 	pongBurst = 64
@@ -202,11 +202,11 @@ const (
 // waiting calls has a full queue most of the time. But a flood of pings must not grow the queue further.
 func (in *inbound) mayPong(size int) bool {
 	now := monotonic()
-	paidUntil := now + int64(pongEvery)
+	paidUntil := now + int64(pongInterval)
 	if in.pongsRefilledAt != 0 {
-		paidUntil = max(in.pongsRefilledAt, now) + int64(pongEvery)
+		paidUntil = max(in.pongsRefilledAt, now) + int64(pongInterval)
 	}
-	if size > largestPong || time.Duration(paidUntil-now) > pongBurst*pongEvery {
+	if size > largestPong || time.Duration(paidUntil-now) > pongBurst*pongInterval {
 		return false
 	}
 	in.pongsRefilledAt = paidUntil
@@ -216,7 +216,7 @@ func (in *inbound) mayPong(size int) bool {
 // Full implements Conn.
 func (p *conn) Full() bool {
 	queued := p.out.queued.Load()
-	return queued > int64(p.cfg.SoftLimit) || queued > guaranteedBacklog && usedUp(p.cfg.Memory)
+	return queued > int64(p.cfg.SoftLimit) || queued > guaranteedBacklog && budgetExhausted(p.cfg.Memory)
 }
 
 // FarBehind reports whether the outbound queue is so long that even senders that are throttled only as a last resort must
@@ -250,10 +250,10 @@ func (p *conn) WaitRoom(ctx context.Context) error {
 			p.out.mu.Unlock()
 			return nil
 		}
-		if p.out.room == nil {
-			p.out.room = make(chan struct{})
+		if p.out.spaceAvailable == nil {
+			p.out.spaceAvailable = make(chan struct{})
 		}
-		room := p.out.room
+		room := p.out.spaceAvailable
 		p.out.mu.Unlock()
 		select {
 		case <-room:
@@ -264,10 +264,10 @@ func (p *conn) WaitRoom(ctx context.Context) error {
 }
 
 // wakeWaiters wakes the goroutines that wait for space in the outbound queue. Called with mu held.
-func (o *outbound) release() {
-	if o.room != nil {
-		close(o.room)
-		o.room = nil
+func (o *outbound) wakeWaiters() {
+	if o.spaceAvailable != nil {
+		close(o.spaceAvailable)
+		o.spaceAvailable = nil
 	}
 }
 
@@ -295,7 +295,7 @@ func (p *conn) close(code CloseCode, reason string, last *wamp.Message, within t
 		return
 	}
 	p.startClosing()
-	p.closeBy.Store(p.watcher.now() + int64(within))
+	p.closeDeadline.Store(p.watcher.now() + int64(within))
 	if p.kind == WebSocket {
 		p.sendControl(nil, frameClose, closePayload(code, reason))
 		return
@@ -319,7 +319,7 @@ func (p *conn) queueLast(m *wamp.Message) int {
 		b.Last = b.Last[:start]
 		return 0
 	}
-	p.framing.seal(b.Last[start:], frameData, n)
+	p.framing.writeHeader(b.Last[start:], frameData, n)
 	p.out.messages++
 	return head + n
 }
@@ -328,7 +328,7 @@ func (p *conn) queueLast(m *wamp.Message) int {
 // out.mu held.
 func (p *conn) startClosing() {
 	p.closing.Store(true)
-	p.out.release()
+	p.out.wakeWaiters()
 	if stop := p.memoryWait.Load(); stop != nil {
 		(*stop)()
 	}

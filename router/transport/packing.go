@@ -13,11 +13,11 @@ type packing struct {
 	deflate *deflater // nil without compression
 
 	// The state for input, which belongs to the reading goroutine.
-	rest []byte // the unread messages of the current batch
+	unreadBatch []byte // the unread messages of the current batch
 
 	// The state for output, guarded by conn.out.mu.
 	sep         byte
-	open        bool // the buffer ends in a batch that accepts further messages
+	batchOpen   bool // the buffer ends in a batch that accepts further messages
 	start, head int  // the open batch's offset in the buffer, and the bytes reserved for its header
 	// mu is held while a message is compressed and queued, since each may refer to the one before.
 	// It is locked before the outbound lock.
@@ -39,7 +39,7 @@ func (p *conn) unpack(b []byte, deflated bool) ([]byte, error) {
 		var err error
 		if b, err = k.deflate.decompress(b, p.readLimit.Load(), p.chargeBuffer); err != nil {
 			if code, _ := closeCode(err); code == CloseTooBig && k.batch == unbatched {
-				noteHead(err, k.deflate.inflated[:cap(k.deflate.inflated)])
+				attachOversizedPrefix(err, k.deflate.inflated[:cap(k.deflate.inflated)])
 			}
 			return nil, err
 		}
@@ -56,7 +56,7 @@ func (p *conn) unpack(b []byte, deflated bool) ([]byte, error) {
 func (p *conn) nextOfBatch(b []byte) (message []byte, err error) {
 	k := p.packing
 	var sep byte
-	if message, k.rest, sep, err = k.batch.split(b); err != nil {
+	if message, k.unreadBatch, sep, err = k.batch.split(b); err != nil {
 		return nil, err
 	}
 	if sep == oldSeparator {
@@ -105,13 +105,13 @@ func (p *conn) sendPacked(via *backlog.Via, m *wamp.Message, encoded []byte) err
 // or in a new one, and returns where it begins. Called with mu held.
 func (p *conn) addToBatch(n int) (start int) {
 	o, k := &p.out, p.packing
-	if k.open && (len(o.buf.Last)-k.start > batchSize || !o.buf.Fits(n+len(zeros))) {
-		p.sealBatch()
+	if k.batchOpen && (len(o.buf.Last)-k.start > batchSize || !o.buf.Fits(n+len(zeros))) {
+		p.finishBatch()
 	}
 	p.reserve(n + len(zeros))
-	if !k.open {
-		k.open, k.start = true, len(o.buf.Last)
-		// Reserve a frame header with a 16-bit length, which most batches need. Otherwise sealBatch moves the payload.
+	if !k.batchOpen {
+		k.batchOpen, k.start = true, len(o.buf.Last)
+		// Reserve a frame header with a 16-bit length, which most batches need. Otherwise finishBatch moves the payload.
 		k.head = p.framing.headerSize(max(n+batchPrefix, wsMaxControl+1))
 		o.buf.Last = append(o.buf.Last, zeros[:k.head]...)
 	}
@@ -120,18 +120,18 @@ func (p *conn) addToBatch(n int) (start int) {
 	return start
 }
 
-// sealBatch ends the open batch at the end of the outbound buffer, if there is one. Called with mu
+// finishBatch ends the open batch at the end of the outbound buffer, if there is one. Called with mu
 // held.
-func (p *conn) sealBatch() {
+func (p *conn) finishBatch() {
 	o, k := &p.out, p.packing
-	if !k.open {
+	if !k.batchOpen {
 		return
 	}
 	before, n := len(o.buf.Last), len(o.buf.Last)-k.start-k.head
 	p.fitHeader(k.start, k.head, n)
 	o.queued.Add(int64(len(o.buf.Last) - before))
-	p.framing.seal(o.buf.Last[k.start:], frameData, n)
-	k.open = false
+	p.framing.writeHeader(o.buf.Last[k.start:], frameData, n)
+	k.batchOpen = false
 }
 
 // scratch recycles buffers for messages before and after compression. The pool holds *[]byte, so
@@ -179,9 +179,9 @@ func (p *conn) sendDeflated(via *backlog.Via, m *wamp.Message, encoded []byte) e
 		kind, message = frameDeflated, out
 	}
 	p.out.mu.Lock()
-	start, head, err := p.begin(len(message))
+	start, head, err := p.beginFrame(len(message))
 	if err == nil {
 		p.out.buf.Last = append(p.out.buf.Last, message...)
 	}
-	return p.finish(via, kind, start, head, err)
+	return p.finishFrame(via, kind, start, head, err)
 }

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// poll is a long-poll session: an in-memory connection whose other end is served by HTTP requests.
+// longPollSession is a long-poll session: an in-memory connection whose other end is served by HTTP requests.
 // Queues, limits and closing work as on any connection. A message counts as written when a request
 // has received it, and a request that sends waits until the session has read its messages.
-type poll struct {
+type longPollSession struct {
 	id      string
 	batch   batching
 	httpEnd net.Conn // the HTTP handlers' end of a net.Pipe; conn has the other end
@@ -37,16 +37,16 @@ type poll struct {
 // receiveRequest is a long-poll request that waits for messages. done is closed when a newer request replaces it.
 type receiveRequest struct{ done chan struct{} }
 
-// pollEnd is the session's end of a long-poll pipe. It reports the local address of the HTTP connection.
-type pollEnd struct {
+// pollPipeConn is the session's end of a long-poll pipe. It reports the local address of the HTTP connection.
+type pollPipeConn struct {
 	net.Conn
 	local net.Addr
 }
 
-func (e *pollEnd) LocalAddr() net.Addr { return e.local }
+func (e *pollPipeConn) LocalAddr() net.Addr { return e.local }
 
 // startIdle restarts the session's idle timer, unless a request is waiting or the session has ended.
-func (p *poll) startIdle() {
+func (p *longPollSession) startIdle() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.ended && p.current == nil {
@@ -55,13 +55,13 @@ func (p *poll) startIdle() {
 }
 
 // expire ends a session whose client has not polled within the idle timeout.
-func (p *poll) expire() {
+func (p *longPollSession) expire() {
 	p.conn.stats.Silences.Add(1)
 	p.conn.fail(ErrSilent)
 }
 
 // end stops the idle timer and closes the pipe. It is called when the session is over.
-func (p *poll) end() {
+func (p *longPollSession) end() {
 	p.mu.Lock()
 	p.ended = true
 	p.idle.Stop()
@@ -70,7 +70,7 @@ func (p *poll) end() {
 }
 
 // awaitFetched waits until the client has fetched the last messages of an ended session, but at most for the idle timeout.
-func (p *poll) awaitFetched(stop <-chan struct{}) {
+func (p *longPollSession) awaitFetched(stop <-chan struct{}) {
 	timer := time.NewTimer(p.timeout)
 	defer timer.Stop()
 	for {
@@ -91,7 +91,7 @@ func (p *poll) awaitFetched(stop <-chan struct{}) {
 }
 
 // send passes messages to the session, which reads them at its own speed.
-func (p *poll) send(messages [][]byte) error {
+func (p *longPollSession) send(messages [][]byte) error {
 	p.sending.Lock()
 	defer p.sending.Unlock()
 	for _, m := range messages {
@@ -112,7 +112,7 @@ func (p *poll) send(messages [][]byte) error {
 
 // refuse ends the session because of an oversized message. It writes only the length to the pipe, which makes the session's
 // reader fail at its size limit.
-func (p *poll) refuse(size int) {
+func (p *longPollSession) refuse(size int) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
 	_, _ = p.httpEnd.Write(binary.BigEndian.AppendUint32(nil, uint32(size)))
@@ -121,7 +121,7 @@ func (p *poll) refuse(size int) {
 // receive waits for messages, and passes to the callback either one message or, with batching, all available ones. It
 // returns os.ErrDeadlineExceeded if none arrives within the given duration or before ctx ends, or if a later request
 // replaces this one.
-func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]byte) error) error {
+func (p *longPollSession) receive(ctx context.Context, wait time.Duration, answer func([]byte) error) error {
 	me := &receiveRequest{done: make(chan struct{})}
 	p.mu.Lock()
 	if p.current != nil {
@@ -180,7 +180,7 @@ func (p *poll) receive(ctx context.Context, wait time.Duration, answer func([]by
 
 // answer builds a response body from the complete frames in unsent[:whole], and passes it to the callback answer. Without
 // batching it uses only the first frame.
-func (p *poll) answer(whole int, answer func([]byte) error) error {
+func (p *longPollSession) answer(whole int, answer func([]byte) error) error {
 	frames := p.unsent[:whole]
 	var body []byte
 	switch p.batch {
@@ -213,7 +213,7 @@ func (p *poll) answer(whole int, answer func([]byte) error) error {
 
 // grow enlarges the buffer p.unsent. It does not wait for memory, because the same bytes were already charged while they
 // were in the connection's outbound queue. Called with the mutex p.reading held.
-func (p *poll) grow(size int) {
+func (p *longPollSession) grow(size int) {
 	grown := make([]byte, len(p.unsent), size)
 	copy(grown, p.unsent)
 	p.unsent = grown
@@ -224,7 +224,7 @@ func (p *poll) grow(size int) {
 }
 
 // drop frees the buffer p.unsent. Called with the mutex p.reading held.
-func (p *poll) drop() {
+func (p *longPollSession) drop() {
 	p.conn.cfg.Memory.Give(p.reserved)
 	p.unsent, p.reserved = nil, 0
 }
@@ -240,7 +240,7 @@ func frameAt(b []byte) (ok bool, n int) {
 }
 
 // completeBytes returns how many bytes at the start of p.unsent are complete frames.
-func (p *poll) completeBytes() (n int) {
+func (p *longPollSession) completeBytes() (n int) {
 	for {
 		ok, size := frameAt(p.unsent[n:])
 		if !ok {
@@ -269,7 +269,7 @@ func (*pollFraming) parse(b []byte, most *sizeLimit, f *frame) (bool, error) {
 
 func (*pollFraming) headerSize(int) int { return batchPrefix }
 
-func (*pollFraming) seal(b []byte, _ frameKind, payload int) {
+func (*pollFraming) writeHeader(b []byte, _ frameKind, payload int) {
 	binary.BigEndian.PutUint32(b, uint32(payload))
 }
 

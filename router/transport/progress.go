@@ -19,21 +19,21 @@ import (
 // unread invocations is cut short whenever the callee sends something, because callers are waiting.
 
 const (
-	// slowestRead is how many bytes the slowest tolerated peer reads in one WriteTimeout: 8 KiB/s by default.
-	slowestRead = 80 << 10
+	// minBytesPerTimeout is how many bytes the slowest tolerated peer reads in one WriteTimeout: 8 KiB/s by default.
+	minBytesPerTimeout = 80 << 10
 	// maxUnread is the most unread bytes that are assumed to be buffered in a peer's host and proxies.
 	maxUnread = 8 << 20
-	// calleeUnread is the most unread bytes that are assumed to be buffered for a callee that has just sent something.
-	calleeUnread = 2 * slowestRead
+	// maxCalleeUnread is the most unread bytes that are assumed to be buffered for a callee that has just sent something.
+	maxCalleeUnread = 2 * minBytesPerTimeout
 
-	// markedPing is the payload of a ping whose pong shows that the peer has read all output up to that ping.
-	markedPing = "read"
+	// progressPing is the payload of a ping whose pong shows that the peer has read all output up to that ping.
+	progressPing = "read"
 )
 
 // timeToRead returns how many nanoseconds a peer needs to read the given number of bytes at the lowest tolerated rate. The
 // number is capped at maxUnread.
 func (c *Config) timeToRead(bytes int64) int64 {
-	return int64(float64(min(bytes, maxUnread)) / slowestRead * float64(c.WriteTimeout))
+	return int64(float64(min(bytes, maxUnread)) / minBytesPerTimeout * float64(c.WriteTimeout))
 }
 
 // readDeadline extends an earlier deadline (before) by the time that a peer needs to read the given number of bytes at the
@@ -44,20 +44,20 @@ func (c *Config) readDeadline(before, now, bytes int64) int64 {
 
 // peerReadSignals holds the observations from which the periodic check of a connection estimates how much of its output the
 // peer has read. The connection's goroutines record them.
-type readEvidence struct {
-	written  atomic.Uint32 // total bytes that the socket has accepted; wraps around
-	sampled  uint32        // the total of written bytes at the last periodic check; only that check uses it
-	invoked  atomic.Bool   // an INVOCATION was queued that may be unread
-	answered atomic.Bool   // the peer has answered the ping that measures how far it has read
-	progress *progress     // nil while the peer has little to read; only the periodic check uses it
+type peerReadSignals struct {
+	written            atomic.Uint32     // total bytes that the socket has accepted; wraps around
+	writtenAtLastCheck uint32            // the total of written bytes at the last periodic check; only that check uses it
+	invocationQueued   atomic.Bool       // an INVOCATION was queued that may be unread
+	pongReceived       atomic.Bool       // the peer has answered the ping that measures how far it has read
+	progress           *peerReadProgress // nil while the peer has little to read; only the periodic check uses it
 
 	// roundTrips counts the pending checks (BeginRoundTrip) that the peer has read all earlier output. Each ends with a
 	// pong.
 	roundTrips atomic.Int32
 }
 
-// progress estimates how far a peer has read. Its times are on the clock of watcher.now.
-type progress struct {
+// peerReadProgress estimates how far a peer has read. Its times are on the clock of watcher.now.
+type peerReadProgress struct {
 	acked      uint64 // bytes that the peer's TCP had acknowledged at the last check
 	acceptedAt int64  // when the peer last accepted bytes
 	readBy     int64  // when the slowest tolerated peer would have read all accepted bytes
@@ -68,13 +68,13 @@ type progress struct {
 	calleeReadBy int64
 	readSince    int64
 
-	// pingedAt is when the last ping that measures the peer's reading (markedPing) was queued, or else when the estimate
+	// pingedAt is when the last ping that measures the peer's reading (progressPing) was queued, or else when the estimate
 	// began.
-	pingedAt int64
-	pingOpen bool
+	pingedAt    int64
+	pingPending bool
 	// bytesBeforePing is how many bytes of output the peer must still accept before it gets the pending ping, whose pong
 	// will show how far it has read. It becomes negative as the peer accepts bytes behind that ping.
-	ahead int64
+	bytesBeforePing int64
 	// pingReadBy is when a peer that reads at the lowest tolerated rate would reach the pending ping in its input. Without a
 	// pending ping it equals readBy.
 	pingReadBy int64
@@ -83,25 +83,25 @@ type progress struct {
 // countWritten records that the socket has accepted n bytes.
 func (p *conn) countWritten(n int) {
 	p.stats.BytesOut.Add(uint64(n))
-	p.readEvidence.written.Add(uint32(n))
+	p.peerReadSignals.written.Add(uint32(n))
 }
 
 // trackProgress updates the estimate of how far the peer has read. The watcher calls it at each periodic check.
 func (p *conn) trackProgress(now int64) {
-	s := &p.readEvidence
+	s := &p.peerReadSignals
 	total := s.written.Load()
-	written := int64(total - s.sampled)
-	s.sampled = total
+	written := int64(total - s.writtenAtLastCheck)
+	s.writtenAtLastCheck = total
 	blocked := p.writeSince.Load() != 0
 	first := s.progress == nil
 	if first && !blocked && p.cfg.timeToRead(written) < int64(p.watcher.interval) {
-		if s.invoked.Load() {
-			s.invoked.Store(false)
+		if s.invocationQueued.Load() {
+			s.invocationQueued.Store(false)
 		}
 		return
 	}
 	if first {
-		s.progress = &progress{pingedAt: now}
+		s.progress = &peerReadProgress{pingedAt: now}
 		written += writeChunk // a write that is blocked is not counted yet
 	}
 	g := s.progress
@@ -115,50 +115,50 @@ func (p *conn) trackProgress(now int64) {
 		accepted = min(accepted, written)
 	}
 	g.noteInput(p.cfg, now, p.readSince.Load())
-	g.accept(p.cfg, now, accepted)
-	if s.answered.Swap(false) && g.pingOpen {
-		g.confirm(p.cfg, now)
-		s.invoked.Store(false)
+	g.recordAccepted(p.cfg, now, accepted)
+	if s.pongReceived.Swap(false) && g.pingPending {
+		g.recordPong(p.cfg, now)
+		s.invocationQueued.Store(false)
 	}
-	idle := !blocked && !state.Unsent && !g.pingOpen
+	idle := !blocked && !state.Unsent && !g.pingPending
 	if idle && g.readBy <= now+int64(p.watcher.interval) {
 		s.progress = nil
 	}
 }
 
-func (g *progress) noteInput(cfg *Config, now, readSince int64) {
+func (g *peerReadProgress) noteInput(cfg *Config, now, readSince int64) {
 	if readSince == 0 || readSince != g.readSince {
-		g.calleeReadBy = now + cfg.timeToRead(calleeUnread)
+		g.calleeReadBy = now + cfg.timeToRead(maxCalleeUnread)
 	}
 	g.readSince = readSince
 }
 
-func (g *progress) accept(cfg *Config, now, bytes int64) {
+func (g *peerReadProgress) recordAccepted(cfg *Config, now, bytes int64) {
 	if bytes <= 0 {
 		return
 	}
 	g.acceptedAt = now
 	g.readBy = cfg.readDeadline(g.readBy, now, bytes)
 	g.calleeReadBy = cfg.readDeadline(g.calleeReadBy, now, bytes)
-	if !g.pingOpen || g.ahead > 0 {
+	if !g.pingPending || g.bytesBeforePing > 0 {
 		g.pingReadBy = g.readBy
 	}
-	g.ahead -= bytes
+	g.bytesBeforePing -= bytes
 }
 
-// confirm shortens the read deadlines after a pong has shown that the peer has read all output up to the ping. Only the
+// recordPong shortens the read deadlines after a pong has shown that the peer has read all output up to the ping. Only the
 // bytes behind that ping can still be unread.
-func (g *progress) confirm(cfg *Config, now int64) {
-	behind := max(0, -g.ahead) + writeChunk // bytesBeforePing may have included the accepted part of a blocked write
+func (g *peerReadProgress) recordPong(cfg *Config, now int64) {
+	behind := max(0, -g.bytesBeforePing) + writeChunk // bytesBeforePing may have included the accepted part of a blocked write
 	g.readBy = min(g.readBy, now+cfg.timeToRead(behind))
 	g.pingReadBy = g.readBy
-	g.pingOpen = false
+	g.pingPending = false
 }
 
 // stalled reports whether the peer has stopped reading.
 func (p *conn) stalled(now int64) bool {
 	since := p.writeSince.Load()
-	g := p.readEvidence.progress
+	g := p.peerReadSignals.progress
 	if since == 0 || g == nil || now-max(since, g.acceptedAt) <= int64(p.cfg.WriteTimeout) {
 		return false
 	}
@@ -169,32 +169,32 @@ func (p *conn) stalled(now int64) bool {
 
 // pingsMayBeUnread reports whether the pings to a silent peer may still wait behind other output.
 func (p *conn) pingsMayBeUnread(now int64) bool {
-	g := p.readEvidence.progress
+	g := p.peerReadSignals.progress
 	return g != nil && now <= p.limitForCallee(g.pingReadBy)+int64(p.cfg.WriteTimeout)
 }
 
 func (p *conn) limitForCallee(deadline int64) int64 {
-	if p.readEvidence.invoked.Load() {
-		return min(deadline, p.readEvidence.progress.calleeReadBy)
+	if p.peerReadSignals.invocationQueued.Load() {
+		return min(deadline, p.peerReadSignals.progress.calleeReadBy)
 	}
 	return deadline
 }
 
-// markedPingDue reports whether the peer should now get a ping that measures how far it has read. If so, it records the ping
+// claimProgressPing reports whether the peer should now get a ping that measures how far it has read. If so, it records the ping
 // as sent.
-func (p *conn) markedPingDue(now int64) bool {
-	g := p.readEvidence.progress
-	if g == nil || g.pingOpen || p.cfg.KeepAlive <= 0 || p.noPings.Load() || now-g.pingedAt < int64(p.cfg.KeepAlive) {
+func (p *conn) claimProgressPing(now int64) bool {
+	g := p.peerReadSignals.progress
+	if g == nil || g.pingPending || p.cfg.KeepAlive <= 0 || p.noPings.Load() || now-g.pingedAt < int64(p.cfg.KeepAlive) {
 		return false
 	}
 	state, _ := socket.ReadTCPState(rawConn(p.nc))
-	g.ahead = p.out.queued.Load() + int64(state.UnsentBytes)
-	g.pingOpen = true
+	g.bytesBeforePing = p.out.queued.Load() + int64(state.UnsentBytes)
+	g.pingPending = true
 	g.pingedAt = now
 	return true
 }
 
-func (p *conn) sendMarkedPing() { p.sendPing(markedPing) }
+func (p *conn) sendProgressPing() { p.sendPing(progressPing) }
 
 // sendPing queues a ping with a payload.
 func (p *conn) sendPing(payload string) {
@@ -206,25 +206,25 @@ func (p *conn) sendPing(payload string) {
 	p.sendControl(nil, framePing, []byte(payload))
 }
 
-// notePong records a pong whose payload shows that the peer has read all output up to the ping (markedPing or
+// notePong records a pong whose payload shows that the peer has read all output up to the ping (progressPing or
 // roundTripPing).
 func (p *conn) notePong(payload []byte) {
 	switch string(payload) {
-	case markedPing:
-		p.readEvidence.answered.Store(true)
+	case progressPing:
+		p.peerReadSignals.pongReceived.Store(true)
 	case roundTripPing:
-		p.readEvidence.roundTrips.Add(-1)
+		p.peerReadSignals.roundTrips.Add(-1)
 	}
 }
 
-// Drains waits up to the given time for room in the outbound queue. It reports whether there is room, or the peer has
+// AwaitDrain waits up to the given time for room in the outbound queue. It reports whether there is room, or the peer has
 // meanwhile read SoftLimit/2 bytes, which would make room in a queue that is just full.
-func (p *conn) Drains(ctx context.Context, within time.Duration) bool {
-	before := p.readEvidence.written.Load()
+func (p *conn) AwaitDrain(ctx context.Context, within time.Duration) bool {
+	before := p.peerReadSignals.written.Load()
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	if err := p.WaitRoom(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		return !errors.Is(err, ErrClosed)
 	}
-	return int(p.readEvidence.written.Load()-before) >= p.cfg.SoftLimit/2
+	return int(p.peerReadSignals.written.Load()-before) >= p.cfg.SoftLimit/2
 }

@@ -13,16 +13,16 @@ import (
 type rateLimiter struct {
 	rate, burst int
 	tokens      int
-	filled      time.Time
+	refilledAt  time.Time
 	paused      bool // true if the last message found the token bucket empty
 
-	policy contract.RatePolicy // nil while no session is open
-	exempt bool
-	warned time.Time
+	policy   contract.RatePolicy // nil while no session is open
+	exempt   bool
+	warnedAt time.Time
 }
 
-// rateWarningEvery is the shortest time between two warnings about one connection.
-const rateWarningEvery = time.Minute
+// rateWarningInterval is the shortest time between two warnings about one connection.
+const rateWarningInterval = time.Minute
 
 // minPause is the shortest time for which the rate limit pauses a connection. A shorter sleep costs more than it saves.
 const minPause = 5 * time.Millisecond
@@ -31,7 +31,7 @@ func newRateLimiter(cfg *Config) *rateLimiter {
 	if cfg.MessageRate <= 0 {
 		return nil
 	}
-	return &rateLimiter{rate: cfg.MessageRate, burst: cfg.MessageBurst, tokens: cfg.MessageBurst, filled: time.Now()}
+	return &rateLimiter{rate: cfg.MessageRate, burst: cfg.MessageBurst, tokens: cfg.MessageBurst, refilledAt: time.Now()}
 }
 
 // take takes a token. When there is none it returns how long to wait.
@@ -43,7 +43,7 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 	t := now()
 	second := float64(time.Second)
 	// Compute in floating point, because integers would overflow after a connection was idle for days.
-	earned := float64(t.Sub(p.filled)) * float64(p.rate) / second
+	earned := float64(t.Sub(p.refilledAt)) * float64(p.rate) / second
 	if earned < 1 {
 		p.paused = true
 		return max(time.Duration((1-earned)*second/float64(p.rate)), minPause)
@@ -54,7 +54,7 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 	}
 	whole, fraction := math.Modf(min(earned, most))
 	p.paused = false
-	p.filled = t.Add(-time.Duration(fraction * second / float64(p.rate)))
+	p.refilledAt = t.Add(-time.Duration(fraction * second / float64(p.rate)))
 	p.tokens = int(whole)
 	p.tokens--
 	return 0
@@ -63,8 +63,8 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 // warn notifies the session's RatePolicy that reading is paused by the message rate limit, unless the policy has warned
 // within rateWarningInterval.
 func (p *rateLimiter) warn() {
-	if p.policy != nil && time.Since(p.warned) >= rateWarningEvery && p.policy.WarnOfRate() {
-		p.warned = time.Now()
+	if p.policy != nil && time.Since(p.warnedAt) >= rateWarningInterval && p.policy.WarnOfRate() {
+		p.warnedAt = time.Now()
 	}
 }
 

@@ -11,7 +11,7 @@ func TestThrottledClientGetsTheDeclaredRate(t *testing.T) {
 		for _, burst := range []int{1, 10, rate} {
 			for _, oversleep := range []time.Duration{0, time.Millisecond} {
 				now := time.Unix(0, 0)
-				limiter := &rateLimiter{rate: rate, burst: burst, filled: now}
+				limiter := &rateLimiter{rate: rate, burst: burst, refilledAt: now}
 				passed := 0
 				for now.Unix() < seconds {
 					wait := limiter.take(func() time.Time { return now })

@@ -203,7 +203,7 @@ func TestRawLengths(t *testing.T) {
 		}
 		header := []byte{0, byte(n >> 16), byte(n >> 8), byte(n)}
 		if n == 1<<24 {
-			header[0] = rawExtra
+			header[0] = rawExtraLengthBit
 		}
 		expect(t, nc, string(header))
 		if _, err := io.CopyN(io.Discard, nc, int64(n)); err != nil {

@@ -16,10 +16,10 @@ const (
 	rawHeader     = 4
 	rawMaxPayload = 1 << 24
 
-	rawRegular = 0
-	rawPing    = 1
-	rawPong    = 2
-	rawExtra   = 8 // the 25th bit of the length, in the first octet; set only for exactly 16 MiB
+	rawRegular        = 0
+	rawPing           = 1
+	rawPong           = 2
+	rawExtraLengthBit = 8 // the 25th bit of the length, in the first octet; set only for exactly 16 MiB
 )
 
 func (r *rawFraming) parse(b []byte, most *sizeLimit, f *frame) (ok bool, err error) {
@@ -28,7 +28,7 @@ func (r *rawFraming) parse(b []byte, most *sizeLimit, f *frame) (ok bool, err er
 	}
 	*f = frame{fin: true, header: rawHeader, length: int(b[1])<<16 | int(b[2])<<8 | int(b[3])}
 	kind := b[0]
-	if kind&^7 == rawExtra && f.length == 0 {
+	if kind&^7 == rawExtraLengthBit && f.length == 0 {
 		kind, f.length = kind&7, rawMaxPayload
 	}
 	switch kind {
@@ -50,7 +50,7 @@ func (r *rawFraming) parse(b []byte, most *sizeLimit, f *frame) (ok bool, err er
 
 func (*rawFraming) headerSize(int) int { return rawHeader }
 
-func (*rawFraming) seal(b []byte, kind frameKind, payload int) {
+func (*rawFraming) writeHeader(b []byte, kind frameKind, payload int) {
 	b[0] = rawRegular
 	switch kind {
 	case framePing:
@@ -59,7 +59,7 @@ func (*rawFraming) seal(b []byte, kind frameKind, payload int) {
 		b[0] = rawPong
 	}
 	if payload == rawMaxPayload {
-		b[0] |= rawExtra
+		b[0] |= rawExtraLengthBit
 	}
 	b[1], b[2], b[3] = byte(payload>>16), byte(payload>>8), byte(payload)
 }

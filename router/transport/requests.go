@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// requestsIdle is the keep-alive timeout of HTTP connections. It is long because proxies reuse idle connections for up to a
+// httpIdleTimeout is the keep-alive timeout of HTTP connections. It is long because proxies reuse idle connections for up to a
 // minute, and a request fails if its connection is just being closed.
-const requestsIdle = 90 * time.Second
+const httpIdleTimeout = 90 * time.Second
 
 // HTTP is the Kind of a plain HTTP request, which is neither a WebSocket upgrade nor part of a long-poll session.
 const HTTP Kind = "http"
@@ -85,13 +85,13 @@ func (r *Request) ExtendAnswer(w http.ResponseWriter, n int) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(time.Duration(r.readBy-now) + r.server.cfg.WriteTimeout))
 }
 
-// handshakeCheck is the polling interval of AwaitHandshakes.
-const handshakeCheck = 5 * time.Millisecond
+// handshakePollInterval is the polling interval of AwaitHandshakes.
+const handshakePollInterval = 5 * time.Millisecond
 
 // AwaitHandshakes waits until no connection is in its handshake or has yet to send its first HTTP
 // request, or until ctx ends.
 func (s *Server) AwaitHandshakes(ctx context.Context) {
-	ticker := time.NewTicker(handshakeCheck)
+	ticker := time.NewTicker(handshakePollInterval)
 	defer ticker.Stop()
 	for s.inHandshake() {
 		select {

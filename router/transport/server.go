@@ -53,10 +53,10 @@ type Server struct {
 	mu          sync.Mutex
 	closed      bool
 	listeners   map[net.Listener]struct{}
-	handshaking map[net.Conn]*pendingConn // connections in their handshake, or that serve HTTP requests
-	addresses   map[netip.Prefix]int      // maps each network to its number of connections, if MaxPerAddress is set
-	polls       map[string]*poll          // maps ids to long-poll sessions
-	refusing    atomic.Int64              // connections that are being refused
+	handshaking map[net.Conn]*pendingConn   // connections in their handshake, or that serve HTTP requests
+	addresses   map[netip.Prefix]int        // maps each network to its number of connections, if MaxPerAddress is set
+	polls       map[string]*longPollSession // maps ids to long-poll sessions
+	refusing    atomic.Int64                // connections that are being refused
 
 	descriptorLimit int // the process's limit of open files
 	proxyWarnings   loglimit.Limit
@@ -69,7 +69,7 @@ func (s *Server) init() {
 		s.watcher = newWatcher(s.cfg.sweepInterval())
 		s.watcher.setMemory(s.cfg.Memory)
 		s.listeners, s.handshaking = map[net.Listener]struct{}{}, map[net.Conn]*pendingConn{}
-		s.addresses, s.polls = map[netip.Prefix]int{}, map[string]*poll{}
+		s.addresses, s.polls = map[netip.Prefix]int{}, map[string]*longPollSession{}
 		if s.Log == nil {
 			s.Log = slog.Default()
 		}
@@ -129,8 +129,8 @@ func (s *Server) handshakeTLS(a *pendingConn) error {
 		return nil
 	}
 	nc := a.nc
-	if len(a.early) > 0 || s.loop != nil { // the wrapper also lets the event loop replace the connection below TLS
-		nc, a.early = &prefixedConn{Conn: nc, early: a.early}, nil
+	if len(a.peeked) > 0 || s.loop != nil { // the wrapper also lets the event loop replace the connection below TLS
+		nc, a.peeked = &prefixedConn{Conn: nc, peeked: a.peeked}, nil
 	}
 	tc := tls.Server(nc, s.tls)
 	err := tc.Handshake()
@@ -165,19 +165,19 @@ func (s *Server) handshake(a *pendingConn) error {
 		return err
 	}
 	nc := a.stream()
-	first, err := a.first()
+	first, err := a.firstBytes()
 	if err != nil {
 		return fmt.Errorf("reading the first octet: %w", err)
 	}
 	switch {
 	case isMethodStart(first[0]):
-		return s.httpConns.put(&httpConn{Conn: nc, pending: a, early: first})
+		return s.httpConns.put(&httpConn{Conn: nc, pending: a, peeked: first})
 	case first[0] != rawMagic:
 		return fmt.Errorf("unknown protocol: the first octet is 0x%02x", first[0])
 	}
 	if a.trusted { // RawSocket has no header that could name a client
 		if err := s.countAddress(a); err != nil {
-			a.early = first // sendRefusal needs the first octet again
+			a.peeked = first // sendRefusal needs the first octet again
 			return err
 		}
 	}
@@ -195,9 +195,9 @@ func (s *Server) handshake(a *pendingConn) error {
 // serve starts the handler of a connection whose handshake is done.
 func (s *Server) serve(a *pendingConn, l connParams) {
 	s.Stats.Accepted.Add(1)
-	s.adopt(&l)
+	s.moveToEventLoop(&l)
 	p := newConn(l, s.cfg, &s.Stats, s.watcher)
-	p.from = a.takeNetwork()
+	p.network = a.takeNetwork()
 	s.endHandshake(a)
 	if s.isClosed() { // Shutdown may have missed this connection
 		p.Abort()
@@ -221,7 +221,7 @@ func (s *Server) finish(p *conn) {
 	p.releaseInputMemory()
 	p.Close()
 	<-p.done
-	s.uncount(p.from)
+	s.uncountConn(p.network)
 	s.handlers.Done()
 }
 

@@ -136,13 +136,13 @@ func TestBufferGrowsWithWhatArrives(t *testing.T) {
 			t.Fatalf("a buffer of %d for %d bytes", len(in.buf), in.w)
 		}
 		in.w += min(1000, len(in.buf)-in.w)
-		in.adapt(0)
+		in.adaptBufferSize(0)
 	}
 	if string(in.buf[:11]) != "a few bytes" {
 		t.Error("the first bytes changed")
 	}
 	in.r = in.w
-	in.adapt(quietPeriod)
+	in.adaptBufferSize(quietPeriod)
 	if size := in.sizeFor(0); size != idleReadBufferSize {
 		t.Errorf("a quiet connection holds %d bytes", size)
 	}

@@ -32,8 +32,8 @@ func (p *conn) noteOversized() {
 	if !ownError || broken.Oversized != nil {
 		return
 	}
-	head, deflated := in.parts, in.deflated
-	if !in.open {
+	head, deflated := in.fragments, in.deflated
+	if !in.inFragmentedMessage {
 		head, deflated = p.beginningOfFrame()
 	}
 	switch {
@@ -42,7 +42,7 @@ func (p *conn) noteOversized() {
 	case deflated:
 		head, _ = io.ReadAll(io.LimitReader(flate.NewReaderDict(bytes.NewReader(head), p.packing.deflate.window), sizelimit.HeadSize))
 	}
-	noteHead(in.err, head)
+	attachOversizedPrefix(in.err, head)
 }
 
 // beginningOfFrame returns the part of the next frame's payload that has arrived, unmasked.

@@ -10,14 +10,14 @@ import (
 // consecutive reads of one message each, or after largeMessageStreak consecutive large messages. Each periodic check of the
 // connections restarts the count.
 const (
-	singleStreak    = 64
-	largeStreak     = 4
-	minLargeMessage = 32 << 10 // the smallest size of a large message in bytes
+	singleMessageStreak = 64
+	largeMessageStreak  = 4
+	minLargeMessage     = 32 << 10 // the smallest size of a large message in bytes
 )
 
-// soloReader holds the buffer and the result of a read while a connection waits in Go's poller instead of the event loop. It
+// netpollReader holds the buffer and the result of a read while a connection waits in Go's poller instead of the event loop. It
 // is reused, so that a read allocates nothing.
-type soloReader struct {
+type netpollReader struct {
 	buf  []byte
 	n    int
 	err  error
@@ -31,53 +31,53 @@ func (l *loopReader) chooseReader(messages int) {
 		return
 	}
 	large := l.in.frame.length >= minLargeMessage
-	if large != l.large || !large && messages > 1 {
-		l.large = large
-		l.endSolo()
+	if large != l.streakIsLarge || !large && messages > 1 {
+		l.streakIsLarge = large
+		l.returnToLoop()
 	}
-	if l.solo != nil {
+	if l.netpoll != nil {
 		return
 	}
 	if now := l.watcher.now(); now != l.streakSince {
 		l.streak, l.streakSince = 0, now
 	}
-	if l.streak++; l.streak == singleStreak || large && l.streak == largeStreak {
-		l.beginSolo()
+	if l.streak++; l.streak == singleMessageStreak || large && l.streak == largeMessageStreak {
+		l.switchToNetpoll()
 	}
 }
 
-func (l *loopReader) beginSolo() {
+func (l *loopReader) switchToNetpoll() {
 	l.streak = 0
-	if l.server.nearDescriptorLimit() || !l.stream.raw.BeginSolo(l.large) { // waiting in Go's poller needs a second file descriptor
+	if l.server.nearDescriptorLimit() || !l.stream.raw.Detach(l.streakIsLarge) { // waiting in Go's poller needs a second file descriptor
 		return
 	}
-	r := &soloReader{}
+	r := &netpollReader{}
 	r.call = func(uintptr) bool {
 		r.n, r.err = l.stream.tryRead(r.buf)
 		return !errors.Is(r.err, eventloop.ErrWouldBlock)
 	}
-	l.solo = r
+	l.netpoll = r
 }
 
-// readSolo reads into b, and waits for input in Go's poller. It returns 0 and no error if the connection has returned to the
+// readWithNetpoll reads into b, and waits for input in Go's poller. It returns 0 and no error if the connection has returned to the
 // event loop.
-func (l *loopReader) readSolo(b []byte) (int, error) {
+func (l *loopReader) readWithNetpoll(b []byte) (int, error) {
 	l.via.BeforeWait()
 	l.largeBuffer.Store(true) // makes the watcher interrupt this read once the connection is idle
-	r := l.solo
+	r := l.netpoll
 	r.buf, l.in.frames = b, 0
-	if !l.stream.raw.ReadSolo(r.call) {
-		l.endSolo()
+	if !l.stream.raw.ReadDetached(r.call) {
+		l.returnToLoop()
 		return 0, nil
 	}
 	r.buf = nil
 	return r.n, r.err
 }
 
-func (l *loopReader) endSolo() {
+func (l *loopReader) returnToLoop() {
 	l.streak = 0
-	if l.solo != nil {
-		l.solo = nil
-		l.stream.raw.EndSolo()
+	if l.netpoll != nil {
+		l.netpoll = nil
+		l.stream.raw.Reattach()
 	}
 }

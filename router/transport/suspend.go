@@ -22,9 +22,9 @@ type Suspender interface {
 }
 
 const (
-	// flushAfter is the smallest size of a received message after which the event loop writes the resulting output at once,
+	// minImmediateFlushSize is the smallest size of a received message after which the event loop writes the resulting output at once,
 	// while that is still in the CPU cache.
-	flushAfter = 16 << 10
+	minImmediateFlushSize = 16 << 10
 	// maxLoopMessage is the size above which a message is read and handled outside of the loop.
 	maxLoopMessage = 128 << 10
 	// maxRead limits the bytes of one read system call, during which the goroutine cannot be preempted.
@@ -38,15 +38,15 @@ type loopReader struct {
 	stream loopStream
 
 	// These fields belong to the reading goroutine.
-	resume   func()
-	suspends bool           // true during ReadOrSuspend, when a read may return ErrSuspended instead of blocking
-	next     eventloop.Next // when to resume; eventloop.Never unless reading is suspended
+	resume     func()
+	canSuspend bool               // true during ReadOrSuspend, when a read may return ErrSuspended instead of blocking
+	next       eventloop.NextStep // when to resume; eventloop.Never unless reading is suspended
 
 	// These fields decide when the connection leaves the loop for Go's poller; see solo.go.
-	large       bool // true if streak counts consecutive large messages, not single-message reads
-	streak      uint8
-	streakSince int64       // watcher.now() when the current series of large messages or single-message reads began
-	solo        *soloReader // non-nil while the connection waits in Go's poller
+	streakIsLarge bool // true if streak counts consecutive large messages, not single-message reads
+	streak        uint8
+	streakSince   int64          // watcher.now() when the current series of large messages or single-message reads began
+	netpoll       *netpollReader // non-nil while the connection waits in Go's poller
 }
 
 // ReadOrSuspend implements Suspender.
@@ -55,9 +55,9 @@ func (p *conn) ReadOrSuspend(resume func()) ([]byte, error) {
 	if l == nil {
 		return p.ReadMessage()
 	}
-	l.resume, l.suspends = resume, true
+	l.resume, l.canSuspend = resume, true
 	message, err := p.ReadMessage()
-	l.suspends = false
+	l.canSuspend = false
 	if len(message) > maxLoopMessage {
 		p.via.BeforeWait()
 	}
@@ -65,14 +65,14 @@ func (p *conn) ReadOrSuspend(resume func()) ([]byte, error) {
 }
 
 // maySuspend reports whether the current read may return ErrSuspended.
-func (p *conn) maySuspend() bool { return p.loop != nil && p.loop.suspends }
+func (p *conn) maySuspend() bool { return p.loop != nil && p.loop.canSuspend }
 
 // read reads once into b. total is the size of the expected frame, or 0. Before it blocks, it flushes the output that this
 // goroutine has queued.
 func (p *conn) read(b []byte, total int) (int, error) {
 	b = b[:min(len(b), maxRead)]
-	if p.loop != nil && p.loop.solo != nil {
-		return p.loop.readSolo(b)
+	if p.loop != nil && p.loop.netpoll != nil {
+		return p.loop.readWithNetpoll(b)
 	}
 	if !p.maySuspend() || total > maxLoopMessage {
 		p.via.BeforeWait()
@@ -87,7 +87,7 @@ func (p *conn) read(b []byte, total int) (int, error) {
 }
 
 // Step implements eventloop.Reader.
-func (l *loopReader) Step() eventloop.Next {
+func (l *loopReader) Step() eventloop.NextStep {
 	l.readSince.Store(0)
 	l.next, l.in.frames = eventloop.Never, 0
 	l.resume()
@@ -98,9 +98,9 @@ func (l *loopReader) Step() eventloop.Next {
 	return l.next
 }
 
-// adopt moves a TCP connection to the event loop, before it has a reader or a writer. Other
+// moveToEventLoop moves a TCP connection to the event loop, before it has a reader or a writer. Other
 // connections are left as they are.
-func (s *Server) adopt(c *connParams) {
+func (s *Server) moveToEventLoop(c *connParams) {
 	tcp, ok := rawConn(c.nc).(*net.TCPConn)
 	if !ok || s.loop == nil {
 		return

@@ -71,7 +71,7 @@ func TestStepIsBounded(t *testing.T) {
 		write(t, nc, flood)
 		for read := 0; read < sent; {
 			n := within(t, steps)
-			if read += n; n > framesAtOnce {
+			if read += n; n > framesBeforeYield {
 				t.Fatalf("a step handled %d messages", n)
 			}
 		}
@@ -89,7 +89,7 @@ func TestConnectionLeavesTheLoopAndReturns(t *testing.T) {
 				if _, err := c.(Suspender).ReadOrSuspend(func() { s.Handler(c) }); err != nil {
 					return
 				}
-				solo <- c.(*conn).loop.solo != nil
+				solo <- c.(*conn).loop.netpoll != nil
 			}
 		}
 		nc := encryptedPeer(t, connect(t, startServer(t, s)), tlsClient(pool))

@@ -15,13 +15,13 @@ import (
 // them, so an idle connection costs no timer and no system call. It runs while there are
 // connections.
 type watcher struct {
-	interval time.Duration
-	clock    atomic.Int64 // coarse monotonic nanoseconds
-	memory   *budget.Budget
-	inputs   *budget.Budget       // the child budget of memory for received messages; see memory.go
-	backlogs atomic.Int64         // bytes charged for the outbound queues; see backlogs.go
-	shedding chan struct{}        // signals that the outbound queues are too large; has capacity 1
-	favored  atomic.Pointer[conn] // the one connection that may exceed the memory budget; see memory.go
+	interval        time.Duration
+	clock           atomic.Int64 // coarse monotonic nanoseconds
+	memory          *budget.Budget
+	inputBudget     *budget.Budget       // the child budget of memory for received messages; see memory.go
+	backlogBytes    atomic.Int64         // bytes charged for the outbound queues; see backlogs.go
+	backlogExceeded chan struct{}        // signals that the outbound queues are too large; has capacity 1
+	budgetExempt    atomic.Pointer[conn] // the one connection that may exceed the memory budget; see memory.go
 
 	mu    sync.Mutex
 	conns map[*conn]struct{}
@@ -33,7 +33,7 @@ var processStart = time.Now()
 func monotonic() int64 { return int64(time.Since(processStart)) + 1 }
 
 func newWatcher(interval time.Duration) *watcher {
-	return &watcher{interval: interval, shedding: make(chan struct{}, 1), conns: map[*conn]struct{}{}}
+	return &watcher{interval: interval, backlogExceeded: make(chan struct{}, 1), conns: map[*conn]struct{}{}}
 }
 
 // now returns the time of the last periodic check, in monotonic nanoseconds. It is never 0.
@@ -67,14 +67,14 @@ func (w *watcher) run(stop chan struct{}) {
 		select {
 		case <-stop:
 			return
-		case <-w.shedding:
-			w.shed(stop)
+		case <-w.backlogExceeded:
+			w.dropLargestBacklogs(stop)
 			continue
 		case <-t.C:
 		}
 		now := monotonic()
 		w.clock.Store(now)
-		w.resizeInputs()
+		w.resizeInputBudget()
 		var silent, behind []*conn
 		w.mu.Lock()
 		for p := range w.conns {
@@ -115,31 +115,31 @@ func (p *conn) check(now int64) bool {
 		p.fail(ErrStalled)
 		return false
 	}
-	if by := p.closeBy.Load(); by != 0 {
+	if by := p.closeDeadline.Load(); by != 0 {
 		if now > by {
 			p.failure.CompareAndSwap(nil, errPtr(ErrClosed))
-			p.closeBy.Store(math.MaxInt64)
+			p.closeDeadline.Store(math.MaxInt64)
 			p.Abort()
 		}
 		return false
 	}
 	p.stopIdleWriter()
-	if p.markedPingDue(now) {
-		go p.sendMarkedPing() // the watcher must not wait for the connection's lock
+	if p.claimProgressPing(now) {
+		go p.sendProgressPing() // the watcher must not wait for the connection's lock
 	}
 	// The peer's silence is measured only while this side reads: a reader that is blocked by back-pressure has not checked
 	// for data.
 	since := p.readSince.Load()
-	if since != 0 && p.largeBuffer.Load() && p.idle(now-since) {
-		p.reclaim()
+	if since != 0 && p.largeBuffer.Load() && p.shouldFreeBuffer(now-since) {
+		p.requestBufferRelease()
 	}
 	if p.cfg.KeepAlive <= 0 || since == 0 {
 		return false
 	}
-	switch pings := p.pinged.Load(); {
+	switch pings := p.unansweredPings.Load(); {
 	case now-since < int64(pings+1)*int64(p.cfg.KeepAlive):
 	case p.noPings.Load():
-		if p.pinged.Add(1) > 2 {
+		if p.unansweredPings.Add(1) > 2 {
 			p.checkHost()
 		}
 	case pings >= 2 && p.pingsMayBeUnread(now):
@@ -148,7 +148,7 @@ func (p *conn) check(now int64) bool {
 		p.stats.Silences.Add(1)
 		p.fail(ErrSilent)
 	default:
-		p.pinged.Add(1)
+		p.unansweredPings.Add(1)
 		return true
 	}
 	return false

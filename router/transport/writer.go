@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	writeChunk    = 128 << 10       // the size of one blocking write; completing it is progress
-	linger        = time.Second     // how long a closed connection waits for the peer to close
-	reasonTimeout = 3 * time.Second // how long a dropped peer may take to read the reason
+	writeChunk         = 128 << 10       // the size of one blocking write; completing it is progress
+	linger             = time.Second     // how long a closed connection waits for the peer to close
+	closeReasonTimeout = 3 * time.Second // how long a dropped peer may take to read the reason
 )
 
 // writerState is the state of a connection's writer goroutine. The goroutine exits when the connection has sent nothing for
@@ -96,7 +96,7 @@ func (p *conn) nextPieces(dst []backlog.Piece) (pieces []backlog.Piece, ended bo
 // takeAndUnlock returns all queued frames. Called with mu held, which it releases.
 func (p *conn) takeAndUnlock(dst []backlog.Piece) []backlog.Piece {
 	if p.packing != nil {
-		p.sealBatch()
+		p.finishBatch()
 	}
 	pieces := p.out.buf.Take(dst)
 	messages := p.out.messages
@@ -136,7 +136,7 @@ func (p *conn) writeAll(b []byte) error {
 		b = b[len(chunk):]
 		if queued <= int64(p.cfg.SoftLimit)/2 {
 			p.out.mu.Lock()
-			p.out.release()
+			p.out.wakeWaiters()
 			p.out.mu.Unlock()
 		}
 	}
@@ -166,8 +166,8 @@ func (p *conn) end(err error) {
 }
 
 const (
-	drainFast  = 64 << 10 // bytes of a closing connection's input that are discarded without pauses
-	drainPause = 20 * time.Millisecond
+	unthrottledDrainBytes = 64 << 10 // bytes of a closing connection's input that are discarded without pauses
+	drainPause            = 20 * time.Millisecond
 )
 
 // drain discards input until the peer closes the connection or the linger timeout expires. A peer that is still sending a
@@ -177,14 +177,14 @@ func drain(nc net.Conn) {
 		return
 	}
 	var few [512]byte
-	for read := 0; read < drainFast; {
+	for read := 0; read < unthrottledDrainBytes; {
 		n, err := nc.Read(few[:])
 		if err != nil {
 			return
 		}
 		read += n
 	}
-	many := make([]byte, drainFast)
+	many := make([]byte, unthrottledDrainBytes)
 	for {
 		if _, err := nc.Read(many); err != nil {
 			return

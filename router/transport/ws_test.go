@@ -50,7 +50,7 @@ func upgraded(t testing.TB, address, subprotocol string) net.Conn {
 func masked(first byte, payload string) string {
 	w := wsFraming{client: true}
 	b := append(make([]byte, w.headerSize(len(payload))), payload...)
-	w.seal(b, frameData, len(payload))
+	w.writeHeader(b, frameData, len(payload))
 	b[0] = first
 	return string(b)
 }

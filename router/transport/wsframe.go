@@ -137,7 +137,7 @@ func (w *wsFraming) headerSize(n int) int {
 
 var wsOpcodes = [...]byte{framePing: wsPing, framePong: wsPong, frameClose: wsClose}
 
-func (w *wsFraming) seal(b []byte, kind frameKind, payload int) {
+func (w *wsFraming) writeHeader(b []byte, kind frameKind, payload int) {
 	opcode := w.opcode
 	switch kind {
 	case frameData:

@@ -15,17 +15,17 @@ const (
 	// rotationPollInterval is how often routers are polled while a page animates which callee of a round-robin procedure
 	// gets each call. fastRotationPollInterval replaces it above fastRotationRate calls a second, because single calls are
 	// then too fast to see. Both intervals are multiplied by a quarter of the number of routers, rounded up.
-	turnsEvery        = 100 * time.Millisecond
-	fastRotationEvery = 200 * time.Millisecond
-	fastRotationRate  = 20
-	// countersEvery is the polling interval of the call counters while no page shows a round-robin rotation.
-	countersEvery = time.Second
-	linksEvery    = 2 * time.Second
+	rotationPollInterval     = 100 * time.Millisecond
+	fastRotationPollInterval = 200 * time.Millisecond
+	fastRotationRate         = 20
+	// countersPollInterval is the polling interval of the call counters while no page shows a round-robin rotation.
+	countersPollInterval = time.Second
+	linksPollInterval    = 2 * time.Second
 )
 
 // activity holds one router's call rates and its number of open calls, from GET /v1/activity.
 type activity struct {
-	calls       meter
+	calls       rateMeter
 	open        int
 	unsupported bool // true if the router's version lacks GET /v1/activity
 }
@@ -34,25 +34,25 @@ type activity struct {
 type rotation struct {
 	v1alpha1.RouterRotation
 	owner string
-	turns meter
+	turns rateMeter
 }
 
-// meter computes call and error rates over about the last second, from samples of cumulative counters.
-type meter struct {
-	samples view.Window[view.Tally]
-	rates   view.Rates
-	known   bool
+// rateMeter computes call and error rates over about the last second, from samples of cumulative counters.
+type rateMeter struct {
+	samples  view.Window[view.Tally]
+	rates    view.Rates
+	hasRates bool
 }
 
-func (m *meter) add(now time.Time, count view.Tally) {
-	const span = countersEvery * 9 / 10
+func (m *rateMeter) add(now time.Time, count view.Tally) {
+	const span = countersPollInterval * 9 / 10
 	if len(m.samples) > 0 && count.Calls < m.samples.Last().Calls {
-		*m = meter{}
+		*m = rateMeter{}
 	}
 	m.samples = m.samples.Add(now, count, span)
 	if seconds := m.samples.Seconds(span); seconds > 0 {
-		m.rates = count.Since(m.samples.First()).Per(seconds)
-		m.known = true
+		m.rates = count.Since(m.samples.First()).Rates(seconds)
+		m.hasRates = true
 	}
 }
 
@@ -63,17 +63,17 @@ func (p *peer) poll(ctx context.Context) {
 	for {
 		pause, registrations := p.hub.nextPoll(p)
 		if pause > 0 {
-			p.readServed(ctx)
+			p.readConfig(ctx)
 			p.readActivity(ctx, registrations)
-			if time.Since(linksReadAt) >= linksEvery {
+			if time.Since(linksReadAt) >= linksPollInterval {
 				linksReadAt = time.Now()
 				p.readLinks(ctx)
 				p.readProblems(ctx)
-				p.readEnded(ctx)
+				p.readFailedCalls(ctx)
 				p.readHistory(ctx)
 			}
 		} else {
-			pause = countersEvery
+			pause = countersPollInterval
 		}
 		select {
 		case <-ctx.Done():
@@ -94,19 +94,19 @@ func (h *hub) nextPoll(p *peer) (pause time.Duration, registrations []uint64) {
 	}
 	for _, page := range h.pages {
 		if !page.Hidden {
-			pause = countersEvery
+			pause = countersPollInterval
 			registrations = append(registrations, page.Registrations...)
 		}
 	}
 	if pause > 0 && p.activity.unsupported {
-		return linksEvery, nil
+		return linksPollInterval, nil
 	}
 	if len(registrations) > 0 {
-		pause = turnsEvery
+		pause = rotationPollInterval
 		if slices.ContainsFunc(registrations, func(id uint64) bool {
 			return h.rotations[id] != nil && h.rotations[id].turns.rates.Calls > fastRotationRate
 		}) {
-			pause = fastRotationEvery
+			pause = fastRotationPollInterval
 			if len(registrations) > 1 {
 				pause *= 2 // the browser redraws every rotation on each update
 			}
@@ -149,7 +149,7 @@ func (p *peer) readActivity(ctx context.Context, registrations []uint64) {
 		last.turns.add(now, view.Tally{Calls: r.Turns})
 	}
 	for _, page := range h.pages {
-		if page.activity = true; turned {
+		if page.activityChanged = true; turned {
 			page.wake()
 		} // otherwise the counters are sent with the page's next message
 	}
@@ -166,6 +166,6 @@ func (p *peer) readLinks(ctx context.Context) {
 		return a.Member == b.Member && a.Up == b.Up && a.Via == b.Via
 	})
 	if p.links = got.Links; !same {
-		p.hub.notifyPages(func(page *page) { page.cluster = true })
+		p.hub.notifyPages(func(page *page) { page.clusterChanged = true })
 	}
 }

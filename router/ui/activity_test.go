@@ -18,12 +18,12 @@ func TestActivityIsUnsupported(t *testing.T) {
 			}
 			return &http.Response{StatusCode: http.StatusNotFound, Body: http.NoBody}, nil
 		}}}
-		p.hub = &hub{peers: map[string]*peer{"a": p}, pages: map[string]*page{"1": {screen: screen{Registrations: []uint64{1}}}}}
-		ctx, cancel := context.WithTimeout(t.Context(), 5*linksEvery)
+		p.hub = &hub{peers: map[string]*peer{"a": p}, pages: map[string]*page{"1": {visibleContent: visibleContent{Registrations: []uint64{1}}}}}
+		ctx, cancel := context.WithTimeout(t.Context(), 5*linksPollInterval)
 		defer cancel()
 		p.poll(ctx)
 		if requests == 0 || requests > 6 {
-			t.Errorf("%d requests in %v", requests, 5*linksEvery)
+			t.Errorf("%d requests in %v", requests, 5*linksPollInterval)
 		}
 	})
 }

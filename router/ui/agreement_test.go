@@ -16,9 +16,9 @@ import (
 func TestPageAgreesWithTheView(t *testing.T) {
 	servicestates.Each(t, func(c *servicestates.Case) {
 		h := newHub(nowhere{})
-		h.served.services = map[string]*v1alpha1.WampService{c.Service.ID(): c.Service}
+		h.config.services = map[string]*v1alpha1.WampService{c.Service.ID(): c.Service}
 		for _, name := range slices.Sorted(maps.Keys(c.States)) {
-			h.peers[name] = &peer{Router: Router{Name: name}, hub: h, full: true}
+			h.peers[name] = &peer{Router: Router{Name: name}, hub: h, hasFullStream: true}
 			h.peers[name].applyLine(t.Context(), &view.State{RouterState: *c.States[name]})
 		}
 		row := h.services(c.Service.ID())[0]
@@ -53,8 +53,8 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 		{uri: "com.refused", scalesToZero: true, note: "not Accepted"},
 	} {
 		h := newHub(nowhere{})
-		h.served.services = map[string]*v1alpha1.WampService{service.ID(): service}
-		h.served.index = services.NewIndex([]*v1alpha1.WampService{service}, nil, v1alpha1.PartitionAvailable)
+		h.config.services = map[string]*v1alpha1.WampService{service.ID(): service}
+		h.config.index = services.NewIndex([]*v1alpha1.WampService{service}, nil, v1alpha1.PartitionAvailable)
 		d := NewDeclaration(&v1alpha1.WampProcedure{Spec: v1alpha1.WampProcedureSpec{
 			Realm: "shop", URI: test.uri, Match: v1alpha1.MatchExact, ScalesToZero: test.scalesToZero,
 		}})
@@ -72,7 +72,7 @@ func TestProcedureIsScaledToZero(t *testing.T) {
 func TestBacklogOfAJobIsANotice(t *testing.T) {
 	h := newHub(nowhere{})
 	reading := view.JobProgress{Subject: view.Subject{Realm: "shop", Service: "mail"}, Topic: "com.placed", Backlog: 30}
-	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Jobs: []view.JobProgress{reading}}}
+	h.peers["a"] = &peer{hub: h, connected: true, reportedProblems: &view.Problems{Jobs: []view.JobProgress{reading}}}
 	h.mergeProblems()
 	const want = "The job has yet to handle 30 events of com.placed."
 	if got := h.notices(); len(got) != 1 || got[0].Text != want || got[0].Severity != informational {
@@ -82,8 +82,8 @@ func TestBacklogOfAJobIsANotice(t *testing.T) {
 
 func TestBreaksOfALinkAreANotice(t *testing.T) {
 	h := newHub(nowhere{})
-	trouble := view.UnhealthyLink{Routers: view.LinkEnds("b", "a"), Breaks: linkhealth.Breaks{Count: 6, Last: time.Now()}}
-	h.peers["a"] = &peer{hub: h, connected: true, reported: &view.Problems{Links: []view.UnhealthyLink{trouble}}}
+	trouble := view.UnhealthyLink{Routers: view.LinkEnds("b", "a"), Breaks: linkhealth.FailureSeries{Count: 6, Last: time.Now()}}
+	h.peers["a"] = &peer{hub: h, connected: true, reportedProblems: &view.Problems{Links: []view.UnhealthyLink{trouble}}}
 	h.mergeProblems()
 	const want = "The link between a and b broke 6 times"
 	if got := h.notices(); len(got) != 1 || got[0].Title != want || got[0].Severity != informational {

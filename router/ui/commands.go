@@ -50,8 +50,8 @@ func resourceOf(id string) []string {
 	return []string{"-n", namespace, "wampservice/" + name}
 }
 
-// remedies returns the commands that help with a problem of a procedure or service.
-func (h *hub) remedies(problem *view.Problem) []command {
+// commandsForProblem returns the commands that help with a problem of a procedure or service.
+func (h *hub) commandsForProblem(problem *view.Problem) []command {
 	// Per-callee statistics do not help if no calls have reached the callees.
 	noFigures := problem.Calls == nil || problem.Reason == view.CallsUnserved
 	switch {
@@ -59,7 +59,7 @@ func (h *hub) remedies(problem *view.Problem) []command {
 		return h.command("List the denied calls", "calls", "--failed", "--realm", problem.Realm)
 	case problem.Reason == view.CallsFail && problem.Calls == nil:
 		return h.command("List the failed calls", "calls", "--failed", "--realm", problem.Realm)
-	case problem.Calls == nil && !problem.Reason.IsOfCallees():
+	case problem.Calls == nil && !problem.Reason.IsAboutCallees():
 		return nil
 	case noFigures && problem.Service != "":
 		return h.command("Find out why", "explain", resourceOf(problem.Service)...)
@@ -70,7 +70,7 @@ func (h *hub) remedies(problem *view.Problem) []command {
 	if problem.Match == v1alpha1.MatchExact {
 		out = h.command("Compare the callees", "top", append([]string{"--realm", problem.Realm}, operand(problem.URI)...)...)
 	}
-	if declared := h.served.services[problem.Service]; declared != nil {
+	if declared := h.config.services[problem.Service]; declared != nil {
 		state := h.liveServices()[problem.Service]
 		isStandby := func(instance v1alpha1.RouterInstanceState) bool {
 			return view.RoleOf(&instance, declared.Spec.Invoke, state.Active) == view.RoleStandby
@@ -89,14 +89,14 @@ func (h *hub) switchover(service *v1alpha1.WampService) []command {
 // rebalance returns the command that spreads clients over the routers.
 func (h *hub) rebalance() []command {
 	var realm []string
-	if len(h.served.realms) == 1 {
-		realm = []string{"--realm", h.served.realms[0]}
+	if len(h.config.realms) == 1 {
+		realm = []string{"--realm", h.config.realms[0]}
 	}
 	return h.command("Spread the callers", "rebalance", realm...)
 }
 
-// maxUndrains is the maximum number of undrain commands that the page offers for one service.
-const maxUndrains = 3
+// maxUndrainCommands is the maximum number of undrain commands that the page offers for one service.
+const maxUndrainCommands = 3
 
 // serviceCommands returns the commands that apply to a service in its current state: switchover, drain, undrain and events.
 func (h *hub) serviceCommands(service *v1alpha1.WampService, instances []instanceView) []command {
@@ -115,7 +115,7 @@ func (h *hub) serviceCommands(service *v1alpha1.WampService, instances []instanc
 	}
 	undrains := 0
 	for _, share := range service.Spec.Traffic {
-		if share.Percent == 0 && undrains < maxUndrains {
+		if share.Percent == 0 && undrains < maxUndrainCommands {
 			undrains++
 			out = append(out, h.command("Put "+share.Instances+" back", "undrain", slices.Concat(resource, operand(share.Instances))...)...)
 		}

@@ -51,7 +51,7 @@ func TestRemedyDependsOnWhetherCallsReachACallee(t *testing.T) {
 	} {
 		subject := view.Subject{Realm: "shop", Service: "apps/mail", URI: "com.mail.send", Match: v1alpha1.MatchExact}
 		problem := &view.Problem{Reason: reason, Subject: subject, Calls: &view.CallCounts{}}
-		if got := newHub(withKubectl{}).remedies(problem); len(got) != 1 || got[0].Line != want {
+		if got := newHub(withKubectl{}).commandsForProblem(problem); len(got) != 1 || got[0].Line != want {
 			t.Errorf("%s: got %v, want %q", reason, got, want)
 		}
 	}

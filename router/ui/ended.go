@@ -10,11 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// shownGroups is the maximum number of groups of failed or slow calls in one response to a browser.
-const shownGroups = 100
+// maxShownCallGroups is the maximum number of groups of failed or slow calls in one response to a browser.
+const maxShownCallGroups = 100
 
-// groupView is a group of failed or slow calls.
-type groupView struct {
+// callGroupView is a group of failed or slow calls.
+type callGroupView struct {
 	view.CallGroup
 	// Failed is false for slow calls and for the application's own errors.
 	Failed bool   `json:"failed"`
@@ -23,16 +23,16 @@ type groupView struct {
 
 // readFailedCalls fetches the router's recently failed calls, from which the page derives its informational messages.
 // Routers before 0.6.0 report none.
-func (p *peer) readEnded(ctx context.Context) {
+func (p *peer) readFailedCalls(ctx context.Context) {
 	got, err := fetch[view.EndedCalls](ctx, p, "/v1/ended")
 	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err != nil || ctx.Err() != nil || !p.connected || reflect.DeepEqual(got, p.ended) {
+	if err != nil || ctx.Err() != nil || !p.connected || reflect.DeepEqual(got, p.failedCalls) {
 		return
 	}
-	p.ended = got
-	h.notifyPages(func(page *page) { page.cluster = true })
+	p.failedCalls = got
+	h.notifyPages(func(page *page) { page.clusterChanged = true })
 }
 
 // notices returns the page's informational entries, which need no action. Examples are procedures without a callee,
@@ -40,17 +40,17 @@ func (p *peer) readEnded(ctx context.Context) {
 func (h *hub) notices() []problemView {
 	answers := map[string]*view.EndedCalls{}
 	for name, p := range h.peers {
-		if p.connected && p.ended != nil {
-			answers[name] = p.ended
+		if p.connected && p.failedCalls != nil {
+			answers[name] = p.failedCalls
 		}
 	}
 	out := []problemView{}
-	ofLinks := view.LinkNotices(h.reported.Links, time.Now())
-	ofPlaces := view.KeptPlaceNotices(h.reported.KeptPlaces)
-	ofRetained := view.RetainedNotices(h.reported.RetainedLosses)
+	ofLinks := view.LinkNotices(h.reportedProblems.Links, time.Now())
+	ofPlaces := view.AbandonedCallNotices(h.reportedProblems.AbandonedCalls)
+	ofRetained := view.RetainedNotices(h.reportedProblems.RetainedLosses)
 	for _, notice := range slices.Concat(
-		view.VacancyNotices(h.reported.Vacancies),
-		ofLinks, ofPlaces, view.OverloadNotices(h.reported.Overloads), view.JobProgressNotices(h.reported.Jobs, time.Now()), ofRetained,
+		view.MissingCalleeNotices(h.reportedProblems.MissingCallees),
+		ofLinks, ofPlaces, view.OverloadNotices(h.reportedProblems.Overloads), view.JobProgressNotices(h.reportedProblems.Jobs, time.Now()), ofRetained,
 	) {
 		card := newProblemView(&notice)
 		card.Severity = informational
@@ -72,13 +72,13 @@ func (s *Server) calls(w http.ResponseWriter, r *http.Request) {
 	slow := r.URL.Query().Get("slow") == "true"
 	groups := slices.DeleteFunc(view.MergeEndedCalls(answers).Groups, func(g view.CallGroup) bool { return !g.Cause.IsListed(!slow, slow) })
 	total := len(groups)
-	groups = groups[:min(total, shownGroups)]
+	groups = groups[:min(total, maxShownCallGroups)]
 	if total > 0 {
-		view.NameCallees(groups, fetchAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(groups).Encode(), all))
+		view.FillInCallees(groups, fetchAll[view.Deliveries](r.Context(), s.hub, "/v1/deliveries?"+view.DeliveriesQuery(groups).Encode(), all))
 	}
-	shown := make([]groupView, len(groups))
+	shown := make([]callGroupView, len(groups))
 	for i := range groups {
-		shown[i] = groupView{CallGroup: groups[i], Failed: groups[i].Cause.IsFailedCall(), Hint: groups[i].Hint()}
+		shown[i] = callGroupView{CallGroup: groups[i], Failed: groups[i].Cause.IsFailedCall(), Hint: groups[i].Hint()}
 	}
 	reply(w, map[string]any{"groups": shown, "total": total, "routers": len(answers)})
 }

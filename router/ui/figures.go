@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// figuresEvery is the polling interval of the call statistics of the visible declared procedures. figuresWindow is the
+	// statsPollInterval is the polling interval of the call statistics of the visible declared procedures. statsPeriod is the
 	// period over which those statistics are computed.
-	figuresEvery  = 2 * time.Second
-	figuresWindow = 10 * time.Second
+	statsPollInterval = 2 * time.Second
+	statsPeriod       = 10 * time.Second
 	// minRateSpan is the shortest period over which a rate is computed.
 	minRateSpan = time.Second
 )
@@ -27,17 +27,17 @@ const (
 // sample holds one router's cumulative call counters for one procedure at one time.
 type sample struct {
 	view.Tally
-	times    v1alpha1.RouterTimes
-	callees  []v1alpha1.RouterCalleeFigures
-	entries  []v1alpha1.RouterTrafficFigures
-	detailed bool // true if the sample includes per-callee counters
+	times             v1alpha1.RouterTimes
+	callees           []v1alpha1.RouterCalleeFigures
+	trafficEntries    []v1alpha1.RouterTrafficFigures
+	hasCalleeCounters bool // true if the sample includes per-callee counters
 }
 
 // sampleWindow holds the recent samples of one procedure's counters at one router.
 type sampleWindow = view.Window[*sample]
 
-// callFigures are the call statistics of a procedure or callee over the last few seconds.
-type callFigures struct {
+// callStats are the call statistics of a procedure or callee over the last few seconds.
+type callStats struct {
 	// Calls and Errors are rates per second.
 	Calls  float64 `json:"calls"`
 	Errors float64 `json:"errors"`
@@ -50,52 +50,52 @@ type callFigures struct {
 }
 
 // add adds to f the rates and durations of calls, which were counted over the given number of seconds.
-func (f *callFigures) add(calls view.Tally, took v1alpha1.RouterTimes, seconds float64) {
-	rates := calls.Per(seconds)
+func (f *callStats) add(calls view.Tally, took v1alpha1.RouterTimes, seconds float64) {
+	rates := calls.Rates(seconds)
 	f.Calls += rates.Calls
 	f.Errors += rates.Errors
 	f.times = times.Sum(f.times, took)
 }
 
-func (f *callFigures) finish() {
+func (f *callStats) finish() {
 	if f.times.Count > 0 {
 		p99 := times.Quantile(f.times, 0.99)
 		f.P99 = &p99
 	}
 }
 
-// procedureFigures are the call statistics of a declared procedure, summed over all routers.
-type procedureFigures struct {
+// procedureStats are the call statistics of a declared procedure, summed over all routers.
+type procedureStats struct {
 	Key
-	callFigures
+	callStats
 	// Known is true if there are enough samples to compute rates. Otherwise only Running and Waiting are valid.
 	Known bool `json:"known"`
 	// LoadUnknown is true if the numbers of running and waiting calls are unavailable. That happens if a WampService
 	// declares the procedure through a URI pattern, because routers count these calls only for the whole pattern.
 	LoadUnknown bool `json:"loadUnknown,omitempty"`
 	// Callees holds the statistics of each callee. It is set only for a procedure's detail view.
-	Callees []calleeFigures `json:"callees,omitempty"`
+	Callees []calleeStats `json:"callees,omitempty"`
 	// Traffic holds the statistics of each entry in the procedure's spec.traffic.
-	Traffic []entryFigures `json:"traffic,omitempty"`
+	Traffic []trafficEntryStats `json:"traffic,omitempty"`
 }
 
-type calleeFigures struct {
+type calleeStats struct {
 	Session uint64 `json:"session"`
-	callFigures
+	callStats
 }
 
-// followFigures polls the router for the call statistics of the procedures that open pages show, until ctx is done.
-func (p *peer) followFigures(ctx context.Context) {
+// pollStats polls the router for the call statistics of the procedures that open pages show, until ctx is done.
+func (p *peer) pollStats(ctx context.Context) {
 	for {
-		pause := figuresEvery
-		procedures, detailed := p.hub.wantedFigures(p)
-		if p.readFigures(ctx, procedures, false) != nil || p.readFigures(ctx, detailed, true) != nil {
+		pause := statsPollInterval
+		procedures, detailed := p.hub.registrationsToPoll(p)
+		if p.readStats(ctx, procedures, false) != nil || p.readStats(ctx, detailed, true) != nil {
 			pause = time.Minute // the router's version lacks GET /v1/figures
 		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-p.figuresWake:
+		case <-p.statsWake:
 		case <-time.After(pause):
 		}
 	}
@@ -103,7 +103,7 @@ func (p *peer) followFigures(ctx context.Context) {
 
 // registrationsToPoll returns the registration ids whose call statistics the visible pages need from router p. The second
 // list holds the ids that also need per-callee statistics, and the first list all others.
-func (h *hub) wantedFigures(p *peer) (procedures, detailed []string) {
+func (h *hub) registrationsToPoll(p *peer) (procedures, detailed []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !p.connected {
@@ -118,7 +118,7 @@ func (h *hub) wantedFigures(p *peer) (procedures, detailed []string) {
 		} else {
 			procedures = appendIDs(procedures, page.Procedures)
 		}
-		procedures = appendIDs(procedures, h.ranked(&page.screen))
+		procedures = appendIDs(procedures, h.offScreenProcedures(&page.visibleContent))
 	}
 	slices.Sort(detailed)
 	detailed = slices.Compact(detailed)
@@ -141,9 +141,9 @@ func appendIDs(ids []string, keys []Key) []string {
 	return ids
 }
 
-// ranked returns the declared procedures that are not visible on s, but whose call statistics the page needs in order to
+// offScreenProcedures returns the declared procedures that are not visible on s, but whose call statistics the page needs in order to
 // sort its list. It returns nil unless s.Ranked is set.
-func (h *hub) ranked(s *screen) []Key {
+func (h *hub) offScreenProcedures(s *visibleContent) []Key {
 	if !s.Ranked {
 		return nil
 	}
@@ -168,24 +168,24 @@ func (h *hub) ranked(s *screen) []Key {
 	return keys
 }
 
-// rankedFigures returns the call statistics of the off-screen procedures, which a page needs for sorting. Idle procedures
+// offScreenStats returns the call statistics of the off-screen procedures, which a page needs for sorting. Idle procedures
 // are left out.
-func (h *hub) rankedFigures(s *screen) []procedureFigures {
-	return slices.DeleteFunc(h.figures(h.ranked(s), false), func(f procedureFigures) bool { return f.Calls == 0 && f.Waiting == 0 })
+func (h *hub) offScreenStats(s *visibleContent) []procedureStats {
+	return slices.DeleteFunc(h.statsOf(h.offScreenProcedures(s), false), func(f procedureStats) bool { return f.Calls == 0 && f.Waiting == 0 })
 }
 
-// readFigures fetches and stores the call statistics of registrations, in batches. It returns an error only if the router
+// readStats fetches and stores the call statistics of registrations, in batches. It returns an error only if the router
 // responds with an HTTP error status.
-func (p *peer) readFigures(ctx context.Context, registrations []string, callees bool) error {
+func (p *peer) readStats(ctx context.Context, registrations []string, callees bool) error {
 	for batch := range slices.Chunk(registrations, v1alpha1.MaxRouterActivity) {
-		if err := p.readFiguresBatch(ctx, batch, callees); err != nil {
+		if err := p.readStatsBatch(ctx, batch, callees); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *peer) readFiguresBatch(ctx context.Context, registrations []string, callees bool) error {
+func (p *peer) readStatsBatch(ctx context.Context, registrations []string, callees bool) error {
 	path := "/v1/figures?registrations=" + strings.Join(registrations, ",")
 	if callees {
 		path += "&callees=true"
@@ -200,7 +200,7 @@ func (p *peer) readFiguresBatch(ctx context.Context, registrations []string, cal
 	if err == nil && ctx.Err() == nil && p.connected {
 		p.addSamples(time.Now(), got.Procedures, callees)
 		for _, page := range p.hub.pages {
-			page.figures = true
+			page.statsChanged = true
 		}
 	}
 	return nil
@@ -208,28 +208,28 @@ func (p *peer) readFiguresBatch(ctx context.Context, registrations []string, cal
 
 // addSamples appends the counters that the router has reported to each procedure's window of samples.
 func (p *peer) addSamples(now time.Time, all []v1alpha1.RouterProcedureFigures, callees bool) {
-	if p.figures == nil {
-		p.figures = map[Key]sampleWindow{}
+	if p.statsSamples == nil {
+		p.statsSamples = map[Key]sampleWindow{}
 	}
 	// Drop the procedures without a recent sample, which no page shows any more.
-	maps.DeleteFunc(p.figures, func(_ Key, r sampleWindow) bool { return now.Sub(r[len(r)-1].At) > figuresWindow })
+	maps.DeleteFunc(p.statsSamples, func(_ Key, r sampleWindow) bool { return now.Sub(r[len(r)-1].At) > statsPeriod })
 	for _, f := range all {
-		one := &sample{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, entries: f.Traffic, detailed: callees}
+		one := &sample{Tally: view.TallyOf(f.Outcomes), times: f.Times, callees: f.Sessions, trafficEntries: f.Traffic, hasCalleeCounters: callees}
 		key := Key{Realm: f.Realm, Match: f.Match, URI: f.URI}
-		earlier := p.figures[key]
+		earlier := p.statsSamples[key]
 		if len(earlier) > 0 && earlier.Last().Calls > one.Calls {
 			earlier = nil // the router's counter was reset
 		}
-		p.figures[key] = earlier.Add(now, one, figuresWindow)
+		p.statsSamples[key] = earlier.Add(now, one, statsPeriod)
 	}
 }
 
-// figures returns the call statistics of the given procedures, summed over the connected routers. Procedures without data
+// statsOf returns the call statistics of the given procedures, summed over the connected routers. Procedures without data
 // are left out.
-func (h *hub) figures(keys []Key, callees bool) []procedureFigures {
-	out := []procedureFigures{}
+func (h *hub) statsOf(keys []Key, callees bool) []procedureStats {
+	out := []procedureStats{}
 	for _, key := range keys {
-		sum := procedureFigures{Key: key, LoadUnknown: h.serviceOf(key) != ""}
+		sum := procedureStats{Key: key, LoadUnknown: h.serviceOf(key) != ""}
 		for _, p := range h.peers {
 			if !p.connected {
 				continue
@@ -239,7 +239,7 @@ func (h *hub) figures(keys []Key, callees bool) []procedureFigures {
 				sum.Running += own.running
 				sum.Waiting += own.waiting
 			}
-			r := p.figures[key]
+			r := p.statsSamples[key]
 			seconds := r.Seconds(minRateSpan)
 			if seconds == 0 {
 				continue
@@ -248,8 +248,8 @@ func (h *hub) figures(keys []Key, callees bool) []procedureFigures {
 			sum.Known = true
 			sum.add(last.Since(first.Tally), times.Since(last.times, first.times), seconds)
 			if callees {
-				sum.Callees = append(sum.Callees, byCallee(r)...)
-				sum.Traffic = addEntries(sum.Traffic, r)
+				sum.Callees = append(sum.Callees, statsByCallee(r)...)
+				sum.Traffic = addTrafficEntryStats(sum.Traffic, r)
 			}
 		}
 		if sum.Known || sum.Running+sum.Waiting > 0 {
@@ -262,8 +262,8 @@ func (h *hub) figures(keys []Key, callees bool) []procedureFigures {
 
 // statsByCallee returns the call statistics of each callee. They cover the time from the oldest sample in r that has
 // per-callee counters until the newest sample.
-func byCallee(r sampleWindow) []calleeFigures {
-	r = r.From(func(one *sample) bool { return one.detailed })
+func statsByCallee(r sampleWindow) []calleeStats {
+	r = r.From(func(one *sample) bool { return one.hasCalleeCounters })
 	seconds := r.Seconds(minRateSpan)
 	if seconds == 0 {
 		return nil
@@ -273,10 +273,10 @@ func byCallee(r sampleWindow) []calleeFigures {
 	for _, c := range first.callees {
 		before[c.Session] = c
 	}
-	out := make([]calleeFigures, 0, len(last.callees))
+	out := make([]calleeStats, 0, len(last.callees))
 	for _, c := range last.callees {
 		recent, failed := times.CalleeSince(c, before[c.Session])
-		one := calleeFigures{Session: c.Session}
+		one := calleeStats{Session: c.Session}
 		one.Running, one.Waiting = c.Running, c.Waiting
 		one.add(view.Tally{Calls: recent.Count, Errors: failed}, recent, seconds)
 		one.finish()

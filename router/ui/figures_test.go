@@ -27,11 +27,11 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 	h := &hub{peers: map[string]*peer{"a": a, "b": b}}
 	began := time.Now()
 	for i := range 20 {
-		at := began.Add(time.Duration(i) * figuresEvery)
+		at := began.Add(time.Duration(i) * statsPollInterval)
 		a.addSamples(at, counts(5000+uint64(i)*20, 70+uint64(i)*2), false) // 10 calls and one error a second
 		b.addSamples(at, counts(uint64(i)*2, 0), false)
 	}
-	all := h.figures([]Key{orders, {Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.unknown"}}, false)
+	all := h.statsOf([]Key{orders, {Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.unknown"}}, false)
 	if len(all) != 1 {
 		t.Fatalf("%+v", all)
 	}
@@ -39,26 +39,26 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 	if f.Calls != 11 || f.Errors != 1 || f.Running != 3 || f.Waiting != 2 || f.P99 == nil || *f.P99 < 900 || *f.P99 > 1000 {
 		t.Errorf("%+v", f)
 	}
-	if kept := len(a.figures[orders]); kept > int(figuresWindow/figuresEvery)+1 {
+	if kept := len(a.statsSamples[orders]); kept > int(statsPeriod/statsPollInterval)+1 {
 		t.Errorf("%d readings are kept", kept)
 	}
 
 	// The count of a began anew, and b is lost.
 	b.connected = false
-	at := began.Add(20 * figuresEvery)
+	at := began.Add(20 * statsPollInterval)
 	a.addSamples(at, counts(4, 0), false)
-	if f := h.figures([]Key{orders}, false)[0]; f.Known {
+	if f := h.statsOf([]Key{orders}, false)[0]; f.Known {
 		t.Errorf("after a restart: %+v", f)
 	}
-	a.addSamples(at.Add(figuresEvery), counts(8, 2), false)
-	if f := h.figures([]Key{orders}, false)[0]; f.Calls != 2 || f.Errors != 1 {
+	a.addSamples(at.Add(statsPollInterval), counts(8, 2), false)
+	if f := h.statsOf([]Key{orders}, false)[0]; f.Calls != 2 || f.Errors != 1 {
 		t.Errorf("after the second reading: %+v", f)
 	}
 
 	// What is on no screen is forgotten.
-	a.addSamples(at.Add(figuresEvery+2*figuresWindow), nil, false)
-	if len(a.figures) != 0 {
-		t.Errorf("%+v", a.figures)
+	a.addSamples(at.Add(statsPollInterval+2*statsPeriod), nil, false)
+	if len(a.statsSamples) != 0 {
+		t.Errorf("%+v", a.statsSamples)
 	}
 }
 
@@ -72,11 +72,11 @@ func TestFiguresOfCallees(t *testing.T) {
 	began := time.Now()
 	p.addSamples(began, counts(900, 0), false) // for the list
 	p.addSamples(began.Add(2*time.Second), counts(1000, 0, callee(1, 1000, 10, 0)), true)
-	if f := h.figures([]Key{orders}, true)[0]; len(f.Callees) != 0 || f.Calls != 50 {
+	if f := h.statsOf([]Key{orders}, true)[0]; len(f.Callees) != 0 || f.Calls != 50 {
 		t.Errorf("with one reading of the callees: %+v", f)
 	}
 	p.addSamples(began.Add(4*time.Second), counts(1100, 5, callee(1, 1080, 11, 1), callee(2, 20, 4, 0)), true)
-	f := h.figures([]Key{orders}, true)[0]
+	f := h.statsOf([]Key{orders}, true)[0]
 	if len(f.Callees) != 2 {
 		t.Fatalf("%+v", f)
 	}
@@ -89,11 +89,11 @@ func TestFiguresOfCallees(t *testing.T) {
 func TestOnlyTheScreenIsCounted(t *testing.T) {
 	mail := Key{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.mail"}
 	h := &hub{pages: map[string]*page{
-		"list":   {screen: screen{Procedures: []Key{orders, mail}}},
-		"one":    {screen: screen{Procedures: []Key{orders}, Callees: true}},
-		"hidden": {screen: screen{Hidden: true, Procedures: []Key{{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.other"}}}},
+		"list":   {visibleContent: visibleContent{Procedures: []Key{orders, mail}}},
+		"one":    {visibleContent: visibleContent{Procedures: []Key{orders}, Callees: true}},
+		"hidden": {visibleContent: visibleContent{Hidden: true, Procedures: []Key{{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.other"}}}},
 	}}
-	list, single := h.wantedFigures(&peer{connected: true})
+	list, single := h.registrationsToPoll(&peer{connected: true})
 	if len(list) != 1 || len(single) != 1 || list[0] == single[0] {
 		t.Errorf("%v %v", list, single)
 	}

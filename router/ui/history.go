@@ -64,14 +64,14 @@ func (p *peer) readHistory(ctx context.Context) {
 		oldest := slices.MinFunc(slices.Collect(maps.Values(h.histories)), func(a, b *incidents.History) int { return a.Since.Compare(b.Since) })
 		delete(h.histories, oldest.Member)
 	}
-	h.merged = nil
-	h.notifyPages(func(page *page) { page.history = true })
+	h.mergedHistory = nil
+	h.notifyPages(func(page *page) { page.historyChanged = true })
 }
 
 // history returns the incidents merged from the histories of all routers. The result is cached, and is never modified.
 func (h *hub) history() *historyView {
-	if h.merged != nil {
-		return h.merged
+	if h.mergedHistory != nil {
+		return h.mergedHistory
 	}
 	all := slices.Collect(maps.Values(h.histories))
 	found := incidents.Merge(all)
@@ -81,6 +81,6 @@ func (h *hub) history() *historyView {
 		incident.Subjects = incident.Subjects[:min(len(incident.Subjects), shownSubjects)]
 		views[i] = incidentView{Incident: incident, Title: incident.Title, Clauses: incident.Clauses}
 	}
-	h.merged = &historyView{Since: incidents.Since(all), Incidents: views}
-	return h.merged
+	h.mergedHistory = &historyView{Since: incidents.RecordingStart(all), Incidents: views}
+	return h.mergedHistory
 }

@@ -16,9 +16,9 @@ import (
 const (
 	// discoveryInterval is the time between two calls of Source.Look, which lists the routers.
 	discoveryInterval = 2 * time.Second
-	// linger is how long the routers' streams stay open after the last page was closed, so that a reopened page can show the
+	// idleStreamTimeout is how long the routers' streams stay open after the last page was closed, so that a reopened page can show the
 	// events of the meantime.
-	linger = 5 * time.Minute
+	idleStreamTimeout = 5 * time.Minute
 	// fullStreams is the number of routers whose state stream includes procedures and services. One is enough; the others
 	// are spares in case its stream breaks.
 	fullStreams = 3
@@ -31,12 +31,12 @@ const (
 type hub struct {
 	source Source
 	// queryWake wakes the goroutine that fetches the undeclared procedures that open pages show.
-	windowsWake chan struct{}
+	queryWake chan struct{}
 
 	mu sync.Mutex
 	// stopWatching stops the goroutines that read from the routers. It is nil while they are not running.
 	stopWatching context.CancelFunc
-	idle         *time.Timer // stops reading from the routers once no page has been open for idleStreamTimeout
+	idleTimer    *time.Timer // stops reading from the routers once no page has been open for idleStreamTimeout
 	closed       bool
 	wg           sync.WaitGroup
 
@@ -49,32 +49,32 @@ type hub struct {
 	declared   map[Key]Declaration
 	// listLoaded is true once a router's full procedure list has been loaded. Later changes are recorded in the page's event
 	// log.
-	complete        bool
-	firstListLoaded chan struct{}  // closed when the first procedure list has been loaded
-	callees         map[string]int // maps a router's name to its number of callees
-	rotations       map[uint64]*rotation
-	reported        view.Problems // the problems of procedures and services, from all routers
-	notes           map[Key]problemSummary
-	serviceNotes    map[string]problemSummary // maps a WampService.ID to the service's worst problem
-	served          served
-	// live caches the result of liveServices: it maps a WampService.ID to the merged state of a service with instances. A
+	listLoaded        bool
+	firstListLoaded   chan struct{}  // closed when the first procedure list has been loaded
+	callees           map[string]int // maps a router's name to its number of callees
+	rotations         map[uint64]*rotation
+	reportedProblems  view.Problems // the problems of procedures and services, from all routers
+	procedureProblems map[Key]problemSummary
+	serviceProblems   map[string]problemSummary // maps a WampService.ID to the service's worst problem
+	config            routerConfig
+	// serviceStates caches the result of liveServices: it maps a WampService.ID to the merged state of a service with instances. A
 	// change of any service resets it to nil.
-	live map[string]v1alpha1.RouterServiceState
+	serviceStates map[string]v1alpha1.RouterServiceState
 	// queryResults maps each page's query for undeclared procedures to the router's last answer. queriedProcedures holds the
 	// procedures of all these answers.
-	windows   map[window]*windowContent
-	windowed  map[Key]v1alpha1.RouterProcedureState
-	histories map[string]*incidents.History // maps a member (one router process) to its incident history
-	merged    *historyView                  // caches the merged histories; nil after any has changed
-	journal   journal
-	pages     map[string]*page
+	queryResults      map[procedureQuery]*queryResult
+	queriedProcedures map[Key]v1alpha1.RouterProcedureState
+	histories         map[string]*incidents.History // maps a member (one router process) to its incident history
+	mergedHistory     *historyView                  // caches the merged histories; nil after any has changed
+	journal           journal
+	pages             map[string]*page
 }
 
 func newHub(source Source) *hub {
 	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}, histories: map[string]*incidents.History{}}
-	h.windowsWake = make(chan struct{}, 1)
-	h.journal = journal{departures: map[formerCallee]time.Time{}}
-	h.journal.announce = func(e *Event) { h.notifyPages(func(p *page) { p.queueEvent(e) }) }
+	h.queryWake = make(chan struct{}, 1)
+	h.journal = journal{calleeLeftAt: map[formerCallee]time.Time{}}
+	h.journal.onEvent = func(e *Event) { h.notifyPages(func(p *page) { p.queueEvent(e) }) }
 	h.reset()
 	return h
 }
@@ -82,45 +82,45 @@ func newHub(source Source) *hub {
 // reset discards the routers and the current state that they have reported. The event log and the incident histories are
 // kept.
 func (h *hub) reset() {
-	h.primary, h.complete, h.firstListLoaded = nil, false, make(chan struct{})
+	h.primary, h.listLoaded, h.firstListLoaded = nil, false, make(chan struct{})
 	h.peers, h.callees, h.rotations = map[string]*peer{}, map[string]int{}, map[uint64]*rotation{}
 	h.registered = map[Key]v1alpha1.RouterProcedureState{}
-	h.reported = view.Problems{}
-	h.notes = nil
-	h.serviceNotes = nil
-	h.served = served{}
-	h.live = nil
-	h.windows = nil
-	h.windowed = nil
+	h.reportedProblems = view.Problems{}
+	h.procedureProblems = nil
+	h.serviceProblems = nil
+	h.config = routerConfig{}
+	h.serviceStates = nil
+	h.queryResults = nil
+	h.queriedProcedures = nil
 }
 
-// join adds a browser page, and starts reading from the routers if necessary. It returns false if the hub is closed.
-func (h *hub) join(p *page) bool {
+// addPage adds a browser page, and starts reading from the routers if necessary. It returns false if the hub is closed.
+func (h *hub) addPage(p *page) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
 		return false
 	}
 	h.pages[p.id] = p
-	if h.idle != nil {
-		h.idle.Stop()
-		h.idle = nil
+	if h.idleTimer != nil {
+		h.idleTimer.Stop()
+		h.idleTimer = nil
 	}
 	if h.stopWatching == nil {
 		ctx, cancel := context.WithCancel(context.Background())
 		h.stopWatching = cancel
 		h.wg.Go(func() { h.discoverRouters(ctx) })
-		h.wg.Go(func() { h.followWindows(ctx) })
+		h.wg.Go(func() { h.pollQueries(ctx) })
 	}
 	return true
 }
 
-func (h *hub) leave(p *page) {
+func (h *hub) removePage(p *page) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.pages, p.id)
 	if len(h.pages) == 0 && !h.closed {
-		h.idle = time.AfterFunc(linger, h.pause)
+		h.idleTimer = time.AfterFunc(idleStreamTimeout, h.pause)
 	}
 }
 
@@ -148,8 +148,8 @@ func (h *hub) close() {
 	h.mu.Lock()
 	if !h.closed {
 		h.closed = true
-		if h.idle != nil {
-			h.idle.Stop()
+		if h.idleTimer != nil {
+			h.idleTimer.Stop()
 		}
 		h.stop()
 		for _, p := range h.pages {
@@ -180,9 +180,9 @@ func (h *hub) discoverRouters(ctx context.Context) {
 		} else {
 			h.syncRouters(ctx, cluster)
 		}
-		h.promote()
+		h.addFullStream()
 		h.journal.prune()
-		h.notifyPages(func(p *page) { p.cluster = true })
+		h.notifyPages(func(p *page) { p.clusterChanged = true })
 		h.mu.Unlock()
 		select {
 		case <-ctx.Done():
@@ -213,7 +213,7 @@ func (h *hub) syncRouters(ctx context.Context, cluster *Cluster) {
 			p.State, p.Place = r.State, r.Place
 			continue
 		}
-		p := &peer{Router: r, hub: h, pollWake: make(chan struct{}, 1), figuresWake: make(chan struct{}, 1)}
+		p := &peer{Router: r, hub: h, pollWake: make(chan struct{}, 1), statsWake: make(chan struct{}, 1)}
 		h.peers[r.Name] = p
 		if r.Get != nil {
 			var following context.Context
@@ -221,7 +221,7 @@ func (h *hub) syncRouters(ctx context.Context, cluster *Cluster) {
 			h.wg.Go(func() { p.follow(following) })
 			h.wg.Go(func() { p.poll(following) })
 			h.wg.Go(func() { p.followLoad(following) })
-			h.wg.Go(func() { p.followFigures(following) })
+			h.wg.Go(func() { p.pollStats(following) })
 		}
 	}
 	if cluster.Known {
@@ -257,8 +257,8 @@ func (h *hub) procedureChanged(key Key) {
 	h.notifyPages(func(p *page) { p.procedures[key] = struct{}{} })
 }
 
-// sorted returns the routers in natural order of their names: demo-2 before demo-10.
-func (h *hub) sorted() []*peer {
+// sortedRouters returns the routers in natural order of their names: demo-2 before demo-10.
+func (h *hub) sortedRouters() []*peer {
 	all := make([]*peer, 0, len(h.peers))
 	for _, p := range h.peers {
 		all = append(all, p)
@@ -269,29 +269,29 @@ func (h *hub) sorted() []*peer {
 	return all
 }
 
-// wantsFull reports whether p's state stream should include procedures and services. It should if fewer than fullStreams
+// needsFullStream reports whether p's state stream should include procedures and services. It should if fewer than fullStreams
 // other routers send them.
-func (h *hub) wantsFull(p *peer) bool {
+func (h *hub) needsFullStream(p *peer) bool {
 	n := 0
 	for _, other := range h.peers {
-		if other != p && other.full {
+		if other != p && other.hasFullStream {
 			n++
 		}
 	}
 	return n < fullStreams
 }
 
-// promote reopens the state stream of one more router so that it includes procedures and services. It does so only if none
+// addFullStream reopens the state stream of one more router so that it includes procedures and services. It does so only if none
 // of the routers that send them is usable as the source for the pages.
-func (h *hub) promote() {
-	peers := h.sorted()
-	if slices.ContainsFunc(peers, func(p *peer) bool { return p.promoted || p.canBePrimary() && !h.isolated(p) }) {
+func (h *hub) addFullStream() {
+	peers := h.sortedRouters()
+	if slices.ContainsFunc(peers, func(p *peer) bool { return p.reopeningAsFull || p.canBePrimary() && !h.isolated(p) }) {
 		return
 	}
 	for _, p := range peers {
 		if p.connected && p.report.Router.Ready && !h.isolated(p) {
-			p.promoted = true
-			p.endStream(errPromoted)
+			p.reopeningAsFull = true
+			p.endStream(errReopenAsFullStream)
 			return
 		}
 	}
@@ -301,8 +301,8 @@ func (h *hub) promote() {
 // than p.
 func (h *hub) loading(p *peer) bool {
 	for _, other := range h.peers {
-		if other != p && other.full {
-			return !h.complete
+		if other != p && other.hasFullStream {
+			return !h.listLoaded
 		}
 	}
 	return false
@@ -322,7 +322,7 @@ func (h *hub) choosePrimary() {
 	if h.primary != nil && fit(h.primary) {
 		return
 	}
-	peers := h.sorted()
+	peers := h.sortedRouters()
 	if !slices.ContainsFunc(peers, fit) {
 		if fit = (*peer).canBePrimary; h.primary != nil && fit(h.primary) {
 			return
@@ -336,17 +336,17 @@ func (h *hub) choosePrimary() {
 		h.servicesChanged()
 		wake(p.pollWake) // so that the declared services are fetched from the newly chosen router at once
 		for key := range h.registered {
-			_, windowed := h.windowed[key]
-			if !p.streams(key) && (!windowed || p.totals == nil) {
+			_, windowed := h.queriedProcedures[key]
+			if !p.streamIncludes(key) && (!windowed || p.totals == nil) {
 				h.apply(key, v1alpha1.RouterProcedureState{})
 			}
 		}
 		for key, state := range p.report.Procedures {
 			h.apply(keyOf(key), state)
 		}
-		wake(h.windowsWake)
-		if !h.complete {
-			h.complete = true
+		wake(h.queryWake)
+		if !h.listLoaded {
+			h.listLoaded = true
 			close(h.firstListLoaded)
 		}
 		return
@@ -359,7 +359,7 @@ func (h *hub) isolated(p *peer) bool {
 	for _, other := range h.peers {
 		switch {
 		case !other.connected || !other.report.Router.Ready:
-		case other.sees(p.Name):
+		case other.listsMember(p.Name):
 			lead++
 		default:
 			lead--
@@ -370,24 +370,24 @@ func (h *hub) isolated(p *peer) bool {
 
 // isOutdated reports whether a procedure's new state (next) would bring back a callee that has already left its own router.
 // That can happen after the pages' data source switches to a router that lags behind the previous one.
-func (h *hub) outdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
+func (h *hub) isOutdated(key Key, last, next v1alpha1.RouterProcedureState) bool {
 	return slices.ContainsFunc(next.Callees, func(c v1alpha1.RouterCalleeState) bool {
-		_, ended := h.journal.departures[formerCallee{key, c.Stamp}]
-		return ended && !listed(last.Callees, c)
+		_, ended := h.journal.calleeLeftAt[formerCallee{key, c.Stamp}]
+		return ended && !containsCallee(last.Callees, c)
 	})
 }
 
 // apply stores the state of a procedure, as reported by the router that is the pages' data source. After the initial load,
 // it also records the changes in the event log.
 func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
-	h.updateProcedure(key, next, h.complete)
+	h.updateProcedure(key, next, h.listLoaded)
 }
 
 // updateProcedure stores the state of a procedure and notifies the pages, unless next is unchanged or outdated. If record is
 // true, it adds the differences from the previous state to the journal as events.
 func (h *hub) updateProcedure(key Key, next v1alpha1.RouterProcedureState, record bool) {
 	last := h.registered[key]
-	if last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees) || h.outdated(key, last, next) {
+	if last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees) || h.isOutdated(key, last, next) {
 		return
 	}
 	for _, c := range last.Callees {

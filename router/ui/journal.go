@@ -12,9 +12,9 @@ import (
 const (
 	// journalSize is the maximum number of events in the journal.
 	journalSize = 20000
-	// departureKept is how long the journal remembers that a callee has left its router. Other routers may still list the
+	// formerCalleeRetention is how long the journal remembers that a callee has left its router. Other routers may still list the
 	// callee during that time.
-	departureKept = 6 * time.Second
+	formerCalleeRetention = 6 * time.Second
 )
 
 // Event is an entry in the page's event log: a router was lost or is back, or a callee joined, left or took over.
@@ -43,11 +43,11 @@ type Event struct {
 
 // journal is a bounded log of the latest events about routers and callees.
 type journal struct {
-	last     uint64
-	events   []*Event
-	announce func(*Event)
-	// departures maps a former callee to the time at which its own router stopped listing it.
-	departures map[formerCallee]time.Time
+	lastID  uint64
+	events  []*Event
+	onEvent func(*Event)
+	// calleeLeftAt maps a former callee to the time at which its own router stopped listing it.
+	calleeLeftAt map[formerCallee]time.Time
 }
 
 // formerCallee is a callee that has left a procedure.
@@ -57,14 +57,14 @@ type formerCallee struct {
 }
 
 func (j *journal) add(e Event) {
-	j.last++
-	e.ID = j.last
+	j.lastID++
+	e.ID = j.lastID
 	e.At = time.Now().UnixMilli()
 	if len(j.events) >= journalSize {
 		j.events = slices.Delete(j.events, 0, journalSize/10)
 	}
 	j.events = append(j.events, &e)
-	j.announce(&e)
+	j.onEvent(&e)
 }
 
 // eventsOf returns up to limit of a procedure's latest events, the newest first.
@@ -84,31 +84,31 @@ func (j *journal) eventsOf(key Key, limit int) []Event {
 // router that is missing from the newer list.
 func (j *journal) recordDepartures(key Key, router string, before, after []v1alpha1.RouterCalleeState) {
 	for _, c := range before {
-		if c.Replica == router && !listed(after, c) {
-			j.departures[formerCallee{key, c.Stamp}] = time.Now()
+		if c.Replica == router && !containsCallee(after, c) {
+			j.calleeLeftAt[formerCallee{key, c.Stamp}] = time.Now()
 		}
 	}
 }
 
 // prune forgets the callees that left more than formerCalleeRetention ago. By then, all routers should have removed them.
 func (j *journal) prune() {
-	maps.DeleteFunc(j.departures, func(_ formerCallee, at time.Time) bool { return time.Since(at) > departureKept })
+	maps.DeleteFunc(j.calleeLeftAt, func(_ formerCallee, at time.Time) bool { return time.Since(at) > formerCalleeRetention })
 }
 
 // record compares two states of a procedure, and adds an event to the journal for each callee that left, joined or took
 // over.
 func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 	for _, c := range last.Callees {
-		if !listed(next.Callees, c) {
+		if !containsCallee(next.Callees, c) {
 			h.journal.add(Event{Kind: "left", Procedure: &key, Replica: c.Replica, Session: c.Session, Callee: &c})
 		}
 	}
 	for _, c := range next.Callees {
-		if !listed(last.Callees, c) {
+		if !containsCallee(last.Callees, c) {
 			h.journal.add(Event{Kind: "joined", Procedure: &key, Replica: c.Replica, Session: c.Session, Callee: &c})
 		}
 	}
-	from, to := active(last), active(next)
+	from, to := activeCallee(last), activeCallee(next)
 	if from == nil || to == nil || from.Stamp == to.Stamp || from.Away && from.Instance == to.Instance {
 		return
 	}
@@ -119,16 +119,16 @@ func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 	h.journal.add(e)
 }
 
-// listed reports whether callees contains c. It compares only the identifying fields, because the callee may have been
+// containsCallee reports whether callees contains c. It compares only the identifying fields, because the callee may have been
 // ejected or readmitted meanwhile.
-func listed(callees []v1alpha1.RouterCalleeState, c v1alpha1.RouterCalleeState) bool {
+func containsCallee(callees []v1alpha1.RouterCalleeState, c v1alpha1.RouterCalleeState) bool {
 	return slices.ContainsFunc(callees, func(other v1alpha1.RouterCalleeState) bool {
 		return other.Stamp == c.Stamp && other.Session == c.Session
 	})
 }
 
-// active returns the callee that gets all calls of p. It returns nil if there is none, or if the invocation policy spreads
+// activeCallee returns the callee that gets all calls of p. It returns nil if there is none, or if the invocation policy spreads
 // the calls over the callees.
-func active(p v1alpha1.RouterProcedureState) *v1alpha1.RouterCalleeState {
+func activeCallee(p v1alpha1.RouterProcedureState) *v1alpha1.RouterCalleeState {
 	return view.Procedure{Invoke: p.Invoke, Callees: p.Callees, ActiveStamp: p.Active}.Active()
 }

@@ -30,7 +30,7 @@ func TestJournalHasOnlyRealTakeOvers(t *testing.T) {
 			for _, r := range append([]report{{"a", "abc", "abc"}, {"b", "abc", "abc"}, {"c", "abc", "abc"}}, tc.reports...) {
 				first := h.peers[r.router] == nil
 				if first {
-					h.peers[r.router] = &peer{Router: Router{Name: r.router}, hub: h, full: true}
+					h.peers[r.router] = &peer{Router: Router{Name: r.router}, hub: h, hasFullStream: true}
 				}
 				p := v1alpha1.RouterProcedureState{Invoke: v1alpha1.InvokeFirst, Active: uint64(r.callees[0])}
 				for _, c := range r.callees {

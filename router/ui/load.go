@@ -15,7 +15,7 @@ type load struct{ running, waiting int }
 // which it reopens until ctx is done.
 func (p *peer) followLoad(ctx context.Context) {
 	for {
-		err := view.Follow(ctx, p.Get, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.applyLoadLine(ctx, line) })
+		err := view.FollowStream(ctx, p.Get, "/v1/load?watch=true", func(line *v1alpha1.RouterLoad) { p.applyLoadLine(ctx, line) })
 		pause := 10 * initialBackoff
 		if isUnknownPath(err) {
 			pause = time.Minute // the router's version lacks GET /v1/load
@@ -46,6 +46,6 @@ func (p *peer) applyLoadLine(ctx context.Context, line *v1alpha1.RouterLoad) {
 		}
 	}
 	for _, page := range p.hub.pages {
-		page.figures = true
+		page.statsChanged = true
 	}
 }

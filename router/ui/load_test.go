@@ -62,7 +62,7 @@ func BenchmarkFirstList(b *testing.B) {
 func firstMessage(b *testing.B, source Source, all int) []byte {
 	h, p := newHub(source), newPage("1")
 	defer h.close()
-	h.join(p)
+	h.addPage(p)
 	for {
 		<-p.woken
 		m := h.nextMessage(p)

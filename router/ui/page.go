@@ -13,9 +13,9 @@ import (
 // page receives.
 const recentEvents = 200
 
-// figuresInterval is the shortest time between two messages with call statistics, which are large because a page shows many
+// statsSendInterval is the shortest time between two messages with call statistics, which are large because a page shows many
 // procedures.
-const figuresInterval = time.Second
+const statsSendInterval = time.Second
 
 // page is the server's state for one page that is open in a browser. It tracks which data has changed since the last message
 // to that page. hub.mu guards it.
@@ -24,18 +24,18 @@ type page struct {
 	woken chan struct{}
 	ended chan struct{}
 
-	needsFullList, cluster, activity bool
-	services, history, window        bool
-	procedures                       map[Key]struct{}
-	events                           []*Event
-	// figures is true if there are new call statistics to send. They are sent at most once per figuresInterval.
-	figures     bool
-	figuresSent time.Time
-	screen
+	needsFullList, clusterChanged, activityChanged bool
+	servicesChanged, historyChanged, queryChanged  bool
+	procedures                                     map[Key]struct{}
+	events                                         []*Event
+	// statsChanged is true if there are new call statistics to send. They are sent at most once per statsSendInterval.
+	statsChanged bool
+	statsSentAt  time.Time
+	visibleContent
 }
 
-// screen describes the content that is currently visible on a browser page. The routers are polled only for that content.
-type screen struct {
+// visibleContent describes the content that is currently visible on a browser page. The routers are polled only for that content.
+type visibleContent struct {
 	Hidden bool `json:"hidden"`
 	// Registrations lists the procedures whose round-robin rotations the page shows, and Procedures the procedures whose
 	// call statistics it shows.
@@ -49,14 +49,14 @@ type screen struct {
 	// procedures or, if Service is set, of all procedures of that service.
 	Ranked bool `json:"ranked"`
 	// Window selects the undeclared procedures that the page shows.
-	Window window `json:"window"`
+	Window procedureQuery `json:"window"`
 }
 
 func newPage(id string) *page {
 	p := &page{id: id, woken: make(chan struct{}, 1), ended: make(chan struct{}), procedures: map[Key]struct{}{}}
-	p.needsFullList, p.cluster, p.activity = true, true, true
-	p.services = true
-	p.history = true
+	p.needsFullList, p.clusterChanged, p.activityChanged = true, true, true
+	p.servicesChanged = true
+	p.historyChanged = true
 	p.wake()
 	return p
 }
@@ -89,13 +89,13 @@ type message struct {
 	Services []serviceView `json:"services,omitzero"`
 	History  *historyView  `json:"history,omitempty"`
 	// All is true if Procedures is the complete list, so that the browser must drop all other procedures.
-	All        bool            `json:"all,omitempty"`
-	Procedures []procedureView `json:"procedures,omitempty"`
-	Window     *windowView     `json:"window,omitempty"`
-	Activity   *activityView   `json:"activity,omitempty"`
-	Events     []Event         `json:"events,omitempty"`
+	All        bool             `json:"all,omitempty"`
+	Procedures []procedureView  `json:"procedures,omitempty"`
+	Window     *queryResultView `json:"window,omitempty"`
+	Activity   *activityView    `json:"activity,omitempty"`
+	Events     []Event          `json:"events,omitempty"`
 	// Figures holds the call statistics of the declared procedures that the page shows.
-	Figures []procedureFigures `json:"figures,omitzero"`
+	Figures []procedureStats `json:"figures,omitzero"`
 }
 
 // procedureView is a procedure as sent to a browser. If both Callees and Declared are empty, the procedure was removed.
@@ -150,20 +150,20 @@ func (h *hub) nextMessage(p *page) *message {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m := &message{}
-	if p.cluster && (h.cluster != nil || h.sourceError != "") {
+	if p.clusterChanged && (h.cluster != nil || h.sourceError != "") {
 		m.Cluster = h.view()
 	}
 	// While no router supplies the services, send none, so that the browser keeps its last list.
-	if p.services && (h.primary != nil && h.served.index != nil || h.noRouterAccess()) {
+	if p.servicesChanged && (h.primary != nil && h.config.index != nil || h.noRouterAccess()) {
 		m.Services = h.services(p.Service)
-		p.services = false
+		p.servicesChanged = false
 	}
-	if p.history {
+	if p.historyChanged {
 		m.History = h.history()
-		p.history = false
+		p.historyChanged = false
 	}
 	switch {
-	case p.needsFullList && (h.complete || h.noRouterAccess()):
+	case p.needsFullList && (h.listLoaded || h.noRouterAccess()):
 		m.All, p.needsFullList = true, false
 		m.Procedures = make([]procedureView, 0, len(h.registered))
 		for key := range h.registered {
@@ -180,21 +180,21 @@ func (h *hub) nextMessage(p *page) *message {
 			m.Procedures = append(m.Procedures, h.procedure(key))
 		}
 	}
-	if p.window && !p.needsFullList {
-		m.Window = h.windowOf(p)
-		p.window = false
+	if p.queryChanged && !p.needsFullList {
+		m.Window = h.queryResultOf(p)
+		p.queryChanged = false
 	}
-	if p.activity {
-		m.Activity = h.activity(&p.screen)
+	if p.activityChanged {
+		m.Activity = h.activity(&p.visibleContent)
 	}
-	if now := time.Now(); p.figures && now.Sub(p.figuresSent) >= figuresInterval {
-		m.Figures = append(h.figures(p.Procedures, p.Callees), h.rankedFigures(&p.screen)...)
-		p.figures, p.figuresSent = false, now
+	if now := time.Now(); p.statsChanged && now.Sub(p.statsSentAt) >= statsSendInterval {
+		m.Figures = append(h.statsOf(p.Procedures, p.Callees), h.offScreenStats(&p.visibleContent)...)
+		p.statsChanged, p.statsSentAt = false, now
 	}
 	for _, e := range p.events {
 		m.Events = append(m.Events, *e)
 	}
-	p.cluster, p.activity, p.events = false, false, nil
+	p.clusterChanged, p.activityChanged, p.events = false, false, nil
 	clear(p.procedures)
 	if m.Cluster == nil && m.Services == nil && m.History == nil && m.Activity == nil && m.Figures == nil && m.Window == nil && !m.All && len(m.Procedures) == 0 && len(m.Events) == 0 {
 		return nil
@@ -208,7 +208,7 @@ func (h *hub) procedure(key Key) procedureView {
 		Key: key, Invoke: state.Invoke, Registration: state.Registration,
 		Declared: declared.Name, Rule: declared.Rule, Service: h.serviceOf(key),
 	}
-	if c := active(state); c != nil {
+	if c := activeCallee(state); c != nil {
 		out.Active = c.Stamp
 	}
 	for i := range state.Callees {
@@ -217,7 +217,7 @@ func (h *hub) procedure(key Key) procedureView {
 	if len(state.Callees) == 0 {
 		out.Invoke = declared.Invoke
 	}
-	worst := cmp.Or(h.notes[key], h.serviceNotes[out.Service])
+	worst := cmp.Or(h.procedureProblems[key], h.serviceProblems[out.Service])
 	switch {
 	case out.Service != "" && (len(state.Callees) > 0 || declared.Name != ""):
 		out.Declared = "service " + out.Service
@@ -230,16 +230,16 @@ func (h *hub) procedure(key Key) procedureView {
 	out.Note = worst.summary
 	out.Severity = worst.severity
 	if len(state.Callees) == 0 && out.Note == "" {
-		service := h.served.services[out.Service]
+		service := h.config.services[out.Service]
 		out.ScaledToZero = declared.needsNoCallee || service != nil && service.Spec.ScalesToZero
 	}
 	return out
 }
 
-func (h *hub) activity(s *screen) *activityView {
+func (h *hub) activity(s *visibleContent) *activityView {
 	out := &activityView{Replicas: map[string]counters{}, Rotations: map[uint64]rotationView{}}
 	for name, p := range h.peers {
-		if a := &p.activity; a.calls.known {
+		if a := &p.activity; a.calls.hasRates {
 			out.Replicas[name] = counters{Calls: a.calls.rates.Calls, Errors: a.calls.rates.Errors, Open: a.open}
 		}
 	}
@@ -251,9 +251,9 @@ func (h *hub) activity(s *screen) *activityView {
 	return out
 }
 
-// setScreen records the content that is visible on page id, and triggers polls for it. It returns false if there is no such
+// setVisibleContent records the content that is visible on page id, and triggers polls for it. It returns false if there is no such
 // page.
-func (h *hub) setScreen(id string, s screen) bool {
+func (h *hub) setVisibleContent(id string, s visibleContent) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	p := h.pages[id]
@@ -261,17 +261,17 @@ func (h *hub) setScreen(id string, s screen) bool {
 		return false
 	}
 	if p.Service != s.Service {
-		p.services = true
+		p.servicesChanged = true
 		p.wake()
 	}
 	if p.Window != s.Window || p.Hidden != s.Hidden {
-		p.window = true
-		wake(h.windowsWake)
+		p.queryChanged = true
+		wake(h.queryWake)
 	}
-	p.screen, p.activity, p.figures, p.figuresSent = s, true, true, time.Time{}
+	p.visibleContent, p.activityChanged, p.statsChanged, p.statsSentAt = s, true, true, time.Time{}
 	for _, peer := range h.peers {
 		wake(peer.pollWake)
-		wake(peer.figuresWake)
+		wake(peer.statsWake)
 	}
 	return true
 }

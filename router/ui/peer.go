@@ -19,8 +19,8 @@ const (
 	requestTimeout = 5 * time.Second
 )
 
-// errPromoted ends a state stream that is to be opened again with procedures and services.
-var errPromoted = errors.New("the stream is replaced by a full one")
+// errReopenAsFullStream ends a state stream that is to be opened again with procedures and services.
+var errReopenAsFullStream = errors.New("the stream is replaced by a full one")
 
 // peer holds the streams and the last reported state of one router. hub.mu guards it.
 type peer struct {
@@ -29,37 +29,37 @@ type peer struct {
 	cancel context.CancelFunc
 	// endStream ends the current state stream.
 	endStream context.CancelCauseFunc
-	// promoted is true while the router's state stream is being reopened to include procedures and services, until the new
+	// reopeningAsFull is true while the router's state stream is being reopened to include procedures and services, until the new
 	// stream has delivered them.
-	promoted bool
+	reopeningAsFull bool
 
-	connected   bool
-	streamError string // why the router is not connected
-	lostAt      time.Time
-	full        bool // true if the state stream includes procedures and services
-	report      view.Report
+	connected     bool
+	streamError   string // why the router is not connected
+	lostAt        time.Time
+	hasFullStream bool // true if the state stream includes procedures and services
+	report        view.Report
 	// totals holds the router's counts of procedures and registrations. It is nil for routers before 0.6.0, whose state
 	// stream includes the undeclared procedures instead.
-	totals   *view.Totals
-	ended    *view.EndedCalls // the router's failed and slow calls; nil until first fetched
-	links    []v1alpha1.RouterLinkState
-	reported *view.Problems // the router's list of problems; nil until first fetched
-	activity activity
+	totals           *view.Totals
+	failedCalls      *view.EndedCalls // the router's failed and slow calls; nil until first fetched
+	links            []v1alpha1.RouterLinkState
+	reportedProblems *view.Problems // the router's list of problems; nil until first fetched
+	activity         activity
 	// load maps a procedure to its numbers of running and waiting calls. Idle procedures are left out, unless they are
 	// listed in a WampService's spec.procedures.
-	load        map[Key]load
-	figures     map[Key]sampleWindow
-	figuresWake chan struct{} // triggers a poll of the call statistics
-	pollWake    chan struct{} // triggers a poll of the router's counters and status
+	load         map[Key]load
+	statsSamples map[Key]sampleWindow
+	statsWake    chan struct{} // triggers a poll of the call statistics
+	pollWake     chan struct{} // triggers a poll of the router's counters and status
 }
 
 // canBePrimary reports whether this router can supply the procedures and services that the pages show.
 func (p *peer) canBePrimary() bool {
-	return p.connected && p.full && (p.report.Router.Ready || p.report.Router.Draining)
+	return p.connected && p.hasFullStream && (p.report.Router.Ready || p.report.Router.Draining)
 }
 
-// streams reports whether the router's state stream currently lists the procedure key.
-func (p *peer) streams(key Key) bool {
+// streamIncludes reports whether the router's state stream currently lists the procedure key.
+func (p *peer) streamIncludes(key Key) bool {
 	_, listed := p.report.Procedures[key.toViewKey()]
 	return listed
 }
@@ -72,7 +72,7 @@ func (p *peer) follow(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if errors.Is(err, errPromoted) {
+		if errors.Is(err, errReopenAsFullStream) {
 			continue
 		}
 		p.hub.mu.Lock()
@@ -96,12 +96,12 @@ func (p *peer) streamState(ctx context.Context) error {
 	defer end(nil)
 	p.hub.mu.Lock()
 	p.endStream = end
-	p.full = !p.promoted && p.hub.wantsFull(p)
+	p.hasFullStream = !p.reopeningAsFull && p.hub.needsFullStream(p)
 	path := "/v1/state?watch=true&" + view.Selection{}.Query().Encode()
-	if !p.full && !p.promoted {
+	if !p.hasFullStream && !p.reopeningAsFull {
 		path += "&procedures=none"
 	}
-	busy, listed := p.full && p.hub.loading(p), p.hub.firstListLoaded
+	busy, listed := p.hasFullStream && p.hub.loading(p), p.hub.firstListLoaded
 	p.hub.mu.Unlock()
 	if busy {
 		select {
@@ -111,7 +111,7 @@ func (p *peer) streamState(ctx context.Context) error {
 		case <-time.After(firstListTimeout):
 		}
 	}
-	return view.Follow(ctx, p.Get, path, func(line *view.State) { p.applyLine(ctx, line) })
+	return view.FollowStream(ctx, p.Get, path, func(line *view.State) { p.applyLine(ctx, line) })
 }
 
 // applyLine merges a line of the router's state stream into p.report, and passes the changes on to the pages.
@@ -124,15 +124,15 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 	}
 	if !p.connected {
 		p.connected, p.streamError = true, ""
-		wake(p.figuresWake)
+		wake(p.statsWake)
 		wake(p.pollWake)
-		if h.complete && p.report.Router != nil {
+		if h.listLoaded && p.report.Router != nil {
 			h.journal.add(Event{Kind: "back", Replica: p.Name})
 		}
 	}
-	if p.promoted && line.Complete {
-		p.promoted = false
-		p.full = true
+	if p.reopeningAsFull && line.Complete {
+		p.reopeningAsFull = false
+		p.hasFullStream = true
 	}
 	for i := range line.Procedures {
 		key := view.KeyOf(&line.Procedures[i])
@@ -140,16 +140,16 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 	}
 	members := p.members()
 	p.report.Name = p.Name
-	changes, _ := p.report.Fold(&line.RouterState)
+	changes, _ := p.report.ApplyLine(&line.RouterState)
 	if line.Router != nil {
 		p.totals = line.Totals
-		h.notifyPages(func(page *page) { page.cluster = true })
-		wake(h.windowsWake)
+		h.notifyPages(func(page *page) { page.clusterChanged = true })
+		wake(h.queryWake)
 	}
 	if len(changes.Services) > 0 || line.Complete || !slices.Equal(members, p.members()) {
 		h.servicesChanged()
 	}
-	if p.full && h.primary == p && !line.Complete && p.canBePrimary() && (line.Router == nil || !h.isolated(p)) {
+	if p.hasFullStream && h.primary == p && !line.Complete && p.canBePrimary() && (line.Router == nil || !h.isolated(p)) {
 		for i := range line.Procedures {
 			key := view.KeyOf(&line.Procedures[i])
 			h.apply(keyOf(key), p.report.Procedures[key])
@@ -166,19 +166,19 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 // markDisconnected records that p's state stream has ended for the given reason, and notifies the pages.
 func (h *hub) markDisconnected(p *peer, why string) {
 	if p.connected {
-		p.connected, p.full, p.lostAt = false, false, time.Now()
-		p.activity, p.figures = activity{}, nil
-		p.reported = nil
-		p.ended = nil
+		p.connected, p.hasFullStream, p.lostAt = false, false, time.Now()
+		p.activity, p.statsSamples = activity{}, nil
+		p.reportedProblems = nil
+		p.failedCalls = nil
 		h.mergeProblems()
-		if h.complete {
+		if h.listLoaded {
 			h.journal.add(Event{Kind: "lost", Replica: p.Name})
 		}
 		h.choosePrimary()
 	}
-	p.promoted = false
+	p.reopeningAsFull = false
 	p.streamError = why
-	h.notifyPages(func(page *page) { page.cluster, page.activity, page.figures = true, true, true })
+	h.notifyPages(func(page *page) { page.clusterChanged, page.activityChanged, page.statsChanged = true, true, true })
 }
 
 // isUnknownPath reports whether err is an HTTP 404, which means that the router's version lacks the endpoint.
@@ -189,7 +189,7 @@ func fetch[T any](ctx context.Context, p *peer, path string) (*T, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	out := new(T)
-	err := view.Port(p.Get).Read(ctx, path, out)
+	err := view.AdminClient(p.Get).Read(ctx, path, out)
 	if err != nil {
 		return nil, err
 	}
@@ -204,5 +204,5 @@ func (p *peer) members() []string {
 	return p.report.Router.Members
 }
 
-// sees reports whether p lists the router named replica as a member of the cluster.
-func (p *peer) sees(replica string) bool { return slices.Contains(p.members(), replica) }
+// listsMember reports whether p lists the router named replica as a member of the cluster.
+func (p *peer) listsMember(replica string) bool { return slices.Contains(p.members(), replica) }

@@ -73,11 +73,11 @@ func TestListsGoOnWithoutTheFirstFullStreams(t *testing.T) {
 		source := &fiveRouters{session: 1, streams: map[string]*io.PipeWriter{}}
 		h := newHub(source)
 		defer h.close()
-		h.join(newPage("1"))
+		h.addPage(newPage("1"))
 		time.Sleep(discoveryInterval + time.Second)
 		h.mu.Lock()
 		for name, p := range h.peers {
-			if p.full {
+			if p.hasFullStream {
 				source.lose(name)
 			}
 		}

@@ -15,7 +15,7 @@ type Private struct {
 	page         http.Handler
 	secret       string
 	oneTimeToken string
-	claimed      atomic.Bool
+	tokenUsed    atomic.Bool
 }
 
 // NewPrivate returns a Private that serves page at a new random path.
@@ -40,7 +40,7 @@ func (p *Private) serve(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case constantTimeEqual(first, p.secret) && strings.HasPrefix(r.URL.Path, p.Path()):
 		http.StripPrefix("/"+first, p.page).ServeHTTP(w, r)
-	case first == "open" && constantTimeEqual(rest, p.oneTimeToken) && p.claimed.CompareAndSwap(false, true):
+	case first == "open" && constantTimeEqual(rest, p.oneTimeToken) && p.tokenUsed.CompareAndSwap(false, true):
 		http.Redirect(w, r, p.Path(), http.StatusSeeOther)
 	default:
 		http.Error(w, "open the address that the command has printed", http.StatusNotFound)

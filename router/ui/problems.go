@@ -19,10 +19,10 @@ func (p *peer) readProblems(ctx context.Context) {
 	h := p.hub
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if err != nil || ctx.Err() != nil || !p.connected || reflect.DeepEqual(got, p.reported) {
+	if err != nil || ctx.Err() != nil || !p.connected || reflect.DeepEqual(got, p.reportedProblems) {
 		return
 	}
-	p.reported = got
+	p.reportedProblems = got
 	h.mergeProblems()
 }
 
@@ -31,14 +31,14 @@ func (p *peer) readProblems(ctx context.Context) {
 func (h *hub) mergeProblems() {
 	answers := map[string]*view.Problems{}
 	for name, p := range h.peers {
-		if p.connected && p.reported != nil {
-			answers[name] = p.reported
+		if p.connected && p.reportedProblems != nil {
+			answers[name] = p.reportedProblems
 		}
 	}
-	h.reported = *view.MergeProblems(answers)
+	h.reportedProblems = *view.MergeProblems(answers)
 	notes := map[Key]problemSummary{}
 	serviceNotes := map[string]problemSummary{}
-	for _, problem := range h.reported.Problems {
+	for _, problem := range h.reportedProblems.Problems {
 		found := problemSummary{problem.Summary, severityOf(problem.Reason)}
 		for _, key := range affectedProcedures(&problem) {
 			notes[key] = cmp.Or(notes[key], found)
@@ -47,25 +47,25 @@ func (h *hub) mergeProblems() {
 			serviceNotes[problem.Service] = cmp.Or(serviceNotes[problem.Service], found)
 		}
 	}
-	if !maps.Equal(serviceNotes, h.serviceNotes) {
+	if !maps.Equal(serviceNotes, h.serviceProblems) {
 		for key, state := range h.registered {
-			if serviceNotes[state.Service] != h.serviceNotes[state.Service] {
+			if serviceNotes[state.Service] != h.serviceProblems[state.Service] {
 				h.procedureChanged(key)
 			}
 		}
 	}
-	h.serviceNotes = serviceNotes
-	for key, before := range h.notes {
+	h.serviceProblems = serviceNotes
+	for key, before := range h.procedureProblems {
 		if notes[key] != before {
 			h.procedureChanged(key)
 		}
 	}
 	for key := range notes {
-		if h.notes[key] == (problemSummary{}) {
+		if h.procedureProblems[key] == (problemSummary{}) {
 			h.procedureChanged(key)
 		}
 	}
-	h.notes = notes
+	h.procedureProblems = notes
 	h.servicesChanged()
 }
 
@@ -153,7 +153,7 @@ func (h *hub) problems() []problemView {
 		}
 	}
 	states := h.routerStates()
-	for _, p := range h.sorted() {
+	for _, p := range h.sortedRouters() {
 		switch {
 		case p.connected:
 			for _, problem := range view.EvaluateRouter(p.Name, p.links, states) {
@@ -166,14 +166,14 @@ func (h *hub) problems() []problemView {
 			})
 		}
 	}
-	for i := range h.reported.Problems {
-		card := newProblemView(&h.reported.Problems[i])
-		card.Commands = h.remedies(&h.reported.Problems[i])
+	for i := range h.reportedProblems.Problems {
+		card := newProblemView(&h.reportedProblems.Problems[i])
+		card.Commands = h.commandsForProblem(&h.reportedProblems.Problems[i])
 		out = append(out, card)
 	}
-	if h.reported.Omitted > 0 {
-		more := Problem{Title: fmt.Sprintf("%d more problems", h.reported.Omitted), Text: "The metric wamp_router_problem has all of them."}
-		if h.reported.Omitted == 1 {
+	if h.reportedProblems.Omitted > 0 {
+		more := Problem{Title: fmt.Sprintf("%d more problems", h.reportedProblems.Omitted), Text: "The metric wamp_router_problem has all of them."}
+		if h.reportedProblems.Omitted == 1 {
 			more.Title = "1 more problem"
 		}
 		out = append(out, problemView{Problem: more, Severity: degraded})
@@ -186,7 +186,7 @@ func (h *hub) problems() []problemView {
 func (h *hub) risks() []problemView {
 	live := slices.SortedFunc(maps.Values(h.liveServices()), func(a, b v1alpha1.RouterServiceState) int { return cmp.Compare(a.Service, b.Service) })
 	out := []problemView{}
-	for _, problem := range view.SurplusRisks(h.routerStates()) {
+	for _, problem := range view.ExtraRouterRisks(h.routerStates()) {
 		card := newProblemView(&problem)
 		card.Severity = atRisk
 		out = append(out, card)

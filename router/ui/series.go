@@ -103,7 +103,7 @@ func fetchAll[T any](ctx context.Context, h *hub, path string, wanted func(*peer
 	ctx, cancel := context.WithTimeout(ctx, fetchAllTimeout)
 	defer cancel()
 	// Ignore errors, because the page reports unreachable routers elsewhere.
-	answers, _ := view.AskAll(peers, len(peers), func(p *peer) (*T, error) { return fetch[T](ctx, p, path) })
+	answers, _ := view.QueryAll(peers, len(peers), func(p *peer) (*T, error) { return fetch[T](ctx, p, path) })
 	return answers
 }
 

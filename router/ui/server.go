@@ -26,10 +26,10 @@ const (
 	// writeTimeout is how long a write to a browser may stall before its event stream is closed.
 	writeTimeout = 10 * time.Second
 	heartbeat    = 15 * time.Second
-	// messageInterval is the shortest time between two messages to a page. activityEvery is the interval at which updated
+	// messageInterval is the shortest time between two messages to a page. activityInterval is the interval at which updated
 	// counters are sent if no other change triggers a message.
-	messageInterval = 40 * time.Millisecond
-	activityEvery   = 500 * time.Millisecond
+	messageInterval  = 40 * time.Millisecond
+	activityInterval = 500 * time.Millisecond
 )
 
 // Server is an http.Handler that serves the page. The page uses only relative URLs, so it can be mounted at any path.
@@ -100,14 +100,14 @@ func trimBrackets(host string) string {
 // events handles GET /events, which streams the cluster's changes to a browser as server-sent events.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	p := newPage(rand.Text())
-	if !s.hub.join(p) {
+	if !s.hub.addPage(p) {
 		http.Error(w, "the program is stopping", http.StatusServiceUnavailable)
 		return
 	}
-	defer s.hub.leave(p)
+	defer s.hub.removePage(p)
 	w.Header().Set("Content-Type", "text/event-stream")
 	write := func(text []byte) error { return httpserve.WriteAll(w, text, writeTimeout) }
-	idle, activity := time.NewTicker(heartbeat), time.NewTicker(activityEvery)
+	idle, activity := time.NewTicker(heartbeat), time.NewTicker(activityInterval)
 	defer idle.Stop()
 	defer activity.Stop()
 	for first := true; ; {
@@ -147,7 +147,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 	var body struct {
 		Page string `json:"page"`
-		screen
+		visibleContent
 	}
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 256<<10)).Decode(&body)
 	switch {
@@ -155,7 +155,7 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "reading what is on the screen: "+err.Error(), http.StatusBadRequest)
 	case max(len(body.Registrations), len(body.Procedures)) > v1alpha1.MaxRouterActivity:
 		http.Error(w, fmt.Sprintf("at most %d procedures", v1alpha1.MaxRouterActivity), http.StatusBadRequest)
-	case !s.hub.setScreen(body.Page, body.screen):
+	case !s.hub.setVisibleContent(body.Page, body.visibleContent):
 		http.Error(w, "the page has no stream of events", http.StatusNotFound)
 	default:
 		w.WriteHeader(http.StatusNoContent)

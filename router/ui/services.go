@@ -13,7 +13,7 @@ import (
 
 // routerConfig holds the realms and WampServices that are loaded by the router that is the pages' data source. They are
 // fetched separately, because the state stream does not include them.
-type served struct {
+type routerConfig struct {
 	// hash identifies the configuration snapshot from which the other fields were read.
 	hash     string
 	realms   []string
@@ -59,29 +59,29 @@ type instanceView struct {
 }
 
 func (h *hub) servicesChanged() {
-	h.live = nil
+	h.serviceStates = nil
 	h.notifyPages(func(p *page) {
-		p.services = true
-		p.cluster = true // the cluster view's Risks depend on the services' instances
+		p.servicesChanged = true
+		p.clusterChanged = true // the cluster view's Risks depend on the services' instances
 	})
 }
 
 // configChanged returns the hash of the configuration snapshot that router p has loaded, and reports whether the hub's copy
 // of its realms and services is stale. It returns "" and false unless p is the pages' data source.
-func (h *hub) staleDocuments(p *peer) (hash string, stale bool) {
+func (h *hub) configChanged(p *peer) (hash string, stale bool) {
 	if h.primary != p {
 		return "", false
 	}
 	hash = p.report.Router.Documents.Hash
-	return hash, hash != h.served.hash || h.served.index == nil
+	return hash, hash != h.config.hash || h.config.index == nil
 }
 
 // readConfig fetches the realms and declared services, if this router is the pages' data source and its configuration has
 // changed.
-func (p *peer) readServed(ctx context.Context) {
+func (p *peer) readConfig(ctx context.Context) {
 	h := p.hub
 	h.mu.Lock()
-	hash, stale := h.staleDocuments(p)
+	hash, stale := h.configChanged(p)
 	h.mu.Unlock()
 	if !stale {
 		return
@@ -92,7 +92,7 @@ func (p *peer) readServed(ctx context.Context) {
 	} else if err != nil {
 		return
 	}
-	next := served{hash: hash, realms: got.Realms, services: map[string]*v1alpha1.WampService{}}
+	next := routerConfig{hash: hash, realms: got.Realms, services: map[string]*v1alpha1.WampService{}}
 	for i := range got.Services {
 		service := &got.Services[i]
 		service.Default()
@@ -105,7 +105,7 @@ func (p *peer) readServed(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	h.served = next
+	h.config = next
 	for key := range h.declared {
 		h.procedureChanged(key)
 	}
@@ -114,10 +114,10 @@ func (p *peer) readServed(ctx context.Context) {
 
 // serviceOf returns the WampService.ID of the service that a procedure belongs to, or "".
 func (h *hub) serviceOf(key Key) string {
-	if state, registered := h.registered[key]; registered || h.served.index == nil {
+	if state, registered := h.registered[key]; registered || h.config.index == nil {
 		return state.Service
 	}
-	service, _ := h.served.index.Lookup(key.Realm, key.Match, key.URI)
+	service, _ := h.config.index.Lookup(key.Realm, key.Match, key.URI)
 	if service == nil {
 		return ""
 	}
@@ -126,8 +126,8 @@ func (h *hub) serviceOf(key Key) string {
 
 // liveServices maps the WampService.ID of each service with instances to its state, merged from the routers' reports.
 func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
-	if h.primary == nil || h.live != nil {
-		return h.live
+	if h.primary == nil || h.serviceStates != nil {
+		return h.serviceStates
 	}
 	var reports []view.Report
 	for _, p := range h.peers {
@@ -136,29 +136,29 @@ func (h *hub) liveServices() map[string]v1alpha1.RouterServiceState {
 		}
 	}
 	slices.SortFunc(reports, func(a, b view.Report) int { return cmp.Compare(a.Name, b.Name) })
-	h.live = map[string]v1alpha1.RouterServiceState{}
+	h.serviceStates = map[string]v1alpha1.RouterServiceState{}
 	for i := range reports {
 		for id := range reports[i].Services {
-			if _, merged := h.live[id]; !merged {
-				h.live[id] = view.ServiceState(id, reports)
+			if _, merged := h.serviceStates[id]; !merged {
+				h.serviceStates[id] = view.ServiceState(id, reports)
 			}
 		}
 	}
-	maps.DeleteFunc(h.live, func(_ string, state v1alpha1.RouterServiceState) bool { return len(state.Instances) == 0 })
-	return h.live
+	maps.DeleteFunc(h.serviceStates, func(_ string, state v1alpha1.RouterServiceState) bool { return len(state.Instances) == 0 })
+	return h.serviceStates
 }
 
 // services returns the declared services, sorted by id. Detail is set only for the service with the given id.
 func (h *hub) services(detailed string) []serviceView {
 	ofFailures := map[string][]view.Problem{}
-	for _, problem := range h.reported.Problems {
-		if !problem.Reason.IsOfCallees() {
+	for _, problem := range h.reportedProblems.Problems {
+		if !problem.Reason.IsAboutCallees() {
 			ofFailures[problem.Service] = append(ofFailures[problem.Service], problem)
 		}
 	}
 	out := []serviceView{}
-	for _, id := range slices.Sorted(maps.Keys(h.served.services)) {
-		declared := h.served.services[id]
+	for _, id := range slices.Sorted(maps.Keys(h.config.services)) {
+		declared := h.config.services[id]
 		state := h.liveServices()[id]
 		row := serviceView{
 			Service: id, Realm: declared.Spec.Realm, Invoke: declared.Spec.Invoke, State: "healthy",
@@ -170,7 +170,7 @@ func (h *hub) services(detailed string) []serviceView {
 		case len(found) > 0:
 			row.Severity = severityOf(found[0].Reason)
 			row.State = found[0].Summary
-		case view.IsServiceVacant(declared, &state):
+		case view.ServiceLacksOnlyInstance(declared, &state):
 			row.State = "no callee"
 		case row.Instances == 0:
 			row.State = "scaled to zero"

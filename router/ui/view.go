@@ -12,8 +12,8 @@ type clusterView struct {
 	Risks    []problemView `json:"risks"`
 	Notices  []problemView `json:"notices"`
 	Routers  []routerView  `json:"routers"`
-	// Known is true if the Source could read the declared procedures.
-	Known bool `json:"known"`
+	// DeclarationsKnown is true if the Source could read the declared procedures.
+	DeclarationsKnown bool `json:"known"`
 	// Undeclared is the number of undeclared procedures. It is nil if the router's state stream includes them all, so that
 	// the page need not query them.
 	Undeclared *int `json:"undeclared,omitempty"`
@@ -24,11 +24,11 @@ type clusterView struct {
 }
 
 type routerView struct {
-	Name  string `json:"name"`
-	Place string `json:"place,omitempty"`
+	Name     string `json:"name"`
+	Location string `json:"place,omitempty"`
 	// State is "ready", "draining", "minority", "starting", "connecting", "out of reach", or the state of the pod.
 	State     string     `json:"state"`
-	Why       string     `json:"why,omitempty"`
+	Reason    string     `json:"why,omitempty"`
 	Connected bool       `json:"heard"`
 	Version   string     `json:"version,omitempty"`
 	Sessions  int        `json:"sessions"`
@@ -44,25 +44,25 @@ type linkView struct {
 
 // view builds the overview of the cluster for the pages: its routers, problems, risks and notices.
 func (h *hub) view() *clusterView {
-	out := &clusterView{Problems: h.problems(), Risks: h.risks(), Routers: []routerView{}, Loaded: h.complete}
+	out := &clusterView{Problems: h.problems(), Risks: h.risks(), Routers: []routerView{}, Loaded: h.listLoaded}
 	out.Notices = h.notices()
-	out.Realms = h.served.realms
+	out.Realms = h.config.realms
 	if h.primary != nil && h.primary.totals != nil {
 		out.Undeclared = new(h.primary.totals.Undeclared)
 	}
 	if h.cluster != nil {
-		out.Name, out.Replicas, out.Known = h.cluster.Name, h.cluster.Replicas, h.cluster.Known
+		out.Name, out.Replicas, out.DeclarationsKnown = h.cluster.Name, h.cluster.Replicas, h.cluster.Known
 	}
-	for _, p := range h.sorted() {
+	for _, p := range h.sortedRouters() {
 		out.Routers = append(out.Routers, p.view())
 	}
 	return out
 }
 
 func (p *peer) view() routerView {
-	out := routerView{Name: p.Name, Place: p.Place, Connected: p.connected, Callees: p.hub.callees[p.Name], State: p.State}
+	out := routerView{Name: p.Name, Location: p.Place, Connected: p.connected, Callees: p.hub.callees[p.Name], State: p.State}
 	if !p.connected {
-		if out.Why = p.streamError; out.State == "" {
+		if out.Reason = p.streamError; out.State == "" {
 			out.State = "out of reach"
 			if p.lostAt.IsZero() && p.streamError == "" {
 				out.State = "connecting"
@@ -83,7 +83,7 @@ func (p *peer) view() routerView {
 	case p.report.Router.Ready:
 		out.State = "ready"
 	default:
-		out.State, out.Why = "starting", p.report.Router.Waiting
+		out.State, out.Reason = "starting", p.report.Router.Waiting
 	}
 	for _, l := range p.links {
 		// Merge links by router name, because a restarted router can be listed with both its old and its new process.

@@ -43,7 +43,7 @@ func appendByLayout(dst []byte, f Format, m *Message) []byte {
 			dst = append(dst, ',')
 		}
 		switch fd {
-		case fieldOf:
+		case fieldRequestType:
 			dst = s.appendUint(dst, uint64(m.Of))
 		case fieldRequest, fieldOptionalRequest:
 			dst = s.appendUint(dst, uint64(m.Request))

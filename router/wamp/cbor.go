@@ -14,7 +14,7 @@ import (
 // remaining elements, or cborIndefinite for a container of indefinite length.
 type cborSyntax struct{}
 
-const cborOpen = -1
+const cborIndefinite = -1
 
 // Major types (RFC 8949, section 3.1).
 const (
@@ -77,7 +77,7 @@ func (cborSyntax) enter(b []byte, i int, k kind) (next, state int, why string) {
 	case major != want:
 		return i, 0, whyNot
 	case open:
-		return next, cborOpen, ""
+		return next, cborIndefinite, ""
 	case n > uint64(len(b)-next)/per:
 		return next, 0, whyShort
 	}
@@ -85,7 +85,7 @@ func (cborSyntax) enter(b []byte, i int, k kind) (next, state int, why string) {
 }
 
 func (cborSyntax) step(b []byte, i, state int) (next, newState int, more bool, why string) {
-	if state != cborOpen {
+	if state != cborIndefinite {
 		return i, state - 1, state > 0, ""
 	}
 	if i >= len(b) {
@@ -171,7 +171,7 @@ func (cborSyntax) str(b []byte, i int) (s string, next int, why string) {
 	if !utf8.Valid(b[next:end]) {
 		return "", next, whyUTF8
 	}
-	return alias(b[next:end]), end, ""
+	return unsafeString(b[next:end]), end, ""
 }
 
 // cborChunks joins a string of indefinite length whose first chunk starts at i.
@@ -231,7 +231,7 @@ func cborSkip(b []byte, i, depth int) (int, string) {
 	case major == cborTag:
 		return cborSkip(b, next, depth-1)
 	case open:
-		return cborSkipOpen(b, next, major, depth)
+		return cborSkipIndefinite(b, next, major, depth)
 	case n > uint64(len(b)-next):
 		return next, whyShort
 	}
@@ -244,8 +244,8 @@ func cborSkip(b []byte, i, depth int) (int, string) {
 	return next, why
 }
 
-// cborSkipOpen steps over the elements of an array or map of indefinite length.
-func cborSkipOpen(b []byte, i int, major byte, depth int) (int, string) {
+// cborSkipIndefinite steps over the elements of an array or map of indefinite length.
+func cborSkipIndefinite(b []byte, i int, major byte, depth int) (int, string) {
 	for n := 0; ; n++ {
 		if i >= len(b) {
 			return i, whyShort

@@ -46,7 +46,7 @@ func (cborSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 		case n > uint64(len(b)-next):
 			return i, whyShort
 		default:
-			s = alias(b[next : next+int(n)])
+			s = unsafeString(b[next : next+int(n)])
 			next += int(n)
 		}
 		if major == cborBytes {
@@ -106,12 +106,12 @@ func cborTagged(b []byte, i int, tag uint64, it *item) (next int, why string) {
 		return next, why
 	case tag == tagSeconds && k == kindNumber:
 		if next, why = s.scalar(b, i, it); why == "" {
-			it.seconds()
+			it.secondsToDate()
 		}
 		return next, why
 	case (tag == tagBig || tag == tagNegative) && k == kindBinary:
 		if next, why = s.scalar(b, i, it); why == "" {
-			v := new(big.Int).SetBytes(unalias(it.s))
+			v := new(big.Int).SetBytes(unsafeBytes(it.s))
 			if tag == tagNegative {
 				v.Not(v)
 			}
@@ -120,7 +120,7 @@ func cborTagged(b []byte, i int, tag uint64, it *item) (next int, why string) {
 		return next, why
 	case tag == tagUUID && k == kindBinary:
 		if next, why = s.scalar(b, i, it); why == "" && len(it.s) == 16 {
-			h := hex.EncodeToString(unalias(it.s))
+			h := hex.EncodeToString(unsafeBytes(it.s))
 			it.text(h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:])
 		}
 		return next, why
@@ -129,7 +129,7 @@ func cborTagged(b []byte, i int, tag uint64, it *item) (next int, why string) {
 			return next, ""
 		}
 	}
-	*it = item{kind: itemNested}
+	*it = item{kind: itemUnknownTag}
 	return i, ""
 }
 

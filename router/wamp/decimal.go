@@ -16,7 +16,7 @@ func appendID(dst []byte, id ID) []byte {
 	case n < half:
 		dst = appendSignificant(dst, eightDigits(n))
 	default:
-		dst = binary.LittleEndian.AppendUint64(appendSignificant(dst, eightDigits(n/half)), eightDigits(n%half)+'0'*ones)
+		dst = binary.LittleEndian.AppendUint64(appendSignificant(dst, eightDigits(n/half)), eightDigits(n%half)+'0'*lowBits)
 	}
 	return append(dst, ',')
 }
@@ -35,6 +35,6 @@ func eightDigits(n uint64) uint64 {
 // appendSignificant appends eight decimal digits, packed one to a byte, as text without leading zeros.
 func appendSignificant(dst []byte, digits uint64) []byte {
 	zeros := bits.TrailingZeros64(digits) / 8
-	dst = binary.LittleEndian.AppendUint64(dst, (digits+'0'*ones)>>(8*zeros&63))
+	dst = binary.LittleEndian.AppendUint64(dst, (digits+'0'*lowBits)>>(8*zeros&63))
 	return dst[:len(dst)-zeros]
 }

@@ -29,38 +29,38 @@ func Decode(f Format, frame []byte, m *Message) error {
 	if d.message(m) {
 		return nil
 	}
-	return &DecodeError{Format: f, Type: m.Type, Offset: d.at, Reason: d.reason(), TooDeep: d.deep}
+	return &DecodeError{Format: f, Type: m.Type, Offset: d.at, Reason: d.reason(), TooDeep: d.tooDeep}
 }
 
 // decoder holds the position of Decode in a frame. A method that fails returns false, and stores the error's offset in d.at
 // and its reason in d.why.
 type decoder struct {
 	syntax
-	format Format
-	b      []byte
-	at     int
-	state  int // the iteration state for the message's outer list; see syntax.step
-	field  field
-	why    string
-	bad    uint64 // the invalid message type or id, for the error text
-	deep   bool   // true if the arguments or details exceed MaxDepth
+	format       Format
+	b            []byte
+	at           int
+	state        int // the iteration state for the message's outer list; see syntax.step
+	field        field
+	why          string
+	invalidValue uint64 // the invalid message type or id, for the error text
+	tooDeep      bool   // true if the arguments or details exceed MaxDepth
 }
 
 const (
-	whyNoMessage = "no such message type: "
-	whyBadOf     = "an ERROR cannot answer "
-	whyBadID     = "ids are 1 to 9007199254740992, not "
-	whyMissing   = "is missing"
-	whyTooMany   = "the message has more elements than its type allows"
-	whyTrailing  = "something follows the end of the message"
+	whyUnknownType    = "no such message type: "
+	whyBadRequestType = "an ERROR cannot answer "
+	whyBadID          = "ids are 1 to 9007199254740992, not "
+	whyMissing        = "is missing"
+	whyTooMany        = "the message has more elements than its type allows"
+	whyTrailing       = "something follows the end of the message"
 )
 
 // reason returns the text of an error. It is separate so that detecting an error stays cheap.
 func (d *decoder) reason() string {
 	why := d.why
 	switch why {
-	case whyNoMessage, whyBadOf, whyBadID:
-		why += strconv.FormatUint(d.bad, 10)
+	case whyUnknownType, whyBadRequestType, whyBadID:
+		why += strconv.FormatUint(d.invalidValue, 10)
 	case whyMissing:
 		return fieldNames[d.field] + " is missing"
 	}
@@ -85,7 +85,7 @@ func (d *decoder) message(m *Message) bool {
 	}
 	l := layoutOf(t)
 	if l == nil {
-		d.why, d.bad = whyNoMessage, t
+		d.why, d.invalidValue = whyUnknownType, t
 		return false
 	}
 	m.Type = MessageType(t)
@@ -117,7 +117,7 @@ func (d *decoder) payload(m *Message, more *bool) bool {
 	if d.readPayload(m, more) || d.transparentPayload(m, more) || d.repairPayload(m, more, at, state) {
 		return true
 	}
-	m.Payload, d.deep = Payload{}, d.why == whyDeep
+	m.Payload, d.tooDeep = Payload{}, d.why == whyDeep
 	return false
 }
 
@@ -209,15 +209,15 @@ func (d *decoder) readField(m *Message) bool {
 	if id, d.at, d.why = d.uint(d.b, d.at); d.why != "" {
 		return false
 	}
-	if d.field == fieldOf {
+	if d.field == fieldRequestType {
 		m.Of = MessageType(id)
 		if id > uint64(Yield) || !answeredByError(m.Of) {
-			d.why, d.bad = whyBadOf, id
+			d.why, d.invalidValue = whyBadRequestType, id
 		}
 		return d.why == ""
 	}
 	if id > uint64(MaxID) || id == 0 && d.field != fieldOptionalRequest {
-		d.why, d.bad = whyBadID, id
+		d.why, d.invalidValue = whyBadID, id
 		return false
 	}
 	switch d.field {
@@ -234,8 +234,8 @@ func (d *decoder) readField(m *Message) bool {
 // noteDeepDetails sets d.tooDeep if a message's details exceed MaxDepth, so that they are handled like too deeply nested
 // arguments. It does so only for message types whose details can contain another peer's options.
 func (d *decoder) noteDeepDetails(m *Message) {
-	d.deep = d.why == whyDeep && (m.Type == Event || m.Type == Invocation || m.Type == Result || m.Type == Error)
-	if d.deep && m.Type == Error {
+	d.tooDeep = d.why == whyDeep && (m.Type == Event || m.Type == Invocation || m.Type == Result || m.Type == Error)
+	if d.tooDeep && m.Type == Error {
 		m.URI = ErrInvalidArgument // the real URI follows the details, and was not read
 	}
 }

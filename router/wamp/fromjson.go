@@ -9,34 +9,34 @@ import (
 
 // shortForms holds the header bytes, in MessagePack or in CBOR, of the values that both encode in the same way. For a
 // string, list or map with fewer than shortSize elements, the size is added to the header byte.
-type shortForms struct{ text, list, dict, no, yes, null, float byte }
+type shortForms struct{ text, list, dict, falseValue, trueValue, null, float byte }
 
 const shortSize = 16
 
 var shortFormsOf = [...]shortForms{
-	MessagePack: {text: 0xa0, list: 0x90, dict: 0x80, no: 0xc2, yes: 0xc3, null: 0xc0, float: 0xcb},
-	CBOR:        {text: 0x60, list: 0x80, dict: 0xa0, no: 0xf4, yes: 0xf5, null: 0xf6, float: 0xfb},
+	MessagePack: {text: 0xa0, list: 0x90, dict: 0x80, falseValue: 0xc2, trueValue: 0xc3, null: 0xc0, float: 0xcb},
+	CBOR:        {text: 0x60, list: 0x80, dict: 0xa0, falseValue: 0xf4, trueValue: 0xf5, null: 0xf6, float: 0xfb},
 }
 
 // container is a list or map that is being written.
 type container struct {
-	start  int // output offset of the header, which is one byte until the container ends
-	items  int // elements so far; in a map, both keys and values
-	entry0 int
-	dict   bool
-	keys   keyFilter
+	start      int // output offset of the header, which is one byte until the container ends
+	items      int // elements so far; in a map, both keys and values
+	firstEntry int
+	dict       bool
+	keys       keyFilter
 }
 
 // keyFilter is a Bloom filter for the keys of a map. For most maps it proves that no key is repeated, without comparing all
 // pairs of keys.
 type keyFilter struct {
-	a, b   uint64
-	repeat bool // a key may occur twice
+	a, b             uint64
+	mayHaveDuplicate bool // a key may occur twice
 }
 
 func (f *keyFilter) add(hash uint64) {
 	a, b := uint64(1)<<(hash>>58), uint64(1)<<(hash>>52&63)
-	f.repeat = f.repeat || f.a&a != 0 && f.b&b != 0
+	f.mayHaveDuplicate = f.mayHaveDuplicate || f.a&a != 0 && f.b&b != 0
 	f.a, f.b = f.a|a, f.b|b
 }
 
@@ -53,7 +53,7 @@ func (c *converter) fromCheckedJSON() {
 			i++
 			continue
 		case '[', '{':
-			outer[depth], in = in, container{start: len(dst), entry0: len(c.entries), dict: first == '{'}
+			outer[depth], in = in, container{start: len(dst), firstEntry: len(c.entries), dict: first == '{'}
 			i, depth, dst = i+1, depth+1, append(dst, 0)
 			continue
 		case ']', '}':
@@ -69,15 +69,15 @@ func (c *converter) fromCheckedJSON() {
 				}
 			} else {
 				dst, i = c.checkedString(dst, i, key)
-				in.keys.repeat = in.keys.repeat || key
+				in.keys.mayHaveDuplicate = in.keys.mayHaveDuplicate || key
 			}
 			if key {
 				c.entries = append(c.entries, entry{start: uint32(start), keyEnd: uint32(len(dst))})
 			}
 		case 't':
-			i, dst = i+len("true"), append(dst, forms.yes)
+			i, dst = i+len("true"), append(dst, forms.trueValue)
 		case 'f':
-			i, dst = i+len("false"), append(dst, forms.no)
+			i, dst = i+len("false"), append(dst, forms.falseValue)
 		case 'n':
 			i, dst = i+len("null"), append(dst, forms.null)
 		default:
@@ -114,12 +114,12 @@ func (c *converter) endContainer(dst []byte, in *container) []byte {
 	k, n, head := kindArray, in.items, shortFormsOf[c.to].list
 	if in.dict {
 		k, n, head = kindMap, n/2, shortFormsOf[c.to].dict
-		if in.keys.repeat {
+		if in.keys.mayHaveDuplicate {
 			c.dst = dst
-			n -= c.dropRepeated(in.entry0)
+			n -= c.dropRepeated(in.firstEntry)
 			dst = c.dst
 		}
-		c.entries = c.entries[:in.entry0]
+		c.entries = c.entries[:in.firstEntry]
 	}
 	if n < shortSize {
 		dst[in.start] = head + byte(n)
@@ -133,7 +133,7 @@ func (c *converter) endContainer(dst []byte, in *container) []byte {
 func (c *converter) checkedString(dst []byte, i int, key bool) (_ []byte, next int) {
 	next, escaped, _ := jsonString(c.b, i)
 	if !escaped {
-		return c.out.appendString(dst, alias(c.b[i+1:next-1])), next
+		return c.out.appendString(dst, unsafeString(c.b[i+1:next-1])), next
 	}
 	if c.dst = dst; key {
 		_, _ = c.key(i, 0)

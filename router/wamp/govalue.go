@@ -37,7 +37,7 @@ func readGoValue(f Format, raw []byte, elements int, exact bool) (any, error) {
 		return nil, fmt.Errorf("it has more than %d values", elements)
 	}
 	if why == "" && s.end(raw, next) != len(raw) {
-		why = whyMore
+		why = whyTrailingData
 	}
 	if why != "" {
 		return nil, fmt.Errorf("at byte %d: %s", next, why)
@@ -58,7 +58,7 @@ type goReader struct {
 func (r *goReader) value(i, depth int) (v any, next int, why string) {
 	k := r.kindAt(r.b, i)
 	if k != kindArray && k != kindMap {
-		if next, why = r.scalar(r.b, i, &r.it); why == "" && r.it.kind == itemNested {
+		if next, why = r.scalar(r.b, i, &r.it); why == "" && r.it.kind == itemUnknownTag {
 			if depth <= 0 {
 				return nil, i, whyDeep
 			}
@@ -188,7 +188,7 @@ func (w *goWriter) value(v any, depth int) error {
 	case string:
 		w.it.text(strings.ToValidUTF8(v, "\uFFFD"))
 	case []byte:
-		w.it.bytes(alias(v))
+		w.it.bytes(unsafeString(v))
 	case []any:
 		return w.list(v, depth)
 	case map[string]any:

@@ -23,7 +23,7 @@ const (
 	itemBig     // an integer beyond 64 bits
 	itemDecimal // big * 10^exp
 	itemDate
-	itemNested // a CBOR tag without an equivalent; its content is read next
+	itemUnknownTag // a CBOR tag without an equivalent; its content is read next
 )
 
 // item is a value that is neither list nor map, while it is converted from one serialization to
@@ -94,14 +94,14 @@ func (it *item) bigInt() *big.Int {
 
 // The range of times that RFC 3339 can express, the years 0 to 9999, in seconds since 1970.
 const (
-	firstSecond = -62167219200
-	lastSecond  = 253402300799
+	minDateSeconds = -62167219200
+	maxDateSeconds = 253402300799
 )
 
 // date sets the item to a time since 1970. A time outside the years 0 to 9999 becomes a number of seconds instead.
 func (it *item) date(sec int64, nsec uint32) {
 	switch {
-	case sec >= firstSecond && sec <= lastSecond:
+	case sec >= minDateSeconds && sec <= maxDateSeconds:
 		*it = item{kind: itemDate, sec: sec, nsec: nsec}
 	case nsec == 0:
 		it.int(sec)
@@ -121,9 +121,9 @@ func (it *item) dateText(s string) {
 	*it = item{kind: itemDate, s: s, sec: t.Unix(), nsec: uint32(t.Nanosecond())}
 }
 
-// seconds converts the item from a number of seconds since 1970 to a date. A float is taken at its shortest decimal form, so
+// secondsToDate converts the item from a number of seconds since 1970 to a date. A float is taken at its shortest decimal form, so
 // that 1700000000.123 does not lose a few nanoseconds.
-func (it *item) seconds() {
+func (it *item) secondsToDate() {
 	switch it.kind {
 	case itemInt:
 		it.date(int64(it.n), 0)
@@ -133,7 +133,7 @@ func (it *item) seconds() {
 			return
 		}
 		whole := math.Floor(it.f)
-		if whole < firstSecond || whole > lastSecond {
+		if whole < minDateSeconds || whole > maxDateSeconds {
 			return
 		}
 		_, fraction, _ := strings.Cut(strconv.FormatFloat(it.f, 'f', -1, 64), ".")
@@ -193,7 +193,7 @@ func binaryText(s string) string {
 func (it *item) binaryOrText(s string) {
 	if strings.HasPrefix(s, "\x00") {
 		if b, err := base64.StdEncoding.DecodeString(s[1:]); err == nil {
-			it.bytes(alias(b))
+			it.bytes(unsafeString(b))
 			return
 		}
 	}

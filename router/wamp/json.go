@@ -15,9 +15,9 @@ import (
 type jsonSyntax struct{}
 
 const (
-	jsonFirst  = 0
-	jsonLater  = 1
-	jsonInList = 2
+	jsonBeforeFirstElement = 0
+	jsonAfterFirstElement  = 1
+	jsonInList             = 2
 )
 
 // jsonSpace returns the offset of the first byte from i on that is not white space.
@@ -40,7 +40,7 @@ func (jsonSyntax) enter(b []byte, i int, k kind) (next, state int, why string) {
 	case b[i] != open:
 		return i, 0, whyNot
 	}
-	return i + 1, state | jsonFirst, ""
+	return i + 1, state | jsonBeforeFirstElement, ""
 }
 
 func (jsonSyntax) step(b []byte, i, state int) (next, newState int, more bool, why string) {
@@ -54,8 +54,8 @@ func (jsonSyntax) step(b []byte, i, state int) (next, newState int, more bool, w
 		return i, state, false, whyShort
 	case b[i] == closing:
 		return i + 1, state, false, ""
-	case state&jsonLater == 0:
-		return i, state | jsonLater, true, ""
+	case state&jsonAfterFirstElement == 0:
+		return i, state | jsonAfterFirstElement, true, ""
 	case b[i] != ',':
 		return i, state, false, "expected a comma or the end of the list or dictionary"
 	}
@@ -124,7 +124,7 @@ func (jsonSyntax) str(b []byte, i int) (s string, next int, why string) {
 		return "", next, why
 	}
 	if !escaped {
-		return alias(b[i+1 : next-1]), next, ""
+		return unsafeString(b[i+1 : next-1]), next, ""
 	}
 	if s, why = jsonUnescape(b[i:next]); why != "" {
 		return "", i, why
@@ -141,17 +141,17 @@ func jsonUnescape(b []byte) (s, why string) {
 }
 
 const (
-	ones  = 0x0101010101010101
-	highs = 0x8080808080808080
+	lowBits  = 0x0101010101010101
+	highBits = 0x8080808080808080
 )
 
 // plainBytes returns how many leading bytes of x, which holds eight bytes of a JSON string, are ASCII other than a quote, a
 // backslash or a control character. marks has the top bit set in each byte that is not plain. A borrow can set a wrong bit
 // only after such a byte.
 func plainBytes(x uint64) int {
-	quote := x ^ '"'*ones
-	slash := x ^ '\\'*ones
-	marks := ((x - ' '*ones) | (quote - ones) | (slash - ones) | x) & highs
+	quote := x ^ '"'*lowBits
+	slash := x ^ '\\'*lowBits
+	marks := ((x - ' '*lowBits) | (quote - lowBits) | (slash - lowBits) | x) & highBits
 	return bits.TrailingZeros64(marks) / 8
 }
 

@@ -31,7 +31,7 @@ func (s jsonSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 		return i + n, ""
 	}
 	if next, why = jsonNumber(b, i); why == "" {
-		it.number(alias(b[i:next]))
+		it.number(unsafeString(b[i:next]))
 	}
 	return next, why
 }
@@ -64,11 +64,11 @@ func (s jsonSyntax) appendItem(dst []byte, it *item) []byte {
 		return s.appendString(dst, it.s)
 	case itemBytes:
 		dst = append(dst, `"\u0000`...)
-		return append(base64.StdEncoding.AppendEncode(dst, unalias(it.s)), '"')
+		return append(base64.StdEncoding.AppendEncode(dst, unsafeBytes(it.s)), '"')
 	case itemDate:
 		return s.appendString(dst, it.rfc3339())
 	case itemBig, itemDecimal:
-		if it.jsonNumber() {
+		if it.fitsJSONNumber() {
 			return append(dst, it.digits()...)
 		}
 		return s.appendString(dst, it.digits())

@@ -4,7 +4,7 @@ package wamp
 type field uint8
 
 const (
-	fieldOf field = iota + 1
+	fieldRequestType field = iota + 1
 	fieldRequest
 	fieldOptionalRequest // may be 0, when the router revokes a registration or subscription
 	fieldID
@@ -16,7 +16,7 @@ const (
 )
 
 var fieldNames = [...]string{
-	fieldOf: "the type of the failed request", fieldRequest: "the request id",
+	fieldRequestType: "the type of the failed request", fieldRequest: "the request id",
 	fieldOptionalRequest: "the request id", fieldID: "the id", fieldPublication: "the publication id",
 	fieldText: "the string", fieldURI: "the URI", fieldRealm: "the realm", fieldDict: "the dictionary",
 }
@@ -37,7 +37,7 @@ var layouts = [...]layout{
 	Challenge:    {fields: []field{fieldText, fieldDict}},
 	Authenticate: {fields: []field{fieldText, fieldDict}},
 	Goodbye:      {fields: []field{fieldDict, fieldURI}},
-	Error:        {fields: []field{fieldOf, fieldRequest, fieldDict, fieldURI}, payload: true},
+	Error:        {fields: []field{fieldRequestType, fieldRequest, fieldDict, fieldURI}, payload: true},
 	Publish:      {fields: []field{fieldRequest, fieldDict, fieldURI}, payload: true},
 	Published:    {fields: []field{fieldRequest, fieldID}},
 	Subscribe:    {fields: []field{fieldRequest, fieldDict, fieldURI}},

@@ -52,7 +52,7 @@ func (d Dict) InWithin(f Format, limit int) (Dict, error) {
 }
 
 // checkpointInterval is how many bytes a conversion writes before it again checks its size limit and yields the processor.
-const stride = 64 << 10
+const checkpointInterval = 64 << 10
 
 // checkpoint reports whether the output is within its size limit. In a long conversion it also yields the processor, and
 // grows the output buffer by enough for checkpointInterval more bytes. A plain append would grow it with one copy of
@@ -62,12 +62,12 @@ func (c *converter) checkpoint() bool {
 	if size > c.limit {
 		return false
 	}
-	c.checkAt = min(size+stride, c.limit)
-	if size < stride {
+	c.checkAt = min(size+checkpointInterval, c.limit)
+	if size < checkpointInterval {
 		return true
 	}
 	runtime.Gosched()
-	c.reserve(2 * stride)
+	c.reserve(2 * checkpointInterval)
 	return true
 }
 
@@ -82,8 +82,8 @@ func (c *converter) reserve(n int) {
 // longText is the smallest length at which a string is checked against the size limit before it is written.
 const longText = 1 << 10
 
-// exceeds reports whether writing text would make the output exceed c.limit. It allows for escapes if the output is JSON.
-func (c *converter) exceeds(text string) bool {
+// exceedsLimit reports whether writing text would make the output exceed c.limit. It allows for escapes if the output is JSON.
+func (c *converter) exceedsLimit(text string) bool {
 	if len(text) < longText {
 		return false
 	}
@@ -101,9 +101,9 @@ func (c *converter) exceeds(text string) bool {
 	return size > c.limit
 }
 
-// manyEntries is the size of a map at which the converter removes duplicate keys without waiting for the map's end, so that
+// earlyDedupEntries is the size of a map at which the converter removes duplicate keys without waiting for the map's end, so that
 // they use no memory. It does so again whenever the size has doubled.
-const manyEntries = 1 << 12
+const earlyDedupEntries = 1 << 12
 
 // markRepeated sets keyEnd to 0 in each entry whose key occurs again later, and returns the number of such entries. It uses
 // a hash table of indexes, since a Go map of millions of short keys needs many times the size of the message.

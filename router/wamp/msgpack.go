@@ -175,7 +175,7 @@ func (msgpackSyntax) str(b []byte, i int) (s string, next int, why string) {
 	if why != "" {
 		return "", next, why
 	}
-	return alias(b[start:next]), next, ""
+	return unsafeString(b[start:next]), next, ""
 }
 
 // mpString returns the start and end offsets of the content of the MessagePack string at b[i], and checks that it is UTF-8.
@@ -290,12 +290,12 @@ func (msgpackSyntax) appendString(dst []byte, s string) []byte { return msgp.App
 
 func (msgpackSyntax) appendBool(dst []byte, v bool) []byte { return msgp.AppendBool(dst, v) }
 
-// alias returns b as a string without copying. The string is valid only while b is unchanged.
-func alias(b []byte) string {
+// unsafeString returns b as a string without copying. The string is valid only while b is unchanged.
+func unsafeString(b []byte) string {
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }
 
-// unalias returns the bytes of s without copying. They must not be modified.
-func unalias(s string) []byte {
+// unsafeBytes returns the bytes of s without copying. They must not be modified.
+func unsafeBytes(s string) []byte {
 	return unsafe.Slice(unsafe.StringData(s), len(s))
 }

@@ -27,7 +27,7 @@ func (msgpackSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 		if why != "" {
 			return next, why
 		}
-		if it.text(alias(b[start:next])); !utf8.ValidString(it.s) {
+		if it.text(unsafeString(b[start:next])); !utf8.ValidString(it.s) {
 			it.kind, it.repaired = itemBytes, true
 		}
 		return next, ""
@@ -45,7 +45,7 @@ func (msgpackSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 	}
 	switch c := b[i]; {
 	case c >= 0xc4 && c <= 0xc6:
-		it.bytes(alias(b[i+1+1<<(c-0xc4) : next]))
+		it.bytes(unsafeString(b[i+1+1<<(c-0xc4) : next]))
 	case c >= 0xc7 && c <= 0xc9:
 		it.extension(b[i+1+1<<(c-0xc7) : next])
 	default: // fixext
@@ -105,11 +105,11 @@ func (it *item) extension(b []byte) {
 		it.null()
 		return
 	default:
-		it.bytes(alias(data))
+		it.bytes(unsafeString(data))
 		return
 	}
 	if it.nsec >= uint32(time.Second) {
-		it.bytes(alias(data))
+		it.bytes(unsafeString(data))
 	}
 }
 
@@ -129,7 +129,7 @@ func (s msgpackSyntax) appendItem(dst []byte, it *item) []byte {
 	case itemText:
 		return msgp.AppendString(dst, it.s)
 	case itemBytes:
-		return msgp.AppendBytes(dst, unalias(it.s))
+		return msgp.AppendBytes(dst, unsafeBytes(it.s))
 	case itemDate:
 		return appendTimestamp(dst, it.sec, it.nsec)
 	case itemBig, itemDecimal:

@@ -14,8 +14,8 @@ const (
 	maxBits   = maxDigits * 3322 / 1000
 	// maxExponent limits decimal exponents, so that sums of exponents and lengths fit into an int64.
 	maxExponent = 1e18
-	// rangeDigits is the largest decimal exponent of a float64. Some JSON parsers fail at larger numbers.
-	rangeDigits = 308
+	// maxFloatExponent is the largest decimal exponent of a float64. Some JSON parsers fail at larger numbers.
+	maxFloatExponent = 308
 )
 
 // digits formats a big integer or decimal exactly, as Python does. The result is a valid JSON number, unless it is so long
@@ -56,10 +56,10 @@ func (it *item) digits() string {
 	return sign + digits[:point] + "." + digits[point:]
 }
 
-// jsonNumber reports whether a big integer or decimal is small enough for JSON parsers to accept it as a number.
-func (it *item) jsonNumber() bool {
+// fitsJSONNumber reports whether a big integer or decimal is small enough for JSON parsers to accept it as a number.
+func (it *item) fitsJSONNumber() bool {
 	bits := int64(it.big.BitLen())
-	return bits <= maxBits && bits*301/1000+it.exp < rangeDigits-1
+	return bits <= maxBits && bits*301/1000+it.exp < maxFloatExponent-1
 }
 
 // double returns a big integer or a decimal as a double; ok is false when that loses digits.
@@ -77,11 +77,11 @@ func (it *item) double() (f float64, ok bool) {
 			return f, true
 		}
 	}
-	return f, significant(digits) == significant(strconv.FormatFloat(f, 'e', -1, 64))
+	return f, significantDigits(digits) == significantDigits(strconv.FormatFloat(f, 'e', -1, 64))
 }
 
-// significant returns the digits of a number without sign, point, exponent and the zeros around them.
-func significant(number string) string {
+// significantDigits returns the digits of a number without sign, point, exponent and the zeros around them.
+func significantDigits(number string) string {
 	mantissa, _, _ := strings.Cut(strings.ToLower(number), "e")
 	return strings.Trim(strings.Replace(strings.TrimPrefix(mantissa, "-"), ".", "", 1), "0")
 }

@@ -12,7 +12,7 @@ func ParseValue(f Format, b []byte) (Value, error) {
 	start := jsonStart(f, b)
 	end, why := s.skip(b, start, MaxDepth)
 	if why == "" && s.end(b, end) != len(b) {
-		why = whyMore
+		why = whyTrailingData
 	}
 	if why != "" {
 		return Value{}, fmt.Errorf("at byte %d: %s", end, why)

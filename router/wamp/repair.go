@@ -68,7 +68,7 @@ func (d *decoder) repairPart(k kind) (raw []byte, more bool) {
 // repair returns a copy of the value at offset d.at, in which invalid parts such as NaN in JSON are converted to valid ones.
 // It advances past that value.
 func (d *decoder) repair() []byte {
-	defer transcodings.Take(len(d.b) - d.at)()
+	defer transcodePermits.Take(len(d.b) - d.at)()
 	c := newConverter(d.repairFormat(), d.format, d.b[d.at:])
 	next, why := c.value(0, MaxDepth)
 	d.at, d.why = d.at+next, why

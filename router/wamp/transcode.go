@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
-// transcodings limits how many large values are transcoded at once.
-var transcodings semaphore.Semaphore
+// transcodePermits limits how many large values are transcoded at once.
+var transcodePermits semaphore.Semaphore
 
 // transcode converts the encoded value raw from one serialization to another.
 func transcode(to, from Format, raw []byte) ([]byte, error) {
@@ -19,7 +19,7 @@ func transcode(to, from Format, raw []byte) ([]byte, error) {
 
 // transcodeWithin is transcode with a limit on the size of the result.
 func transcodeWithin(to, from Format, raw []byte, limit int) ([]byte, error) {
-	defer transcodings.Take(len(raw))()
+	defer transcodePermits.Take(len(raw))()
 	c := newConverter(to, from, raw)
 	if c == nil {
 		return nil, fmt.Errorf("%w: no serialization %d or %d", ErrUnrepresentable, from, to)
@@ -34,7 +34,7 @@ func transcodeWithin(to, from Format, raw []byte, limit int) ([]byte, error) {
 	c.limit = limit
 	next, why := c.value(jsonStart(from, raw), MaxDepth)
 	if why == "" && c.in.end(raw, next) != len(raw) {
-		why = whyMore
+		why = whyTrailingData
 	}
 	if why == whyBeyondLimit || len(c.dst) > limit {
 		return nil, ErrTooLarge
@@ -45,7 +45,7 @@ func transcodeWithin(to, from Format, raw []byte, limit int) ([]byte, error) {
 	return c.dst, nil
 }
 
-const whyMore = "something follows the value"
+const whyTrailingData = "something follows the value"
 
 // converter transcodes a value from one serialization to another, in one pass over the bytes. It also accepts some values
 // that fail Decode's validation, and so can repair them; see repair.go.
@@ -89,7 +89,7 @@ func (c *converter) value(i, depth int) (next int, why string) {
 	switch {
 	case why != "":
 		return next, why
-	case c.it.kind == itemNested:
+	case c.it.kind == itemUnknownTag:
 		if depth <= 0 {
 			return i, whyDeep
 		}
@@ -99,7 +99,7 @@ func (c *converter) value(i, depth int) (next int, why string) {
 		return c.value(next, depth-1)
 	case c.from == c.to && !c.it.repaired:
 		c.dst = append(c.dst, c.b[i:next]...)
-	case c.exceeds(c.it.s):
+	case c.exceedsLimit(c.it.s):
 		return i, whyBeyondLimit
 	default:
 		c.dst = c.out.appendItem(c.dst, &c.it)
@@ -134,7 +134,7 @@ func (c *converter) dict(i, depth int) (next int, why string) {
 	i, state, why := c.in.enter(c.b, i, kindMap)
 	start, body := c.begin(kindMap, state)
 	first := len(c.entries)
-	dedupAt := manyEntries
+	dedupAt := earlyDedupEntries
 	for n := 0; why == ""; n++ {
 		var more bool
 		if i, state, more, why = c.in.step(c.b, i, state); !more || why != "" {
@@ -143,7 +143,7 @@ func (c *converter) dict(i, depth int) (next int, why string) {
 		}
 		if n == dedupAt {
 			n -= c.dropRepeated(first)
-			dedupAt = max(manyEntries, 2*n)
+			dedupAt = max(earlyDedupEntries, 2*n)
 		}
 		if n > 0 && c.to == JSON {
 			c.dst = append(c.dst, ',')
@@ -188,13 +188,13 @@ func (c *converter) textKey(i, depth int) (next int, why string) {
 		return c.compositeKey(i, depth)
 	}
 	next, why = c.in.scalar(c.b, i, &c.it)
-	if why == "" && c.it.kind == itemNested {
+	if why == "" && c.it.kind == itemUnknownTag {
 		if depth <= 0 {
 			return i, whyDeep
 		}
 		return c.textKey(next, depth-1)
 	}
-	if why == "" && c.exceeds(c.it.s) {
+	if why == "" && c.exceedsLimit(c.it.s) {
 		return i, whyBeyondLimit
 	}
 	if why == "" {
@@ -213,7 +213,7 @@ func (c *converter) compositeKey(i, depth int) (next int, why string) {
 	if next, why = k.value(i, depth-1); why != "" {
 		return next, why
 	}
-	text := alias(k.dst)
+	text := unsafeString(k.dst)
 	if c.inKey {
 		text = binaryText(text)
 	}
@@ -258,14 +258,14 @@ func (c *converter) end(k kind, start, body, n int) {
 	copy(c.dst[start:], head)
 }
 
-// fewEntries is the size of a map up to which duplicate keys are found by comparing all pairs. Larger maps use a hash table.
-const fewEntries = 16
+// maxPairwiseEntries is the size of a map up to which duplicate keys are found by comparing all pairs. Larger maps use a hash table.
+const maxPairwiseEntries = 16
 
 // dropRepeated removes duplicate keys from the map at the end of the output, and returns how many entries it removed. The
 // last occurrence wins, as in JSON parsers. first is the index of the map's first entry in c.entries.
 func (c *converter) dropRepeated(first int) (dropped int) {
 	all := c.entries[first:]
-	if len(all) <= fewEntries {
+	if len(all) <= maxPairwiseEntries {
 		for i := range all {
 			for j := i + 1; j < len(all); j++ {
 				if bytes.Equal(c.keyOf(all[i]), c.keyOf(all[j])) {

@@ -245,7 +245,7 @@ func TestKeysInKeysStaySmall(t *testing.T) {
 
 // Large maps find their repeated keys in another way than small ones.
 func TestRepeatedKeys(t *testing.T) {
-	for _, n := range []int{2, fewEntries, fewEntries + 1, 1000} {
+	for _, n := range []int{2, maxPairwiseEntries, maxPairwiseEntries + 1, 1000} {
 		in := MustDict(MessagePack, map[string]any{"a": 1}).Raw[1:]
 		raw := append(msgpackSyntax{}.appendMap(nil, n), bytes.Repeat(in, n)...)
 		for _, to := range []Format{JSON, CBOR} {

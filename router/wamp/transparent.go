@@ -4,8 +4,8 @@ package wamp
 // The options contain enc_algo, enc_key and enc_serializer. Instead of Arguments and ArgumentsKw, the message has a single
 // binary value that only the clients can interpret. In JSON that value is a string.
 
-// transparent is the option or detail that marks a message whose payload is one opaque value.
-const transparent = "enc_algo"
+// encAlgoOption is the option or detail that marks a message whose payload is one opaque value.
+const encAlgoOption = "enc_algo"
 
 // transparentPayload reads the opaque payload of a message with enc_algo, and reports whether it succeeded. It is called
 // after the decoder has failed to find the list of Arguments.
@@ -15,7 +15,7 @@ func (d *decoder) transparentPayload(m *Message, more *bool) bool {
 	}
 	// Refuse an enc_algo with a leading NUL, which marks binary data in JSON. A receiver with another serialization would
 	// not get it as a string.
-	if algorithm, _ := m.Dict.Str(transparent); algorithm == "" || algorithm[0] == 0 {
+	if algorithm, _ := m.Dict.Str(encAlgoOption); algorithm == "" || algorithm[0] == 0 {
 		return false
 	}
 	start := d.at

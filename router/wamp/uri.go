@@ -76,7 +76,7 @@ func (l URILimits) Check(uri string, match Match) error {
 			components, start = components+1, i+1
 		default:
 			r, size := utf8.DecodeRuneInString(uri[i:])
-			if why := forbidden(r, size); why != "" {
+			if why := whyForbidden(r, size); why != "" {
 				return uriError(uri, why)
 			}
 			i += size - 1
@@ -120,9 +120,9 @@ var plainURIByte = func() (ok [256]bool) {
 	return ok
 }()
 
-// forbidden returns the reason why r is not allowed in a URI, or "". size is the width that utf8.DecodeRuneInString returned
+// whyForbidden returns the reason why r is not allowed in a URI, or "". size is the width that utf8.DecodeRuneInString returned
 // for r.
-func forbidden(r rune, size int) string {
+func whyForbidden(r rune, size int) string {
 	switch {
 	case r == '#':
 		return "has a #"

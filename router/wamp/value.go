@@ -106,7 +106,7 @@ func (v Value) Elements() (elements iter.Seq[Value], ok bool) {
 type Walk struct {
 	list        Value
 	next, state int
-	over        bool
+	done        bool
 }
 
 // Walk returns an iterator over the elements of a list. ok is false if the value is not a list.
@@ -117,13 +117,13 @@ func (v Value) Walk() (w Walk, ok bool) {
 	w.list = v
 	var why string
 	w.next, w.state, why = v.Format.syntax().enter(v.Raw, 0, kindArray)
-	w.over = why != ""
+	w.done = why != ""
 	return w, true
 }
 
 // Next returns the next element; ok is false at the end.
 func (w *Walk) Next() (v Value, ok bool) {
-	if w.over || w.list.Raw == nil {
+	if w.done || w.list.Raw == nil {
 		return Value{}, false
 	}
 	s, b := w.list.Format.syntax(), w.list.Raw
@@ -134,7 +134,7 @@ func (w *Walk) Next() (v Value, ok bool) {
 			return Value{Format: w.list.Format, Raw: b[start:w.next:w.next]}, true
 		}
 	}
-	w.over = true
+	w.done = true
 	return Value{}, false
 }
 

@@ -63,9 +63,11 @@ func readingBacklog(t *testing.T, w *world) {
 		}
 	}
 	publish(1, 13)
-	w.awaitReading("half of the history", func(r view.JobProgress) bool { return r.Backlog == 10 && r.HistoryShare == 0.5 })
+	w.awaitReading("half of the history", func(r view.JobProgress) bool { return r.Backlog == 10 && r.HistoryFraction == 0.5 })
 	publish(14, 30)
-	w.awaitReading("more than the history", func(r view.JobProgress) bool { return r.Backlog == 27 && r.Uncovered && r.LastGap.IsZero() })
+	w.awaitReading("more than the history", func(r view.JobProgress) bool {
+		return r.Backlog == 27 && r.BacklogExceedsHistory && r.LastPossibleLoss.IsZero()
+	})
 	one.stop()
 	w.active("two", "reading", file)
 	w.awaitReading("a loss", func(r view.JobProgress) bool { return r.Backlog == 0 && !r.LastLoss.IsZero() })

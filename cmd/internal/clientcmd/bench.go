@@ -150,7 +150,7 @@ func (b *bench) start(t *commandEnv, cmd *cobra.Command, callers []*client.Clien
 	if cmd.Flags().Changed("timeout") {
 		b.args = append(b.args, client.Options{"timeout": t.timeout})
 	}
-	b.load.Offer(b.rate, func(n int) error {
+	b.load.CallAtRate(b.rate, func(n int) error {
 		_, err := callers[n%len(callers)].Call(context.Background(), b.procedure, b.args...)
 		return err
 	})

@@ -74,8 +74,8 @@ func millis(ms float64) string {
 	return fmt.Sprintf("%.0f ms", ms)
 }
 
-// Relay reads the output of a remote "bench -o json", and prints it in the local command's output format.
-type Relay struct {
+// BenchRelay reads the output of a remote "bench -o json", and prints it in the local command's output format.
+type BenchRelay struct {
 	p     printer
 	since time.Duration
 	begun bool
@@ -84,13 +84,13 @@ type Relay struct {
 }
 
 // NewBenchRelay returns a BenchRelay that writes to the output streams of cmd. output is the value of -o.
-func NewRelay(cmd *cobra.Command, output string) *Relay {
-	return &Relay{p: printer{cmd: cmd, output: format(output)}}
+func NewBenchRelay(cmd *cobra.Command, output string) *BenchRelay {
+	return &BenchRelay{p: printer{cmd: cmd, output: format(output)}}
 }
 
 // Line processes one line of the remote benchmark's output. A line that is not a statistics record is copied to standard
 // error.
-func (r *Relay) Line(line string) {
+func (r *BenchRelay) Line(line string) {
 	var f benchStats
 	if json.Unmarshal([]byte(line), &f) != nil || f.Seconds <= 0 {
 		fmt.Fprintln(r.p.cmd.ErrOrStderr(), sanitize(line))
@@ -109,4 +109,4 @@ func (r *Relay) Line(line string) {
 }
 
 // Ended reports whether the benchmark's final record has arrived. The error is non-nil if that record includes failed calls.
-func (r *Relay) Ended() (bool, error) { return r.ended, r.err }
+func (r *BenchRelay) Ended() (bool, error) { return r.ended, r.err }

@@ -53,9 +53,9 @@ type message struct {
 	args    []any
 	kwargs  client.Kwargs
 	options client.Options
-	// fill stores a value read from standard input in the message, in place of the argument "-". It is nil if the message
+	// setStdinValue stores a value read from standard input in the message, in place of the argument "-". It is nil if the message
 	// does not use standard input.
-	fill func(any)
+	setStdinValue func(any)
 }
 
 // list returns the message as the variadic arguments of Client.Call or Client.Publish.
@@ -72,7 +72,7 @@ func (a *messageFlags) parse(cmd *cobra.Command, texts []string) (*message, erro
 	dashes := 0
 	add := func(text string, set func(any)) {
 		if text == "-" {
-			m.fill = set
+			m.setStdinValue = set
 			dashes++
 		} else {
 			set(parseArgumentWithWarning(cmd, text))
@@ -101,18 +101,18 @@ func (a *messageFlags) parse(cmd *cobra.Command, texts []string) (*message, erro
 		return nil, errors.New("only one argument can be - (standard input)")
 	}
 	if a.lines && dashes == 0 {
-		m.fill = func(v any) { m.args = append(m.args[:len(texts)], v) }
+		m.setStdinValue = func(v any) { m.args = append(m.args[:len(texts)], v) }
 	}
 	return m, nil
 }
 
-// bindingOptions returns the options of a REGISTER or SUBSCRIBE.
-func (a *messageFlags) bindingOptions(cmd *cobra.Command, uri, match string) (client.Options, error) {
+// registerOrSubscribeOptions returns the options of a REGISTER or SUBSCRIBE.
+func (a *messageFlags) registerOrSubscribeOptions(cmd *cobra.Command, uri, match string) (client.Options, error) {
 	m, err := a.parse(cmd, nil)
 	switch {
 	case err != nil:
 		return nil, err
-	case m.fill != nil:
+	case m.setStdinValue != nil:
 		return nil, fmt.Errorf("--option: %s does not read standard input", cmd.Name())
 	case match == "prefix" || match == "wildcard":
 		m.options["match"] = match
@@ -132,7 +132,7 @@ func (a *messageFlags) bindingOptions(cmd *cobra.Command, uri, match string) (cl
 // sendEach stores each value from standard input in m, and calls send after each. If m does not use standard input, it calls
 // send once.
 func (a *messageFlags) sendEach(cmd *cobra.Command, m *message, send func() error) error {
-	if m.fill == nil {
+	if m.setStdinValue == nil {
 		return send()
 	}
 	if a.lines {
@@ -150,7 +150,7 @@ func (a *messageFlags) sendEach(cmd *cobra.Command, m *message, send func() erro
 	case len(read) == 0:
 		return errors.New("standard input is empty")
 	case !utf8.Valid(read):
-		m.fill(read)
+		m.setStdinValue(read)
 	case truncatedJSON(text):
 		return errTruncated
 	case a.splitJSON && jsonLines(text):
@@ -159,7 +159,7 @@ func (a *messageFlags) sendEach(cmd *cobra.Command, m *message, send func() erro
 		if line, ok := strings.CutSuffix(text, "\n"); ok {
 			text = strings.TrimSuffix(line, "\r")
 		}
-		m.fill(parseArgumentWithWarning(cmd, text))
+		m.setStdinValue(parseArgumentWithWarning(cmd, text))
 	}
 	return send()
 }
@@ -183,7 +183,7 @@ func eachLine(cmd *cobra.Command, in io.Reader, m *message, send func() error) e
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
-		m.fill(parseArgument(line))
+		m.setStdinValue(parseArgument(line))
 		if err := send(); err != nil {
 			return &lineError{line: n, err: err}
 		}
@@ -225,8 +225,8 @@ func completeLines(data []byte, atEOF bool) (advance int, line []byte, err error
 	return bufio.ScanLines(data, atEOF)
 }
 
-// piped reports whether in is a pipe.
-func piped(in io.Reader) bool {
+// isPipe reports whether in is a pipe.
+func isPipe(in io.Reader) bool {
 	file, ok := in.(*os.File)
 	if !ok {
 		return false

@@ -11,7 +11,7 @@ import (
 func TestTimeoutNamesItsLine(t *testing.T) {
 	cmd := &cobra.Command{}
 	cmd.SetContext(t.Context())
-	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), &message{fill: func(any) {}}, func() error { return context.DeadlineExceeded })
+	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), &message{setStdinValue: func(any) {}}, func() error { return context.DeadlineExceeded })
 	const want = "line 3: timed out waiting for an answer; see --timeout"
 	if FormatError(err) != want || failureOf(err).Message != want || ExitCode(err) != ExitTimeout {
 		t.Errorf("code %d: %s", ExitCode(err), FormatError(err))

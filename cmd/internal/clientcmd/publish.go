@@ -35,7 +35,7 @@ value on each line is one event for each line.
 			if err != nil {
 				return err
 			}
-			if len(m.args)+len(m.kwargs) == 0 && m.fill == nil && piped(cmd.InOrStdin()) {
+			if len(m.args)+len(m.kwargs) == 0 && m.setStdinValue == nil && isPipe(cmd.InOrStdin()) {
 				warn(cmd, "the event has no arguments; add - or --lines to publish standard input")
 			}
 			m.options["acknowledge"] = true
@@ -92,7 +92,7 @@ and otherwise reports a gap on standard error.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: t.completeTopics,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			asked, err := with.bindingOptions(cmd, args[0], match)
+			asked, err := with.registerOrSubscribeOptions(cmd, args[0], match)
 			if err != nil {
 				return err
 			}

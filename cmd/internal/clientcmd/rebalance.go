@@ -14,16 +14,16 @@ import (
 const (
 	// reconnectTimeout is how long "rebalance" waits for disconnected clients to reconnect.
 	reconnectTimeout = 15 * time.Second
-	// Rebalancing gives up after maxIdleRounds rounds without improvement, once those rounds have moved at least
-	// maxIdleMoves clients per router. With fewer moves, all clients could have returned to full routers by chance.
-	maxIdleRounds, maxIdleMoves = 5, 20
+	// Rebalancing gives up after maxRoundsWithoutProgress rounds without improvement, once those rounds have moved at least
+	// maxMovesWithoutProgress clients per router. With fewer moves, all clients could have returned to full routers by chance.
+	maxRoundsWithoutProgress, maxMovesWithoutProgress = 5, 20
 )
 
 // distribution is the result of wamp.session.rebalance: the number of sessions on each router, and the number of clients
 // that were asked to move.
 type distribution struct {
-	Sessions map[string]int `json:"sessions"`
-	Asked    int            `json:"asked"`
+	Sessions    map[string]int `json:"sessions"`
+	AskedToMove int            `json:"asked"`
 }
 
 func (s distribution) total() (n int) {
@@ -105,20 +105,20 @@ func rebalance(ctx context.Context, rate int, move func(limit int) (distribution
 	}
 	fewest := now.total() - now.total()/20 // allow for 5 % of the clients leaving for other reasons
 	var before distribution
-	for best, idle, moves := now.excess(), 0, 0; ; idle, moves = idle+1, moves+before.Asked {
+	for best, idle, moves := now.excess(), 0, 0; ; idle, moves = idle+1, moves+before.AskedToMove {
 		if err := show(now); err != nil || now.excess() == 0 {
 			return err
 		}
 		if now.excess() < best {
 			best, idle, moves = now.excess(), 0, 0
 		}
-		if idle >= maxIdleRounds && (before.Asked == 0 || moves >= maxIdleMoves*len(now.Sessions)) {
+		if idle >= maxRoundsWithoutProgress && (before.AskedToMove == 0 || moves >= maxMovesWithoutProgress*len(now.Sessions)) {
 			return fmt.Errorf("%s could not be moved: callees and busy clients stay, and others may return to the same router", plural(now.excess(), "client"))
 		}
 		if before, err = move(rate); err != nil {
 			return err
 		}
-		for waited := time.Duration(0); waited == 0 || before.Asked > 0 && now.total() < max(fewest, before.total()-before.Asked/10); waited += time.Second {
+		for waited := time.Duration(0); waited == 0 || before.AskedToMove > 0 && now.total() < max(fewest, before.total()-before.AskedToMove/10); waited += time.Second {
 			if waited == reconnectTimeout {
 				return fmt.Errorf("stopped: %s did not connect again within %v", plural(before.total()-now.total(), "client"), reconnectTimeout)
 			}

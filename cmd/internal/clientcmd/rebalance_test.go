@@ -20,7 +20,7 @@ func TestRebalanceRounds(t *testing.T) {
 	}{
 		"random, slowly": {1, func(int, string) string { return string("abc"[random.IntN(3)]) }, "<nil>", 600},
 		"load balancer":  {20, func(n int, _ string) string { return string("abc"[n%3]) }, "<nil>", 300},
-		"sticky clients": {20, func(_ int, from string) string { return from }, "could not be moved", 20 * maxIdleRounds},
+		"sticky clients": {20, func(_ int, from string) string { return from }, "could not be moved", 20 * maxRoundsWithoutProgress},
 		"no reconnect":   {20, func(int, string) string { return "" }, "did not connect again", 20},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -28,8 +28,8 @@ func TestRebalanceRounds(t *testing.T) {
 			err := rebalance(t.Context(), c.rate, func(limit int) (distribution, error) {
 				s := distribution{Sessions: maps.Clone(sessions)}
 				for _, from := range []string{"c", "b"} {
-					for range min(s.Sessions[from]-100, limit-s.Asked) {
-						s.Asked, moves = s.Asked+1, moves+1
+					for range min(s.Sessions[from]-100, limit-s.AskedToMove) {
+						s.AskedToMove, moves = s.AskedToMove+1, moves+1
 						sessions[from]--
 						if to := c.arrive(moves, from); to != "" {
 							sessions[to]++

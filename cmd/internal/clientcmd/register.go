@@ -97,7 +97,7 @@ command line. If it fails, the caller gets wamp.error.runtime_error with the end
 					return err
 				}
 			}
-			asked, err := with.bindingOptions(cmd, args[0], match)
+			asked, err := with.registerOrSubscribeOptions(cmd, args[0], match)
 			if err != nil {
 				return err
 			}

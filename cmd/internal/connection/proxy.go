@@ -17,7 +17,7 @@ import (
 // UseProxy makes cfg connect through the proxy in the environment variable WAMP_PROXY. If that is unset, HTTPS_PROXY (for
 // wss), HTTP_PROXY (for ws) and NO_PROXY apply, as in net/http.
 func UseProxy(cfg *client.Config) error {
-	cfg.Proxy = os.Getenv(tunnel.Variable)
+	cfg.Proxy = os.Getenv(tunnel.ProxyEnvVar)
 	if cfg.Proxy != "" {
 		_, err := tunnel.Parse(cfg.Proxy)
 		return err
@@ -39,7 +39,7 @@ func UseProxy(cfg *client.Config) error {
 		if via == nil {
 			return new(net.Dialer).DialContext(ctx, network, address)
 		}
-		conn, err := dialVia(ctx, via, address)
+		conn, err := dialThroughProxy(ctx, via, address)
 		if err != nil {
 			return nil, fmt.Errorf("proxy %s: %w", via.Host, err)
 		}
@@ -48,7 +48,7 @@ func UseProxy(cfg *client.Config) error {
 	return nil
 }
 
-func dialVia(ctx context.Context, via *url.URL, address string) (net.Conn, error) {
+func dialThroughProxy(ctx context.Context, via *url.URL, address string) (net.Conn, error) {
 	if via.Scheme == "http" || via.Scheme == "https" {
 		return tunnel.Dial(ctx, via, address)
 	}

@@ -18,20 +18,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-// Page holds the flags of the "ui" command, which serves the web UI.
-type Page struct {
+// WebUI holds the flags of the "ui" command, which serves the web UI.
+type WebUI struct {
 	port    uint16
 	browser bool
 }
 
 // Flags adds --port and --browser to cmd.
-func (p *Page) Flags(cmd *cobra.Command) {
+func (p *WebUI) Flags(cmd *cobra.Command) {
 	cmd.Flags().Uint16Var(&p.port, "port", 0, "port on 127.0.0.1; default: a free one")
 	cmd.Flags().BoolVar(&p.browser, "browser", true, "open the page in the browser")
 }
 
 // Serve serves the web UI on 127.0.0.1 until the command is interrupted.
-func (p *Page) Serve(cmd *cobra.Command, source ui.Source) error {
+func (p *WebUI) Serve(cmd *cobra.Command, source ui.Source) error {
 	listener, err := (&net.ListenConfig{}).Listen(cmd.Context(), "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(int(p.port))))
 	if err != nil {
 		return fmt.Errorf("%w: choose another port with --port", err)

@@ -96,7 +96,7 @@ func addAuthRoles(ctx context.Context, c *routers.Cluster, readers routers.Reade
 func calleesOf(ctx context.Context, c *routers.Cluster, readers routers.Readers, key view.ProcedureKey, now time.Time) *render.Callees {
 	callees := render.NewCallees(c, key, readers.Callees(ctx, c, key), now)
 	if shares := render.TrafficOf(c, key); len(shares) > 0 {
-		figures, failures := readers.Figures(ctx, &key)
+		figures, failures := readers.CallStats(ctx, &key)
 		callees.Traffic = render.NewTraffic(shares, figures)
 		for _, router := range slices.Sorted(maps.Keys(failures)) {
 			callees.Notes = append(callees.Notes, fmt.Sprintf("The calls at %s are missing: %s.", router, failures[router]))

@@ -19,8 +19,8 @@ func TestCommandsAgreeWithTheView(t *testing.T) {
 		for name := range c.States {
 			cluster.Addresses[name] = name + ":9090"
 			cluster.Problems[name] = view.NewProblems(c.Problems)
-			cluster.Problems[name].Jobs = []view.JobProgress{{Topic: "com.placed", Backlog: 900, HistoryShare: 0.9, LastGap: now}}
-			cluster.Problems[name].Links = []view.UnhealthyLink{{Breaks: linkhealth.Breaks{Count: 6, Last: now}}}
+			cluster.Problems[name].Jobs = []view.JobProgress{{Topic: "com.placed", Backlog: 900, HistoryFraction: 0.9, LastPossibleLoss: now}}
+			cluster.Problems[name].Links = []view.UnhealthyLink{{Breaks: linkhealth.FailureSeries{Count: 6, Last: now}}}
 		}
 		status := NewStatus(cluster, now)
 		if len(status.Notices) != 3 { // broken links, a backlog and a possible gap, which need no attention

@@ -134,7 +134,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	ownRotation := declared != nil && declared.Spec.Rotation == v1alpha1.RotationReplica || selection != ""
 	// With spec.traffic, each entry has its own rotation, so no single callee is next.
 	divided := len(TrafficOf(c, key)) > 0
-	next := nextTurn(live.Callees, lastTurn)
+	next := nextRoundRobinIndex(live.Callees, lastTurn)
 	active := cmp.Or(live.Active(), &v1alpha1.RouterCalleeState{})
 	for i, callee := range live.Callees {
 		who := sessions[callee.Session]
@@ -202,9 +202,9 @@ func selectionOf(declared *v1alpha1.WampProcedure) v1alpha1.SelectionRule {
 	return declared.Spec.Selection.By
 }
 
-// nextTurn returns the index of the callee that gets the next round-robin call. last is the stamp (registration order
+// nextRoundRobinIndex returns the index of the callee that gets the next round-robin call. last is the stamp (registration order
 // number) of the previous call's callee. The rotation wraps around, and skips unhealthy callees, such as ejected ones.
-func nextTurn(callees []v1alpha1.RouterCalleeState, last uint64) int {
+func nextRoundRobinIndex(callees []v1alpha1.RouterCalleeState, last uint64) int {
 	isHealthy := func(c v1alpha1.RouterCalleeState) bool { return view.IsHealthy(&c) }
 	at := slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return c.Stamp > last && isHealthy(c) })
 	if at < 0 {

@@ -54,7 +54,7 @@ func (f *EventFilter) selects(incident *incidents.Incident, now time.Time) bool 
 // error.
 func NewEvents(answers map[string]*incidents.History, failures map[string]string, filter EventFilter, now time.Time) *Events {
 	histories := slices.Collect(maps.Values(answers))
-	out := &Events{Since: incidents.Since(histories), Items: []incidents.Incident{}, details: filter.Details, now: now}
+	out := &Events{Since: incidents.RecordingStart(histories), Items: []incidents.Incident{}, details: filter.Details, now: now}
 	for _, incident := range slices.Backward(incidents.Merge(histories)) {
 		if filter.selects(&incident, now) {
 			out.Items = append(out.Items, incident)

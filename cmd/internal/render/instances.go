@@ -32,7 +32,7 @@ func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Calle
 	if declared == nil {
 		return nil, nil
 	}
-	live := view.AllServices(c.States)[declared.ID()]
+	live := view.MergeAllServices(c.States)[declared.ID()]
 	out := &Callees{
 		Realm: declared.Spec.Realm, Policy: declared.Spec.Invoke, Declared: declared.ID(), Service: declared.Name,
 		Term: live.Term, Items: []Callee{}, now: now,

@@ -106,11 +106,11 @@ func details(c *routers.Cluster, key view.ProcedureKey, last uint64) map[string]
 func TestNextTurn(t *testing.T) {
 	callees := []v1alpha1.RouterCalleeState{{Stamp: 10}, {Stamp: 20}, {Stamp: 30}}
 	for last, want := range map[uint64]int{0: 0, 5: 0, 10: 1, 15: 1, 20: 2, 30: 0, 99: 0} {
-		if got := nextTurn(callees, last); got != want {
+		if got := nextRoundRobinIndex(callees, last); got != want {
 			t.Errorf("after %d: %d, want %d", last, got, want)
 		}
 	}
-	if got := nextTurn(nil, 5); got != 0 {
+	if got := nextRoundRobinIndex(nil, 5); got != 0 {
 		t.Errorf("of nobody: %d", got)
 	}
 }

@@ -130,13 +130,13 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	if !c.ListsUndeclared {
 		s.countUndeclared(c)
 	}
-	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.Ended), now)...)
+	s.Notices = append(view.OverloadNotices(reported.Overloads), view.Notices(view.MergeEndedCalls(c.EndedCalls), now)...)
 	// List the timed-out or canceled calls that still use up a callee's concurrency limit before the overloads, which they
 	// may explain.
-	s.Notices = append(view.KeptPlaceNotices(reported.KeptPlaces), s.Notices...)
+	s.Notices = append(view.AbandonedCallNotices(reported.AbandonedCalls), s.Notices...)
 	s.Notices = append(s.Notices, view.JobProgressNotices(reported.Jobs, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
-	s.Notices = append(view.VacancyNotices(reported.Vacancies), s.Notices...)
+	s.Notices = append(view.MissingCalleeNotices(reported.MissingCallees), s.Notices...)
 	s.Notices = append(s.Notices, view.RetainedNotices(reported.RetainedLosses)...)
 	s.Notices = append(s.Notices, refusedElsewhere...)
 	s.Risks = risks(c)
@@ -167,12 +167,12 @@ func risks(c *routers.Cluster) []view.Problem {
 	for name, state := range c.States {
 		states[name] = state.Router
 	}
-	live := view.AllServices(c.States)
+	live := view.MergeAllServices(c.States)
 	var services []v1alpha1.RouterServiceState
 	for _, id := range slices.Sorted(maps.Keys(live)) {
 		services = append(services, v1alpha1.RouterServiceState{Service: id, Realm: live[id].Realm, Instances: live[id].Instances, Omitted: live[id].Omitted})
 	}
-	return append(view.SurplusRisks(states), view.SingleRouterRisks(services, states)...)
+	return append(view.ExtraRouterRisks(states), view.SingleRouterRisks(services, states)...)
 }
 
 func (s *Status) countReady(c *routers.Cluster) {

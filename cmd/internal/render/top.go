@@ -69,9 +69,9 @@ type TopCalls struct {
 
 // TopSample holds the routers' call counters at one point in time. Both maps are keyed by router name.
 type TopSample struct {
-	At      time.Time
-	Figures map[string]*v1alpha1.RouterFigures
-	Errors  map[string]string
+	At        time.Time
+	CallStats map[string]*v1alpha1.RouterFigures
+	Errors    map[string]string
 }
 
 // topWindow is the period over which "top" computes rates and latencies, once it has run for that long.
@@ -99,12 +99,12 @@ const slowFactor = 3
 func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 	t := &Top{Seconds: now.At.Sub(before.At).Seconds(), Procedures: []TopProcedure{}, showCallees: of != nil}
 	all := map[view.ProcedureKey]*TopProcedure{}
-	for _, pod := range slices.Sorted(maps.Keys(now.Figures)) {
+	for _, pod := range slices.Sorted(maps.Keys(now.CallStats)) {
 		last := map[view.ProcedureKey]*v1alpha1.RouterProcedureFigures{}
-		old := before.Figures[pod]
+		old := before.CallStats[pod]
 		// Without an earlier sample from this router, its lifetime totals would be counted as recent calls.
 		if before.Errors[pod] != "" {
-			old = now.Figures[pod]
+			old = now.CallStats[pod]
 			t.Notes = append(t.Notes, fmt.Sprintf("The calls at %s are missing: %s.", pod, before.Errors[pod]))
 		}
 		if old != nil {
@@ -112,8 +112,8 @@ func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 				last[keyOf(&old.Procedures[i])] = &old.Procedures[i]
 			}
 		}
-		for i := range now.Figures[pod].Procedures {
-			p := &now.Figures[pod].Procedures[i]
+		for i := range now.CallStats[pod].Procedures {
+			p := &now.CallStats[pod].Procedures[i]
 			key := keyOf(p)
 			if all[key] == nil {
 				all[key] = &TopProcedure{Realm: p.Realm, URI: p.URI, Match: p.Match, Outcomes: map[string]float64{}}
@@ -150,7 +150,7 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 	for how, n := range now.Outcomes {
 		to.Outcomes[how] += float64(n-min(n, last.Outcomes[how])) / t.Seconds
 	}
-	to.addRates(view.TallyOf(now.Outcomes).Since(view.TallyOf(last.Outcomes)).Per(t.Seconds))
+	to.addRates(view.TallyOf(now.Outcomes).Since(view.TallyOf(last.Outcomes)).Rates(t.Seconds))
 	to.InFlight += now.Running
 	to.Waiting += now.Waiting
 	if now.Backlog > 0 || now.RecentRefusals > 0 {
@@ -169,7 +169,7 @@ func (t *Top) add(to *TopProcedure, pod string, last, now *v1alpha1.RouterProced
 		one := TopCallee{Router: pod, Session: c.Session, AuthID: c.AuthID, Address: c.Peer, TopCalls: TopCalls{
 			InFlight: c.Running, Waiting: c.Waiting, times: recent,
 		}}
-		one.addRates(view.Tally{Calls: recent.Count, Errors: failed}.Per(t.Seconds))
+		one.addRates(view.Tally{Calls: recent.Count, Errors: failed}.Rates(t.Seconds))
 		one.computePercentiles()
 		t.Callees = append(t.Callees, one)
 	}
@@ -187,8 +187,8 @@ func (c *TopCalls) computePercentiles() {
 	}
 }
 
-// NameInstances fills in the callees' instance names from the routers' /v1/callees responses.
-func (t *Top) NameInstances(details map[string]*v1alpha1.RouterCallees) {
+// FillInInstanceNames fills in the callees' instance names from the routers' /v1/callees responses.
+func (t *Top) FillInInstanceNames(details map[string]*v1alpha1.RouterCallees) {
 	instances := map[uint64]string{}
 	for _, answer := range details {
 		for _, callee := range answer.Callees {

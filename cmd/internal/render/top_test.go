@@ -10,7 +10,7 @@ import (
 
 // topSample has one router with one callee.
 func topSample(second int64, calls, short, errors uint64) *TopSample {
-	return &TopSample{At: time.Unix(second, 0), Figures: map[string]*v1alpha1.RouterFigures{"wamp-0": {
+	return &TopSample{At: time.Unix(second, 0), CallStats: map[string]*v1alpha1.RouterFigures{"wamp-0": {
 		Procedures: []v1alpha1.RouterProcedureFigures{{Sessions: []v1alpha1.RouterCalleeFigures{
 			{Session: 7, Errors: errors, Times: v1alpha1.RouterTimes{Count: calls, Short: short}},
 		}}},
@@ -41,7 +41,7 @@ func TestTopNamesOverload(t *testing.T) {
 			Backlog:             3, BacklogMillis: millis, RecentRefusals: 10, Remedy: "Add callees.",
 		}}}
 	}
-	top := NewTop(topSample(0, 0, 0, 0), &TopSample{At: time.Unix(1, 0), Figures: map[string]*v1alpha1.RouterFigures{
+	top := NewTop(topSample(0, 0, 0, 0), &TopSample{At: time.Unix(1, 0), CallStats: map[string]*v1alpha1.RouterFigures{
 		"wamp-0": figures("shop", 1500), "wamp-1": figures("shop", 200), "wamp-2": figures("other", 9000),
 	}}, nil)
 	top.FilterRealm("shop")
@@ -65,7 +65,7 @@ func TestTopFindsTheSlowCalleeInLinearTime(t *testing.T) {
 		// The slow one has most calls, so it stands out only if they do not count among those of the others.
 		sessions[1].Times = v1alpha1.RouterTimes{Count: 1000, Buckets: map[int]int64{8: 1000}}
 		sample := topSample(1, 0, 0, 0)
-		sample.Figures["wamp-0"].Procedures[0].Sessions = sessions
+		sample.CallStats["wamp-0"].Procedures[0].Sessions = sessions
 		return testing.AllocsPerRun(1, func() {
 			got := NewTop(topSample(0, 0, 0, 0), sample, nil).Callees
 			if got[0].Note != "slow: 4 times as long as the others" || got[1].Note != "" {

@@ -40,7 +40,7 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 	for router, answer := range answers {
 		omitted += answer.Omitted
 		for _, c := range answer.Calls {
-			calls = append(calls, OpenCall{Realm: c.Realm, Procedure: c.Declared, AgeSeconds: c.AgeSeconds, Caller: c.Caller, Session: c.Session, Router: router, reported: c})
+			calls = append(calls, OpenCall{Realm: c.Realm, Procedure: c.DeclaredURI, AgeSeconds: c.AgeSeconds, Caller: c.Caller, Session: c.Session, Router: router, reported: c})
 		}
 	}
 	slices.SortFunc(calls, func(a, b OpenCall) int { return cmp.Compare(b.AgeSeconds, a.AgeSeconds) })
@@ -54,11 +54,11 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 	open := map[string]bool{}
 	for _, answer := range answers {
 		for _, c := range answer.Calls {
-			open[c.Here] = true
+			open[c.LocalID] = true
 		}
 	}
 	calls = slices.DeleteFunc(calls, func(c OpenCall) bool {
-		ended := c.CalleeRouter == "" && !open[c.reported.Here]
+		ended := c.CalleeRouter == "" && !open[c.reported.LocalID]
 		return ended || c.CalleeRouter != "" && !strings.Contains(c.Procedure, text)
 	})
 	omitted += max(0, len(calls)-limit)
@@ -70,7 +70,7 @@ func (all Readers) OpenCalls(ctx context.Context, realm, text string, limit int)
 func (all Readers) findCallees(ctx context.Context, calls []OpenCall) {
 	query := url.Values{}
 	for i := range calls {
-		query["call"] = append(query["call"], calls[i].reported.Here, calls[i].reported.Elsewhere)
+		query["call"] = append(query["call"], calls[i].reported.LocalID, calls[i].reported.RemoteID)
 	}
 	answers, _ := queryAll(all, func(r *Reader) (*view.Deliveries, error) {
 		answer := &view.Deliveries{}
@@ -79,7 +79,7 @@ func (all Readers) findCallees(ctx context.Context, calls []OpenCall) {
 	for router, deliveries := range answers {
 		for i := range calls {
 			call := &calls[i]
-			delivery := cmp.Or((*deliveries)[call.reported.Here], (*deliveries)[call.reported.Elsewhere])
+			delivery := cmp.Or((*deliveries)[call.reported.LocalID], (*deliveries)[call.reported.RemoteID])
 			if delivery != (view.Delivery{}) {
 				call.Procedure = delivery.Procedure
 				call.Running = delivery.Running

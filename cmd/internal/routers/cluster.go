@@ -29,8 +29,8 @@ type Cluster struct {
 	// Problems maps each router to the problems that it reports for procedures and services. Routers before 0.4.0 have no
 	// entry.
 	Problems map[string]*view.Problems
-	// Ended maps each router to its recent failed and slow calls. Routers before 0.6.0 have no entry.
-	Ended map[string]*view.EndedCalls
+	// EndedCalls maps each router to its recent failed and slow calls. Routers before 0.6.0 have no entry.
+	EndedCalls map[string]*view.EndedCalls
 	// Totals maps each router to its counts of registrations and undeclared procedures. It is nil if any router is older
 	// than 0.6.0.
 	Totals map[string]*view.Totals
@@ -77,7 +77,7 @@ func (c *Cluster) CalleeListsAgree() bool {
 
 // Registered returns the procedures that have callees, merged from the routers' reports.
 func (c *Cluster) Registered() map[view.ProcedureKey]view.Procedure {
-	return view.AllProcedures(c.States)
+	return view.MergeAllProcedures(c.States)
 }
 
 // CompareNames compares router names by length and then alphabetically, so that demo-2 sorts before demo-10.

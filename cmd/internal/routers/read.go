@@ -59,7 +59,7 @@ func (r *Reader) Request(ctx context.Context, path string) (*http.Response, erro
 	if r.port.Token != nil {
 		token = r.port.Token()
 	}
-	return view.PortAt(&r.client, r.port.URL, token)(ctx, path)
+	return view.NewAdminClient(&r.client, r.port.URL, token)(ctx, path)
 }
 
 // Close closes the idle connections to the admin port.
@@ -80,7 +80,7 @@ func (r *Reader) callees(ctx context.Context, key view.ProcedureKey) (*v1alpha1.
 	return out, r.get(ctx, "/v1/callees", url.Values{"realm": {key.Realm}, "uri": {key.URI}, "match": {string(key.Match)}}, out)
 }
 
-func (r *Reader) figures(ctx context.Context, of *view.ProcedureKey) (*v1alpha1.RouterFigures, error) {
+func (r *Reader) callStats(ctx context.Context, of *view.ProcedureKey) (*v1alpha1.RouterFigures, error) {
 	out, query := &v1alpha1.RouterFigures{}, url.Values{}
 	if of != nil {
 		query = url.Values{"realm": {of.Realm}, "uri": {of.URI}, "match": {string(of.Match)}}
@@ -104,7 +104,7 @@ func (r *Reader) get(ctx context.Context, path string, query url.Values, out any
 func (r *Reader) read(ctx context.Context, path string, query url.Values, out any) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, errRequestTimeout)
 	defer cancel()
-	err := view.Port(r.Request).Read(ctx, path+"?"+query.Encode(), out)
+	err := view.AdminClient(r.Request).Read(ctx, path+"?"+query.Encode(), out)
 	switch {
 	case view.HasStatus(err, http.StatusNotFound):
 		return errUnknownPath

@@ -46,7 +46,7 @@ func (all Readers) ReadCluster(ctx context.Context, c *Cluster, selection view.S
 	c.ListsKeepChanging = changes == maxReads-1
 	c.Links = queryResponding(all, c, func(r *Reader) (*v1alpha1.RouterLinks, error) { return r.links(ctx) })
 	c.Problems = queryResponding(all, c, func(r *Reader) (*view.Problems, error) { return r.problems(ctx) })
-	c.Ended = queryResponding(all, c, func(r *Reader) (*view.EndedCalls, error) { return r.ended(ctx) })
+	c.EndedCalls = queryResponding(all, c, func(r *Reader) (*view.EndedCalls, error) { return r.endedCalls(ctx) })
 }
 
 // allListsChanged reports whether the callee lists of each router have changed between two reads.
@@ -78,8 +78,8 @@ func (all Readers) Callees(ctx context.Context, c *Cluster, key view.ProcedureKe
 
 // CallStats fetches each router's call statistics for the given procedure and its callees, or for all declared procedures if
 // the key is nil. The second result maps each router that did not respond to its error.
-func (all Readers) Figures(ctx context.Context, of *view.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
-	return queryAll(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.figures(ctx, of) })
+func (all Readers) CallStats(ctx context.Context, of *view.ProcedureKey) (map[string]*v1alpha1.RouterFigures, map[string]string) {
+	return queryAll(all, func(r *Reader) (*v1alpha1.RouterFigures, error) { return r.callStats(ctx, of) })
 }
 
 // Histories fetches each router's recorded history of cluster changes. The second result maps each router that did not
@@ -122,7 +122,7 @@ func queryResponding[T any](all Readers, c *Cluster, read func(*Reader) (*T, err
 // queryAll calls read for every router, with limited concurrency. It returns the non-nil responses and the error texts, both
 // by router name.
 func queryAll[T any](all Readers, read func(*Reader) (*T, error)) (map[string]*T, map[string]string) {
-	answers, failures := view.AskAll(all, maxConcurrentRequests, read)
+	answers, failures := view.QueryAll(all, maxConcurrentRequests, read)
 	reasons := map[string]string{}
 	for name, err := range failures {
 		reasons[name] = err.Error()

@@ -14,7 +14,7 @@ const maxSuggestions = 1000
 
 // Everything selects all procedures. Its Limit also serves as a marker: with this Limit, all pages are fetched, not only the
 // first.
-var Everything = view.Selection{Limit: view.MaxPage}
+var Everything = view.Selection{Limit: view.MaxPageSize}
 
 // Suggestions returns a selection of the first maxSuggestions procedures whose URI contains text.
 func Suggestions(text string) view.Selection {

@@ -23,29 +23,29 @@ const activeDeletionCost = "1000000"
 // labeledPod records a pod that has LabelActive, so that the label can be removed when its callee is no longer active.
 type labeledPod struct {
 	name string
-	// activeIn lists the pod's sessions that were last seen as active callees. It is empty if an earlier operator process
+	// activeSessions lists the pod's sessions that were last seen as active callees. It is empty if an earlier operator process
 	// set the label.
-	activeIn []session
-	// inherited is the pod object if the label was set by an earlier operator process, and otherwise nil.
-	inherited *corev1.Pod
-	// uncertain is true if the last write of the label has failed. The API server may still have stored it.
-	uncertain bool
+	activeSessions []session
+	// foundAtStartup is the pod object if the label was set by an earlier operator process, and otherwise nil.
+	foundAtStartup *corev1.Pod
+	// lastWriteFailed is true if the last write of the label has failed. The API server may still have stored it.
+	lastWriteFailed bool
 }
 
 // mayBeActive reports whether the pod may still run an active callee that the operator cannot see. unknown is the set of
 // WampClusters whose routers' reports are unavailable.
 func (p labeledPod) mayBeActive(unknown map[types.NamespacedName]bool) bool {
-	if len(p.activeIn) == 0 {
+	if len(p.activeSessions) == 0 {
 		return len(unknown) > 0
 	}
-	return slices.ContainsFunc(p.activeIn, func(id session) bool { return unknown[id.cluster] })
+	return slices.ContainsFunc(p.activeSessions, func(id session) bool { return unknown[id.cluster] })
 }
 
 // awaitsLookup reports whether the pod runs an active callee that is listed in delayed. delayed holds the callees that have
 // not been matched to their pods yet.
 func (p labeledPod) awaitsLookup(delayed map[session]*callee) bool {
 	for id, c := range delayed {
-		if c.active && (slices.Contains(p.activeIn, id) || p.inherited != nil && c.runsIn(p.inherited)) {
+		if c.active && (slices.Contains(p.activeSessions, id) || p.foundAtStartup != nil && c.runsIn(p.foundAtStartup)) {
 			return true
 		}
 	}
@@ -72,7 +72,7 @@ func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *na
 	var errs []error
 	for uid, labeled := range state.labeled {
 		gated, hasCallee := byUID[uid]
-		if hasCallee && len(gated.activeIn) > 0 || !hasCallee && labeled.mayBeActive(declared.unknown) || labeled.awaitsLookup(declared.delayed) {
+		if hasCallee && len(gated.activeSessions) > 0 || !hasCallee && labeled.mayBeActive(declared.clustersWithUnknownCallees) || labeled.awaitsLookup(declared.awaitingPodLookup) {
 			continue
 		}
 		err := r.setActive(ctx, types.NamespacedName{Namespace: namespace, Name: labeled.name}, uid, false)
@@ -80,20 +80,20 @@ func (r *Reconciler) moveLabels(ctx context.Context, namespace string, state *na
 			delete(state.labeled, uid)
 			continue
 		}
-		labeled.uncertain = true
+		labeled.lastWriteFailed = true
 		state.labeled[uid] = labeled
 		errs = append(errs, err)
 	}
 	for _, p := range pods {
-		if len(p.activeIn) == 0 {
+		if len(p.activeSessions) == 0 {
 			continue
 		}
 		var err error
-		if labeled, known := state.labeled[p.uid]; !known || labeled.uncertain {
+		if labeled, known := state.labeled[p.uid]; !known || labeled.lastWriteFailed {
 			err = r.setActive(ctx, p.name, p.uid, true)
 			errs = append(errs, err)
 		}
-		state.labeled[p.uid] = labeledPod{name: p.name.Name, activeIn: p.activeIn, uncertain: err != nil}
+		state.labeled[p.uid] = labeledPod{name: p.name.Name, activeSessions: p.activeSessions, lastWriteFailed: err != nil}
 	}
 	return errors.Join(errs...)
 }
@@ -108,7 +108,7 @@ func (r *Reconciler) listLabeled(ctx context.Context, namespace string) (map[typ
 	labeled := map[types.UID]labeledPod{}
 	for i := range list.Items {
 		if optedIn(&list.Items[i]) {
-			labeled[list.Items[i].UID] = labeledPod{name: list.Items[i].Name, inherited: &list.Items[i]}
+			labeled[list.Items[i].UID] = labeledPod{name: list.Items[i].Name, foundAtStartup: &list.Items[i]}
 		}
 	}
 	return labeled, nil

@@ -24,10 +24,10 @@ const ReasonGateClosed = "ReadinessGateClosed"
 // hour.
 const repeatAfter = 30 * time.Minute
 
-// ClosedGates records a Warning event for each pod whose readiness gate stays closed. The Reconciler cannot do that, because
-// it sees only pods that have registered a declared procedure. Once per Interval, ClosedGates lists the pods of each
+// ClosedGateReporter records a Warning event for each pod whose readiness gate stays closed. The Reconciler cannot do that, because
+// it sees only pods that have registered a declared procedure. Once per Interval, ClosedGateReporter lists the pods of each
 // namespace that contains one of the operator's custom resources.
-type ClosedGates struct {
+type ClosedGateReporter struct {
 	Pods     *Reconciler
 	Interval time.Duration
 
@@ -41,7 +41,7 @@ type gateEvent struct {
 }
 
 // Start implements manager.Runnable.
-func (g *ClosedGates) Start(ctx context.Context) error {
+func (g *ClosedGateReporter) Start(ctx context.Context) error {
 	ticker := time.NewTicker(g.Interval)
 	defer ticker.Stop()
 	for {
@@ -57,7 +57,7 @@ func (g *ClosedGates) Start(ctx context.Context) error {
 	}
 }
 
-func (g *ClosedGates) scan(ctx context.Context) error {
+func (g *ClosedGateReporter) scan(ctx context.Context) error {
 	notes, err := g.unregisteredNotes(ctx)
 	if err != nil {
 		return err
@@ -80,7 +80,7 @@ func (g *ClosedGates) scan(ctx context.Context) error {
 }
 
 // runningPods returns the running pods of a namespace, or none if it belongs to another operator.
-func (g *ClosedGates) runningPods(ctx context.Context, namespace string) ([]corev1.Pod, error) {
+func (g *ClosedGateReporter) runningPods(ctx context.Context, namespace string) ([]corev1.Pod, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	owner, err := g.Pods.Resolver.Namespaces.Owner(ctx, namespace)
@@ -96,7 +96,7 @@ func (g *ClosedGates) runningPods(ctx context.Context, namespace string) ([]core
 
 // staysClosed reports whether a pod's containers have been ready for half of g.Interval while its readiness gate is not
 // True.
-func (g *ClosedGates) staysClosed(object *corev1.Pod) bool {
+func (g *ClosedGateReporter) staysClosed(object *corev1.Pod) bool {
 	if !optedIn(object) || gateOf(object).Status == corev1.ConditionTrue || object.DeletionTimestamp != nil {
 		return false
 	}
@@ -107,7 +107,7 @@ func (g *ClosedGates) staysClosed(object *corev1.Pod) bool {
 
 // report records a ReadinessGateClosed event for a pod, unless a recent event has the same note. The note is the message of
 // the readiness gate's condition, or the text unregistered if there is no message. report returns the pod's latest event.
-func (g *ClosedGates) report(object *corev1.Pod, unregistered string) gateEvent {
+func (g *ClosedGateReporter) report(object *corev1.Pod, unregistered string) gateEvent {
 	next := gateEvent{note: gateOf(object).Message, at: g.Pods.Now()}
 	if next.note == "" {
 		next.note = unregistered
@@ -125,7 +125,7 @@ func (g *ClosedGates) report(object *corev1.Pod, unregistered string) gateEvent 
 
 // unregisteredNotes maps each namespace that contains one of the operator's custom resources to an event note. The note is
 // for pods in that namespace that have registered no declared procedure.
-func (g *ClosedGates) unregisteredNotes(ctx context.Context) (map[string]string, error) {
+func (g *ClosedGateReporter) unregisteredNotes(ctx context.Context) (map[string]string, error) {
 	var clusters v1alpha1.WampClusterList
 	var realms v1alpha1.WampRealmList
 	var procedures v1alpha1.WampProcedureList

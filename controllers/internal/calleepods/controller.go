@@ -83,7 +83,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	retry, lookupErr := r.lookUpPods(ctx, namespace, state, declared.callees)
-	declared.delayed = delayedCallees(namespace, state, declared.callees)
+	declared.awaitingPodLookup = delayedCallees(namespace, state, declared.callees)
 	pods := podsOf(state, declared.callees)
 	wait, gateErr := r.openGates(ctx, namespace, state, pods, declared)
 	r.publishLocations(state, declared.callees)

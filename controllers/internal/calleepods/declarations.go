@@ -35,8 +35,8 @@ type callee struct {
 	// procedures is the number of the session's registrations that belong to the namespace's WampProcedures and
 	// WampServices.
 	procedures int
-	// missingListed holds the procedures that a WampService requires in spec.procedures and the session has not registered.
-	missingListed missingProcedures
+	// missingRequired holds the procedures that a WampService requires in spec.procedures and the session has not registered.
+	missingRequired missingProcedures
 	// gatedPod is the callee's pod, or nil if the pod is unknown or lacks the readiness gate. podsOf sets it.
 	gatedPod *gatedPod
 }
@@ -46,16 +46,16 @@ type declarations struct {
 	count    int
 	callees  map[session]*callee
 	services []service
-	// unknown is the set of WampClusters whose callees are not fully known, for example because their routers are
+	// clustersWithUnknownCallees is the set of WampClusters whose callees are not fully known, for example because their routers are
 	// unreachable.
-	unknown map[types.NamespacedName]bool
+	clustersWithUnknownCallees map[types.NamespacedName]bool
 	// optional is the set of WampProcedures and WampServices for which a new pod need not register to become ready, even if
 	// older pods have registered. Each of these objects has only optional procedures, allows only one callee, or has more
 	// callees than the routers report.
 	optional map[snapshot.ObjectKey]bool
-	// delayed holds the callees whose first pod lookup was postponed by a rate limit or an error. It is set after the
+	// awaitingPodLookup holds the callees whose first pod lookup was postponed by a rate limit or an error. It is set after the
 	// lookups.
-	delayed map[session]*callee
+	awaitingPodLookup map[session]*callee
 }
 
 // readDeclarations returns the WampProcedures and WampServices of a namespace with their callees, and records their
@@ -84,7 +84,7 @@ func (r *Reconciler) readDeclarations(ctx context.Context, namespace string, sta
 	r.mu.Unlock()
 
 	all := declarations{count: len(procedures.Items) + len(services), callees: map[session]*callee{}}
-	all.unknown = map[types.NamespacedName]bool{}
+	all.clustersWithUnknownCallees = map[types.NamespacedName]bool{}
 	all.optional = map[snapshot.ObjectKey]bool{}
 	for i := range procedures.Items {
 		if err := r.addProcedure(ctx, &all, &procedures.Items[i]); err != nil {
@@ -138,7 +138,7 @@ func (r *Reconciler) addService(ctx context.Context, all *declarations, object *
 		state := &live.Instances[i]
 		added := all.add(cluster, key, &state.RouterCalleeState, active)
 		added.procedures += state.Procedures
-		added.missingListed = added.missingListed.or(missingProcedures{object.Name, state.LacksListed, state.LackedListed.URIs()})
+		added.missingRequired = added.missingRequired.or(missingProcedures{object.Name, state.LacksListed, state.LackedListed.URIs()})
 		summary.instances = append(summary.instances, instance{RouterInstanceState: state, callee: added, active: active != nil && active.Stamp == state.Stamp})
 	}
 	all.services = append(all.services, summary)
@@ -160,7 +160,7 @@ func (r *Reconciler) isReported(ctx context.Context, all *declarations, object c
 	// If no reachable router is serving, the operator may be on the minority side of a partition, and cannot see all
 	// callees.
 	case !known || facts.Reachability != routerstate.Reachable || facts.Serving == 0:
-		all.unknown[ref.Key(object.GetNamespace())] = true
+		all.clustersWithUnknownCallees[ref.Key(object.GetNamespace())] = true
 		return false, nil
 	}
 	return true, nil

@@ -61,9 +61,9 @@ func (r *Reconciler) openGates(ctx context.Context, namespace string, state *nam
 	var errs []error
 	for _, p := range closed {
 		now := r.Now()
-		if p.procedures > p.registered {
-			p.registered = p.procedures
-			p.grewAt = now
+		if p.procedures > p.maxRegistrations {
+			p.maxRegistrations = p.procedures
+			p.maxRegistrationsAt = now
 		}
 		message, wait := gateObstacle(p, pods, declared, now)
 		p.gateAboutToOpen = wait > 0

@@ -49,17 +49,17 @@ type pod struct {
 	optedIn bool
 	// node is the name of the pod's node. It is empty if the pod may be just a proxy in front of the callee.
 	node string
-	// namesCallee is true if statuses should show the callee under this pod's name. For a pod that may be just a proxy, it
+	// showAsCalleeName is true if statuses should show the callee under this pod's name. For a pod that may be just a proxy, it
 	// is true only if the callee has no instance name and would otherwise be shown by its address.
-	namesCallee bool
+	showAsCalleeName bool
 	// gate is the status of the pod's ReadinessGate condition, or "" if the condition is absent.
 	gate corev1.ConditionStatus
 	// gateMessage is the message of the pod's ReadinessGate condition.
 	gateMessage string
 	revision    revision
-	// registered is the highest number of registrations that the pod's callees have had, and grewAt is when they reached it.
-	registered int
-	grewAt     time.Time
+	// maxRegistrations is the highest number of registrations that the pod's callees have had, and maxRegistrationsAt is when they reached it.
+	maxRegistrations   int
+	maxRegistrationsAt time.Time
 }
 
 func newPod(object *corev1.Pod, c *callee) *pod {
@@ -69,7 +69,7 @@ func newPod(object *corev1.Pod, c *callee) *pod {
 	if found.optedIn || object.Name == c.Instance {
 		found.node = object.Spec.NodeName
 	}
-	found.namesCallee = found.optedIn || object.Name == c.Instance || c.Instance == ""
+	found.showAsCalleeName = found.optedIn || object.Name == c.Instance || c.Instance == ""
 	return found
 }
 
@@ -250,14 +250,14 @@ func hasIP(object *corev1.Pod, ip netip.Addr) bool {
 // gatedPod is a pod with the readiness gate, together with a summary of the registrations of all its sessions.
 type gatedPod struct {
 	*pod
-	// activeIn lists the pod's sessions that are active callees.
-	activeIn []session
+	// activeSessions lists the pod's sessions that are active callees.
+	activeSessions []session
 	// These fields summarize all callees in the pod. declarations is the set of WampProcedures and WampServices that they
-	// serve, and procedures is the number of their registrations. missingListed holds the procedures that a WampService
+	// serve, and procedures is the number of their registrations. missingRequired holds the procedures that a WampService
 	// requires and that are not registered.
-	declarations  map[snapshot.ObjectKey]bool
-	procedures    int
-	missingListed missingProcedures
+	declarations    map[snapshot.ObjectKey]bool
+	procedures      int
+	missingRequired missingProcedures
 	// gateAboutToOpen is true if the pod's readiness gate waits only for a delay to expire.
 	gateAboutToOpen bool
 	// release identifies the pod's workload and the age of its revision. readReleases sets it.
@@ -285,10 +285,10 @@ func podsOf(state *namespaceState, callees map[session]*callee) []*gatedPod {
 		l.pod = gated.pod
 		c.gatedPod = gated
 		if c.active {
-			gated.activeIn = append(gated.activeIn, id)
+			gated.activeSessions = append(gated.activeSessions, id)
 		}
 		gated.procedures += c.procedures
-		gated.missingListed = gated.missingListed.or(c.missingListed)
+		gated.missingRequired = gated.missingRequired.or(c.missingRequired)
 		for _, key := range c.declarations {
 			gated.declarations[key] = true
 		}

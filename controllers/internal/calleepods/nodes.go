@@ -16,9 +16,9 @@ import (
 // Location holds the names of the pod and the node in which a callee runs. An unknown name is empty.
 type Location struct {
 	Pod, Node string
-	// Refused is true if the pod's ReadinessGate condition is False, because its callee has not registered the expected
+	// ReadinessGateFalse is true if the pod's ReadinessGate condition is False, because its callee has not registered the expected
 	// procedures yet.
-	Refused bool
+	ReadinessGateFalse bool
 }
 
 // LocationOf returns the pod and node of a callee. namespace is the namespace of its WampProcedure or WampService. r may be
@@ -64,8 +64,8 @@ func (r *Reconciler) NodeSource(kind string) source.Source {
 func (r *Reconciler) publishLocations(state *namespaceState, callees map[session]*callee) {
 	locations := map[session]Location{}
 	for id, l := range state.lookups {
-		if l.pod != nil && l.pod.namesCallee {
-			locations[id] = Location{Pod: l.pod.name.Name, Node: l.pod.node, Refused: l.pod.gate == corev1.ConditionFalse}
+		if l.pod != nil && l.pod.showAsCalleeName {
+			locations[id] = Location{Pod: l.pod.name.Name, Node: l.pod.node, ReadinessGateFalse: l.pod.gate == corev1.ConditionFalse}
 		}
 	}
 	r.mu.Lock()

@@ -46,7 +46,7 @@ func (s *service) missingIn(p *gatedPod) (found missingProcedures, laterOnly boo
 		others, choose = s.predecessors(p, ready), slices.MaxFunc[[]missingProcedures]
 	}
 	if len(others) == 0 {
-		return missingProcedures{}, slices.ContainsFunc(ready, func(i instance) bool { return !i.Drained }) || slices.ContainsFunc(s.instances, p.precedes)
+		return missingProcedures{}, slices.ContainsFunc(ready, func(i instance) bool { return !i.Drained }) || slices.ContainsFunc(s.instances, p.hasOlderReleaseThan)
 	}
 	for _, i := range own {
 		lacks := make([]missingProcedures, len(others))
@@ -68,14 +68,14 @@ func (s *service) predecessors(p *gatedPod, ready []instance) []instance {
 	}
 	stable := filter(ready, func(i instance) bool {
 		canary := s.shareOf(i) < largest
-		return !i.Drained && !p.precedes(i) && !canary
+		return !i.Drained && !p.hasOlderReleaseThan(i) && !canary
 	})
-	stable = preferring(stable, func(i instance) bool { return i.callee.gatedPod != nil && p.sharesWorkload(i.callee.gatedPod) })
-	return preferring(stable, func(i instance) bool { return i.active })
+	stable = filterOrAll(stable, func(i instance) bool { return i.callee.gatedPod != nil && p.sharesWorkload(i.callee.gatedPod) })
+	return filterOrAll(stable, func(i instance) bool { return i.active })
 }
 
-// precedes reports whether instance i runs a newer release than the pod p. The two may belong to different workloads.
-func (p *gatedPod) precedes(i instance) bool {
+// hasOlderReleaseThan reports whether instance i runs a newer release than the pod p. The two may belong to different workloads.
+func (p *gatedPod) hasOlderReleaseThan(i instance) bool {
 	return i.callee.gatedPod != nil && p.release.workload != "" && i.callee.gatedPod.release.created.After(p.release.created)
 }
 
@@ -115,8 +115,8 @@ func filter(all []instance, keep func(instance) bool) []instance {
 	return slices.DeleteFunc(slices.Clone(all), func(i instance) bool { return !keep(i) })
 }
 
-// preferring returns the instances that match, or all if none does.
-func preferring(all []instance, matches func(instance) bool) []instance {
+// filterOrAll returns the instances that match, or all if none does.
+func filterOrAll(all []instance, matches func(instance) bool) []instance {
 	some := filter(all, matches)
 	if len(some) == 0 {
 		return all

@@ -59,10 +59,10 @@ func (l missingProcedures) procedures() string {
 // workload has a later release: the pod is then part of a rollback, which is meant to remove the procedures that the later
 // release added.
 func gateObstacle(p *gatedPod, all []*gatedPod, declared declarations, now time.Time) (message string, wait time.Duration) {
-	if p.missingListed.count > 0 {
+	if p.missingRequired.count > 0 {
 		return fmt.Sprintf("The callee has not registered %s, which WampService %s lists. "+
 			"If this release does not have them, set optional: true in their entries of spec.procedures.",
-			p.missingListed.procedures(), p.missingListed.service), 0
+			p.missingRequired.procedures(), p.missingRequired.service), 0
 	}
 	var siblings, earlier []*gatedPod
 	rollback := false
@@ -103,23 +103,23 @@ func gateObstacle(p *gatedPod, all []*gatedPod, declared declarations, now time.
 			"If this release removes them on purpose, add entries with optional: true to spec.procedures.",
 			lacked.procedures(), lacked.service), 0
 	}
-	wait = rollbackPause - now.Sub(p.grewAt)
+	wait = rollbackPause - now.Sub(p.maxRegistrationsAt)
 	if unproven && wait > 0 {
 		return "Other pods have a later release or are canaries, and this pod may still be registering.", wait
 	}
-	if len(earlier) == 0 && p.revision.kind == kindReplicaSet && now.Sub(p.grewAt) < maxLookupWait && p.lacksDelayedDeclaration(declared) {
+	if len(earlier) == 0 && p.revision.kind == kindReplicaSet && now.Sub(p.maxRegistrationsAt) < maxLookupWait && p.mayServeLessThanUnidentifiedPod(declared) {
 		return "Other callees serve declarations that this one lacks, and their pods have not been looked up yet.", throttledRetry
 	}
 	return "", 0
 }
 
-// lacksDelayedDeclaration reports whether p may be replacing a pod that serves more than p and has not been identified yet.
+// mayServeLessThanUnidentifiedPod reports whether p may be replacing a pod that serves more than p and has not been identified yet.
 // It checks the callees whose pod lookup is pending. It reports true if one of them shares a WampProcedure or WampService
 // with p, and also serves a required one for which p has not registered.
-func (p *gatedPod) lacksDelayedDeclaration(declared declarations) bool {
+func (p *gatedPod) mayServeLessThanUnidentifiedPod(declared declarations) bool {
 	shared := func(key snapshot.ObjectKey) bool { return p.declarations[key] }
 	lacked := func(key snapshot.ObjectKey) bool { return !p.declarations[key] && !declared.optional[key] }
-	for _, c := range declared.delayed {
+	for _, c := range declared.awaitingPodLookup {
 		if slices.ContainsFunc(c.declarations, shared) && slices.ContainsFunc(c.declarations, lacked) {
 			return true
 		}

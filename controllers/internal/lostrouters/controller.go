@@ -79,7 +79,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	if len(pods) < 2 && !slices.ContainsFunc(pods, Marked) {
+	if len(pods) < 2 && !slices.ContainsFunc(pods, IsMarkedLost) {
 		r.forget(name)
 		return ctrl.Result{}, nil
 	}
@@ -141,8 +141,8 @@ func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, 
 		}
 		log.Info("put a router back into the Service", "pod", pod.Name, "node", pod.Spec.NodeName)
 	}
-	for _, pod := range changes.unmark {
-		err := removeMarkedCondition(ctx, r.Client, pod)
+	for _, pod := range changes.clearWasUnreachable {
+		err := removeWasUnreachable(ctx, r.Client, pod)
 		if err != nil {
 			return err
 		}

@@ -205,7 +205,7 @@ func (s *site) heal() {
 	}
 	s.tick()
 	for _, pod := range s.pods {
-		if !inService(pod) || isReadyDespiteMark(pod) {
+		if !inService(pod) || isReadyAfterMarkedLost(pod) {
 			s.t.Fatalf("%v: %s has the conditions %+v", s, pod.Name, pod.Status.Conditions)
 		}
 	}

@@ -12,21 +12,21 @@ import (
 
 // plan lists the router pods of one WampCluster whose conditions must change after a probe.
 type plan struct {
-	// witness is a ready, reachable pod that stays in the Service. It is set whenever lost is not empty.
-	witness *corev1.Pod
+	// podKeptInService is a ready, reachable pod that stays in the Service. It is set whenever lost is not empty.
+	podKeptInService *corev1.Pod
 	// lost are the pods to remove from the Service, and returned are the pods to add again.
 	lost     []*corev1.Pod
 	returned []*corev1.Pod
-	// unmark are the pods from which to remove the condition that records their earlier unreachability, because all routers
+	// clearWasUnreachable are the pods from which to remove the condition that records their earlier unreachability, because all routers
 	// in the Service are reachable again.
-	unmark []*corev1.Pod
+	clearWasUnreachable []*corev1.Pod
 }
 
 // needsProbe reports whether the routers' state streams suggest that a router is lost or has returned. Only a probe can
 // confirm that, because the stream of a dead router stays open for some seconds with its last state.
 func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 	for _, pod := range pods {
-		if (Marked(pod) || isReadyDespiteMark(pod)) && view.Replicas[pod.Name].Connected {
+		if (IsMarkedLost(pod) || isReadyAfterMarkedLost(pod)) && view.Replicas[pod.Name].Connected {
 			return true
 		}
 		if !inService(pod) {
@@ -51,8 +51,8 @@ func decide(pods []*corev1.Pod, answers map[types.UID]probeResult, ownNode strin
 		if !inService(pod) || !answers[pod.UID].ready() {
 			continue
 		}
-		if result.witness == nil {
-			result.witness = pod
+		if result.podKeptInService == nil {
+			result.podKeptInService = pod
 		}
 		for _, name := range answers[pod.UID].state.Members {
 			listed[name] = true
@@ -60,18 +60,18 @@ func decide(pods []*corev1.Pod, answers map[types.UID]probeResult, ownNode strin
 	}
 	serviceIsEmpty := !slices.ContainsFunc(pods, inService)
 	reachesService := !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return inService(pod) && answers[pod.UID].state == nil })
-	mayMark := !slices.ContainsFunc(pods, isReadyDespiteMark) || isOnLargerSide(pods, answers, ownNode)
+	mayMark := !slices.ContainsFunc(pods, isReadyAfterMarkedLost) || isOnLargerSide(pods, answers, ownNode)
 	for _, pod := range pods {
 		got := answers[pod.UID]
 		switch {
-		case mayMark && inService(pod) && got.silent && result.witness != nil && !listed[pod.Name]:
+		case mayMark && inService(pod) && got.silent && result.podKeptInService != nil && !listed[pod.Name]:
 			result.lost = append(result.lost, pod)
-		case Marked(pod) && got.ready() && readyButForMark(pod) && (listed[pod.Name] || serviceIsEmpty):
+		case IsMarkedLost(pod) && got.ready() && readyUnlessMarkedLost(pod) && (listed[pod.Name] || serviceIsEmpty):
 			// Unless the Service is empty, a router in it must list this router as a member. Reaching it is not enough,
 			// because it may be cut off together with this operator.
 			result.returned = append(result.returned, pod)
-		case isReadyDespiteMark(pod) && reachesService:
-			result.unmark = append(result.unmark, pod)
+		case isReadyAfterMarkedLost(pod) && reachesService:
+			result.clearWasUnreachable = append(result.clearWasUnreachable, pod)
 		}
 	}
 	return result

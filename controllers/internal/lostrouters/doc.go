@@ -18,7 +18,7 @@
 //
 // If only the pod network of a node fails, an operator on that node sees all other nodes as dead, and marks their routers.
 // Their kubelets set Ready again, which proves that those nodes are alive. To detect this, marking a pod also adds
-// conditionMarked, which the kubelet keeps. A pod that is Ready and has that condition is called disputed.
+// conditionWasUnreachable, which the kubelet keeps. A pod that is Ready and has that condition is called disputed.
 //
 // While any pod is disputed, an operator marks routers only if it reaches more nodes than it cannot reach. A single node
 // never qualifies, however many routers it has. The condition is removed when an operator reaches all routers in the Service

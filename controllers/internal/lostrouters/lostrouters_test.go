@@ -17,7 +17,7 @@ import (
 
 var (
 	ready        = corev1.PodCondition{Status: corev1.ConditionTrue}
-	marked       = corev1.PodCondition{Status: corev1.ConditionFalse, Reason: markReason}
+	marked       = corev1.PodCondition{Status: corev1.ConditionFalse, Reason: reasonRouterLost}
 	nodeNotReady = corev1.PodCondition{Status: corev1.ConditionFalse}
 	probeFails   = corev1.PodCondition{Status: corev1.ConditionFalse, Reason: "ContainersNotReady"}
 
@@ -83,7 +83,7 @@ func TestDecide(t *testing.T) {
 		if names(got.lost) != c.lost || names(got.returned) != c.returned {
 			t.Errorf("%s: lost %q and returned %q, want %q and %q", c.name, names(got.lost), names(got.returned), c.lost, c.returned)
 		}
-		if len(got.lost) > 0 && (got.witness == nil || slices.Contains(got.lost, got.witness)) {
+		if len(got.lost) > 0 && (got.podKeptInService == nil || slices.Contains(got.lost, got.podKeptInService)) {
 			t.Errorf("%s: no witness stays in the Service", c.name)
 		}
 	}

@@ -18,23 +18,23 @@ import (
 // +kubebuilder:rbac:groups="",resources=pods/status,verbs=patch
 
 const (
-	// markReason is the reason of the Ready condition of a pod that the operator took out of the Service.
-	markReason = "RouterLost"
+	// reasonRouterLost is the reason of the Ready condition of a pod that the operator took out of the Service.
+	reasonRouterLost = "RouterLost"
 	// annotationWitness is written to a pod that stays in the Service, before other pods are removed. Its only purpose is to
 	// change the pod's resourceVersion, so that another operator's concurrent attempt to remove that pod fails.
 	annotationWitness = "wamp-operator.io/witness-of"
-	// conditionMarked is added to a pod when the operator sets its Ready condition to False. It remains when the kubelet
+	// conditionWasUnreachable is added to a pod when the operator sets its Ready condition to False. It remains when the kubelet
 	// sets Ready to True again.
-	conditionMarked corev1.PodConditionType = "wamp-operator.io/was-unreachable"
+	conditionWasUnreachable corev1.PodConditionType = "wamp-operator.io/was-unreachable"
 	// kubeletRevertTime is the time within which a live kubelet reverts the operator's change of a Ready condition. A
 	// kubelet syncs its pods' statuses every 10 s.
 	kubeletRevertTime = 15 * time.Second
 )
 
-// Marked reports whether the operator has set the pod's Ready condition to False because its router was unreachable.
-func Marked(pod *corev1.Pod) bool {
+// IsMarkedLost reports whether the operator has set the pod's Ready condition to False because its router was unreachable.
+func IsMarkedLost(pod *corev1.Pod) bool {
 	ready := condition(pod, corev1.PodReady)
-	return ready != nil && ready.Status == corev1.ConditionFalse && ready.Reason == markReason
+	return ready != nil && ready.Status == corev1.ConditionFalse && ready.Reason == reasonRouterLost
 }
 
 // Lost reports whether the operator or the node lifecycle controller has set the pod's Ready condition to False. The node
@@ -44,27 +44,29 @@ func Lost(pod *corev1.Pod) bool {
 	if ready != nil && ready.Status == corev1.ConditionFalse && ready.Reason == "" {
 		return isTrue(pod, corev1.ContainersReady)
 	}
-	return Marked(pod)
+	return IsMarkedLost(pod)
 }
 
 // TimeUntilConfirmed returns how much longer a live kubelet could take to revert the Ready=False that the operator has set
 // on pod. After that time the node is presumed dead. It returns 0 if the operator has not set that condition.
 func TimeUntilConfirmed(pod *corev1.Pod, now time.Time) time.Duration {
-	if !Marked(pod) {
+	if !IsMarkedLost(pod) {
 		return 0
 	}
 	return max(0, kubeletRevertTime-now.Sub(condition(pod, corev1.PodReady).LastTransitionTime.Time))
 }
 
-// isReadyDespiteMark reports whether a pod is Ready again after an operator marked it as lost, and no operator has reached all
+// isReadyAfterMarkedLost reports whether a pod is Ready again after an operator marked it as lost, and no operator has reached all
 // routers in the Service since. The operator that marked it may then be cut off itself.
-func isReadyDespiteMark(pod *corev1.Pod) bool { return inService(pod) && isTrue(pod, conditionMarked) }
+func isReadyAfterMarkedLost(pod *corev1.Pod) bool {
+	return inService(pod) && isTrue(pod, conditionWasUnreachable)
+}
 
 func inService(pod *corev1.Pod) bool { return isTrue(pod, corev1.PodReady) }
 
-// readyButForMark reports whether the pod would be Ready if the operator had not marked it as lost: its containers are
+// readyUnlessMarkedLost reports whether the pod would be Ready if the operator had not marked it as lost: its containers are
 // ready, and all its readiness gates are True.
-func readyButForMark(pod *corev1.Pod) bool {
+func readyUnlessMarkedLost(pod *corev1.Pod) bool {
 	closed := func(gate corev1.PodReadinessGate) bool { return !isTrue(pod, gate.ConditionType) }
 	return isTrue(pod, corev1.ContainersReady) && !slices.ContainsFunc(pod.Spec.ReadinessGates, closed)
 }
@@ -86,9 +88,9 @@ func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodConditi
 // markLost removes the pods p.lost from the Service by setting their Ready condition to False. It fails with a conflict if
 // one of them, or p.podKeptInService, has changed since it was read.
 func markLost(ctx context.Context, c client.Client, p plan) error {
-	witness := p.witness.DeepCopy()
+	witness := p.podKeptInService.DeepCopy()
 	metav1.SetMetaDataAnnotation(&witness.ObjectMeta, annotationWitness, p.lost[0].Name+"@"+p.lost[0].ResourceVersion)
-	patch := client.MergeFromWithOptions(p.witness, client.MergeFromWithOptimisticLock{})
+	patch := client.MergeFromWithOptions(p.podKeptInService, client.MergeFromWithOptimisticLock{})
 	// Patch the status subresource, which stores annotations too. It bypasses the admission webhooks for pods, which may run
 	// on the lost node.
 	err := c.Status().Patch(ctx, witness, patch, client.FieldOwner(ssa.FieldOwner))
@@ -103,7 +105,7 @@ func markLost(ctx context.Context, c client.Client, p plan) error {
 		marks.Go(func() {
 			errs[i] = setReady(ctx, c, pod, corev1.PodCondition{
 				Status:  corev1.ConditionFalse,
-				Reason:  markReason,
+				Reason:  reasonRouterLost,
 				Message: "Neither wamp-operator nor the other routers can reach this router.",
 			})
 		})
@@ -117,29 +119,29 @@ func markReady(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	return setReady(ctx, c, pod, corev1.PodCondition{Status: corev1.ConditionTrue})
 }
 
-// removeMarkedCondition removes conditionMarked, the record that the router was once unreachable, from a pod's status.
-func removeMarkedCondition(ctx context.Context, c client.Client, pod *corev1.Pod) error {
+// removeWasUnreachable removes conditionWasUnreachable, the record that the router was once unreachable, from a pod's status.
+func removeWasUnreachable(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	changed := pod.DeepCopy()
-	changed.Status.Conditions = slices.DeleteFunc(changed.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == conditionMarked })
+	changed.Status.Conditions = slices.DeleteFunc(changed.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == conditionWasUnreachable })
 	err := patchStatus(ctx, c, pod, changed)
 	if err != nil {
-		return fmt.Errorf("removing the condition %s of pod %s: %w", conditionMarked, pod.Name, err)
+		return fmt.Errorf("removing the condition %s of pod %s: %w", conditionWasUnreachable, pod.Name, err)
 	}
 	return nil
 }
 
 // setReady replaces a pod's existing Ready condition. If the new condition marks the pod as lost, it also adds
-// conditionMarked.
+// conditionWasUnreachable.
 func setReady(ctx context.Context, c client.Client, pod *corev1.Pod, ready corev1.PodCondition) error {
 	ready.Type = corev1.PodReady
 	ready.LastTransitionTime = metav1.Now()
 	changed := pod.DeepCopy()
 	*condition(changed, corev1.PodReady) = ready
-	if Marked(changed) && condition(changed, conditionMarked) == nil {
+	if IsMarkedLost(changed) && condition(changed, conditionWasUnreachable) == nil {
 		changed.Status.Conditions = append(changed.Status.Conditions, corev1.PodCondition{
-			Type:               conditionMarked,
+			Type:               conditionWasUnreachable,
 			Status:             corev1.ConditionTrue,
-			Reason:             markReason,
+			Reason:             reasonRouterLost,
 			LastTransitionTime: ready.LastTransitionTime,
 		})
 	}

@@ -45,7 +45,7 @@ func TestOperatorsInAPartitionLeaveOneRouter(t *testing.T) {
 						view = read()
 					}
 					if inService(view[1]) {
-						run(store, plan{witness: view[1], lost: view[:1]})
+						run(store, plan{podKeptInService: view[1], lost: view[:1]})
 					}
 				}
 				writes++
@@ -60,13 +60,13 @@ func TestOperatorsInAPartitionLeaveOneRouter(t *testing.T) {
 					return c.Status().Patch(ctx, o, p, options...)
 				},
 			})
-			run(first, plan{witness: initial[0], lost: initial[1:]})
+			run(first, plan{podKeptInService: initial[0], lost: initial[1:]})
 			pods := read()
-			if !slices.ContainsFunc(pods, Marked) { // both had a conflict, and the first tries again
-				run(store, plan{witness: pods[0], lost: pods[1:]})
+			if !slices.ContainsFunc(pods, IsMarkedLost) { // both had a conflict, and the first tries again
+				run(store, plan{podKeptInService: pods[0], lost: pods[1:]})
 				pods = read()
 			}
-			if !slices.ContainsFunc(pods, inService) || !slices.ContainsFunc(pods, Marked) {
+			if !slices.ContainsFunc(pods, inService) || !slices.ContainsFunc(pods, IsMarkedLost) {
 				t.Errorf("second operator before write %d, stale view %v: want some routers in the Service and some out", secondRunsBeforeWrite, staleView)
 			}
 		}

@@ -27,10 +27,10 @@ type Risk struct {
 	// Domain is the name of the node or zone, and Routers are the names of the router pods in it.
 	Domain  string
 	Routers []string
-	// Move is the pod to evict so that it is scheduled elsewhere. It is nil if an eviction would not help. Obstacle then
+	// PodToEvict is the pod to evict so that it is scheduled elsewhere. It is nil if an eviction would not help. Obstacle then
 	// tells the user what to do.
-	Move     *corev1.Pod
-	Obstacle string
+	PodToEvict *corev1.Pod
+	Obstacle   string
 	// Targets are the nodes on which the replacement for the evicted pod would spread the routers better. CheckCapacity
 	// checks whether it fits on one of them.
 	Targets []*corev1.Node
@@ -44,8 +44,8 @@ func (r *Risk) String() string {
 	return fmt.Sprintf("The loss of %s %s would take the majority of the routers: it has %s.", r.Level, r.Domain, strings.Join(r.Routers, ", "))
 }
 
-// Tolerated returns how many routers can be lost while more than half of them remain.
-func Tolerated(replicas int) int { return (replicas - 1) / 2 }
+// ToleratedLosses returns how many routers can be lost while more than half of them remain.
+func ToleratedLosses(replicas int) int { return (replicas - 1) / 2 }
 
 // Assess returns a node or zone whose loss would leave the routers without a majority, or nil. replicas must be at least 3.
 // routers are the scheduled pods, sorted by ordinal. nodes maps names to all nodes, and is nil if they cannot be read.
@@ -63,7 +63,7 @@ func Assess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) 
 func excess(replicas int, routers []*corev1.Pod, nodes map[string]*corev1.Node) (sum int) {
 	for _, level := range []Level{LevelNode, LevelZone} {
 		for _, pods := range (topology{level: level, nodes: nodes}).routersByDomain(routers) {
-			sum += max(0, len(pods)-Tolerated(replicas))
+			sum += max(0, len(pods)-ToleratedLosses(replicas))
 		}
 	}
 	return sum
@@ -133,7 +133,7 @@ func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
 		}
 	}
 	crowded := occupied[risk.Domain]
-	if len(crowded) <= Tolerated(replicas) {
+	if len(crowded) <= ToleratedLosses(replicas) {
 		return nil
 	}
 	last := crowded[len(crowded)-1]
@@ -149,13 +149,13 @@ func (t topology) assess(replicas int, routers []*corev1.Pod) *Risk {
 		return risk
 	}
 	others := slices.DeleteFunc(slices.Clone(routers), func(pod *corev1.Pod) bool { return pod == last })
-	risk.Targets = move{pod: last, others: others, nodes: t.nodes, tolerated: Tolerated(replicas)}.targets(t.level)
+	risk.Targets = move{pod: last, others: others, nodes: t.nodes, maxRoutersPerDomain: ToleratedLosses(replicas)}.targets(t.level)
 	if len(risk.Targets) == 0 {
 		risk.Obstacle = fmt.Sprintf("The scheduler would not choose a better %s, so the operator moves no router: "+
 			"check the nodes for taints with the effect PreferNoSchedule, and spec.pod for affinities and constraints.", t.level)
 		return risk
 	}
-	risk.Move = last
+	risk.PodToEvict = last
 	return risk
 }
 
@@ -166,7 +166,7 @@ func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod)
 	}
 	selected := selectedBy(pod)
 	accepts := func(node *corev1.Node) bool { return selected(node) && isSchedulable(node) }
-	needed := (replicas + Tolerated(replicas) - 1) / Tolerated(replicas)
+	needed := (replicas + ToleratedLosses(replicas) - 1) / ToleratedLosses(replicas)
 	own := t.nodes[pod.Spec.NodeName]
 	switch usable := len(t.domains(routers, accepts)); {
 	case usable < needed:

@@ -49,19 +49,19 @@ func (r *Risk) Fingerprint() string {
 		nodes = append(nodes, fmt.Sprint(node.Name, node.UID, node.Status.Allocatable.Cpu(), node.Status.Allocatable.Memory()))
 	}
 	slices.Sort(nodes)
-	sum := sha256.Sum256(fmt.Append(nil, r.Move.Labels[appsv1.StatefulSetRevisionLabel], nodes))
+	sum := sha256.Sum256(fmt.Append(nil, r.PodToEvict.Labels[appsv1.StatefulSetRevisionLabel], nodes))
 	return hex.EncodeToString(sum[:8])
 }
 
 // LastRepairFailed reports whether the last eviction had the same target nodes as risk, and did not spread the routers
 // better.
 func (h History) LastRepairFailed(risk *Risk) bool {
-	return h.Pod != risk.Move.UID && h.Targets == risk.Fingerprint() && risk.excess >= h.Excess
+	return h.Pod != risk.PodToEvict.UID && h.Targets == risk.Fingerprint() && risk.excess >= h.Excess
 }
 
-// Succeeded returns the History to store once the routers are well spread. It forgets the situation before the last
+// AfterSuccess returns the History to store once the routers are well spread. It forgets the situation before the last
 // eviction, but keeps the back-off between evictions.
-func (h History) Succeeded() History {
+func (h History) AfterSuccess() History {
 	return History{Repairs: h.Repairs, Last: h.Last, Pod: h.Pod}
 }
 
@@ -75,9 +75,9 @@ func ParseHistory(annotations map[string]string) History {
 	return history
 }
 
-// Next returns the earliest time at which pod may be evicted to spread the routers better. It reports false after MaxRepairs
+// NextEvictionTime returns the earliest time at which pod may be evicted to spread the routers better. It reports false after MaxRepairs
 // evictions. If the last attempt was for the same pod, that eviction was refused, and may be retried at once.
-func (h History) Next(pod types.UID) (time.Time, bool) {
+func (h History) NextEvictionTime(pod types.UID) (time.Time, bool) {
 	switch {
 	case h.Repairs == 0 || h.Pod == pod:
 		return time.Time{}, true
@@ -88,11 +88,11 @@ func (h History) Next(pod types.UID) (time.Time, bool) {
 }
 
 // WithEviction returns the History with the eviction of risk.PodToEvict added, unless that eviction is already recorded.
-func (h History) With(risk *Risk, now time.Time) History {
-	if h.Pod == risk.Move.UID {
+func (h History) WithEviction(risk *Risk, now time.Time) History {
+	if h.Pod == risk.PodToEvict.UID {
 		return h
 	}
-	return History{Repairs: h.Repairs + 1, Last: now.UTC().Truncate(time.Second), Pod: risk.Move.UID, Targets: risk.Fingerprint(), Excess: risk.excess}
+	return History{Repairs: h.Repairs + 1, Last: now.UTC().Truncate(time.Second), Pod: risk.PodToEvict.UID, Targets: risk.Fingerprint(), Excess: risk.excess}
 }
 
 // Expired reports whether the last eviction of a router is old enough for the History to be dropped. The caller checks that

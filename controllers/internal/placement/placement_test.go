@@ -95,8 +95,8 @@ func TestAssess(t *testing.T) {
 			got = fmt.Sprint(risk.Level, " ", risk.Domain)
 			obstacle = risk.Obstacle
 		}
-		if risk != nil && risk.Move != nil {
-			got += ": " + risk.Move.Name
+		if risk != nil && risk.PodToEvict != nil {
+			got += ": " + risk.PodToEvict.Name
 		}
 		if got != test.want || !strings.Contains(obstacle, test.obstacle) {
 			t.Errorf("%s: got %q (%s), want %q (%s)", test.name, got, obstacle, test.want, test.obstacle)
@@ -112,7 +112,7 @@ func TestRepairsEnd(t *testing.T) {
 	for i := range 2 * MaxRepairs {
 		pod := types.UID(fmt.Sprint(i))
 		history := ParseHistory(annotations)
-		next, allowed := history.Next(pod)
+		next, allowed := history.NextEvictionTime(pod)
 		if !allowed {
 			break
 		}
@@ -120,10 +120,10 @@ func TestRepairsEnd(t *testing.T) {
 			pauses = append(pauses, next.Sub(now).String())
 			now = next
 		}
-		risk := &Risk{Move: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}}
-		history = history.With(risk, now)
-		again, allowed := history.Next(pod)
-		if !allowed || !again.IsZero() || history.With(risk, now.Add(time.Second)) != history {
+		risk := &Risk{PodToEvict: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}}
+		history = history.WithEviction(risk, now)
+		again, allowed := history.NextEvictionTime(pod)
+		if !allowed || !again.IsZero() || history.WithEviction(risk, now.Add(time.Second)) != history {
 			t.Errorf("the second eviction of pod %s counts as another repair", pod)
 		}
 		encoded, err := json.Marshal(history)
@@ -144,9 +144,9 @@ func TestRepairsEnd(t *testing.T) {
 func TestRepairInVainWaitsForOtherNodes(t *testing.T) {
 	nodes := nodesOf("c d")
 	risk := func(pod types.UID, excess int, targets ...*corev1.Node) *Risk {
-		return &Risk{Move: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}, Targets: targets, excess: excess}
+		return &Risk{PodToEvict: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: pod}}, Targets: targets, excess: excess}
 	}
-	history := History{}.With(risk("evicted", 2, nodes["c"]), time.Time{})
+	history := History{}.WithEviction(risk("evicted", 2, nodes["c"]), time.Time{})
 	for name, test := range map[string]struct {
 		history History
 		risk    *Risk
@@ -156,7 +156,7 @@ func TestRepairInVainWaitsForOtherNodes(t *testing.T) {
 		"the eviction was refused":  {history, risk("evicted", 2, nodes["c"]), false},
 		"the repair helped":         {history, risk("new", 1, nodes["c"]), false},
 		"there is another node":     {history, risk("new", 2, nodes["c"], nodes["d"]), false},
-		"a later drain crowds them": {history.Succeeded(), risk("new", 2, nodes["c"]), false},
+		"a later drain crowds them": {history.AfterSuccess(), risk("new", 2, nodes["c"]), false},
 	} {
 		if got := test.history.LastRepairFailed(test.risk); got != test.want {
 			t.Errorf("%s: InVain is %v", name, got)

@@ -23,8 +23,8 @@ const maxNodesRead = 20
 // CheckCapacity checks that the replacement for risk.PodToEvict would be admitted, and would fit on one of the nodes in
 // risk.Targets. It returns "" if so, and otherwise a message that says why not. Quota that the eviction frees is not treated
 // as available, because a pod of any other workload could take it first.
-func FindRoom(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk) (obstacle string, err error) {
-	successor, err := checkAdmission(ctx, api, set, risk.Move, false)
+func CheckCapacity(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk) (obstacle string, err error) {
+	successor, err := checkAdmission(ctx, api, set, risk.PodToEvict, false)
 	if successor.obstacle.Message != "" {
 		return "The operator moves no router. " + successor.obstacle.Message, nil
 	}
@@ -33,7 +33,7 @@ func FindRoom(ctx context.Context, api API, set *appsv1.StatefulSet, risk *Risk)
 	}
 	if apierror.Classify(err) == apierror.Forbidden {
 		return fmt.Sprintf("The operator may not list quotas or the pods of all namespaces, so it moves no router: if node %s has room, delete pod %s.",
-			risk.Targets[0].Name, risk.Move.Name), nil
+			risk.Targets[0].Name, risk.PodToEvict.Name), nil
 	}
 	return obstacle, err
 }

@@ -93,7 +93,7 @@ func TestFindRoom(t *testing.T) {
 	}
 	target := nodesOf("c")["c"]
 	target.Status.Allocatable = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2"), corev1.ResourcePods: resource.MustParse("2")}
-	risk := &Risk{Move: &pod("a", "1")[0], Targets: []*corev1.Node{target}}
+	risk := &Risk{PodToEvict: &pod("a", "1")[0], Targets: []*corev1.Node{target}}
 	for name, test := range map[string]struct {
 		api  lists
 		want string
@@ -110,7 +110,7 @@ func TestFindRoom(t *testing.T) {
 		"a quota for other pods": {lists{quotas: quota("pods", "0", "0", corev1.ResourceQuotaScopeBestEffort)}, ""},
 		"no right to all pods":   {lists{namespaced: true}, "may not list"},
 	} {
-		got, err := FindRoom(t.Context(), test.api, setWith(risk.Move.Spec), risk)
+		got, err := CheckCapacity(t.Context(), test.api, setWith(risk.PodToEvict.Spec), risk)
 		if err != nil || !strings.Contains(got, test.want) || (got == "") != (test.want == "") {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, test.want)
 		}

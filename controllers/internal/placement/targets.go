@@ -21,15 +21,15 @@ type move struct {
 	// others are the router pods that are not evicted.
 	others []*corev1.Pod
 	nodes  map[string]*corev1.Node
-	// tolerated is the most routers that a node or zone may have.
-	tolerated int
+	// maxRoutersPerDomain is the most routers that a node or zone may have.
+	maxRoutersPerDomain int
 }
 
 // targets returns the nodes on which m.pod would improve the spread over nodes or zones, as level specifies, and which the
 // scheduler would prefer to all other nodes. It does not check their free capacity.
 func (m move) targets(level Level) (targets []*corev1.Node) {
 	selected := selectedBy(m.pod)
-	allowed := m.hardSpread()
+	allowed := m.spreadConstraintFilter()
 	var rivals []*corev1.Node
 	for _, name := range slices.Sorted(maps.Keys(m.nodes)) {
 		switch node := m.nodes[name]; {
@@ -58,15 +58,15 @@ func (m move) targets(level Level) (targets []*corev1.Node) {
 // improves reports whether moving m.pod to node would improve the spread at level (nodes or zones) without worsening it at
 // the other level.
 func (m move) improves(level Level, node *corev1.Node) bool {
-	if m.onNode(node) >= m.tolerated {
+	if m.onNode(node) >= m.maxRoutersPerDomain {
 		return false
 	}
 	zone, hasZone := node.Labels[corev1.LabelTopologyZone]
 	inZone := m.byLabel(corev1.LabelTopologyZone)
 	if level == LevelZone {
-		return hasZone && inZone[zone] < m.tolerated
+		return hasZone && inZone[zone] < m.maxRoutersPerDomain
 	}
-	return !hasZone || inZone[zone] < m.tolerated || inZone[zone] <= inZone[m.nodes[m.pod.Spec.NodeName].Labels[corev1.LabelTopologyZone]]
+	return !hasZone || inZone[zone] < m.maxRoutersPerDomain || inZone[zone] <= inZone[m.nodes[m.pod.Spec.NodeName].Labels[corev1.LabelTopologyZone]]
 }
 
 // onNode returns the number of routers on node, not counting the pod to be evicted.
@@ -91,9 +91,9 @@ func (m move) byLabel(key string) map[string]int {
 	return routers
 }
 
-// hardSpread returns a function that reports whether the pod's topology spread constraints with DoNotSchedule allow a node.
+// spreadConstraintFilter returns a function that reports whether the pod's topology spread constraints with DoNotSchedule allow a node.
 // Tainted nodes are included in the skew, as with the default nodeTaintsPolicy.
-func (m move) hardSpread() func(*corev1.Node) bool {
+func (m move) spreadConstraintFilter() func(*corev1.Node) bool {
 	affinity := nodeaffinity.GetRequiredNodeAffinity(m.pod)
 	var filters []func(*corev1.Node) bool
 	for _, constraint := range m.pod.Spec.TopologySpreadConstraints {

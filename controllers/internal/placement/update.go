@@ -16,7 +16,7 @@ import (
 // UpdateObstacle returns why the given router pod would be left without a replacement if a rolling update of the StatefulSet
 // evicted it. nodes is nil if they cannot be read.
 //
-// The user has asked for the update, so the check is less strict than FindRoom. It reports an obstacle only if the API
+// The user has asked for the update, so the check is less strict than CheckCapacity. It reports an obstacle only if the API
 // server would refuse the replacement, or a pending pod would take the only free capacity. An update that needs a new node
 // continues, because only a pending pod makes an autoscaler add a node.
 func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, router *corev1.Pod, nodes map[string]*corev1.Node) (Obstacle, error) {
@@ -33,7 +33,7 @@ func UpdateObstacle(ctx context.Context, api API, set *appsv1.StatefulSet, route
 	if err != nil || elsewhere {
 		return Obstacle{}, err
 	}
-	contested, err := pendingPodsTakeRoom(ctx, api, router, successor.pod, own)
+	contested, err := pendingPodsTakeCapacity(ctx, api, router, successor.pod, own)
 	if err != nil || !contested {
 		return Obstacle{}, err
 	}
@@ -49,9 +49,9 @@ func changesSchedulingRules(successor, router *corev1.Pod) bool {
 	return !sameAntiAffinity || successor.Spec.PriorityClassName != router.Spec.PriorityClassName
 }
 
-// needsOnlyRoom reports whether pod is unschedulable and has no volume claim, resource claim, host port or rule about other
+// needsOnlyCapacity reports whether pod is unschedulable and has no volume claim, resource claim, host port or rule about other
 // pods that could be the cause. Free capacity would then be enough to schedule it.
-func needsOnlyRoom(pod *corev1.Pod) bool {
+func needsOnlyCapacity(pod *corev1.Pod) bool {
 	tried := slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable
 	})
@@ -65,10 +65,10 @@ func needsOnlyRoom(pod *corev1.Pod) bool {
 	return tried && !hasClaim && !hasHostPort && !mustSpread && len(pod.Spec.ResourceClaims) == 0 && !dependsOnOtherPods(pod)
 }
 
-// pendingPodsTakeRoom reports whether pending pods would take the capacity that evicting router frees on node, so that successor no
+// pendingPodsTakeCapacity reports whether pending pods would take the capacity that evicting router frees on node, so that successor no
 // longer fits. The scheduler assigns that capacity before successor exists. Pods with a lower priority are ignored, because
 // successor would preempt them.
-func pendingPodsTakeRoom(ctx context.Context, live client.Reader, router, successor *corev1.Pod, node *corev1.Node) (bool, error) {
+func pendingPodsTakeCapacity(ctx context.Context, live client.Reader, router, successor *corev1.Pod, node *corev1.Node) (bool, error) {
 	present, err := podsWith(ctx, live, onNode(node.Name))
 	if err != nil {
 		return false, err
@@ -78,7 +78,7 @@ func pendingPodsTakeRoom(ctx context.Context, live client.Reader, router, succes
 	contested := false
 	err = eachPod(ctx, live, onNode(""), func(pod *corev1.Pod) bool {
 		yields := ptr.Deref(pod.Spec.Priority, 0) < ptr.Deref(router.Spec.Priority, 0)
-		competes := !yields && pod.DeletionTimestamp == nil && needsOnlyRoom(pod) && selectedBy(pod)(node)
+		competes := !yields && pod.DeletionTimestamp == nil && needsOnlyCapacity(pod) && selectedBy(pod)(node)
 		if competes && !fits(pod, node, present) && fits(pod, node, after) {
 			after = append(after, *pod)
 			contested = !fits(successor, node, after)

@@ -52,21 +52,21 @@ func (m *model) reachable() []int {
 
 // decides reports whether a router takes some routers for a majority.
 func (m *model) decides(number int, routers []int) bool {
-	side := majority.NewSide(int64(m.routers[number].count))
+	side := majority.NewSupporters(int64(m.routers[number].count))
 	for _, other := range routers {
 		side.Add(majority.Voter{MinSize: int64(other + 1), Size: int64(m.routers[other].count)})
 	}
 	return side.IsMajority()
 }
 
-func (m *model) operate() Wait {
-	state := State{Desired: m.desired, Size: m.size, Count: m.count, Announcing: true, LastHasVoted: true}
+func (m *model) operate() WaitReason {
+	state := State{Desired: m.desired, Size: m.size, Count: m.count, ClusterSizePropagating: true, NewestRouterHasVoted: true}
 	for _, number := range slices.Sorted(maps.Keys(m.routers)) {
 		r := m.routers[number]
 		state.Pods = append(state.Pods, Pod{
-			Name: fmt.Sprint(number), Number: number, Runs: r.runs, Joined: r.runs && !r.lost, Stopping: r.stopping, Lost: r.lost,
-			Serves:  r.runs && !r.stopping && !r.lost && m.decides(number, m.reachable()),
-			Current: r.runs && r.count == m.count && (!r.lost || !m.forgetful),
+			Name: fmt.Sprint(number), Ordinal: number, Runs: r.runs, Joined: r.runs && !r.lost, Stopping: r.stopping, Lost: r.lost,
+			Serves:               r.runs && !r.stopping && !r.lost && m.decides(number, m.reachable()),
+			HasLatestClusterSize: r.runs && r.count == m.count && (!r.lost || !m.forgetful),
 		})
 	}
 	step := Next(state)
@@ -94,7 +94,7 @@ func (m *model) advance(number int) {
 	}
 }
 
-func (m *model) settle() (wait Wait) {
+func (m *model) settle() (wait WaitReason) {
 	for range 100 {
 		wait = m.operate()
 		for number := range 10 {
@@ -148,7 +148,7 @@ func TestSteps(t *testing.T) {
 		change   func(*model)
 		// want has each size and count.
 		want string
-		wait Wait
+		wait WaitReason
 	}{
 		{name: "a new cluster", from: 0, to: 5, want: "5/5"},
 		{name: "growing", from: 1, to: 3, want: "2/1 2/2 3/2 3/3"},
@@ -156,28 +156,28 @@ func TestSteps(t *testing.T) {
 		{name: "from one to five", from: 1, to: 5, want: "2/1 2/2 3/2 3/3 4/3 4/4 5/4 5/5"},
 		{name: "from five to one", from: 5, to: 1, want: "4/5 4/4 3/4 3/3 2/3 2/2 2/1 1/1"},
 		{name: "to zero", from: 3, to: 0, want: "0/3 0/0"},
-		{name: "no room", from: 3, to: 6, change: func(m *model) { m.room = 3 }, want: "4/3", wait: Join},
+		{name: "no room", from: 3, to: 6, change: func(m *model) { m.room = 3 }, want: "4/3", wait: WaitForJoin},
 		{name: "pods that never ran", from: 6, to: 3, want: "3/6 3/3", change: func(m *model) {
 			for number := 3; number < 6; number++ {
 				m.routers[number].runs = false
 			}
 		}},
-		{name: "the router that would remain is down", from: 3, to: 1, wait: Majority, change: func(m *model) {
+		{name: "the router that would remain is down", from: 3, to: 1, wait: WaitForMajority, change: func(m *model) {
 			m.broken = 0
 			m.routers[0].runs = false
 		}},
 		{name: "growing with a lost router", from: 3, to: 6, change: lose(1), want: "4/3 4/4 5/4 5/5 6/5 6/6"},
 		{name: "half are lost with the count", from: 4, to: 5, change: lose(0, 1), want: "5/4 5/5"},
-		{name: "half are lost, perhaps without the count", from: 4, to: 5, wait: Quorum, change: func(m *model) {
+		{name: "half are lost, perhaps without the count", from: 4, to: 5, wait: WaitForOutdatedRouters, change: func(m *model) {
 			lose(0, 1)(m)
 			m.forgetful = true
 		}},
-		{name: "the lost ones are a majority", from: 3, to: 7, change: lose(0, 1), want: "4/3 4/4", wait: Quorum},
+		{name: "the lost ones are a majority", from: 3, to: 7, change: lose(0, 1), want: "4/3 4/4", wait: WaitForOutdatedRouters},
 		{name: "the new router is lost", from: 4, to: 5, want: "4/4 5/4 5/5", change: func(m *model) {
 			lose(3)(m)
 			m.count = 3
 		}},
-		{name: "the new router and another are lost", from: 4, to: 5, wait: LastLost, change: func(m *model) {
+		{name: "the new router and another are lost", from: 4, to: 5, wait: NewestRouterLost, change: func(m *model) {
 			lose(2, 3)(m)
 			m.count = 3
 		}},
@@ -253,12 +253,12 @@ func TestOneMajorityWithLostRouters(t *testing.T) {
 func TestNeededRouterCountsWhenItVotes(t *testing.T) {
 	state := State{Desired: 2, Size: 2, Count: 1}
 	for number := range 2 {
-		state.Pods = append(state.Pods, Pod{Number: number, Runs: true, Serves: true, Joined: true, Current: true})
+		state.Pods = append(state.Pods, Pod{Ordinal: number, Runs: true, Serves: true, Joined: true, HasLatestClusterSize: true})
 	}
 	if step := Next(state); step.Count != 1 {
 		t.Errorf("before the new router votes, the step is %+v", step)
 	}
-	state.LastHasVoted = true
+	state.NewestRouterHasVoted = true
 	if step := Next(state); step.Count != 2 {
 		t.Errorf("when the new router votes, the step is %+v", step)
 	}
@@ -267,12 +267,12 @@ func TestNeededRouterCountsWhenItVotes(t *testing.T) {
 // Routers 0 and 1 are cut off while the container of 1 restarts. They may be a majority of three.
 func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
 	state := State{Desired: 5, Size: 4, Count: 4, Pods: []Pod{
-		{Number: 0, Scheduled: true, Runs: true, Lost: true},
-		{Number: 1, Scheduled: true},
-		{Number: 2, Scheduled: true, Runs: true, Joined: true, Current: true},
-		{Number: 3, Scheduled: true, Runs: true, Joined: true, Current: true},
+		{Ordinal: 0, Scheduled: true, Runs: true, Lost: true},
+		{Ordinal: 1, Scheduled: true},
+		{Ordinal: 2, Scheduled: true, Runs: true, Joined: true, HasLatestClusterSize: true},
+		{Ordinal: 3, Scheduled: true, Runs: true, Joined: true, HasLatestClusterSize: true},
 	}}
-	if step := Next(state); step.Size != 4 || step.Wait != Quorum {
+	if step := Next(state); step.Size != 4 || step.Wait != WaitForOutdatedRouters {
 		t.Errorf("the step is %+v", step)
 	}
 }
@@ -293,8 +293,8 @@ func TestScalingToZeroAndBackWithTwoLostRouters(t *testing.T) {
 
 // Three routers are scaled to zero and back, while the last one is still stopping.
 func TestPodThatStillStopsIsCountedBeforeASecondOneStarts(t *testing.T) {
-	stopping := Pod{Number: 2, Scheduled: true, Runs: true, Stopping: true, Current: true}
-	state := State{Size: 3, Count: 3, LastHasVoted: true, Pods: []Pod{stopping}}
+	stopping := Pod{Ordinal: 2, Scheduled: true, Runs: true, Stopping: true, HasLatestClusterSize: true}
+	state := State{Size: 3, Count: 3, NewestRouterHasVoted: true, Pods: []Pod{stopping}}
 	var steps []string
 	for _, state.Desired = range []int{0, 3, 3, 3} {
 		step := Next(state)
@@ -313,13 +313,13 @@ func TestPodThatStillStopsIsCountedBeforeASecondOneStarts(t *testing.T) {
 func TestClusterSizeStaysWhileTheStatefulSetIsUnsettled(t *testing.T) {
 	state := State{Desired: 2, Size: 2, Count: 3}
 	for number := range 2 {
-		state.Pods = append(state.Pods, Pod{Number: number, Runs: true, Serves: true, Joined: true, Current: true})
+		state.Pods = append(state.Pods, Pod{Ordinal: number, Runs: true, Serves: true, Joined: true, HasLatestClusterSize: true})
 	}
 	for unsettled, want := range map[int]Step{
-		3: {Size: 2, Count: 3, Wait: Stop},
-		0: {Size: 2, Count: 2, Wait: Snapshot},
+		3: {Size: 2, Count: 3, Wait: WaitForStop},
+		0: {Size: 2, Count: 2, Wait: WaitForSnapshot},
 	} {
-		state.Unsettled = unsettled
+		state.MaxPodsDuringResize = unsettled
 		if got := Next(state); got != want {
 			t.Errorf("with Unsettled %d, the step is %+v, want %+v", unsettled, got, want)
 		}

@@ -102,7 +102,7 @@ var troubles = []func(*Pod){
 		p.Joined = false
 		p.Lost = true
 	},
-	func(p *Pod) { *p = Pod{Number: p.Number, Scheduled: true} }, // its kubelet has not reported the start
+	func(p *Pod) { *p = Pod{Ordinal: p.Ordinal, Scheduled: true} }, // its kubelet has not reported the start
 }
 
 // stepsFrom returns each result of Next: for any spec.replicas, and whichever routers the operator sees in trouble.
@@ -111,7 +111,7 @@ func (s *search) stepsFrom(v view) []Step {
 	if known {
 		return steps
 	}
-	state := State{Size: int(v.size), Count: int(v.count), LastHasVoted: true, ignoreLeftOver: s.overlooksLeftOver}
+	state := State{Size: int(v.size), Count: int(v.count), NewestRouterHasVoted: true, ignoreLeftOver: s.overlooksLeftOver}
 	for serving := range v.running.subsets() {
 		for _, trouble := range troubles {
 			state.Pods = v.observe(serving, trouble)
@@ -131,7 +131,7 @@ func (s *search) stepsFrom(v view) []Step {
 func (v view) observe(serving routerSet, trouble func(*Pod)) (pods []Pod) {
 	for number := range v.pods.numbers() {
 		runs := v.running.has(number)
-		p := Pod{Number: number, Scheduled: true, Runs: runs, Joined: runs, Serves: serving.has(number), Current: v.current.has(number)}
+		p := Pod{Ordinal: number, Scheduled: true, Runs: runs, Joined: runs, Serves: serving.has(number), HasLatestClusterSize: v.current.has(number)}
 		if !p.Serves {
 			trouble(&p)
 		}

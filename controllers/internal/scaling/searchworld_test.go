@@ -113,7 +113,7 @@ type rule func(r routers, self int, side routerSet) bool
 // sideRule returns the rule of package majority, in which a router without documents has the given size.
 func sideRule(withoutDocuments int64) rule {
 	return func(r routers, self int, supporters routerSet) bool {
-		side := majority.NewSide(int64(r.counts[self]))
+		side := majority.NewSupporters(int64(r.counts[self]))
 		for number := range supporters.numbers() {
 			voter := majority.Voter{MinSize: int64(number + 1), Size: int64(r.counts[number])}
 			if voter.Size == 0 {
@@ -125,7 +125,7 @@ func sideRule(withoutDocuments int64) rule {
 	}
 }
 
-var currentRule = sideRule(majority.NoSize)
+var currentRule = sideRule(majority.UnknownSize)
 
 // releasedRule is the rule of release 0.9.0. Its routers take a size from the peers that they have heard, who need not be on
 // the side. They add one to that size for all routers that it leaves out.

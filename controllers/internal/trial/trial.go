@@ -28,20 +28,20 @@ import (
 // which one it is testing; see Record.
 const Annotation = "wamp-operator.io/images"
 
-// maxServed is how many working router images a Record remembers. It equals the number of revisions that Helm keeps for
+// maxWorkingImages is how many working router images a Record remembers. It equals the number of revisions that Helm keeps for
 // rollbacks.
-const maxServed = 10
+const maxWorkingImages = 10
 
 // Record lists the router images that have worked in one WampCluster, and the new default image that the WampCluster is
 // testing as a canary for the others. It uses the image names that the operator applied, because admission webhooks may
 // rewrite the names in templates and pods.
 type Record struct {
-	// Served are the images with which a router has become ready, the latest one last.
-	Served []string `json:"served,omitempty"`
-	// Trying is the new router image that this WampCluster is testing as a canary, or "". Since is when a ready router was
+	// WorkingImages are the images with which a router has become ready, the latest one last.
+	WorkingImages []string `json:"served,omitempty"`
+	// CanaryImage is the new router image that this WampCluster is testing as a canary, or "". Since is when a ready router was
 	// stopped for that test.
-	Trying string    `json:"trying,omitempty"`
-	Since  time.Time `json:"since,omitzero"`
+	CanaryImage string    `json:"trying,omitempty"`
+	Since       time.Time `json:"since,omitzero"`
 }
 
 // Parse returns the Record in the annotations of a StatefulSet. It is zero if they have no valid one.
@@ -56,13 +56,13 @@ func Parse(annotations map[string]string) Record {
 
 // WithWorkingImage returns the record after a router has become ready with image. It adds image to the images that are known
 // to work. If image was being tested as a canary, that test ends.
-func (r Record) WithServed(image string) Record {
-	if !slices.Contains(r.Served, image) {
-		kept := r.Served[max(0, len(r.Served)+1-maxServed):]
-		r.Served = append(slices.Clone(kept), image)
+func (r Record) WithWorkingImage(image string) Record {
+	if !slices.Contains(r.WorkingImages, image) {
+		kept := r.WorkingImages[max(0, len(r.WorkingImages)+1-maxWorkingImages):]
+		r.WorkingImages = append(slices.Clone(kept), image)
 	}
-	if r.Trying == image {
-		return Record{Served: r.Served}
+	if r.CanaryImage == image {
+		return Record{WorkingImages: r.WorkingImages}
 	}
 	return r
 }
@@ -95,7 +95,7 @@ type Cluster struct {
 // testing the image as a canary, or has failed with it. If deferToCandidates is true, a WampCluster that could become the
 // canary qualifies too. It returns nil if the caller may test the image itself. The result does not depend on the order of
 // the list.
-func Awaited(others []Cluster, deferToCandidates bool) *Cluster {
+func BlockingCluster(others []Cluster, deferToCandidates bool) *Cluster {
 	var awaited *Cluster
 	for i := range others {
 		other := &others[i]

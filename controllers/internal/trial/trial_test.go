@@ -8,14 +8,14 @@ import (
 )
 
 func TestRecordKeepsTheLatestImages(t *testing.T) {
-	record := Record{Trying: "12", Since: time.Unix(1, 0)}
+	record := Record{CanaryImage: "12", Since: time.Unix(1, 0)}
 	for i := range 12 {
-		record = record.WithServed(strconv.Itoa(i)).WithServed(strconv.Itoa(i))
+		record = record.WithWorkingImage(strconv.Itoa(i)).WithWorkingImage(strconv.Itoa(i))
 	}
-	if len(record.Served) != maxServed || record.Served[0] != "2" || record.Trying != "12" {
+	if len(record.WorkingImages) != maxWorkingImages || record.WorkingImages[0] != "2" || record.CanaryImage != "12" {
 		t.Errorf("after 12 other images: %+v", record)
 	}
-	if record = record.WithServed("12"); record.Trying != "" || !record.Since.IsZero() {
+	if record = record.WithWorkingImage("12"); record.CanaryImage != "" || !record.Since.IsZero() {
 		t.Errorf("after the tried image: %+v", record)
 	}
 }
@@ -27,7 +27,7 @@ func TestAwaited(t *testing.T) {
 		for range 2 {
 			slices.Reverse(others)
 			for _, yields := range []bool{false, true} {
-				got := Awaited(others, yields)
+				got := BlockingCluster(others, yields)
 				free := n == 0 || n == 1 && !yields
 				if (got == nil) != free || got != nil && *got != all[n] {
 					t.Errorf("Awaited(%+v, %t) = %+v", others, yields, got)

@@ -98,9 +98,9 @@ func (r Record) Restore(cluster *v1alpha1.WampCluster, objects map[Key]Object, n
 	return kept
 }
 
-// Awaited returns the entries whose objects have not reappeared since a restore from a backup. r must be a result of
+// NotYetRestored returns the entries whose objects have not reappeared since a restore from a backup. r must be a result of
 // Restore.
-func (r Record) Awaited(cluster *v1alpha1.WampCluster) Record {
+func (r Record) NotYetRestored(cluster *v1alpha1.WampCluster) Record {
 	return slices.DeleteFunc(slices.Clone(r), func(entry Entry) bool { return entry.ClusterUID == cluster.UID })
 }
 
@@ -134,9 +134,9 @@ func (r Record) With(cluster *v1alpha1.WampCluster, objects map[Key]Object, winn
 
 var olderObject = regexp.MustCompile(`^The older (\w+) ([^/ ]+)/(\S+) `)
 
-// NamedIn extracts the winning object from the message of an Accepted condition with the reason Conflict. It reports false
+// WinnerInMessage extracts the winning object from the message of an Accepted condition with the reason Conflict. It reports false
 // if the message names none.
-func NamedIn(message string) (Key, bool) {
+func WinnerInMessage(message string) (Key, bool) {
 	match := olderObject.FindStringSubmatch(message)
 	if match == nil {
 		return Key{}, false

@@ -41,7 +41,7 @@ func TestRestore(t *testing.T) {
 			objects[key] = Object{Meta: object, Realm: test.realm}
 		}
 		kept := record.Restore(cluster, objects, restored.Add(test.age))
-		awaited := len(kept.Awaited(cluster))
+		awaited := len(kept.NotYetRestored(cluster))
 		if object.CreationTimestamp.Equal(&original) != test.keepsAge || awaited != test.awaited || len(kept) > awaited != test.keepsAge {
 			t.Errorf("%s: the object was created %v, and the record is %+v", test.name, object.CreationTimestamp, kept)
 		}

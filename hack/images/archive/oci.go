@@ -24,7 +24,7 @@ func WriteOCI(w io.Writer, images []Image) (string, error) {
 			return "", fmt.Errorf("image %s for %s: %w", img.Ref, img.Arch, err)
 		}
 		platform := &v1.Platform{Architecture: img.Arch, OS: "linux"}
-		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: plainImage{built}, Descriptor: v1.Descriptor{Platform: platform}})
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: imageWithoutArtifactType{built}, Descriptor: v1.Descriptor{Platform: platform}})
 	}
 	digest, err := index.Digest()
 	if err != nil {
@@ -44,12 +44,12 @@ func WriteOCI(w io.Writer, images []Image) (string, error) {
 	return digest.String(), pack(w, os.DirFS(dir))
 }
 
-// plainImage is an image whose entry in an index has no artifactType. skopeo before 1.15 drops that field, and then
+// imageWithoutArtifactType is an image whose entry in an index has no artifactType. skopeo before 1.15 drops that field, and then
 // refuses to mirror the index with --preserve-digests.
-type plainImage struct{ v1.Image }
+type imageWithoutArtifactType struct{ v1.Image }
 
 // Descriptor returns the entry of the image in an index.
-func (i plainImage) Descriptor() (*v1.Descriptor, error) {
+func (i imageWithoutArtifactType) Descriptor() (*v1.Descriptor, error) {
 	descriptor, err := partial.Descriptor(i.Image)
 	if err != nil {
 		return nil, err

@@ -209,8 +209,8 @@ func (d Document) Depth(f Field) int {
 	return 0
 }
 
-// Nearest returns the examples sorted by how much of f.Path they contain, the most first.
-func Nearest(examples []Document, f Field) []Document {
+// SortByPathDepth returns the examples sorted by how much of f.Path they contain, the most first.
+func SortByPathDepth(examples []Document, f Field) []Document {
 	return slices.SortedStableFunc(slices.Values(examples), func(a, b Document) int { return b.Depth(f) - a.Depth(f) })
 }
 

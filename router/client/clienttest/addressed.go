@@ -40,7 +40,7 @@ func instanceIn(hello *wamp.Message) string {
 
 // calleesOf returns the callees of uri: the registration of the service under test, or the latest fake callee for each
 // instance name.
-func (r *router) pool(uri string) (pool []*binding) {
+func (r *router) calleesOf(uri string) (pool []*binding) {
 	best := r.bestMatch(uri)
 	for _, b := range r.registrations {
 		if best != nil && b.peer == best.peer && b.uri == best.uri && b.match == best.match {
@@ -51,9 +51,9 @@ func (r *router) pool(uri string) (pool []*binding) {
 	return pool
 }
 
-// addressee returns the callee of uri that findCallees lists under the given session id, or nil.
-func (r *router) addressee(uri string, session wamp.ID) *binding {
-	for _, b := range r.pool(uri) {
+// calleeBySession returns the callee of uri that findCallees lists under the given session id, or nil.
+func (r *router) calleeBySession(uri string, session wamp.ID) *binding {
+	for _, b := range r.calleesOf(uri) {
 		if b.id == session {
 			return b
 		}
@@ -68,7 +68,7 @@ func (r *router) findCallees(from *peer, m *wamp.Message) {
 	uri, _ := first.Str()
 	instance, _ := wamp.Dict{Format: m.Payload.Format, Raw: m.Payload.Kwargs}.Str(addressed.InstanceKey)
 	var callees []addressed.Callee
-	for _, b := range r.pool(uri) {
+	for _, b := range r.calleesOf(uri) {
 		callees = append(callees, addressed.Callee{Session: b.id, Instance: b.instance})
 	}
 	list, refusal := addressed.Answer(uri, callees, instance)

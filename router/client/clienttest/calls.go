@@ -46,7 +46,7 @@ func (r *router) call(from *peer, m *wamp.Message) {
 	}
 	callee := r.bestMatch(m.URI)
 	if session, names := m.Dict.Uint(addressed.Option); names {
-		callee = r.addressee(m.URI, wamp.ID(session))
+		callee = r.calleeBySession(m.URI, wamp.ID(session))
 		if callee == nil {
 			from.refuseCall(m, wamp.ErrNoAvailableCallee, fmt.Sprintf("the session %d is no callee of %q", session, m.URI))
 			return
@@ -62,19 +62,19 @@ func (r *router) call(from *peer, m *wamp.Message) {
 	id := r.newID()
 	r.calls[id] = call{caller: from, callee: callee.peer, request: m.Request}
 	callee.waiting = append(callee.waiting, invocation{id, details, m.Payload})
-	r.admit(callee)
+	r.sendQueuedInvocations(callee)
 }
 
-// admit sends the callee's queued invocations while its concurrency limit allows. It drops the invocations of canceled
+// sendQueuedInvocations sends the callee's queued invocations while its concurrency limit allows. It drops the invocations of canceled
 // calls.
-func (r *router) admit(callee *binding) {
+func (r *router) sendQueuedInvocations(callee *binding) {
 	limited := r.realistic && callee.concurrency > 0
-	for len(callee.waiting) > 0 && (!limited || callee.invoked < callee.concurrency) {
+	for len(callee.waiting) > 0 && (!limited || callee.openInvocations < callee.concurrency) {
 		next := callee.waiting[0]
 		callee.waiting = callee.waiting[1:]
 		if _, open := r.calls[next.id]; open {
-			r.invoked[next.id] = callee
-			callee.invoked++
+			r.registrationByInvocation[next.id] = callee
+			callee.openInvocations++
 			callee.peer.send(wamp.Message{Type: wamp.Invocation, Request: next.id, ID: callee.id, Payload: next.payload}, next.details)
 		}
 	}
@@ -83,10 +83,10 @@ func (r *router) admit(callee *binding) {
 // answer passes a YIELD or ERROR to the caller, unless the call was canceled.
 func (r *router) answer(m *wamp.Message) {
 	progress, _ := m.Dict.Bool("progress")
-	if callee := r.invoked[m.Request]; callee != nil && !progress {
-		delete(r.invoked, m.Request)
-		callee.invoked--
-		r.admit(callee)
+	if callee := r.registrationByInvocation[m.Request]; callee != nil && !progress {
+		delete(r.registrationByInvocation, m.Request)
+		callee.openInvocations--
+		r.sendQueuedInvocations(callee)
 	}
 	c, open := r.calls[m.Request]
 	if !open {
@@ -109,9 +109,9 @@ func (r *router) answer(m *wamp.Message) {
 // refusal of a nested call, the caller must not see that error marked as not executed.
 func (r *router) errorForCaller(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	if r.realistic {
-		return refusals.PassedOn(uri, payload)
+		return refusals.ConvertCalleeError(uri, payload)
 	}
-	_, marked := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(refusals.Mark)
+	_, marked := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(refusals.NotExecutedKey)
 	if marked && uri == wamp.ErrNoSuchProcedure {
 		payload.Kwargs = nil
 	}

@@ -168,7 +168,7 @@ func (c *Client) record(e *client.Event) {
 // In tests, every topic has a complete history. A starting position that did not come from this Client causes a gap.
 func (c *Client) AwaitReading(topic string) {
 	c.t.Helper()
-	c.await("no job reads "+topic, func() bool { return c.service.Reads(topic) })
+	c.await("no job reads "+topic, func() bool { return c.service.IsReadingTopic(topic) })
 	c.awaitIdle(c.service)
 }
 

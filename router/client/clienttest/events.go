@@ -21,13 +21,13 @@ func (r *router) subscribe(p *peer, m *wamp.Message) {
 	if b == nil || !follows {
 		return
 	}
-	b.follows = true
-	notice := cursor.Start
+	b.wantsPositions = true
+	notice := cursor.StartNotice
 	read, err := strconv.Atoi(position)
 	if err != nil || read < 0 || read > len(r.history) {
 		read = len(r.history)
 		if position != "" {
-			notice = cursor.Gap
+			notice = cursor.GapNotice
 		}
 	}
 	r.deliver(b, event{topic: b.uri, details: map[string]any{cursor.NoticeKey: notice}}, read)
@@ -58,7 +58,7 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 	for _, b := range r.subscriptions {
 		switch {
 		case !b.matches(e.topic):
-		case b.peer == from && !b.follows && (excludeMe || !given):
+		case b.peer == from && !b.wantsPositions && (excludeMe || !given):
 		case b.peer.isTest:
 			r.deliver(b, recorded, 0)
 		case admitted:
@@ -75,7 +75,7 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 func (r *router) deliver(b *binding, e event, position int) {
 	details := map[string]any{"topic": e.topic}
 	maps.Copy(details, e.details)
-	if b.follows {
+	if b.wantsPositions {
 		details[cursor.Key] = strconv.Itoa(position)
 	}
 	b.peer.send(wamp.Message{Type: wamp.Event, ID: b.id, Publication: r.newID(), Payload: e.payload}, details)

@@ -32,9 +32,9 @@ type router struct {
 	registrations, subscriptions []*binding
 	// calls maps invocation ids to the open calls.
 	calls map[wamp.ID]call
-	// invoked maps the id of each sent invocation to its registration. An entry stays until the callee answers, even if the
+	// registrationByInvocation maps the id of each sent invocation to its registration. An entry stays until the callee answers, even if the
 	// call was canceled.
-	invoked map[wamp.ID]*binding
+	registrationByInvocation map[wamp.ID]*binding
 	// history holds all events that the service may receive, oldest first. A reader's position is the index of its next
 	// event.
 	history []event
@@ -48,11 +48,11 @@ type binding struct {
 	match wamp.Match
 	// instance is the callee's instance name, if the binding is a registration.
 	instance string
-	// follows is true for a subscription whose events carry their history positions, as Follow and Events request.
-	follows bool
+	// wantsPositions is true for a subscription whose events carry their history positions, as Follow and Events request.
+	wantsPositions bool
 	// concurrency is the registration's limit of concurrent calls, or 0 for no limit. openInvocations counts its unanswered
 	// invocations.
-	concurrency, invoked uint64
+	concurrency, openInvocations uint64
 	// waiting queues the invocations that exceed the concurrency limit, oldest first.
 	waiting []invocation
 }
@@ -60,7 +60,7 @@ type binding struct {
 func (b *binding) matches(uri string) bool { return pattern.Matches(b.match, b.uri, uri) }
 
 func newRouter() *router {
-	return &router{term: 1, calls: map[wamp.ID]call{}, invoked: map[wamp.ID]*binding{}}
+	return &router{term: 1, calls: map[wamp.ID]call{}, registrationByInvocation: map[wamp.ID]*binding{}}
 }
 
 func (r *router) dialer(isTest bool) inside.Dial {

@@ -30,7 +30,7 @@ type schemas struct {
 // schema of a pointer to such a value would allow only null.
 const anyValue = "any"
 
-var notInName = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+var invalidNameChars = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
 func newSchemas() *schemas {
 	return &schemas{
@@ -135,7 +135,7 @@ func (s *schemas) addStructOverride(t reflect.Type) error {
 // freeName returns an unused component name for t. It appends a number if needed, since types of different packages can have
 // the same name.
 func (s *schemas) freeName(t reflect.Type) string {
-	base := strings.Trim(notInName.ReplaceAllString(t.Name(), "_"), "_")
+	base := strings.Trim(invalidNameChars.ReplaceAllString(t.Name(), "_"), "_")
 	name := base
 	for n := 2; s.components[name] != nil; n++ {
 		name = base + strconv.Itoa(n)

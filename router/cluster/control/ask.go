@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// pendingAsk is a local session's REGISTER that waits for approval by the router that owns the procedure.
-type pendingAsk struct {
+// pendingRegistration is a local session's REGISTER that waits for approval by the router that owns the procedure.
+type pendingRegistration struct {
 	number     uint64
 	key        registry.RecordKey
 	slot       *registry.Slot
@@ -26,10 +26,10 @@ type pendingAsk struct {
 	notBefore time.Time
 	sentTo    *registry.Member // the router that was asked to approve it; nil if unsent
 	queued    bool             // true while the request waits in the send queue
-	// parked is true while the request waits for an older session of the same instance to answer a ping or end.
-	parked bool
-	// closed is true if the session has closed, so that the registration must not be made even if it is approved.
-	closed bool
+	// awaitsOlderSession is true while the request waits for an older session of the same instance to answer a ping or end.
+	awaitsOlderSession bool
+	// sessionClosed is true if the session has closed, so that the registration must not be made even if it is approved.
+	sessionClosed bool
 	// refusal is why the request failed. The session's later REGISTERs that waited for it read this.
 	refusal *registry.Error
 }
@@ -45,12 +45,12 @@ type dependentRequest struct {
 // registry. done is called with the registration ID when the other routers have acknowledged the registration, or with an
 // error.
 func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags registry.RegistrationFlags, c registry.CalleeHandle, done func(wamp.ID, error)) {
-	if m.dropIfQuiescing(c, done) {
+	if m.failIfSessionEnding(c, done) {
 		return
 	}
 	service, single := m.singleServiceOf(k, invoke)
 	if single {
-		m.noteIfTaken(service, k)
+		m.reportRegisterConflict(service, k)
 	}
 	if single && !m.isCandidate(service, k.Session) {
 		m.registerInSingleService(&serviceRegistration{
@@ -61,9 +61,9 @@ func (m *Machine) Register(k registry.RecordKey, invoke registry.Policy, flags r
 	m.registerProcedure(k, invoke, flags, c, done)
 }
 
-// dropIfQuiescing fails a REGISTER whose session is about to end, and reports whether it did. The registration could
+// failIfSessionEnding fails a REGISTER whose session is about to end, and reports whether it did. The registration could
 // otherwise block the client's next session from registering.
-func (m *Machine) dropIfQuiescing(c registry.CalleeHandle, done func(wamp.ID, error)) bool {
+func (m *Machine) failIfSessionEnding(c registry.CalleeHandle, done func(wamp.ID, error)) bool {
 	callee, ok := c.(contract.QuiescingCallee)
 	if !ok || !callee.Quiescing() {
 		return false
@@ -80,30 +80,30 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		return
 	}
 	if e, ok := m.OwnRecord(k); ok {
-		if refused := m.registeredAlready(&e, invoke); refused != nil {
+		if refused := m.checkRepeatedRegister(&e, invoke); refused != nil {
 			m.Confirm(func() { done(0, refused) }) // keep the order: answer only after the session's earlier REGISTER
 		} else {
 			m.ConfirmRegistration(k, registrationAnswer(id, done))
 		}
 		return
 	}
-	if a := m.askOf[k]; a != nil {
+	if a := m.pendingRegistrationsByKey[k]; a != nil {
 		m.addDependent(a, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
-	m.flushHeld() // the approving router must know the session first
-	m.lastAsk++
-	a := &pendingAsk{
-		number: m.lastAsk, key: k, slot: &m.Table.Slots[registry.SlotOf(id)], invoke: invoke, flags: flags, callee: c,
+	m.flushDelayedRecords() // the approving router must know the session first
+	m.lastRequestNumber++
+	a := &pendingRegistration{
+		number: m.lastRequestNumber, key: k, slot: &m.Table.Slots[registry.SlotOf(id)], invoke: invoke, flags: flags, callee: c,
 		done: done, deadline: m.Now.Add(OwnerTimeout),
 	}
-	m.asks[a.number], m.askOf[k] = a, a
-	m.queueAsk(a, time.Time{})
+	m.pendingRegistrations[a.number], m.pendingRegistrationsByKey[k] = a, a
+	m.queueRegisterRequest(a, time.Time{})
 }
 
-// registeredAlready checks a repeated REGISTER of a session that already has the registration e. It applies the same rules
+// checkRepeatedRegister checks a repeated REGISTER of a session that already has the registration e. It applies the same rules
 // as for another session, and returns nil if the request is allowed. The session keeps its single entry.
-func (m *Machine) registeredAlready(e *registry.Record, invoke registry.Policy) *registry.Error {
+func (m *Machine) checkRepeatedRegister(e *registry.Record, invoke registry.Policy) *registry.Error {
 	if d := m.Table.Declaration(e.Key.Procedure()); d != nil && d.Override {
 		invoke = e.Invoke
 	}
@@ -116,28 +116,28 @@ func (m *Machine) registeredAlready(e *registry.Record, invoke registry.Policy) 
 	return nil
 }
 
-// endAsk removes a registration request that was answered or abandoned.
-func (m *Machine) endAsk(a *pendingAsk) {
-	if m.batch.has(a) && m.asks[a.number] == a {
-		m.batch.openAsks--
+// removePendingRegistration removes a registration request that was answered or abandoned.
+func (m *Machine) removePendingRegistration(a *pendingRegistration) {
+	if m.batch.has(a) && m.pendingRegistrations[a.number] == a {
+		m.batch.unansweredRequests--
 	}
-	m.parked.release(a)
-	delete(m.asks, a.number)
-	if m.askOf[a.key] == a {
-		delete(m.askOf, a.key)
+	m.blockedRegistrations.release(a)
+	delete(m.pendingRegistrations, a.number)
+	if m.pendingRegistrationsByKey[a.key] == a {
+		delete(m.pendingRegistrationsByKey, a.key)
 	}
 }
 
-// queueAsk queues a registration request for the router that owns its procedure. The parameter after is the earliest time at
+// queueRegisterRequest queues a registration request for the router that owns its procedure. The parameter after is the earliest time at
 // which it may be sent.
-func (m *Machine) queueAsk(a *pendingAsk, after time.Time) {
+func (m *Machine) queueRegisterRequest(a *pendingRegistration, after time.Time) {
 	a.sentTo, a.notBefore = nil, after
 	if after.Before(m.retryAt) {
 		m.retryAt = after
 	}
 	if !a.queued {
 		a.queued = true
-		m.unsentAsks = append(m.unsentAsks, a)
+		m.unsentRegisterRequests = append(m.unsentRegisterRequests, a)
 	}
 }
 
@@ -147,7 +147,7 @@ func (m *Machine) Unregister(k registry.RecordKey, done func()) bool {
 	if _, ok := m.OwnRecord(k); !ok || m.hasLeft(k) {
 		return false
 	}
-	m.endOwn(k, false)
+	m.endLocalRecord(k, false)
 	m.Confirm(done)
 	return true
 }
@@ -168,7 +168,7 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 	m.resign(session, away)
 	keys, more := m.ownKeys(session, all)
 	for _, k := range keys {
-		m.endOwn(k, away)
+		m.endLocalRecord(k, away)
 	}
 	if more {
 		m.failover.liveness.beingRemoved[session] = true
@@ -179,100 +179,100 @@ func (m *Machine) removeSessionRecords(session wamp.ID, all, away bool) (more bo
 	if info, ok := m.Table.Sessions.Get(session); ok && all {
 		m.RemoveOwn(registry.RecordKey{Kind: registry.SessionRecord, Realm: info.Realm, Session: session})
 	}
-	m.dropDeferred(session)
-	m.closeAsks(session)
+	m.dropDeferredRegistrations(session)
+	m.abandonRegisterRequests(session)
 	m.EndStep()
 	return false
 }
 
 // abandonRegisterRequests marks the pending registration requests of a closed session, oldest first, so that the
 // registrations are not made even if they are approved.
-func (m *Machine) closeAsks(session wamp.ID) {
-	var open []*pendingAsk
-	for _, a := range m.asks {
-		if a.key.Session == session && !a.closed {
+func (m *Machine) abandonRegisterRequests(session wamp.ID) {
+	var open []*pendingRegistration
+	for _, a := range m.pendingRegistrations {
+		if a.key.Session == session && !a.sessionClosed {
 			open = append(open, a)
 		}
 	}
-	slices.SortFunc(open, func(a, b *pendingAsk) int { return cmp.Compare(a.number, b.number) })
+	slices.SortFunc(open, func(a, b *pendingRegistration) int { return cmp.Compare(a.number, b.number) })
 	for _, a := range open {
-		a.closed = true
-		m.dropIfQuiescing(a.callee, a.done)
+		a.sessionClosed = true
+		m.failIfSessionEnding(a.callee, a.done)
 		for _, f := range m.takeDependents(a) {
-			m.dropIfQuiescing(a.callee, f.done)
+			m.failIfSessionEnding(a.callee, f.done)
 		}
 	}
 }
 
-// sendDueAsks sends the queued registration requests that are due. It resends requests whose receiver is no longer the
+// sendDueRegisterRequests sends the queued registration requests that are due. It resends requests whose receiver is no longer the
 // procedure's owner.
-func (m *Machine) sendDueAsks() {
+func (m *Machine) sendDueRegisterRequests() {
 	if m.ownersChanged {
 		m.ownersChanged = false
-		m.queueAsks(func(a *pendingAsk) bool { return a.sentTo != a.slot.Owner.Load() })
+		m.requeueRegisterRequests(func(a *pendingRegistration) bool { return a.sentTo != a.slot.Owner.Load() })
 	}
 	if m.Now.Before(m.retryAt) {
 		return // thousands of requests may be queued, so scan only when one is due
 	}
-	unsent := m.unsentAsks
-	m.unsentAsks, m.retryAt = nil, m.Now.Add(OwnerTimeout)
+	unsent := m.unsentRegisterRequests
+	m.unsentRegisterRequests, m.retryAt = nil, m.Now.Add(OwnerTimeout)
 	for _, a := range unsent {
 		a.queued = false
 		switch {
-		case m.asks[a.number] != a || a.sentTo != nil: // answered, or sent meanwhile
+		case m.pendingRegistrations[a.number] != a || a.sentTo != nil: // answered, or sent meanwhile
 		case m.Now.Before(a.notBefore):
-			m.queueAsk(a, a.notBefore)
-		case !m.sendAsk(a):
-			m.queueAsk(a, m.Now.Add(askPause))
+			m.queueRegisterRequest(a, a.notBefore)
+		case !m.sendRegisterRequest(a):
+			m.queueRegisterRequest(a, m.Now.Add(noOwnerRetryDelay))
 		}
 	}
 }
 
-// expireAsks fails the registration requests that have timed out, or all of them if this router is cut off from the majority
+// expireRegisterRequests fails the registration requests that have timed out, or all of them if this router is cut off from the majority
 // of routers.
-func (m *Machine) expireAsks() {
-	for _, a := range m.asks {
+func (m *Machine) expireRegisterRequests() {
+	for _, a := range m.pendingRegistrations {
 		switch {
 		case m.Table.InMinority.Load():
-			m.endAsk(a)
-			m.failAsk(a, m.Table.MinorityError(fmt.Sprintf("%q cannot be registered", a.key.URI)))
-		case !m.Now.Before(a.deadline) && !m.Now.Before(a.deadline.Add(m.extraWait(a))):
-			m.endAsk(a)
-			m.failAsk(a, &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
+			m.removePendingRegistration(a)
+			m.failRegisterRequest(a, m.Table.MinorityError(fmt.Sprintf("%q cannot be registered", a.key.URI)))
+		case !m.Now.Before(a.deadline) && !m.Now.Before(a.deadline.Add(m.extraApprovalTimeout(a))):
+			m.removePendingRegistration(a)
+			m.failRegisterRequest(a, &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 				"no router could decide on the registration of %q within %v: the cluster is electing an owner; try again", a.key.URI, OwnerTimeout)})
 		}
 	}
 }
 
-// extraWait returns how much longer than OwnerTimeout a registration request may wait for approval. The approving router
+// extraApprovalTimeout returns how much longer than OwnerTimeout a registration request may wait for approval. The approving router
 // gets more time while it is connected, since it is then only busy.
-func (m *Machine) extraWait(a *pendingAsk) time.Duration {
+func (m *Machine) extraApprovalTimeout(a *pendingRegistration) time.Duration {
 	if owner := a.slot.Owner.Load(); owner != nil && (owner == m.Self || m.ownerPeer(owner) != nil) {
 		return busyOwnerTimeout - OwnerTimeout
 	}
 	return 0
 }
 
-// sendAsk sends a registration request to the router that owns its procedure, or holds it back while another session of the
+// sendRegisterRequest sends a registration request to the router that owns its procedure, or holds it back while another session of the
 // same instance is being pinged. It returns false if no owner is reachable.
-func (m *Machine) sendAsk(a *pendingAsk) bool {
-	if a.closed {
-		m.endAsk(a)
+func (m *Machine) sendRegisterRequest(a *pendingRegistration) bool {
+	if a.sessionClosed {
+		m.removePendingRegistration(a)
 		return true
 	}
-	if a.parked {
+	if a.awaitsOlderSession {
 		return true
 	}
-	if namesake := m.awaitedNamesake(a); namesake != 0 {
-		m.parked.add(a, namesake)
+	if namesake := m.pingOlderSessions(a); namesake != 0 {
+		m.blockedRegistrations.add(a, namesake)
 		return true
 	}
 	owner := a.slot.Owner.Load()
-	msg := &ask{Ask: a.number, Key: a.key, Invoke: a.invoke}
+	msg := &registerRequest{RequestNumber: a.number, Key: a.key, Invoke: a.invoke}
 	switch p := m.ownerPeer(owner); {
 	case owner == m.Self:
 		a.sentTo = owner
-		m.onAsk(nil, msg)
+		m.onRegisterRequest(nil, msg)
 	case p != nil:
 		a.sentTo = owner
 		m.Send(p, msg)
@@ -296,51 +296,51 @@ func (m *Machine) ownerPeer(owner *registry.Member) *Peer {
 
 // requeueRegisterRequests queues the registration requests that satisfy the predicate for resending, oldest first. It is
 // used when their answers are lost, or would come from a router that no longer owns the procedure.
-func (m *Machine) queueAsks(which func(*pendingAsk) bool) {
-	var again []*pendingAsk
-	for _, a := range m.asks {
+func (m *Machine) requeueRegisterRequests(which func(*pendingRegistration) bool) {
+	var again []*pendingRegistration
+	for _, a := range m.pendingRegistrations {
 		if which(a) {
 			again = append(again, a)
 		}
 	}
-	slices.SortFunc(again, func(a, b *pendingAsk) int { return cmp.Compare(a.number, b.number) })
+	slices.SortFunc(again, func(a, b *pendingRegistration) int { return cmp.Compare(a.number, b.number) })
 	for _, a := range again {
-		m.queueAsk(a, time.Time{})
+		m.queueRegisterRequest(a, time.Time{})
 	}
 }
 
-// failAsk fails a registration request with err, and resumes the requests that waited for it. A closed session gets no
+// failRegisterRequest fails a registration request with err, and resumes the requests that waited for it. A closed session gets no
 // answer.
-func (m *Machine) failAsk(a *pendingAsk, err *registry.Error) {
+func (m *Machine) failRegisterRequest(a *pendingRegistration, err *registry.Error) {
 	a.refusal = err
-	if !a.closed {
+	if !a.sessionClosed {
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { a.done(0, err) })
 	}
 	m.resumeDependents(a)
 }
 
 // addDependent makes a REGISTER wait for the earlier request a. resume is called when a is answered.
-func (m *Machine) addDependent(a *pendingAsk, done func(wamp.ID, error), resume func()) {
+func (m *Machine) addDependent(a *pendingRegistration, done func(wamp.ID, error), resume func()) {
 	a.dependents = append(a.dependents, dependentRequest{done: done, resume: resume})
-	m.dependents++
-	if a.parked {
-		m.parked.requests++
+	m.dependentRequestCount++
+	if a.awaitsOlderSession {
+		m.blockedRegistrations.requests++
 	}
 }
 
 // takeDependents removes and returns the REGISTERs that wait for the answer to a.
-func (m *Machine) takeDependents(a *pendingAsk) []dependentRequest {
+func (m *Machine) takeDependents(a *pendingRegistration) []dependentRequest {
 	dependents := a.dependents
 	a.dependents = nil
-	m.dependents -= len(dependents)
-	if a.parked {
-		m.parked.requests -= len(dependents)
+	m.dependentRequestCount -= len(dependents)
+	if a.awaitsOlderSession {
+		m.blockedRegistrations.requests -= len(dependents)
 	}
 	return dependents
 }
 
 // resumeDependents resumes the REGISTERs that waited for the answer to a.
-func (m *Machine) resumeDependents(a *pendingAsk) {
+func (m *Machine) resumeDependents(a *pendingRegistration) {
 	for _, f := range m.takeDependents(a) {
 		f.resume()
 	}
@@ -360,8 +360,8 @@ func registrationAnswer(id wamp.ID, done func(wamp.ID, error)) func(error) {
 // onGrant handles the approval or refusal of a registration request. If the procedure's ownership has changed since the
 // approval, it repeats the request: the new owner does not know of this registration, and may have assigned the same sort
 // key (stamp) to another callee.
-func (m *Machine) onGrant(from *registry.Member, g *grant) {
-	a := m.asks[g.Ask]
+func (m *Machine) onGrant(from *registry.Member, g *registrationGrant) {
+	a := m.pendingRegistrations[g.RequestNumber]
 	if a == nil || a.sentTo != from {
 		if g.Stamp != 0 {
 			m.declineGrant(from, g.Key) // the request was abandoned or already answered
@@ -370,18 +370,18 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	}
 	switch {
 	case g.NotOwner:
-		m.queueAsk(a, m.Now.Add(AskRetry))
+		m.queueRegisterRequest(a, m.Now.Add(AskRetry))
 		return
 	case g.Error != "":
-		m.endAsk(a)
-		m.failAsk(a, &registry.Error{URI: g.Error, Message: g.Text})
+		m.removePendingRegistration(a)
+		m.failRegisterRequest(a, &registry.Error{URI: g.Error, Message: g.Text})
 		return
 	case a.slot.Promised.Load() != g.Epoch && !m.Table.Flaw.Is(registry.FlawNoFence):
-		m.queueAsk(a, time.Time{})
+		m.queueRegisterRequest(a, time.Time{})
 		return
 	}
-	m.endAsk(a)
-	if a.closed {
+	m.removePendingRegistration(a)
+	if a.sessionClosed {
 		m.declineGrant(from, a.key)
 		return
 	}
@@ -393,7 +393,7 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 	}
 	m.insertGranted(a, registry.Record{Key: a.key, Stamp: g.Stamp, Invoke: g.Invoke, Flags: a.flags, PublicID: g.publicID()})
 	if from == m.Self {
-		m.settleGrant(m.Self.ID, a.key)
+		m.removePendingGrant(m.Self.ID, a.key)
 	}
 	if !a.key.Procedure().IsService() { // clients get REGISTERED only for procedures, not for the service
 		m.ConfirmRegistration(a.key, registrationAnswer(m.Table.IDOf(a.key.Procedure()), a.done))
@@ -404,22 +404,22 @@ func (m *Machine) onGrant(from *registry.Member, g *grant) {
 // declineGrant informs the router that has approved the registration k that the registration will not be made.
 func (m *Machine) declineGrant(to *registry.Member, k registry.RecordKey) {
 	if to == m.Self {
-		m.settleGrant(m.Self.ID, k)
+		m.removePendingGrant(m.Self.ID, k)
 	} else if p := m.ownerPeer(to); p != nil {
-		m.Send(p, &decline{Key: k})
+		m.Send(p, &grantDeclined{Key: k})
 	}
 }
 
 // cancelRegisterBackoff makes all queued registration requests due at once.
-func (m *Machine) sendAsksNow() {
-	for _, a := range m.unsentAsks {
+func (m *Machine) cancelRegisterBackoff() {
+	for _, a := range m.unsentRegisterRequests {
 		a.notBefore = time.Time{}
 	}
 	m.retryAt = time.Time{}
 }
 
-// Pending returns the number of the sessions' requests that are not answered yet. It excludes up to maxParked requests that
+// Pending returns the number of the sessions' requests that are not answered yet. It excludes up to maxBlockedRegistrations requests that
 // only wait for a ping of another session of the same instance.
 func (m *Machine) Pending() int {
-	return len(m.asks) + m.dependents + len(m.confirmations) + len(m.failover.deferred) - min(m.parked.requests, maxParked)
+	return len(m.pendingRegistrations) + m.dependentRequestCount + len(m.confirmations) + len(m.failover.deferredRegistrations) - min(m.blockedRegistrations.requests, maxBlockedRegistrations)
 }

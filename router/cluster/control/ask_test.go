@@ -89,22 +89,22 @@ func TestRefusalWaitsOnceForAMemberThatAnswersLate(t *testing.T) {
 	busy := m.Peer("r1.1")
 	busy.Up.Store(true)
 	busy.Synced = true
-	m.checkComplete()
+	m.updateListsIncomplete()
 	key := registry.RecordKey{Realm: "r", URI: "a.b", Session: 1}
-	m.onAsk(busy, &ask{Ask: 1, Key: key, Invoke: registry.Single})
+	m.onRegisterRequest(busy, &registerRequest{RequestNumber: 1, Key: key, Invoke: registry.Single})
 
 	key.Session = 2
-	m.onAsk(nil, &ask{Ask: 1, Key: key, Invoke: registry.Single})
+	m.onRegisterRequest(nil, &registerRequest{RequestNumber: 1, Key: key, Invoke: registry.Single})
 	m.advanceRefresh()
-	m.refreshing.since = m.Now.Add(-AckTimeout)
+	m.currentRefresh.since = m.Now.Add(-AckTimeout)
 	m.advanceRefresh()
-	m.decidePostponed()
-	if len(m.postponedAsks) != 1 {
+	m.decidePostponedRequests()
+	if len(m.postponedRegisterRequests) != 1 {
 		t.Fatal("the ask does not wait for the answer of the member that has the grant")
 	}
-	m.onRefreshProbed(busy, m.refreshedProbe)
-	m.decidePostponed()
-	if len(m.postponedAsks)+len(m.nextRefreshCallbacks) > 0 {
+	m.onRefreshProbeReply(busy, m.lastRefreshProbe)
+	m.decidePostponedRequests()
+	if len(m.postponedRegisterRequests)+len(m.nextRefreshCallbacks) > 0 {
 		t.Error("the ask still waits after the member has answered")
 	}
 }

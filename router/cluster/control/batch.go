@@ -18,27 +18,27 @@ import (
 // a little later.
 
 const (
-	// batchTime is how long a batch of requests may delay sending its registry changes to other routers, and keep further
+	// maxBatchDelay is how long a batch of requests may delay sending its registry changes to other routers, and keep further
 	// requests waiting. The machine's next input after that time ends the wait, at the latest the next tick.
-	batchTime = 10 * time.Millisecond
-	// burstTime is how long further client requests are expected after a batch of them has begun. During that time, a new
+	maxBatchDelay = 10 * time.Millisecond
+	// requestBurstWindow is how long further client requests are expected after a batch of them has begun. During that time, a new
 	// session is announced to other routers only together with the next registry change.
-	burstTime = 100 * time.Millisecond
+	requestBurstWindow = 100 * time.Millisecond
 )
 
-// urgency says how soon a change of this router's registry records must be sent to the other routers. No change waits beyond
+// sendUrgency says how soon a change of this router's registry records must be sent to the other routers. No change waits beyond
 // the next Machine.Tick.
-type urgency uint8
+type sendUrgency uint8
 
 const (
-	// withNextChange delays sending a registry change until another change is sent. It is used for a new session, since no
+	// sendWithNextChange delays sending a registry change until another change is sent. It is used for a new session, since no
 	// client request waits for that announcement.
-	withNextChange urgency = iota
-	// afterGrants delays sending a registry change until all REGISTERs that arrived in the current batch are approved or
+	sendWithNextChange sendUrgency = iota
+	// sendAfterApprovals delays sending a registry change until all REGISTERs that arrived in the current batch are approved or
 	// refused.
-	afterGrants
-	// atOnce sends a change to the other routers as soon as the machine has handled the current input.
-	atOnce
+	sendAfterApprovals
+	// sendAtOnce sends a change to the other routers as soon as the machine has handled the current input.
+	sendAtOnce
 )
 
 // batch tracks the latest group of client requests that arrived together. Their registry changes are sent to the other
@@ -47,55 +47,57 @@ type batch struct {
 	began time.Time
 	// The batch's registration requests have the numbers from firstRequest to lastRequest. unansweredRequests counts those
 	// that are neither approved nor refused yet.
-	firstAsk, lastAsk uint64
-	openAsks          int
+	firstRequest, lastRequest uint64
+	unansweredRequests        int
 	// version is the version number of this router's registry records after the batch's latest change.
 	version uint64
 }
 
-func (b *batch) has(a *pendingAsk) bool { return b.firstAsk <= a.number && a.number <= b.lastAsk }
+func (b *batch) has(a *pendingRegistration) bool {
+	return b.firstRequest <= a.number && a.number <= b.lastRequest
+}
 
 // Batch calls the function requests, which passes client requests such as REGISTERs to m. The resulting registry changes are
 // sent to the other routers together. EndStep must follow.
 func (m *Machine) Batch(requests func()) {
-	m.flushHeld()
-	first := m.lastAsk + 1
+	m.flushDelayedRecords()
+	first := m.lastRequestNumber + 1
 	requests()
-	m.batch = batch{began: m.Now, firstAsk: first, lastAsk: m.lastAsk, version: m.Own.Version}
-	for number := first; number <= m.lastAsk; number++ {
-		if m.asks[number] != nil {
-			m.batch.openAsks++
+	m.batch = batch{began: m.Now, firstRequest: first, lastRequest: m.lastRequestNumber, version: m.Own.Version}
+	for number := first; number <= m.lastRequestNumber; number++ {
+		if m.pendingRegistrations[number] != nil {
+			m.batch.unansweredRequests++
 		}
 	}
 }
 
-// BatchOpen reports whether the latest batch of client requests is younger than batchTime and not fully answered.
+// BatchOpen reports whether the latest batch of client requests is younger than maxBatchDelay and not fully answered.
 func (m *Machine) BatchOpen() bool {
 	unconfirmed := len(m.confirmations) > 0 && m.confirmations[0].version <= m.batch.version
-	return (m.batch.openAsks > 0 || unconfirmed) && m.Now.Sub(m.batch.began) < batchTime
+	return (m.batch.unansweredRequests > 0 || unconfirmed) && m.Now.Sub(m.batch.began) < maxBatchDelay
 }
 
 // InsertSession adds the local session e to the replicated registry. During a burst of requests, other routers learn of it
 // only with the next registry change, registration request or tick. So it must not be used for a session that they count
 // towards a limit.
 func (m *Machine) InsertSession(e registry.Record) {
-	u := atOnce
-	if m.Now.Sub(m.batch.began) < burstTime {
-		u = withNextChange
+	u := sendAtOnce
+	if m.Now.Sub(m.batch.began) < requestBurstWindow {
+		u = sendWithNextChange
 	}
 	m.insertOwn(e, nil, u)
 }
 
 // insertGranted adds the registration e to the replicated registry, after its request a was approved.
-func (m *Machine) insertGranted(a *pendingAsk, e registry.Record) {
+func (m *Machine) insertGranted(a *pendingRegistration, e registry.Record) {
 	if !m.batch.has(a) {
-		m.insertOwn(e, a.callee, atOnce)
+		m.insertOwn(e, a.callee, sendAtOnce)
 		return
 	}
-	u := afterGrants
+	u := sendAfterApprovals
 	name := a.key.Procedure()
 	if d := m.Table.Declaration(name); name.IsService() || d != nil && (d.Failover != nil || d.Service != "") {
-		u = atOnce // the election of the active callee may wait for this registration
+		u = sendAtOnce // the election of the active callee may wait for this registration
 	}
 	m.insertOwn(e, a.callee, u)
 	m.batch.version = m.Own.Version
@@ -110,25 +112,25 @@ func mayGetMetaEvents(k registry.RecordKey) bool {
 // batched.
 func (m *Machine) flushDue() {
 	l := &m.Own
-	awaitsGrants := m.batch.openAsks > 0 && m.BatchOpen()
-	if l.urgency == atOnce || l.urgency == afterGrants && !awaitsGrants || len(l.add) >= m.MaxStepSize {
+	awaitsGrants := m.batch.unansweredRequests > 0 && m.BatchOpen()
+	if l.urgency == sendAtOnce || l.urgency == sendAfterApprovals && !awaitsGrants || len(l.add) >= m.MaxStepSize {
 		m.FlushOwn()
 	}
 }
 
-// flushHeld sends the new registry records that were delayed for batching to the other routers. Changes caused by the
+// flushDelayedRecords sends the new registry records that were delayed for batching to the other routers. Changes caused by the
 // current input stay unsent.
-func (m *Machine) flushHeld() {
+func (m *Machine) flushDelayedRecords() {
 	l := &m.Own
-	if l.held == 0 {
+	if l.delayedAdds == 0 {
 		return
 	}
-	d := &RecordsChange{From: l.Flushed, To: l.Flushed + uint64(l.held), Add: slices.Clone(l.add[:l.held])}
-	l.add = slices.Delete(l.add, 0, l.held)
-	l.held = 0
+	d := &RecordsChange{From: l.Flushed, To: l.Flushed + uint64(l.delayedAdds), Add: slices.Clone(l.add[:l.delayedAdds])}
+	l.add = slices.Delete(l.add, 0, l.delayedAdds)
+	l.delayedAdds = 0
 	l.Flushed = d.To
 	if l.Flushed == l.Version {
-		l.urgency = withNextChange
+		l.urgency = sendWithNextChange
 	}
 	m.sendChange(d)
 }

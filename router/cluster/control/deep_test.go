@@ -16,7 +16,7 @@ func TestDeepAndLongMessages(t *testing.T) {
 	const levels = 1_000_000
 	for _, open := range []string{"\x81", "\x9f", "\xa1\x61a", "\xc1", "\x82\x01"} {
 		deep := bytes.Repeat([]byte(open), levels)
-		for kind := kindGreet; kind <= kindDeposed; kind++ {
+		for kind := kindGreet; kind <= kindOwnerReplaced; kind++ {
 			if m, err := Parse(append([]byte{byte(kind)}, deep...)); err == nil {
 				t.Errorf("%q nested is read as %+v", open, m)
 			}

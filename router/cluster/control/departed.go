@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// endOwn removes the local registration, subscription or testament k from the registry. An active callee stays listed until
+// endLocalRecord removes the local registration, subscription or testament k from the registry. An active callee stays listed until
 // it has handed the procedure over. If away is true, a callee also stays listed if it keeps its position in the failover
 // order while it reconnects.
-func (m *Machine) endOwn(k registry.RecordKey, away bool) {
+func (m *Machine) endLocalRecord(k registry.RecordKey, away bool) {
 	p, ok := m.Table.Find(k.Procedure())
 	if !ok || k.Kind != registry.RegistrationRecord {
 		m.RemoveOwn(k)
@@ -22,7 +22,7 @@ func (m *Machine) endOwn(k registry.RecordKey, away bool) {
 	if e == nil {
 		return
 	}
-	m.election.End(p, e, away)
+	m.election.Withdraw(p, e, away)
 }
 
 // hasLeft reports whether the local registration k has ended, but is still kept in the registry, as during a handover.
@@ -47,7 +47,7 @@ func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, fl
 		m.RemoveOwn(k)
 		return false
 	}
-	refused := m.registeredAlready(&r, invoke)
+	refused := m.checkRepeatedRegister(&r, invoke)
 	if refused == nil && flags != e.Flags {
 		refused = &registry.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 			"%q cannot be registered with other options until the calls of the previous registration have ended", k.URI)}
@@ -57,7 +57,7 @@ func (m *Machine) registerAgain(k registry.RecordKey, invoke registry.Policy, fl
 		return true
 	}
 	m.maxStamp++
-	m.election.Revive(p, e, m.maxStamp)
+	m.election.Reregister(p, e, m.maxStamp)
 	m.ConfirmRegistration(k, registrationAnswer(p.ID, done))
 	return true
 }
@@ -85,12 +85,12 @@ func (m *Machine) AwaitsReturns() bool {
 	if !slices.ContainsFunc(m.Peers, func(p *Peer) bool { return p.Live() && p.state != Draining }) {
 		return false
 	}
-	return m.election.HasLeftRecords()
+	return m.election.HasEndedRegistrations()
 }
 
 // hasExistingCallee reports whether v contains a callee whose invocation policy a new REGISTER of session must respect.
 // Ended registrations do not count, unless they are reserved for another instance that is reconnecting.
-func (m *Machine) occupied(v *registry.CalleeList, session wamp.ID) bool {
+func (m *Machine) hasExistingCallee(v *registry.CalleeList, session wamp.ID) bool {
 	if !v.Guarded {
 		return len(v.Entries) > 0
 	}

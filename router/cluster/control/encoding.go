@@ -116,13 +116,13 @@ func parseWholeList(b []byte) (*WholeList, error) {
 
 // recordReader decodes the output of recordWriter. After an error it returns zero values.
 type recordReader struct {
-	b     []byte
-	realm string
-	bad   bool
+	b         []byte
+	realm     string
+	malformed bool
 }
 
 func (r *recordReader) end() error {
-	if r.bad || len(r.b) > 0 {
+	if r.malformed || len(r.b) > 0 {
 		return errMalformedList
 	}
 	return nil
@@ -131,7 +131,7 @@ func (r *recordReader) end() error {
 func (r *recordReader) number() uint64 {
 	v, n := binary.Uvarint(r.b)
 	if n <= 0 {
-		r.bad, r.b = true, nil
+		r.malformed, r.b = true, nil
 		return 0
 	}
 	r.b = r.b[n:]
@@ -140,7 +140,7 @@ func (r *recordReader) number() uint64 {
 
 func (r *recordReader) octet() byte {
 	if len(r.b) == 0 {
-		r.bad = true
+		r.malformed = true
 		return 0
 	}
 	v := r.b[0]
@@ -152,7 +152,7 @@ func (r *recordReader) octet() byte {
 func (r *recordReader) count(minSize int) int {
 	n := r.number()
 	if n > uint64(len(r.b)/minSize) {
-		r.bad, r.b = true, nil
+		r.malformed, r.b = true, nil
 		return 0
 	}
 	return int(n)
@@ -160,7 +160,7 @@ func (r *recordReader) count(minSize int) int {
 
 func (r *recordReader) text(n uint64) string {
 	if n > uint64(len(r.b)) {
-		r.bad, r.b = true, nil
+		r.malformed, r.b = true, nil
 		return ""
 	}
 	s := string(r.b[:n])
@@ -194,7 +194,7 @@ func (r *recordReader) records() []registry.Record {
 		} else {
 			e.Detail = cbor.ByteString(detail)
 		}
-		r.bad = r.bad || e.Invoke > registry.Last
+		r.malformed = r.malformed || e.Invoke > registry.Last
 	}
 	return entries
 }
@@ -208,5 +208,5 @@ func (r *recordReader) key(k *registry.RecordKey) {
 	}
 	k.Realm = r.realm
 	k.URI = r.text(r.number())
-	r.bad = r.bad || k.Kind > registry.TestamentRecord || k.Match > registry.Wildcard
+	r.malformed = r.malformed || k.Kind > registry.TestamentRecord || k.Match > registry.Wildcard
 }

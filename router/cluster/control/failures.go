@@ -12,8 +12,8 @@ const (
 	stableAfter = 5 * time.Minute
 	// maxFailbackWait caps the backoff before a failback to an instance that keeps failing, unless failbackAfter is longer.
 	maxFailbackWait = 15 * time.Minute
-	// maxFailing bounds the instances whose failures are remembered for one procedure.
-	maxFailing = 64
+	// maxTrackedFailingInstances bounds the instances whose failures are remembered for one procedure.
+	maxTrackedFailingInstances = 64
 )
 
 // failureCount counts how often in a row an instance named in failover.prefer has left or failed soon after it became
@@ -29,36 +29,36 @@ type failureCount struct {
 // noteFailure updates the failure count of the last active callee, if failover.prefer names it. cause is why it was
 // replaced.
 func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
-	if o.lastPreferred == 0 {
+	if o.lastPreferredInstance == 0 {
 		return
 	}
-	if now.Sub(o.lastSince) >= stableAfter {
-		delete(o.failures, o.lastPreferred)
+	if now.Sub(o.lastActivatedAt) >= stableAfter {
+		delete(o.failures, o.lastPreferredInstance)
 	}
 	if cause != standing.CalleeLeft && cause != standing.Unreachable && cause != standing.Ejected {
 		return
 	}
-	if o.failures == nil || len(o.failures) >= maxFailing && o.failures[o.lastPreferred].all == 0 {
+	if o.failures == nil || len(o.failures) >= maxTrackedFailingInstances && o.failures[o.lastPreferredInstance].all == 0 {
 		o.failures = map[uint64]failureCount{}
 	}
-	count := o.failures[o.lastPreferred]
+	count := o.failures[o.lastPreferredInstance]
 	count.all++
 	count.unplanned++
 	stillRegistered := func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp && !e.Left() }
 	if cause == standing.CalleeLeft && v.Find(stillRegistered) != nil {
 		count.unplanned = 0
 	}
-	o.failures[o.lastPreferred] = count
+	o.failures[o.lastPreferredInstance] = count
 }
 
-// noteVacancy counts a failure of the last active callee as soon as it has handed over, instead of when its successor
+// noteFailureAtHandover counts a failure of the last active callee as soon as it has handed over, instead of when its successor
 // becomes active. The successor may wait minutes for the lease. That wait must not count as time in which the failed
 // instance ran stably, and the restarted instance's failback delay begins during it.
-func (o *activeHistory) noteVacancy(v *registry.CalleeList, now time.Time) {
+func (o *activeHistory) noteFailureAtHandover(v *registry.CalleeList, now time.Time) {
 	old := v.LastReleased()
 	if old != nil && old.Stamp == o.last.Stamp {
 		o.noteFailure(v, old.Standing().Handover, now)
-		o.lastPreferred = 0
+		o.lastPreferredInstance = 0
 	}
 }
 

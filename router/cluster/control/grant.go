@@ -9,11 +9,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// queuedAsk is a registration request that this router is asked to approve. It waits until the router has become the owner
+// queuedRegisterRequest is a registration request that this router is asked to approve. It waits until the router has become the owner
 // of the procedure, or has confirmed that it still is.
-type queuedAsk struct {
-	from *Peer // the router that sent the request; nil for this router
-	ask  *ask
+type queuedRegisterRequest struct {
+	from    *Peer // the router that sent the request; nil for this router
+	request *registerRequest
 }
 
 // pendingGrant is a registration that this router has approved, but that the callee's router has not announced yet.
@@ -39,41 +39,43 @@ func alreadyExists(uri string) *registry.Error {
 		"%q is registered already and its invoke is \"single\", which allows one callee; a shared registration needs invoke roundrobin, random, first or last from every callee", uri)}
 }
 
-// onAsk approves or refuses a registration request, if this router owns the procedure. from is the callee's router, or nil
+// onRegisterRequest approves or refuses a registration request, if this router owns the procedure. from is the callee's router, or nil
 // for this router.
-func (m *Machine) onAsk(from *Peer, a *ask) { m.decideAsk(from, a, 0) }
+func (m *Machine) onRegisterRequest(from *Peer, a *registerRequest) {
+	m.decideRegisterRequest(from, a, 0)
+}
 
-// decideAsk approves or refuses the registration request a, if this router owns the procedure. Before a refusal, it probes
+// decideRegisterRequest approves or refuses the registration request a, if this router owns the procedure. Before a refusal, it probes
 // the other routers for their latest changes and runs again, since the conflicting callee may have left. probe is the number
 // of that probe message, or 0 if none was sent.
-func (m *Machine) decideAsk(from *Peer, a *ask, probe uint64) {
+func (m *Machine) decideRegisterRequest(from *Peer, a *registerRequest, probe uint64) {
 	id := m.Table.IDOf(a.Key.Procedure())
 	slot := &m.Table.Slots[registry.SlotOf(id)]
 	epoch := m.Table.ActingEpoch(slot, m.Now)
 	if epoch == 0 || m.Merging() {
-		if epoch == 0 && (m.ownershipCheck != nil && slot.Active.Load() != 0 || m.claiming != nil && m.claiming.slots.Has(slot.ID)) {
-			m.queuedAsks = append(m.queuedAsks, queuedAsk{from, a})
+		if epoch == 0 && (m.ownershipCheck != nil && slot.Active.Load() != 0 || m.currentSlotClaim != nil && m.currentSlotClaim.slots.Has(slot.ID)) {
+			m.queuedRegisterRequests = append(m.queuedRegisterRequests, queuedRegisterRequest{from, a})
 			return
 		}
-		m.answerAsk(from, &grant{Ask: a.Ask, NotOwner: true})
+		m.answerRegisterRequest(from, &registrationGrant{RequestNumber: a.RequestNumber, NotOwner: true})
 		return
 	}
 	if p, ok := m.Table.Find(a.Key.Procedure()); ok {
-		m.removeDropped(p)
+		m.removeCalleesOfLostMembers(p)
 	}
 	g := m.decideGrant(from, a)
-	if g.Error != "" && probe == 0 && m.mayHaveEnded(a.Key.Procedure(), from) {
-		m.Refresh(func() { m.decideAsk(from, a, m.refreshedProbe) })
+	if g.Error != "" && probe == 0 && m.mayHaveStaleCallees(a.Key.Procedure(), from) {
+		m.Refresh(func() { m.decideRegisterRequest(from, a, m.lastRefreshProbe) })
 		return
 	}
 	if g.Error != "" && m.postponeRefusal(from, a, probe) {
 		return
 	}
-	g.Ask, g.Epoch, g.Key = a.Ask, epoch, a.Key
-	m.answerAsk(from, g)
+	g.RequestNumber, g.Epoch, g.Key = a.RequestNumber, epoch, a.Key
+	m.answerRegisterRequest(from, g)
 }
 
-func (m *Machine) answerAsk(from *Peer, g *grant) {
+func (m *Machine) answerRegisterRequest(from *Peer, g *registrationGrant) {
 	if from == nil {
 		m.onGrant(m.Self, g)
 		return
@@ -83,7 +85,7 @@ func (m *Machine) answerAsk(from *Peer, g *grant) {
 
 // decideGrant checks the request a against the rules of shared registrations, and returns the approval or refusal. Only the
 // router that owns the procedure does this, so the rules hold for the whole cluster.
-func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
+func (m *Machine) decideGrant(from *Peer, a *registerRequest) *registrationGrant {
 	to := m.Self
 	if from != nil {
 		to = from.Member
@@ -95,11 +97,11 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	}
 	given := m.pendingGrants[key]
 	if e := v.FindSession(to, a.Key.Session); e != nil {
-		return granted(e.Stamp, e.Invoke, e.PublicID)
+		return newApproval(e.Stamp, e.Invoke, e.PublicID)
 	}
 	for _, g := range given {
 		if g.to == to.ID && g.key == a.Key {
-			return granted(g.stamp, g.invoke, g.publicID)
+			return newApproval(g.stamp, g.invoke, g.publicID)
 		}
 	}
 
@@ -112,11 +114,11 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	case declared != nil && taken && existing != declared.Invoke:
 		// The declared policy differs from the callees' policy, so no REGISTER can match both. The edited declaration may be
 		// a mistake, and must not by itself send calls to standbys.
-		return &grant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
+		return &registrationGrant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
 			"%q is declared with invoke %q, but its callees have registered with %q; declare enforcement: Override to change the policy while they run",
 			key.URI, declared.Invoke, existing)}
 	case declared != nil && declared.Invoke != invoke:
-		return &grant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
+		return &registrationGrant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
 			"%q is declared with invoke %q, this registration asks for %q; register with invoke %q",
 			key.URI, declared.Invoke, invoke, declared.Invoke)}
 	}
@@ -133,10 +135,10 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 	switch {
 	case taken && existing != invoke:
 		refused := policyMismatch(key.URI, existing, invoke)
-		return &grant{Error: refused.URI, Text: refused.Message}
+		return &registrationGrant{Error: refused.URI, Text: refused.Message}
 	case taken && invoke == registry.Single:
 		refused := alreadyExists(key.URI)
-		return &grant{Error: refused.URI, Text: refused.Message}
+		return &registrationGrant{Error: refused.URI, Text: refused.Message}
 	}
 	m.maxStamp = stamp
 	pending := pendingGrant{to: to.ID, key: a.Key, stamp: stamp, invoke: invoke, publicID: m.choosePublicID(v, given)}
@@ -144,24 +146,24 @@ func (m *Machine) decideGrant(from *Peer, a *ask) *grant {
 		pending.linkCount = from.linkCount
 	}
 	m.pendingGrants[key] = append(given, pending)
-	return granted(stamp, invoke, pending.publicID)
+	return newApproval(stamp, invoke, pending.publicID)
 }
 
 // policyInUse returns the invocation policy that a new REGISTER of session must match. That is the policy of the callees in
 // v, or else of the approved registrations that are not in v yet. It returns false if there is no policy to match.
-func (m *Machine) policyInUse(v *registry.CalleeList, given []pendingGrant, session wamp.ID) (registry.Policy, bool) {
+func (m *Machine) policyInUse(v *registry.CalleeList, approved []pendingGrant, session wamp.ID) (registry.Policy, bool) {
 	switch {
-	case m.occupied(v, session):
+	case m.hasExistingCallee(v, session):
 		return v.Invoke, true
-	case len(given) > 0:
-		return given[0].invoke, true
+	case len(approved) > 0:
+		return approved[0].invoke, true
 	}
 	return registry.Single, false
 }
 
-// settleGrant stops tracking the approved registration k of the member to, because that member has announced the
+// removePendingGrant stops tracking the approved registration k of the member to, because that member has announced the
 // registration or never will.
-func (m *Machine) settleGrant(to member.ID, k registry.RecordKey) {
+func (m *Machine) removePendingGrant(to member.ID, k registry.RecordKey) {
 	key := k.Procedure()
 	rest := slices.DeleteFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to == to && g.key == k })
 	if len(rest) == 0 {
@@ -171,13 +173,13 @@ func (m *Machine) settleGrant(to member.ID, k registry.RecordKey) {
 	}
 }
 
-func (m *Machine) onDecline(p *Peer, g *decline) {
-	m.settleGrant(p.ID, g.Key)
+func (m *Machine) onGrantDeclined(p *Peer, g *grantDeclined) {
+	m.removePendingGrant(p.ID, g.Key)
 }
 
-// dropAsksFrom removes the queued registration requests of the lost router p, and the approvals that it has not used.
-func (m *Machine) dropAsksFrom(p *Peer) {
-	m.queuedAsks = slices.DeleteFunc(m.queuedAsks, func(q queuedAsk) bool { return q.from == p })
+// dropRegisterRequestsFrom removes the queued registration requests of the lost router p, and the approvals that it has not used.
+func (m *Machine) dropRegisterRequestsFrom(p *Peer) {
+	m.queuedRegisterRequests = slices.DeleteFunc(m.queuedRegisterRequests, func(q queuedRegisterRequest) bool { return q.from == p })
 	m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID })
 }
 
@@ -196,25 +198,27 @@ func (m *Machine) dropGrants(which func(wamp.ID, *pendingGrant) bool) {
 	}
 }
 
-// answerQueued retries all registration requests that waited for this router to become the owner of their procedures.
-func (m *Machine) answerQueued() { m.replayQueued(func(registry.SlotID) bool { return true }) }
-
-// refuseQueued rejects the queued registration requests for procedures that another router owns now, so that their senders
-// ask that router.
-func (m *Machine) refuseQueued() {
-	m.replayQueued(func(s registry.SlotID) bool { return m.Table.Slots[s].Owner.Load() != m.Self })
+// answerQueuedRequests retries all registration requests that waited for this router to become the owner of their procedures.
+func (m *Machine) answerQueuedRequests() {
+	m.retryQueuedRequests(func(registry.SlotID) bool { return true })
 }
 
-// replayQueued retries each queued registration request if selected returns true for its procedure's hash slot, and keeps
+// refuseQueuedRequests rejects the queued registration requests for procedures that another router owns now, so that their senders
+// ask that router.
+func (m *Machine) refuseQueuedRequests() {
+	m.retryQueuedRequests(func(s registry.SlotID) bool { return m.Table.Slots[s].Owner.Load() != m.Self })
+}
+
+// retryQueuedRequests retries each queued registration request if selected returns true for its procedure's hash slot, and keeps
 // the others queued.
-func (m *Machine) replayQueued(selected func(registry.SlotID) bool) {
-	queued := m.queuedAsks
-	m.queuedAsks = nil
+func (m *Machine) retryQueuedRequests(selected func(registry.SlotID) bool) {
+	queued := m.queuedRegisterRequests
+	m.queuedRegisterRequests = nil
 	for _, q := range queued {
-		if selected(registry.SlotOf(registry.RegistrationID(q.ask.Key.Realm, q.ask.Key.Match, q.ask.Key.URI))) {
-			m.onAsk(q.from, q.ask)
+		if selected(registry.SlotOf(registry.RegistrationID(q.request.Key.Realm, q.request.Key.Match, q.request.Key.URI))) {
+			m.onRegisterRequest(q.from, q.request)
 		} else {
-			m.queuedAsks = append(m.queuedAsks, q)
+			m.queuedRegisterRequests = append(m.queuedRegisterRequests, q)
 		}
 	}
 }

@@ -36,16 +36,16 @@ type Leased struct {
 // Lease acquires or renews the lease for background work, if the session is the active callee. done is called once. Two
 // consecutive answers with Held set have the same Term, unless the callee has released the lease between them.
 func (m *Machine) Lease(r LeaseRequest, done func(Leased)) {
-	m.noteInput(r.Session)
+	m.countRequestAsPong(r.Session)
 	request := election.LeaseRequest{Procedure: r.Procedure, Session: r.Session, Wait: r.Wait, Age: r.Age}
-	m.election.Lease(request, func(grant election.Grant) { done(Leased(grant)) })
+	m.election.Lease(request, func(grant election.LeaseResult) { done(Leased(grant)) })
 	m.EndStep()
 }
 
 // ReleaseLease ends a local session's lease for a procedure or its service, if it holds one. It also answers the session's
 // pending requests for that lease, so that none of them acquires the lease again.
 func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID) {
-	m.noteInput(session)
+	m.countRequestAsPong(session)
 	m.election.Release(procedure, session)
 	m.EndStep()
 }
@@ -55,7 +55,7 @@ func (m *Machine) ReleaseLease(procedure registry.ProcedureKey, session wamp.ID)
 func (m *Machine) RecallLeases(session wamp.ID) (lasts bool) {
 	defer m.EndStep()
 	_, listed := m.Table.Sessions.Get(session)
-	return listed && m.Own.sessions[session] != nil && m.election.Retire(session)
+	return listed && m.Own.sessions[session] != nil && m.election.StopJobs(session)
 }
 
 // HandOver starts a handover of each procedure or service for which a local session that is about to end is the active

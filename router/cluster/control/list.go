@@ -31,14 +31,14 @@ type ownList struct {
 	remove  []registry.RecordKey
 	// urgency says how soon the unsent changes must be sent to the other routers. delayedAdds counts the records at the
 	// start of the slice add that were already delayed for batching before the state machine's current input.
-	urgency urgency
-	held    int
+	urgency     sendUrgency
+	delayedAdds int
 }
 
 // sessionKeys holds the keys of a session's registrations, subscriptions and testaments. Most sessions have none.
 type sessionKeys struct {
-	registrations map[wamp.ID]struct{}
-	others        map[registry.RecordKey]struct{}
+	registrations              map[wamp.ID]struct{}
+	subscriptionsAndTestaments map[registry.RecordKey]struct{}
 }
 
 func newOwnList(t *registry.Table) ownList {
@@ -47,9 +47,9 @@ func newOwnList(t *registry.Table) ownList {
 
 // insert adds or replaces a registry record. The change is sent to the other routers as soon as the current input is
 // handled.
-func (l *ownList) insert(e registry.Record) { l.insertWith(e, atOnce) }
+func (l *ownList) insert(e registry.Record) { l.insertWith(e, sendAtOnce) }
 
-func (l *ownList) insertWith(e registry.Record, u urgency) {
+func (l *ownList) insertWith(e registry.Record, u sendUrgency) {
 	l.Version++
 	l.urgency = max(l.urgency, u)
 	l.add = append(l.add, e)
@@ -67,10 +67,10 @@ func (l *ownList) insertWith(e registry.Record, u urgency) {
 		return
 	case registry.SessionRecord:
 	default:
-		if of.others == nil {
-			of.others = map[registry.RecordKey]struct{}{}
+		if of.subscriptionsAndTestaments == nil {
+			of.subscriptionsAndTestaments = map[registry.RecordKey]struct{}{}
 		}
-		of.others[e.Key] = struct{}{}
+		of.subscriptionsAndTestaments[e.Key] = struct{}{}
 	}
 	l.records[e.Key] = e
 }
@@ -78,7 +78,7 @@ func (l *ownList) insertWith(e registry.Record, u urgency) {
 // drop removes a record. For a registration, it must be called before the registration is removed from l.table.
 func (l *ownList) drop(k registry.RecordKey) {
 	l.Version++
-	l.urgency = atOnce
+	l.urgency = sendAtOnce
 	l.remove = append(l.remove, k)
 	of := l.sessions[k.Session]
 	switch k.Kind {
@@ -89,9 +89,9 @@ func (l *ownList) drop(k registry.RecordKey) {
 		return
 	default:
 		shrink.Delete(&l.records, k, &l.recordsPeak)
-		delete(of.others, k)
+		delete(of.subscriptionsAndTestaments, k)
 	}
-	if len(of.registrations)+len(of.others) == 0 {
+	if len(of.registrations)+len(of.subscriptionsAndTestaments) == 0 {
 		delete(l.sessions, k.Session)
 	}
 }
@@ -120,10 +120,10 @@ func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 	return e, ok
 }
 
-// fewRegistrations is the maximum number of a session's registrations that are sorted before they are removed in batches of
+// maxSortedRegistrations is the maximum number of a session's registrations that are sorted before they are removed in batches of
 // Machine.MaxStepSize. Sorting makes simulations with a small batch size reproducible, but is too slow for more
 // registrations.
-const fewRegistrations = 16
+const maxSortedRegistrations = 16
 
 // ownKeys returns the keys of a local session's registrations, sorted by CompareKeys. If the parameter all is true, it
 // includes the subscriptions and testaments. If the session has more than MaxStepSize keys, it returns an unsorted subset
@@ -134,7 +134,7 @@ func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey,
 		return nil, false
 	}
 	ids := maps.Keys(of.registrations)
-	if len(of.registrations) <= fewRegistrations {
+	if len(of.registrations) <= maxSortedRegistrations {
 		ids = slices.Values(slices.Sorted(ids))
 	}
 	for id := range ids {
@@ -149,7 +149,7 @@ func (m *Machine) ownKeys(session wamp.ID, all bool) (keys []registry.RecordKey,
 		}
 	}
 	if all {
-		for k := range of.others {
+		for k := range of.subscriptionsAndTestaments {
 			if len(keys) == m.MaxStepSize {
 				return keys, true
 			}
@@ -169,7 +169,7 @@ func (m *Machine) FlushOwn() {
 	if len(l.remove) > 0 {
 		// First send the additions that were delayed for batching, so that other routers emit their meta events even if this
 		// change removes them again.
-		m.flushHeld()
+		m.flushDelayedRecords()
 	}
 	d := &RecordsChange{From: l.Flushed, To: l.Version, Remove: l.remove}
 	if len(l.remove) == 0 {
@@ -183,8 +183,8 @@ func (m *Machine) FlushOwn() {
 	}
 	l.Flushed = l.Version
 	l.remove = nil
-	l.urgency = withNextChange
-	l.held = 0
+	l.urgency = sendWithNextChange
+	l.delayedAdds = 0
 	clear(l.add)
 	l.add = l.add[:0]
 	if cap(l.add) > 2*m.MaxStepSize {
@@ -205,19 +205,19 @@ func (m *Machine) sendChange(d *RecordsChange) {
 // InsertOwn adds a local session, registration, subscription or testament to the replicated registry. It is visible here at
 // once, and at other routers after the next flush. InsertOwn always returns true.
 func (m *Machine) InsertOwn(e registry.Record, c registry.CalleeHandle) bool {
-	u := atOnce
+	u := sendAtOnce
 	if e.Key.Kind == registry.SubscriptionRecord {
-		u = afterGrants
+		u = sendAfterApprovals
 	}
 	m.insertOwn(e, c, u)
 	return true
 }
 
-func (m *Machine) insertOwn(e registry.Record, c registry.CalleeHandle, u urgency) {
+func (m *Machine) insertOwn(e registry.Record, c registry.CalleeHandle, u sendUrgency) {
 	events := len(m.Out.MetaEvents)
 	m.addRecord(m.Self, &e, c)
 	if len(m.Out.MetaEvents) > events {
-		u = atOnce // a subscriber here learns of the record, and may tell clients of other routers
+		u = sendAtOnce // a subscriber here learns of the record, and may tell clients of other routers
 	}
 	m.Own.insertWith(e, u)
 }
@@ -236,21 +236,21 @@ func (m *Machine) RemoveOwn(k registry.RecordKey) {
 func (m *Machine) onRecordsChange(p *Peer, d *RecordsChange, limit int) int {
 	if d.From != p.Version {
 		if d.To > p.Version {
-			m.pull(p)
+			m.requestWholeList(p)
 		}
 		d.Add, d.Remove = nil, nil
 		return 1
 	}
 	removed := d.Remove[:min(limit, len(d.Remove))]
 	for _, k := range removed {
-		m.removeCopy(p, k, false)
+		m.removePeerRecordByKey(p, k, false)
 		if k.Kind == registry.RegistrationRecord {
-			m.settleGrant(p.ID, k)
+			m.removePendingGrant(p.ID, k)
 		}
 	}
 	added := d.Add[:min(limit-len(removed), len(d.Add))]
 	for _, e := range added {
-		m.addCopy(p, e)
+		m.addPeerRecord(p, e)
 	}
 	d.Remove, d.Add = d.Remove[len(removed):], d.Add[len(added):]
 	if d.applied() {
@@ -266,7 +266,7 @@ func (d *RecordsChange) applied() bool { return len(d.Add)+len(d.Remove) == 0 }
 func (m *Machine) setVersion(p *Peer, version uint64) {
 	if !p.Synced {
 		p.Synced = true
-		m.election.NoteList()
+		m.election.NoteRegistrationsReceived()
 		m.dropGrants(func(_ wamp.ID, g *pendingGrant) bool { return g.to == p.ID && g.linkCount < p.linkCount })
 	}
 	p.Version, p.ackDue = version, true
@@ -296,29 +296,29 @@ func (m *Machine) CheckVersion(id member.ID, version uint64) {
 	m.EndStep()
 }
 
-// onVersionProbed handles the answer to a probe that was sent because the local copy of p's registry records lagged behind
+// onVersionProbeReply handles the answer to a probe that was sent because the local copy of p's registry records lagged behind
 // gossip. If the copy is still too old, an update was lost, and it requests all records again.
-func (m *Machine) onVersionProbed(p *Peer, probe uint64) {
+func (m *Machine) onVersionProbeReply(p *Peer, probe uint64) {
 	if probe != p.versionProbe {
 		return
 	}
 	p.versionProbe = 0
 	if p.Version < p.gossipVersion {
-		m.pull(p)
+		m.requestWholeList(p)
 	}
 }
 
-// pull requests all sessions, registrations, subscriptions and testaments of p, unless such a request is pending.
-func (m *Machine) pull(p *Peer) {
-	if !m.Table.Flaw.Is(registry.FlawNoPull) && !p.pullSent {
-		p.pullSent = true
-		m.Send(p, &pull{})
+// requestWholeList requests all sessions, registrations, subscriptions and testaments of p, unless such a request is pending.
+func (m *Machine) requestWholeList(p *Peer) {
+	if !m.Table.Flaw.Is(registry.FlawNoPull) && !p.wholeListRequested {
+		p.wholeListRequested = true
+		m.Send(p, &wholeListRequest{})
 	}
 }
 
-// addCopy adds e, a session, registration, subscription or testament at p, to this router's copy of p's records.
-func (m *Machine) addCopy(p *Peer, e registry.Record) {
-	if old, ok := m.copiedRecord(p, e.Key); ok {
+// addPeerRecord adds e, a session, registration, subscription or testament at p, to this router's copy of p's records.
+func (m *Machine) addPeerRecord(p *Peer, e registry.Record) {
+	if old, ok := m.peerRecord(p, e.Key); ok {
 		if old == e {
 			return
 		}
@@ -326,23 +326,23 @@ func (m *Machine) addCopy(p *Peer, e registry.Record) {
 			m.updateRecord(p.Member, &e)
 			return
 		}
-		m.removeCopiedRecord(p, &old, false)
+		m.removePeerRecord(p, &old, false)
 	}
 	m.addRecord(p.Member, &e, nil)
 	if e.Key.Kind == registry.RegistrationRecord {
-		m.settleGrant(p.ID, e.Key)
+		m.removePendingGrant(p.ID, e.Key)
 	} else {
 		p.records[e.Key] = e
 	}
 	if mayGetMetaEvents(e.Key) {
 		// Announce the sessions that were delayed for batching before acknowledging this subscription. Otherwise the new
 		// subscriber could get a session's on_join after that session's calls.
-		m.flushHeld()
+		m.flushDelayedRecords()
 	}
 }
 
-// copiedRecord returns the local copy of the router p's registry record k, and reports whether it exists.
-func (m *Machine) copiedRecord(p *Peer, k registry.RecordKey) (registry.Record, bool) {
+// peerRecord returns the local copy of the router p's registry record k, and reports whether it exists.
+func (m *Machine) peerRecord(p *Peer, k registry.RecordKey) (registry.Record, bool) {
 	if k.Kind == registry.RegistrationRecord {
 		return m.registrationOf(p.Member, k)
 	}
@@ -350,13 +350,13 @@ func (m *Machine) copiedRecord(p *Peer, k registry.RecordKey) (registry.Record, 
 	return e, ok
 }
 
-func (m *Machine) removeCopy(p *Peer, k registry.RecordKey, lost bool) {
-	if e, ok := m.copiedRecord(p, k); ok {
-		m.removeCopiedRecord(p, &e, lost)
+func (m *Machine) removePeerRecordByKey(p *Peer, k registry.RecordKey, lost bool) {
+	if e, ok := m.peerRecord(p, k); ok {
+		m.removePeerRecord(p, &e, lost)
 	}
 }
 
-func (m *Machine) removeCopiedRecord(p *Peer, e *registry.Record, lost bool) {
+func (m *Machine) removePeerRecord(p *Peer, e *registry.Record, lost bool) {
 	if e.Key.Kind != registry.RegistrationRecord {
 		shrink.Delete(&p.records, e.Key, &p.recordsPeak)
 	}

@@ -24,30 +24,30 @@ const (
 	kindLinkChange
 	KindListChange
 	kindWholeList
-	kindPull
+	kindWholeListRequest
 	kindAck
-	kindSeal
-	kindSealed
-	kindClaim
-	kindPromise
-	kindOwned
-	kindAsk
-	kindGrant
-	kindDecline
+	kindSlotReleaseRequest
+	kindSlotReleaseReply
+	kindSlotClaim
+	kindSlotClaimReply
+	kindOwnedSlots
+	kindRegisterRequest
+	kindRegistrationGrant
+	kindGrantDeclined
 	kindSessionMessage
 	kindKeptEventsRequest
 	kindProbe
-	kindProbed
+	kindProbeReply
 	kindRevoke
-	kindDeposed
+	kindOwnerReplaced
 	kindVoteRequest
 	kindVote
-	kindSwitchoverAsk
+	kindSwitchoverStart
 	kindSwitchoverAnswer
 	kindSwitchoverCancel
 	kindCalleePing
 	kindCalleeAlive
-	kindElectionNews
+	kindElectionUpdate
 	kindLeaseAck
 )
 
@@ -87,15 +87,15 @@ type RecordsChange struct {
 
 // WholeList carries all of the sender's records: sessions, registrations, subscriptions and testaments.
 type WholeList struct {
-	Version    uint64
-	Records    []registry.Record
-	encoded    []byte // set if the list was encoded in advance
-	comparison *comparison
+	Version uint64
+	Records []registry.Record
+	encoded []byte // set if the list was encoded in advance
+	diff    *listDiff
 }
 
-// pull requests all sessions, registrations, subscriptions and testaments of the receiving router. The answer is a
+// wholeListRequest requests all sessions, registrations, subscriptions and testaments of the receiving router. The answer is a
 // WholeList.
-type pull struct {
+type wholeListRequest struct {
 	_ struct{} `cbor:",toarray"`
 }
 
@@ -105,24 +105,24 @@ type ack struct {
 	Version uint64
 }
 
-// seal asks a router to give up the ownership of the hash slots in Slots, which the sender is acquiring. The receiver stops
+// slotReleaseRequest asks a router to give up the ownership of the hash slots in Slots, which the sender is acquiring. The receiver stops
 // routing round-robin calls and approving registrations for their procedures.
-type seal struct {
-	_     struct{} `cbor:",toarray"`
-	Claim uint64
-	Slots registry.SlotSet
+type slotReleaseRequest struct {
+	_           struct{} `cbor:",toarray"`
+	ClaimNumber uint64
+	Slots       registry.SlotSet
 }
 
 // slotReleaseReply confirms that the sender has given up the requested hash slots of procedures, and that all round-robin
 // calls that it routed for them have arrived. RotationPositions holds its last round-robin positions.
-type sealed struct {
-	_     struct{} `cbor:",toarray"`
-	Claim uint64
-	Turns []turnRecord
+type slotReleaseReply struct {
+	_                 struct{} `cbor:",toarray"`
+	ClaimNumber       uint64
+	RotationPositions []rotationRecord
 }
 
-// turnRecord is the last known position of a procedure's round-robin rotation.
-type turnRecord struct {
+// rotationRecord is the last known position of a procedure's round-robin rotation.
+type rotationRecord struct {
 	_         struct{} `cbor:",toarray"`
 	Procedure procedureRef
 	Epoch     uint64
@@ -130,25 +130,25 @@ type turnRecord struct {
 	Stamp     uint64
 }
 
-// claim asks a router to accept the sender as the new owner of the procedures in the hash slots Slots. Epoch is the
+// slotClaim asks a router to accept the sender as the new owner of the procedures in the hash slots Slots. Epoch is the
 // generation number of that ownership; the receiver must refuse the decisions of earlier generations.
-type claim struct {
-	_     struct{} `cbor:",toarray"`
-	Claim uint64
-	Epoch uint64
-	Slots registry.SlotSet
+type slotClaim struct {
+	_           struct{} `cbor:",toarray"`
+	ClaimNumber uint64
+	Epoch       uint64
+	Slots       registry.SlotSet
 }
 
 // slotClaimReply accepts the receiver as the new owner of the hash slots that it has requested, except for those in Refused.
 // A slot is usually refused because the sender has accepted an equally new or newer owner. Version is the version of the
 // sender's registry records, which include all registrations that earlier owners approved. RotationPositions holds the last
 // round-robin positions that the sender has seen.
-type promise struct {
-	_       struct{} `cbor:",toarray"`
-	Claim   uint64
-	Refused []ownership
-	Version uint64
-	Turns   []turnRecord
+type slotClaimReply struct {
+	_                 struct{} `cbor:",toarray"`
+	ClaimNumber       uint64
+	Refused           []ownership
+	Version           uint64
+	RotationPositions []rotationRecord
 }
 
 // ownership identifies one period of ownership of a slot (a hash bucket of procedures). Epoch grows with each new owner.
@@ -165,31 +165,31 @@ type Owned struct {
 }
 
 // registerRequest asks the router that owns a procedure to approve a registration.
-type ask struct {
-	_      struct{} `cbor:",toarray"`
-	Ask    uint64
-	Key    registry.RecordKey
-	Invoke registry.Policy
+type registerRequest struct {
+	_             struct{} `cbor:",toarray"`
+	RequestNumber uint64
+	Key           registry.RecordKey
+	Invoke        registry.Policy
 }
 
-// grant answers a registration request, either with the callee's sort key (Stamp) and the effective invocation policy, or
+// registrationGrant answers a registration request, either with the callee's sort key (Stamp) and the effective invocation policy, or
 // with an error. NotOwner is true if the sender cannot decide for the procedure now. The receiver must then ask again later,
 // or ask another router.
-type grant struct {
-	_        struct{} `cbor:",toarray"`
-	Ask      uint64
-	Key      registry.RecordKey
-	NotOwner bool
-	Epoch    uint64
-	Stamp    uint64
-	Invoke   registry.Policy
-	Error    string
+type registrationGrant struct {
+	_             struct{} `cbor:",toarray"`
+	RequestNumber uint64
+	Key           registry.RecordKey
+	NotOwner      bool
+	Epoch         uint64
+	Stamp         uint64
+	Invoke        registry.Policy
+	Error         string
 	// Text is the error's message or, on success, the registration ID that clients see.
 	Text string
 }
 
-// decline informs the router that has approved a registration that the registration will not be made.
-type decline struct {
+// grantDeclined informs the router that has approved a registration that the registration will not be made.
+type grantDeclined struct {
 	_   struct{} `cbor:",toarray"`
 	Key registry.RecordKey
 }
@@ -216,22 +216,22 @@ type probe struct {
 	Probe uint64
 }
 
-// probed answers a probe message. Its arrival shows that all earlier messages of its sender have arrived.
-type probed struct {
+// probeReply answers a probe message. Its arrival shows that all earlier messages of its sender have arrived.
+type probeReply struct {
 	_     struct{} `cbor:",toarray"`
 	Probe uint64
 }
 
-// revoke orders the receiver to remove a registration that conflicts with another callee under the policy single.
-type revoke struct {
+// revokeRequest orders the receiver to remove a registration that conflicts with another callee under the policy single.
+type revokeRequest struct {
 	_     struct{} `cbor:",toarray"`
 	Key   registry.RecordKey
 	Stamp uint64
 }
 
-// deposed informs the receiver that the sender has accepted another router as the owner of the procedures in the hash slots
+// ownerReplaced informs the receiver that the sender has accepted another router as the owner of the procedures in the hash slots
 // Slots.
-type deposed struct {
+type ownerReplaced struct {
 	_     struct{} `cbor:",toarray"`
 	Slots []ownership
 }
@@ -246,25 +246,25 @@ func (*RecordsChange) kind() MessageKind { return KindListChange }
 
 func (*WholeList) kind() MessageKind { return kindWholeList }
 
-func (*pull) kind() MessageKind { return kindPull }
+func (*wholeListRequest) kind() MessageKind { return kindWholeListRequest }
 
 func (*ack) kind() MessageKind { return kindAck }
 
-func (*seal) kind() MessageKind { return kindSeal }
+func (*slotReleaseRequest) kind() MessageKind { return kindSlotReleaseRequest }
 
-func (*sealed) kind() MessageKind { return kindSealed }
+func (*slotReleaseReply) kind() MessageKind { return kindSlotReleaseReply }
 
-func (*claim) kind() MessageKind { return kindClaim }
+func (*slotClaim) kind() MessageKind { return kindSlotClaim }
 
-func (*promise) kind() MessageKind { return kindPromise }
+func (*slotClaimReply) kind() MessageKind { return kindSlotClaimReply }
 
-func (*Owned) kind() MessageKind { return kindOwned }
+func (*Owned) kind() MessageKind { return kindOwnedSlots }
 
-func (*ask) kind() MessageKind { return kindAsk }
+func (*registerRequest) kind() MessageKind { return kindRegisterRequest }
 
-func (*grant) kind() MessageKind { return kindGrant }
+func (*registrationGrant) kind() MessageKind { return kindRegistrationGrant }
 
-func (*decline) kind() MessageKind { return kindDecline }
+func (*grantDeclined) kind() MessageKind { return kindGrantDeclined }
 
 func (*SessionMessage) kind() MessageKind { return kindSessionMessage }
 
@@ -272,11 +272,11 @@ func (*KeptEventsRequest) kind() MessageKind { return kindKeptEventsRequest }
 
 func (*probe) kind() MessageKind { return kindProbe }
 
-func (*probed) kind() MessageKind { return kindProbed }
+func (*probeReply) kind() MessageKind { return kindProbeReply }
 
-func (*revoke) kind() MessageKind { return kindRevoke }
+func (*revokeRequest) kind() MessageKind { return kindRevoke }
 
-func (*deposed) kind() MessageKind { return kindDeposed }
+func (*ownerReplaced) kind() MessageKind { return kindOwnerReplaced }
 
 // Append encodes a message: its kind, then CBOR, or for lists the format in encoding.go.
 func Append(dst []byte, m Message) ([]byte, error) {
@@ -314,44 +314,44 @@ func Parse(b []byte) (Message, error) {
 		return parseRecordsChange(b[1:])
 	case kindWholeList:
 		return parseWholeList(b[1:])
-	case kindPull:
-		m = &pull{}
+	case kindWholeListRequest:
+		m = &wholeListRequest{}
 	case kindAck:
 		m = &ack{}
-	case kindSeal:
-		m = &seal{}
-	case kindSealed:
-		m = &sealed{}
-	case kindClaim:
-		m = &claim{}
-	case kindPromise:
-		m = &promise{}
-	case kindOwned:
+	case kindSlotReleaseRequest:
+		m = &slotReleaseRequest{}
+	case kindSlotReleaseReply:
+		m = &slotReleaseReply{}
+	case kindSlotClaim:
+		m = &slotClaim{}
+	case kindSlotClaimReply:
+		m = &slotClaimReply{}
+	case kindOwnedSlots:
 		m = &Owned{}
-	case kindAsk:
-		m = &ask{}
-	case kindGrant:
-		m = &grant{}
-	case kindDecline:
-		m = &decline{}
+	case kindRegisterRequest:
+		m = &registerRequest{}
+	case kindRegistrationGrant:
+		m = &registrationGrant{}
+	case kindGrantDeclined:
+		m = &grantDeclined{}
 	case kindSessionMessage:
 		m = &SessionMessage{}
 	case kindKeptEventsRequest:
 		m = &KeptEventsRequest{}
 	case kindProbe:
 		m = &probe{}
-	case kindProbed:
-		m = &probed{}
+	case kindProbeReply:
+		m = &probeReply{}
 	case kindRevoke:
-		m = &revoke{}
-	case kindDeposed:
-		m = &deposed{}
+		m = &revokeRequest{}
+	case kindOwnerReplaced:
+		m = &ownerReplaced{}
 	case kindVoteRequest:
 		m = &voteRequest{}
 	case kindVote:
 		m = &vote{}
-	case kindSwitchoverAsk:
-		m = &switchoverAsk{}
+	case kindSwitchoverStart:
+		m = &switchoverStart{}
 	case kindSwitchoverAnswer:
 		m = &switchoverAnswer{}
 	case kindSwitchoverCancel:
@@ -360,21 +360,21 @@ func Parse(b []byte) (Message, error) {
 		m = &calleePing{}
 	case kindCalleeAlive:
 		m = &calleeAlive{}
-	case kindElectionNews:
-		m = &electionNews{}
+	case kindElectionUpdate:
+		m = &electionUpdate{}
 	case kindLeaseAck:
 		m = &leaseAck{}
 	default:
 		return nil, fmt.Errorf("control message of kind %d is not known", b[0])
 	}
-	if err := decoding.Unmarshal(b[1:], m); err != nil {
+	if err := cborDecodeMode.Unmarshal(b[1:], m); err != nil {
 		return nil, fmt.Errorf("control message %T: %w", m, err)
 	}
 	return m, checkSlots(m)
 }
 
-// decoding is a CBOR decoding mode whose limit on array elements is high enough for any member's messages.
-var decoding = func() cbor.DecMode {
+// cborDecodeMode is a CBOR decoding mode whose limit on array elements is high enough for any member's messages.
+var cborDecodeMode = func() cbor.DecMode {
 	mode, err := cbor.DecOptions{MaxArrayElements: 1 << 27}.DecMode()
 	if err != nil {
 		panic(err)
@@ -390,9 +390,9 @@ func checkSlots(m Message) error {
 		list = m.Owned
 	case *Owned:
 		list = m.Slots
-	case *promise:
+	case *slotClaimReply:
 		list = m.Refused
-	case *deposed:
+	case *ownerReplaced:
 		list = m.Slots
 	}
 	for _, o := range list {

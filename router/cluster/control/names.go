@@ -43,7 +43,7 @@ func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 		return nil
 	}
 	var name encodedName
-	if err := decoding.Unmarshal(b, &name); err != nil {
+	if err := cborDecodeMode.Unmarshal(b, &name); err != nil {
 		return fmt.Errorf("name of a procedure: %w", err)
 	}
 	r.name = registry.ProcedureKey{Realm: name.Realm, Match: name.Match, URI: name.URI}
@@ -52,24 +52,24 @@ func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 
 // choosePublicID returns the registration ID that clients see for a new callee. It reuses the ID of the procedure's callees
 // in v, or of the approved registrations that are not in v yet. Otherwise the ID is random.
-func (m *Machine) choosePublicID(v *registry.CalleeList, given []pendingGrant) wamp.ID {
+func (m *Machine) choosePublicID(v *registry.CalleeList, approved []pendingGrant) wamp.ID {
 	if oldest := v.Find(func(e *registry.Entry) bool { return !e.Left() }); oldest != nil {
 		return oldest.PublicID
 	}
-	if len(given) > 0 {
-		return given[0].publicID
+	if len(approved) > 0 {
+		return approved[0].publicID
 	}
 	return wamp.ID(m.random(int64(wamp.MaxID))) + 1
 }
 
 // newApproval returns a successful answer to a registration request. The registration ID for clients, publicID, is encoded
 // in the field Text, since older routers would reject an additional field.
-func granted(stamp uint64, invoke registry.Policy, publicID wamp.ID) *grant {
-	return &grant{Stamp: stamp, Invoke: invoke, Text: strconv.FormatUint(uint64(publicID), 10)}
+func newApproval(stamp uint64, invoke registry.Policy, publicID wamp.ID) *registrationGrant {
+	return &registrationGrant{Stamp: stamp, Invoke: invoke, Text: strconv.FormatUint(uint64(publicID), 10)}
 }
 
 // publicID returns the registration ID for clients that g.Text holds, or 0.
-func (g *grant) publicID() wamp.ID {
+func (g *registrationGrant) publicID() wamp.ID {
 	id, _ := strconv.ParseUint(g.Text, 10, 64)
 	return wamp.ID(id)
 }

@@ -18,14 +18,14 @@ import (
 // registered. A refused REGISTER with the policy single leaves no record, so the ping request reports it.
 
 const (
-	// namesakeWait is how long a REGISTER with the policy single waits for an unresponsive older session of the same
+	// olderSessionWait is how long a REGISTER with the policy single waits for an unresponsive older session of the same
 	// instance to end. It is counted from the first unanswered ping.
-	namesakeWait = liveness.ObstructionLimit + 2*time.Second
-	// minNamesakeWait is how long a REGISTER waits at least for an unresponsive older session of the same instance, even if
-	// namesakeWait has passed.
-	minNamesakeWait = 2 * time.Second
-	// maxNamesakes is how many older sessions of an instance one REGISTER pings.
-	maxNamesakes = 4
+	olderSessionWait = liveness.BlockingCalleeTimeout + 2*time.Second
+	// minOlderSessionWait is how long a REGISTER waits at least for an unresponsive older session of the same instance, even if
+	// olderSessionWait has passed.
+	minOlderSessionWait = 2 * time.Second
+	// maxOlderSessionsPinged is how many older sessions of an instance one REGISTER pings.
+	maxOlderSessionsPinged = 4
 	// suspicionInterval is how often a router reconsiders whether to avoid or close a session that has not answered a ping.
 	suspicionInterval = 500 * time.Millisecond
 )
@@ -45,7 +45,7 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 	sessions := slices.DeleteFunc(f.liveness.sessionsByInstance[instance], func(session wamp.ID) bool { return session == info.Session })
 	if added {
 		// Keep only the newest sessions, in case very many share an instance name.
-		sessions = append(sessions[max(0, len(sessions)-4*maxNamesakes):], info.Session)
+		sessions = append(sessions[max(0, len(sessions)-4*maxOlderSessionsPinged):], info.Session)
 	}
 	f.liveness.sessionsByInstance[instance] = sessions
 	if len(sessions) == 0 {
@@ -54,7 +54,7 @@ func (m *Machine) noteSession(info *registry.SessionInfo, added bool) {
 }
 
 // otherSessionsOfInstance returns the other sessions with the same instance name and principal as session.
-func (m *Machine) namesakesOf(session wamp.ID) []wamp.ID {
+func (m *Machine) otherSessionsOfInstance(session wamp.ID) []wamp.ID {
 	info, ok := m.Table.Sessions.Get(session)
 	if !ok {
 		return nil
@@ -67,15 +67,15 @@ func (m *Machine) namesakesOf(session wamp.ID) []wamp.ID {
 	return slices.DeleteFunc(slices.Clone(sessions), func(other wamp.ID) bool { return other == session })
 }
 
-// awaitedNamesake pings the other sessions of the same instance that have registered the procedure of a. It returns a
+// pingOlderSessions pings the other sessions of the same instance that have registered the procedure of a. It returns a
 // session whose answer the request must wait for, or 0. Only requests with the policy single wait, since a dead session
 // would cause their refusal.
-func (m *Machine) awaitedNamesake(a *pendingAsk) (awaited wamp.ID) {
+func (m *Machine) pingOlderSessions(a *pendingRegistration) (awaited wamp.ID) {
 	p, ok := m.Table.Find(a.key.Procedure())
 	if !ok {
 		return 0
 	}
-	namesakes := m.namesakesOf(a.key.Session)
+	namesakes := m.otherSessionsOfInstance(a.key.Session)
 	if len(namesakes) == 0 {
 		return 0
 	}
@@ -90,20 +90,20 @@ func (m *Machine) awaitedNamesake(a *pendingAsk) (awaited wamp.ID) {
 		if e == nil {
 			continue
 		}
-		if m.pingNamesake(e, askedAt, single) && single {
+		if m.pingOlderSession(e, askedAt, single) && single {
 			awaited = session
 		}
 		pinged++
-		if pinged == maxNamesakes {
+		if pinged == maxOlderSessionsPinged {
 			break
 		}
 	}
 	return awaited
 }
 
-// pingNamesake pings the callee e, unless it has answered since about askedAt, the time of a REGISTER by the same instance.
+// pingOlderSession pings the callee e, unless it has answered since about askedAt, the time of a REGISTER by the same instance.
 // It reports whether the REGISTER should keep waiting for the callee's session to end.
-func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bool) bool {
+func (m *Machine) pingOlderSession(e *registry.Entry, askedAt time.Time, keepsOut bool) bool {
 	p := m.pingHistoryOf(e.Session)
 	if !p.answeredAt.Before(askedAt.Add(-pongValidity / 5)) {
 		return false
@@ -115,8 +115,8 @@ func (m *Machine) pingNamesake(e *registry.Entry, askedAt time.Time, keepsOut bo
 		return false
 	}
 	// Thousands of registrations are removed in many batches, which can take longer than a REGISTER normally waits.
-	beingRemoved := m.Now.Sub(p.unregisteredAt) < minNamesakeWait
-	return beingRemoved || m.Now.Sub(p.unansweredSince) < namesakeWait || m.Now.Sub(askedAt) < minNamesakeWait
+	beingRemoved := m.Now.Sub(p.unregisteredAt) < minOlderSessionWait
+	return beingRemoved || m.Now.Sub(p.unansweredSince) < olderSessionWait || m.Now.Sub(askedAt) < minOlderSessionWait
 }
 
 // updateSuspicion decides whether calls avoid a local session that has not answered its ping, and whether the session may be
@@ -132,31 +132,31 @@ func (m *Machine) updateSuspicion(session wamp.ID, p *ping) {
 // clearSuspicion restores the normal treatment of a session that has answered its ping, or cannot be pinged.
 func (p *ping) clearSuspicion() {
 	if callee, ok := p.callee.(contract.Suspectable); ok {
-		callee.SetLivenessDoubt(liveness.NoDoubt)
+		callee.SetLivenessDoubt(liveness.NotSuspected)
 	}
 }
 
 // suspicionOf returns whether to avoid or close a local session while its ping is unanswered. blocksNewSession is true if it
 // blocks a REGISTER by another session of the same instance.
-func (m *Machine) suspicionOf(session wamp.ID, refusesNamesake bool) liveness.Doubt {
-	namesakes := m.namesakesOf(session)
+func (m *Machine) suspicionOf(session wamp.ID, blocksNewSession bool) liveness.SuspicionLevel {
+	otherSessions := m.otherSessionsOfInstance(session)
 	leased, holdsCalls := m.election.LeasesOf(session)
 	// Do not avoid a session whose lease keeps calls from going to any other callee. That would help no call, and a callee
 	// that is merely busy would have to stop its background work.
-	if len(namesakes) == 0 || holdsCalls {
+	if len(otherSessions) == 0 || holdsCalls {
 		return liveness.Pinged
 	}
-	isNamesake := func(e *registry.Entry) bool { return !e.Left() && slices.Contains(namesakes, e.Session) }
+	isNamesake := func(e *registry.Entry) bool { return !e.Left() && slices.Contains(otherSessions, e.Session) }
 	suspicion := liveness.Pinged
 	for p, e := range m.ownCallees(session) {
 		list := p.Callees()
-		obstructs := refusesNamesake && list.Invoke == registry.Single
+		obstructs := blocksNewSession && list.Invoke == registry.Single
 		if !obstructs && (p.Key.IsService() || list.Find(isNamesake) == nil) {
 			continue
 		}
 		obstructs = obstructs || m.electionOf(p).Callees().Exclusive && list.Holder() == e
 		if obstructs && !leased {
-			return liveness.Obstructing
+			return liveness.BlocksRegistration
 		}
 		suspicion = liveness.Suspect
 	}

@@ -95,20 +95,20 @@ func TestRegistersThatWaitForANamesake(t *testing.T) {
 			{"is removed", func(r *returningInstance) { r.closeOld(0) }, instanceProcedures, 0},
 			{"is removed slowly", func(r *returningInstance) { r.closeOld(time.Second) }, instanceProcedures, 0},
 			{"answers", func(r *returningInstance) { r.onPong(oldSession, true) }, 0, instanceProcedures},
-			{"stays", func(r *returningInstance) { r.pass(minNamesakeWait) }, 0, instanceProcedures},
+			{"stays", func(r *returningInstance) { r.pass(minOlderSessionWait) }, 0, instanceProcedures},
 			{"outlasts the new session", func(r *returningInstance) { r.CloseSession(newSession) }, 0, 0},
 		} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
 				r := newReturningInstance(declared)
 				r.registerAll(newSession, idleCallee{})
-				r.pass(liveness.ObstructionLimit)
-				if r.Pending() != 0 || len(r.unsentAsks) != 0 || r.granted+r.refused != 0 {
-					t.Errorf("%d requests take room, %d are retried, %d are answered", r.Pending(), len(r.unsentAsks), r.granted+r.refused)
+				r.pass(liveness.BlockingCalleeTimeout)
+				if r.Pending() != 0 || len(r.unsentRegisterRequests) != 0 || r.granted+r.refused != 0 {
+					t.Errorf("%d requests take room, %d are retried, %d are answered", r.Pending(), len(r.unsentRegisterRequests), r.granted+r.refused)
 				}
 				c.then(r)
 				r.pass(time.Second)
-				if r.granted != c.granted || r.refused != c.refused || r.Pending() != 0 || len(r.asks) != 0 {
-					t.Errorf("%d are granted, %d refused and %d pending; %d asks remain", r.granted, r.refused, r.Pending(), len(r.asks))
+				if r.granted != c.granted || r.refused != c.refused || r.Pending() != 0 || len(r.pendingRegistrations) != 0 {
+					t.Errorf("%d are granted, %d refused and %d pending; %d asks remain", r.granted, r.refused, r.Pending(), len(r.pendingRegistrations))
 				}
 			})
 		}

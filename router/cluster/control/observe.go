@@ -32,20 +32,20 @@ type ActiveChange struct {
 type activeHistory struct {
 	current Activation
 	// last is the most recent active callee. Unlike current, it is not cleared during a handover. lastPosition is its
-	// position in the failover order, and lastLeft is why its registration was removed.
-	last         Activation
-	lastPosition uint64
-	lastLeft     standing.Cause
-	// lastCutOff is true if the most recent active callee was lost while this router was cut off from the others. The callee
+	// position in the failover order, and lastRemovalCause is why its registration was removed.
+	last             Activation
+	lastPosition     uint64
+	lastRemovalCause standing.Cause
+	// lastLostWhileIsolated is true if the most recent active callee was lost while this router was cut off from the others. The callee
 	// may still be active elsewhere.
-	lastCutOff     bool
-	latestPosition uint64 // the highest position in the failover order seen so far
-	changes        []ActiveChange
-	counts         map[string]uint64 // maps each cause to its number of changes
-	// lastPreferred identifies the most recently active instance if failover.prefer names it, and is otherwise 0. lastSince
+	lastLostWhileIsolated bool
+	maxFailoverPosition   uint64 // the highest position in the failover order seen so far
+	changes               []ActiveChange
+	counts                map[string]uint64 // maps each cause to its number of changes
+	// lastPreferredInstance identifies the most recently active instance if failover.prefer names it, and is otherwise 0. lastActivatedAt
 	// is when that instance became active.
-	lastPreferred uint64
-	lastSince     time.Time
+	lastPreferredInstance uint64
+	lastActivatedAt       time.Time
 	// failures maps each preferred instance to its consecutive failures, which delay a failback to it.
 	failures map[uint64]failureCount
 }
@@ -60,14 +60,14 @@ func (o *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
 		if _, follows := v.Follows(); follows {
 			o.current.Term = v.Tenure(e).Term
 		}
-		o.last, o.lastPosition, o.latestPosition = o.current, e.Place(), e.Place()
+		o.last, o.lastPosition, o.maxFailoverPosition = o.current, e.Place(), e.Place()
 	}
 }
 
 // noteRemoval records why e is leaving the callee list, if e is the last active callee.
-func (w *watch) noteRemoval(e *registry.Entry) {
+func (w *activeCalleeTracker) noteRemoval(e *registry.Entry) {
 	if e.Stamp == w.last.Stamp {
-		w.lastLeft = election.CauseOfLeaving(e)
+		w.lastRemovalCause = election.CauseOfLeaving(e)
 	}
 }
 
@@ -75,7 +75,7 @@ func (w *watch) noteRemoval(e *registry.Entry) {
 func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) standing.Cause {
 	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp })
 	if last == nil {
-		return cmp.Or(o.lastLeft, standing.Registered)
+		return cmp.Or(o.lastRemovalCause, standing.Registered)
 	}
 	_, handicap := last.Handicap()
 	switch cause := cmp.Or(last.Standing().Handover, handicap); {
@@ -83,7 +83,7 @@ func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) st
 		return cause
 	case next == nil:
 		return standing.RouterLost // the callee is still registered, but no longer elected
-	case next.Place() > o.latestPosition:
+	case next.Place() > o.maxFailoverPosition:
 		return standing.Registered
 	}
 	return standing.Recovered
@@ -91,7 +91,7 @@ func (o *activeHistory) causeOf(v *registry.CalleeList, next *registry.Entry) st
 
 // observeActiveCallee records and announces any change of the active callee in v. It returns false if it must be called
 // again later, because the change may be only apparent, as when other routers still reach the old callee's router.
-func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
+func (m *Machine) observeActiveCallee(w *activeCalleeTracker, v *registry.CalleeList) bool {
 	var now Activation
 	e := v.Active()
 	if e != nil {
@@ -104,8 +104,8 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 	if now.Stamp == w.current.Stamp && !v.Held { // the callee stays active when the procedure's election is turned off
 		w.current.Term = now.Term
 	}
-	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 && !w.lastCutOff {
-		if len(v.Entries) > 0 && m.unconfirmed(w, v, e) {
+	if now.Stamp != w.current.Stamp || now.Term != w.current.Term || len(v.Entries) == 0 && w.last.Stamp != 0 && !w.lastLostWhileIsolated {
+		if len(v.Entries) > 0 && m.isActiveChangeUnconfirmed(w, v, e) {
 			return false
 		}
 		now.Cause = cmp.Or(now.Cause, string(w.causeOf(v, e)))
@@ -113,30 +113,30 @@ func (m *Machine) observe(w *watch, v *registry.CalleeList) bool {
 		case e != nil:
 			now.CalleeName = m.Table.NameOf(e)
 			m.recordChange(w, v, now, e.Place())
-			w.lastSince = m.Now
-		case w.lastLeft == standing.RouterLost && (m.failover.members.CutOff || w.lastCutOff):
-			w.lastCutOff = true
+			w.lastActivatedAt = m.Now
+		case w.lastRemovalCause == standing.RouterLost && (m.failover.members.CutOff || w.lastLostWhileIsolated):
+			w.lastLostWhileIsolated = true
 		case len(v.Entries) == 0:
 			m.recordChange(w, v, now, 0)
 		default:
-			w.noteVacancy(v, m.Now)
+			w.noteFailureAtHandover(v, m.Now)
 		}
 		if now.Stamp != 0 || w.current.Stamp != 0 {
-			m.announce(w, e, now)
+			m.announceActiveCallee(w, e, now)
 		}
 		w.current = now
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
 	}
-	w.latestPosition = max(w.latestPosition, v.LatestPlace())
+	w.maxFailoverPosition = max(w.maxFailoverPosition, v.LatestPlace())
 	if e != nil && e.Standing().Rank > 0 {
-		w.lastPreferred = e.Standing().Identity
+		w.lastPreferredInstance = e.Standing().Identity
 	}
 	return true
 }
 
 // observeServiceProcedure emits a meta event when a service's active instance has registered or unregistered the procedure of w. A
 // change of the active instance itself is reported once, for the service.
-func (m *Machine) observeServiceProcedure(w *watch, e *registry.Entry, now Activation) {
+func (m *Machine) observeServiceProcedure(w *activeCalleeTracker, e *registry.Entry, now Activation) {
 	if now.Stamp == w.current.Stamp && now.Term == w.current.Term {
 		return
 	}
@@ -149,13 +149,13 @@ func (m *Machine) observeServiceProcedure(w *watch, e *registry.Entry, now Activ
 	m.emit(activeEvent(w, now))
 }
 
-func activeEvent(w *watch, now Activation) MetaEvent {
+func activeEvent(w *activeCalleeTracker, now Activation) MetaEvent {
 	return MetaEvent{Kind: RegistrationActive, Realm: w.key.Realm, Session: now.Session, URI: w.key.URI, Match: w.key.Match, ID: w.publicID, Active: &now}
 }
 
-// announce emits the meta event for the new active callee e, which may be nil. An elected local callee gets no calls until
+// announceActiveCallee emits the meta event for the new active callee e, which may be nil. An elected local callee gets no calls until
 // the event has been published, so that it learns its election term before its first INVOCATION.
-func (m *Machine) announce(w *watch, e *registry.Entry, now Activation) {
+func (m *Machine) announceActiveCallee(w *activeCalleeTracker, e *registry.Entry, now Activation) {
 	event := activeEvent(w, now)
 	// A procedure of a service can lose its last callee while the service keeps its active instance.
 	d := m.Table.Declaration(w.key)
@@ -186,7 +186,7 @@ func (m *Machine) noteAnnounced(key registry.ProcedureKey, active Activation) {
 	if e := p.Callees().FindLocal(active.Stamp); e != nil {
 		r := p.Record(e)
 		w := m.scheduleActiveCheck(p, &registry.Record{Invoke: registry.First})
-		w.announced = max(w.announced, active.Term) // announcements can complete in any order
+		w.announcedTerm = max(w.announcedTerm, active.Term) // announcements can complete in any order
 		m.updateRecord(m.Self, &r)
 	}
 }
@@ -199,8 +199,8 @@ func (m *Machine) awaitsAnnouncement(e *registry.Entry, announced uint64) bool {
 }
 
 // recordChange adds a change of the active callee to the procedure's history, unless the same instance is active again.
-func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation, position uint64) {
-	if position != w.lastPosition && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActive(w.key) {
+func (m *Machine) recordChange(w *activeCalleeTracker, v *registry.CalleeList, now Activation, position uint64) {
+	if position != w.lastPosition && now.Stamp != w.last.Stamp && m.State != Joining && m.declaresActiveCallee(w.key) {
 		change := ActiveChange{At: m.Now.UnixMicro(), From: w.last, To: now}
 		if change.To.Cause == string(standing.Returned) { // this replica missed the instance's earlier activation
 			change.To.Cause = string(standing.Recovered)
@@ -214,8 +214,8 @@ func (m *Machine) recordChange(w *watch, v *registry.CalleeList, now Activation,
 		w.counts[change.To.Cause]++
 		w.noteFailure(v, standing.Cause(change.To.Cause), m.Now)
 	}
-	w.lastPreferred = 0
-	w.last, w.lastPosition, w.lastLeft, w.lastCutOff = now, position, "", false
+	w.lastPreferredInstance = 0
+	w.last, w.lastPosition, w.lastRemovalCause, w.lastLostWhileIsolated = now, position, "", false
 }
 
 // Activation returns the active callee of a procedure.
@@ -229,7 +229,7 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 		active.Stamp = e.Stamp
 		return active
 	}
-	if w := m.failover.watches[p.ID]; w != nil {
+	if w := m.failover.trackers[p.ID]; w != nil {
 		return w.current
 	}
 	var o activeHistory
@@ -240,7 +240,7 @@ func (m *Machine) Activation(p *registry.Procedure) Activation {
 // Describe returns a description of p and its callees. During a handover, it still names the previous active callee as
 // active, for as long as that callee is listed.
 func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
-	info, w := p.Info(), m.failover.watches[p.ID]
+	info, w := p.Info(), m.failover.trackers[p.ID]
 	if _, follows := p.Callees().Follows(); w != nil && !follows && !p.Callees().Open() && slices.ContainsFunc(info.Callees, func(c registry.CalleeInfo) bool { return c.Stamp == w.last.Stamp }) {
 		info.Active, info.Term = w.last.Stamp, w.current.Term
 	}
@@ -250,7 +250,7 @@ func (m *Machine) Describe(p *registry.Procedure) registry.ProcedureInfo {
 // ActiveChanges returns the last changes of the active callee of a declared procedure, and the number of all
 // changes by cause.
 func (m *Machine) ActiveChanges(key registry.ProcedureKey) ([]ActiveChange, map[string]uint64) {
-	if w := m.failover.watches[m.Table.IDOf(key)]; w != nil {
+	if w := m.failover.trackers[m.Table.IDOf(key)]; w != nil {
 		return slices.Clone(w.changes), maps.Clone(w.counts)
 	}
 	return nil, nil

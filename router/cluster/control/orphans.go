@@ -6,47 +6,47 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// orphanInterval is the time between two searches for hash slots of procedures whose owning router is gone. The search is a
+// orphanedSlotScanInterval is the time between two searches for hash slots of procedures whose owning router is gone. The search is a
 // fallback: normally a lost owner is replaced much sooner.
-const orphanInterval = time.Second
+const orphanedSlotScanInterval = time.Second
 
-// orphans tracks the hash slots of procedures whose owning router, in this router's view, is gone.
+// orphanedSlots tracks the hash slots of procedures whose owning router, in this router's view, is gone.
 //
 // Normally another router acquires such a slot. It does not if it still considers itself the owner, because it never learned
 // that the lost router had replaced it. This router then sends that outdated owner nothing and refuses the calls that it
 // routes. So the outdated owner must be made to acquire the slot again.
-type orphans struct {
+type orphanedSlots struct {
 	// slots holds the hash slots whose owning router was gone at the last search.
 	slots      registry.SlotSet
 	nextSearch time.Time
 }
 
-// reportOrphans informs all routers of the hash slots whose owner was gone in two consecutive searches. A router that missed
+// reportOrphanedSlots informs all routers of the hash slots whose owner was gone in two consecutive searches. A router that missed
 // being replaced by that owner then acquires the slots again.
-func (m *Machine) reportOrphans() {
-	if m.Now.Before(m.orphans.nextSearch) {
+func (m *Machine) reportOrphanedSlots() {
+	if m.Now.Before(m.orphanedSlots.nextSearch) {
 		return
 	}
-	previous := m.orphans.slots
-	m.orphans = orphans{nextSearch: m.Now.Add(orphanInterval)}
+	previous := m.orphanedSlots.slots
+	m.orphanedSlots = orphanedSlots{nextSearch: m.Now.Add(orphanedSlotScanInterval)}
 	var report []ownership
 	for id := range registry.SlotID(registry.SlotCount) {
 		slot := &m.Table.Slots[id]
-		if !m.isOrphan(slot) {
+		if !m.isOrphanedSlot(slot) {
 			continue
 		}
-		m.orphans.slots.Add(id)
+		m.orphanedSlots.slots.Add(id)
 		if previous.Has(id) {
 			report = append(report, ownership{Slot: id, Epoch: slot.Promised.Load()})
 		}
 	}
 	if len(report) > 0 {
-		m.Broadcast(&deposed{Slots: report})
+		m.Broadcast(&ownerReplaced{Slots: report})
 	}
 }
 
-// isOrphan reports whether the router that is recorded here as the owner of a hash slot is gone.
-func (m *Machine) isOrphan(slot *registry.Slot) bool {
+// isOrphanedSlot reports whether the router that is recorded here as the owner of a hash slot is gone.
+func (m *Machine) isOrphanedSlot(slot *registry.Slot) bool {
 	owner := slot.Owner.Load()
 	if owner == nil || owner == m.Self {
 		return false

@@ -30,9 +30,9 @@ const (
 type calleePing struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
-	// KeepsOut is true if the session's registration with the policy single blocks another session of the same instance.
+	// BlocksRegister is true if the session's registration with the policy single blocks another session of the same instance.
 	// Members of release 0.5.0 neither set nor read it.
-	KeepsOut bool
+	BlocksRegister bool
 }
 
 // calleeAlive answers a calleePing when the session has responded, or cannot be pinged.
@@ -71,16 +71,16 @@ type pingHistory struct {
 	// blocksRegister is true if, at the latest ping request, the session blocked a REGISTER by another session of its
 	// instance.
 	blocksRegister bool
-	// waiting is the set of procedures and services whose failover election runs again when the session answers.
-	waiting map[election.Key]struct{}
+	// waitingElections is the set of procedures and services whose failover election runs again when the session answers.
+	waitingElections map[election.Key]struct{}
 }
 
 // ping is an unanswered ping of a local session.
 type ping struct {
-	callee contract.Pingable
-	askers []*Peer // the routers that wait for the result; a nil entry is this router
-	// dropAt is when the session ends unless it has answered, or zero.
-	dropAt time.Time
+	callee     contract.Pingable
+	requesters []*Peer // the routers that wait for the result; a nil entry is this router
+	// disconnectAt is when the session ends unless it has answered, or zero.
+	disconnectAt time.Time
 	// blocksRegister is true if any request for this ping said that the session blocks a REGISTER by another session of its
 	// instance. evaluatedAt is when the consequences of the missing answer were last evaluated, or zero.
 	blocksRegister bool
@@ -90,7 +90,7 @@ type ping struct {
 func (m *Machine) pingHistoryOf(session wamp.ID) *pingHistory {
 	found := m.failover.liveness.histories[session]
 	if found == nil {
-		found = &pingHistory{waiting: map[election.Key]struct{}{}}
+		found = &pingHistory{waitingElections: map[election.Key]struct{}{}}
 		m.failover.liveness.histories[session] = found
 	}
 	found.usedAt = m.Now
@@ -105,7 +105,7 @@ func (m *Machine) livenessOf(e *registry.Entry, key election.Key) election.PingR
 		m.requestPing(e, p, false)
 	}
 	if !p.unansweredSince.IsZero() {
-		p.waiting[key] = struct{}{}
+		p.waitingElections[key] = struct{}{}
 	}
 	switch {
 	case m.provedAlive(e):
@@ -113,7 +113,7 @@ func (m *Machine) livenessOf(e *registry.Entry, key election.Key) election.PingR
 	case m.Now.Sub(p.unansweredSince) >= election.PingWait:
 		return election.Silent
 	}
-	return election.Unproven
+	return election.PingPending
 }
 
 // provedAlive reports whether a callee has just answered a ping.
@@ -128,7 +128,7 @@ func (m *Machine) requestPing(e *registry.Entry, p *pingHistory, keepsOut bool) 
 	if p.unansweredSince.IsZero() {
 		p.unansweredSince = m.Now
 	}
-	request := &calleePing{Session: e.Session, KeepsOut: keepsOut}
+	request := &calleePing{Session: e.Session, BlocksRegister: keepsOut}
 	peer := m.Peer(e.Member.ID)
 	if peer == nil {
 		m.onCalleePing(nil, request)
@@ -145,10 +145,10 @@ func (m *Machine) onCalleePing(from *Peer, request *calleePing) {
 		return
 	case started == nil:
 		return
-	case !slices.Contains(started.askers, from):
-		started.askers = append(started.askers, from)
+	case !slices.Contains(started.requesters, from):
+		started.requesters = append(started.requesters, from)
 	}
-	started.blocksRegister = started.blocksRegister || request.KeepsOut
+	started.blocksRegister = started.blocksRegister || request.BlocksRegister
 }
 
 // sessionHandle returns the handle of a session here that has a registration, or nil.
@@ -194,9 +194,9 @@ func (m *Machine) onPong(session wamp.ID, pinged bool) {
 		return
 	}
 	answered.clearSuspicion()
-	askers := answered.askers
-	answered.askers = nil
-	if pinged || answered.dropAt.IsZero() {
+	askers := answered.requesters
+	answered.requesters = nil
+	if pinged || answered.disconnectAt.IsZero() {
 		delete(m.failover.liveness.pings, session)
 	}
 	for _, asker := range askers {
@@ -223,10 +223,10 @@ func (m *Machine) onCalleeAlive(session wamp.ID) {
 	p.unansweredSince = time.Time{}
 	p.answeredAt = m.Now
 	byURI := func(a, b election.Key) int { return cmp.Or(cmp.Compare(a.URI, b.URI), cmp.Compare(a.Match, b.Match)) }
-	for _, key := range slices.SortedFunc(maps.Keys(p.waiting), byURI) {
+	for _, key := range slices.SortedFunc(maps.Keys(p.waitingElections), byURI) {
 		m.election.Wake(key)
 	}
-	clear(p.waiting)
+	clear(p.waitingElections)
 }
 
 // expirePings deletes unused ping histories, and closes the local sessions that have not answered a ping by their deadline.
@@ -241,7 +241,7 @@ func (m *Machine) expirePings() {
 	for session, p := range liveness.pings {
 		m.updateSuspicion(session, p)
 		// After a pause of this process, the answer may be waiting in the socket.
-		if !p.dropAt.IsZero() && !m.Now.Before(p.dropAt) && m.Now.Sub(m.failover.resumedAt) >= pongValidity {
+		if !p.disconnectAt.IsZero() && !m.Now.Before(p.disconnectAt) && m.Now.Sub(m.failover.resumedAt) >= pongValidity {
 			overdue = append(overdue, session)
 		}
 	}
@@ -254,15 +254,15 @@ func (m *Machine) expirePings() {
 	}
 }
 
-// noteInput treats a request from a local session as the answer to its pending ping, if there is one.
-func (m *Machine) noteInput(session wamp.ID) {
+// countRequestAsPong treats a request from a local session as the answer to its pending ping, if there is one.
+func (m *Machine) countRequestAsPong(session wamp.ID) {
 	p := m.failover.liveness.pings[session]
 	if p == nil {
 		return
 	}
 	p.clearSuspicion()
 	delete(m.failover.liveness.pings, session)
-	for _, asker := range p.askers {
+	for _, asker := range p.requesters {
 		m.answerPing(asker, session)
 	}
 }

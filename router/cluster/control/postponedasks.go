@@ -12,10 +12,10 @@ import (
 // callee's member is unreachable, or too busy to report which sessions have left. The request waits until that member is
 // gone or back.
 
-// postponedAsk is a registration request that conflicts with a callee at an unresponsive member. It waits until that member
+// postponedRegisterRequest is a registration request that conflicts with a callee at an unresponsive member. It waits until that member
 // responds or is declared gone.
-type postponedAsk struct {
-	queuedAsk
+type postponedRegisterRequest struct {
+	queuedRegisterRequest
 	member *Peer
 	// probe is the number of the probe message that the conflicting callee's router has yet to answer, or 0 if that router
 	// is unreachable.
@@ -24,7 +24,7 @@ type postponedAsk struct {
 
 // postponeRefusal postpones a registration request that is about to be refused, if the conflicting callee's member may be
 // lost. It reports whether it did.
-func (m *Machine) postponeRefusal(from *Peer, a *ask, probe uint64) bool {
+func (m *Machine) postponeRefusal(from *Peer, a *registerRequest, probe uint64) bool {
 	key := a.Key.Procedure()
 	for _, p := range m.Peers {
 		if !m.mayBeLost(p, probe) {
@@ -38,7 +38,7 @@ func (m *Machine) postponeRefusal(from *Peer, a *ask, probe uint64) bool {
 			if !p.Up.Load() {
 				probe = 0
 			}
-			m.postponedAsks = append(m.postponedAsks, postponedAsk{queuedAsk{from, a}, p, probe})
+			m.postponedRegisterRequests = append(m.postponedRegisterRequests, postponedRegisterRequest{queuedRegisterRequest{from, a}, p, probe})
 			return true
 		}
 	}
@@ -47,19 +47,19 @@ func (m *Machine) postponeRefusal(from *Peer, a *ask, probe uint64) bool {
 
 // mayBeLost reports whether the router p is unreachable or has yet to answer the message numbered probe, and has not been
 // declared gone. With partitionPolicy Majority, that state can last as long as other routers reach p. To bound the wait,
-// mayBeLost returns false once the link has been down for a second longer than goneUnrelayed.
+// mayBeLost returns false once the link has been down for a second longer than goneAfterWithoutRelay.
 func (m *Machine) mayBeLost(p *Peer, probe uint64) bool {
 	if (p.Up.Load() && p.answeredProbe >= probe) || p.Dropped.Load() {
 		return false
 	}
-	return p.Linked || m.Now.Sub(p.DownSince) < goneUnrelayed+time.Second
+	return p.Linked || m.Now.Sub(p.DownSince) < goneAfterWithoutRelay+time.Second
 }
 
-// decidePostponed approves or refuses the registration requests that waited for an unresponsive router, once that router has
+// decidePostponedRequests approves or refuses the registration requests that waited for an unresponsive router, once that router has
 // responded or is gone. It handles a limited number in each call.
-func (m *Machine) decidePostponed() {
-	var due []postponedAsk
-	m.postponedAsks = slices.DeleteFunc(m.postponedAsks, func(d postponedAsk) bool {
+func (m *Machine) decidePostponedRequests() {
+	var due []postponedRegisterRequest
+	m.postponedRegisterRequests = slices.DeleteFunc(m.postponedRegisterRequests, func(d postponedRegisterRequest) bool {
 		if len(due) == 4*m.MaxStepSize || m.mayBeLost(d.member, d.probe) {
 			return false
 		}
@@ -68,7 +68,7 @@ func (m *Machine) decidePostponed() {
 	})
 	for _, d := range due {
 		if d.from == nil || d.from.Linked { // an unlinked member resends its request
-			m.decideAsk(d.from, d.ask, d.probe)
+			m.decideRegisterRequest(d.from, d.request, d.probe)
 		}
 	}
 }

@@ -41,8 +41,8 @@ func TestSizeOfASilentPeerDoesNotCount(t *testing.T) {
 	m := newFirstOfThree()
 	r1 := m.Peer("r1.1")
 	r2 := m.Peer("r2.1")
-	m.onSize(r1, 4)
-	m.onSize(r2, 3)
+	m.onClusterSize(r1, 4)
+	m.onClusterSize(r2, 3)
 	confirm(m, r1, r2)
 	expectMandate(t, m, "while r2 confirms heartbeats", true)
 	m.Now = m.Now.Add(registry.LeaseDuration)
@@ -55,7 +55,7 @@ func TestSizeOfASilentPeerDoesNotCount(t *testing.T) {
 func TestPeerCountsOnceItHasReadItsDocuments(t *testing.T) {
 	t.Parallel()
 	for name, news := range map[string]Message{
-		"with Majority":  &electionNews{Replicas: 3},
+		"with Majority":  &electionUpdate{Replicas: 3},
 		"with Available": &stateChange{State: Ready},
 	} {
 		m := newFirstOfThree()
@@ -72,7 +72,7 @@ func TestPeersThatTheSizeLeavesOutDoNotCount(t *testing.T) {
 	for _, replica := range []string{"r3", "r4"} {
 		id := member.ID(replica + ".1")
 		m.LinkUp(id, replica)
-		m.onSize(m.Peer(id), 3)
+		m.onClusterSize(m.Peer(id), 3)
 		confirm(m, m.Peer(id))
 	}
 	expectMandate(t, m, "with r3 and r4", false)

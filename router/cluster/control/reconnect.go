@@ -19,11 +19,11 @@ const disconnectionTTL = 24 * time.Hour
 
 // disconnection describes a period without a link to a member. It is kept even after the Peer is deleted.
 type disconnection struct {
-	contract.Reunion
-	replica string
-	members int  // live members when the link broke, including this one
-	hadList bool // true if the peer had acknowledged this router's registry records
-	removed bool // true if this router has removed the member's records
+	contract.RouterReconnection
+	replica        string
+	members        int  // live members when the link broke, including this one
+	peerHadRecords bool // true if the peer had acknowledged this router's registry records
+	recordsRemoved bool // true if this router has removed the member's records
 }
 
 // noteDisconnection records that the link to p broke, unless an earlier disconnection from p has not ended yet.
@@ -35,7 +35,7 @@ func (m *Machine) noteDisconnection(p *Peer) {
 	if confirmed := p.LastConfirmed.Load(); confirmed != 0 {
 		lastContact = m.Now.Add(time.Duration(confirmed - registry.MonotonicNanos(m.Now)))
 	}
-	outage := &disconnection{Reunion: contract.Reunion{Heard: lastContact, Parted: m.Now}, replica: p.Replica, members: 1, hadList: p.ackedVersion > 0}
+	outage := &disconnection{RouterReconnection: contract.RouterReconnection{Heard: lastContact, Parted: m.Now}, replica: p.Replica, members: 1, peerHadRecords: p.ackedVersion > 0}
 	for _, q := range m.Peers {
 		if q.Live() {
 			outage.members++
@@ -50,7 +50,7 @@ func (m *Machine) noteDisconnection(p *Peer) {
 // noteListRemoved records that this router has declared p gone and removed its records.
 func (m *Machine) noteListRemoved(p *Peer) {
 	if outage := m.disconnections[p.ID]; outage != nil {
-		outage.removed = true
+		outage.recordsRemoved = true
 	}
 }
 
@@ -59,7 +59,7 @@ func (m *Machine) noteListRemoved(p *Peer) {
 // cannot come back.
 func (m *Machine) noteGreeting(p *Peer, have uint64) {
 	maps.DeleteFunc(m.disconnections, func(id member.ID, outage *disconnection) bool { return outage.replica == p.Replica && id != p.ID })
-	if outage := m.disconnections[p.ID]; outage != nil && outage.hadList && have == 0 {
+	if outage := m.disconnections[p.ID]; outage != nil && outage.peerHadRecords && have == 0 {
 		outage.DeclaredGone = true
 	}
 }
@@ -72,7 +72,7 @@ func (m *Machine) endDisconnection(p *Peer) {
 		return
 	}
 	delete(m.disconnections, p.ID)
-	if m.OnReunion == nil || !outage.DeclaredGone && !outage.removed {
+	if m.OnReunion == nil || !outage.DeclaredGone && !outage.recordsRemoved {
 		return
 	}
 	side := 1
@@ -82,7 +82,7 @@ func (m *Machine) endDisconnection(p *Peer) {
 		}
 	}
 	outage.Outnumbered = 2*side <= outage.members
-	m.Out.Callbacks = append(m.Out.Callbacks, func() { m.OnReunion(outage.Reunion) })
+	m.Out.Callbacks = append(m.Out.Callbacks, func() { m.OnReunion(outage.RouterReconnection) })
 }
 
 func (m *Machine) expireDisconnections() {

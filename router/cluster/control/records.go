@@ -18,7 +18,7 @@ type SessionDetail struct {
 // parseSession decodes the record of a session. The details share the memory of the record.
 func parseSession(who *registry.Member, e *registry.Record) (*registry.Session, error) {
 	var d SessionDetail
-	if err := decoding.Unmarshal([]byte(e.Detail), &d); err != nil {
+	if err := cborDecodeMode.Unmarshal([]byte(e.Detail), &d); err != nil {
 		return nil, fmt.Errorf("session %d: %w", e.Key.Session, err)
 	}
 	details := string(e.Detail)[max(0, len(e.Detail)-len(d.Details)):] // the details are encoded last
@@ -38,7 +38,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	switch e.Key.Kind {
 	case registry.RegistrationRecord:
 		p := m.Table.FindOrAdd(e.Key.Procedure())
-		if m.removeDropped(p) {
+		if m.removeCalleesOfLostMembers(p) {
 			p = m.Table.FindOrAdd(e.Key.Procedure()) // the procedure may have been removed with its last callee
 		}
 		m.hashSum += e.Hash()
@@ -54,14 +54,14 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 		}
 		entry.SetStanding(e.Detail, nil)
 		if c != nil {
-			described := m.election.Describe(p, &entry)
+			described := m.election.InitialState(p, &entry)
 			e.Detail = described.Encode()
 			entry.SetStanding(e.Detail, nil)
 		}
 		m.scheduleActiveCheck(p, e)
 		before := p.Callees()
 		m.updateCallees(p, e, &entry, nil)
-		m.election.Changed(p, before, nil, &entry)
+		m.election.OnRegistrationChanged(p, before, nil, &entry)
 		m.noteConflictingCallees(p)
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 		if first {
@@ -114,11 +114,11 @@ func (m *Machine) updateRecord(who *registry.Member, e *registry.Record) {
 	} else {
 		next.SetStanding(e.Detail, nil)
 	}
-	if who == m.Self && w != nil && m.awaitsAnnouncement(&next, w.announced) {
+	if who == m.Self && w != nil && m.awaitsAnnouncement(&next, w.announcedTerm) {
 		next.AwaitAnnouncement()
 	}
 	m.replaceCallee(p, e, &next)
-	m.election.Changed(p, before, old, &next)
+	m.election.OnRegistrationChanged(p, before, old, &next)
 	m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, p.Key)
 	if next.Left() && !old.Left() {
 		m.emitProcedure(RegistrationUnregistered, p, e)
@@ -141,7 +141,7 @@ func (m *Machine) removeRecord(who *registry.Member, e *registry.Record, lost bo
 		m.noteCalleeRemoval(p, entry, e)
 		before := p.Callees()
 		m.updateCallees(p, e, nil, func(o *registry.Entry) bool { return o.Member == who && o.Session == e.Key.Session })
-		m.election.Changed(p, before, entry, nil)
+		m.election.OnRegistrationChanged(p, before, entry, nil)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, e)
 		}

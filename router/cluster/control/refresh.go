@@ -14,10 +14,10 @@ import (
 // pendingRefresh is a wait for the other routers' latest registry changes. They have arrived when all connected routers have
 // answered a probe message.
 type pendingRefresh struct {
-	probe   uint64
-	missing map[*Peer]uint64 // maps each peer that has not answered to its connection count, which reveals a reconnect
-	since   time.Time
-	then    []func()
+	probe        uint64
+	awaitedPeers map[*Peer]uint64 // maps each peer that has not answered to its connection count, which reveals a reconnect
+	since        time.Time
+	callbacks    []func()
 }
 
 // Refresh runs the callback, with the Machine locked, once this router has received all registry changes that the other
@@ -28,18 +28,18 @@ func (m *Machine) Refresh(then func()) { m.nextRefreshCallbacks = append(m.nextR
 // a probe or AckTimeout has passed. It then sends a new probe if further callbacks wait.
 func (m *Machine) advanceRefresh() {
 	for {
-		if r := m.refreshing; r != nil {
-			for p, links := range r.missing {
+		if r := m.currentRefresh; r != nil {
+			for p, links := range r.awaitedPeers {
 				if !p.Linked || p.linkCount != links {
-					delete(r.missing, p)
+					delete(r.awaitedPeers, p)
 				}
 			}
-			if len(r.missing) > 0 && m.Now.Sub(r.since) < AckTimeout {
+			if len(r.awaitedPeers) > 0 && m.Now.Sub(r.since) < AckTimeout {
 				return
 			}
-			m.refreshing = nil
-			m.refreshedProbe = r.probe
-			for _, then := range r.then {
+			m.currentRefresh = nil
+			m.lastRefreshProbe = r.probe
+			for _, then := range r.callbacks {
 				then()
 			}
 		}
@@ -47,22 +47,22 @@ func (m *Machine) advanceRefresh() {
 			return
 		}
 		m.lastProbe++
-		m.refreshing = &pendingRefresh{probe: m.lastProbe, missing: map[*Peer]uint64{}, since: m.Now, then: m.nextRefreshCallbacks}
+		m.currentRefresh = &pendingRefresh{probe: m.lastProbe, awaitedPeers: map[*Peer]uint64{}, since: m.Now, callbacks: m.nextRefreshCallbacks}
 		m.nextRefreshCallbacks = nil
 		for _, p := range m.Peers {
 			if p.Linked {
-				m.refreshing.missing[p] = p.linkCount
+				m.currentRefresh.awaitedPeers[p] = p.linkCount
 				m.Send(p, &probe{Probe: m.lastProbe})
 			}
 		}
 	}
 }
 
-// onRefreshProbed records that the router p has answered the message numbered probe, which shows that its earlier registry
+// onRefreshProbeReply records that the router p has answered the message numbered probe, which shows that its earlier registry
 // changes have arrived.
-func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
-	if r := m.refreshing; r != nil && probe >= r.probe {
-		delete(r.missing, p)
+func (m *Machine) onRefreshProbeReply(p *Peer, probe uint64) {
+	if r := m.currentRefresh; r != nil && probe >= r.probe {
+		delete(r.awaitedPeers, p)
 	}
 	p.answeredProbe = max(p.answeredProbe, probe)
 }
@@ -70,7 +70,7 @@ func (m *Machine) onRefreshProbed(p *Peer, probe uint64) {
 // mayHaveStaleCallees reports whether a procedure has registered or approved callees at other routers, whose sessions may
 // have ended without this router knowing yet. The parameter asking is the router that requests a new registration. Its
 // registered callees are ignored, since they are known to be current.
-func (m *Machine) mayHaveEnded(key registry.ProcedureKey, asking *Peer) bool {
+func (m *Machine) mayHaveStaleCallees(key registry.ProcedureKey, asking *Peer) bool {
 	if slices.ContainsFunc(m.pendingGrants[key], func(g pendingGrant) bool { return g.to != m.Self.ID }) {
 		return true
 	}

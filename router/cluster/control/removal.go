@@ -43,7 +43,7 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 	last := &records[len(records)-1]
 	m.updateCallees(p, last, nil, selected)
 	for i, entry := range entries {
-		m.election.Changed(p, list, entry, nil)
+		m.election.OnRegistrationChanged(p, list, entry, nil)
 		if !entry.Left() {
 			m.emitProcedure(RegistrationUnregistered, p, &records[i])
 		}

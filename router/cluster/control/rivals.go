@@ -12,31 +12,31 @@ import (
 // Registrations are revoked if they conflict under the policy single.
 const RivalRetry = time.Second
 
-// rivals tracks, by ID, the procedures that were registered with the policy single on both sides of a network partition. The
+// registrationConflicts tracks, by ID, the procedures that were registered with the policy single on both sides of a network partition. The
 // router that owns such a procedure keeps one callee (see CalleeList.Survivor) and revokes the others.
-type rivals map[wamp.ID]*registrationConflict
+type registrationConflicts map[wamp.ID]*registrationConflict
 
 type registrationConflict struct {
-	// survivor identifies the callee that keeps its registration, by its sort key (stamp). Its router must answer a probe
+	// winnerStamp identifies the callee that keeps its registration, by its sort key (stamp). Its router must answer a probe
 	// message first, so that all of that router's earlier changes have arrived. Otherwise a callee that has already left
 	// could displace another.
-	survivor uint64
-	probe    uint64
+	winnerStamp uint64
+	probe       uint64
 	// confirmed is true if the callee that keeps its registration is local, or its router's registrations are known to be
 	// current.
 	confirmed bool
-	after     time.Time // when to try again to resolve the conflict
+	retryAt   time.Time // when to try again to resolve the conflict
 }
 
 // noteConflictingCallees records p if it has several callees despite the policy single. All replicas do so, because any of them may
 // become the owner that resolves the conflict.
 func (m *Machine) noteConflictingCallees(p *registry.Procedure) {
 	if len(p.Callees().Rivals()) > 0 && !m.Table.Flaw.Is(registry.FlawNoRevocation) {
-		if m.rivals == nil {
-			m.rivals = rivals{}
+		if m.conflicts == nil {
+			m.conflicts = registrationConflicts{}
 		}
-		if m.rivals[p.ID] == nil {
-			m.rivals[p.ID] = &registrationConflict{}
+		if m.conflicts[p.ID] == nil {
+			m.conflicts[p.ID] = &registrationConflict{}
 		}
 	}
 }
@@ -44,22 +44,22 @@ func (m *Machine) noteConflictingCallees(p *registry.Procedure) {
 // RevokeRivals resolves conflicts after a network partition. For each procedure with the policy single that this router
 // owns, it revokes all callees but one.
 func (m *Machine) RevokeRivals() {
-	if len(m.rivals) == 0 {
+	if len(m.conflicts) == 0 {
 		return
 	}
-	ids := make([]wamp.ID, 0, len(m.rivals))
-	for id := range m.rivals {
+	ids := make([]wamp.ID, 0, len(m.conflicts))
+	for id := range m.conflicts {
 		ids = append(ids, id)
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
 		p, ok := m.Table.Procedures.Get(id)
 		if !ok || len(p.Callees().Rivals()) == 0 {
-			delete(m.rivals, id)
+			delete(m.conflicts, id)
 			continue
 		}
 		if m.Table.ActingEpoch(p.Slot, m.Now) != 0 {
-			m.revokeConflictingCallees(p, m.rivals[id])
+			m.revokeConflictingCallees(p, m.conflicts[id])
 		}
 	}
 }
@@ -67,13 +67,13 @@ func (m *Machine) RevokeRivals() {
 func (m *Machine) revokeConflictingCallees(p *registry.Procedure, r *registrationConflict) {
 	v := p.Callees()
 	survivor := v.Survivor()
-	if r.survivor != survivor.Stamp {
-		*r = registrationConflict{survivor: survivor.Stamp, confirmed: survivor.Member == m.Self}
+	if r.winnerStamp != survivor.Stamp {
+		*r = registrationConflict{winnerStamp: survivor.Stamp, confirmed: survivor.Member == m.Self}
 	}
-	if m.Now.Before(r.after) {
+	if m.Now.Before(r.retryAt) {
 		return
 	}
-	r.after = m.Now.Add(RivalRetry)
+	r.retryAt = m.Now.Add(RivalRetry)
 	if !r.confirmed {
 		if q := m.Peer(survivor.Member.ID); q != nil && q.greeted {
 			m.lastProbe++
@@ -87,23 +87,23 @@ func (m *Machine) revokeConflictingCallees(p *registry.Procedure, r *registratio
 		m.logger.Info("revoking a callee: another callee registered the procedure while the cluster was split",
 			"procedure", p.Key.URI, "realm", p.Key.Realm, "replica", e.Member.Replica, "session", e.Session)
 		if e.Member == m.Self {
-			m.onRevoke(&revoke{Key: k, Stamp: e.Stamp})
+			m.onRevoke(&revokeRequest{Key: k, Stamp: e.Stamp})
 		} else if q := m.Peer(e.Member.ID); q != nil {
-			m.Send(q, &revoke{Key: k, Stamp: e.Stamp})
+			m.Send(q, &revokeRequest{Key: k, Stamp: e.Stamp})
 		}
 	}
 }
 
-// onProbed handles the router p's answer to a probe, which shows that all earlier messages from p have arrived.
-func (m *Machine) onProbed(p *Peer, a *probed) {
-	m.onVersionProbed(p, a.Probe)
-	m.onRefreshProbed(p, a.Probe)
+// onProbeReply handles the router p's answer to a probe, which shows that all earlier messages from p have arrived.
+func (m *Machine) onProbeReply(p *Peer, a *probeReply) {
+	m.onVersionProbeReply(p, a.Probe)
+	m.onRefreshProbeReply(p, a.Probe)
 	if m.ownershipCheck != nil && m.ownershipCheck.links[p] != nil {
-		m.ownershipCheck.links[p].answered = a.Probe
+		m.ownershipCheck.links[p].lastAnsweredProbe = a.Probe
 	}
-	for _, r := range m.rivals {
+	for _, r := range m.conflicts {
 		if r.probe == a.Probe {
-			r.confirmed, r.after = true, time.Time{}
+			r.confirmed, r.retryAt = true, time.Time{}
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (m *Machine) losesConflict(k registry.RecordKey) bool {
 }
 
 // onRevoke revokes a local session's registration. If REGISTERED has not been sent yet, the REGISTER fails instead.
-func (m *Machine) onRevoke(r *revoke) {
+func (m *Machine) onRevoke(r *revokeRequest) {
 	e, ok := m.OwnRecord(r.Key)
 	switch {
 	case !ok || e.Stamp != r.Stamp:

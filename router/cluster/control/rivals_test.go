@@ -23,7 +23,7 @@ func TestRivalIsRevokedOnlyAfterTheSurvivorsRouterHasAnswered(t *testing.T) {
 	attempt := func(to *Peer) Message {
 		t.Helper()
 		m.Out.Messages = nil
-		m.revokeConflictingCallees(p, m.rivals[p.ID])
+		m.revokeConflictingCallees(p, m.conflicts[p.ID])
 		if len(m.Out.Messages) != 1 || m.Out.Messages[0].To != to {
 			t.Fatalf("sent %+v, want one message to %s", m.Out.Messages, to.Replica)
 		}
@@ -31,11 +31,11 @@ func TestRivalIsRevokedOnlyAfterTheSurvivorsRouterHasAnswered(t *testing.T) {
 	}
 
 	first := attempt(ofSurvivor).(*probe)
-	m.onProbed(ofSurvivor, &probed{Probe: first.Probe + 1}) // answers another probe
+	m.onProbeReply(ofSurvivor, &probeReply{Probe: first.Probe + 1}) // answers another probe
 	m.Now = m.Now.Add(RivalRetry)
 	second := attempt(ofSurvivor).(*probe)
-	m.onProbed(ofSurvivor, &probed{Probe: second.Probe})
-	if revoked := attempt(ofRival).(*revoke); revoked.Stamp != 20 {
+	m.onProbeReply(ofSurvivor, &probeReply{Probe: second.Probe})
+	if revoked := attempt(ofRival).(*revokeRequest); revoked.Stamp != 20 {
 		t.Errorf("revoked the callee with the stamp %d, want 20", revoked.Stamp)
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// keepRotationFor is how long a procedure's round-robin position is kept after its last callee has left. So the order
+// savedRotationTTL is how long a procedure's round-robin position is kept after its last callee has left. So the order
 // continues when all callees return from a restart or a lost connection.
-const keepRotationFor = time.Minute
+const savedRotationTTL = time.Minute
 
 // savedRotation is the round-robin position of a procedure without callees.
 type savedRotation struct {
@@ -47,14 +47,14 @@ func (m *Machine) dropExpired() {
 	m.election.DropExpired()
 	m.failover.peers = nil // the buffer may keep departed members in memory
 	for id, r := range m.savedRotations {
-		if m.Now.Sub(r.since) > keepRotationFor {
+		if m.Now.Sub(r.since) > savedRotationTTL {
 			m.forgetRotation(id)
 		}
 	}
 }
 
-// saveTurn saves the round-robin position of a procedure that has no callees in this router's registry.
-func (m *Machine) saveTurn(id procedureRef, t registry.Turn) {
+// saveRotationPosition saves the round-robin position of a procedure that has no callees in this router's registry.
+func (m *Machine) saveRotationPosition(id procedureRef, t registry.Turn) {
 	r, ok := m.savedRotations[id]
 	if !ok {
 		r.since = m.Now

@@ -22,9 +22,9 @@ func (m *Machine) electionOf(p *registry.Procedure) *registry.Procedure {
 	return service
 }
 
-// candidacy returns the registry's entry for service, and the local session's entry among the instances that can become
+// serviceAndCandidate returns the registry's entry for service, and the local session's entry among the instances that can become
 // active for it. Each is nil if it does not exist.
-func (m *Machine) candidacy(service registry.ProcedureKey, session wamp.ID) (*registry.Procedure, *registry.Entry) {
+func (m *Machine) serviceAndCandidate(service registry.ProcedureKey, session wamp.ID) (*registry.Procedure, *registry.Entry) {
 	p, ok := m.Table.Find(service)
 	if !ok {
 		return nil, nil
@@ -36,9 +36,9 @@ func (m *Machine) candidacy(service registry.ProcedureKey, session wamp.ID) (*re
 // its registrations, of which there may be thousands.
 func (m *Machine) resign(session wamp.ID, away bool) {
 	for _, service := range m.election.Candidacies(session) {
-		p, e := m.candidacy(service, session)
+		p, e := m.serviceAndCandidate(service, session)
 		if !e.Left() {
-			m.election.End(p, e, away)
+			m.election.Withdraw(p, e, away)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func (m *Machine) Resign(session wamp.ID, few int) (services []registry.Procedur
 		return nil
 	}
 	for _, service := range m.election.Candidacies(session) {
-		p, e := m.candidacy(service, session)
+		p, e := m.serviceAndCandidate(service, session)
 		if p.Callees().Holder() == e && !e.Left() && len(p.Callees().Entries) > 1 {
 			services = append(services, service)
 		}
@@ -88,17 +88,17 @@ func (m *Machine) singleServiceOf(k registry.RecordKey, invoke registry.Policy) 
 	return service, d.Invoke == registry.Single && (invoke == registry.Single || d.Override)
 }
 
-// noteIfTaken informs the election of a service with the policy single that the REGISTER k conflicts with another session's
+// reportRegisterConflict informs the election of a service with the policy single that the REGISTER k conflicts with another session's
 // registration, if it does.
-func (m *Machine) noteIfTaken(service registry.ProcedureKey, k registry.RecordKey) {
+func (m *Machine) reportRegisterConflict(service registry.ProcedureKey, k registry.RecordKey) {
 	p, registered := m.Table.Find(k.Procedure())
-	if registered && entryOf(p, m.Self, k.Session) == nil && m.occupied(p.Callees(), k.Session) {
+	if registered && entryOf(p, m.Self, k.Session) == nil && m.hasExistingCallee(p.Callees(), k.Session) {
 		m.election.NoteRefused(service, p.Key, k.Session)
 	}
 }
 
 func (m *Machine) isCandidate(service registry.ProcedureKey, session wamp.ID) bool {
-	_, e := m.candidacy(service, session)
+	_, e := m.serviceAndCandidate(service, session)
 	return e != nil && !e.Left()
 }
 
@@ -107,10 +107,10 @@ func (m *Machine) isCandidate(service registry.ProcedureKey, session wamp.ID) bo
 // at once, one of them gets all procedures.
 func (m *Machine) registerInSingleService(r *serviceRegistration) {
 	key := registry.RecordKey{Realm: r.service.Realm, URI: r.service.URI, Session: r.key.Session}
-	if m.askOf[key] == nil {
+	if m.pendingRegistrationsByKey[key] == nil {
 		m.Register(key, registry.Single, 0, r.callee, func(wamp.ID, error) {})
 	}
-	a := m.askOf[key]
+	a := m.pendingRegistrationsByKey[key]
 	if a == nil {
 		m.continueServiceRegistration(r)
 		return
@@ -131,7 +131,7 @@ func (m *Machine) registerInSingleService(r *serviceRegistration) {
 // the other loses its registrations.
 func (m *Machine) continueServiceRegistration(r *serviceRegistration) {
 	p, registered := m.Table.Find(r.key.Procedure())
-	taken := registered && m.occupied(p.Callees(), r.key.Session)
+	taken := registered && m.hasExistingCallee(p.Callees(), r.key.Session)
 	_, hasCandidates := m.Table.Find(r.service)
 	switch {
 	case m.isCandidate(r.service, r.key.Session), !taken && m.election.HasStoppedRegistering(r.service):
@@ -142,14 +142,14 @@ func (m *Machine) continueServiceRegistration(r *serviceRegistration) {
 			r.key.URI, r.service.ServiceID())}
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { r.done(0, err) })
 	default:
-		m.failover.deferred = append(m.failover.deferred, r)
+		m.failover.deferredRegistrations = append(m.failover.deferredRegistrations, r)
 	}
 }
 
-// retryDeferred retries the REGISTERs that wait for another instance of their service to finish registering or to leave.
-func (m *Machine) retryDeferred() {
-	deferred := m.failover.deferred
-	m.failover.deferred = nil
+// retryDeferredRegistrations retries the REGISTERs that wait for another instance of their service to finish registering or to leave.
+func (m *Machine) retryDeferredRegistrations() {
+	deferred := m.failover.deferredRegistrations
+	m.failover.deferredRegistrations = nil
 	for _, r := range deferred {
 		_, hasCandidates := m.Table.Find(r.service)
 		if hasCandidates || !m.Now.Before(r.deadline) {
@@ -160,15 +160,15 @@ func (m *Machine) retryDeferred() {
 	}
 }
 
-// dropDeferred removes a session's REGISTERs that wait for another instance of their service.
-func (m *Machine) dropDeferred(session wamp.ID) {
+// dropDeferredRegistrations removes a session's REGISTERs that wait for another instance of their service.
+func (m *Machine) dropDeferredRegistrations(session wamp.ID) {
 	ofSession := func(r *serviceRegistration) bool { return r.key.Session == session }
-	for _, r := range m.failover.deferred {
+	for _, r := range m.failover.deferredRegistrations {
 		if ofSession(r) {
-			m.dropIfQuiescing(r.callee, r.done)
+			m.failIfSessionEnding(r.callee, r.done)
 		}
 	}
-	m.failover.deferred = slices.DeleteFunc(m.failover.deferred, ofSession)
+	m.failover.deferredRegistrations = slices.DeleteFunc(m.failover.deferredRegistrations, ofSession)
 }
 
 // ElectsServices reports whether the routers can elect one active instance for a whole WampService. It is always true.

@@ -16,8 +16,8 @@ type Startup struct {
 	seenStarting map[member.ID]bool
 	// since is when this replica last discovered another starting replica. successfulConnections is how many connections to
 	// the routers' load-balanced addresses had succeeded by then.
-	since    time.Time
-	contacts int
+	since                 time.Time
+	successfulConnections int
 }
 
 // TryToServe makes this starting router ready if it may join or form a cluster, by the rules of package founding, and all
@@ -46,16 +46,16 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 		case p.state == Joining:
 			candidate.Starting = append(candidate.Starting, p.Replica)
 			if !start.seenStarting[p.ID] {
-				start.seenStarting[p.ID], start.since, start.contacts = true, m.Now, findings.Contacts
+				start.seenStarting[p.ID], start.since, start.successfulConnections = true, m.Now, findings.Contacts
 			}
 		}
 	}
-	candidate.Unchanged, candidate.Contacts = m.Now.Sub(start.since), findings.Contacts-start.contacts
+	candidate.Unchanged, candidate.Contacts = m.Now.Sub(start.since), findings.Contacts-start.successfulConnections
 	ok, why := candidate.MayServe()
 	if !ok {
 		return why
 	}
-	if m.missesMembers() {
+	if m.awaitsMissingLinks() {
 		return "other routers have a link to a router that this one has not reached yet"
 	}
 	m.readyAllowed = true

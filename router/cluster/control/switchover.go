@@ -30,7 +30,7 @@ type Switched struct {
 }
 
 // switchoverStart asks the active callee's router to perform a switchover.
-type switchoverAsk struct {
+type switchoverStart struct {
 	Number  uint64
 	Request Switchover
 	// Procedure identifies the procedure by name, because the ID in Request.Registration is valid only at the sender.
@@ -48,20 +48,20 @@ type switchoverCancel struct{ Number uint64 }
 
 func (*switchoverCancel) kind() MessageKind { return kindSwitchoverCancel }
 
-func (*switchoverAsk) kind() MessageKind { return kindSwitchoverAsk }
+func (*switchoverStart) kind() MessageKind { return kindSwitchoverStart }
 
 func (*switchoverAnswer) kind() MessageKind { return kindSwitchoverAnswer }
 
-// switchoverRequest is a switchover that was forwarded to the active callee's router, and whose outcome has not arrived.
-type switchoverRequest struct {
+// forwardedSwitchover is a switchover that was forwarded to the active callee's router, and whose outcome has not arrived.
+type forwardedSwitchover struct {
 	number    uint64
 	peer      *Peer
 	linkCount uint64
 	answer    func(Switched)
 }
 
-// switchoverOrder is a switchover that this router performs, with its requester and the callback for the outcome.
-type switchoverOrder struct {
+// localSwitchover is a switchover that this router performs, with its requester and the callback for the outcome.
+type localSwitchover struct {
 	origin switchoverOrigin
 	answer func(Switched)
 }
@@ -82,15 +82,15 @@ func (m *Machine) Switchover(s Switchover, done func(Switched)) { m.StartSwitcho
 // StartSwitchover is like Switchover, but returns a number for CancelSwitchover.
 func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uint64) {
 	defer m.EndStep()
-	m.lastAsk++
-	number = m.lastAsk
+	m.lastRequestNumber++
+	number = m.lastRequestNumber
 	answer := func(outcome Switched) { m.Out.Callbacks = append(m.Out.Callbacks, func() { done(outcome) }) }
 	if p, ok := m.Table.Procedures.Get(s.Registration); ok {
 		p = m.electionOf(p)
 		if e := p.Callees().Active(); e != nil && m.ownerPeer(e.Member) != nil {
 			peer := m.ownerPeer(e.Member)
-			m.failover.requests = append(m.failover.requests, &switchoverRequest{m.lastAsk, peer, peer.linkCount, answer})
-			m.Send(peer, &switchoverAsk{Number: m.lastAsk, Request: s, Procedure: &p.Key})
+			m.failover.forwardedSwitchovers = append(m.failover.forwardedSwitchovers, &forwardedSwitchover{m.lastRequestNumber, peer, peer.linkCount, answer})
+			m.Send(peer, &switchoverStart{Number: m.lastRequestNumber, Request: s, Procedure: &p.Key})
 			return number
 		}
 	}
@@ -101,7 +101,7 @@ func (m *Machine) StartSwitchover(s Switchover, done func(Switched)) (number uin
 // CancelSwitchover aborts a switchover, unless the active callee has handed over already. The switchover's done callback is
 // still called.
 func (m *Machine) CancelSwitchover(number uint64) {
-	for _, r := range m.failover.requests {
+	for _, r := range m.failover.forwardedSwitchovers {
 		if r.number == number {
 			m.Send(r.peer, &switchoverCancel{Number: number})
 		}
@@ -110,7 +110,7 @@ func (m *Machine) CancelSwitchover(number uint64) {
 	m.EndStep()
 }
 
-func (m *Machine) onSwitchoverAsk(from *Peer, a *switchoverAsk) {
+func (m *Machine) onSwitchoverStart(from *Peer, a *switchoverStart) {
 	if a.Procedure != nil {
 		a.Request.Registration = m.Table.IDOf(*a.Procedure)
 	}
@@ -120,9 +120,9 @@ func (m *Machine) onSwitchoverAsk(from *Peer, a *switchoverAsk) {
 
 func (m *Machine) onSwitchoverAnswer(a *switchoverAnswer) {
 	f := &m.failover
-	if at := slices.IndexFunc(f.requests, func(r *switchoverRequest) bool { return r.number == a.Number }); at >= 0 {
-		f.requests[at].answer(a.Outcome)
-		f.requests = slices.Delete(f.requests, at, at+1)
+	if at := slices.IndexFunc(f.forwardedSwitchovers, func(r *forwardedSwitchover) bool { return r.number == a.Number }); at >= 0 {
+		f.forwardedSwitchovers[at].answer(a.Outcome)
+		f.forwardedSwitchovers = slices.Delete(f.forwardedSwitchovers, at, at+1)
 	}
 }
 
@@ -132,8 +132,8 @@ func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer 
 		answer(failedSwitch(wamp.ErrNoSuchRegistration, "the realm has no registration %d", s.Registration))
 		return
 	}
-	m.lastAsk++
-	m.failover.orders[m.lastAsk] = switchoverOrder{origin: origin, answer: answer}
+	m.lastRequestNumber++
+	m.failover.localSwitchovers[m.lastRequestNumber] = localSwitchover{origin: origin, answer: answer}
 	others := func(session wamp.ID) (keys []registry.ProcedureKey) {
 		for p := range m.ownCallees(session) {
 			keys = append(keys, p.Key)
@@ -141,12 +141,12 @@ func (m *Machine) startSwitchover(s Switchover, origin switchoverOrigin, answer 
 		return keys
 	}
 	m.election.Switch(election.Switchover{
-		Number: m.lastAsk, Election: m.electionOf(p).Key, To: s.To, Timeout: s.Timeout, Force: s.Force, Others: others,
+		Number: m.lastRequestNumber, Election: m.electionOf(p).Key, To: s.To, Timeout: s.Timeout, Force: s.Force, OtherElections: others,
 	})
 }
 
 func (m *Machine) cancelSwitchover(from *Peer, number uint64) {
-	for own, order := range m.failover.orders {
+	for own, order := range m.failover.localSwitchovers {
 		if order.origin == (switchoverOrigin{peer: from, number: number}) {
 			m.election.CancelSwitchover(own)
 		}
@@ -155,7 +155,7 @@ func (m *Machine) cancelSwitchover(from *Peer, number uint64) {
 
 // failLostSwitchovers fails the switchovers that were forwarded to another router over a link that has since broken.
 func (m *Machine) failLostSwitchovers() {
-	m.failover.requests = slices.DeleteFunc(m.failover.requests, func(r *switchoverRequest) bool {
+	m.failover.forwardedSwitchovers = slices.DeleteFunc(m.failover.forwardedSwitchovers, func(r *forwardedSwitchover) bool {
 		lost := !r.peer.Linked || r.peer.linkCount != r.linkCount
 		if lost {
 			r.answer(failedSwitch(wamp.ErrUnavailable, "the link to the router of the active callee broke; the outcome of the switchover is unknown"))

@@ -66,18 +66,18 @@ func (m *Machine) sendAfterTransfer(p *Peer, msg Message) {
 	m.Send(p, msg)
 }
 
-// comparison is the difference between a newly received full list of a router's registry records and the local copy of them.
-type comparison struct {
-	started bool
-	others  map[registry.RecordKey]struct{} // the received keys, except those of registrations
-	stale   []registry.RecordKey            // keys in the local copy that the received list lacks
+// listDiff is the difference between a newly received full list of a router's registry records and the local copy of them.
+type listDiff struct {
+	started             bool
+	nonRegistrationKeys map[registry.RecordKey]struct{} // the received keys, except those of registrations
+	stale               []registry.RecordKey            // keys in the local copy that the received list lacks
 }
 
 // Compare finds the sending router's registrations that are in the table t but missing from its full list f, so that they
 // can be removed. The parameter who is that router. Compare may be called without the Machine's lock, by the goroutine that
 // reads that router's messages.
 func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
-	f.comparison = &comparison{others: map[registry.RecordKey]struct{}{}}
+	f.diff = &listDiff{nonRegistrationKeys: map[registry.RecordKey]struct{}{}}
 	old := map[registry.RecordKey]struct{}{}
 	for _, k := range t.RegistrationKeys(who) {
 		old[k] = struct{}{}
@@ -85,32 +85,32 @@ func (f *WholeList) Compare(t *registry.Table, who *registry.Member) {
 	for i := range f.Records {
 		k := &f.Records[i].Key
 		if k.Kind != registry.RegistrationRecord {
-			f.comparison.others[*k] = struct{}{}
+			f.diff.nonRegistrationKeys[*k] = struct{}{}
 		} else if len(old) > 0 {
 			delete(old, *k)
 		}
 	}
 	for k := range old {
-		f.comparison.stale = append(f.comparison.stale, k)
+		f.diff.stale = append(f.diff.stale, k)
 	}
 }
 
 // onWholeList replaces the local copy of the router p's registry records with f. It applies at most limit records, and
 // leaves the rest in f. It returns the work done: the number of applied records plus 1.
 func (m *Machine) onWholeList(p *Peer, f *WholeList, limit int) int {
-	if f.comparison == nil {
+	if f.diff == nil {
 		f.Compare(m.Table, p.Member)
 	}
-	t := f.comparison
+	t := f.diff
 	if !t.started {
 		t.started = true
 		if f.Version < p.Version {
-			p.pullSent = false
+			p.wholeListRequested = false
 			f.Records, t.stale = nil, nil
 			return 1
 		}
 		for k := range p.records {
-			if _, ok := t.others[k]; !ok {
+			if _, ok := t.nonRegistrationKeys[k]; !ok {
 				t.stale = append(t.stale, k)
 			}
 		}
@@ -119,22 +119,22 @@ func (m *Machine) onWholeList(p *Peer, f *WholeList, limit int) int {
 	}
 	removed := t.stale[:min(limit, len(t.stale))]
 	for _, k := range removed {
-		m.removeCopy(p, k, false)
+		m.removePeerRecordByKey(p, k, false)
 	}
 	added := f.Records[:min(limit-len(removed), len(f.Records))]
 	for _, e := range added {
-		m.addCopy(p, e)
+		m.addPeerRecord(p, e)
 	}
 	t.stale, f.Records = t.stale[len(removed):], f.Records[len(added):]
 	if f.applied() {
-		p.partialCopy, p.pullSent = false, false
+		p.partialCopy, p.wholeListRequested = false, false
 		m.setVersion(p, f.Version)
 	}
 	return 1 + len(removed) + len(added)
 }
 
 // applied reports whether every part of a received list has been applied.
-func (f *WholeList) applied() bool { return len(f.Records)+len(f.comparison.stale) == 0 }
+func (f *WholeList) applied() bool { return len(f.Records)+len(f.diff.stale) == 0 }
 
 // Removal removes the registrations of a member that is gone.
 type Removal struct {
@@ -163,7 +163,7 @@ func (m *Machine) removeList(p *Peer) {
 	}
 	slices.SortFunc(others, registry.CompareKeys)
 	for _, k := range others {
-		m.removeCopy(p, k, true)
+		m.removePeerRecordByKey(p, k, true)
 	}
 }
 
@@ -207,9 +207,9 @@ func (m *Machine) removeBatch(d *Removal) {
 	d.keys = d.keys[n:]
 }
 
-// removeDropped removes the callees of a procedure whose members are gone, and reports whether
+// removeCalleesOfLostMembers removes the callees of a procedure whose members are gone, and reports whether
 // there were any.
-func (m *Machine) removeDropped(p *registry.Procedure) (purged bool) {
+func (m *Machine) removeCalleesOfLostMembers(p *registry.Procedure) (purged bool) {
 	if !p.Callees().HasDropped() {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 
 // isActiveChangeUnconfirmed reports whether a change of the active callee may be only apparent, for example because this
 // router alone has lost its link to the old callee's router. The parameter next is the new active callee, or nil.
-func (m *Machine) unconfirmed(w *watch, v *registry.CalleeList, next *registry.Entry) bool {
+func (m *Machine) isActiveChangeUnconfirmed(w *activeCalleeTracker, v *registry.CalleeList, next *registry.Entry) bool {
 	switch {
 	case v.Open():
 		return false
@@ -44,9 +44,9 @@ func (m *Machine) lossUnconfirmed(who *registry.Member) bool {
 	return p != nil && !p.Gone && (p.Linked || m.failover.members.CutOff || m.ReachedByOthers(p))
 }
 
-// relinking reports whether the active callee in v may be unreachable only because this process was just paused.
-func (m *Machine) relinking(v *registry.CalleeList) bool {
-	return m.Now.Sub(m.failover.resumedAt) < goneAlone && v.FindTenured(func(e *registry.Entry) bool {
+// reconnectingAfterPause reports whether the active callee in v may be unreachable only because this process was just paused.
+func (m *Machine) reconnectingAfterPause(v *registry.CalleeList) bool {
+	return m.Now.Sub(m.failover.resumedAt) < goneAfterWhenIsolated && v.FindTenured(func(e *registry.Entry) bool {
 		return e.Standing().Phase.Holds() && m.lossUnconfirmed(e.Member)
 	}) != nil
 }

@@ -14,13 +14,13 @@ type voteRequest struct {
 }
 
 type vote struct {
-	_                struct{} `cbor:",toarray"`
-	Request          voteRequest
-	Granted, Binding bool
-	Ended            uint64
+	_                             struct{} `cbor:",toarray"`
+	Request                       voteRequest
+	Granted, CountsTowardMajority bool
+	LastEndedTerm                 uint64
 }
 
-type electionNews election.News
+type electionUpdate election.News
 
 type leaseAck election.LeaseAck
 
@@ -28,7 +28,7 @@ func (*voteRequest) kind() MessageKind { return kindVoteRequest }
 
 func (*vote) kind() MessageKind { return kindVote }
 
-func (*electionNews) kind() MessageKind { return kindElectionNews }
+func (*electionUpdate) kind() MessageKind { return kindElectionUpdate }
 
 func (*leaseAck) kind() MessageKind { return kindLeaseAck }
 
@@ -38,9 +38,9 @@ func electionMessage(message election.Message) Message {
 	case *election.VoteRequest:
 		return encodeRequest(message)
 	case *election.Vote:
-		return &vote{Request: *encodeRequest(&message.Request), Granted: message.Granted, Binding: message.Binding, Ended: message.Ended}
+		return &vote{Request: *encodeRequest(&message.Request), Granted: message.Granted, CountsTowardMajority: message.Binding, LastEndedTerm: message.Ended}
 	case *election.News:
-		return (*electionNews)(message)
+		return (*electionUpdate)(message)
 	}
 	return (*leaseAck)(message.(*election.LeaseAck))
 }
@@ -54,5 +54,5 @@ func decodeRequest(r *voteRequest) *election.VoteRequest {
 }
 
 func (m *Machine) onVote(from *Peer, v *vote) {
-	m.election.Receive(from.Member, &election.Vote{Request: *decodeRequest(&v.Request), Granted: v.Granted, Binding: v.Binding, Ended: v.Ended})
+	m.election.Receive(from.Member, &election.Vote{Request: *decodeRequest(&v.Request), Granted: v.Granted, Binding: v.CountsTowardMajority, Ended: v.LastEndedTerm})
 }

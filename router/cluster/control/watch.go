@@ -9,42 +9,42 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// watch tracks the active callee of one procedure, so that changes can be reported.
-type watch struct {
+// activeCalleeTracker tracks the active callee of one procedure, so that changes can be reported.
+type activeCalleeTracker struct {
 	id       wamp.ID // the procedure's local ID, reserved while the procedure is tracked
 	publicID wamp.ID // the procedure's latest registration ID for clients
 	key      registry.ProcedureKey
-	// announced is the latest election term for which the meta event about a local active callee has been published to the
+	// announcedTerm is the latest election term for which the meta event about a local active callee has been published to the
 	// local sessions.
-	announced uint64
+	announcedTerm uint64
 	activeHistory
 }
 
 // scheduleActiveCheck arranges for p's active callee to be checked for a change after the current input, and returns the
 // state that tracks it. It must be called before the callee list changes. It returns nil for a procedure that has no active
 // callee to report.
-func (m *Machine) scheduleActiveCheck(p *registry.Procedure, e *registry.Record) *watch {
-	w := m.failover.watches[p.ID]
+func (m *Machine) scheduleActiveCheck(p *registry.Procedure, e *registry.Record) *activeCalleeTracker {
+	w := m.failover.trackers[p.ID]
 	if w == nil {
-		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActive(p.Key) {
+		if e.Invoke != registry.First && e.Invoke != registry.Last && e.Detail == "" && !m.declaresActiveCallee(p.Key) {
 			return nil
 		}
-		w = &watch{id: m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
+		w = &activeCalleeTracker{id: m.Table.Hold(p.Key), key: p.Key, publicID: p.PublicID()}
 		w.start(m.Table, p.Callees())
-		m.failover.watches[p.ID] = w
+		m.failover.trackers[p.ID] = w
 	}
 	m.failover.dirty[p.ID] = struct{}{}
 	return w
 }
 
-// declaresActive reports whether a procedure is declared with failover or with one active callee.
-func (m *Machine) declaresActive(key registry.ProcedureKey) bool {
+// declaresActiveCallee reports whether a procedure is declared with failover or with one active callee.
+func (m *Machine) declaresActiveCallee(key registry.ProcedureKey) bool {
 	d := m.Table.Declaration(key)
 	return d != nil && (d.Failover != nil || d.Invoke != registry.RoundRobin && d.Invoke != registry.Random)
 }
 
 func (m *Machine) scheduleAllActiveChecks() {
-	for id := range m.failover.watches {
+	for id := range m.failover.trackers {
 		m.failover.dirty[id] = struct{}{}
 	}
 }
@@ -53,10 +53,10 @@ func (m *Machine) scheduleAllActiveChecks() {
 // stops tracking the procedures that do not need it, such as those that have only ever had one callee.
 func (m *Machine) reportActiveChanges() {
 	f := &m.failover
-	for _, key := range m.election.Out.Settled {
-		id, waits := f.awaiting[key]
+	for _, key := range m.election.Out.Processed {
+		id, waits := f.unfinishedElections[key]
 		if waits {
-			delete(f.awaiting, key)
+			delete(f.unfinishedElections, key)
 			f.dirty[id] = struct{}{}
 		}
 	}
@@ -66,12 +66,12 @@ func (m *Machine) reportActiveChanges() {
 	ids := slices.Sorted(maps.Keys(f.dirty))
 	f.dirty = map[wamp.ID]struct{}{} // clear would take time proportional to the map's peak size
 	for _, id := range ids {
-		w := f.watches[id]
+		w := f.trackers[id]
 		switch {
 		case w == nil:
-		case m.election.Await(w.key):
-			f.awaiting[w.key] = id
-		case !m.observeWatch(w):
+		case m.election.NotifyWhenDone(w.key):
+			f.unfinishedElections[w.key] = id
+		case !m.updateTracker(w):
 			f.dirtyAtTick[id] = struct{}{}
 		}
 	}
@@ -81,20 +81,20 @@ func (m *Machine) reportActiveChanges() {
 // unnecessary, as for an undeclared procedure that has only ever had one callee, or a procedure whose service is tracked
 // instead. It returns false if it must be called again later, because the change may be only apparent, as when other routers
 // still reach the old callee's router.
-func (m *Machine) observeWatch(w *watch) bool {
+func (m *Machine) updateTracker(w *activeCalleeTracker) bool {
 	v := registry.NoCallees
 	p, ok := m.Table.Procedures.Get(w.id)
 	if ok {
 		v = p.Callees()
 		w.publicID = p.PublicID()
 	}
-	if !m.observe(w, v) {
+	if !m.observeActiveCallee(w, v) {
 		return false
 	}
 	// Most procedures have only ever had one callee. That callee is the active one, so they need no tracking.
 	plain := len(v.Entries) == 0 || v.Open() || len(v.Entries) == 1 && w.current.Cause == string(standing.Registered)
-	if plain && !v.Guarded && !m.declaresActive(w.key) || m.decidedByService(w.key, v) {
-		delete(m.failover.watches, w.id)
+	if plain && !v.Guarded && !m.declaresActiveCallee(w.key) || m.decidedByService(w.key, v) {
+		delete(m.failover.trackers, w.id)
 		m.Table.Release(w.id)
 	}
 	return true

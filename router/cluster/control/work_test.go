@@ -41,10 +41,10 @@ func addCallee(m *Machine, session wamp.ID, uris ...string) {
 
 // workOf returns how many callees an input derives and how many lists it changes. Each may read a whole list.
 func workOf(m *Machine, input func()) int {
-	before := m.election.Derivations + int(m.Table.ListChanges.Load())
+	before := m.election.Evaluations + int(m.Table.ListChanges.Load())
 	input()
 	m.TakeOutput()
-	return m.election.Derivations + int(m.Table.ListChanges.Load()) - before
+	return m.election.Evaluations + int(m.Table.ListChanges.Load()) - before
 }
 
 func TestWorkOfAnInputDoesNotGrowWithTheStandbys(t *testing.T) {

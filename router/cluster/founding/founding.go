@@ -29,10 +29,10 @@ const (
 	// foundingWait is how long a majority of starting replicas waits for the rest, counted from the last new link. It must be
 	// longer than a load balancer needs to detect a replica.
 	foundingWait = 10 * time.Second
-	// foundingContacts is how many connections to Peers.Join must have succeeded before an incomplete group founds a cluster.
+	// minJoinsBeforeFounding is how many connections to Peers.Join must have succeeded before an incomplete group founds a cluster.
 	// If a missing replica were serving, one of these connections would have reached it. The probability of missing it is
 	// 3e-11 for two of three replicas, and 3e-7 for many replicas of which one is missing.
-	foundingContacts = 30
+	minJoinsBeforeFounding = 30
 	// JoinWait is how long a replica tries frequently to join others. If the number of replicas is
 	// not known, it serves after this time without those that it cannot reach.
 	JoinWait = 10 * time.Second
@@ -102,14 +102,14 @@ func (s *Candidate) MayServe() (ok bool, why string) {
 		return true, ""
 	case 2*present < expected || 2*present == expected && !first:
 		return false, s.Findings.withErrors(fmt.Sprintf(
-			"no serving router was found, and %d of %d have started%s: more than half are needed", present, expected, s.absent(expected)))
+			"no serving router was found, and %d of %d have started%s: more than half are needed", present, expected, s.missingReplicaRemark(expected)))
 	case s.Unchanged < foundingWait:
 		return false, s.Findings.withErrors(fmt.Sprintf(
-			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundingWait, s.absent(expected)))
-	case len(s.Findings.Peers.Join) > 0 && s.Contacts < foundingContacts:
+			"no serving router was found, and %d of %d have started: waiting %v for the others%s", present, expected, foundingWait, s.missingReplicaRemark(expected)))
+	case len(s.Findings.Peers.Join) > 0 && s.Contacts < minJoinsBeforeFounding:
 		return false, s.Findings.withErrors(fmt.Sprintf(
 			"%d of %d routers have started%s, and whether another one serves is not known: %s leads to too few routers",
-			present, expected, s.absent(expected), strings.Join(s.Findings.Peers.Join, ", ")))
+			present, expected, s.missingReplicaRemark(expected), strings.Join(s.Findings.Peers.Join, ", ")))
 	}
 	return true, ""
 }
@@ -138,7 +138,7 @@ func (s *Candidate) count() (present, expected int, first bool) {
 	slices.Sort(names)
 	names = slices.Compact(names)
 	for _, name := range names {
-		if number, ok := s.number(name); ok {
+		if number, ok := s.ordinalOf(name); ok {
 			expected = max(expected, number+1)
 			first = first || number == 0
 		}
@@ -146,8 +146,8 @@ func (s *Candidate) count() (present, expected int, first bool) {
 	return len(names), expected, first
 }
 
-// number returns the ordinal in a replica's name, such as 2 for "demo-2", and reports whether the name has one.
-func (s *Candidate) number(replica string) (int, bool) {
+// ordinalOf returns the ordinal in a replica's name, such as 2 for "demo-2", and reports whether the name has one.
+func (s *Candidate) ordinalOf(replica string) (int, bool) {
 	digits, ok := strings.CutPrefix(replica, s.Findings.Peers.NamePrefix)
 	if !ok || s.Findings.Peers.NamePrefix == "" {
 		return 0, false
@@ -156,9 +156,9 @@ func (s *Candidate) number(replica string) (int, bool) {
 	return number, err == nil && number >= 0
 }
 
-// absent returns a remark such as " (demo-2 is missing)" for the first replica that has not started, or "" if there is no
+// missingReplicaRemark returns a remark such as " (demo-2 is missing)" for the first replica that has not started, or "" if there is no
 // NamePrefix.
-func (s *Candidate) absent(expected int) string {
+func (s *Candidate) missingReplicaRemark(expected int) string {
 	if s.Findings.Peers.NamePrefix == "" {
 		return ""
 	}

@@ -14,8 +14,8 @@ const kindBeat byte = 0
 // beatSize is the encoded size of a heartbeat: the kind byte and two timestamps.
 const beatSize = 1 + 8 + 8
 
-// beatSlow is the additional byte in the heartbeat of a replica that is short of CPU.
-const beatSlow byte = 1
+// cpuStarvedFlag is the additional byte in the heartbeat of a replica that is short of CPU.
+const cpuStarvedFlag byte = 1
 
 var errBeat = errors.New("heartbeat has a wrong length or a time in the future")
 
@@ -27,8 +27,8 @@ type beat struct {
 	// echo returns the other side's timestamp from its latest heartbeat, which acknowledges that heartbeat. It is 0 if none
 	// has arrived.
 	echo uint64
-	// slow announces that the next heartbeats may be late, because the sender is short of CPU.
-	slow bool
+	// cpuStarved announces that the next heartbeats may be late, because the sender is short of CPU.
+	cpuStarved bool
 }
 
 // appendBeat encodes a heartbeat.
@@ -36,19 +36,19 @@ func appendBeat(dst []byte, b beat) []byte {
 	dst = append(dst, kindBeat)
 	dst = binary.BigEndian.AppendUint64(dst, b.sent)
 	dst = binary.BigEndian.AppendUint64(dst, b.echo)
-	if b.slow {
-		dst = append(dst, beatSlow)
+	if b.cpuStarved {
+		dst = append(dst, cpuStarvedFlag)
 	}
 	return dst
 }
 
 // parseBeat decodes a heartbeat that appendBeat has encoded.
 func parseBeat(b []byte) (beat, error) {
-	slow := len(b) == beatSize+1 && b[beatSize] == beatSlow
+	slow := len(b) == beatSize+1 && b[beatSize] == cpuStarvedFlag
 	if len(b) != beatSize && !slow || b[0] != kindBeat {
 		return beat{}, errBeat
 	}
-	return beat{sent: binary.BigEndian.Uint64(b[1:]), echo: binary.BigEndian.Uint64(b[9:]), slow: slow}, nil
+	return beat{sent: binary.BigEndian.Uint64(b[1:]), echo: binary.BigEndian.Uint64(b[9:]), cpuStarved: slow}, nil
 }
 
 func isBeat(b []byte) bool { return len(b) > 0 && b[0] == kindBeat }
@@ -63,7 +63,7 @@ func (l *Link) sendBeat(via *backlog.Via, slow bool) error {
 	l.control.urgent.Store(true)
 	l.noteAnnouncement(slow)
 	return l.control.append(via, beatSize+1, func(dst []byte) ([]byte, error) {
-		return appendBeat(dst, beat{sent: l.clock(), echo: l.peerSent.Load(), slow: slow}), nil
+		return appendBeat(dst, beat{sent: l.clock(), echo: l.peerHeartbeatTime.Load(), cpuStarved: slow}), nil
 	})
 }
 
@@ -75,13 +75,13 @@ func (l *Link) onBeat(b []byte, confirmed func(sent time.Time)) error {
 	if err != nil {
 		return err
 	}
-	l.peerSlow.Store(x.slow)
-	l.peerSent.Store(max(l.peerSent.Load(), x.sent))
+	l.peerCPUStarved.Store(x.cpuStarved)
+	l.peerHeartbeatTime.Store(max(l.peerHeartbeatTime.Load(), x.sent))
 	switch {
 	case x.echo > l.clock():
 		return errBeat
-	case x.echo > l.slowNotice.confirmed.Load():
-		l.slowNotice.confirmed.Store(x.echo)
+	case x.echo > l.starvationNotice.confirmed.Load():
+		l.starvationNotice.confirmed.Store(x.echo)
 		confirmed(l.UpSince.Add(time.Duration(x.echo)))
 	}
 	return nil

@@ -166,7 +166,7 @@ func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 		for !l.Direct() && err == nil {
 			var s *stream
 			if s, err = d.openStream(ctx, nil, h); err == nil {
-				err = l.move(h.Calls, s)
+				err = l.switchToDirect(h.Calls, s)
 				h.Calls = true
 			}
 		}

@@ -34,26 +34,26 @@ var (
 	errCallsDead   = fmt.Errorf("connection for calls: %w", linkhealth.ErrDeadConnection)
 )
 
-// readWatch measures how long one connection has delivered no data. Its durations are sums of CheckInterval, so a pause of
+// idleReadDetector measures how long one connection has delivered no data. Its durations are sums of CheckInterval, so a pause of
 // this process does not add to them.
-type readWatch struct {
+type idleReadDetector struct {
 	// reads is the connection's read counter at the last check, and idle is how long the counter has not changed.
 	reads uint64
 	idle  time.Duration
 	// overdue is how long this connection's reader has waited in vain while the link's other connection delivered data.
 	overdue time.Duration
-	// slow is true if either side was short of CPU while the connection was idle.
-	slow bool
+	// cpuStarved is true if either side was short of CPU while the connection was idle.
+	cpuStarved bool
 }
 
-func (w *readWatch) observe(s *stream, other *readWatch, slow bool) {
+func (w *idleReadDetector) observe(s *stream, other *idleReadDetector, slow bool) {
 	reads := s.in.reads.Load()
 	if reads != w.reads {
-		*w = readWatch{reads: reads}
+		*w = idleReadDetector{reads: reads}
 		return
 	}
 	w.idle += CheckInterval
-	w.slow = w.slow || slow
+	w.cpuStarved = w.cpuStarved || slow
 	waiting := reads%2 == 1
 	if waiting && other.idle <= longestIdle {
 		w.overdue += CheckInterval
@@ -62,12 +62,12 @@ func (w *readWatch) observe(s *stream, other *readWatch, slow bool) {
 
 // exceeded reports whether s has delivered nothing for so long that it is dead. onlyAnswers is true if the other side sends
 // no pings of its own.
-func (w *readWatch) exceeded(s *stream, limit time.Duration, onlyAnswers bool) bool {
+func (w *idleReadDetector) exceeded(s *stream, limit time.Duration, onlyAnswers bool) bool {
 	if w.overdue < limit {
 		return false
 	}
 	state, ok := s.tcpState()
-	mayBeBusy := w.slow || onlyAnswers && state.Timeouts == 0
+	mayBeBusy := w.cpuStarved || onlyAnswers && state.Timeouts == 0
 	if mayBeBusy && w.overdue < limit+slowGracePeriod {
 		return false
 	}
@@ -75,17 +75,17 @@ func (w *readWatch) exceeded(s *stream, limit time.Duration, onlyAnswers bool) b
 	return !ok || state.SinceData > longestIdle
 }
 
-// deadConnections detects that one of a link's two connections has stopped delivering. Only the goroutine of Link.monitor
+// deadConnDetector detects that one of a link's two connections has stopped delivering. Only the goroutine of Link.monitor
 // uses it.
-type deadConnections struct {
-	control, calls readWatch
+type deadConnDetector struct {
+	control, calls idleReadDetector
 	// acked is the number of bytes that the peer's kernel had acknowledged on the connection for calls, as of the last
 	// check.
 	acked uint64
 }
 
 // check returns an error if a connection is dead. slow is whether either side is short of CPU.
-func (d *deadConnections) check(l *Link, timeout time.Duration, slow bool) error {
+func (d *deadConnDetector) check(l *Link, timeout time.Duration, slow bool) error {
 	d.control.observe(l.control, &d.calls, slow)
 	d.calls.observe(l.calls, &d.control, slow)
 	if !l.calls.peerPings && !d.answerIsDue(l) {
@@ -103,7 +103,7 @@ func (d *deadConnections) check(l *Link, timeout time.Duration, slow bool) error
 
 // answerIsDue reports whether the kernel rules out the two harmless causes of a late answer to a ping: the peer's receive
 // window is full, or the ping is queued behind other data that the peer is still acknowledging.
-func (d *deadConnections) answerIsDue(l *Link) bool {
+func (d *deadConnDetector) answerIsDue(l *Link) bool {
 	state, ok := l.calls.tcpState()
 	if !ok || !l.Direct() {
 		return false

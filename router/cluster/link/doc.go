@@ -16,7 +16,7 @@
 // throttles, or whose timers are repeatedly late, announces that in its heartbeats. The others then wait up to 5 s longer,
 // but only while its kernel acknowledges their own heartbeats. So a lost process, node or network is detected as fast as for
 // any router. Heartbeats wait for no step of package control, and count as received when they have reached the kernel. A
-// slow router learns from their confirmations how long the others will wait (slownotice.go).
+// slow router learns from their confirmations how long the others will wait (starvationnotice.go).
 //
 // [Handler.Timeout] lengthens both the 0.5 s and the 0.8 s. Each side applies its own value, since either may break a link
 // at any moment.

@@ -66,8 +66,8 @@ type paddedHello struct {
 	LargePing bool `cbor:"14,keyasint,omitempty"`
 }
 
-// welcome is the answer to Hello.
-type welcome struct {
+// helloReply is the answer to Hello.
+type helloReply struct {
 	Refused string `cbor:"1,keyasint,omitempty"`
 	// Protocol is the version that both sides use from now on.
 	Protocol int `cbor:"2,keyasint,omitempty"`
@@ -112,7 +112,7 @@ func clientHandshake(ctx context.Context, conn net.Conn, config *tls.Config, h p
 	bare := conn // conn may be reassigned to a TLS connection below
 	defer context.AfterFunc(ctx, func() { _ = bare.SetDeadline(time.Unix(1, 0)) })()
 	if config != nil {
-		conn = tls.Client(socket.BelowTLS(conn), config)
+		conn = tls.Client(socket.WrapForTLS(conn), config)
 	}
 	limit := uint32(maxControl)
 	if h.Calls {
@@ -139,7 +139,7 @@ func (s *stream) exchangeHello(h paddedHello) error {
 	if err := writeHandshake(s, h); err != nil {
 		return err
 	}
-	var w welcome
+	var w helloReply
 	if err := readHandshake(s, &w); err != nil {
 		return err
 	}

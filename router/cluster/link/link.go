@@ -27,27 +27,27 @@ const (
 // Link connects this replica with another one. It has one connection for the control protocol and
 // one for calls. If either breaks, both are closed.
 type Link struct {
-	To           member.ID
-	Replica      string
-	id           uint64 // a random number that identifies the link at both routers
-	RelayedBy    string // the replica that relays the link, or relayed it at first
-	control      *stream
-	calls        *stream
-	UpSince      time.Time
-	lastReceived atomic.Int64  // when data last arrived, in nanoseconds since the link came up
-	peerSent     atomic.Uint64 // the timestamp in the other side's latest heartbeat
-	peerSlow     atomic.Bool   // true if the other side has announced a lack of CPU
-	slowNotice   slowNotice    // whether the other router knows that this one is short of CPU
-	starvation   *starvation   // detects a lack of CPU here; shared by the links of a Mesh
+	To                member.ID
+	Replica           string
+	id                uint64 // a random number that identifies the link at both routers
+	RelayedBy         string // the replica that relays the link, or relayed it at first
+	control           *stream
+	calls             *stream
+	UpSince           time.Time
+	lastReceived      atomic.Int64        // when data last arrived, in nanoseconds since the link came up
+	peerHeartbeatTime atomic.Uint64       // the timestamp in the other side's latest heartbeat
+	peerCPUStarved    atomic.Bool         // true if the other side has announced a lack of CPU
+	starvationNotice  starvationNotice    // whether the other router knows that this one is short of CPU
+	starvation        *starvationDetector // detects a lack of CPU here; shared by the links of a Mesh
 	// paddings records the members whose network path is tested for large packets. The links of a Mesh share it.
-	paddings     *paddings
-	largePingDue atomic.Bool   // true if a ping should test the path for large packets
-	movedStreams atomic.Int32  // how many relayed connections were replaced by direct ones
-	handling     atomic.Bool   // control messages are being handled, so later data is not read yet
-	Done         chan struct{} // closed when the link is broken
-	Ended        chan struct{} // closed when Run returns
-	once         sync.Once
-	reason       error
+	paddings        *handshakePaddings
+	largePingDue    atomic.Bool   // true if a ping should test the path for large packets
+	movedStreams    atomic.Int32  // how many relayed connections were replaced by direct ones
+	handlingControl atomic.Bool   // control messages are being handled, so later data is not read yet
+	Done            chan struct{} // closed when the link is broken
+	Ended           chan struct{} // closed when Run returns
+	once            sync.Once
+	reason          error
 }
 
 // FromConns returns a link over connections whose handshake is complete.
@@ -57,8 +57,8 @@ func FromConns(to member.ID, replica string, control, calls net.Conn) *Link {
 
 func newLink(to member.ID, replica string, control, calls *stream) *Link {
 	l := &Link{To: to, Replica: replica, control: control, calls: calls, UpSince: time.Now(), Done: make(chan struct{}), Ended: make(chan struct{})}
-	l.starvation = &starvation{}
-	l.paddings = &paddings{}
+	l.starvation = &starvationDetector{}
+	l.paddings = &handshakePaddings{}
 	l.noteReceived()
 	control.in.onReceive, calls.in.onReceive = l.noteReceived, l.noteReceived
 	return l
@@ -70,13 +70,13 @@ func (l *Link) Version() int { return l.control.protocol }
 // Direct reports whether no relay is between the two replicas.
 func (l *Link) Direct() bool { return l.RelayedBy == "" || l.movedStreams.Load() == 2 }
 
-// move replaces one of the link's relayed connections by a direct one.
-func (l *Link) move(calls bool, to *stream) error {
+// switchToDirect replaces one of the link's relayed connections by a direct one.
+func (l *Link) switchToDirect(calls bool, to *stream) error {
 	s := l.control
 	if calls {
 		s = l.calls
 	}
-	if err := s.moveTo(to); err != nil {
+	if err := s.switchTo(to); err != nil {
 		return err
 	}
 	l.movedStreams.Add(1)
@@ -131,7 +131,7 @@ func (l *Link) SendFrame(via *backlog.Via, size int, encode func(dst []byte) ([]
 func (l *Link) Full() bool { return l.calls.full() }
 
 // WaitRoom blocks until the link is no longer full, or is closed.
-func (l *Link) WaitRoom(ctx context.Context) error { return l.calls.waitRoom(ctx) }
+func (l *Link) WaitRoom(ctx context.Context) error { return l.calls.waitNotFull(ctx) }
 
 // SendControl sends a control message. Its first byte must not be 0, which marks a heartbeat.
 func (l *Link) SendControl(encode func(dst []byte) ([]byte, error)) {
@@ -177,17 +177,17 @@ func (l *Link) Run(user Handler) error {
 			}
 			// Answering a heartbeat acknowledges all messages that arrived before it, so handle those messages first.
 			if len(batch) > 0 && (beat || len(batch) == maxBatch || !l.control.in.buffered()) {
-				l.handling.Store(true)
+				l.handlingControl.Store(true)
 				if err := user.Messages(batch); err != nil {
 					return err
 				}
 				l.noteReceived()
-				l.handling.Store(false)
+				l.handlingControl.Store(false)
 				clear(batch)
 				batch = batch[:0]
 			}
 			if moved {
-				if err := l.control.moveReader(); err != nil {
+				if err := l.control.switchReader(); err != nil {
 					return err
 				}
 			}
@@ -208,7 +208,7 @@ func (l *Link) Run(user Handler) error {
 				return err
 			}
 			if len(b) == 0 {
-				if err := l.calls.moveReader(); err != nil {
+				if err := l.calls.switchReader(); err != nil {
 					return err
 				}
 				continue
@@ -231,7 +231,7 @@ func (l *Link) Run(user Handler) error {
 	wg.Go(func() {
 		defer close(silences)
 		err := l.monitor(&user, silences)
-		l.paddings.noteEnd(l, err) // enable the large-packet test before the other side redials
+		l.paddings.noteLinkError(l, err) // enable the large-packet test before the other side redials
 		l.Close(err)
 	})
 	wg.Wait()

@@ -35,8 +35,8 @@ type Mesh struct {
 	relays         relays
 	// starvation detects a lack of CPU. It is kept across links, so that a link that replaces a broken one announces the
 	// lack at once.
-	starvation starvation
-	paddings   paddings
+	starvation starvationDetector
+	paddings   handshakePaddings
 
 	ctx       context.Context
 	stop      context.CancelFunc
@@ -145,7 +145,7 @@ func (l *Mesh) run(link *Link) {
 	l.mu.Lock()
 	delete(l.active, link)
 	l.mu.Unlock()
-	l.relays.endMember(link.To)
+	l.relays.closeForMember(link.To)
 }
 
 // LinkTo returns the link to a member, or nil if there is none.
@@ -199,7 +199,7 @@ func (l *Mesh) handshake(conn net.Conn) error {
 	bare := conn // conn may be reassigned to a TLS connection below
 	defer context.AfterFunc(l.ctx, func() { _ = bare.Close() })()
 	if l.tls != nil {
-		conn = tls.Server(socket.BelowTLS(conn), l.tls)
+		conn = tls.Server(socket.WrapForTLS(conn), l.tls)
 	}
 	s := newStream(conn, maxControl)
 	var received paddedHello
@@ -208,7 +208,7 @@ func (l *Mesh) handshake(conn net.Conn) error {
 	}
 	h := received.Hello
 	refuse := func(why string) error {
-		_ = writeHandshake(s, welcome{Refused: why})
+		_ = writeHandshake(s, helloReply{Refused: why})
 		return fmt.Errorf("router %s: %s", h.From, why)
 	}
 	if why := l.refusal(&h); why != "" {
@@ -216,7 +216,7 @@ func (l *Mesh) handshake(conn net.Conn) error {
 	}
 	s.protocol, _ = l.self.versions().Common(h.versions())
 	s.peerPings = h.Pings
-	welcome := welcome{Protocol: s.protocol, Pings: l.self.Pings}
+	welcome := helloReply{Protocol: s.protocol, Pings: l.self.Pings}
 	if h.Relay != "" {
 		if received.LargePing {
 			l.sendLargePing(h.Relay)
@@ -234,9 +234,9 @@ func (l *Mesh) handshake(conn net.Conn) error {
 		if err := s.accept(welcome); err != nil {
 			return err
 		}
-		return link.move(h.Calls, s)
+		return link.switchToDirect(h.Calls, s)
 	case !h.Calls:
-		return l.awaitCalls(s, &h, welcome)
+		return l.awaitCallsConn(s, &h, welcome)
 	}
 	s.in.max = maxFrame
 	control := l.takeUnpaired(&h)
@@ -260,7 +260,7 @@ func (l *Mesh) handshake(conn net.Conn) error {
 }
 
 // accept completes the handshake on the side that was dialed.
-func (s *stream) accept(welcome welcome) error {
+func (s *stream) accept(welcome helloReply) error {
 	if err := writeHandshake(s, welcome); err != nil {
 		return err
 	}
@@ -269,7 +269,7 @@ func (s *stream) accept(welcome welcome) error {
 
 // awaitCallsConn stores a new link's control connection until the link's second connection, which carries calls, arrives. It
 // keeps the connection for at most HandshakeWait.
-func (l *Mesh) awaitCalls(s *stream, h *Hello, welcome welcome) error {
+func (l *Mesh) awaitCallsConn(s *stream, h *Hello, welcome helloReply) error {
 	key := *h
 	l.mu.Lock()
 	before := l.unpaired[key]

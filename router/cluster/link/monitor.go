@@ -15,17 +15,17 @@ import (
 // data. So the loss of a process, a node or a network is detected as fast as ever.
 
 const (
-	// lateCheck is the gap between two ticks of Link.monitor above which this process is assumed to have been stalled.
-	lateCheck = 4 * CheckInterval
-	// starvedWithin is the time within which two late ticks of Link.monitor show a lack of CPU. A single late tick may be a
+	// lateTickThreshold is the gap between two ticks of Link.monitor above which this process is assumed to have been stalled.
+	lateTickThreshold = 4 * CheckInterval
+	// starvationWindow is the time within which two late ticks of Link.monitor show a lack of CPU. A single late tick may be a
 	// one-off pause.
-	starvedWithin = 2 * time.Second
+	starvationWindow = 2 * time.Second
 	// slowGracePeriod is the additional time that a replica may be silent after announcing that it is short of CPU.
 	slowGracePeriod = 5 * time.Second
 )
 
-// starvation detects from late ticks of the links' monitors that this replica lacks CPU, as on an overloaded node.
-type starvation struct {
+// starvationDetector detects from late ticks of the links' monitors that this replica lacks CPU, as on an overloaded node.
+type starvationDetector struct {
 	mu       sync.Mutex
 	lastLate time.Time
 	until    time.Time
@@ -33,12 +33,12 @@ type starvation struct {
 
 // observe records the times of two consecutive ticks of a link's monitor, and reports whether the replica is starved of CPU.
 // One pause is counted once, although it delays the ticks of all links.
-func (s *starvation) observe(previous, now time.Time) bool {
+func (s *starvationDetector) observe(previous, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if now.Sub(previous) > lateCheck && !previous.Before(s.lastLate) {
-		if now.Sub(s.lastLate) < starvedWithin {
-			s.until = now.Add(starvedWithin)
+	if now.Sub(previous) > lateTickThreshold && !previous.Before(s.lastLate) {
+		if now.Sub(s.lastLate) < starvationWindow {
+			s.until = now.Add(starvationWindow)
 		}
 		s.lastLate = now
 	}
@@ -48,7 +48,7 @@ func (s *starvation) observe(previous, now time.Time) bool {
 // silenceDetector measures for how long the other router has sent no heartbeat, even across pauses of this process. The
 // normal link timeout restarts after each pause. With that timeout alone, a router that pauses often would keep its link to
 // a lost router, and keep voting for that router's callees to stay active.
-type silenceWatch struct {
+type silenceDetector struct {
 	// beat is the timestamp of the last heartbeat received, and checks is the number of monitor ticks since it arrived.
 	beat   uint64
 	checks int
@@ -57,10 +57,10 @@ type silenceWatch struct {
 // exceeded counts one monitor tick, and reports whether the other side has been silent for longer than timeout plus
 // slowGracePeriod. This process must also have run for a part of that time: while its whole machine is paused, not even the
 // kernel receives heartbeats.
-func (a *silenceWatch) exceeded(l *Link, timeout time.Duration) bool {
-	beat := l.peerSent.Load()
-	if beat != a.beat || l.handling.Load() {
-		*a = silenceWatch{beat: beat}
+func (a *silenceDetector) exceeded(l *Link, timeout time.Duration) bool {
+	beat := l.peerHeartbeatTime.Load()
+	if beat != a.beat || l.handlingControl.Load() {
+		*a = silenceDetector{beat: beat}
 	}
 	a.checks++
 	if a.checks <= int(member.BreakAfter/CheckInterval) {
@@ -83,9 +83,9 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 	defer ticker.Stop()
 	var (
 		via            backlog.Via
-		control, calls stall
-		absent         silenceWatch
-		dead           deadConnections
+		control, calls writeStallDetector
+		absent         silenceDetector
+		dead           deadConnDetector
 		silent         bool
 		announced      bool // true if the last heartbeat announced a lack of CPU
 		lastBeat       time.Time
@@ -99,13 +99,13 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 		case <-ticker.C:
 		}
 		now := time.Now()
-		late := now.Sub(lastCheck) > lateCheck
+		late := now.Sub(lastCheck) > lateTickThreshold
 		starved := l.starvation.observe(lastCheck, now)
 		lastCheck = now
 		if absent.exceeded(l, timeout) && late {
 			return errSilence
 		}
-		if late || l.handling.Load() {
+		if late || l.handlingControl.Load() {
 			l.noteReceived()
 		}
 		slow := user.Throttled != nil && user.Throttled() || starved
@@ -125,7 +125,7 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 			}
 		}
 		if user.Ping != nil {
-			if err := dead.check(l, timeout, slow || l.peerSlow.Load()); err != nil {
+			if err := dead.check(l, timeout, slow || l.peerCPUStarved.Load()); err != nil {
 				return err
 			}
 		}
@@ -137,7 +137,7 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 			return errSilence
 		case (quiet > silentAfter) != silent:
 			silent = !silent
-			replace(silences, silent)
+			sendLatest(silences, silent)
 		}
 	}
 }
@@ -156,15 +156,15 @@ func (l *Link) silence(now time.Time) time.Duration {
 	// Heartbeats count when they have reached the kernel: the reader may be waiting for a processor.
 	quiet = min(quiet, state.SinceData)
 	// On a relayed link the acknowledgements are those of the relay.
-	if l.peerSlow.Load() && l.Direct() {
+	if l.peerCPUStarved.Load() && l.Direct() {
 		return max(min(quiet, state.SinceAck), quiet-slowGracePeriod)
 	}
 	return quiet
 }
 
-// replace sends value on a channel with capacity 1, and discards any value that was not received yet. The channel must have
+// sendLatest sends value on a channel with capacity 1, and discards any value that was not received yet. The channel must have
 // no other sender.
-func replace(latest chan bool, value bool) {
+func sendLatest(latest chan bool, value bool) {
 	select {
 	case <-latest:
 	default:

@@ -117,7 +117,7 @@ func TestHeartbeatsDoNotWaitForTheHandler(t *testing.T) {
 }
 
 func TestOnePauseIsNoStarvation(t *testing.T) {
-	var s starvation
+	var s starvationDetector
 	start := time.Now()
 	for _, step := range []struct {
 		at            time.Duration
@@ -132,7 +132,7 @@ func TestOnePauseIsNoStarvation(t *testing.T) {
 		now := start.Add(step.at)
 		previous := now.Add(-CheckInterval)
 		if step.late {
-			previous = now.Add(-2 * lateCheck)
+			previous = now.Add(-2 * lateTickThreshold)
 		}
 		for link := range 2 {
 			if got := s.observe(previous, now); got != step.starved {
@@ -166,7 +166,7 @@ func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
 			})
 			var running sync.WaitGroup
 			running.Go(func() { _ = other.Run(quiet(func(time.Time) {})) })
-			running.Go(func() { _ = starved.Run(pausing(2 * lateCheck)) })
+			running.Go(func() { _ = starved.Run(pausing(2 * lateTickThreshold)) })
 			defer running.Wait()
 			defer starved.Close(ErrClosed)
 
@@ -202,7 +202,7 @@ func TestNewLinkAnnouncesAKnownStarvation(t *testing.T) {
 		defer other.Close(ErrClosed)
 
 		time.Sleep(2 * CheckInterval)
-		if !other.peerSlow.Load() {
+		if !other.peerCPUStarved.Load() {
 			t.Error("the first heartbeat does not announce the starvation")
 		}
 	})

@@ -8,101 +8,101 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// moveWait is how long a stream's reader waits for the new connection, after the other side has switched to it.
-const moveWait = 3 * time.Second
+// connSwitchTimeout is how long a stream's reader waits for the new connection, after the other side has switched to it.
+const connSwitchTimeout = 3 * time.Second
 
-var errMove = errors.New("the other router moved the link to a connection that does not exist")
+var errConnSwitch = errors.New("the other router moved the link to a connection that does not exist")
 
-// move replaces the connection of a stream while it is in use. No frame is lost, and the order is
+// connSwitch replaces the connection of a stream while it is in use. No frame is lost, and the order is
 // preserved. Each side writes an empty frame as the last one on the old connection, and the
 // following frames on the new one. The reader of the empty frame continues on the new connection.
 //
 // All fields except nextForReader are guarded by the stream's mu. A stream can switch its connection only once.
-type move struct {
-	begun bool
-	next  *stream        // the new connection, until the writer uses it
-	later backlog.Buffer // data for the new connection
-	old   net.Conn       // the old connection, which the writer has left and the reader still reads
-	read  bool           // the reader has left the old connection
-	// arrived passes the new connection to the reader. It is closed with the stream.
-	arrived chan *stream
+type connSwitch struct {
+	begun          bool
+	next           *stream        // the new connection, until the writer uses it
+	nextBuf        backlog.Buffer // data for the new connection
+	old            net.Conn       // the old connection, which the writer has left and the reader still reads
+	readerSwitched bool           // the reader has left the old connection
+	// nextForReader passes the new connection to the reader. It is closed with the stream.
+	nextForReader chan *stream
 }
 
-func newMove() move { return move{arrived: make(chan *stream, 1)} }
+func newConnSwitch() connSwitch { return connSwitch{nextForReader: make(chan *stream, 1)} }
 
-// moveTo begins to switch s over to the connection of next, whose handshake must be complete.
-func (s *stream) moveTo(next *stream) error {
+// switchTo begins to switch s over to the connection of next, whose handshake must be complete.
+func (s *stream) switchTo(next *stream) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || s.move.begun {
+	if s.closed || s.connSwitch.begun {
 		_ = next.conn.Close()
 		return ErrClosed
 	}
-	s.move.begun, s.move.next = true, next
-	s.buf.Room(4)
+	s.connSwitch.begun, s.connSwitch.next = true, next
+	s.buf.EnsureCapacity(4)
 	s.buf.Last = append(s.buf.Last, 0, 0, 0, 0)
-	s.move.arrived <- next
+	s.connSwitch.nextForReader <- next
 	s.wakeLocked()
 	return nil
 }
 
-// appendTo returns the buffer for the next frame. mu must be held.
-func (s *stream) appendTo() *backlog.Buffer {
-	if s.move.next != nil {
-		return &s.move.later
+// currentBuffer returns the buffer for the next frame. mu must be held.
+func (s *stream) currentBuffer() *backlog.Buffer {
+	if s.connSwitch.next != nil {
+		return &s.connSwitch.nextBuf
 	}
 	return &s.buf
 }
 
-// waiting returns the number of bytes that wait to be written. mu must be held.
-func (s *stream) waiting() int { return s.buf.Len() + s.move.later.Len() }
+// bufferedBytes returns the number of bytes that wait to be written. mu must be held.
+func (s *stream) bufferedBytes() int { return s.buf.Len() + s.connSwitch.nextBuf.Len() }
 
-// moveWriter switches to the new connection when the data for the old one has been written. It is
+// switchWriter switches to the new connection when the data for the old one has been written. It is
 // called by the writer, with mu held.
-func (s *stream) moveWriter() {
-	if s.move.next == nil || s.buf.Len() > 0 || s.closed {
+func (s *stream) switchWriter() {
+	if s.connSwitch.next == nil || s.buf.Len() > 0 || s.closed {
 		return
 	}
-	s.move.old, s.conn, s.sock = s.conn, s.move.next.conn, s.move.next.sock
-	s.buf, s.move.later = s.move.later, backlog.Buffer{}
-	s.move.next = nil
-	s.leaveOld()
+	s.connSwitch.old, s.conn, s.sock = s.conn, s.connSwitch.next.conn, s.connSwitch.next.sock
+	s.buf, s.connSwitch.nextBuf = s.connSwitch.nextBuf, backlog.Buffer{}
+	s.connSwitch.next = nil
+	s.closeOldConnIfUnused()
 }
 
-// moveReader switches to the new connection. It is called by the reader after the last frame on the
+// switchReader switches to the new connection. It is called by the reader after the last frame on the
 // old one.
-func (s *stream) moveReader() error {
-	timeout := time.NewTimer(moveWait)
+func (s *stream) switchReader() error {
+	timeout := time.NewTimer(connSwitchTimeout)
 	defer timeout.Stop()
 	select {
-	case next := <-s.move.arrived:
+	case next := <-s.connSwitch.nextForReader:
 		if next == nil {
 			return ErrClosed
 		}
 		if s.in.r != s.in.w {
-			return errMove
+			return errConnSwitch
 		}
 		s.in.conn, s.in.buf, s.in.r, s.in.w = next.in.conn, next.in.buf, next.in.r, next.in.w
 	case <-timeout.C:
-		return errMove
+		return errConnSwitch
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.move.read = true
-	s.leaveOld()
+	s.connSwitch.readerSwitched = true
+	s.closeOldConnIfUnused()
 	return nil
 }
 
-// leaveOld closes the old connection when neither the reader nor the writer uses it.
-func (s *stream) leaveOld() {
-	if s.move.read && s.move.old != nil {
-		_ = s.move.old.Close()
-		s.move.old = nil
+// closeOldConnIfUnused closes the old connection when neither the reader nor the writer uses it.
+func (s *stream) closeOldConnIfUnused() {
+	if s.connSwitch.readerSwitched && s.connSwitch.old != nil {
+		_ = s.connSwitch.old.Close()
+		s.connSwitch.old = nil
 	}
 }
 
-func (m *move) closeLocked() {
-	close(m.arrived)
+func (m *connSwitch) closeLocked() {
+	close(m.nextForReader)
 	if m.next != nil {
 		_ = m.next.conn.Close()
 	}

@@ -22,7 +22,7 @@ func TestMoveKeepsOrder(t *testing.T) {
 			for next := uint64(0); next < count; {
 				f, err := s.in.next()
 				if err == nil && len(f) == 0 {
-					if err = s.moveReader(); err == nil {
+					if err = s.switchReader(); err == nil {
 						continue
 					}
 				}
@@ -51,11 +51,11 @@ func TestMoveKeepsOrder(t *testing.T) {
 	time.Sleep(5 * time.Millisecond)
 	before, other := a.conn, b.conn
 	x, y := tcpStreams(t)
-	if err := b.moveTo(y); err != nil {
+	if err := b.switchTo(y); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(2 * time.Millisecond) // the marker of one side may be there before the other knows of the move
-	if err := a.moveTo(x); err != nil {
+	if err := a.switchTo(x); err != nil {
 		t.Fatal(err)
 	}
 	received.Wait()
@@ -67,7 +67,7 @@ func TestMoveKeepsOrder(t *testing.T) {
 	a.close()
 	b.close()
 	ended.Wait()
-	if err := a.moveTo(x); err == nil {
+	if err := a.switchTo(x); err == nil {
 		t.Error("a closed stream moved")
 	}
 }
@@ -79,7 +79,7 @@ func TestMessageBeforeAMoveWaitsForNoHeartbeat(t *testing.T) {
 			sender.SendControl(func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
 			if moves {
 				here, there := net.Pipe()
-				err := errors.Join(sender.move(false, newStream(here, maxControl)), receiver.move(false, newStream(there, maxControl)))
+				err := errors.Join(sender.switchToDirect(false, newStream(here, maxControl)), receiver.switchToDirect(false, newStream(there, maxControl)))
 				if err != nil {
 					t.Fatal(err)
 				}

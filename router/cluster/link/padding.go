@@ -31,8 +31,8 @@ const (
 	listExchangeWindow = 10 * time.Second
 )
 
-// paddings records the members whose handshakes are padded, to test the path for large packets. The zero value is empty.
-type paddings struct {
+// handshakePaddings records the members whose handshakes are padded, to test the path for large packets. The zero value is empty.
+type handshakePaddings struct {
 	mu        sync.Mutex
 	byReplica map[string]padding
 }
@@ -44,9 +44,9 @@ type padding struct {
 	size   int
 }
 
-// noteEnd turns on handshake padding for the member of l if err, which ended the link, suggests that large packets are
+// noteLinkError turns on handshake padding for the member of l if err, which ended the link, suggests that large packets are
 // dropped.
-func (p *paddings) noteEnd(l *Link, err error) {
+func (p *handshakePaddings) noteLinkError(l *Link, err error) {
 	silentEarly := errors.Is(err, linkhealth.ErrSilence) && time.Since(l.UpSince) < listExchangeWindow
 	if !silentEarly && !errors.Is(err, linkhealth.ErrDeadConnection) {
 		return
@@ -60,7 +60,7 @@ func (p *paddings) noteEnd(l *Link, err error) {
 
 // set adds size bytes of filler to all later handshakes with the router id, to test the path for large packets. It ignores
 // the size 0.
-func (p *paddings) set(id member.ID, replica string, size int) {
+func (p *handshakePaddings) set(id member.ID, replica string, size int) {
 	if size == 0 {
 		return
 	}
@@ -73,7 +73,7 @@ func (p *paddings) set(id member.ID, replica string, size int) {
 }
 
 // of returns the padding for a handshake with a member, or nil.
-func (p *paddings) of(id member.ID, replica string) []byte {
+func (p *handshakePaddings) of(id member.ID, replica string) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	known := p.byReplica[replica]

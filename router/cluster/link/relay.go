@@ -17,28 +17,28 @@ const maxRelays = 128
 // copied without being decoded, so those routers perform their handshake end to end.
 type relays struct {
 	mu   sync.Mutex
-	open map[*relayed]struct{}
+	open map[*relayedConn]struct{}
 	done bool
 }
 
-// relayed is a relayed connection: the names of both members, and the connections to them.
-type relayed struct {
+// relayedConn is a relayed connection: the names of both members, and the connections to them.
+type relayedConn struct {
 	from, to member.ID
 	sides    [2]net.Conn // the connections to both routers; the second is nil until it is dialed
 }
 
-func newRelays() relays { return relays{open: map[*relayed]struct{}{}} }
+func newRelays() relays { return relays{open: map[*relayedConn]struct{}{}} }
 
 // relay connects the member at s with another one, and copies data until either side ends. This
 // replica must have direct links to both members. So the relay ends when one of them is lost, and
 // no relay goes through another one.
-func (l *Mesh) relay(s *stream, h *Hello, welcome welcome, refuse func(string) error) error {
+func (l *Mesh) relay(s *stream, h *Hello, welcome helloReply, refuse func(string) error) error {
 	for _, id := range []member.ID{h.From, h.Relay} {
 		if link := l.LinkTo(id); link == nil || !link.Direct() {
 			return refuse(fmt.Sprintf("this router has no direct link with %q and cannot relay", id))
 		}
 	}
-	r := &relayed{from: h.From, to: h.Relay, sides: [2]net.Conn{s.conn}}
+	r := &relayedConn{from: h.From, to: h.Relay, sides: [2]net.Conn{s.conn}}
 	if !l.relays.add(r) {
 		return refuse(fmt.Sprintf("this router relays %d connections already", maxRelays))
 	}
@@ -71,7 +71,7 @@ func (l *Mesh) relay(s *stream, h *Hello, welcome welcome, refuse func(string) e
 	return nil
 }
 
-func (r *relayed) close() {
+func (r *relayedConn) close() {
 	for _, conn := range r.sides {
 		if conn != nil {
 			_ = conn.Close()
@@ -87,7 +87,7 @@ func (l *Mesh) Relaying() int {
 }
 
 // add adds a connection. It reports false if there are too many.
-func (rs *relays) add(r *relayed) bool {
+func (rs *relays) add(r *relayedConn) bool {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if rs.done || len(rs.open) >= maxRelays {
@@ -98,7 +98,7 @@ func (rs *relays) add(r *relayed) bool {
 }
 
 // connect stores the outgoing connection of r. If the relay has already ended, it closes that connection and returns false.
-func (rs *relays) connect(r *relayed, to net.Conn) bool {
+func (rs *relays) connect(r *relayedConn, to net.Conn) bool {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if _, ok := rs.open[r]; !ok {
@@ -110,15 +110,15 @@ func (rs *relays) connect(r *relayed, to net.Conn) bool {
 }
 
 // drop ends a relayed connection.
-func (rs *relays) drop(r *relayed) {
+func (rs *relays) drop(r *relayedConn) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	delete(rs.open, r)
 	r.close()
 }
 
-// endMember ends the relayed connections of a member.
-func (rs *relays) endMember(id member.ID) {
+// closeForMember ends the relayed connections of a member.
+func (rs *relays) closeForMember(id member.ID) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	for r := range rs.open {

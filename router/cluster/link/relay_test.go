@@ -14,7 +14,7 @@ func TestRelaysAreBounded(t *testing.T) {
 	var others []net.Conn
 	for i := range maxRelays {
 		here, there := net.Pipe()
-		r := &relayed{from: member.ID(fmt.Sprint(i % 2)), to: member.ID(fmt.Sprint(2 + i%2)), sides: [2]net.Conn{here}}
+		r := &relayedConn{from: member.ID(fmt.Sprint(i % 2)), to: member.ID(fmt.Sprint(2 + i%2)), sides: [2]net.Conn{here}}
 		if !rs.add(r) {
 			t.Fatalf("relay %d of %d was refused", i+1, maxRelays)
 		}
@@ -25,11 +25,11 @@ func TestRelaysAreBounded(t *testing.T) {
 		}
 		others = append(others, there)
 	}
-	if rs.add(&relayed{}) {
+	if rs.add(&relayedConn{}) {
 		t.Error("one more than the most was taken")
 	}
-	rs.endMember("0")
-	rs.endMember("3")
+	rs.closeForMember("0")
+	rs.closeForMember("3")
 	if len(rs.open) != 0 {
 		t.Errorf("%d are still open", len(rs.open))
 	}
@@ -38,7 +38,7 @@ func TestRelaysAreBounded(t *testing.T) {
 			t.Error("a side of an ended relay is open")
 		}
 	}
-	late := &relayed{sides: [2]net.Conn{nil}}
+	late := &relayedConn{sides: [2]net.Conn{nil}}
 	if here, _ := net.Pipe(); rs.connect(late, here) || late.sides[1] != nil {
 		t.Error("an ended relay was connected")
 	}

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// slowNotice tracks whether the other side has learned that this replica is short of CPU. Its fields are heartbeat
+// starvationNotice tracks whether the other side has learned that this replica is short of CPU. Its fields are heartbeat
 // timestamps (Link.clock).
-type slowNotice struct {
+type starvationNotice struct {
 	// announced is the time since which all heartbeats have announced that this router is short of CPU, or 0. It is reset
 	// before the first heartbeat without that flag is sent.
 	announced atomic.Uint64
@@ -23,10 +23,10 @@ func (l *Link) noteAnnouncement(slow bool) {
 		_, heeded = l.control.tcpState()
 	}
 	if !heeded {
-		l.slowNotice.announced.Store(0)
+		l.starvationNotice.announced.Store(0)
 		return
 	}
-	l.slowNotice.announced.CompareAndSwap(0, l.clock())
+	l.starvationNotice.announced.CompareAndSwap(0, l.clock())
 }
 
 // PatientUntil returns until when the other router keeps the link open even if this process sends no heartbeat, provided
@@ -38,8 +38,8 @@ func (l *Link) PatientUntil() time.Time {
 		return time.Time{}
 	default:
 	}
-	confirmed := l.slowNotice.confirmed.Load()
-	announced := l.slowNotice.announced.Load()
+	confirmed := l.starvationNotice.confirmed.Load()
+	announced := l.starvationNotice.announced.Load()
 	if announced == 0 || confirmed < announced {
 		return time.Time{}
 	}

@@ -20,7 +20,7 @@ func TestStallOfAWrite(t *testing.T) {
 			ended = s.write()
 			close(gone)
 		}()
-		var w stall
+		var w writeStallDetector
 		watch := func(d time.Duration) (over bool) {
 			for end := time.Now().Add(d); time.Now().Before(end) && !over; time.Sleep(HeartbeatInterval / 2) {
 				over = w.exceeded(s, time.Now())

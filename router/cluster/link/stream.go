@@ -55,18 +55,18 @@ type stream struct {
 	writerIdle    bool // the writer goroutine is blocked on the channel wake
 	flushPromised bool // a sender will call Flush, so the writer need not be woken
 	wake          chan struct{}
-	room          chan struct{} // closed when the send buffer is no longer full; nil if no sender waits
+	notFull       chan struct{} // closed when the send buffer is no longer full; nil if no sender waits
 
 	protocol  int  // the version that was agreed in the handshake
 	peerPings bool // the other side has announced pings in the handshake
 	// peerPadding is the number of filler bytes in the other side's handshake reply, which test the path for large packets.
 	peerPadding int
-	move        move
+	connSwitch  connSwitch
 }
 
 func newStream(conn net.Conn, limit uint32) *stream {
 	sock := socket.New(conn)
-	return &stream{conn: conn, sock: sock, in: frameReader{conn: sock, max: limit}, wake: make(chan struct{}, 1), move: newMove()}
+	return &stream{conn: conn, sock: sock, in: frameReader{conn: sock, max: limit}, wake: make(chan struct{}, 1), connSwitch: newConnSwitch()}
 }
 
 // append adds one frame of about size bytes, which encode appends to dst. It never blocks. The
@@ -100,8 +100,8 @@ func (s *stream) queueLocked(size int, encode func(dst []byte) ([]byte, error)) 
 	if s.closed {
 		return ErrClosed
 	}
-	to := s.appendTo()
-	to.Room(4 + size)
+	to := s.currentBuffer()
+	to.EnsureCapacity(4 + size)
 	start := len(to.Last)
 	buf, err := encode(append(to.Last, 0, 0, 0, 0))
 	if err != nil {
@@ -109,7 +109,7 @@ func (s *stream) queueLocked(size int, encode func(dst []byte) ([]byte, error)) 
 	}
 	binary.BigEndian.PutUint32(buf[start:], uint32(len(buf)-start-4))
 	to.Last = buf
-	if waiting := s.waiting(); waiting > hardLimit {
+	if waiting := s.bufferedBytes(); waiting > hardLimit {
 		s.closeLocked()
 		return fmt.Errorf("%d MiB wait to be sent: the other router has stopped reading", waiting>>20)
 	}
@@ -133,7 +133,7 @@ func (s *stream) Flush(now bool) {
 		s.mu.Lock()
 		s.writerIdle = true
 		s.buf.PutBack(rest)
-		s.signalRoom()
+		s.signalNotFull()
 	}
 	if s.buf.Len() > 0 || s.closed {
 		s.wakeLocked()
@@ -145,7 +145,7 @@ func (s *stream) writeSome(pieces []backlog.Piece) []backlog.Piece {
 	for i := range pieces {
 		b := pieces[i].Bytes()
 		if n := s.sock.TryWrite(b); n < len(b) {
-			pieces[i].Written(n)
+			pieces[i].MarkWritten(n)
 			return pieces[i:]
 		}
 		pieces[i].Return()
@@ -188,17 +188,17 @@ func (s *stream) write() error {
 			pieces[i] = backlog.Piece{}
 		}
 		s.mu.Lock()
-		s.moveWriter()
-		s.signalRoom()
+		s.switchWriter()
+		s.signalNotFull()
 		s.mu.Unlock()
 	}
 }
 
-// signalRoom wakes the blocked senders if the send buffer is no longer full. mu must be held.
-func (s *stream) signalRoom() {
-	if s.room != nil && s.waiting() < softLimit {
-		close(s.room)
-		s.room = nil
+// signalNotFull wakes the blocked senders if the send buffer is no longer full. mu must be held.
+func (s *stream) signalNotFull() {
+	if s.notFull != nil && s.bufferedBytes() < softLimit {
+		close(s.notFull)
+		s.notFull = nil
 	}
 }
 
@@ -235,24 +235,24 @@ func (s *stream) tcpState() (socket.TCPState, bool) {
 func (s *stream) full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.waiting() >= softLimit
+	return s.bufferedBytes() >= softLimit
 }
 
-// waitRoom blocks while the stream is full.
-func (s *stream) waitRoom(ctx context.Context) error {
+// waitNotFull blocks while the stream is full.
+func (s *stream) waitNotFull(ctx context.Context) error {
 	s.mu.Lock()
 	if s.closed {
 		s.mu.Unlock()
 		return ErrClosed
 	}
-	if s.waiting() < softLimit {
+	if s.bufferedBytes() < softLimit {
 		s.mu.Unlock()
 		return nil
 	}
-	if s.room == nil {
-		s.room = make(chan struct{})
+	if s.notFull == nil {
+		s.notFull = make(chan struct{})
 	}
-	room := s.room
+	room := s.notFull
 	s.mu.Unlock()
 	select {
 	case <-room:
@@ -274,22 +274,22 @@ func (s *stream) closeLocked() {
 	}
 	s.closed = true
 	_ = s.conn.Close()
-	s.move.closeLocked()
+	s.connSwitch.closeLocked()
 	s.wakeLocked()
-	if s.room != nil {
-		close(s.room)
-		s.room = nil
+	if s.notFull != nil {
+		close(s.notFull)
+		s.notFull = nil
 	}
 }
 
-// stall detects a write that hangs. One goroutine polls it at regular intervals.
-type stall struct {
+// writeStallDetector detects a write that hangs. One goroutine polls it at regular intervals.
+type writeStallDetector struct {
 	writes uint64
 	since  time.Time
 }
 
 // exceeded reports whether the same write has been running for longer than writeWait.
-func (w *stall) exceeded(s *stream, now time.Time) bool {
+func (w *writeStallDetector) exceeded(s *stream, now time.Time) bool {
 	if n := s.writes.Load(); n != w.writes || n%2 == 0 {
 		w.writes, w.since = n, now
 		return false

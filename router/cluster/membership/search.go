@@ -24,9 +24,9 @@ const (
 	// maxParallelJoins is the largest number of addresses that are tried at the same time. With
 	// several, dead addresses delay the others only briefly.
 	maxParallelJoins = 8
-	// firstTries is the number of parallel connections first made to each load-balanced address in Peers.Join. With three
+	// initialJoinAttempts is the number of parallel connections first made to each load-balanced address in Peers.Join. With three
 	// replicas behind the address, the probability of missing one of them is 0.2 %, and of missing two 2e-8.
-	firstTries = 16
+	initialJoinAttempts = 16
 	// incompatibleTTL is how long the search remembers that a load-balanced address led to a replica with an incompatible
 	// version. It must outlast the next attempts, which may reach other replicas.
 	incompatibleTTL = 5 * time.Second
@@ -41,10 +41,10 @@ type search struct {
 	findings       founding.Findings
 	incompatibleAt time.Time // when Peers.Join last led to an incompatible replica
 	// serving is true if this replica serves clients. Otherwise notServingReason says why it does not.
-	serving bool
-	waiting string
-	lookup  Lookup
-	changed chan struct{} // signaled when the field peers or serving changes
+	serving          bool
+	notServingReason string
+	lookup           Lookup
+	changed          chan struct{} // signaled when the field peers or serving changes
 }
 
 // Lookup is the result of the last DNS lookup of the other replicas' host names.
@@ -57,7 +57,7 @@ type Lookup struct {
 
 func newSearch(c *Config) *search {
 	s := &search{
-		names: c.Join, peers: c.Peers, waiting: "looking for the other routers", changed: make(chan struct{}, 1),
+		names: c.Join, peers: c.Peers, notServingReason: "looking for the other routers", changed: make(chan struct{}, 1),
 	}
 	s.findings.JoinTried = len(s.peers.Join) == 0
 	for _, name := range s.names {
@@ -104,7 +104,7 @@ func (s *search) Findings() founding.Findings {
 // SetWaiting records why this replica does not serve yet. An empty string means that it serves.
 func (s *search) SetWaiting(why string) {
 	s.mu.Lock()
-	s.waiting, s.serving = why, why == ""
+	s.notServingReason, s.serving = why, why == ""
 	s.mu.Unlock()
 	if why == "" {
 		s.wake()
@@ -115,7 +115,7 @@ func (s *search) SetWaiting(why string) {
 func (s *search) Waiting() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.waiting
+	return s.notServingReason
 }
 
 // LastLookup returns the result of the last DNS lookup of the names in Config.Join.
@@ -233,7 +233,7 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 	s, began := g.Search, time.Now()
 	var tries sync.WaitGroup
 	defer tries.Wait()
-	permits := make(chan struct{}, firstTries)
+	permits := make(chan struct{}, initialJoinAttempts)
 	for {
 		s.mu.Lock()
 		join, first := s.peers.Join, !s.findings.JoinTried
@@ -248,9 +248,9 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 		}
 		if first {
 			var all sync.WaitGroup
-			for range firstTries {
+			for range initialJoinAttempts {
 				for _, addr := range join {
-					all.Go(func() { g.tryShared(addr) })
+					all.Go(func() { g.joinViaLoadBalancer(addr) })
 				}
 			}
 			all.Wait()
@@ -263,7 +263,7 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 				case permits <- struct{}{}:
 					tries.Go(func() {
 						defer func() { <-permits }()
-						g.tryShared(addr)
+						g.joinViaLoadBalancer(addr)
 					})
 				default: // all attempts are still waiting for an answer
 				}
@@ -287,8 +287,8 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 	}
 }
 
-// tryShared makes one attempt to join through a load-balanced address from Peers.Join, and records the result.
-func (g *Gossip) tryShared(addr string) {
+// joinViaLoadBalancer makes one attempt to join through a load-balanced address from Peers.Join, and records the result.
+func (g *Gossip) joinViaLoadBalancer(addr string) {
 	_, err := g.list.Join([]string{addr})
 	s := g.Search
 	foreign := false

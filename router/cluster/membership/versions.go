@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// oldestCurrent is the lowest memberlist DelegateProtocolVersion announced by any release that can share a cluster with this
+// minDelegateVersion is the lowest memberlist DelegateProtocolVersion announced by any release that can share a cluster with this
 // release.
-const oldestCurrent = 3
+const minDelegateVersion = 3
 
 // announceVersions sets the protocol versions that gossip announces.
 //
@@ -21,16 +21,16 @@ const oldestCurrent = 3
 // that it speaks as its current one, and as its minimum the current version of the release before it, even if it
 // no longer speaks that. NotifyAlive and the handshake of links check the versions that are really spoken.
 //
-// To drop a version, raise Versions.Least in one release, and oldestCurrent to the same number in the next one.
+// To drop a version, raise Versions.Least in one release, and minDelegateVersion to the same number in the next one.
 func announceVersions(m *memberlist.Config, speaks member.Versions) {
-	m.DelegateProtocolMin = uint8(min(oldestCurrent, speaks.Least))
+	m.DelegateProtocolMin = uint8(min(minDelegateVersion, speaks.Least))
 	m.DelegateProtocolVersion = uint8(speaks.Least)
 	m.DelegateProtocolMax = uint8(speaks.Most)
 }
 
-// incompatible matches memberlist's error for a member with an incompatible version. The joining
+// incompatibleVersionPattern matches memberlist's error for a member with an incompatible version. The joining
 // side gets it as an error. The other side only has it in its log.
-var incompatible = regexp.MustCompile(`Node '([^']*)' delegate protocol version \((\d+)\) is incompatible: \[\d+, (\d+)\]`)
+var incompatibleVersionPattern = regexp.MustCompile(`Node '([^']*)' delegate protocol version \((\d+)\) is incompatible: \[\d+, (\d+)\]`)
 
 // olderMember is the placeholder in error texts for a member whose name memberlist does not report.
 const olderMember = "of an older release"
@@ -46,7 +46,7 @@ func (l gossipLog) Write(b []byte) (int, error) {
 // parseIncompatible reports whether message is memberlist's error for an incompatible version. If so, it returns a clearer
 // error text, and logs it once for each member.
 func (g *Gossip) parseIncompatible(message string) (text string, ok bool) {
-	found := incompatible.FindStringSubmatch(message)
+	found := incompatibleVersionPattern.FindStringSubmatch(message)
 	if found == nil {
 		return "", false
 	}

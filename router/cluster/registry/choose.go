@@ -10,12 +10,12 @@ import "slices"
 // wait for the chosen callee; see [CalleeList.Paused].
 func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	if v.Held {
-		s.skipDraining, s.allowLeft = false, true
+		s.skipDraining, s.allowReconnecting = false, true
 		e := v.Target()
 		if e != nil && !s.allows(e) {
 			e = nil
 		}
-		s.allowLeft = false
+		s.allowReconnecting = false
 		return e
 	}
 	if !v.Guarded && !v.hasUnreachable {
@@ -23,9 +23,9 @@ func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	}
 	present := func(e *Entry) bool { return e.Eligible() && !s.refusedBy(e) }
 	s.skipUnreachable = v.Find(func(e *Entry) bool { return present(e) && !e.Unreachable() }) != nil
-	s.allowLeft = v.Find(present) == nil
+	s.allowReconnecting = v.Find(present) == nil
 	e := v.chooseHealthy(cursor, s)
-	s.skipUnreachable, s.allowLeft = false, false
+	s.skipUnreachable, s.allowReconnecting = false, false
 	return e
 }
 
@@ -78,12 +78,12 @@ type Skip struct {
 	// Order keeps the callees sorted by load, so that LeastBusy need not compare them all. It may be nil.
 	Order *LoadOrder
 	// Full is set to true if LeastBusy has skipped a callee that is at its concurrency limit.
-	Full            bool
-	skipDraining    bool      // skip callees on draining replicas
-	skipRemote      bool      // skip callees on other replicas
-	skipEjected     ejections // which of the callees ejected for failing calls to skip
-	skipUnreachable bool      // skip callees whose host does not respond
-	allowLeft       bool      // allow callees that are reconnecting
+	Full              bool
+	skipDraining      bool           // skip callees on draining replicas
+	skipRemote        bool           // skip callees on other replicas
+	skipEjected       ejectionFilter // which of the callees ejected for failing calls to skip
+	skipUnreachable   bool           // skip callees whose host does not respond
+	allowReconnecting bool           // allow callees that are reconnecting
 
 	busyCallees *busyCalleeSet // the callees in Busy and Limited as a set, built on demand
 }
@@ -91,10 +91,10 @@ type Skip struct {
 // allows reports whether the callee may get the call.
 func (s *Skip) allows(e *Entry) bool {
 	return e.Member.Up.Load() &&
-		!s.refusedBy(e) && !s.passedOver(e.Stamp) &&
-		(!s.skipDraining || !e.Member.Draining.Load() || s.allowLeft && e.Standing().Returns) && (!s.skipRemote || e.Handle != nil) &&
+		!s.refusedBy(e) && !s.isBusyOrAtLimit(e.Stamp) &&
+		(!s.skipDraining || !e.Member.Draining.Load() || s.allowReconnecting && e.Standing().Returns) && (!s.skipRemote || e.Handle != nil) &&
 		!s.skipEjected.include(e) &&
-		(e.state == nil || (s.allowLeft || !e.Left()) && (!s.skipUnreachable || !e.Unreachable()))
+		(e.state == nil || (s.allowReconnecting || !e.Left()) && (!s.skipUnreachable || !e.Unreachable()))
 }
 
 // refusedBy reports whether the callee was not found, or answered wamp.error.unavailable.

@@ -75,7 +75,7 @@ func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
 	byRealm := map[string][]callsettings.Declaration{}
 	for key, d := range declared {
 		if !key.IsService() {
-			byRealm[key.Realm] = append(byRealm[key.Realm], d.forCalls(key))
+			byRealm[key.Realm] = append(byRealm[key.Realm], d.toCallSettings(key))
 		}
 	}
 	realms := make(map[string]*callsettings.Realm, len(byRealm))
@@ -85,8 +85,8 @@ func NewCallLimits(declared map[ProcedureKey]*Declaration) *CallLimits {
 	return &CallLimits{Timeouts: newTimeouts(declared), settingsByRealm: realms}
 }
 
-// forCalls converts d, the declaration of key, to the form that package callsettings uses.
-func (d *Declaration) forCalls(key ProcedureKey) callsettings.Declaration {
+// toCallSettings converts d, the declaration of key, to the form that package callsettings uses.
+func (d *Declaration) toCallSettings(key ProcedureKey) callsettings.Declaration {
 	if d.ForCalls != (callsettings.Declaration{}) {
 		return d.ForCalls
 	}
@@ -124,9 +124,9 @@ func (h *CallLimits) Hold(realm, uri string) time.Duration {
 	return h.Settings(realm).Lookup(uri, nil).Hold
 }
 
-// declareResends sets the flag Idempotent and the retry settings on the new callee list v, if any calls of key are declared
+// applyRetrySettings sets the flag Idempotent and the retry settings on the new callee list v, if any calls of key are declared
 // idempotent. All calls of an exact procedure have the same settings, so storing them in the list saves a lookup per call.
-func (t *Table) declareResends(key ProcedureKey, v *CalleeList) {
+func (t *Table) applyRetrySettings(key ProcedureKey, v *CalleeList) {
 	realm := t.CallLimits.Load().Settings(key.Realm)
 	name := key.name()
 	if key.IsService() || !realm.MayResend(name) {

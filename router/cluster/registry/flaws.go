@@ -11,20 +11,20 @@ const (
 	FlawNone             = flaw.None
 	FlawNoFence          = flaw.NoFence
 	FlawRotationReset    = flaw.RotationReset
-	FlawNoPull           = flaw.NoPull
+	FlawNoPull           = flaw.NoListFetch
 	FlawNoRejoin         = flaw.NoRejoin
 	FlawReusedName       = flaw.ReusedName
 	FlawNoAcks           = flaw.NoAcks
 	FlawNoLease          = flaw.NoLease
 	FlawNoRevocation     = flaw.NoRevocation
-	FlawNoWitness        = flaw.NoWitness
+	FlawNoWitness        = flaw.LostDespiteLink
 	FlawNoOwnershipCheck = flaw.NoOwnershipCheck
-	FlawFoundAlone       = flaw.FoundAlone
-	FlawNoMarks          = flaw.NoMarks
+	FlawFoundAlone       = flaw.ServesBeforeDiscovery
+	FlawNoMarks          = flaw.NoCrossPathOrdering
 	FlawNoReadmission    = flaw.NoReadmission
-	FlawSecretEjection   = flaw.SecretEjection
+	FlawSecretEjection   = flaw.EjectionNotReplicated
 	FlawEndlessTerm      = flaw.EndlessTerm
-	FlawBlindVote        = flaw.BlindVote
+	FlawBlindVote        = flaw.VoteDespiteActiveCallee
 	FlawSplitService     = flaw.SplitService
 	FlawIgnoredLease     = flaw.IgnoredLease
 )

@@ -9,25 +9,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// shortList is the length up to which a linear search of a list is cheaper than an index.
-const shortList = 8
+// maxUnindexedCallees is the length up to which a linear search of a list is cheaper than an index.
+const maxUnindexedCallees = 8
 
 // listIndex holds precomputed results for a long callee list, to avoid linear searches.
 type listIndex struct {
 	// These fields are computed when the list is built, since package control reads them after each change.
-	summary     summary
-	nonStandbys []*Entry  // the callees that are being elected, are active or are handing over
-	away        []*Entry  // the callees that are reconnecting to another router
-	publicIDs   []wamp.ID // the distinct registration ids that clients see, except 0
-	services    []string  // the distinct services that the callees belong to
-	members     []*Member // the distinct routers of the callees
-	ofSession   sessionTable
+	summary      calleeSummary
+	nonStandbys  []*Entry  // the callees that are being elected, are active or are handing over
+	reconnecting []*Entry  // the callees that are reconnecting to another router
+	publicIDs    []wamp.ID // the distinct registration ids that clients see, except 0
+	services     []string  // the distinct services that the callees belong to
+	members      []*Member // the distinct routers of the callees
+	bySession    sessionTable
 	// backingArray holds the list's entries, including spare capacity. The next version of the list can append a callee
 	// there without copying. Only one list may do so, so extend sets backingArray to nil. Only the goroutine that changes
 	// the table uses it.
 	backingArray []Entry
 
-	ofInstance lookup[string]
+	byInstance lazyCalleeMap[string]
 	// local indexes the local callees by session. It is built on first use, so that a burst of registrations does not
 	// rebuild it each time.
 	local atomic.Pointer[sessionIndex]
@@ -39,10 +39,10 @@ type sessionIndex map[wamp.ID][]*Entry
 // buildIndex creates the search index of a new callee list, if the list is long. The index takes over the unused capacity of
 // v.Entries, so that the next version of the list can append a callee without copying.
 func (v *CalleeList) buildIndex() {
-	if len(v.Entries) <= shortList {
+	if len(v.Entries) <= maxUnindexedCallees {
 		return
 	}
-	index := &listIndex{backingArray: v.Entries[:cap(v.Entries)], ofSession: newSessionTable(v.Entries)}
+	index := &listIndex{backingArray: v.Entries[:cap(v.Entries)], bySession: newSessionTable(v.Entries)}
 	v.Entries = slices.Clip(v.Entries)
 	for i := range v.Entries {
 		index.add(&v.Entries[i])
@@ -54,12 +54,12 @@ func (v *CalleeList) buildIndex() {
 // over the backing array. So an index is extended at most once, which makes it safe to append to its slices.
 func (index *listIndex) extend(entries []Entry) *listIndex {
 	next := &listIndex{
-		summary: index.summary, nonStandbys: index.nonStandbys, away: index.away, publicIDs: index.publicIDs, services: index.services,
-		members: index.members, ofSession: index.ofSession, backingArray: index.backingArray,
+		summary: index.summary, nonStandbys: index.nonStandbys, reconnecting: index.reconnecting, publicIDs: index.publicIDs, services: index.services,
+		members: index.members, bySession: index.bySession, backingArray: index.backingArray,
 	}
 	index.backingArray = nil
 	next.add(&entries[len(entries)-1])
-	next.ofSession.add(entries)
+	next.bySession.add(entries)
 	return next
 }
 
@@ -73,7 +73,7 @@ func (index *listIndex) add(e *Entry) {
 	}
 	index.services = appendNew(index.services, e.state.Service)
 	if e.state.Away {
-		index.away = append(index.away, e)
+		index.reconnecting = append(index.reconnecting, e)
 	}
 	if e.state.Phase != standing.Standby {
 		index.nonStandbys = append(index.nonStandbys, e)
@@ -89,23 +89,23 @@ func appendNew[T comparable](values []T, value T) []T {
 	return append(values, value)
 }
 
-// searchesPerMap is roughly the number of linear searches of a list that cost as much as building a map of its callees.
-const searchesPerMap = 32
+// searchesBeforeIndexing is roughly the number of linear searches of a list that cost as much as building a map of its callees.
+const searchesBeforeIndexing = 32
 
-// lookup is a lazily built map from a key to the callees of one list. It is built only after searchesPerMap searches,
+// lazyCalleeMap is a lazily built map from a key to the callees of one list. It is built only after searchesBeforeIndexing searches,
 // because most lists are replaced after a few searches.
-type lookup[K comparable] struct {
+type lazyCalleeMap[K comparable] struct {
 	searches atomic.Int32
 	callees  atomic.Pointer[map[K][]*Entry]
 }
 
 // get returns the callees with a key, in the order of the list. It reports false if the caller has to search the list.
-func (l *lookup[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*Entry, bool) {
+func (l *lazyCalleeMap[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*Entry, bool) {
 	built := l.callees.Load()
 	if built != nil {
 		return (*built)[key], true
 	}
-	if l.searches.Add(1) <= searchesPerMap {
+	if l.searches.Add(1) <= searchesBeforeIndexing {
 		return nil, false
 	}
 	callees := make(map[K][]*Entry, len(v.Entries))
@@ -120,7 +120,7 @@ func (l *lookup[K]) get(v *CalleeList, key K, keyOf func(*Entry) K) ([]*Entry, b
 // FindSession returns the callee with the given router and session, or nil.
 func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
 	if index := v.index.Load(); index != nil {
-		return index.ofSession.find(v.Entries, at, session)
+		return index.bySession.find(v.Entries, at, session)
 	}
 	for i := range v.Entries {
 		e := &v.Entries[i]
@@ -134,7 +134,7 @@ func (v *CalleeList) FindSession(at *Member, session wamp.ID) *Entry {
 // Named returns the callees with the given instance name. The result must not be modified.
 func (v *CalleeList) Named(instance string) []*Entry {
 	if index := v.index.Load(); index != nil {
-		callees, ok := index.ofInstance.get(v, instance, func(e *Entry) string { return e.Standing().Instance })
+		callees, ok := index.byInstance.get(v, instance, func(e *Entry) string { return e.Standing().Instance })
 		if ok {
 			return callees
 		}
@@ -221,7 +221,7 @@ func (v *CalleeList) FindAway(which func(*Entry) bool) *Entry {
 	if index == nil {
 		return v.Find(func(e *Entry) bool { return e.Standing().Away && which(e) })
 	}
-	return findAmong(index.away, which)
+	return findAmong(index.reconnecting, which)
 }
 
 // eachNonStandby calls f for each callee that is being elected, has been elected or is handing over.
@@ -280,10 +280,10 @@ type busyCalleeSet struct {
 	busy, limited int // how many elements of Skip.Busy and Skip.Limited are in the set
 }
 
-// passedOver reports whether the callee with the registration sequence number stamp is skipped, because its queue is full or
+// isBusyOrAtLimit reports whether the callee with the registration sequence number stamp is skipped, because its queue is full or
 // it is at its concurrency limit.
-func (s *Skip) passedOver(stamp uint64) bool {
-	if len(s.Busy)+len(s.Limited) <= shortList {
+func (s *Skip) isBusyOrAtLimit(stamp uint64) bool {
+	if len(s.Busy)+len(s.Limited) <= maxUnindexedCallees {
 		return slices.Contains(s.Busy, stamp) || slices.Contains(s.Limited, stamp)
 	}
 	set := s.busyCallees

@@ -41,7 +41,7 @@ func (o *LoadOrder) Update(stamp uint64, loadOf func(*Entry) Load) {
 		return
 	}
 	entries := o.list.Entries
-	for i := o.list.after(stamp) - 1; i >= 0 && entries[i].Stamp == stamp; i-- {
+	for i := o.list.indexAfter(stamp) - 1; i >= 0 && entries[i].Stamp == stamp; i-- {
 		o.move(i, loadOf(&entries[i]))
 	}
 }

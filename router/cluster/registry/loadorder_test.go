@@ -19,7 +19,7 @@ func TestLoadOrderChoosesAsAComparisonOfAllCallees(t *testing.T) {
 			stamp := uint64(len(loads) + 1)
 			loads[stamp] = Load{Limit: random.IntN(4) + int(seed%2)} // with an even seed, some callees have no limit
 			added := &Entry{Stamp: stamp, Session: wamp.ID(stamp), Invoke: RoundRobin, Member: members[random.IntN(len(members))]}
-			v = v.with(added, nil, declared)
+			v = v.withChanges(added, nil, declared)
 		}
 		for range 3 * maxLinearLoadScan {
 			join()

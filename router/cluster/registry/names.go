@@ -20,28 +20,28 @@ import (
 const (
 	// slotBits masks the bits of a procedure's id that select its slot (hash bucket).
 	slotBits = (SlotCount - 1) << 3
-	// unassigned is a bit that makes a procedure id match nothing. IDOf sets it if a procedure has no id yet and its hash is
+	// unassignedIDBit is a bit that makes a procedure id match nothing. IDOf sets it if a procedure has no id yet and its hash is
 	// already another procedure's id.
-	unassigned = 1 << 63
+	unassignedIDBit = 1 << 63
 )
 
-// names assigns unique, reference-counted local ids to procedure names.
-type names struct {
-	mu       sync.RWMutex
-	held     map[wamp.ID]heldName
-	heldPeak shrink.Peak
-	// displaced maps a hash to the names that got another id because of a collision, and to their ids.
-	displaced map[wamp.ID]map[ProcedureKey]wamp.ID
+// procedureIDs assigns unique, reference-counted local ids to procedure names.
+type procedureIDs struct {
+	mu           sync.RWMutex
+	reserved     map[wamp.ID]idReservation
+	reservedPeak shrink.Peak
+	// collisions maps a hash to the names that got another id because of a collision, and to their ids.
+	collisions map[wamp.ID]map[ProcedureKey]wamp.ID
 	// hasCollisions is true if any procedure has an id other than the hash of its name. While it is false, calls look up ids
 	// without the mutex.
-	anyDisplaced atomic.Bool
+	hasCollisions atomic.Bool
 	// attempts counts the alternative ids that were tried after collisions, and seeds the next one.
 	attempts uint64
 }
 
-type heldName struct {
-	key     ProcedureKey
-	holders int
+type idReservation struct {
+	key      ProcedureKey
+	refCount int
 }
 
 // Hash returns the hash of the key. Different keys can have the same hash.
@@ -50,44 +50,44 @@ func (k ProcedureKey) Hash() wamp.ID { return RegistrationID(k.Realm, k.Match, k
 // Hold reserves a router-local id for the procedure key, increments its reference count, and returns the id. No other key
 // gets that id until each Hold is matched by a Release. The table retains the key's strings.
 func (t *Table) Hold(key ProcedureKey) wamp.ID {
-	n := &t.names
+	n := &t.procedureIDs
 	hash := key.Hash()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	id := n.find(key, hash)
-	if id&unassigned != 0 {
-		id = n.displace(key, hash)
+	if id&unassignedIDBit != 0 {
+		id = n.resolveCollision(key, hash)
 	}
-	name := n.held[id]
-	if name.holders == 0 {
+	name := n.reserved[id]
+	if name.refCount == 0 {
 		name.key = key
 	}
-	name.holders++
-	n.held[id] = name
+	name.refCount++
+	n.reserved[id] = name
 	return id
 }
 
 // Release drops a reference taken by Hold. The last Release frees the id.
 func (t *Table) Release(id wamp.ID) {
-	n := &t.names
+	n := &t.procedureIDs
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	name := n.held[id]
-	name.holders--
-	if name.holders > 0 {
-		n.held[id] = name
+	name := n.reserved[id]
+	name.refCount--
+	if name.refCount > 0 {
+		n.reserved[id] = name
 		return
 	}
-	shrink.Delete(&n.held, id, &n.heldPeak)
+	shrink.Delete(&n.reserved, id, &n.reservedPeak)
 	hash := name.key.Hash()
 	if hash == id {
 		return
 	}
-	delete(n.displaced[hash], name.key)
-	if len(n.displaced[hash]) == 0 {
-		delete(n.displaced, hash)
+	delete(n.collisions[hash], name.key)
+	if len(n.collisions[hash]) == 0 {
+		delete(n.collisions, hash)
 	}
-	n.anyDisplaced.Store(len(n.displaced) > 0)
+	n.hasCollisions.Store(len(n.collisions) > 0)
 }
 
 // IDOf returns the router-local id of the procedure key. If none is reserved (see [Table.Hold]), it returns an id that no
@@ -97,16 +97,16 @@ func (t *Table) IDOf(key ProcedureKey) wamp.ID {
 	if p, ok := t.Procedures.Get(hash); ok && p.Key == key {
 		return hash
 	}
-	t.names.mu.RLock()
-	defer t.names.mu.RUnlock()
-	return t.names.find(key, hash)
+	t.procedureIDs.mu.RLock()
+	defer t.procedureIDs.mu.RUnlock()
+	return t.procedureIDs.find(key, hash)
 }
 
 // LikelyID returns the router-local id of the procedure key for routing a call, usually without taking a lock. If no id is
 // reserved for key, a hash collision can make it return the id of another key. So the caller must check the key of any entry
 // that it finds under the id.
 func (t *Table) LikelyID(key ProcedureKey) wamp.ID {
-	if t.names.anyDisplaced.Load() {
+	if t.procedureIDs.hasCollisions.Load() {
 		return t.IDOf(key)
 	}
 	return key.Hash()
@@ -114,21 +114,21 @@ func (t *Table) LikelyID(key ProcedureKey) wamp.ID {
 
 // KeyOf returns the procedure key with the given local id, and reports whether the id is in use.
 func (t *Table) KeyOf(id wamp.ID) (ProcedureKey, bool) {
-	t.names.mu.RLock()
-	defer t.names.mu.RUnlock()
-	name, ok := t.names.held[id]
+	t.procedureIDs.mu.RLock()
+	defer t.procedureIDs.mu.RUnlock()
+	name, ok := t.procedureIDs.reserved[id]
 	return name.key, ok
 }
 
 // IDsWithHash returns the local ids in use whose keys have the given hash, in no order.
 func (t *Table) IDsWithHash(hash wamp.ID) []wamp.ID {
-	t.names.mu.RLock()
-	defer t.names.mu.RUnlock()
+	t.procedureIDs.mu.RLock()
+	defer t.procedureIDs.mu.RUnlock()
 	var ids []wamp.ID
-	if name, ok := t.names.held[hash]; ok && name.key.Hash() == hash {
+	if name, ok := t.procedureIDs.reserved[hash]; ok && name.key.Hash() == hash {
 		ids = append(ids, hash)
 	}
-	for _, id := range t.names.displaced[hash] {
+	for _, id := range t.procedureIDs.collisions[hash] {
 		ids = append(ids, id)
 	}
 	return ids
@@ -136,35 +136,35 @@ func (t *Table) IDsWithHash(hash wamp.ID) []wamp.ID {
 
 // HeldNames returns the number of procedure names for which this router has reserved an id.
 func (t *Table) HeldNames() int {
-	t.names.mu.RLock()
-	defer t.names.mu.RUnlock()
-	return len(t.names.held)
+	t.procedureIDs.mu.RLock()
+	defer t.procedureIDs.mu.RUnlock()
+	return len(t.procedureIDs.reserved)
 }
 
 // find returns the local id of key or, if it has none, an id that no other key uses. mu must be held.
-func (n *names) find(key ProcedureKey, hash wamp.ID) wamp.ID {
-	if id, ok := n.displaced[hash][key]; ok {
+func (n *procedureIDs) find(key ProcedureKey, hash wamp.ID) wamp.ID {
+	if id, ok := n.collisions[hash][key]; ok {
 		return id
 	}
-	if name, ok := n.held[hash]; ok && name.key != key {
-		return hash | unassigned
+	if name, ok := n.reserved[hash]; ok && name.key != key {
+		return hash | unassignedIDBit
 	}
 	return hash
 }
 
-// displace resolves a hash collision: it assigns key a free id that falls into the same bucket of procedures as hash. mu
+// resolveCollision resolves a hash collision: it assigns key a free id that falls into the same bucket of procedures as hash. mu
 // must be held.
-func (n *names) displace(key ProcedureKey, hash wamp.ID) wamp.ID {
+func (n *procedureIDs) resolveCollision(key ProcedureKey, hash wamp.ID) wamp.ID {
 	id := hash
-	for n.held[id].holders > 0 {
+	for n.reserved[id].refCount > 0 {
 		n.attempts++
 		// Hashes are odd, so an even id cannot collide with the hash of a later name.
 		id = wamp.ID(mix(n.attempts))&(1<<53-1)&^slotBits&^1 | hash&slotBits | 2
 	}
-	if n.displaced[hash] == nil {
-		n.displaced[hash] = map[ProcedureKey]wamp.ID{}
+	if n.collisions[hash] == nil {
+		n.collisions[hash] = map[ProcedureKey]wamp.ID{}
 	}
-	n.displaced[hash][key] = id
-	n.anyDisplaced.Store(true)
+	n.collisions[hash][key] = id
+	n.hasCollisions.Store(true)
 	return id
 }

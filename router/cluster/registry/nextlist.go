@@ -8,38 +8,38 @@ import "slices"
 // the same backing array with a greater length, which does not affect readers of the older version. So registering all
 // workers of a pool takes linear time. Any other change copies the list.
 
-// spareShare sets the spare capacity that a long list gets when it grows: 1/spareShare of its length.
-const spareShare = 4
+// spareCapacityDivisor sets the spare capacity that a long list gets when it grows: 1/spareCapacityDivisor of its length.
+const spareCapacityDivisor = 4
 
 // withChanges returns a new list that includes the entry passed as add, and omits the callees for which drop returns true.
 // Both add and drop may be nil.
-func (v *CalleeList) with(add *Entry, drop func(*Entry) bool, declared *Declaration) *CalleeList {
+func (v *CalleeList) withChanges(add *Entry, drop func(*Entry) bool, declared *Declaration) *CalleeList {
 	var next *CalleeList
 	if add != nil && drop == nil {
-		next = v.adding(add)
+		next = v.withAdded(add)
 	} else {
-		next = v.copying(add, drop, 0)
+		next = v.copyWithChanges(add, drop, 0)
 	}
-	next.created = len(v.Entries) == 0
-	next.derive(effectivePolicy(next.Entries, declared), declared)
+	next.isFirstVersion = len(v.Entries) == 0
+	next.computeDerivedFields(effectivePolicy(next.Entries, declared), declared)
 	return next
 }
 
 // withAdded returns a new list that includes the given callee, and reuses v's backing array if possible. The caller must
 // call computeDerivedFields on the result.
-func (v *CalleeList) adding(add *Entry) *CalleeList {
+func (v *CalleeList) withAdded(add *Entry) *CalleeList {
 	index := v.index.Load()
 	if index == nil {
-		return v.copying(add, nil, 0)
+		return v.copyWithChanges(add, nil, 0)
 	}
 	n := len(v.Entries)
 	if compareEntries(v.Entries[n-1], *add) >= 0 {
 		// Registrations from several routers are arriving out of order. Reserve little capacity, since the next such
 		// registration forces another copy.
-		return v.copying(add, nil, shortList)
+		return v.copyWithChanges(add, nil, maxUnindexedCallees)
 	}
 	if len(index.backingArray) <= n {
-		return v.copying(add, nil, n/spareShare)
+		return v.copyWithChanges(add, nil, n/spareCapacityDivisor)
 	}
 	index.backingArray[n] = *add
 	next := &CalleeList{Entries: index.backingArray[: n+1 : n+1]}
@@ -55,7 +55,7 @@ func (v *CalleeList) extends(before *CalleeList) bool {
 
 // copyWithChanges returns a copy of v that includes the entry passed as add, and omits the callees for which drop returns
 // true. spare is the extra capacity to allocate. The caller must call computeDerivedFields on the result.
-func (v *CalleeList) copying(add *Entry, drop func(*Entry) bool, spare int) *CalleeList {
+func (v *CalleeList) copyWithChanges(add *Entry, drop func(*Entry) bool, spare int) *CalleeList {
 	size := len(v.Entries) + spare
 	if add != nil {
 		size++
@@ -79,12 +79,12 @@ func (v *CalleeList) copying(add *Entry, drop func(*Entry) bool, spare int) *Cal
 
 // withReplaced returns a copy of v in which the changed entry replaces the entry of the same session. Both must have the
 // same Stamp, by which the list is sorted.
-func (v *CalleeList) replacing(changed *Entry, declared *Declaration) *CalleeList {
+func (v *CalleeList) withReplaced(changed *Entry, declared *Declaration) *CalleeList {
 	next := newCalleeList(len(v.Entries))
 	next.Entries = append(next.Entries, v.Entries...)
 	*next.FindSession(changed.Member, changed.Session) = *changed
 	next.buildIndex()
-	next.derive(effectivePolicy(next.Entries, declared), declared)
+	next.computeDerivedFields(effectivePolicy(next.Entries, declared), declared)
 	return next
 }
 

@@ -64,7 +64,7 @@ func observable(v *CalleeList) []any {
 			all = append(all, e.group)
 		}
 	}
-	for g := 1; v.Divided() && g < len(v.division.groups); g++ {
+	for g := 1; v.Divided() && g < len(v.trafficSplit.groups); g++ {
 		all = append(all, observable(v.Group(g)))
 	}
 	return all
@@ -119,8 +119,8 @@ func TestListMayHaveTwoSuccessors(t *testing.T) {
 	t.Parallel()
 	v := NoCallees
 	for stamp := range uint64(40) {
-		first := v.with(&Entry{Stamp: stamp, Session: wamp.ID(100 + stamp)}, nil, nil)
-		v.with(&Entry{Stamp: stamp, Session: 1}, nil, nil)
+		first := v.withChanges(&Entry{Stamp: stamp, Session: wamp.ID(100 + stamp)}, nil, nil)
+		v.withChanges(&Entry{Stamp: stamp, Session: 1}, nil, nil)
 		if first.FindSession(nil, wamp.ID(100+stamp)) == nil || first.FindSession(nil, 1) != nil {
 			t.Fatalf("the second successor of %d callees has changed the first", stamp)
 		}

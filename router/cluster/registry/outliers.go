@@ -11,18 +11,18 @@ type OutlierDetection struct {
 	Base, Most time.Duration
 }
 
-// ejections selects which of the callees that were ejected for failing calls are really skipped. The others get calls like
+// ejectionFilter selects which of the callees that were ejected for failing calls are really skipped. The others get calls like
 // healthy callees.
-type ejections uint8
+type ejectionFilter uint8
 
 const (
-	noEjections          ejections = iota
-	unavailableEjections           // callees ejected for timeouts or unavailability, not for outlierDetection.errors
+	noEjections          ejectionFilter = iota
+	unavailableEjections                // callees ejected for timeouts or unavailability, not for outlierDetection.errors
 	allEjections
 )
 
 // include reports whether e is ejected, and its ejection is of a kind that the receiver selects.
-func (which ejections) include(e *Entry) bool {
+func (which ejectionFilter) include(e *Entry) bool {
 	return e.EjectedUntil != 0 && (which == allEjections || which == unavailableEjections && e.EjectedAsUnavailable)
 }
 
@@ -32,7 +32,7 @@ func (which ejections) include(e *Entry) bool {
 // At least one callee must remain. Ejections for outlierDetection.errors are ignored once more than half of the callees are
 // ejected, because one caller's bad arguments can cause these errors at every callee. Keeping half of the callees ejected
 // would then halve the pool.
-func (d *Declaration) effectiveEjections(s *summary, callees int) ejections {
+func (d *Declaration) effectiveEjections(s *calleeSummary, callees int) ejectionFilter {
 	switch {
 	case d == nil || d.Outliers == nil || s.ejected == 0:
 		return noEjections

@@ -11,7 +11,7 @@ import (
 func testView(invoke Policy, members ...*Member) *CalleeList {
 	v := NoCallees
 	for i, m := range members {
-		v = v.with(&Entry{Stamp: uint64(10 * (i + 1)), Session: wamp.ID(i + 1), Invoke: invoke, Member: m}, nil, nil)
+		v = v.withChanges(&Entry{Stamp: uint64(10 * (i + 1)), Session: wamp.ID(i + 1), Invoke: invoke, Member: m}, nil, nil)
 	}
 	return v
 }
@@ -90,11 +90,11 @@ func TestRotationUnderChange(t *testing.T) {
 			switch rapid.IntRange(0, 2).Draw(t, "step") {
 			case 0:
 				newest += rapid.Uint64Range(1, 5).Draw(t, "gap")
-				v = v.with(&Entry{Stamp: newest, Session: wamp.ID(newest), Invoke: RoundRobin, Member: up}, nil, nil)
+				v = v.withChanges(&Entry{Stamp: newest, Session: wamp.ID(newest), Invoke: RoundRobin, Member: up}, nil, nil)
 			case 1:
 				if n := len(v.Entries); n > 0 {
 					leaves := v.Entries[rapid.IntRange(0, n-1).Draw(t, "leaves")].Stamp
-					v = v.with(nil, func(e *Entry) bool { return e.Stamp == leaves }, nil)
+					v = v.withChanges(nil, func(e *Entry) bool { return e.Stamp == leaves }, nil)
 				}
 			case 2:
 				e := v.Choose(cursor, &Skip{})
@@ -130,7 +130,7 @@ func TestDeclaredPolicy(t *testing.T) {
 		{&Declaration{Invoke: Last}, First},
 		{&Declaration{Invoke: Last, Override: true}, Last},
 	} {
-		if got := v.with(nil, nil, test.declared).Invoke; got != test.want {
+		if got := v.withChanges(nil, nil, test.declared).Invoke; got != test.want {
 			t.Errorf("%+v: %v, want %v", test.declared, got, test.want)
 		}
 	}
@@ -151,11 +151,11 @@ func TestDeclaredRotation(t *testing.T) {
 		{First, &Declaration{Invoke: First, LocalRotation: true}, false},
 		{First, &Declaration{Invoke: RoundRobin, LocalRotation: true, Override: true}, true},
 	} {
-		v := testView(test.invoke, up).with(nil, nil, test.declared)
+		v := testView(test.invoke, up).withChanges(nil, nil, test.declared)
 		if (v.Chooser == LocalRotation) != test.want {
 			t.Errorf("%v under %+v: rotation of the replica %v, want %v", test.invoke, test.declared, v.Chooser == LocalRotation, test.want)
 		}
-		if v = v.with(nil, nil, nil); v.Chooser == LocalRotation {
+		if v = v.withChanges(nil, nil, nil); v.Chooser == LocalRotation {
 			t.Errorf("%v: the rotation stays the replica's when nothing declares it", test.invoke)
 		}
 	}

@@ -105,17 +105,17 @@ func (p *Procedure) Record(e *Entry) Record {
 // Registrations returns the registrations at the given router, in no order. It may be called while package control changes
 // the table.
 func (t *Table) Registrations(who *Member) []Record {
-	return collect(t, who, (*Procedure).Record)
+	return mapCalleesOfMember(t, who, (*Procedure).Record)
 }
 
 // RegistrationKeys returns the keys of the registrations at the given router. The keys of one procedure are adjacent.
 func (t *Table) RegistrationKeys(who *Member) []RecordKey {
-	return collect(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
+	return mapCalleesOfMember(t, who, func(p *Procedure, e *Entry) RecordKey { return p.Record(e).Key })
 }
 
 // mapCalleesOfMember calls describe for each callee at the given router, and returns the results. It allocates the slice
 // once, since it can be megabytes large.
-func collect[T any](t *Table, who *Member, describe func(*Procedure, *Entry) T) []T {
+func mapCalleesOfMember[T any](t *Table, who *Member, describe func(*Procedure, *Entry) T) []T {
 	type callee struct {
 		of    *Procedure
 		entry *Entry

@@ -18,14 +18,14 @@ func TestKeysMoveWithTheirCallee(t *testing.T) {
 	v := NoCallees
 	for i := range callees {
 		// Stamps are microseconds since 1970, and callees of one Deployment register almost at once.
-		v = v.with(&Entry{Stamp: 1_797_000_000_000_000 + uint64(i), Session: wamp.ID(i + 1), Invoke: Random, Member: up}, nil, declared)
+		v = v.withChanges(&Entry{Stamp: 1_797_000_000_000_000 + uint64(i), Session: wamp.ID(i + 1), Invoke: Random, Member: up}, nil, declared)
 	}
 	choose := func(v *CalleeList, key uint64, s Skip) uint64 {
 		s.Key = mix(key + 1)
 		return v.Choose(0, &s).Stamp
 	}
 	leaves := v.Entries[3].Stamp
-	fewer := v.with(nil, func(e *Entry) bool { return e.Stamp == leaves }, declared)
+	fewer := v.withChanges(nil, func(e *Entry) bool { return e.Stamp == leaves }, declared)
 	share := map[uint64]int{}
 	for key := range uint64(keys) {
 		before, after := choose(v, key, Skip{}), choose(fewer, key, Skip{})
@@ -63,7 +63,7 @@ func TestRandomDrawsEvenly(t *testing.T) {
 				if i < size.skipped {
 					exclude(&e, &skip)
 				}
-				v = v.with(&e, nil, declared)
+				v = v.withChanges(&e, nil, declared)
 			}
 			calls := map[uint64]float64{}
 			for range drawsEach * size.serving {
@@ -90,7 +90,7 @@ func TestLocalFirst(t *testing.T) {
 				if m == own {
 					e.Handle = handle{}
 				}
-				v = v.with(&e, nil, declared)
+				v = v.withChanges(&e, nil, declared)
 			}
 			return v
 		}

@@ -44,17 +44,17 @@ type election struct {
 	list atomic.Pointer[CalleeList]
 
 	mu sync.Mutex
-	// followers holds the procedures whose active callee this service's election chooses.
-	followers map[*Procedure]struct{}
-	// disputed holds the procedures whose registrations name this service and another one, as while routers have different
+	// procedures holds the procedures whose active callee this service's election chooses.
+	procedures map[*Procedure]struct{}
+	// conflictingProcedures holds the procedures whose registrations name this service and another one, as while routers have different
 	// declarations. Only package control uses it.
-	disputed map[*Procedure]struct{}
+	conflictingProcedures map[*Procedure]struct{}
 }
 
 func (t *Table) election(key ProcedureKey) *election {
 	found, ok := t.elections.Load(key)
 	if !ok {
-		added := &election{key: key, followers: map[*Procedure]struct{}{}, disputed: map[*Procedure]struct{}{}}
+		added := &election{key: key, procedures: map[*Procedure]struct{}{}, conflictingProcedures: map[*Procedure]struct{}{}}
 		added.list.Store(NoCallees)
 		found, _ = t.elections.LoadOrStore(key, added)
 	}
@@ -63,7 +63,7 @@ func (t *Table) election(key ProcedureKey) *election {
 
 // forgetIfUnused deletes the state of a service's election if the service has no instances and no procedure refers to it.
 func (t *Table) forgetIfUnused(e *election) {
-	if len(e.list.Load().Entries) == 0 && len(e.followers) == 0 && len(e.disputed) == 0 {
+	if len(e.list.Load().Entries) == 0 && len(e.procedures) == 0 && len(e.conflictingProcedures) == 0 {
 		t.elections.Delete(e.key)
 	}
 }
@@ -80,22 +80,22 @@ func (t *Table) publishCandidates(service ProcedureKey, candidates *CalleeList) 
 // p's active callee.
 func (t *Table) linkService(p *Procedure, next *CalleeList) {
 	before := p.Callees()
-	named := t.namedServices(p, next)
-	next.service = next.followed(named)
+	named := t.referencedServices(p, next)
+	next.service = next.decidingService(named)
 	if len(named) > 1 {
-		next.disputedBy = named
+		next.conflictingServices = named
 	}
-	for _, e := range before.disputedBy {
-		delete(e.disputed, p)
+	for _, e := range before.conflictingServices {
+		delete(e.conflictingProcedures, p)
 	}
-	for _, e := range next.disputedBy {
-		e.disputed[p] = struct{}{}
+	for _, e := range next.conflictingServices {
+		e.conflictingProcedures[p] = struct{}{}
 	}
 	if before.service != next.service {
-		before.service.setFollower(p, false)
-		next.service.setFollower(p, true)
+		before.service.setProcedure(p, false)
+		next.service.setProcedure(p, true)
 	}
-	for _, e := range before.disputedBy {
+	for _, e := range before.conflictingServices {
 		t.forgetIfUnused(e)
 	}
 	if before.service != nil {
@@ -103,23 +103,23 @@ func (t *Table) linkService(p *Procedure, next *CalleeList) {
 	}
 }
 
-// setFollower records whether the service's election e chooses the active callee of p. e may be nil.
-func (e *election) setFollower(p *Procedure, follows bool) {
+// setProcedure records whether the service's election e chooses the active callee of p. e may be nil.
+func (e *election) setProcedure(p *Procedure, follows bool) {
 	if e == nil {
 		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if follows {
-		e.followers[p] = struct{}{}
+		e.procedures[p] = struct{}{}
 	} else {
-		delete(e.followers, p)
+		delete(e.procedures, p)
 	}
 }
 
-// namedServices returns the services that the registrations in v belong to. It returns none while a callee is being elected,
+// referencedServices returns the services that the registrations in v belong to. It returns none while a callee is being elected,
 // is active or is handing over for this procedure alone, outside of any service.
-func (t *Table) namedServices(p *Procedure, v *CalleeList) (named []*election) {
+func (t *Table) referencedServices(p *Procedure, v *CalleeList) (named []*election) {
 	if !v.Held || v.FindTenured(func(*Entry) bool { return true }) != nil {
 		return nil
 	}
@@ -144,7 +144,7 @@ func (v *CalleeList) serviceIDs(ids []string) []string {
 // that v's registrations belong to; there are several only while routers disagree. It prefers a service whose active
 // instance has registered the procedure as part of that service, and among those the largest election term. Otherwise it
 // returns the first.
-func (v *CalleeList) followed(named []*election) *election {
+func (v *CalleeList) decidingService(named []*election) *election {
 	if len(named) == 0 {
 		return nil
 	}
@@ -161,17 +161,17 @@ func (v *CalleeList) followed(named []*election) *election {
 	return best
 }
 
-// settleDisputes is called after the instances of service or their states have changed. For each procedure that some routers
+// resolveServiceConflicts is called after the instances of service or their states have changed. For each procedure that some routers
 // assign to this service and some to another, it decides again which service's active instance gets the calls.
-func (t *Table) settleDisputes(service ProcedureKey) {
+func (t *Table) resolveServiceConflicts(service ProcedureKey) {
 	found, ok := t.elections.Load(service)
 	if !ok {
 		return
 	}
 	byID := func(a, b *Procedure) int { return cmp.Compare(a.ID, b.ID) }
-	for _, p := range slices.SortedFunc(maps.Keys(found.(*election).disputed), byID) {
+	for _, p := range slices.SortedFunc(maps.Keys(found.(*election).conflictingProcedures), byID) {
 		v := p.Callees()
-		if v.followed(v.disputedBy) != v.service {
+		if v.decidingService(v.conflictingServices) != v.service {
 			t.UpdateCallees(p, nil, nil)
 		}
 	}
@@ -183,14 +183,14 @@ func (t *Table) settleDisputes(service ProcedureKey) {
 func (t *Table) listDeclaration(key ProcedureKey) *Declaration {
 	d := t.Declaration(key)
 	if d != nil && (d.Invoke == RoundRobin || d.Invoke == Random) && key.IsService() {
-		return &poolCandidates
+		return &poolElectionDeclaration
 	}
 	return d
 }
 
 // poolElectionDeclaration holds the settings for electing the instance that runs a load-balanced service's background job.
 // It forces the policy "first", even on instances that were added under another policy.
-var poolCandidates = Declaration{Invoke: First, Override: true}
+var poolElectionDeclaration = Declaration{Invoke: First, Override: true}
 
 // Followers returns the procedures whose active callee the election of service chooses, in no order.
 func (t *Table) Followers(service ProcedureKey) []*Procedure {
@@ -201,7 +201,7 @@ func (t *Table) Followers(service ProcedureKey) []*Procedure {
 	e := found.(*election)
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Collect(maps.Keys(e.followers))
+	return slices.Collect(maps.Keys(e.procedures))
 }
 
 // Follows returns the key of the service whose election chooses this list's active callee, and reports whether there is such
@@ -221,10 +221,10 @@ func (v *CalleeList) SameSession(e *Entry) *Entry {
 	return v.FindSession(e.Member, e.Session)
 }
 
-// elected returns the list and the entry that hold the election state of the callee e. These are v and e, or for a procedure
+// electionEntry returns the list and the entry that hold the election state of the callee e. These are v and e, or for a procedure
 // of a service, the service's list of instances and the session's entry there. The entry is nil if the session is not in
 // that list, or e does not belong to the service.
-func (v *CalleeList) elected(e *Entry) (*CalleeList, *Entry) {
+func (v *CalleeList) electionEntry(e *Entry) (*CalleeList, *Entry) {
 	if v.service == nil {
 		return v, e
 	}
@@ -238,9 +238,9 @@ func (v *CalleeList) elected(e *Entry) (*CalleeList, *Entry) {
 // Tenure returns the election phase and term of the callee e. For a procedure of a service they come from the service's
 // election. The result must not be modified.
 func (v *CalleeList) Tenure(e *Entry) *standing.Tenure {
-	_, candidate := v.elected(e)
+	_, candidate := v.electionEntry(e)
 	if candidate == nil {
-		return &noStanding.Tenure
+		return &emptyFailoverState.Tenure
 	}
 	return &candidate.Standing().Tenure
 }
@@ -259,17 +259,17 @@ func (v *CalleeList) Served() bool {
 	return v.SameSession(holder) != nil
 }
 
-// covering maps a realm to an index of the URI patterns in its WampServices, to find the settings of procedures that are not
+// servicePatternIndex maps a realm to an index of the URI patterns in its WampServices, to find the settings of procedures that are not
 // configured individually.
-type covering map[string]*pattern.Index[servicePattern]
+type servicePatternIndex map[string]*pattern.Index[servicePattern]
 
 type servicePattern struct {
 	pattern     ProcedureKey
 	declaration *Declaration
 }
 
-func newCovering(declared map[ProcedureKey]*Declaration) covering {
-	all := covering{}
+func newServicePatternIndex(declared map[ProcedureKey]*Declaration) servicePatternIndex {
+	all := servicePatternIndex{}
 	for key, d := range declared {
 		if d.Covers == nil {
 			continue
@@ -284,7 +284,7 @@ func newCovering(declared map[ProcedureKey]*Declaration) covering {
 
 // find returns the service pattern that matches key, or the zero value. A prefix matches registrations of any kind below it,
 // and a wildcard matches only exact registrations.
-func (c covering) find(key ProcedureKey) servicePattern {
+func (c servicePatternIndex) find(key ProcedureKey) servicePattern {
 	index := c[key.Realm]
 	if index == nil || key.IsService() {
 		return servicePattern{}
@@ -301,10 +301,10 @@ func (c covering) find(key ProcedureKey) servicePattern {
 func (t *Table) DeclaredAs(key ProcedureKey) ProcedureKey {
 	t.declaredMu.RLock()
 	defer t.declaredMu.RUnlock()
-	if len(t.covering) == 0 || t.declared[key] != nil {
+	if len(t.servicePatterns) == 0 || t.declared[key] != nil {
 		return key
 	}
-	if found := t.covering.find(key); found.declaration != nil {
+	if found := t.servicePatterns.find(key); found.declaration != nil {
 		return found.pattern
 	}
 	return key

@@ -2,9 +2,9 @@ package registry
 
 import "github.com/wamp-operator/wamp-operator/internal/callsettings"
 
-// summary aggregates the properties of a list's callees, independently of policy and declaration. A long list caches its
+// calleeSummary aggregates the properties of a list's callees, independently of policy and declaration. A long list caches its
 // summary, so that a callee can be added without a scan of the others.
-type summary struct {
+type calleeSummary struct {
 	flags RegistrationFlags // the union of the callees' flags
 	// local counts the callees at this router, and ejected the callees that were ejected for failing calls. drained counts
 	// the callees that are not active and must not become active.
@@ -14,18 +14,18 @@ type summary struct {
 	unavailable int
 	// maxPosition is the largest sort key of any callee, in either the order of registration or the order in which standbys
 	// take over.
-	latest uint64
+	maxPosition uint64
 	// Each of the following fields is true if at least one callee has the property.
-	needsHolder    bool
-	exclusive      bool
-	holdsExclusive bool
-	paused         bool
-	unreachable    bool
+	needsElection       bool
+	exclusive           bool
+	hasElectedExclusive bool
+	paused              bool
+	unreachable         bool
 }
 
-func (s *summary) add(e *Entry) {
+func (s *calleeSummary) add(e *Entry) {
 	s.flags |= e.Flags
-	s.latest = max(s.latest, e.Stamp, e.Place())
+	s.maxPosition = max(s.maxPosition, e.Stamp, e.Place())
 	if e.Handle != nil {
 		s.local++
 	}
@@ -39,9 +39,9 @@ func (s *summary) add(e *Entry) {
 	if state == nil {
 		return
 	}
-	s.needsHolder = s.needsHolder || state.Declared || state.Pinned || state.Switching || state.Drained
+	s.needsElection = s.needsElection || state.Declared || state.Pinned || state.Switching || state.Drained
 	s.exclusive = s.exclusive || state.Exclusive
-	s.holdsExclusive = s.holdsExclusive || state.Exclusive && state.Phase.Holds()
+	s.hasElectedExclusive = s.hasElectedExclusive || state.Exclusive && state.Phase.Holds()
 	s.paused = s.paused || state.Left || state.Deferring
 	s.unreachable = s.unreachable || state.Unreachable
 	if state.Drained && !state.Phase.Holds() {
@@ -50,11 +50,11 @@ func (s *summary) add(e *Entry) {
 }
 
 // summary returns the aggregated properties of v's callees, from the index if v has one.
-func (v *CalleeList) summary() summary {
+func (v *CalleeList) summary() calleeSummary {
 	if index := v.index.Load(); index != nil {
 		return index.summary
 	}
-	var s summary
+	var s calleeSummary
 	for i := range v.Entries {
 		s.add(&v.Entries[i])
 	}
@@ -63,20 +63,20 @@ func (v *CalleeList) summary() summary {
 
 // LatestPlace returns the largest sort key of any callee, in either the order of registration or the order in which standbys
 // take over. It is 0 for an empty list. A callee with a larger key counts as the newest.
-func (v *CalleeList) LatestPlace() uint64 { return v.summary().latest }
+func (v *CalleeList) LatestPlace() uint64 { return v.summary().maxPosition }
 
 // computeDerivedFields sets the fields of a new list that depend on its callees, the invocation policy and the declared
 // settings, which may be nil.
-func (v *CalleeList) derive(invoke Policy, declared *Declaration) {
+func (v *CalleeList) computeDerivedFields(invoke Policy, declared *Declaration) {
 	s := v.summary()
 	v.Invoke = invoke
 	v.Settings = callsettings.None
 	v.Flags |= s.flags
-	v.declare(declared)
+	v.applySelectionSettings(declared)
 	v.DetectsOutliers = declared != nil && declared.Outliers != nil
 	v.avoidsEjected = declared.effectiveEjections(&s, len(v.Entries))
-	v.Held = s.needsHolder && !v.Open()
-	v.Exclusive = s.holdsExclusive || s.exclusive && !v.Open()
+	v.Held = s.needsElection && !v.Open()
+	v.Exclusive = s.hasElectedExclusive || s.exclusive && !v.Open()
 	v.Guarded = v.Held || s.paused
 	v.hasUnreachable = s.unreachable
 	v.allDrained = v.Held && s.drained == len(v.Entries)

@@ -13,10 +13,10 @@ import (
 // topics contains the subscribers of the whole cluster. Package control writes it. Publications
 // read which other replicas need an event, and lookups read the subscribers.
 type topics struct {
-	byName   Shards[ProcedureKey, *Topic]
-	ByID     Shards[wamp.ID, *Topic] // indexed by Topic.ID and by each of Topic.otherIDs
-	patterns sync.Map                // maps a realm to its *pattern.Index[*Topic]
-	attempts uint64                  // counts the ids that were tried for topics whose own id was taken
+	byName     Shards[ProcedureKey, *Topic]
+	ByID       Shards[wamp.ID, *Topic] // indexed by Topic.ID and by each of Topic.otherIDs
+	patterns   sync.Map                // maps a realm to its *pattern.Index[*Topic]
+	idAttempts uint64                  // counts the ids that were tried for topics whose own id was taken
 
 	// remoteSubscribers is the number of subscribers at other replicas, and patternCount the number of subscribed patterns.
 	// While a count is 0, events skip the corresponding lookup.
@@ -38,13 +38,13 @@ type Topic struct {
 	// remote are the other replicas with subscribers. The slice is replaced and never modified.
 	remote atomic.Pointer[[]Receiver]
 	// table is the index of all topics that contains this topic, or nil.
-	all *topics
+	table *topics
 
 	mu sync.Mutex
 	// subscribers is sorted by time of subscription, then by session. Thousands can leave at once, so a removed subscriber
 	// stays as a tombstone with a nil Member until half of the elements are tombstones. The field tombstones counts them.
 	subscribers []Subscriber
-	left        int
+	tombstones  int
 }
 
 // Subscriber is a session that subscribed to a topic.
@@ -96,25 +96,25 @@ func (s *topics) AddRecord(e *Record) *Topic {
 	if !ok {
 		return s.add(e.Key, id)
 	}
-	if !s.taken(id) {
+	if !s.isIDInUse(id) {
 		t.otherIDs = append(t.otherIDs, id)
 		s.ByID.Set(id, t)
 	}
 	return t
 }
 
-func (s *topics) taken(id wamp.ID) bool {
+func (s *topics) isIDInUse(id wamp.ID) bool {
 	_, ok := s.ByID.Get(id)
 	return ok
 }
 
 // add creates the topic of k with the given id, or with a generated id if that one is in use.
 func (s *topics) add(k RecordKey, id wamp.ID) *Topic {
-	for s.taken(id) {
-		s.attempts++
-		id = wamp.ID(mix(s.attempts))%wamp.MaxID + 1
+	for s.isIDInUse(id) {
+		s.idAttempts++
+		id = wamp.ID(mix(s.idAttempts))%wamp.MaxID + 1
 	}
-	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id, all: s}
+	t := &Topic{Realm: k.Realm, URI: k.URI, Match: k.Match, ID: id, table: s}
 	s.byName.Set(k.Procedure(), t)
 	s.ByID.Set(id, t)
 	if k.Match != Exact {
@@ -174,10 +174,10 @@ func (s *topics) RemoveSubscriber(t *Topic, subscriber Subscriber) (last bool) {
 			}
 		}
 	}
-	t.left += removed
-	if 2*t.left >= len(t.subscribers) {
+	t.tombstones += removed
+	if 2*t.tombstones >= len(t.subscribers) {
 		t.subscribers = slices.DeleteFunc(t.subscribers, func(o Subscriber) bool { return o.Member == nil })
-		t.left = 0
+		t.tombstones = 0
 	}
 	if slices.ContainsFunc(t.receivers(), func(r Receiver) bool { return r.Member == who }) {
 		t.countRemote(who, -removed)
@@ -205,8 +205,8 @@ func (t *Topic) countRemote(m *Member, change int) {
 	list := addReceiver(slices.Clone(t.receivers()), Receiver{m, change})
 	list = slices.DeleteFunc(list, func(r Receiver) bool { return r.Subscribers == 0 })
 	t.remote.Store(&list)
-	if t.all != nil {
-		t.all.remoteSubscribers.Add(int64(change))
+	if t.table != nil {
+		t.table.remoteSubscribers.Add(int64(change))
 	}
 }
 

@@ -18,8 +18,8 @@ import (
 const (
 	// trafficResolution is the resolution of the traffic split: each call is mapped to a number below it. onePercent is 1 %
 	// of that range.
-	positions = 100 * percent
-	percent   = 100
+	trafficResolution = 100 * onePercent
+	onePercent        = 100
 	// maxRules is the API's limit on the entries of spec.traffic.
 	maxRules = 64
 
@@ -68,7 +68,7 @@ func (t *Table) TrafficRuleOf(traffic *Traffic, e *Entry) int {
 // group holds the callees that match no rule.
 type trafficSplit struct {
 	traffic *Traffic
-	groups  []group // index 0, AllCallees, is unused
+	groups  []trafficGroup // index 0, AllCallees, is unused
 	// drained is the number of callees in groups that get 0 percent of the calls.
 	drained int
 	// keylessCalls counts the calls without a key. The count determines the traffic group of the next such call. Successive callee
@@ -76,29 +76,29 @@ type trafficSplit struct {
 	keylessCalls *atomic.Uint32
 }
 
-type group struct {
+type trafficGroup struct {
 	list    *CalleeList
-	width   int // the group's share of the calls, in hundredths of a percent
+	share   int // the group's share of the calls, in hundredths of a percent
 	drained bool
 }
 
-// divide splits the new callee list v into the groups of spec.traffic. before is the list that v replaces.
-func (t *Table) divide(v, before *CalleeList, d *Declaration) {
+// splitByTraffic splits the new callee list v into the groups of spec.traffic. before is the list that v replaces.
+func (t *Table) splitByTraffic(v, before *CalleeList, d *Declaration) {
 	if d == nil || d.Traffic == nil || len(d.Traffic.Rules) == 0 || len(d.Traffic.Rules) > maxRules || !v.Open() {
 		return
 	}
 	next := &trafficSplit{traffic: d.Traffic, keylessCalls: new(atomic.Uint32)}
-	unchanged := before.division != nil && slices.Equal(before.division.traffic.Rules, d.Traffic.Rules)
+	unchanged := before.trafficSplit != nil && slices.Equal(before.trafficSplit.traffic.Rules, d.Traffic.Rules)
 	if unchanged {
-		next.traffic = before.division.traffic
-		next.keylessCalls = before.division.keylessCalls
+		next.traffic = before.trafficSplit.traffic
+		next.keylessCalls = before.trafficSplit.keylessCalls
 	}
 	var lists []*CalleeList
 	switch {
 	case !v.extends(before):
 		lists = t.formGroups(v, d.Traffic, unchanged)
 	case unchanged:
-		lists = t.extendGroups(v, before.division)
+		lists = t.extendGroups(v, before.trafficSplit)
 	default:
 		// Copy the entries before changing their traffic groups: calls still read them through the previous list, which
 		// shares the backing array.
@@ -108,21 +108,21 @@ func (t *Table) divide(v, before *CalleeList, d *Declaration) {
 	}
 	for _, list := range lists[1:] {
 		list.Flags = v.Flags
-		list.derive(v.Invoke, d)
+		list.computeDerivedFields(v.Invoke, d)
 	}
 	rest := len(d.Traffic.Rules) + 1
-	next.groups = make([]group, rest+1)
-	left := positions
+	next.groups = make([]trafficGroup, rest+1)
+	left := trafficResolution
 	for i, rule := range d.Traffic.Rules {
-		width := min(left, rule.Percent*percent)
+		width := min(left, rule.Percent*onePercent)
 		left -= width
-		next.groups[i+1] = group{lists[i+1], width, rule.Percent == 0}
+		next.groups[i+1] = trafficGroup{lists[i+1], width, rule.Percent == 0}
 		if rule.Percent == 0 {
 			next.drained += len(lists[i+1].Entries)
 		}
 	}
-	next.groups[rest] = group{list: lists[rest], width: left}
-	v.division = next
+	next.groups[rest] = trafficGroup{list: lists[rest], share: left}
+	v.trafficSplit = next
 }
 
 // groupOf returns the number of the traffic group that e belongs to.
@@ -164,7 +164,7 @@ func (t *Table) extendGroups(v *CalleeList, before *trafficSplit) []*CalleeList 
 	for g := 1; g < len(lists); g++ {
 		old := before.groups[g].list
 		if g == int(added.group) {
-			lists[g] = old.adding(added)
+			lists[g] = old.withAdded(added)
 			continue
 		}
 		lists[g] = &CalleeList{Entries: old.Entries}
@@ -174,17 +174,17 @@ func (t *Table) extendGroups(v *CalleeList, before *trafficSplit) []*CalleeList 
 }
 
 // Divided reports whether spec.traffic splits the callees into groups.
-func (v *CalleeList) Divided() bool { return v.division != nil }
+func (v *CalleeList) Divided() bool { return v.trafficSplit != nil }
 
 // Group returns the callees of traffic group g. Their entries are copies of the entries of v.
 func (v *CalleeList) Group(g int) *CalleeList {
 	switch {
 	case g == AllCallees:
 		return v
-	case g == NoGroup || v.division == nil || g >= len(v.division.groups):
+	case g == NoGroup || v.trafficSplit == nil || g >= len(v.trafficSplit.groups):
 		return NoCallees
 	}
-	return v.division.groups[g].list
+	return v.trafficSplit.groups[g].list
 }
 
 // InGroup reports whether the callee e belongs to traffic group g.
@@ -192,24 +192,24 @@ func (v *CalleeList) InGroup(e *Entry, g int) bool { return g == AllCallees || g
 
 // Drained reports whether e belongs to a traffic group with 0 percent, and so must get no new calls.
 func (v *CalleeList) Drained(e *Entry) bool {
-	return v.division != nil && int(e.group) < len(v.division.groups) && v.division.groups[e.group].drained
+	return v.trafficSplit != nil && int(e.group) < len(v.trafficSplit.groups) && v.trafficSplit.groups[e.group].drained
 }
 
 // AllDrained reports whether the list has callees, and none of them may get a new call.
 func (v *CalleeList) AllDrained() bool {
-	return v.division != nil && v.division.drained > 0 && v.division.drained == len(v.Entries)
+	return v.trafficSplit != nil && v.trafficSplit.drained > 0 && v.trafficSplit.drained == len(v.Entries)
 }
 
 // GroupFor returns the traffic group that gets a call, and assigns Skip.Position if needed. Groups whose callees are all
 // ejected or unreachable get calls only if there are no others. Last come groups whose instances are all reconnecting; the
 // call then waits for them.
 func (v *CalleeList) GroupFor(s *Skip) int {
-	if v.division == nil {
+	if v.trafficSplit == nil {
 		return AllCallees
 	}
-	position := v.positionOf(s)
+	position := v.trafficPositionOf(s)
 	for wanted := groupHealthy; wanted > groupEmpty; wanted-- {
-		g := v.division.pick(position, func(g *group) bool { return v.health(g, s) == wanted })
+		g := v.trafficSplit.pick(position, func(g *trafficGroup) bool { return v.health(g, s) == wanted })
 		if g != NoGroup {
 			return g
 		}
@@ -217,26 +217,26 @@ func (v *CalleeList) GroupFor(s *Skip) int {
 	return NoGroup
 }
 
-func (v *CalleeList) positionOf(s *Skip) int {
+func (v *CalleeList) trafficPositionOf(s *Skip) int {
 	if v.Selection == ByKey && s.Key != 0 {
-		return int(mix(s.Key) % positions)
+		return int(mix(s.Key) % trafficResolution)
 	}
 	if s.Position == 0 {
 		// Multiples of the golden ratio spread any sequence of consecutive calls more evenly than random numbers do.
 		const golden = 0x9e3779b9
-		fraction := v.division.keylessCalls.Add(1) * golden
-		s.Position = 1 + uint16(uint64(fraction)*positions>>32)
+		fraction := v.trafficSplit.keylessCalls.Add(1) * golden
+		s.Position = 1 + uint16(uint64(fraction)*trafficResolution>>32)
 	}
-	return int(s.Position-1) % positions
+	return int(s.Position-1) % trafficResolution
 }
 
 // pick returns the traffic group for a call. Each group covers a range of numbers as wide as its share, and position is the
 // call's number. If the matching group is not usable, its range is divided among the usable groups by their shares. So the
 // calls of the other groups stay where they are.
-func (d *trafficSplit) pick(position int, usable func(*group) bool) int {
+func (d *trafficSplit) pick(position int, usable func(*trafficGroup) bool) int {
 	own := 1
-	for ; position >= d.groups[own].width; own++ {
-		position -= d.groups[own].width
+	for ; position >= d.groups[own].share; own++ {
+		position -= d.groups[own].share
 	}
 	if usable(&d.groups[own]) {
 		return own
@@ -245,11 +245,11 @@ func (d *trafficSplit) pick(position int, usable func(*group) bool) int {
 	total := 0
 	for g := 1; g < len(d.groups); g++ {
 		if usable(&d.groups[g]) {
-			widths[g] = d.groups[g].width
+			widths[g] = d.groups[g].share
 			total += widths[g]
 		}
 	}
-	position = position * total / d.groups[own].width
+	position = position * total / d.groups[own].share
 	for g := 1; g < len(d.groups); g++ {
 		if position < widths[g] {
 			return g
@@ -267,14 +267,14 @@ type groupHealth uint8
 
 const (
 	groupEmpty groupHealth = iota
-	groupAway
-	groupAvoided
+	groupReconnecting
+	groupUnhealthy
 	groupHealthy
 )
 
 // health returns the state of the healthiest callee that traffic group g offers for a call, busy or not. For a call that is
 // routed by a key, a reconnecting instance counts as present, since calls with its keys wait for it.
-func (v *CalleeList) health(g *group, s *Skip) groupHealth {
+func (v *CalleeList) health(g *trafficGroup, s *Skip) groupHealth {
 	health := groupEmpty
 	if g.drained {
 		return health
@@ -286,9 +286,9 @@ func (v *CalleeList) health(g *group, s *Skip) groupHealth {
 		switch {
 		case !away && !e.Eligible(), slices.Contains(s.Tried, e.Stamp):
 		case away && !keyed:
-			health = max(health, groupAway)
+			health = max(health, groupReconnecting)
 		case v.Avoids(e):
-			health = groupAvoided
+			health = groupUnhealthy
 		default:
 			return groupHealthy
 		}
@@ -306,13 +306,13 @@ type TrafficState struct {
 // TrafficState returns the current fingerprint of v's traffic split. It also changes when routers become reachable or
 // unreachable.
 func (v *CalleeList) TrafficState() TrafficState {
-	if v.division == nil {
+	if v.trafficSplit == nil {
 		return TrafficState{}
 	}
-	state := TrafficState{traffic: v.division.traffic}
-	for g := 1; g < len(v.division.groups); g++ {
-		keyless := v.health(&v.division.groups[g], &Skip{})
-		keyed := v.health(&v.division.groups[g], &Skip{Key: 1})
+	state := TrafficState{traffic: v.trafficSplit.traffic}
+	for g := 1; g < len(v.trafficSplit.groups); g++ {
+		keyless := v.health(&v.trafficSplit.groups[g], &Skip{})
+		keyed := v.health(&v.trafficSplit.groups[g], &Skip{Key: 1})
 		state.health = mix(state.health + 1 + uint64(keyless)<<2 + uint64(keyed))
 	}
 	return state

@@ -86,7 +86,7 @@ func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 		users: from.objects("users"), usernames: map[string]bool{}, sources: map[string][]*value{},
 	}
 	for _, user := range r.users {
-		r.usernames[folded(user.stringField("username"))] = true
+		r.usernames[caseFold(user.stringField("username"))] = true
 	}
 	// One level of inheritance is enough: a prototype has no prototype of its own, and no users.
 	for _, part := range []*value{from, r.prototype} {
@@ -94,7 +94,7 @@ func newBondyRealm(all map[string]*value, from *value) *bondyRealm {
 			r.methods = append([]string{}, part.stringList("authmethods")...)
 		}
 		for _, group := range part.objects("groups") {
-			if name := folded(group.stringField("name")); r.groups[name] == nil && name != bondyAll && name != bondyAnonymous {
+			if name := caseFold(group.stringField("name")); r.groups[name] == nil && name != bondyAll && name != bondyAnonymous {
 				r.groups[name] = append([]string{name}, groupsOf(group)...)
 				r.inherited[name] = part != from
 				r.groupOrder = append(r.groupOrder, name)
@@ -200,11 +200,11 @@ func (b *bondyRealm) convert(out *output, all map[string]*value) {
 
 // addUser adds a principal for a Bondy user, and one for each of the user's aliases.
 func (b *bondyRealm) addUser(out *output, r *realm, from *value, all map[string]*value, role func(string, []string) string) {
-	name := folded(from.stringField("username"))
+	name := caseFold(from.stringField("username"))
 	password, keys := from.stringField("password"), publicKeys(from)
 	if password == "" && len(keys) == 0 {
 		for _, other := range all[from.stringField("sso_realm_uri")].objects("users") {
-			if folded(other.stringField("username")) == name && !other.isFalse("enabled") {
+			if caseFold(other.stringField("username")) == name && !other.isFalse("enabled") {
 				password, keys = other.stringField("password"), publicKeys(other)
 			}
 		}

@@ -18,13 +18,13 @@ const (
 	groupPrefix = "group/"
 )
 
-// folded case-folds the name of a user or group, as Bondy does before storing it.
-func folded(name string) string { return cases.Fold().String(name) }
+// caseFold case-folds the name of a user or group, as Bondy does before storing it.
+func caseFold(name string) string { return cases.Fold().String(name) }
 
 // foldedNames returns the case-folded user or group names listed in a field.
 func foldedNames(from *value, field string) (names []string) {
 	for _, name := range from.stringList(field) {
-		names = append(names, folded(name))
+		names = append(names, caseFold(name))
 	}
 	return names
 }
@@ -84,7 +84,7 @@ func (b *bondyRealm) grantsTo(user string) bool {
 // loginNames returns a user's name and aliases, each both case-folded, as Bondy stores it, and as spelled in the file.
 func loginNames(r *realm, user *value) (names []string) {
 	for _, name := range append([]string{user.stringField("username")}, user.stringList("aliases")...) {
-		stored := folded(name)
+		stored := caseFold(name)
 		names = append(names, stored)
 		if name != stored {
 			names = append(names, name)

@@ -44,7 +44,7 @@ func Convert(in Input) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	router, convert := recognize(root)
+	router, convert := detectSourceRouter(root)
 	if convert == nil {
 		return nil, fmt.Errorf("%s: unrecognized configuration format: expected config.json or config.yaml of Crossbar.io (with workers), nexus.json (with router.realms), or security_config.json of Bondy (a list of realms)", in.Name)
 	}
@@ -74,9 +74,9 @@ func Convert(in Input) (*Result, error) {
 	return &Result{Documents: documents, Hints: out.hints}, nil
 }
 
-// recognize detects which router a configuration belongs to. It returns that router's name and conversion function, or ""
+// detectSourceRouter detects which router a configuration belongs to. It returns that router's name and conversion function, or ""
 // and nil.
-func recognize(root *value) (router string, convert func(*output, *value) error) {
+func detectSourceRouter(root *value) (router string, convert func(*output, *value) error) {
 	switch {
 	case root.kind == yaml.SequenceNode && len(root.items) > 0 && root.items[0].fields["uri"] != nil:
 		return "Bondy", convertBondy

@@ -16,13 +16,13 @@ type crossbar struct {
 	transports, accessPoints []accessPoint
 	bridges                  []bridge
 	logins                   map[login]*value
-	declared                 map[*realm]declaration
+	declared                 map[*realm]realmDeclaration
 	// sockets maps the path of each Unix socket to the transport that listens on it.
 	sockets map[string]accessPoint
 }
 
 func convertCrossbar(out *output, root *value) error {
-	c := &crossbar{output: out, sockets: map[string]accessPoint{}, logins: map[login]*value{}, declared: map[*realm]declaration{}}
+	c := &crossbar{output: out, sockets: map[string]accessPoint{}, logins: map[login]*value{}, declared: map[*realm]realmDeclaration{}}
 	var routers, proxies, containers []*value
 	var guests, others []string
 	for _, worker := range root.objects("workers") {
@@ -55,7 +55,7 @@ func convertCrossbar(out *output, root *value) error {
 	}
 	c.convertWorkers(routers, proxies, containers)
 	for _, guest := range guests {
-		c.warn("spec.pod", "The guest %s becomes a Deployment. %s", guest, mustReconnect)
+		c.warn("spec.pod", "The guest %s becomes a Deployment. %s", guest, reconnectAdvice)
 	}
 	for _, kind := range others {
 		c.warn("spec.pod", "Without counterpart: the worker of type %s.", kind)
@@ -71,7 +71,7 @@ func convertCrossbar(out *output, root *value) error {
 
 // convertWorkers converts the realms, transports and components of Crossbar.io's router, proxy and container workers.
 func (c *crossbar) convertWorkers(routers, proxies, containers []*value) {
-	scopes := map[*value]scope{}
+	scopes := map[*value]workerScope{}
 	for _, worker := range routers {
 		scopes[worker] = c.convertRouterWorker(worker)
 	}
@@ -97,9 +97,9 @@ func (c *crossbar) convertWorkers(routers, proxies, containers []*value) {
 		for _, component := range worker.objects("components") {
 			socket, ok := c.sockets[component.object("transport").object("endpoint").stringField("path")]
 			if role := anonymousRole(socket.auth); ok && role != "" {
-				c.convertComponent(socket.scope, component, role)
+				c.convertComponent(socket.workerScope, component, role)
 			} else if !c.convertRESTComponent(scopes[worker], component, "") {
-				c.warn("spec.pod", "The component %s becomes a Deployment. %s", nameOf(component), mustReconnect)
+				c.warn("spec.pod", "The component %s becomes a Deployment. %s", nameOf(component), reconnectAdvice)
 			}
 		}
 	}
@@ -220,11 +220,11 @@ func sortActions(actions []v1alpha1.Action) []v1alpha1.Action {
 
 // reconnectAdvice is the advice for a Crossbar.io component or guest worker that becomes a Deployment. Crossbar.io stopped
 // such programs together with the router, so they may lack code to reconnect.
-const mustReconnect = "When its router restarts, it must reconnect or exit; otherwise add the liveness probe of docs/migration.md."
+const reconnectAdvice = "When its router restarts, it must reconnect or exit; otherwise add the liveness probe of docs/migration.md."
 
 // convertComponent converts a component that ran inside Crossbar.io. A REST bridge component becomes webhooks or a
 // WampProcedure. Any other gets a principal, with which it can connect as a client.
-func (c *crossbar) convertComponent(worker scope, from *value, role string) {
+func (c *crossbar) convertComponent(worker workerScope, from *value, role string) {
 	if c.convertRESTComponent(worker, from, role) {
 		return
 	}
@@ -235,7 +235,7 @@ func (c *crossbar) convertComponent(worker scope, from *value, role string) {
 	}
 	authID := strings.ToLower(name[strings.LastIndexAny(name, "./: ")+1:])
 	authID = c.addServicePrincipal(r, authID, role, "was the component "+name+", and is now a client with this ticket")
-	c.hint("the component %s is a client now: run it as a Deployment, as %s with the ticket in the Secret. %s", name, authID, mustReconnect)
+	c.hint("the component %s is a client now: run it as a Deployment, as %s with the ticket in the Secret. %s", name, authID, reconnectAdvice)
 }
 
 // nameOf returns a display name for a Crossbar.io component, such as its class name or ID.

@@ -63,7 +63,7 @@ func (c *crossbar) convertAuthMethod(point accessPoint, method string, from *val
 	}
 }
 
-func (s scope) warn(path, format string, args ...any) {
+func (s workerScope) warn(path, format string, args ...any) {
 	for _, r := range s.realms {
 		r.warn(path, format, args...)
 	}
@@ -260,7 +260,7 @@ func (c *crossbar) storeSecret(of, method, text string) v1alpha1.SecretKeyRefere
 // transport.
 func (c *crossbar) convertAuthenticator(point accessPoint, method string, from *value) {
 	procedure, name := from.stringField("authenticator"), from.stringField("authenticator-realm")
-	home, elsewhere := point.realm(name), scope{realms: c.realms}.realm(name)
+	home, elsewhere := point.realm(name), workerScope{realms: c.realms}.realm(name)
 	switch {
 	case !slices.Contains([]string{"anonymous", "ticket", "wampcra", "cryptosign"}, method) || !validURI(procedure):
 		point.warn("spec.authenticators", "Without counterpart: the authenticator %s for %s.", procedure, method)
@@ -290,11 +290,11 @@ func (c *crossbar) addAuthenticator(point accessPoint, r *realm, a v1alpha1.Auth
 	same := slices.IndexFunc(all, func(other v1alpha1.Authenticator) bool {
 		return other.Procedure == a.Procedure && other.Realm == a.Realm
 	})
-	switch present, unrouted := r.authenticatorFor(method), c.unroutedRole(point.scope, r); {
+	switch present, unrouted := r.authenticatorFor(method), c.unroutedRole(point.workerScope, r); {
 	case present >= 0 && present == same:
 	case present >= 0:
 		r.warn("spec.authenticators", "%s asked %s for %s, which is left out: a realm has one authenticator for a method.", point.description, a.Procedure, method)
-	case c.listener.isMoreOpenThan(point.endpoint) || method == v1alpha1.AuthAnonymous && point.endpoint != c.listener.chosen():
+	case c.listener.isMoreOpenThan(point.endpoint) || method == v1alpha1.AuthAnonymous && point.endpoint != c.listener.chosenEndpoint():
 		r.warn("spec.authenticators", "Only %s asked %s for %s. Add it to spec.authenticators if all clients may use it.", point.description, a.Procedure, method)
 	case unrouted != "":
 		r.warn("spec.authenticators", "The proxy at %s asked %s for %s, but had no route for the role %s. Add it to spec.authenticators if it may admit clients with every role.",

@@ -14,7 +14,7 @@ const maxSignatures = 4
 
 // bridge is a path of Crossbar.io's HTTP bridge, which turns HTTP requests into calls or publications.
 type bridge struct {
-	point                          accessPoint
+	accessPoint                    accessPoint
 	path, realm, role, key, secret string
 	action                         v1alpha1.Action
 	scheme                         v1alpha1.SignatureScheme
@@ -26,7 +26,7 @@ type bridge struct {
 func (c *crossbar) recordBridge(point accessPoint, path, kind string, service *value) {
 	options := service.object("options")
 	b := bridge{
-		point: point, path: path, realm: service.stringField("realm"), role: service.stringField("role"), key: options.stringField("key"), secret: options.stringField("secret"),
+		accessPoint: point, path: path, realm: service.stringField("realm"), role: service.stringField("role"), key: options.stringField("key"), secret: options.stringField("secret"),
 		action: v1alpha1.ActionPublish, scheme: v1alpha1.SchemeCrossbar,
 		requiresIP: options.field("require_ip") != nil, requiresTLS: options.isTrue("require_tls"),
 	}
@@ -59,8 +59,8 @@ func (b *bridge) address(r *realm) string {
 // convertBridge converts a path of Crossbar.io's HTTP bridge by enabling spec.http, which applies to the whole realm. It
 // warns of the new URL and of changes in authentication.
 func (c *crossbar) convertBridge(b bridge) {
-	r := b.point.realm(b.realm)
-	if !b.point.admits(r, b.role) {
+	r := b.accessPoint.realm(b.realm)
+	if !b.accessPoint.admits(r, b.role) {
 		c.warn("spec.listener", "The path %s is left out: its worker has no realm %q with the role %q.", b.path, b.realm, b.role)
 		return
 	}
@@ -89,7 +89,7 @@ func (c *crossbar) addSignature(r *realm, b bridge) {
 		r.warn("spec.principals", "Requests to %s need another key than %s: a principal has one role and at most %d secrets.", b.path, b.key, maxSignatures)
 		return
 	}
-	if c.listener.isMoreOpenThan(b.point.endpoint) || b.requiresIP || b.requiresTLS && c.listener.chosen().tls == nil {
+	if c.listener.isMoreOpenThan(b.accessPoint.endpoint) || b.requiresIP || b.requiresTLS && c.listener.chosenEndpoint().tls == nil {
 		b.secret = rand.Text()
 		r.warn("spec.principals", "Requests to %s were restricted by address or TLS, which is not possible here: give their senders the new secret of %s.", b.path, b.key)
 	}

@@ -16,7 +16,7 @@ import (
 
 // convertRESTComponent converts a Crossbar.io MessageForwarder or RESTCallee, which send HTTP requests. It returns false for
 // any other component, and for one whose realm is on another node. role is the component's role, or "" if unknown.
-func (c *crossbar) convertRESTComponent(worker scope, from *value, role string) bool {
+func (c *crossbar) convertRESTComponent(worker workerScope, from *value, role string) bool {
 	class := from.stringField("classname")
 	if !strings.HasPrefix(class, "crossbar.bridge.rest.") && !strings.HasPrefix(class, "crossbar.adapter.rest.") {
 		return false

@@ -9,7 +9,7 @@ import (
 // accessPoint is a Crossbar.io transport, or a path of a web transport, that accepts WAMP clients. Each has its own
 // authentication settings.
 type accessPoint struct {
-	scope
+	workerScope
 	endpoint          *endpoint
 	description, kind string
 	config            *value // its object in the input file; nil for long-poll
@@ -17,10 +17,10 @@ type accessPoint struct {
 }
 
 // convertTransport converts one Crossbar.io transport, which may accept WAMP clients on several paths or protocols.
-func (c *crossbar) convertTransport(worker scope, from *value) {
+func (c *crossbar) convertTransport(worker workerScope, from *value) {
 	kind, address := from.stringField("type"), from.object("endpoint")
 	at := &endpoint{exposure: exposureOf(address.stringField("interface")), tls: address.object("tls")}
-	point := accessPoint{scope: worker, endpoint: at, description: "port " + address.stringField("port")}
+	point := accessPoint{workerScope: worker, endpoint: at, description: "port " + address.stringField("port")}
 	address.skip("version", "shared", "backlog", "user_timeout", "portrange")
 	if form := address.stringField("type"); form != "" && form != "tcp" { // such as "onion", or a Twisted endpoint string
 		at.exposure, point.description = exposureSocket, "the endpoint of type "+form
@@ -136,7 +136,7 @@ func (c *crossbar) addProxy(point accessPoint, from *value) {
 	from.skip("backends")
 	for _, backend := range from.objects("backends") {
 		if socket, ok := c.sockets[backend.object("endpoint").stringField("path")]; ok {
-			point.scope, point.auth, point.kind, point.config = socket.scope, socket.auth, "websocket", from
+			point.workerScope, point.auth, point.kind, point.config = socket.workerScope, socket.auth, "websocket", from
 			c.accessPoints = append(c.accessPoints, point)
 			return
 		}

@@ -103,7 +103,7 @@ func (l *listener) longPoll(o *output, path string, options *value) {
 // hold the TLS file paths.
 func (l *listener) finish(o *output, certificate, key string) {
 	spec := &o.cluster.Spec
-	if chosen := l.chosen(); chosen != nil {
+	if chosen := l.chosenEndpoint(); chosen != nil {
 		l.setPort(o, chosen)
 		l.setTLS(o, chosen, certificate, key)
 	}

@@ -62,8 +62,8 @@ func (e *endpoint) rank() int {
 	return rank
 }
 
-// chosen returns the endpoint that becomes the WampCluster's listener, or nil if there are no endpoints.
-func (l *listener) chosen() *endpoint {
+// chosenEndpoint returns the endpoint that becomes the WampCluster's listener, or nil if there are no endpoints.
+func (l *listener) chosenEndpoint() *endpoint {
 	if len(l.endpoints) == 0 {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (l *listener) chosen() *endpoint {
 // isMoreOpenThan reports whether the new listener accepts connections that e did not. If so, the credentials and access
 // rights of e must not be carried over.
 func (l *listener) isMoreOpenThan(e *endpoint) bool {
-	chosen := l.chosen()
+	chosen := l.chosenEndpoint()
 	return e.exposure < chosen.exposure || len(e.clientCAFiles()) > 0 && !slices.Equal(e.clientCAFiles(), chosen.clientCAFiles())
 }
 

@@ -51,7 +51,7 @@ func (f *StatsReader) Read(ctx context.Context, of *snapshot.ProcedureKey) (map[
 	}
 	f.readers.Close() // only the readers of pods that no longer run are left
 	f.readers = running
-	answers, failures := running.Figures(ctx, of)
+	answers, failures := running.CallStats(ctx, of)
 	return answers, failures, nil
 }
 

@@ -14,8 +14,8 @@ type Service interface {
 	// RunJobs runs each job once, and returns their errors. Canceling the first context asks the jobs to return. The second
 	// becomes Lease.Context, which ends when the lease is lost.
 	RunJobs(wanted, valid context.Context, term uint64) error
-	// Reads reports whether a running Service.Events loop has subscribed to this topic or pattern.
-	Reads(topic string) bool
+	// IsReadingTopic reports whether a running Service.Events loop has subscribed to this topic or pattern.
+	IsReadingTopic(topic string) bool
 	// Idle reports whether the event handlers and Service.Events loops have processed all events that the router has sent so
 	// far.
 	Idle(ctx context.Context) bool

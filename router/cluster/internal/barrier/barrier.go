@@ -29,24 +29,24 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Wait is how long to wait for another router to confirm that it has handled earlier frames and published its pending meta
+// Timeout is how long to wait for another router to confirm that it has handled earlier frames and published its pending meta
 // events.
-const Wait = time.Second
+const Timeout = time.Second
 
 // Conditions are flags in a barrier, a frame that the receiving router answers once it has handled all earlier frames and
 // published its pending meta events. They specify what else the answer waits for. Their values are part of the protocol.
 type Conditions uint64
 
 const (
-	// Relayed delays the answer to a barrier until the calls that the receiver has forwarded to other routers have arrived.
-	Relayed Conditions = 1 << 61
-	// Subscribed delays the answer to a barrier until the receiver has answered its pending SUBSCRIBE requests. A new
+	// AfterForwardedCalls delays the answer to a barrier until the calls that the receiver has forwarded to other routers have arrived.
+	AfterForwardedCalls Conditions = 1 << 61
+	// AfterSubscriptions delays the answer to a barrier until the receiver has answered its pending SUBSCRIBE requests. A new
 	// subscription's events are held until SUBSCRIBED, so later events of other subscriptions could overtake them.
-	Subscribed Conditions = 1 << 60
+	AfterSubscriptions Conditions = 1 << 60
 
 	// barrierFlag is the bit in wire.Fence.Number that marks the frame as a barrier of this package. Package control sends
 	// the same type of frame without that bit.
-	isBarrier = 1 << 62
+	barrierFlag = 1 << 62
 
 	// realmBits is the mask of the bits that hold a hash of a realm's name. The receiver of a barrier answers once it has
 	// published that realm's pending meta events, or those of all realms if the bits are 0.
@@ -59,8 +59,8 @@ func OfRealm(name string) Conditions {
 	return Conditions(xxhash.Sum64String(name)<<realmShift) & realmBits
 }
 
-// concerns reports whether a barrier with these conditions waits for the meta events of realm.
-func (c Conditions) concerns(realm string) bool {
+// includesRealm reports whether a barrier with these conditions waits for the meta events of realm.
+func (c Conditions) includesRealm(realm string) bool {
 	return c&realmBits == 0 || c&realmBits == OfRealm(realm)
 }
 
@@ -99,14 +99,14 @@ func (b *Barriers) Send(to []*registry.Member, conditions Conditions, done func(
 	to = slices.DeleteFunc(slices.Clone(to), func(m *registry.Member) bool { return m == b.config.Self || !m.Up.Load() })
 	b.mu.Lock()
 	b.last++
-	number := b.last | isBarrier | uint64(conditions)
+	number := b.last | barrierFlag | uint64(conditions)
 	b.done[number] = done
 	complete := b.pending.Start(number, to)
 	b.mu.Unlock()
 	if complete {
 		b.end(number)
 	} else {
-		time.AfterFunc(Wait, func() { b.end(number) })
+		time.AfterFunc(Timeout, func() { b.end(number) })
 	}
 }
 
@@ -124,10 +124,10 @@ func (b *Barriers) end(number uint64) {
 // Receive handles f if it is a barrier or the answer to a barrier, and reports whether it was.
 func (b *Barriers) Receive(from *registry.Member, f *wire.Frame) bool {
 	switch {
-	case f.Kind == wire.KindFence && f.Fence().Number&isBarrier != 0:
+	case f.Kind == wire.KindFence && f.Fence().Number&barrierFlag != 0:
 		b.onBarrier(from, f.Fence().Number)
-	case f.Kind == wire.KindFenced && f.Fenced().Number&isBarrier != 0:
-		b.onAnswer(from, f.Fenced().Number)
+	case f.Kind == wire.KindFenceAck && f.FenceAck().Number&barrierFlag != 0:
+		b.onAnswer(from, f.FenceAck().Number)
 	default:
 		return false
 	}
@@ -136,7 +136,7 @@ func (b *Barriers) Receive(from *registry.Member, f *wire.Frame) bool {
 
 func (b *Barriers) onAnswer(from *registry.Member, number uint64) {
 	b.mu.Lock()
-	complete := b.pending.Answered(number, from)
+	complete := b.pending.RecordAnswer(number, from)
 	b.mu.Unlock()
 	if complete {
 		b.end(number)
@@ -146,14 +146,14 @@ func (b *Barriers) onAnswer(from *registry.Member, number uint64) {
 // onBarrier handles a barrier frame from another router. It answers once the Conditions that are encoded in number are met.
 func (b *Barriers) onBarrier(from *registry.Member, number uint64) {
 	conditions := Conditions(number)
-	send := func() { peer.Send(from, nil, wire.Fenced{Number: number}) }
+	send := func() { peer.Send(from, nil, wire.FenceAck{Number: number}) }
 	answer := send
-	if conditions&Subscribed != 0 {
+	if conditions&AfterSubscriptions != 0 {
 		answer = func() { b.config.AfterSubscribed(send) }
 	}
-	if conditions&Relayed != 0 {
+	if conditions&AfterForwardedCalls != 0 {
 		b.Send(b.config.Table.AllMembers(), conditions&realmBits, answer)
 		return
 	}
-	b.config.AfterMetaEvents(conditions.concerns, answer)
+	b.config.AfterMetaEvents(conditions.includesRealm, answer)
 }

@@ -62,11 +62,11 @@ func (c *callRecord) dealerCall() contract.Caller {
 // basicCaller implements contract.Caller with no-ops, for a caller that implements only Caller, such as the router itself.
 type basicCaller struct{}
 
-func (basicCaller) Copy() (wamp.Payload, bool) { return wamp.Payload{}, false }
+func (basicCaller) RetainedPayload() (wamp.Payload, bool) { return wamp.Payload{}, false }
 
-func (basicCaller) Waited(string, wamp.Dict, time.Time) {}
+func (basicCaller) RecordWait(string, wamp.Dict, time.Time) {}
 
-func (basicCaller) InheritedSince() time.Time { return time.Time{} }
+func (basicCaller) InheritedStartTime() time.Time { return time.Time{} }
 
 func (basicCaller) TimeoutLeft() uint32 { return 0 }
 
@@ -74,13 +74,13 @@ func (basicCaller) Addressee() wamp.ID { return 0 }
 
 func (basicCaller) AddresseeWithdrawn() {}
 
-func (basicCaller) Is(wamp.ID) bool { return false }
+func (basicCaller) IsFromSession(wamp.ID) bool { return false }
 
-func (basicCaller) Serving() bool { return false }
+func (basicCaller) MayBeNested() bool { return false }
 
 func (basicCaller) RefusedInMinority() {}
 
-func (basicCaller) Flow(_, _ string) contract.Flow { return contract.Flow{} }
+func (basicCaller) FairnessGroup(_, _ string) contract.FairnessGroup { return contract.FairnessGroup{} }
 
 func (basicCaller) WhenEnded(f func()) { f() }
 

@@ -22,13 +22,13 @@ func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
 	if x.table.InMinority.Load() {
 		return nil, x.table.MinorityError(fmt.Sprintf("the callees of %q cannot be listed", uri))
 	}
-	p := x.Serving(realm, uri)
+	p := x.ProcedureFor(realm, uri)
 	if p == nil {
 		return nil, nil
 	}
 	v := p.Callees()
 	if len(v.Entries) > 0 && !v.Open() {
-		return nil, &registry.Error{URI: wamp.ErrInvalidArgument, Message: notAPool(uri, v)}
+		return nil, &registry.Error{URI: wamp.ErrInvalidArgument, Message: notAPoolMessage(uri, v)}
 	}
 	callees := make([]addressed.Callee, 0, len(v.Entries))
 	for i := range v.Entries {
@@ -42,7 +42,7 @@ func (x *Router) Addressees(realm, uri string) ([]addressed.Callee, error) {
 	return callees, nil
 }
 
-func notAPool(uri string, v *registry.CalleeList) string {
+func notAPoolMessage(uri string, v *registry.CalleeList) string {
 	return fmt.Sprintf("%q has invoke %q: only the callees of roundrobin and random can be addressed", uri, v.Invoke)
 }
 
@@ -72,7 +72,7 @@ func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
 	case x.table.InMinority.Load():
 		x.refuseInMinority(r)
 	case len(v.Entries) > 0 && !v.Open():
-		r.fail(wamp.ErrInvalidArgument, notAPool(r.uri, v))
+		r.fail(wamp.ErrInvalidArgument, notAPoolMessage(r.uri, v))
 	case e == nil:
 		r.dealerCall().AddresseeWithdrawn()
 		r.failAddressee("has not registered the procedure, or has left")
@@ -92,7 +92,7 @@ func (x *Router) refuseAddressed(v *registry.CalleeList, r *routing) bool {
 func isReachable(e *registry.Entry) bool { return !e.Unreachable() && e.Member.Up.Load() }
 
 // sendToAddressee sends r to the callee that it names, or returns why r must wait. refuseAddressed must have accepted r.
-func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
 	why := waiting.Gone
 	e := x.addressee(v, r)
 	if e != nil {
@@ -100,15 +100,15 @@ func (x *Router) sendToAddressee(p *registry.Procedure, v *registry.CalleeList, 
 	}
 	switch why {
 	case 0:
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	case waiting.Gone:
 		if e == nil || isReachable(e) {
 			r.dealerCall().AddresseeWithdrawn()
 		}
 		r.failAddressee("is leaving, or cannot be reached")
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	}
-	return waiting.Verdict{Reason: why, Callee: e}
+	return waiting.SendResult{Reason: why, Callee: e}
 }
 
 func (x *Router) offerToAddressee(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {

@@ -33,7 +33,7 @@ type arbiters struct {
 	mu  sync.Mutex
 	all []*arbiter
 
-	instances instances
+	instances instanceLimits
 }
 
 type arbiter struct {
@@ -47,10 +47,10 @@ type arbiter struct {
 	removed    bool
 	// instance is the state of the instanceConcurrency limit that this registration shares with others of its session. It is
 	// nil without such a limit, and once removed is true.
-	instance *instance
-	// sharesTime is true if the procedure's queue.share was Time at the last check of the callee's capacity. The callee is
+	instance *instanceLimit
+	// sharesByTime is true if the procedure's queue.share was Time at the last check of the callee's capacity. The callee is
 	// then shared by running time instead of by number of calls.
-	sharesTime bool
+	sharesByTime bool
 	// chargedCalls is the number of the procedure's open calls whose running time is being measured, so that the session's
 	// procedures get equal time under their common limit, instanceConcurrency.
 	chargedCalls int
@@ -103,7 +103,7 @@ func (x *Router) pollArbiters() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		a.Expire(now, func(m *registry.Member) bool { return !m.Up.Load() })
-		a.removed = a.Empty() && !a.isCharged()
+		a.removed = a.Empty() && !a.measuresRunningCalls()
 		if a.removed {
 			s.instances.release(a)
 			s.byKey.Delete(a.key)
@@ -121,26 +121,26 @@ func (x *Router) pollArbiters() {
 	}
 }
 
-// roomAt returns how many more calls a's callee accepts now, or 0 and the reason. It also updates which instanceConcurrency
+// refreshCapacity returns how many more calls a's callee accepts now, or 0 and the reason. It also updates which instanceConcurrency
 // limit applies, and how much of the callee's time each router has used. a.mu must be held.
-func (x *Router) roomAt(a *arbiter) (int, waiting.Reason) {
+func (x *Router) refreshCapacity(a *arbiter) (int, waiting.Reason) {
 	p, ok := x.table.Procedures.Get(a.key.procedure)
 	if !ok {
-		a.CountCalls()
+		a.ShareByCallCount()
 		return 0, waiting.Gone
 	}
 	v := p.Callees()
 	e := v.FindAt(x.self, a.key.stamp)
 	if e == nil {
-		a.CountCalls()
+		a.ShareByCallCount()
 		return 0, waiting.Gone
 	}
 	x.arbiters.instances.assign(x, a, v, e)
-	a.sharesTime = v.Pool.SharesTime()
-	if a.sharesTime && v.Pool.Queue.Fairness.By != "" {
-		a.chargeRouters(x, sessionOf(e))
+	a.sharesByTime = v.Pool.SharesTime()
+	if a.sharesByTime && v.Pool.Queue.Fairness.By != "" {
+		a.updateRouterUsage(x, sessionOf(e))
 	} else {
-		a.CountCalls()
+		a.ShareByCallCount()
 	}
 	if x.paused(p, v, e) {
 		return 0, waiting.Paused
@@ -170,7 +170,7 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	}
 	a := x.lockArbiter(key)
 	defer a.mu.Unlock()
-	room, lacks := x.roomAt(a)
+	room, lacks := x.refreshCapacity(a)
 	if a.instance != nil {
 		room, lacks = a.instance.lock(a, room, lacks)
 		defer a.instance.unlock(x, a, lacks)
@@ -186,7 +186,7 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 	why = x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	a.backingOff = a.backingOff || why != 0 && lacks == 0
 	if why == 0 && a.instance != nil {
-		a.instance.Served(a)
+		a.instance.RecordDelivery(a)
 	}
 	return why
 }
@@ -195,7 +195,7 @@ func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, ori
 // that is this router, it returns the answer directly, and otherwise the zero value.
 func (x *Router) sendCreditRequest(via *backlog.Via, at *registry.Member, key calleeKey, t waiting.CreditRequest) waiting.Credit {
 	if at == x.self {
-		return x.askArbiter(via, key, at, t)
+		return x.applyCreditRequest(via, key, at, t)
 	}
 	peer.Send(at, via, wire.CreditRequest{Procedure: wire.Procedure{ID: key.procedure}, Callee: key.stamp, Request: t})
 	return waiting.Credit{}
@@ -203,20 +203,20 @@ func (x *Router) sendCreditRequest(via *backlog.Via, at *registry.Member, key ca
 
 // applyCreditRequest records a router's request to send waiting calls to the local callee that key identifies, and
 // redistributes that callee's free capacity. It returns this router's own share, if any.
-func (x *Router) askArbiter(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.CreditRequest) waiting.Credit {
+func (x *Router) applyCreditRequest(via *backlog.Via, key calleeKey, from *registry.Member, t waiting.CreditRequest) waiting.Credit {
 	a := x.lockArbiter(key)
 	defer a.mu.Unlock()
-	a.Ask(from, t, x.clock.Now())
+	a.SetRequest(from, t, x.clock.Now())
 	return x.grant(via, a)
 }
 
 // grant divides the free capacity of a's callee among the waiting routers, and tells each how many calls it may send. It
 // returns this router's own share, which may be zero. a.mu must be held.
 func (x *Router) grant(via *backlog.Via, a *arbiter) (own waiting.Credit) {
-	if a.instance == nil && !a.Charges() && (a.Empty() || a.backingOff) {
+	if a.instance == nil && !a.TracksUsage() && (a.Empty() || a.backingOff) {
 		return own
 	}
-	room, why := x.roomAt(a)
+	room, why := x.refreshCapacity(a)
 	if a.instance != nil {
 		room, why = a.instance.lock(a, room, why)
 		defer a.instance.unlock(x, a, why)
@@ -250,7 +250,7 @@ func (x *Router) regrant(via *backlog.Via, a *arbiter) {
 // divided anew, which may also let this router's own waiting calls through.
 func (x *Router) onCreditRequest(via *backlog.Via, from *registry.Member, request wire.CreditRequest) {
 	key := calleeKey{request.Procedure.ID, request.Callee}
-	own := x.askArbiter(via, key, from, request.Request)
+	own := x.applyCreditRequest(via, key, from, request.Request)
 	x.useCredit(via, x.self, key, own)
 }
 
@@ -271,9 +271,9 @@ func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKe
 		return
 	}
 	queues := x.queuesOf(name.Realm)
-	queues.offer(via, func() {
-		if !queues.machine.Credit(name, key.stamp, credit) {
-			x.sendCreditRequest(queues.via, from, key, waiting.CreditRequest{})
+	queues.runOrPost(via, func() {
+		if !queues.machine.ApplyCredit(name, key.stamp, credit) {
+			x.sendCreditRequest(queues.writeBatch, from, key, waiting.CreditRequest{})
 		}
 	})
 }
@@ -293,9 +293,9 @@ func (x *Router) wakeArbiters(p *registry.Procedure) {
 	})
 }
 
-// Ended notes that a call of a local registration has ended, and offers the freed capacity to waiting calls. See
+// CallEnded notes that a call of a local registration has ended, and offers the freed capacity to waiting calls. See
 // cluster.Realm.Ended.
-func (x *Router) Ended(via *backlog.Via, registration, session wamp.ID) {
+func (x *Router) CallEnded(via *backlog.Via, registration, session wamp.ID) {
 	p, ok := x.table.Procedures.Get(registration)
 	if !ok {
 		return

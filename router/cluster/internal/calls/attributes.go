@@ -11,19 +11,19 @@ import (
 )
 
 // If any callee of a procedure asks for the callers' identity, all calls carry it, and the routers of the other callees
-// remove it. A router older than protocol.Attributes would not remove the caller's attributes. So it is sent attributes only
+// remove it. A router older than protocol.VersionWithAttributes would not remove the caller's attributes. So it is sent attributes only
 // if every callee may see them.
 
 // guardAttributes removes the caller's attributes from request if the destination router is an older release that could
 // disclose them to a callee which has not asked for them.
 func (x *Router) guardAttributes(request *wire.Request, to *registry.Member) {
-	if len(request.Details.Raw) == 0 || CallFlags(request.Flags)&Disclosed != 0 || to.Protocol.Load() >= protocol.Attributes {
+	if len(request.Details.Raw) == 0 || CallFlags(request.Flags)&Disclosed != 0 || to.Protocol.Load() >= protocol.VersionWithAttributes {
 		return
 	}
 	if _, has := request.Details.Get(contract.CallerAttributes); !has {
 		return
 	}
-	if p, known := x.table.Procedures.Get(request.Procedure.ID); known && allAskForCallers(p.Callees().Entries) {
+	if p, known := x.table.Procedures.Get(request.Procedure.ID); known && allWantCallerDisclosed(p.Callees().Entries) {
 		return
 	}
 	w := wamp.StartDict(request.Details.Format, nil)
@@ -35,6 +35,6 @@ func (x *Router) guardAttributes(request *wire.Request, to *registry.Member) {
 	request.Details = w.Dict()
 }
 
-func allAskForCallers(callees []registry.Entry) bool {
+func allWantCallerDisclosed(callees []registry.Entry) bool {
 	return len(callees) > 0 && !slices.ContainsFunc(callees, func(e registry.Entry) bool { return e.Flags&registry.DiscloseCaller == 0 })
 }

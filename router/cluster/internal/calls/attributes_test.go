@@ -14,14 +14,14 @@ import (
 
 func TestOlderRouterGetsAttributesOnlyIfEveryCalleeMay(t *testing.T) {
 	t.Parallel()
-	const asks, older = registry.DiscloseCaller, protocol.Attributes - 1
+	const asks, older = registry.DiscloseCaller, protocol.VersionWithAttributes - 1
 	for _, c := range []struct {
 		version uint32
 		flags   CallFlags
 		callees []registry.RegistrationFlags
 		want    bool
 	}{
-		{protocol.Attributes, 0, []registry.RegistrationFlags{0, asks}, true},
+		{protocol.VersionWithAttributes, 0, []registry.RegistrationFlags{0, asks}, true},
 		{older, 0, []registry.RegistrationFlags{0, asks}, false},
 		{older, 0, []registry.RegistrationFlags{asks, 0}, false},
 		{older, 0, []registry.RegistrationFlags{asks, asks}, true},

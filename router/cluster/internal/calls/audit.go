@@ -15,50 +15,50 @@ import (
 // A cancellation can be lost when a link breaks or a forwarding router fails, and a router that has crashed sends none. So
 // the callee's router looks for orphaned invocations: it asks the callers' routers which of its open calls have ended.
 
-// AuditInterval is the interval at which a router checks its open invocations for lost cancellations. It asks the caller's
+// OrphanCheckInterval is the interval at which a router checks its open invocations for lost cancellations. It asks the caller's
 // router about each call that was open in two consecutive checks.
-const AuditInterval = time.Second
+const OrphanCheckInterval = time.Second
 
-type audits struct {
+type orphanChecks struct {
 	// scheduled is true while the timer for the next check for lost cancellations is set. That is the case while a local
 	// callee has a call from another router, except during a check.
 	scheduled atomic.Bool
 
 	mu sync.Mutex
-	// found holds the calls from other routers that were open at the last check for lost cancellations.
-	found map[remoteCall]bool
+	// openAtLastCheck holds the calls from other routers that were open at the last check for lost cancellations.
+	openAtLastCheck map[remoteCall]bool
 }
 
-// auditLater schedules a check for lost cancellations, after a call from another router was delivered.
-func (x *Router) auditLater() {
-	a := &x.audits
+// scheduleOrphanCheck schedules a check for lost cancellations, after a call from another router was delivered.
+func (x *Router) scheduleOrphanCheck() {
+	a := &x.orphanChecks
 	if a.scheduled.Load() || a.scheduled.Swap(true) { // the Load avoids a write to shared memory for most calls
 		return
 	}
-	x.clock.AfterFunc(AuditInterval, func() {
+	x.clock.AfterFunc(OrphanCheckInterval, func() {
 		a.scheduled.Store(false)
-		x.audit()
+		x.checkOrphanedInvocations()
 	})
 }
 
-// audit interrupts the invocations whose caller's router is disconnected, and asks the other routers whether their
+// checkOrphanedInvocations interrupts the invocations whose caller's router is disconnected, and asks the other routers whether their
 // long-running calls are still open.
-func (x *Router) audit() {
-	if flaw.Is(flaw.NoAudit) {
+func (x *Router) checkOrphanedInvocations() {
+	if flaw.Is(flaw.KeepsOrphanedInvocations) {
 		return
 	}
-	a := &x.audits
+	a := &x.orphanChecks
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	x.invocations.drop()
 	found := map[remoteCall]bool{}
-	ask := map[*registry.Member]wire.Numbers{}
-	x.pending(func(callee Callee, caller Caller) {
+	ask := map[*registry.Member]wire.CallNumbers{}
+	x.eachOpenInvocation(func(callee Callee, caller Caller) {
 		c, ok := caller.(*remoteCaller)
 		if !ok {
 			return
 		}
-		if !c.to.Connected.Load() {
+		if !c.callerRouter.Connected.Load() {
 			if c.abandon(callee) { // the error reaches the caller if the links come back
 				answerLost(c, "the call was lost: the routers of its caller and its callee could not reach each other")
 			}
@@ -66,25 +66,25 @@ func (x *Router) audit() {
 		}
 		key := c.key()
 		found[key] = true
-		if a.found[key] {
-			ask[c.to] = ask[c.to].Add(c.call)
+		if a.openAtLastCheck[key] {
+			ask[c.callerRouter] = ask[c.callerRouter].Add(c.call)
 		}
 	})
 	for _, m := range x.table.AllMembers() {
 		if ask[m] != nil {
-			peer.Send(m, nil, wire.Audit{Calls: ask[m]})
+			peer.Send(m, nil, wire.EndedCallsQuery{Calls: ask[m]})
 		}
 	}
-	a.found = found
+	a.openAtLastCheck = found
 	if len(found) > 0 {
-		x.auditLater()
+		x.scheduleOrphanCheck()
 	}
 }
 
-// onAudit tells a callee's router which of the calls that it asks about have ended. For calls that were canceled with mode
+// onEndedCallsQuery tells a callee's router which of the calls that it asks about have ended. For calls that were canceled with mode
 // Kill and are still unanswered, it repeats the cancellation.
-func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
-	var over wire.Numbers
+func (x *Router) onEndedCallsQuery(from *registry.Member, audit wire.EndedCallsQuery) {
+	var over wire.CallNumbers
 	for call := range audit.Calls.All {
 		c, open := x.open.get(call)
 		if !open {
@@ -94,12 +94,12 @@ func (x *Router) onAudit(from *registry.Member, audit wire.Audit) {
 		}
 	}
 	if over != nil {
-		peer.Send(from, nil, wire.Over{Calls: over})
+		peer.Send(from, nil, wire.EndedCalls{Calls: over})
 	}
 }
 
-// onOver interrupts the invocations whose calls have ended, according to the caller's router.
-func (x *Router) onOver(from *registry.Member, over wire.Over) {
+// onEndedCalls interrupts the invocations whose calls have ended, according to the caller's router.
+func (x *Router) onEndedCalls(from *registry.Member, over wire.EndedCalls) {
 	for call := range over.Calls.All {
 		inv, ok := x.findInvocation(remoteCall{from, call})
 		if ok {

@@ -26,9 +26,9 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 		c.wait = &memoryWait{since: now}
 	}
 	lacks := route.memoryWaiter
-	route.holdUsed = c.wait.noteAbsence(x.resolve(&route) == nil, now)
+	route.holdUsed = c.wait.trackTimeWithoutCallee(x.resolve(&route) == nil, now)
 	if lacks == nil {
-		lacks = x.wait(route)
+		lacks = x.enqueue(route)
 	}
 	// This is a fallback. The dealer normally ends the wait for memory earlier, with an error that names the limit.
 	if lacks != nil && now.Sub(c.wait.since) > RouteWait+time.Second {
@@ -40,31 +40,31 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 
 // sendAtOnce tries to route a new call without queueing it. It reports whether the call was sent or answered.
 func (x *Router) sendAtOnce(r *routing) bool {
-	if !x.Alone {
+	if !x.Standalone {
 		// Hold the lock from the check for a queue until the call is sent. Otherwise a new queue that waits for the calls in
 		// flight could miss this call; see lastSent.
-		sending := &x.sending[r.via.Number()%uint32(len(x.sending))]
+		sending := &x.sendLocks[r.writeBatch.Number()%uint32(len(x.sendLocks))]
 		sending.RLock()
 		defer sending.RUnlock()
 	}
-	return !x.othersWait(r) && x.attempt(r).Reason == 0
+	return !x.couldOvertakeQueued(r) && x.trySend(r).Reason == 0
 }
 
-// noteAbsence records whether the call's procedure has no callee now, and returns for how long it has had none.
-func (w *memoryWait) noteAbsence(absent bool, now time.Time) time.Duration {
+// trackTimeWithoutCallee records whether the call's procedure has no callee now, and returns for how long it has had none.
+func (w *memoryWait) trackTimeWithoutCallee(absent bool, now time.Time) time.Duration {
 	if !absent {
-		w.absent = time.Time{}
+		w.noCalleeSince = time.Time{}
 		return 0
 	}
-	if w.absent.IsZero() {
-		w.absent = now
+	if w.noCalleeSince.IsZero() {
+		w.noCalleeSince = now
 	}
-	return now.Sub(w.absent)
+	return now.Sub(w.noCalleeSince)
 }
 
-// attempt chooses a callee for a local caller's call, and sends the call to it. It returns the zero SendResult if the call
+// trySend chooses a callee for a local caller's call, and sends the call to it. It returns the zero SendResult if the call
 // was sent or has failed, and otherwise why it must wait. It is used both for new calls and for calls that have waited.
-func (x *Router) attempt(r *routing) waiting.Verdict {
+func (x *Router) trySend(r *routing) waiting.SendResult {
 	p := x.resolve(r)
 	v := registry.NoCallees
 	if p != nil {
@@ -73,48 +73,48 @@ func (x *Router) attempt(r *routing) waiting.Verdict {
 	q := r.queue()
 	switch {
 	case r.isAddressed() && x.refuseAddressed(v, r):
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	case p == nil && r.creditFrom == nil:
-		return waiting.Verdict{Reason: x.withoutCallee(r)}
+		return waiting.SendResult{Reason: x.handleNoCallee(r)}
 	case len(v.Entries) == 0 || q != nil && q.Callees() != v:
-		return waiting.Verdict{Reason: waiting.Changed}
+		return waiting.SendResult{Reason: waiting.CalleesChanged}
 	// The path of calls has changed. To keep their order, a queue must first wait for the calls in flight on the old path.
-	case q == nil && !x.Alone && x.formerOwner(p) != nil:
-		return waiting.Verdict{Reason: waiting.Changed}
+	case q == nil && !x.Standalone && x.formerOwner(p) != nil:
+		return waiting.SendResult{Reason: waiting.CalleesChanged}
 	case v.Exclusive && x.table.InMinority.Load():
 		x.refuseInMinority(r)
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	case v.AllDrained() && x.mayHold(r):
-		return waiting.Verdict{Reason: waiting.NoCallee}
+		return waiting.SendResult{Reason: waiting.NoCallee}
 	case v.AllDrained():
 		x.failDrained(r)
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	}
 	if !r.pattern {
 		r.name = p.Key.URI
 	}
 	if v.Flags != 0 {
-		r.memoryWaiter = x.describeForCallees(r, p, v)
+		r.memoryWaiter = x.prepareForCallees(r, p, v)
 		if r.memoryWaiter != nil {
-			return waiting.Verdict{Reason: waiting.NoMemory}
+			return waiting.SendResult{Reason: waiting.NoMemory}
 		}
 	}
 	r.findKey(v)
 	verdict := x.route(p, v, r)
 	if verdict.Reason == waiting.AllDeclined {
 		x.failNoneAvailable(r)
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	}
 	return verdict
 }
 
-// withoutCallee handles a call for which this router knows no callee. It lets the call wait for a registration, fails it, or
+// handleNoCallee handles a call for which this router knows no callee. It lets the call wait for a registration, fails it, or
 // forwards it to the router responsible for the procedure. It returns why the call must wait, or 0.
-func (x *Router) withoutCallee(r *routing) waiting.Reason {
+func (x *Router) handleNoCallee(r *routing) waiting.Reason {
 	if x.mayHold(r) {
 		return waiting.NoCallee
 	}
-	p, ok := x.table.Find(r.called())
+	p, ok := x.table.Find(r.calledKey())
 	if ok {
 		// If all callees are drained or are standbys of a service, fail at once. The router responsible for the procedure
 		// knows no other callee.
@@ -125,13 +125,13 @@ func (x *Router) withoutCallee(r *routing) waiting.Reason {
 		}
 	}
 	q := r.queue()
-	if q != nil && q.UsesHold() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
+	if q != nil && q.HasHeldCalls() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
 		// Do not ask the router responsible for the procedure. Any registration would have arrived here by now, and the call
 		// could be lost if that router fails.
 		x.failNoProcedure(r)
 		return 0
 	}
-	return x.askOwner(r)
+	return x.lookUpAtOwner(r)
 }
 
 // sendToOwner sends a call to the router that owns s, the hash bucket of the call's procedure. That router chooses the
@@ -146,53 +146,53 @@ func (x *Router) sendToOwner(s *registry.Slot, r *routing) waiting.Reason {
 		return waiting.NotOwner // another router will take over the procedure soon
 	}
 	q := r.queue()
-	if owner.Full() || q != nil && q.AwaitsOwner(owner) {
+	if owner.Full() || q != nil && q.CheckOwnerBackoff(owner) {
 		return waiting.NotOwner
 	}
 	p, ok := x.table.Procedures.Get(r.procedure)
-	if !ok || !r.isFor(p) {
+	if !ok || !r.matchesProcedure(p) {
 		p = nil
 	}
-	deal := wire.Deal{Key: r.skip.Key}
+	deal := wire.DispatchRequest{Key: r.skip.Key}
 	r.toRequest(&deal.Request, p)
 	if p != nil && p.Callees().Divided() {
 		r.group(p.Callees())
-		deal.Position = r.trafficPosition
+		deal.TrafficPosition = r.trafficPosition
 	}
 	r.calleeUnknown = p == nil || !p.Callees().Served()
 	if r.calleeUnknown {
 		x.noteOwnerLookup(r.procedure, owner)
 	} else {
 		noteOwner(p, owner)
-		deal.Listed = true
+		deal.CalleeKnown = true
 	}
 	x.beginSend(r, &deal.Request, owner, true)
 	f := peer.NewFrame()
 	deal.Fill(f)
-	if !x.endSend(r, deal.Number, owner, peer.SendFrame(owner, r.via, f)) {
+	if !x.endSend(r, deal.Number, owner, peer.SendFrame(owner, r.writeBatch, f)) {
 		return waiting.NotOwner
 	}
 	return 0
 }
 
-// askOwner forwards a call for which this router knows no callee to the router responsible for the procedure, which may
+// lookUpAtOwner forwards a call for which this router knows no callee to the router responsible for the procedure, which may
 // already know of a very recent registration. If this router is responsible and still finds no callee, the call fails. The
 // result is why the call must wait, or 0.
-func (x *Router) askOwner(r *routing) waiting.Reason {
+func (x *Router) lookUpAtOwner(r *routing) waiting.Reason {
 	s := &x.table.Slots[registry.SlotOf(r.procedure)]
 	if x.OwnedEpoch(s) == 0 {
 		if r.name == "" {
 			r.name = strings.Clone(r.uri)
 		}
-		r.memoryWaiter = x.describeForUnknownCallee(r)
+		r.memoryWaiter = x.prepareForUnknownCallee(r)
 		if r.memoryWaiter != nil {
 			return waiting.NoMemory
 		}
 		return x.sendToOwner(s, r)
 	}
-	p, ok := x.table.Find(r.called())
+	p, ok := x.table.Find(r.calledKey())
 	if ok && p.Callees().Served() {
-		return waiting.Changed
+		return waiting.CalleesChanged
 	}
 	x.failNoProcedure(r)
 	return 0
@@ -200,6 +200,6 @@ func (x *Router) askOwner(r *routing) waiting.Reason {
 
 // memoryWait records how long a call has been waiting for memory.
 type memoryWait struct {
-	since  time.Time
-	absent time.Time // since when the procedure has had no callee; zero while it has one
+	since         time.Time
+	noCalleeSince time.Time // since when the procedure has had no callee; zero while it has one
 }

@@ -14,18 +14,18 @@ import (
 
 // Cancel cancels a call that is queued or at another router. See cluster.Realm.Cancel.
 func (x *Router) Cancel(call uint64, i *Interruption) {
-	if x.cancelAt(call, i) {
+	if x.cancelRemote(call, i) {
 		return
 	}
-	x.withWaiting(call, func(s *waitState) { s.queues.machine.Remove(&s.Call) })
+	x.withQueuedCall(call, func(s *waitState) { s.queues.machine.Remove(&s.Call) })
 	if i.Mode == Kill {
-		answerError(i.Caller, i.Reason, refusals.CanceledInWait)
+		answerError(i.Caller, i.Reason, refusals.CanceledWhileWaitingText)
 	}
 }
 
-// cancelAt cancels a call that is at another router, and returns false if it is not at one. The cancellation follows the
+// cancelRemote cancels a call that is at another router, and returns false if it is not at one. The cancellation follows the
 // call through any router that forwarded it, so that it does not overtake the call.
-func (x *Router) cancelAt(call uint64, i *Interruption) bool {
+func (x *Router) cancelRemote(call uint64, i *Interruption) bool {
 	var c openCall
 	var ok bool
 	if i.Mode == Kill {
@@ -42,13 +42,13 @@ func (x *Router) cancelAt(call uint64, i *Interruption) bool {
 	if flaw.Is(flaw.NoRemoteCancel) {
 		return true
 	}
-	if c.forwarder == nil || c.forwarder == c.at {
-		peer.Send(c.at, nil, x.cancellation(call, c.procedure, nil, i))
+	if c.forwarder == nil || c.forwarder == c.currentRouter {
+		peer.Send(c.currentRouter, nil, x.cancellation(call, c.procedure, nil, i))
 		return true
 	}
-	cancel := x.cancellation(call, c.procedure, c.at, i)
+	cancel := x.cancellation(call, c.procedure, c.currentRouter, i)
 	peer.Send(c.forwarder, nil, cancel)
-	peer.Send(c.at, nil, cancel) // also directly, since the forwarding router may be gone
+	peer.Send(c.currentRouter, nil, cancel) // also directly, since the forwarding router may be gone
 	return true
 }
 
@@ -110,9 +110,9 @@ func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool
 
 // Withdraw removes a queued call that no callee has seen, and reports whether it did. See cluster.Realm.Withdraw.
 func (x *Router) Withdraw(call uint64) (withdrawn bool) {
-	x.withWaiting(call, func(s *waitState) {
+	x.withQueuedCall(call, func(s *waitState) {
 		r := s.Request.(*routing)
-		withdrawn = r.lost == 0 && len(r.skip.Tried) == 0
+		withdrawn = r.lostAttempts == 0 && len(r.skip.Tried) == 0
 		if withdrawn {
 			s.queues.machine.Remove(&s.Call)
 		}
@@ -123,12 +123,12 @@ func (x *Router) Withdraw(call uint64) (withdrawn bool) {
 // QueueDeadline returns when spec.queue ends a queued call's wait, and reports whether there is such a deadline. See
 // cluster.Realm.QueueDeadline.
 func (x *Router) QueueDeadline(call uint64) (deadline time.Time, ok bool) {
-	x.withWaiting(call, func(s *waitState) { deadline, ok = s.Deadline() })
+	x.withQueuedCall(call, func(s *waitState) { deadline, ok = s.Deadline() })
 	return deadline, ok
 }
 
-// Waits reports whether call is in a queue. See cluster.Realm.Waits.
-func (x *Router) Waits(call uint64) (waits bool) {
-	x.withWaiting(call, func(*waitState) { waits = true })
+// IsQueued reports whether call is in a queue. See cluster.Realm.Waits.
+func (x *Router) IsQueued(call uint64) (waits bool) {
+	x.withQueuedCall(call, func(*waitState) { waits = true })
 	return waits
 }

@@ -23,11 +23,11 @@ func (x *Router) CheckStep() error {
 			queues++
 		}
 	}
-	if queues != x.Queues() {
-		return fmt.Errorf("there are %d queues, and %d are counted", queues, x.Queues())
+	if queues != x.QueueCount() {
+		return fmt.Errorf("there are %d queues, and %d are counted", queues, x.QueueCount())
 	}
-	if len(x.arbiters.all) != x.Arbiters() {
-		return fmt.Errorf("there are %d arbiters, and %d are counted", len(x.arbiters.all), x.Arbiters())
+	if len(x.arbiters.all) != x.ArbiterCount() {
+		return fmt.Errorf("there are %d arbiters, and %d are counted", len(x.arbiters.all), x.ArbiterCount())
 	}
 	for _, a := range x.arbiters.all {
 		if a.removed || x.arbiters.find(a.key) != a {
@@ -45,7 +45,7 @@ func (x *Router) checkInFlight() error {
 			continue
 		}
 		for _, open := range shard.All() {
-			if open.state != stateInFlight || open.at == nil {
+			if open.state != stateInFlight || open.currentRouter == nil {
 				return fmt.Errorf("a call of %s is in flight in state %d", open.name, open.state)
 			}
 			if open.wait != nil && open.wait.State() != waiting.NotWaiting {
@@ -80,7 +80,7 @@ func (x *Router) CheckRecords() error {
 	})
 	queued := 0
 	x.EachQueue(func(q *waiting.Queue) {
-		queued += q.Len(waiting.ForCallee) + q.Len(waiting.ForRoom) + q.Len(waiting.Behind)
+		queued += q.Len(waiting.ForCallee) + q.Len(waiting.ForCapacity) + q.Len(waiting.ForEarlierCall)
 	})
 	if queued != listed {
 		return fmt.Errorf("%d calls are in queues, and %d are listed as queued", queued, listed)

@@ -22,18 +22,18 @@ import (
 
 // route sends a local caller's call to a callee in v, directly or through the router that chooses p's callees for the whole
 // cluster.
-func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
 	if r.isAddressed() {
 		return x.sendToAddressee(p, v, r)
 	}
 	if r.creditFrom != nil {
-		return waiting.Verdict{Reason: x.sendToCallee(p, r.creditFrom, r)}
+		return waiting.SendResult{Reason: x.sendToCallee(p, r.creditFrom, r)}
 	}
 	switch x.chooser(p, v, r) {
 	case registry.LocalRotation:
 		return x.rotateLocally(p, v, r)
 	case registry.Owner:
-		return x.rotateByOwner(p, v, r)
+		return x.routeThroughOwner(p, v, r)
 	}
 	// This router can choose by itself, since all routers choose from the same list by the same rule.
 	return x.choose(p, v, r, r.group(v), 0, func(e *registry.Entry) waiting.Reason { return x.sendToCallee(p, e, r) })
@@ -43,40 +43,40 @@ func (x *Router) route(p *registry.Procedure, v *registry.CalleeList, r *routing
 // the call has to wait. cursor identifies the callee that got the previous round-robin call.
 func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routing, group int, cursor uint64,
 	send func(*registry.Entry) waiting.Reason,
-) waiting.Verdict {
+) waiting.SendResult {
 	candidates := v.Group(group)
 	q := r.queue()
 	if q != nil {
-		takesAny := !r.Keyed(v) || !v.KeyWaits && q.OnlyLimited()
+		takesAny := !r.Keyed(v) || !v.KeyWaits && q.AllBlockedAreAtLimit()
 		if len(v.Entries) > 1 && takesAny && q.Saturated(&r.wait.Call) {
-			return waiting.Verdict{Reason: waiting.Limit}
+			return waiting.SendResult{Reason: waiting.Limit}
 		}
-		skipsNone := r.Keyed(v) && v.KeyWaits && q.OnlyLimited()
+		skipsNone := r.Keyed(v) && v.KeyWaits && q.AllBlockedAreAtLimit()
 		if !skipsNone {
-			for stamp, why := range q.BlockedOf(candidates) {
-				r.passOver(v, stamp, why)
+			for stamp, why := range q.BlockedCallees(candidates) {
+				r.skipCallee(v, stamp, why)
 			}
 		}
 	}
 	for {
 		e := candidates.Choose(cursor, &r.skip)
 		if e == nil {
-			return waiting.Verdict{Reason: r.noCalleeReason(v)}
+			return waiting.SendResult{Reason: r.noCalleeReason(v)}
 		}
 		why := x.skipReason(p, v, e, r)
 		if why == 0 {
 			why = send(e)
 		}
 		if why == 0 {
-			return waiting.Verdict{}
+			return waiting.SendResult{}
 		}
-		if why.LacksRoom() && r.keyHasMoved(v) {
+		if why.LacksCapacity() && r.skippedKeyedCallee(v) {
 			// Do not wait for this substitute callee alone, or later calls with the same key would overtake r at the key's
 			// usual callee.
 			why = waiting.Limit
 		}
-		if !r.passOver(v, e.Stamp, why) {
-			return waiting.Verdict{Reason: why, Callee: v.FindAt(e.Member, e.Stamp)}
+		if !r.skipCallee(v, e.Stamp, why) {
+			return waiting.SendResult{Reason: why, Callee: v.FindAt(e.Member, e.Stamp)}
 		}
 		if v.Selection == registry.ByPolicy {
 			cursor = e.Stamp // continue after e, since the callees before it were already skipped
@@ -88,8 +88,8 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *registry.Entry, r *routing) waiting.Reason {
 	q := r.queue()
 	switch {
-	case q != nil && q.Blocked(e.Stamp) != 0:
-		return q.Blocked(e.Stamp)
+	case q != nil && q.BlockedReason(e.Stamp) != 0:
+		return q.BlockedReason(e.Stamp)
 	case x.paused(p, v, e):
 		return waiting.Paused
 	case q == nil || !r.wait.NeedsCredit():
@@ -104,7 +104,7 @@ func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *re
 
 // skipCallee makes the call r skip a callee that cannot accept it for the given reason. stamp identifies the callee's
 // registration. It returns false instead if r must wait for that callee.
-func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Reason) bool {
+func (r *routing) skipCallee(v *registry.CalleeList, stamp uint64, why waiting.Reason) bool {
 	switch {
 	case why == waiting.Gone:
 		r.skip.Gone = append(r.skip.Gone, stamp)
@@ -118,9 +118,9 @@ func (r *routing) passOver(v *registry.CalleeList, stamp uint64, why waiting.Rea
 	return true
 }
 
-// keyHasMoved reports whether r has skipped the callee that its key selects, because that callee is at its concurrency
+// skippedKeyedCallee reports whether r has skipped the callee that its key selects, because that callee is at its concurrency
 // limit.
-func (r *routing) keyHasMoved(v *registry.CalleeList) bool {
+func (r *routing) skippedKeyedCallee(v *registry.CalleeList) bool {
 	if !r.Keyed(v) || len(r.skip.Limited) == 0 {
 		return false
 	}
@@ -157,13 +157,13 @@ func (r *routing) group(v *registry.CalleeList) int {
 // waiting.Selector.
 func (r *routing) Resolve() registry.ProcedureKey {
 	x := r.wait.queues.x
-	r.procedure = x.table.LikelyID(r.called())
+	r.procedure = x.table.LikelyID(r.calledKey())
 	r.pattern = false
 	p := x.resolve(r)
 	if p != nil {
 		return p.Key
 	}
-	return r.called()
+	return r.calledKey()
 }
 
 // Class returns the properties by which a queue groups the call with similar calls. It implements waiting.Selector.
@@ -177,7 +177,7 @@ func (r *routing) Class(v *registry.CalleeList) waiting.Class {
 		// all of which the queue has to scan.
 		declined = slices.Sorted(slices.Values(declined))
 	}
-	return waiting.Class{Declined: string(wire.SkipsOf(&registry.Skip{Tried: declined})), Lost: r.lost > 0, Group: r.group(v)}
+	return waiting.Class{Declined: string(wire.EncodeSkippedCallees(&registry.Skip{Tried: declined})), Lost: r.lostAttempts > 0, Group: r.group(v)}
 }
 
 // Keyed reports whether the call names its callee, or has a key that selects the callee. It implements waiting.Selector.
@@ -191,9 +191,9 @@ func (r *routing) KeyPrefers(callee, other *registry.Entry) bool {
 	return !r.isAddressed() && callee.Weight(r.skip.Key) >= other.Weight(r.skip.Key)
 }
 
-// DealtByOwner reports whether one router chooses the callee of such calls for the whole cluster. It implements
+// OwnerChoosesCallee reports whether one router chooses the callee of such calls for the whole cluster. It implements
 // waiting.Selector.
-func (r *routing) DealtByOwner(v *registry.CalleeList) bool {
+func (r *routing) OwnerChoosesCallee(v *registry.CalleeList) bool {
 	return !r.isAddressed() && r.wait.queues.x.chooser(r.queue().Procedure(), v, r) == registry.Owner
 }
 
@@ -210,8 +210,8 @@ func (r *routing) SoleCallee(v *registry.CalleeList) *registry.Entry {
 	return v.Group(r.group(v)).Choose(0, &registry.Skip{Random: func(int) int { return 0 }, Tried: r.skip.Tried, Key: r.skip.Key})
 }
 
-// MayTake reports whether the callee e is eligible for the call. It implements waiting.Selector.
-func (r *routing) MayTake(v *registry.CalleeList, class waiting.Class, e *registry.Entry) bool {
+// IsEligible reports whether the callee e is eligible for the call. It implements waiting.Selector.
+func (r *routing) IsEligible(v *registry.CalleeList, class waiting.Class, e *registry.Entry) bool {
 	if r.isAddressed() {
 		return e.Session == r.dealerCall().Addressee()
 	}
@@ -224,8 +224,8 @@ func (r *routing) MayTake(v *registry.CalleeList, class waiting.Class, e *regist
 
 var undeclared registry.Declaration
 
-// declared returns the settings that are declared for p, as by a WampProcedure, or empty settings if there are none.
-func (x *Router) declared(p *registry.Procedure) *registry.Declaration {
+// declarationOf returns the settings that are declared for p, as by a WampProcedure, or empty settings if there are none.
+func (x *Router) declarationOf(p *registry.Procedure) *registry.Declaration {
 	d := x.table.Declaration(p.Key)
 	if d != nil {
 		return d
@@ -239,7 +239,7 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 	switch {
 	case v.Selection != registry.ByKey || r.skip.Key != 0 || v.Invoke != registry.RoundRobin:
 		return v.Chooser
-	case x.declared(p).LocalRotation:
+	case x.declarationOf(p).LocalRotation:
 		return registry.LocalRotation
 	}
 	return registry.Owner
@@ -247,8 +247,8 @@ func (x *Router) chooser(p *registry.Procedure, v *registry.CalleeList, r *routi
 
 // rotateLocally sends r to the next callee in this router's own round-robin order. If a callee on another router later
 // refuses the call, the round-robin cursor is not moved back.
-func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
-	return r.rotate(p, func() waiting.Verdict {
+func (x *Router) rotateLocally(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
+	return r.chooseUnderLock(p, func() waiting.SendResult {
 		rotation := p.EnsureRotation()
 		last := &rotation.LocalStamp
 		group := r.group(v)
@@ -276,7 +276,7 @@ func (x *Router) sendToCallee(p *registry.Procedure, e *registry.Entry, r *routi
 	x.beginSend(r, &call.Request, e.Member, false)
 	f := peer.NewFrame()
 	call.Fill(f)
-	if !x.endSend(r, call.Number, e.Member, peer.SendFrame(e.Member, r.via, f)) {
+	if !x.endSend(r, call.Number, e.Member, peer.SendFrame(e.Member, r.writeBatch, f)) {
 		return waiting.Gone
 	}
 	return 0

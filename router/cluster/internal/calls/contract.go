@@ -73,7 +73,7 @@ func SameCall(a, b Caller) bool {
 		return false
 	}
 	y, ok := b.(*remoteCaller)
-	return ok && x.to == y.to && x.call == y.call
+	return ok && x.callerRouter == y.callerRouter && x.call == y.call
 }
 
 // The errors of Callee.Deliver.
@@ -144,10 +144,10 @@ type Delivery struct {
 	// back until Callee.Release.
 	Early bool
 
-	calls     *Router
-	procedure *registry.Procedure
-	called    string // the registered URI; Procedure returns it if URI is empty
-	key       uint64 // the hash of the call's routing key; see Call.Key
+	calls         *Router
+	procedure     *registry.Procedure
+	registeredURI string // the registered URI; Procedure returns it if URI is empty
+	key           uint64 // the hash of the call's routing key; see Call.Key
 	// number is the sequence number by which the call is queued if the callee hands it back. It is 0 if no earlier call can
 	// be waiting.
 	number uint64
@@ -155,9 +155,9 @@ type Delivery struct {
 	record callRecord
 
 	converted *conversions // the payload in other serializations, or nil; see Converted
-	// rotationHolder points to this Delivery while the procedure's round-robin mutex is held for it. The self-pointer keeps
+	// rotationLockHolder points to this Delivery while the procedure's round-robin mutex is held for it. The self-pointer keeps
 	// a copy of the Delivery from unlocking the mutex.
-	rotationHolder *Delivery
+	rotationLockHolder *Delivery
 }
 
 // Procedure returns the URI that was called.
@@ -165,7 +165,7 @@ func (d *Delivery) Procedure() string {
 	if d.URI != "" {
 		return d.URI
 	}
-	return d.called
+	return d.registeredURI
 }
 
 // CancelMode determines what happens to the invocation of a canceled call (WAMP advanced profile,

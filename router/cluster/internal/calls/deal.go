@@ -13,12 +13,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// rotateByOwner lets the router that owns p, which may be this router, choose the callee for r in cluster-wide round-robin
+// routeThroughOwner lets the router that owns p, which may be this router, choose the callee for r in cluster-wide round-robin
 // order.
-func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.Verdict {
+func (x *Router) routeThroughOwner(p *registry.Procedure, v *registry.CalleeList, r *routing) waiting.SendResult {
 	if x.table.InMinority.Load() {
 		x.refuseInMinority(r)
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	}
 	q := r.queue()
 	if q != nil && (q.HasBlocked() || r.wait.NeedsCredit() || !q.ReachesCallee()) {
@@ -32,44 +32,44 @@ func (x *Router) rotateByOwner(p *registry.Procedure, v *registry.CalleeList, r 
 	// If this router is listed as responsible for the procedure, let x.dispatch check that this is still valid, to avoid
 	// reading the clock twice.
 	if p.Slot.Owner.Load() != x.self && x.OwnedEpoch(p.Slot) == 0 {
-		return waiting.Verdict{Reason: x.sendToOwner(p.Slot, r)}
+		return waiting.SendResult{Reason: x.sendToOwner(p.Slot, r)}
 	}
 	noteOwner(p, x.self)
-	result := x.deal(p, x.self, 0, r)
+	result := x.dispatch(p, x.self, 0, r)
 	if result.Reason != 0 && result.Reason != waiting.NoMemory && p.Callees() != v {
-		return waiting.Verdict{Reason: waiting.Changed}
+		return waiting.SendResult{Reason: waiting.CalleesChanged}
 	}
 	return result
 }
 
-// deal chooses the next callee for r and sends the call to it. It runs at the one router that chooses p's callees for the
+// dispatch chooses the next callee for r and sends the call to it. It runs at the one router that chooses p's callees for the
 // whole cluster. origin is the caller's router. call is the call's number at origin, and is used only if origin is another
 // router.
-func (x *Router) deal(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.Verdict {
-	d := ownerChoiceState{origin: origin, call: call}
-	return r.rotate(p, func() waiting.Verdict { return x.dealTurn(p, r, &d) })
+func (x *Router) dispatch(p *registry.Procedure, origin *registry.Member, call uint64, r *routing) waiting.SendResult {
+	d := dispatchState{origin: origin, call: call}
+	return r.chooseUnderLock(p, func() waiting.SendResult { return x.dispatchOnce(p, r, &d) })
 }
 
 // dispatchState holds the state of one call across the attempts to choose its callee, at the router that chooses for the
 // whole cluster.
-type ownerChoiceState struct {
+type dispatchState struct {
 	origin *registry.Member
 	call   uint64
-	// rerouted is true if the caller's router was told that the call went to another router. If that send fails and a local
+	// originNotified is true if the caller's router was told that the call went to another router. If that send fails and a local
 	// callee gets the call, the caller's router must be told again.
-	rerouted bool
+	originNotified bool
 }
 
-// dealTurn makes one attempt to choose p's next callee, by round-robin or by load, and to send r to it. p.RotationMu must be
+// dispatchOnce makes one attempt to choose p's next callee, by round-robin or by load, and to send r to it. p.RotationMu must be
 // held.
-func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *ownerChoiceState) waiting.Verdict {
+func (x *Router) dispatchOnce(p *registry.Procedure, r *routing, d *dispatchState) waiting.SendResult {
 	epoch := x.table.DealingEpoch(p.Slot, x.clock.Now())
 	if epoch == 0 {
-		return waiting.Verdict{Reason: waiting.NotOwner}
+		return waiting.SendResult{Reason: waiting.NotOwner}
 	}
 	v := p.Callees()
 	if len(v.Entries) == 0 {
-		return waiting.Verdict{Reason: waiting.NoCallee}
+		return waiting.SendResult{Reason: waiting.NoCallee}
 	}
 	rotation := p.EnsureRotation()
 	next := registry.Turn{Epoch: epoch, Seq: rotation.Dealt.Seq + 1}
@@ -78,7 +78,7 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *ownerChoiceState
 		// and is registered again.
 		next.Seq = uint64(x.clock.Now().UnixMicro())
 	}
-	balance := x.balance(p, r)
+	balance := x.prepareLeastBusy(p, r)
 	r.findKey(v)
 	group := r.group(v)
 	cursor := &rotation.Dealt.Stamp
@@ -94,9 +94,9 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *ownerChoiceState
 				*cursor = 0
 			}
 			if e.Handle != nil {
-				return x.dealLocal(p, e, r, d)
+				return x.dispatchLocal(p, e, r, d)
 			}
-			return x.dealRemote(p, e, r, d, next, balance)
+			return x.dispatchRemote(p, e, r, d, next, balance)
 		})
 		if why == 0 && !r.interrupted {
 			if x.Observe != nil {
@@ -104,19 +104,19 @@ func (x *Router) dealTurn(p *registry.Procedure, r *routing, d *ownerChoiceState
 			}
 			return 0
 		}
-		if r.holdsRotation && rotation.Dealt.Epoch == next.Epoch && rotation.Dealt.Seq == next.Seq {
+		if r.holdsRotationLock && rotation.Dealt.Epoch == next.Epoch && rotation.Dealt.Seq == next.Seq {
 			rotation.Dealt = before
 		}
 		return why
 	})
 }
 
-// dealLocal delivers r to the local callee e, which this router has just chosen. The caller may be on any router.
-func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing, d *ownerChoiceState) waiting.Reason {
+// dispatchLocal delivers r to the local callee e, which this router has just chosen. The caller may be on any router.
+func (x *Router) dispatchLocal(p *registry.Procedure, e *registry.Entry, r *routing, d *dispatchState) waiting.Reason {
 	caller := r.caller
 	if d.origin != x.self {
 		// Keep the order: an earlier call may have been sent directly to this callee after a wait, and been refused.
-		barred := x.bars.Check(waiting.OrderKey{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
+		barred := x.orderGuard.Check(waiting.OrderKey{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
 		if barred != 0 {
 			return barred
 		}
@@ -126,14 +126,14 @@ func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing,
 	if why != 0 {
 		return why
 	}
-	x.delivered(caller, calleeOf(e))
-	if d.rerouted {
+	x.trackDelivered(caller, calleeOf(e))
+	if d.originNotified {
 		peer.Send(d.origin, nil, wire.Routed{Number: d.call, To: x.self.Hash, Callee: e.Stamp})
 	}
 	return 0
 }
 
-// dealRemote forwards r to the callee e at another router, after this router has chosen e. balance tracks the callees' loads
+// dispatchRemote forwards r to the callee e at another router, after this router has chosen e. balance tracks the callees' loads
 // for LeastBusy, and is otherwise nil.
 //
 // p.RotationMu stays held while the call is queued on the link, for two reasons:
@@ -142,35 +142,35 @@ func (x *Router) dealLocal(p *registry.Procedure, e *registry.Entry, r *routing,
 //     that all its calls have arrived. That request must not overtake a forwarded call.
 //   - Calls must arrive in the order of their sequence numbers. When the callee's router reports how many calls are open, it
 //     names the last number that it has seen, and all lower numbers are taken to be included.
-func (x *Router) dealRemote(p *registry.Procedure, e *registry.Entry, r *routing, d *ownerChoiceState, next registry.Turn, balance *balancer) waiting.Reason {
+func (x *Router) dispatchRemote(p *registry.Procedure, e *registry.Entry, r *routing, d *dispatchState, next registry.Turn, balance *balancer) waiting.Reason {
 	if e.Member.Full() {
 		return waiting.Busy
 	}
-	turn := wire.Turn{Origin: d.origin.Hash, Turn: next, WantsLoad: balance != nil}
+	turn := wire.DispatchedCall{Origin: d.origin.Hash, Turn: next, WantsLoad: balance != nil}
 	r.toRequest(&turn.Request, p)
 	turn.Number = d.call
-	d.rerouted = d.origin != x.self
-	if !x.sendTurn(d.origin, e.Member, r, &turn) {
+	d.originNotified = d.origin != x.self
+	if !x.sendDispatchedCall(d.origin, e.Member, r, &turn) {
 		return waiting.Gone
 	}
 	balance.countSentCall(x, p, e, next)
 	return 0
 }
 
-// sendTurn forwards a call whose callee this router has chosen to the callee's router, to. origin is the caller's router. It
+// sendDispatchedCall forwards a call whose callee this router has chosen to the callee's router, to. origin is the caller's router. It
 // returns false if the call must be routed elsewhere.
-func (x *Router) sendTurn(origin, to *registry.Member, r *routing, turn *wire.Turn) bool {
+func (x *Router) sendDispatchedCall(origin, to *registry.Member, r *routing, turn *wire.DispatchedCall) bool {
 	f := peer.NewFrame()
 	if origin == x.self {
 		x.beginSend(r, &turn.Request, to, false)
 		turn.Fill(f)
-		return x.endSend(r, turn.Number, to, peer.SendFrame(to, r.via, f))
+		return x.endSend(r, turn.Number, to, peer.SendFrame(to, r.writeBatch, f))
 	}
 	x.guardAttributes(&turn.Request, to)
 	// First tell the caller's router where the call goes, so that it knows before any report that this link broke.
 	peer.Send(origin, nil, wire.Routed{Number: turn.Number, To: to.Hash, Callee: turn.Turn.Stamp})
 	turn.Fill(f)
-	return peer.SendFrame(to, r.via, f)
+	return peer.SendFrame(to, r.writeBatch, f)
 }
 
 // refuseInMinority fails r because this router is on the minority side of a network partition. In Majority mode, such a
@@ -198,20 +198,20 @@ func (x *Router) owns(procedure wamp.ID) bool {
 // mayDispatch reports whether this router may choose the procedure's next round-robin callee for the whole cluster. Unlike
 // the method owns, it stays true after this process was suspended, as long as no other router can have declared this router
 // lost.
-func (x *Router) mayDeal(procedure wamp.ID) bool {
+func (x *Router) mayDispatch(procedure wamp.ID) bool {
 	return x.table.DealingEpoch(&x.table.Slots[registry.SlotOf(procedure)], x.clock.Now()) != 0
 }
 
-// onDeal handles a call for which another router asks this router to choose the callee. It passes the call on, or sends it
+// onDispatchRequest handles a call for which another router asks this router to choose the callee. It passes the call on, or sends it
 // back with a reason.
-func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
-	deal := f.Deal()
+func (x *Router) onDispatchRequest(from *registry.Member, f *wire.Frame) {
+	deal := f.DispatchRequest()
 	way := waiting.OrderKey{Origin: from.Hash, Procedure: uint64(deal.Procedure.ID)}
-	why := x.bars.Check(way, deal.Number)
+	why := x.orderGuard.Check(way, deal.Number)
 	switch {
 	case why == 0:
-		why = x.dealFor(f.Via, from, &deal)
-	case why == waiting.NoCallee && !deal.Listed:
+		why = x.dispatchForPeer(f.Via, from, &deal)
+	case why == waiting.NoCallee && !deal.CalleeKnown:
 		// If the caller's router knows no callee either, the reason NoCallee would fail the call. With Stale it is sent
 		// again.
 		why = waiting.Stale
@@ -219,15 +219,15 @@ func (x *Router) onDeal(from *registry.Member, f *wire.Frame) {
 	if why == 0 {
 		return
 	}
-	if why != waiting.AllDeclined && (why != waiting.NoCallee || deal.Listed) {
-		x.raiseBar(way, deal.Procedure.ID, deal.Number, why)
+	if why != waiting.AllDeclined && (why != waiting.NoCallee || deal.CalleeKnown) {
+		x.refuseLaterCalls(way, deal.Procedure.ID, deal.Number, why)
 	}
 	x.refuse(from, f, why)
 }
 
-// dealFor chooses a callee for a call from another router, and sends the call to it. It returns 0 or the reason for refusing
+// dispatchForPeer chooses a callee for a call from another router, and sends the call to it. It returns 0 or the reason for refusing
 // the call.
-func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Deal) waiting.Reason {
+func (x *Router) dispatchForPeer(via *backlog.Via, from *registry.Member, deal *wire.DispatchRequest) waiting.Reason {
 	p, ok := deal.Procedure.Find(x.table)
 	if !ok {
 		// Only the router responsible for the procedure can decide that there is no callee.
@@ -238,6 +238,6 @@ func (x *Router) dealFor(via *backlog.Via, from *registry.Member, deal *wire.Dea
 	}
 	var r routing
 	r.fromRequest(x, via, &deal.Request, deal.Key)
-	r.trafficPosition = deal.Position
-	return x.deal(p, from, deal.Number, &r).Reason
+	r.trafficPosition = deal.TrafficPosition
+	return x.dispatch(p, from, deal.Number, &r).Reason
 }

@@ -36,27 +36,27 @@ func (x *Router) deliver(p *registry.Procedure, stamp uint64, r *routing, origin
 	}
 	toCallee := waiting.OrderKey{Origin: origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}
 	toSession := waiting.OrderKey{Origin: origin.Hash, Callee: uint64(e.Session)}
-	why := cmp.Or(x.bars.Check(toCallee, r.number), x.bars.Check(toSession, r.number))
+	why := cmp.Or(x.orderGuard.Check(toCallee, r.number), x.orderGuard.Check(toSession, r.number))
 	if why == 0 {
 		why = x.admit(p, e, r, origin, caller)
 		if why == waiting.Busy {
-			x.raiseBar(toSession, p.ID, r.number, why)
+			x.refuseLaterCalls(toSession, p.ID, r.number, why)
 		}
 	}
 	if why == 0 {
-		x.delivered(caller, calleeOf(e))
-	} else if why.LacksRoom() {
-		x.raiseBar(toCallee, p.ID, r.number, why)
+		x.trackDelivered(caller, calleeOf(e))
+	} else if why.LacksCapacity() {
+		x.refuseLaterCalls(toCallee, p.ID, r.number, why)
 	}
 	return why
 }
 
-// delivered starts tracking a call that a local callee has accepted, if the caller is on another router.
-func (x *Router) delivered(caller Caller, callee Callee) {
+// trackDelivered starts tracking a call that a local callee has accepted, if the caller is on another router.
+func (x *Router) trackDelivered(caller Caller, callee Callee) {
 	c, ok := caller.(*remoteCaller)
 	if ok {
 		x.invocations.add(c, callee)
-		x.auditLater()
+		x.scheduleOrphanCheck()
 		x.startProgress(c, callee)
 	}
 }
@@ -64,15 +64,15 @@ func (x *Router) delivered(caller Caller, callee Callee) {
 // calleeOf returns the session of a callee that is connected here.
 func calleeOf(e *registry.Entry) Callee { return e.Handle.(Callee) }
 
-// deliveries is a pool of *Delivery. Passing a Delivery to the interface Callee would otherwise cost an allocation per call.
-var deliveries = sync.Pool{New: func() any { return new(Delivery) }}
+// deliveryPool is a pool of *Delivery. Passing a Delivery to the interface Callee would otherwise cost an allocation per call.
+var deliveryPool = sync.Pool{New: func() any { return new(Delivery) }}
 
 // deliverTo delivers a call to a callee that is connected here.
 func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *routing, caller Caller) waiting.Reason {
-	d := deliveries.Get().(*Delivery)
+	d := deliveryPool.Get().(*Delivery)
 	v := p.Callees()
 	// Set the fields one by one, since a composite literal would be built on the stack and then copied.
-	d.Via = r.via
+	d.Via = r.writeBatch
 	d.Registration = p.ID
 	d.Caller = caller
 	d.Details = r.details
@@ -87,36 +87,36 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	d.Watched = v.DetectsOutliers
 	d.calls = x
 	d.procedure = p
-	d.called = p.Key.URI
+	d.registeredURI = p.Key.URI
 	d.key = r.skip.Key
 	d.number = r.number
 	d.record = r.callRecord
 	d.record.state = stateDelivered
 	d.converted = r.converted
-	if r.holdsRotation {
-		d.rotationHolder = d
+	if r.holdsRotationLock {
+		d.rotationLockHolder = d
 	}
 	if p.Key.Match != registry.Exact {
 		d.URI = r.uri
 	}
-	behind := r.behind
-	if r.caller != nil && r.order != nil && r.order.paths.Remote() {
-		behind = x.ordering.DepartHere(&r.order.paths)
+	behind := r.waitFor
+	if r.caller != nil && r.order != nil && r.order.paths.HasRemoteCalls() {
+		behind = x.ordering.RecordLocalCall(&r.order.paths)
 		if len(v.Entries) > 1 {
 			// This callee may hand the call back. A sequence number then queues it behind the session's earlier calls, which
 			// are still in flight and may come back too.
-			d.number = x.last.Add(1)
+			d.number = x.lastNumber.Add(1)
 		}
 	}
 	var err error
 	if behind == "" {
 		err = to.Deliver(d)
 	} else {
-		err = x.deliverBehind(to, d, behind, r.number)
+		err = x.deliverInOrder(to, d, behind, r.number)
 	}
-	r.holdsRotation = d.rotationHolder != nil
+	r.holdsRotationLock = d.rotationLockHolder != nil
 	*d = Delivery{}
-	deliveries.Put(d)
+	deliveryPool.Put(d)
 	if err == nil {
 		return 0
 	}

@@ -32,13 +32,13 @@
 // A new call is sent at once unless it could overtake a waiting call (Router.sendAtOnce). That fast path takes no lock of a
 // realm, and allocates nothing at the caller's router. Any other call waits at its caller's router. Package waiting decides
 // when it is sent, and in which order; queues.go and queued.go connect that package with the callers, and arbiters.go with
-// the callees. Every attempt to send a call, with or without a wait, goes through Router.attempt. The copy of a waiting call
+// the callees. Every attempt to send a call, with or without a wait, goes through Router.trySend. The copy of a waiting call
 // is charged to its caller's memory budget (memory.go).
 //
 // # Order
 //
 // Links keep the order of calls on one path. Package ordering keeps it across paths, and package waiting for calls
-// that wait or were refused (recall.go).
+// that wait or were refused (probes.go).
 //
 // # Lost frames
 //
@@ -46,7 +46,7 @@
 // the other router. It knows where each call is, because an owner sends wire.Routed before it forwards a call. If the links
 // between an owner and a callee's router break, both report it, and the caller's router fails the calls that have not
 // arrived (lost.go). In the other direction, a callee's router regularly asks which of its invocations have ended for their
-// callers, and so repairs a lost cancellation (audit.go).
+// callers, and so repairs a lost cancellation (orphans.go).
 //
 // # Backpressure
 //
@@ -74,7 +74,7 @@
 //
 //  1. orphanChecks.mu or invocationIndex.building
 //  2. realmQueues.mu, of one realm; the reader of a link only tries it
-//  3. Router.sending
+//  3. Router.sendLocks
 //  4. Procedure.RotationMu, of one procedure; it is released before the write (rotation.go)
 //  5. arbiters.mu, then arbiter.mu, then instanceLimit.mu
 //  6. the locks of package ordering

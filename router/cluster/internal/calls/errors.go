@@ -34,7 +34,7 @@ func (x *Router) failNoProcedure(r *routing) {
 	text := "no callee has registered " + quote(x.procedureName(r))
 	hold := x.holdTime(r)
 	switch {
-	case r.lost > 0:
+	case r.lostAttempts > 0:
 		text += fmt.Sprintf(" within %v", hold)
 	case hold > 0:
 		text += fmt.Sprintf(" within %v, the hold that is declared for it", hold)
@@ -44,7 +44,7 @@ func (x *Router) failNoProcedure(r *routing) {
 
 // whyUnserved returns why a procedure that has callees gets no calls, or "" if it has none or is served.
 func (x *Router) whyUnserved(r *routing) string {
-	p, ok := x.table.Find(r.called())
+	p, ok := x.table.Find(r.calledKey())
 	if !ok {
 		p = x.table.MatchPattern(r.realm, r.uri)
 	}
@@ -95,11 +95,11 @@ func (r *routing) fail(uri, text string) { r.caller.Answer(r.failure(uri, text))
 // failure builds the ERROR for a call that fails with uri and text. It is wamp.error.canceled if an earlier attempt was
 // lost.
 func (r *routing) failure(uri, text string) *Answer {
-	if r.lost > 0 {
+	if r.lostAttempts > 0 {
 		uri = wamp.ErrCanceled
 		text = "the call was lost with its callee, and could not be sent to another one: " + text
 	}
-	return &Answer{Via: r.via, Error: uri, Payload: refusals.Payload(uri, text)}
+	return &Answer{Via: r.writeBatch, Error: uri, Payload: refusals.Payload(uri, text)}
 }
 
 func answerError(caller Caller, uri, text string) {

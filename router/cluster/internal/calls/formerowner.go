@@ -20,7 +20,7 @@ type ownerLookup struct {
 	procedure wamp.ID
 	owner     *registry.Member
 	// stale is true if the entry has not been used since the last periodic cleanup, so that the next cleanup deletes it.
-	old bool
+	stale bool
 }
 
 // noteOwnerLookup records that this router knows no callee of procedure, and is about to send a call to owner, the router
@@ -42,10 +42,10 @@ func (x *Router) ExpireOwnerLookups() {
 		last := &x.ownerLookups[i]
 		switch asked := last.Load(); {
 		case asked == nil:
-		case asked.old:
+		case asked.stale:
 			last.CompareAndSwap(asked, nil)
 		default:
-			last.CompareAndSwap(asked, &ownerLookup{procedure: asked.procedure, owner: asked.owner, old: true})
+			last.CompareAndSwap(asked, &ownerLookup{procedure: asked.procedure, owner: asked.owner, stale: true})
 		}
 	}
 }
@@ -61,7 +61,7 @@ func noteOwner(p *registry.Procedure, owner *registry.Member) {
 // formerOwner returns a router that was asked to choose the callees for earlier calls of p, and that new calls bypass, or
 // nil. Calls may be in flight on that path until a queue has confirmed that they were delivered or returned.
 func (x *Router) formerOwner(p *registry.Procedure) *registry.Member {
-	if flaw.Is(flaw.NoFormerPath) {
+	if flaw.Is(flaw.EarlyPathSwitch) {
 		return nil
 	}
 	last := p.LastOwner.Load()

@@ -19,8 +19,8 @@ import (
 type openCall struct {
 	callRecord
 	procedure wamp.ID
-	// at is the router that has the call. If the links to it break, the call is lost.
-	at *registry.Member
+	// currentRouter is the router that has the call. If the links to it break, the call is lost.
+	currentRouter *registry.Member
 	// forwarder is the router that chose the callee and forwarded the call to the callee's router, or nil. If the links
 	// between the two break, the call may not have arrived.
 	forwarder *registry.Member
@@ -35,8 +35,8 @@ type openCall struct {
 	window *resultWindow
 }
 
-// followed reports whether the caller has sent further calls behind this one.
-func (c *openCall) followed() bool { return c.order != nil && c.order.paths.SentAfter(c.sentCall) }
+// hasLaterCalls reports whether the caller has sent further calls behind this one.
+func (c *openCall) hasLaterCalls() bool { return c.order != nil && c.order.paths.SentAfter(c.sentCall) }
 
 // openShards is the number of locks in openCalls. Consecutive calls cycle through all shards, so more shards would only use
 // more CPU cache.
@@ -126,15 +126,15 @@ func (o *openCalls) each(f func(uint64, openCall)) {
 // beginSend records a local caller's call as in flight to the given router, and completes request. It must be followed by
 // sending the frame, and by endSend with the result. The record is stored first because the answer can arrive at once.
 // receiverChooses is true if the receiving router chooses the callee.
-func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, dealt bool) {
+func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Member, receiverChooses bool) {
 	x.guardAttributes(request, to)
-	request.Number = x.last.Add(1)
+	request.Number = x.lastNumber.Add(1)
 	if r.flags&Progress != 0 && r.progress == nil {
 		r.progress = newProgressiveCall()
 	}
-	open := openCall{callRecord: r.withState(stateInFlight), procedure: r.procedure, at: to, calleeUnknown: r.calleeUnknown}
+	open := openCall{callRecord: r.withState(stateInFlight), procedure: r.procedure, currentRouter: to, calleeUnknown: r.calleeUnknown}
 	if r.order != nil {
-		open.sentCall, request.Behind = x.ordering.Depart(&r.order.paths, to, dealt)
+		open.sentCall, request.WaitFor = x.ordering.BeginSend(&r.order.paths, to, receiverChooses)
 	}
 	x.open.set(request.Number, open)
 	r.caller.Sent(request.Number)
@@ -144,7 +144,7 @@ func (x *Router) beginSend(r *routing, request *wire.Request, to *registry.Membe
 // call was not sent, and must be routed elsewhere.
 func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bool) bool {
 	if r.order != nil {
-		r.order.paths.Sent()
+		r.order.paths.FinishSend()
 	}
 	if !sent {
 		// If the call is no longer stored, it was answered when the links broke.
@@ -157,7 +157,7 @@ func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bo
 	// The call was canceled meanwhile, and the cancellation missed it: it used an earlier call number, or was sent before
 	// the call.
 	i := &Interruption{Mode: KillNoWait, Reason: wamp.ErrCanceled}
-	if !x.cancelAt(number, i) {
+	if !x.cancelRemote(number, i) {
 		peer.Send(to, nil, x.cancellation(number, r.procedure, nil, i))
 	}
 	return true
@@ -172,7 +172,7 @@ func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 	}
 	open := x.open.update(routed.Number, func(c *openCall) {
 		if to != nil {
-			c.at = to
+			c.currentRouter = to
 			c.forwarder = owner
 		}
 	})
@@ -182,13 +182,13 @@ func (x *Router) onRouted(owner *registry.Member, routed wire.Routed) {
 	if to == nil || to != owner && mayHaveLost(to, routed.Number, owner) {
 		c, taken := x.open.take(routed.Number)
 		if taken {
-			x.answerUnreachable(c.caller, int(c.lost))
+			x.answerUnreachable(c.caller, int(c.lostAttempts))
 		}
 	}
 }
 
-// answers is a pool of *Answer. Passing an Answer to the interface Caller would otherwise cost an allocation per call.
-var answers = sync.Pool{New: func() any { return new(Answer) }}
+// answerPool is a pool of *Answer. Passing an Answer to the interface Caller would otherwise cost an allocation per call.
+var answerPool = sync.Pool{New: func() any { return new(Answer) }}
 
 // onAnswer passes an answer from another router to the local caller. Answers after the first final answer are dropped.
 func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.Answer) {
@@ -202,23 +202,23 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 	if !ok {
 		return
 	}
-	a := answers.Get().(*Answer)
+	a := answerPool.Get().(*Answer)
 	a.Via = via
 	a.Progress = answer.Progress
 	a.Error = answer.Error
 	a.Lost = answer.Lost
-	a.Served = answer.Served
+	a.Served = answer.CalleeDuration
 	a.Details = answer.Details
 	a.Payload = answer.Payload
 	// A callee's error must not look like a refusal by the router. Older routers do not remove that marker, so do it here.
 	if a.Error != "" {
-		a.Error, a.Payload = refusals.PassedOn(a.Error, a.Payload)
+		a.Error, a.Payload = refusals.ConvertCalleeError(a.Error, a.Payload)
 	}
 	c.caller.Answer(a)
 	*a = Answer{}
-	answers.Put(a)
+	answerPool.Put(a)
 	if answer.Progress {
-		x.countTaken(from, answer.Number, &c, answer.Payload.Size())
+		x.countReceivedResult(from, answer.Number, &c, answer.Payload.Size())
 	}
 }
 

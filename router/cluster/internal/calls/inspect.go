@@ -14,11 +14,11 @@ func (x *Router) SetWaitingHooks(holdBegan func(), afterStep func(*waiting.Machi
 	x.queued.afterStep = afterStep
 }
 
-// Queues returns the number of queues of waiting calls.
-func (x *Router) Queues() int { return int(x.queued.queueCount.Load()) }
+// QueueCount returns the number of queues of waiting calls.
+func (x *Router) QueueCount() int { return int(x.queued.queueCount.Load()) }
 
-// Arbiters returns the number of callees here for which calls wait.
-func (x *Router) Arbiters() int { return int(x.arbiters.count.Load()) }
+// ArbiterCount returns the number of callees here for which calls wait.
+func (x *Router) ArbiterCount() int { return int(x.arbiters.count.Load()) }
 
 // Overtakes reports whether delivering call to a local callee would overtake waiting or refused calls. origin is the hash of
 // the caller's router, and stamp identifies the callee's registration.
@@ -27,7 +27,7 @@ func (x *Router) Overtakes(origin uint64, procedure wamp.ID, stamp, call uint64)
 	if a != nil && !a.Empty() {
 		return true
 	}
-	return x.bars.Check(waiting.OrderKey{Origin: origin, Procedure: uint64(procedure), Callee: stamp}, call) != 0
+	return x.orderGuard.Check(waiting.OrderKey{Origin: origin, Procedure: uint64(procedure), Callee: stamp}, call) != 0
 }
 
 // Drop forgets a call in flight without canceling it, to simulate a lost cancellation.

@@ -29,33 +29,33 @@ func instanceOf(v *registry.CalleeList, e *registry.Entry) instanceKey {
 	return instanceKey{e.Session, v.Pool.Service}
 }
 
-// instances holds the shared state of each local instanceConcurrency limit for which calls are waiting.
-type instances struct {
-	// mu guards byKey and instance.arbiters. No other lock is taken while it is held.
+// instanceLimits holds the shared state of each local instanceConcurrency limit for which calls are waiting.
+type instanceLimits struct {
+	// mu guards byKey and instanceLimit.arbiterCount. No other lock is taken while it is held.
 	mu    sync.RWMutex
-	byKey map[instanceKey]*instance
+	byKey map[instanceKey]*instanceLimit
 }
 
-type instance struct {
+type instanceLimit struct {
 	key    instanceKey
 	callee contract.Callee
 	// load returns a registration's open calls and concurrency limit; it is Callee.Load.
 	load func(wamp.ID) (open, limit int)
 	now  func() time.Time
-	// arbiters counts the registrations that refer to this shared concurrency limit. The limit's state is deleted when the
+	// arbiterCount counts the registrations that refer to this shared concurrency limit. The limit's state is deleted when the
 	// count reaches 0.
-	arbiters int
+	arbiterCount int
 
 	mu sync.Mutex
 	waiting.InstanceArbiter[*arbiter]
-	// sharingTime is the set of registrations under this limit whose queue.share is Time. While it is not empty, the limit
+	// sharingByTime is the set of registrations under this limit whose queue.share is Time. While it is not empty, the limit
 	// is shared by running time instead of by number of calls.
-	sharingTime map[*arbiter]bool
+	sharingByTime map[*arbiter]bool
 }
 
 // find returns the state of the instanceConcurrency limit that applies to e. It returns nil if there is no such limit, or no
 // call waits for it.
-func (s *instances) find(v *registry.CalleeList, e *registry.Entry) *instance {
+func (s *instanceLimits) find(v *registry.CalleeList, e *registry.Entry) *instanceLimit {
 	key := instanceOf(v, e)
 	if key.session == 0 {
 		return nil
@@ -67,7 +67,7 @@ func (s *instances) find(v *registry.CalleeList, e *registry.Entry) *instance {
 
 // assign points a.instance to the instanceConcurrency limit that is currently declared for the callee e, if any. a.mu must
 // be held.
-func (s *instances) assign(x *Router, a *arbiter, v *registry.CalleeList, e *registry.Entry) {
+func (s *instanceLimits) assign(x *Router, a *arbiter, v *registry.CalleeList, e *registry.Entry) {
 	key := instanceOf(v, e)
 	if a.instance != nil && a.instance.key == key {
 		return
@@ -79,18 +79,18 @@ func (s *instances) assign(x *Router, a *arbiter, v *registry.CalleeList, e *reg
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byKey == nil {
-		s.byKey = map[instanceKey]*instance{}
+		s.byKey = map[instanceKey]*instanceLimit{}
 	}
 	if s.byKey[key] == nil {
-		s.byKey[key] = &instance{key: key, callee: sessionOf(e), load: calleeOf(e).Load, now: x.clock.Now}
+		s.byKey[key] = &instanceLimit{key: key, callee: sessionOf(e), load: calleeOf(e).Load, now: x.clock.Now}
 	}
 	a.instance = s.byKey[key]
-	a.instance.arbiters++
+	a.instance.arbiterCount++
 }
 
 // release removes a's registration from the instanceConcurrency limit that it shares, if any. The session's other
 // registrations can use its share of that limit by the next periodic check (pollArbiters). a.mu must be held.
-func (s *instances) release(a *arbiter) {
+func (s *instanceLimits) release(a *arbiter) {
 	in := a.instance
 	if in == nil {
 		return
@@ -98,12 +98,12 @@ func (s *instances) release(a *arbiter) {
 	a.instance = nil
 	in.mu.Lock()
 	in.Update(a, waiting.Demand{})
-	in.dischargeProcedure(a)
+	in.stopTrackingUsage(a)
 	in.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	in.arbiters--
-	if in.arbiters == 0 {
+	in.arbiterCount--
+	if in.arbiterCount == 0 {
 		delete(s.byKey, in.key)
 	}
 }
@@ -111,13 +111,13 @@ func (s *instances) release(a *arbiter) {
 // lock locks the state of a session's shared instanceConcurrency limit, while one of its registrations (a) admits calls or
 // reserves capacity. room is how many more calls that registration accepts, and why is the reason if that is 0. lock returns
 // both, adjusted to the registration's share of the limit.
-func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting.Reason) {
+func (in *instanceLimit) lock(a *arbiter, room int, why waiting.Reason) (int, waiting.Reason) {
 	in.mu.Lock()
 	own := in.update(a, why)
 	if why != 0 && why != waiting.Limit {
 		return room, why
 	}
-	room = min(own, in.Room(a))
+	room = min(own, in.CapacityFor(a))
 	if room <= 0 {
 		return 0, waiting.Limit
 	}
@@ -126,9 +126,9 @@ func (in *instance) lock(a *arbiter, room int, why waiting.Reason) (int, waiting
 
 // unlock unlocks the shared instanceConcurrency state, and offers its free capacity to the registrations that are next.
 // Their mutexes come before in.mu in the lock order, so that happens on another goroutine.
-func (in *instance) unlock(x *Router, a *arbiter, why waiting.Reason) {
+func (in *instanceLimit) unlock(x *Router, a *arbiter, why waiting.Reason) {
 	in.update(a, why)
-	due := in.Due()
+	due := in.TakeReady()
 	in.mu.Unlock()
 	if len(due) == 0 {
 		return
@@ -142,16 +142,16 @@ func (in *instance) unlock(x *Router, a *arbiter, why waiting.Reason) {
 
 // callEnded offers the capacity that an ended call of procedure has freed to the instance's waiting procedures. procedure
 // itself need not have waiting calls. in may be nil.
-func (in *instance) callEnded(x *Router, via *backlog.Via, procedure wamp.ID) {
+func (in *instanceLimit) callEnded(x *Router, via *backlog.Via, procedure wamp.ID) {
 	if in == nil {
 		return
 	}
 	in.mu.Lock()
 	_, shared, ok := in.callee.SharedRoom(procedure)
 	if ok {
-		in.SetRoom(shared)
+		in.SetCapacity(shared)
 	}
-	due := in.Due()
+	due := in.TakeReady()
 	in.mu.Unlock()
 	for _, next := range due {
 		x.regrant(via, next)
@@ -160,16 +160,16 @@ func (in *instance) callEnded(x *Router, via *backlog.Via, procedure wamp.ID) {
 
 // update records the session's free capacity, and how much of it a's procedure has reserved or needs. It returns the
 // capacity left under the procedure's own concurrency limit.
-func (in *instance) update(a *arbiter, why waiting.Reason) int {
+func (in *instanceLimit) update(a *arbiter, why waiting.Reason) int {
 	own, shared, ok := in.callee.SharedRoom(a.key.procedure)
 	if ok {
-		in.SetRoom(shared)
+		in.SetCapacity(shared)
 	}
 	demand := a.Demand(own)
 	if a.backingOff || why != 0 && why != waiting.Limit {
-		demand.Wants = false // a cannot use capacity now, so reserve none for it
+		demand.WantsMore = false // a cannot use capacity now, so reserve none for it
 	}
 	in.Update(a, demand)
-	in.chargeProcedure(a)
+	in.updateProcedureUsage(a)
 	return own
 }

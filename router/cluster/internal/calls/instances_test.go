@@ -29,15 +29,15 @@ func TestProcedureThatTakesNoCallKeepsNoSharedPlace(t *testing.T) {
 		"paused":       {why: waiting.Paused, left: 1},
 		"resting":      {resting: true, left: 1},
 	} {
-		in := &instance{callee: calleeWithOnePlace{}}
+		in := &instanceLimit{callee: calleeWithOnePlace{}}
 		first := &arbiter{backingOff: test.resting}
 		second := &arbiter{}
 		for _, a := range []*arbiter{first, second} {
-			a.Ask(&registry.Member{}, waiting.CreditRequest{Calls: 1}, time.Now())
+			a.SetRequest(&registry.Member{}, waiting.CreditRequest{Calls: 1}, time.Now())
 		}
 		in.update(first, test.why)
 		in.update(second, 0)
-		if left := in.Room(second); left != test.left {
+		if left := in.CapacityFor(second); left != test.left {
 			t.Errorf("%s: the next procedure has room for %d calls, want %d", name, left, test.left)
 		}
 	}

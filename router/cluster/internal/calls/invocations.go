@@ -63,12 +63,12 @@ func (x *Router) findInvocation(call remoteCall) (remoteInvocation, bool) {
 	index.Init()
 	// Publish the index before filling it, so that a concurrent delivery adds any call that the scan misses.
 	i.byCall.Store(index)
-	x.pending(func(callee Callee, caller Caller) {
+	x.eachOpenInvocation(func(callee Callee, caller Caller) {
 		remote, ok := caller.(*remoteCaller)
 		if ok {
 			index.Set(remote.key(), remoteInvocation{callee, remote})
 		}
 	})
-	x.auditLater()
+	x.scheduleOrphanCheck()
 	return index.Get(call)
 }

@@ -32,7 +32,7 @@ type remoteLoad struct {
 
 // prepareLeastBusy makes the call r prefer the least busy callee, and returns the table of p's callee loads. It returns nil
 // if p does not use LeastBusy. RotationMu must be held.
-func (x *Router) balance(p *registry.Procedure, r *routing) *balancer {
+func (x *Router) prepareLeastBusy(p *registry.Procedure, r *routing) *balancer {
 	r.skip.Load = nil
 	r.skip.Order = nil
 	if p.Callees().Selection != registry.LeastBusy {
@@ -61,7 +61,7 @@ func (x *Router) balancerOf(p *registry.Procedure) *balancer {
 	if b == nil || b.epoch != epoch {
 		b = &balancer{epoch: epoch, loads: map[uint64]*remoteLoad{}}
 		p.Balancer = b
-		x.balanced.Set(p.ID, p)
+		x.leastBusyProcedures.Set(p.ID, p)
 		if x.newBalancers.Add(1) > x.table.ProcedureCount.Load() { // prune rarely, so that the amortized cost is constant
 			x.pruneBalanced()
 		}
@@ -92,7 +92,7 @@ func (b *balancer) countSentCall(x *Router, p *registry.Procedure, e *registry.E
 		l = &remoteLoad{member: e.Member, Load: registry.Load{Limit: int(p.Callees().Concurrency)}}
 		b.loads[e.Stamp] = l
 		// Ask for the callee's load, since it may have long calls whose end would be reported only much later.
-		peer.Send(e.Member, nil, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Asker: x.self.Hash, Turn: turn})
+		peer.Send(e.Member, nil, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Requester: x.self.Hash, Turn: turn})
 	}
 	l.unreportedCalls = append(l.unreportedCalls, turn.Seq)
 }
@@ -119,9 +119,9 @@ func sendLoad(owner *registry.Member, p *registry.Procedure, e *registry.Entry, 
 	peer.Send(owner, via, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Turn: seen, Load: registry.Load{Open: open, Limit: limit}})
 }
 
-// skipTurn handles a forwarded call that is not delivered because it has already ended. With LeastBusy it reports the
+// dropDispatchedCall handles a forwarded call that is not delivered because it has already ended. With LeastBusy it reports the
 // callee's load, since the router that chose the callee counts the call as open until then.
-func (x *Router) skipTurn(turn *wire.Turn) {
+func (x *Router) dropDispatchedCall(turn *wire.DispatchedCall) {
 	p, ok := turn.Procedure.Find(x.table)
 	if !ok || !turn.WantsLoad {
 		return
@@ -153,7 +153,7 @@ func (x *Router) onLoad(from *registry.Member, load wire.Load) {
 	}
 	p.RotationMu.Lock()
 	defer p.RotationMu.Unlock()
-	if load.Asker != 0 {
+	if load.Requester != 0 {
 		// The calls that the requesting router has forwarded, up to load.Turn, arrived before this request, so the load
 		// includes them.
 		e := p.Callees().FindLocal(load.Turn.Stamp)
@@ -195,14 +195,14 @@ func (b *balancer) prune(p *registry.Procedure) {
 // pruneBalanced stops tracking callee loads for the LeastBusy procedures that no longer exist.
 func (x *Router) pruneBalanced() {
 	x.newBalancers.Store(0)
-	x.balanced.Each(func(id wamp.ID, p *registry.Procedure) {
+	x.leastBusyProcedures.Each(func(id wamp.ID, p *registry.Procedure) {
 		current, _ := x.table.Procedures.Get(id)
 		if current == p {
 			return
 		}
-		taken, ok := x.balanced.Take(id)
+		taken, ok := x.leastBusyProcedures.Take(id)
 		if ok && taken != p { // the procedure was registered again meanwhile
-			x.balanced.Set(id, taken)
+			x.leastBusyProcedures.Set(id, taken)
 		}
 	})
 }
@@ -211,7 +211,7 @@ func (x *Router) pruneBalanced() {
 // lost.
 func (x *Router) dropLoads(m *registry.Member) {
 	x.pruneBalanced()
-	x.balanced.Each(func(_ wamp.ID, p *registry.Procedure) {
+	x.leastBusyProcedures.Each(func(_ wamp.ID, p *registry.Procedure) {
 		p.RotationMu.Lock()
 		defer p.RotationMu.Unlock()
 		b := x.balancerOf(p)

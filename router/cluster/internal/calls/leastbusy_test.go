@@ -21,11 +21,11 @@ func TestLeastBusyForgetsCalleesAndProceduresThatHaveGone(t *testing.T) {
 		l.x.table.UpdateCallees(p, nil, nil)
 	}
 	procedures := 0
-	l.x.balanced.Each(func(wamp.ID, *registry.Procedure) { procedures++ })
+	l.x.leastBusyProcedures.Each(func(wamp.ID, *registry.Procedure) { procedures++ })
 	if len(b.loads) > 100 || procedures > 100 {
 		t.Errorf("the router keeps %d loads and %d procedures", len(b.loads), procedures)
 	}
-	if _, ok := l.x.balanced.Get(l.p.ID); !ok {
+	if _, ok := l.x.leastBusyProcedures.Get(l.p.ID); !ok {
 		t.Error("the router has forgotten a procedure with callees")
 	}
 }

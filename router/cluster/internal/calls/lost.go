@@ -20,13 +20,13 @@ func (x *Router) LinkDown(m *registry.Member, last uint64) {
 	m.LastLostCall.Store(last)
 	x.dropProgress(m)
 	x.dropLoads(m)
-	x.answerLostWhere(m, func(call uint64, c *openCall) bool { return c.at == m && call <= last })
+	x.answerLostWhere(m, func(call uint64, c *openCall) bool { return c.currentRouter == m && call <= last })
 	delivered := x.deliveredHere()
 	for _, other := range x.table.AllMembers() {
-		peer.Send(other, nil, wire.Lost{Router: m.Hash, Calls: delivered[other]})
+		peer.Send(other, nil, wire.LinkLost{Router: m.Hash, Calls: delivered[other]})
 	}
 	x.askForOpenCalls(m, last)
-	x.audit()
+	x.checkOrphanedInvocations()
 }
 
 // askForOpenCalls is called after the links to owner broke, a router that has forwarded local callers' calls. It asks the
@@ -36,7 +36,7 @@ func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	at := map[*registry.Member]bool{}
 	x.open.each(func(call uint64, c openCall) {
 		if c.forwarder == owner && call <= last {
-			at[c.at] = true
+			at[c.currentRouter] = true
 		}
 	})
 	if len(at) == 0 {
@@ -44,7 +44,7 @@ func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	}
 	for _, other := range x.table.AllMembers() {
 		if at[other] {
-			peer.Send(other, nil, wire.OpenCallsQuery{Owner: owner.Hash, Last: last, LaterIfLinked: true})
+			peer.Send(other, nil, wire.OpenCallsQuery{Owner: owner.Hash, LastCall: last, DelayIfLinked: true})
 		}
 	}
 }
@@ -52,42 +52,42 @@ func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 // LinkUp is called when new links to the router m are established. Answers that m sent on the old links may be lost. So any
 // call made until now is treated as lost if another router reports later that it has forwarded the call to m.
 func (x *Router) LinkUp(m *registry.Member) {
-	m.LastLostCall.Store(x.last.Load())
+	m.LastLostCall.Store(x.lastNumber.Load())
 	x.ordering.LinkUp(m)
 }
 
 // deliveredHere maps each other router to the numbers of its calls that are open at local callees.
-func (x *Router) deliveredHere() map[*registry.Member]wire.Numbers {
-	delivered := map[*registry.Member]wire.Numbers{}
-	x.pending(func(_ Callee, caller Caller) {
+func (x *Router) deliveredHere() map[*registry.Member]wire.CallNumbers {
+	delivered := map[*registry.Member]wire.CallNumbers{}
+	x.eachOpenInvocation(func(_ Callee, caller Caller) {
 		c, ok := caller.(*remoteCaller)
 		if ok {
-			delivered[c.to] = delivered[c.to].Add(c.call)
+			delivered[c.callerRouter] = delivered[c.callerRouter].Add(c.call)
 		}
 	})
 	return delivered
 }
 
-// onLost handles a report that the links between the sender and a third router broke. A local call that one of them
+// onLinkLost handles a report that the links between the sender and a third router broke. A local call that one of them
 // forwarded to the other is lost unless it has arrived. The report lists the calls that have arrived at the sender. The
 // third router is asked for its list, since it may have sent its own report before the sender noticed the break.
-func (x *Router) onLost(from *registry.Member, report wire.Lost) {
+func (x *Router) onLinkLost(from *registry.Member, report wire.LinkLost) {
 	lost := x.table.Member(report.Router)
 	if lost == nil {
 		return
 	}
-	from.LastLostCallVia.Store(lost, x.last.Load())
-	x.cancelMissing(from, lost, report.Calls, x.last.Load())
-	peer.Send(lost, nil, wire.OpenCallsQuery{Owner: from.Hash, Last: x.last.Load()})
+	from.LastLostCallVia.Store(lost, x.lastNumber.Load())
+	x.cancelMissing(from, lost, report.Calls, x.lastNumber.Load())
+	peer.Send(lost, nil, wire.OpenCallsQuery{Owner: from.Hash, LastCall: x.lastNumber.Load()})
 }
 
 // onOpenCallsQuery answers with the sender's open calls that were delivered here.
 func (x *Router) onOpenCallsQuery(from *registry.Member, query wire.OpenCallsQuery) {
 	answer := func() {
-		peer.Send(from, nil, wire.OpenCalls{Owner: query.Owner, Last: query.Last, Calls: x.deliveredHere()[from]})
+		peer.Send(from, nil, wire.OpenCalls{Owner: query.Owner, LastCall: query.LastCall, Calls: x.deliveredHere()[from]})
 	}
 	owner := x.table.Member(query.Owner)
-	if query.LaterIfLinked && owner != nil && owner.Up.Load() {
+	if query.DelayIfLinked && owner != nil && owner.Up.Load() {
 		x.clock.AfterFunc(member.BreakAfter, answer)
 		return
 	}
@@ -99,19 +99,19 @@ func (x *Router) onOpenCallsQuery(from *registry.Member, query wire.OpenCallsQue
 func (x *Router) onOpenCalls(from *registry.Member, open wire.OpenCalls) {
 	owner := x.table.Member(open.Owner)
 	if owner != nil {
-		x.cancelMissing(from, owner, open.Calls, open.Last)
+		x.cancelMissing(from, owner, open.Calls, open.LastCall)
 	}
 }
 
 // cancelMissing fails the calls that one router (owner) has forwarded to another (at), but that are not in present, the list
 // of the calls that have arrived. It ignores call numbers above last.
-func (x *Router) cancelMissing(at, owner *registry.Member, present wire.Numbers, last uint64) {
+func (x *Router) cancelMissing(at, owner *registry.Member, present wire.CallNumbers, last uint64) {
 	delivered := map[uint64]bool{}
 	for call := range present.All {
 		delivered[call] = true
 	}
 	x.answerLostWhere(owner, func(call uint64, c *openCall) bool {
-		return c.at == at && c.forwarder == owner && call <= last && !delivered[call]
+		return c.currentRouter == at && c.forwarder == owner && call <= last && !delivered[call]
 	})
 }
 
@@ -129,7 +129,7 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 			return
 		}
 		text := fmt.Sprintf("the call was lost: router %s, which had it, cannot be reached", m.Replica)
-		if taken.calleeUnknown && taken.forwarder == nil && taken.lost == 0 && x.Settings(taken.realm, taken.name, nil).Idempotent {
+		if taken.calleeUnknown && taken.forwarder == nil && taken.lostAttempts == 0 && x.Settings(taken.realm, taken.name, nil).Idempotent {
 			x.answerLostLookup(taken.callRecord, text)
 			return
 		}
@@ -142,7 +142,7 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 // call is reported as lost, and otherwise as having no callee.
 func (x *Router) answerLostLookup(c callRecord, text string) {
 	x.clock.AfterFunc(waiting.OrderWait, func() {
-		p := x.Serving(c.realm, c.name)
+		p := x.ProcedureFor(c.realm, c.name)
 		if p != nil && p.Key.Match == registry.Exact {
 			answerLost(c.caller, text)
 			return
@@ -153,7 +153,7 @@ func (x *Router) answerLostLookup(c callRecord, text string) {
 
 // backoffPerLoss slows the retries of a call whose callee's router is unreachable. The error is delayed by this much for
 // each earlier attempt that was lost.
-const lossPause = 250 * time.Millisecond
+const backoffPerLoss = 250 * time.Millisecond
 
 // answerUnreachable fails a call that was forwarded to a router which this router cannot reach. While a network partition
 // heals, that happens to each retry of an idempotent call. So as a back-off, the answer is delayed in proportion to losses,
@@ -164,7 +164,7 @@ func (x *Router) answerUnreachable(caller Caller, losses int) {
 		answer()
 		return
 	}
-	x.clock.AfterFunc(min(time.Duration(losses)*lossPause, waiting.OrderWait), answer)
+	x.clock.AfterFunc(min(time.Duration(losses)*backoffPerLoss, waiting.OrderWait), answer)
 }
 
 // mayHaveLost reports whether a forwarded call, or its answer, may have been lost without any other router reporting it.

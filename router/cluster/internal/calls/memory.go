@@ -20,9 +20,9 @@ const (
 // callMemory tracks the memory that a call has charged to its caller's budget. freeMemory returns all of it.
 type callMemory struct {
 	mayExceedBudget bool // copy the call even if the memory budget is used up
-	owned           bool // details, payload and uri are copies that belong to the call
-	// paysQueue is true if the memory of the call's queue is charged to this call, now or when the call is copied.
-	paysQueue bool
+	ownsContent     bool // details, payload and uri are copies that belong to the call
+	// chargedForQueue is true if the memory of the call's queue is charged to this call, now or when the call is copied.
+	chargedForQueue bool
 	// overhead is the number of bytes charged for bookkeeping, and content the number charged for the copy of the call.
 	overhead, content int
 	// buffer holds the copied payload. It is nil if the call uses the caller's own copy.
@@ -37,14 +37,14 @@ func (r *routing) size() int {
 // copyContent copies the call's content out of its message or frame, and charges the caller's budget. If the budget is used up, it
 // returns a Waiter. freeMemory must be called when the call has been sent or has ended.
 func (r *routing) copyContent() Waiter {
-	if r.owned {
+	if r.ownsContent {
 		return nil
 	}
 	overhead := waitOverhead
 	if q := r.queue(); q != nil && q.HasPolicy() {
 		overhead += waiting.PolicyOverhead
 	}
-	if r.paysQueue {
+	if r.chargedForQueue {
 		overhead += queueOverhead + len(r.uri)
 	}
 	content := 0
@@ -70,24 +70,24 @@ func (r *routing) copyContent() Waiter {
 	r.details = r.details.Clone()
 	r.uri = strings.Clone(r.uri)
 	r.original = nil
-	r.owned = true
+	r.ownsContent = true
 	r.mayExceedBudget = true
 	return nil
 }
 
-// PayForQueue charges the memory of the call's queue to the caller's budget. It implements waiting.Request.
-func (r *routing) PayForQueue() {
-	if r.owned && !r.paysQueue {
+// ChargeQueueMemory charges the memory of the call's queue to the caller's budget. It implements waiting.Request.
+func (r *routing) ChargeQueueMemory() {
+	if r.ownsContent && !r.chargedForQueue {
 		size := queueOverhead + len(r.uri)
 		r.caller.Memory().Force(size)
 		r.overhead += size
 	}
-	r.paysQueue = true
+	r.chargedForQueue = true
 }
 
 // shareCopy uses the copy that the caller keeps of an idempotent call, and reports whether there is one.
 func (r *routing) shareCopy() bool {
-	payload, ok := r.dealerCall().Copy()
+	payload, ok := r.dealerCall().RetainedPayload()
 	if ok {
 		r.payload = payload
 		r.buffer = nil
@@ -122,7 +122,7 @@ func (x *Router) refuseForbidden(r *routing) bool {
 		return false
 	}
 	text := refusal.Message
-	if r.lost > 0 {
+	if r.lostAttempts > 0 {
 		text += "; the call was lost with its callee, which may have executed it, and is not sent again"
 	}
 	answerError(r.caller, refusal.URI, text)

@@ -22,11 +22,11 @@ type Order struct {
 // deliverInOrder delivers a call that must not overtake its session's earlier calls on other paths between routers. Marker
 // frames are sent after those calls, and the parameter behind lists them. If one has not arrived, the callee holds the call
 // until Callee.Release. number is the call's number at its caller's router, or 0 if the call never left that router.
-func (x *Router) deliverBehind(to Callee, d *Delivery, behind wire.Marks, number uint64) error {
+func (x *Router) deliverInOrder(to Callee, d *Delivery, behind wire.OrderMarkers, number uint64) error {
 	origin := x.self
 	c, ok := d.Caller.(*remoteCaller)
 	if ok {
-		origin = c.to
+		origin = c.callerRouter
 	}
 	return x.ordering.Deliver(origin, behind, number, func(early bool) (release func(), err error) {
 		if early {
@@ -57,8 +57,8 @@ func (x *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via,
 		if !routed() {
 			return false
 		}
-		behind := x.ordering.DepartHere(&o.paths)
-		return x.ordering.Arrived(behind) && routed() // check again: a call may have been refused and queued meanwhile
+		behind := x.ordering.RecordLocalCall(&o.paths)
+		return x.ordering.MarkersArrived(behind) && routed() // check again: a call may have been refused and queued meanwhile
 	}
 	began := time.Now()
 	for !arrived() && time.Since(began) < waiting.OrderWait && ctx.Err() == nil {

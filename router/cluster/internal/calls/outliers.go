@@ -27,7 +27,7 @@ type CalleeHealth struct {
 	answered     bool
 	// endedEjections is incremented when an ejection ends. The outcomes of calls that were delivered before then are
 	// ignored.
-	period uint32
+	endedEjections uint32
 	// nextErrorIsListed is true if the failure about to be recorded is an error listed in outlierDetection.errors.
 	nextErrorIsListed bool
 	// unlistedFailures counts the consecutive failures that are not in outlierDetection.errors. It keeps counting during an ejection
@@ -39,8 +39,8 @@ type CalleeHealth struct {
 
 	// publishMu serializes the writes of the ejection to the cluster's registry, so that no late write follows the
 	// ejection's end. It is locked before mu. It guards ejectedUntil, the end time that was last written.
-	publishing sync.Mutex
-	until      time.Time
+	publishMu    sync.Mutex
+	ejectedUntil time.Time
 }
 
 // maxEjections caps the exponent of the back-off by which a callee that keeps failing is ejected for longer each time.
@@ -54,7 +54,7 @@ func (h *CalleeHealth) Period() uint32 {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.period
+	return h.endedEjections
 }
 
 // Answered records that the callee has answered a call, with a result or an error of its own.
@@ -64,7 +64,7 @@ func (h *CalleeHealth) Answered(period uint32) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if period == h.period {
+	if period == h.endedEjections {
 		h.failures = 0
 		h.unlistedFailures = 0
 		h.answered = true
@@ -86,7 +86,7 @@ func (h *CalleeHealth) countUnlisted(period uint32, d *registry.OutlierDetection
 	defer h.mu.Unlock()
 	listed := h.nextErrorIsListed
 	h.nextErrorIsListed = false
-	if period != h.period || h.unavailable {
+	if period != h.endedEjections || h.unavailable {
 		return false
 	}
 	if listed {
@@ -101,12 +101,12 @@ func (h *CalleeHealth) countUnlisted(period uint32, d *registry.OutlierDetection
 // onProbation reports whether the callee has answered no call since its last ejection ended. h.mu must be held.
 func (h *CalleeHealth) onProbation() bool { return !h.ejected && h.ejections > 0 && !h.answered }
 
-// fail records that the callee has failed a call. It returns for how long the callee must be ejected
+// recordFailure records that the callee has failed a call. It returns for how long the callee must be ejected
 // now, or 0.
-func (h *CalleeHealth) fail(period uint32, d *registry.OutlierDetection, now time.Time) time.Duration {
+func (h *CalleeHealth) recordFailure(period uint32, d *registry.OutlierDetection, now time.Time) time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.ejected || period != h.period {
+	if h.ejected || period != h.endedEjections {
 		return 0
 	}
 	h.failures++
@@ -134,16 +134,16 @@ func (h *CalleeHealth) readmit(now time.Time) {
 	h.ejected = false
 	h.answered = false
 	h.readmittedAt = now
-	h.period++
+	h.endedEjections++
 	h.unlistedFailures = 0
 	h.unavailable = false
 }
 
 // publish writes to the callee's registry entry that it is ejected until the given time. A zero time ends the ejection.
 func (h *CalleeHealth) publish(x *Router, callee registry.Record, until time.Time) {
-	h.publishing.Lock()
-	defer h.publishing.Unlock()
-	h.until = until
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	h.ejectedUntil = until
 	h.mu.Lock()
 	callee.EjectedAsUnavailable = h.unavailable
 	h.mu.Unlock()
@@ -153,11 +153,11 @@ func (h *CalleeHealth) publish(x *Router, callee registry.Record, until time.Tim
 // publishUnavailable writes to the callee's registry entry that it would be ejected even without outlierDetection.errors, if
 // the callee is still ejected.
 func (h *CalleeHealth) publishUnavailable(x *Router, callee registry.Record) {
-	h.publishing.Lock()
-	defer h.publishing.Unlock()
-	if !h.until.IsZero() {
+	h.publishMu.Lock()
+	defer h.publishMu.Unlock()
+	if !h.ejectedUntil.IsZero() {
 		callee.EjectedAsUnavailable = true
-		x.Eject(&callee, h.until)
+		x.Eject(&callee, h.ejectedUntil)
 	}
 }
 
@@ -179,7 +179,7 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 	now := x.clock.Now()
 	e := p.Record(entry)
 	unavailable := h.countUnlisted(period, d.Outliers)
-	pause := h.fail(period, d.Outliers, now)
+	pause := h.recordFailure(period, d.Outliers, now)
 	if pause == 0 {
 		if unavailable { // the callee is already ejected, for outlierDetection.errors
 			x.clock.AfterFunc(0, func() { h.publishUnavailable(x, e) })

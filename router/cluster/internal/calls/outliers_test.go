@@ -18,7 +18,7 @@ func TestEjectionTimes(t *testing.T) {
 	var h CalleeHealth
 	fail := func(want time.Duration) {
 		t.Helper()
-		if got := h.fail(h.Period(), d, now); got != want {
+		if got := h.recordFailure(h.Period(), d, now); got != want {
 			t.Errorf("ejected for %v, want %v", got, want)
 		}
 	}
@@ -35,7 +35,7 @@ func TestEjectionTimes(t *testing.T) {
 	fail(10 * time.Second)
 	fail(0) // of a call that it had already
 	back(10 * time.Second)
-	if got := h.fail(before, d, now); got != 0 {
+	if got := h.recordFailure(before, d, now); got != 0 {
 		t.Errorf("ejected for %v because of a call from before", got)
 	}
 	h.Answered(before) // nor does this answer count

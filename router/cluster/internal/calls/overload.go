@@ -15,8 +15,8 @@ import (
 
 // Flow returns the group of callers, such as a tenant, to which queue.fairness assigns the call. It implements
 // waiting.Request.
-func (r *routing) Flow(fairness v1alpha1.QueueFairness) contract.Flow {
-	return r.dealerCall().Flow(string(fairness.By), fairness.Attribute)
+func (r *routing) Flow(fairness v1alpha1.QueueFairness) contract.FairnessGroup {
+	return r.dealerCall().FairnessGroup(string(fairness.By), fairness.Attribute)
 }
 
 // Timeout returns the timeout that the call had when it was first queued, or 0. It implements waiting.Request.
@@ -30,9 +30,9 @@ func (r *routing) Refuse(waited time.Duration) {
 		bound = "half of the call's timeout"
 	}
 	text := fmt.Sprintf("no callee of %s had room within %v (%s), and the call did not run", quote(queues.x.procedureName(r)), waited, bound)
-	payload := refusals.TimedOut(text)
-	if !r.dealerCall().RefuseOverloaded(queues.via, payload) {
-		r.caller.Answer(&Answer{Via: queues.via, Error: wamp.ErrTimeout, Payload: payload})
+	payload := refusals.TimeoutPayload(text)
+	if !r.dealerCall().RefuseOverloaded(queues.writeBatch, payload) {
+		r.caller.Answer(&Answer{Via: queues.writeBatch, Error: wamp.ErrTimeout, Payload: payload})
 	}
 }
 

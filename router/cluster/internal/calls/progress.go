@@ -12,14 +12,14 @@ import (
 
 // progressiveCall is the flow control of a progressive call whose callee is on another router. A piece is sent only after
 // the callee has accepted the previous piece. So the pieces keep their order, and a slow callee slows down its caller.
-type progressiveCall struct{ taken chan struct{} }
+type progressiveCall struct{ acked chan struct{} }
 
-func newProgressiveCall() *progressiveCall { return &progressiveCall{taken: make(chan struct{}, 1)} }
+func newProgressiveCall() *progressiveCall { return &progressiveCall{acked: make(chan struct{}, 1)} }
 
-// markTaken records that the callee has accepted a piece, so that the next piece may be sent.
-func (p *progressiveCall) markTaken() {
+// markAcked records that the callee has accepted a piece, so that the next piece may be sent.
+func (p *progressiveCall) markAcked() {
 	select {
-	case p.taken <- struct{}{}:
+	case p.acked <- struct{}{}:
 	default:
 	}
 }
@@ -34,8 +34,8 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 	timer := time.NewTimer(progressCheckInterval)
 	defer timer.Stop()
 	select {
-	case <-p.taken:
-		p.markTaken() // put the token back for Continue, which will be called again
+	case <-p.acked:
+		p.markAcked() // put the token back for Continue, which will be called again
 	case <-timer.C:
 	case <-ctx.Done():
 		return ctx.Err()
@@ -48,45 +48,45 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 func (x *Router) Continue(call uint64, c *Call) Waiter {
 	open, ok := x.open.get(call)
 	if !ok || open.progress == nil {
-		return x.waitForNumber(call, c)
+		return x.waitUntilRouted(call, c)
 	}
-	if open.at.Full() {
-		return *open.at.Link.Load()
+	if open.currentRouter.Full() {
+		return *open.currentRouter.Link.Load()
 	}
 	select {
-	case <-open.progress.taken:
+	case <-open.progress.acked:
 	default:
 		return open.progress
 	}
 	open, ok = x.open.get(call)
 	if !ok {
-		return x.waitForNumber(call, c)
+		return x.waitUntilRouted(call, c)
 	}
 	// The acknowledgement of the previous piece has set open.currentRouter to the callee's router.
-	peer.Send(open.at, c.Via, wire.Piece{Number: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
+	peer.Send(open.currentRouter, c.Via, wire.Piece{Number: call, Flags: uint8(c.Flags), Details: c.Details, Payload: c.Payload})
 	return nil
 }
 
-// waitForNumber handles a piece of a progressive call that is not in flight. It returns nil if the call has ended. Otherwise
+// waitUntilRouted handles a piece of a progressive call that is not in flight. It returns nil if the call has ended. Otherwise
 // it returns a Waiter, since the call is queued or being routed, and will get a new number.
-func (x *Router) waitForNumber(call uint64, c *Call) Waiter {
+func (x *Router) waitUntilRouted(call uint64, c *Call) Waiter {
 	if !c.Caller.Open() {
 		return nil
 	}
-	var w Waiter = pause{clock: x.clock}
-	x.withWaiting(call, func(at *waitState) {
-		if at.left == nil {
-			at.left = make(chan struct{})
+	var w Waiter = sleepWaiter{clock: x.clock}
+	x.withQueuedCall(call, func(at *waitState) {
+		if at.dequeued == nil {
+			at.dequeued = make(chan struct{})
 		}
-		w = untilClosed(at.left)
+		w = channelWaiter(at.dequeued)
 	})
 	return w
 }
 
-type untilClosed chan struct{}
+type channelWaiter chan struct{}
 
 // WaitRoom blocks until the channel is closed or ctx is done.
-func (c untilClosed) WaitRoom(ctx context.Context) error {
+func (c channelWaiter) WaitRoom(ctx context.Context) error {
 	select {
 	case <-c:
 		return nil
@@ -103,24 +103,24 @@ func (x *Router) startProgress(c *remoteCaller, callee Callee) {
 	}
 	key := c.key()
 	x.progressive.Set(key, remoteInvocation{callee, c})
-	if c.over.Load() {
+	if c.ended.Load() {
 		x.progressive.Delete(key)
 		return
 	}
-	peer.Send(c.to, nil, wire.PieceTaken{Number: c.call})
+	peer.Send(c.callerRouter, nil, wire.PieceAck{Number: c.call})
 }
 
-// onPieceTaken handles the acknowledgement of a progressive call's piece, which allows the next piece to be sent.
-func (x *Router) onPieceTaken(from *registry.Member, taken wire.PieceTaken) {
+// onPieceAck handles the acknowledgement of a progressive call's piece, which allows the next piece to be sent.
+func (x *Router) onPieceAck(from *registry.Member, taken wire.PieceAck) {
 	var progress *progressiveCall
 	x.open.update(taken.Number, func(c *openCall) {
 		progress = c.progress
 		if progress != nil {
-			c.at = from
+			c.currentRouter = from
 		}
 	})
 	if progress != nil {
-		progress.markTaken()
+		progress.markAcked()
 	}
 }
 
@@ -142,13 +142,13 @@ func (x *Router) deliverPiece(from *registry.Member, f *wire.Frame, to remoteInv
 		return false
 	}
 	if flags&Progress != 0 {
-		peer.Send(from, nil, wire.PieceTaken{Number: piece.Number})
+		peer.Send(from, nil, wire.PieceAck{Number: piece.Number})
 	}
 	return true
 }
 
 func (x *Router) deliverPieceLater(from *registry.Member, f *wire.Frame, to remoteInvocation) {
-	x.clock.AfterFunc(RoutePause, func() {
+	x.clock.AfterFunc(RetryInterval, func() {
 		_, open := x.progressive.Get(remoteCall{from, f.Piece().Number})
 		if open && !x.deliverPiece(from, f, to) {
 			x.deliverPieceLater(from, f, to)
@@ -174,11 +174,11 @@ func (x *Router) dropProgress(m *registry.Member) {
 }
 
 // sleepWaiter is a Waiter that sleeps for one polling interval.
-type pause struct{ clock Clock }
+type sleepWaiter struct{ clock Clock }
 
-func (p pause) WaitRoom(ctx context.Context) error {
+func (p sleepWaiter) WaitRoom(ctx context.Context) error {
 	over := make(chan struct{})
-	p.clock.AfterFunc(RoutePause, func() { close(over) })
+	p.clock.AfterFunc(RetryInterval, func() { close(over) })
 	select {
 	case <-over:
 		return nil

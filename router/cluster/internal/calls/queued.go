@@ -23,23 +23,23 @@ func (r *routing) queue() *waiting.Queue {
 
 // Send makes one attempt to send the queued call. creditFrom is the callee that has reserved capacity for it, or nil. It
 // implements waiting.Request.
-func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
+func (r *routing) Send(creditFrom *registry.Entry) waiting.SendResult {
 	queues := r.wait.queues
 	if !r.caller.Open() || r.mayExceedBudget && queues.x.refuseForbidden(r) {
-		return waiting.Verdict{}
+		return waiting.SendResult{}
 	}
 	r.skip = registry.Skip{Random: queues.x.Random, Tried: r.skip.Tried, Key: r.skip.Key}
-	r.via = queues.via
+	r.writeBatch = queues.writeBatch
 	r.creditFrom = creditFrom
 	r.credited = creditFrom != nil
 	r.calleeUnknown = false
 	if r.timeout > 0 {
 		r.timeout = cmp.Or(r.dealerCall().TimeoutLeft(), r.timeout)
 	}
-	verdict := queues.x.attempt(r)
+	verdict := queues.x.trySend(r)
 	if verdict.Reason == 0 && r.wait.cancelNumber != 0 {
-		r.dealerCall().Waited(r.uri, r.details, r.wait.Since)
-	} else if verdict.Reason != 0 && r.owned {
+		r.dealerCall().RecordWait(r.uri, r.details, r.wait.Since)
+	} else if verdict.Reason != 0 && r.ownsContent {
 		r.shareCopy()
 	}
 	return verdict
@@ -50,7 +50,7 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.Verdict {
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	x := r.wait.queues.x
 	q := r.queue()
-	if !r.dealerCall().Is(callee.Session) {
+	if !r.dealerCall().IsFromSession(callee.Session) {
 		return false, false
 	}
 	if x.paused(q.Procedure(), q.Callees(), callee) && !finishing(q.Callees(), callee) {
@@ -59,17 +59,17 @@ func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	return true, x.deliverTo(calleeOf(callee), q.Procedure(), callee.Stamp, r, r.caller) == 0
 }
 
-// Serving reports whether the caller has an open invocation, which may have caused this call. It implements waiting.Request.
-func (r *routing) Serving() bool {
-	return r.dealerCall().Serving()
+// CallerHasInvocation reports whether the caller has an open invocation, which may have caused this call. It implements waiting.Request.
+func (r *routing) CallerHasInvocation() bool {
+	return r.dealerCall().MayBeNested()
 }
 
-// Hold returns how long the call may wait while its procedure has no callee. It implements waiting.Request.
-func (r *routing) Hold() time.Duration { return r.wait.queues.x.holdTime(r) }
+// MaxHoldTime returns how long the call may wait while its procedure has no callee. It implements waiting.Request.
+func (r *routing) MaxHoldTime() time.Duration { return r.wait.queues.x.holdTime(r) }
 
 // GiveUp fails the call because no callee became reachable in time. It implements waiting.Request.
 func (r *routing) GiveUp() {
-	r.via = r.wait.queues.via
+	r.writeBatch = r.wait.queues.writeBatch
 	r.wait.queues.x.failTimeout(r)
 }
 
@@ -80,9 +80,9 @@ func (r *routing) Dequeued() {
 		s.queues.x.queued.byNumber.Delete(s.cancelNumber)
 		s.cancelNumber = 0
 	}
-	if s.left != nil {
-		close(s.left)
-		s.left = nil
+	if s.dequeued != nil {
+		close(s.dequeued)
+		s.dequeued = nil
 	}
 	r.state = stateRouted
 	r.freeMemory()
@@ -91,7 +91,7 @@ func (r *routing) Dequeued() {
 // holdTime returns how long a call may wait while its procedure has no callee.
 func (x *Router) holdTime(r *routing) time.Duration {
 	hold := x.table.CallLimits.Load().Hold(r.realm, r.uri)
-	if r.lost > 0 {
+	if r.lostAttempts > 0 {
 		hold = max(hold, RouteWait)
 	}
 	return hold

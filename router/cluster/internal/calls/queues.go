@@ -39,11 +39,11 @@ type allQueues struct {
 type realmQueues struct {
 	x *Router
 
-	mu      sync.Mutex
-	machine *waiting.Machine
-	via     *backlog.Via // batches the writes of the goroutine that holds mu; may be nil
-	// armed is the deadline for which the timer is set, or zero.
-	armed time.Time
+	mu         sync.Mutex
+	machine    *waiting.Machine
+	writeBatch *backlog.Via // batches the writes of the goroutine that holds mu; may be nil
+	// timerDeadline is the deadline for which the timer is set, or zero.
+	timerDeadline time.Time
 
 	inboxMu sync.Mutex
 	// inbox holds the changes to the queues that were deferred to avoid waiting for mu. While it is not empty, a goroutine
@@ -66,7 +66,7 @@ func (x *Router) queuesOf(realm string) *realmQueues {
 // lock locks the realm's queues, updates their current time, and applies the changes that other goroutines have deferred.
 func (queues *realmQueues) lock(via *backlog.Via) {
 	queues.mu.Lock()
-	queues.begin(via)
+	queues.afterLock(via)
 }
 
 // tryLock locks the realm's queues and applies any deferred changes, or returns false at once if they are locked.
@@ -74,12 +74,12 @@ func (queues *realmQueues) tryLock(via *backlog.Via) bool {
 	if !queues.mu.TryLock() {
 		return false
 	}
-	queues.begin(via)
+	queues.afterLock(via)
 	return true
 }
 
-func (queues *realmQueues) begin(via *backlog.Via) {
-	queues.via = via
+func (queues *realmQueues) afterLock(via *backlog.Via) {
+	queues.writeBatch = via
 	queues.machine.SetTime(queues.x.clock.Now())
 	if !queues.hasInbox.Load() {
 		return
@@ -97,26 +97,26 @@ func (queues *realmQueues) begin(via *backlog.Via) {
 // unlock processes a bounded batch of waiting calls, sets the timer for further work, and unlocks the realm's queues.
 func (queues *realmQueues) unlock() {
 	queues.machine.Step()
-	queues.arm()
+	queues.armTimer()
 	check := queues.x.queued.afterStep
 	if check != nil {
 		check(queues.machine)
 	}
-	queues.via = nil
+	queues.writeBatch = nil
 	queues.mu.Unlock()
 }
 
-func (queues *realmQueues) arm() {
+func (queues *realmQueues) armTimer() {
 	deadline, needed := queues.machine.Deadline()
-	if !needed || !queues.armed.IsZero() && !deadline.Before(queues.armed) {
+	if !needed || !queues.timerDeadline.IsZero() && !deadline.Before(queues.timerDeadline) {
 		return
 	}
-	queues.armed = deadline
+	queues.timerDeadline = deadline
 	queues.x.clock.AfterFunc(deadline.Sub(queues.machine.Now()), func() {
 		queues.lock(nil)
 		defer queues.unlock()
-		if queues.armed.Equal(deadline) { // otherwise a timer with an earlier deadline has replaced this one
-			queues.armed = time.Time{}
+		if queues.timerDeadline.Equal(deadline) { // otherwise a timer with an earlier deadline has replaced this one
+			queues.timerDeadline = time.Time{}
 			queues.machine.Wake(deadline)
 		}
 	})
@@ -139,7 +139,7 @@ func (queues *realmQueues) post(input func()) {
 
 // runOrPost runs the function input at once with the realm's queues locked, if the mutex is free. Otherwise it runs input
 // later on another goroutine.
-func (queues *realmQueues) offer(via *backlog.Via, input func()) {
+func (queues *realmQueues) runOrPost(via *backlog.Via, input func()) {
 	if !queues.tryLock(via) {
 		queues.post(input)
 		return
@@ -148,12 +148,12 @@ func (queues *realmQueues) offer(via *backlog.Via, input func()) {
 	queues.unlock()
 }
 
-// othersWait reports whether sending the new call r at once could overtake a queued call.
-func (x *Router) othersWait(r *routing) bool {
+// couldOvertakeQueued reports whether sending the new call r at once could overtake a queued call.
+func (x *Router) couldOvertakeQueued(r *routing) bool {
 	if x.queued.queueCount.Load() == 0 || flaw.Is(flaw.QueueBypass) {
 		return false
 	}
-	if x.hasQueue(r.procedure) || r.order != nil && r.order.queued.Chained.Load() > 0 {
+	if x.hasQueue(r.procedure) || r.order != nil && r.order.queued.BlockingLaterCalls.Load() > 0 {
 		return true
 	}
 	x.resolve(r)
@@ -166,19 +166,19 @@ func (x *Router) hasQueue(procedure wamp.ID) bool {
 	return ok
 }
 
-// wait puts a new call into its queue. If there is no memory for the call, it returns a Waiter instead, which never happens
+// enqueue puts a new call into its queue. If there is no memory for the call, it returns a Waiter instead, which never happens
 // if r.mayExceedBudget is set.
-func (x *Router) wait(r routing) Waiter {
+func (x *Router) enqueue(r routing) Waiter {
 	queues := x.queuesOf(r.realm)
-	queues.lock(r.via)
+	queues.lock(r.writeBatch)
 	defer queues.unlock()
-	queues.machine.Add(queues.prepare(&r), r.called())
+	queues.machine.Add(queues.prepare(&r), r.calledKey())
 	lacks := r.flowLacksMemory()
 	if lacks != nil {
 		queues.machine.Remove(&r.wait.Call)
 		return lacks
 	}
-	return queues.keep(&r)
+	return queues.sendOrCopy(&r)
 }
 
 // prepare marks r as queued, and returns the waiting.Call to add to a queue. r may still refer to the memory of its message,
@@ -188,7 +188,7 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 		r.wait = queues.newWaitState(r)
 	}
 	if flaw.Is(flaw.LostPosition) {
-		r.wait.Position = queues.x.last.Add(1)
+		r.wait.Position = queues.x.lastNumber.Add(1)
 	}
 	r.state = stateQueued
 	r.wait.Request = r
@@ -196,15 +196,15 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	// Reset the fields left over from an earlier attempt.
 	r.number = 0
 	r.calleeUnknown = false
-	r.behind = ""
+	r.waitFor = ""
 	r.role = nil
 	r.memoryWaiter = nil
 	return &r.wait.Call
 }
 
-// keep tries to send the call r, which was just queued, and copies its content if it has to wait. If memory is short, it
+// sendOrCopy tries to send the call r, which was just queued, and copies its content if it has to wait. If memory is short, it
 // dequeues r and returns a Waiter.
-func (queues *realmQueues) keep(r *routing) Waiter {
+func (queues *realmQueues) sendOrCopy(r *routing) Waiter {
 	queues.machine.Step()
 	if r.state != stateQueued {
 		return r.memoryWaiter
@@ -217,7 +217,7 @@ func (queues *realmQueues) keep(r *routing) Waiter {
 	if queues.x.OnQueued != nil {
 		queues.x.OnQueued(r.caller)
 	}
-	r.wait.cancelNumber = queues.x.last.Add(1)
+	r.wait.cancelNumber = queues.x.lastNumber.Add(1)
 	queues.x.queued.byNumber.Set(r.wait.cancelNumber, r.wait)
 	r.caller.Sent(r.wait.cancelNumber)
 	if !r.caller.Open() { // the call was canceled under its previous number
@@ -226,8 +226,8 @@ func (queues *realmQueues) keep(r *routing) Waiter {
 	return nil
 }
 
-// withWaiting calls f, with the realm's queues locked, if the call with this number is queued.
-func (x *Router) withWaiting(number uint64, f func(*waitState)) {
+// withQueuedCall calls f, with the realm's queues locked, if the call with this number is queued.
+func (x *Router) withQueuedCall(number uint64, f func(*waitState)) {
 	s, ok := x.queued.byNumber.Get(number)
 	if !ok {
 		return
@@ -271,18 +271,18 @@ func (x *Router) listChanged(p *registry.Procedure) {
 	})
 }
 
-// Opened reserves and returns the procedure ID of a new queue, and makes new calls of that procedure enter the queue. It
+// QueueOpened reserves and returns the procedure ID of a new queue, and makes new calls of that procedure enter the queue. It
 // implements waiting.Router.
-func (queues *realmQueues) Opened(q *waiting.Queue) wamp.ID {
+func (queues *realmQueues) QueueOpened(q *waiting.Queue) wamp.ID {
 	id := queues.x.table.Hold(q.Key)
 	queues.x.queued.ids.Set(id, struct{}{})
 	queues.x.queued.queueCount.Add(1)
 	return id
 }
 
-// Closed releases the procedure ID of a removed queue, and lets new calls be sent at once again. It implements
+// QueueClosed releases the procedure ID of a removed queue, and lets new calls be sent at once again. It implements
 // waiting.Router.
-func (queues *realmQueues) Closed(q *waiting.Queue) {
+func (queues *realmQueues) QueueClosed(q *waiting.Queue) {
 	queues.x.queued.ids.Delete(q.ID)
 	queues.x.queued.queueCount.Add(-1)
 	queues.x.table.Release(q.ID)
@@ -309,8 +309,8 @@ func (queues *realmQueues) TakesCallbacks(list *registry.CalleeList, callee *reg
 	return takesCallbacks(list, callee)
 }
 
-// Calling reports whether callee is connected to this router and has open calls as a caller. It implements waiting.Router.
-func (queues *realmQueues) Calling(callee *registry.Entry) bool {
+// HasOutgoingCalls reports whether callee is connected to this router and has open calls as a caller. It implements waiting.Router.
+func (queues *realmQueues) HasOutgoingCalls(callee *registry.Entry) bool {
 	if callee.Handle == nil {
 		return false
 	}
@@ -318,26 +318,26 @@ func (queues *realmQueues) Calling(callee *registry.Entry) bool {
 	return calls > 0
 }
 
-// Ask asks a callee's router, at, for permission to send waiting calls. It implements waiting.Router.
-func (queues *realmQueues) Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.CreditRequest) waiting.Credit {
-	return queues.x.sendCreditRequest(queues.via, at, calleeKey{procedure, stamp}, t)
+// RequestCredit asks a callee's router, at, for permission to send waiting calls. It implements waiting.Router.
+func (queues *realmQueues) RequestCredit(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.CreditRequest) waiting.Credit {
+	return queues.x.sendCreditRequest(queues.writeBatch, at, calleeKey{procedure, stamp}, t)
 }
 
 // LastSent returns a call number above those of all calls in flight, and below those of later calls. It implements
 // waiting.Router.
 func (queues *realmQueues) LastSent() uint64 { return queues.x.lastSent() }
 
-// Recall sends a probe behind the calls in flight on path, and returns false if there is no link. The answer will show that
+// SendProbe sends a probe behind the calls in flight on path, and returns false if there is no link. The answer will show that
 // those calls were delivered or sent back. It implements waiting.Router.
-func (queues *realmQueues) Recall(procedure wamp.ID, path waiting.Path, last uint64) bool {
-	recall := wire.Recall{Procedure: wire.Procedure{ID: procedure}, Last: last, Origin: queues.x.self.Hash, To: path.To.Hash}
+func (queues *realmQueues) SendProbe(procedure wamp.ID, path waiting.Path, last uint64) bool {
+	recall := wire.PathProbe{Procedure: wire.Procedure{ID: procedure}, LastCall: last, Origin: queues.x.self.Hash, To: path.To.Hash}
 	return peer.Send(path.Through, nil, recall)
 }
 
 // AcceptCallsAfter makes this router accept its own calls of procedure again, if their numbers are greater than last. It has
 // been refusing them so that they do not overtake a refused call. It implements waiting.Router.
-func (queues *realmQueues) LiftBars(procedure wamp.ID, last uint64) {
-	queues.x.bars.Recall(queues.x.self.Hash, uint64(procedure), last)
+func (queues *realmQueues) AcceptCallsAfter(procedure wamp.ID, last uint64) {
+	queues.x.orderGuard.AcceptAfter(queues.x.self.Hash, uint64(procedure), last)
 }
 
 // EachQueue calls f for each queue, under the lock of its realm.

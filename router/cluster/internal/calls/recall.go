@@ -11,9 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// After a router has refused a call, it also refuses the calls behind it, until the caller's router sends a wire.Recall.
+// After a router has refused a call, it also refuses the calls behind it, until the caller's router sends a wire.PathProbe.
 // That keeps the calls in order; see package waiting. This file starts and ends these refusals, and forwards and answers
-// wire.Recall frames.
+// wire.PathProbe frames.
 
 // sendLocks is a striped RWMutex with which a new queue waits for the calls that are being sent without queueing. Such a
 // call holds one stripe for reading, from its check for a queue until it is sent.
@@ -26,60 +26,60 @@ type sendLocks [8]struct {
 // number have been sent, and later calls will see the queues that exist now.
 func (x *Router) lastSent() uint64 {
 	var last uint64
-	for i := range x.sending {
-		x.sending[i].Lock()
-		last = x.last.Add(1)
-		x.sending[i].Unlock()
+	for i := range x.sendLocks {
+		x.sendLocks[i].Lock()
+		last = x.lastNumber.Add(1)
+		x.sendLocks[i].Unlock()
 	}
 	return last
 }
 
-// onRecall handles the probe that a caller's router sends behind its calls in flight after a refusal. It stops refusing that
+// onPathProbe handles the probe that a caller's router sends behind its calls in flight after a refusal. It stops refusing that
 // router's later calls of the procedure, and forwards the probe to its destination or answers it.
-func (x *Router) onRecall(via *backlog.Via, from *registry.Member, recall wire.Recall) {
-	x.bars.Recall(recall.Origin, uint64(recall.Procedure.ID), recall.Last)
+func (x *Router) onPathProbe(via *backlog.Via, from *registry.Member, recall wire.PathProbe) {
+	x.orderGuard.AcceptAfter(recall.Origin, uint64(recall.Procedure.ID), recall.LastCall)
 	to := x.table.Member(recall.To)
 	if to != nil && to != x.self && peer.Send(to, via, recall) {
 		return
 	}
-	answer := wire.Recalled{Procedure: recall.Procedure, Last: recall.Last, Through: from.Hash, To: recall.To}
+	answer := wire.PathProbeAck{Procedure: recall.Procedure, LastCall: recall.LastCall, Through: from.Hash, To: recall.To}
 	if from.Hash == recall.Origin {
 		answer.Through = x.self.Hash
 	}
-	if !x.mayDeal(recall.Procedure.ID) {
+	if !x.mayDispatch(recall.Procedure.ID) {
 		answer.Reason = waiting.NotOwner
 	}
 	origin := x.table.Member(recall.Origin)
 	if origin == x.self {
-		x.onRecalled(via, answer)
+		x.onPathProbeAck(via, answer)
 	} else if origin != nil {
 		peer.Send(origin, via, answer)
 	}
 }
 
-// onRecalled tells a queue that its calls in flight on one path have all been delivered or returned.
-func (x *Router) onRecalled(via *backlog.Via, answer wire.Recalled) {
+// onPathProbeAck tells a queue that its calls in flight on one path have all been delivered or returned.
+func (x *Router) onPathProbeAck(via *backlog.Via, answer wire.PathProbeAck) {
 	key, ok := x.table.KeyOf(answer.Procedure.ID)
 	if !ok {
 		return // the ID is unknown, so the procedure has no queue: a queue would keep the ID reserved
 	}
 	owns := answer.Reason == 0
 	queues := x.queuesOf(key.Realm)
-	queues.offer(via, func() { queues.machine.Recalled(key, answer.Through, answer.To, answer.Last, owns) })
+	queues.runOrPost(via, func() { queues.machine.ApplyProbeAck(key, answer.Through, answer.To, answer.LastCall, owns) })
 }
 
 // refuseLaterCalls makes this router refuse the calls that follow a refused call on the same path, so that they do not
 // overtake it. number identifies the refused call.
-func (x *Router) raiseBar(way waiting.OrderKey, procedure wamp.ID, number uint64, why waiting.Reason) {
-	if x.bars.Raise(way, uint64(procedure), number, why, x.clock.Now()) {
-		x.expireBars()
+func (x *Router) refuseLaterCalls(way waiting.OrderKey, procedure wamp.ID, number uint64, why waiting.Reason) {
+	if x.orderGuard.StartRefusing(way, uint64(procedure), number, why, x.clock.Now()) {
+		x.expireRefusals()
 	}
 }
 
-func (x *Router) expireBars() {
-	x.clock.AfterFunc(waiting.BarLife, func() {
-		if x.bars.Expire(x.clock.Now()) {
-			x.expireBars()
+func (x *Router) expireRefusals() {
+	x.clock.AfterFunc(waiting.RefusalTTL, func() {
+		if x.orderGuard.Expire(x.clock.Now()) {
+			x.expireRefusals()
 		}
 	})
 }

@@ -13,10 +13,10 @@ func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
 	switch f.Kind {
 	case wire.KindCall:
 		x.onCall(from, f)
-	case wire.KindDeal:
-		x.onDeal(from, f)
-	case wire.KindTurn:
-		x.onTurn(f)
+	case wire.KindDispatchRequest:
+		x.onDispatchRequest(from, f)
+	case wire.KindDispatchedCall:
+		x.onDispatchedCall(f)
 	case wire.KindRouted:
 		x.onRouted(from, f.Routed())
 	case wire.KindRefused:
@@ -25,34 +25,34 @@ func (x *Router) Receive(from *registry.Member, f *wire.Frame) {
 		x.onAnswer(f.Via, from, f.Answer())
 	case wire.KindCancel:
 		x.onCancel(f.Via, from, f.Cancel())
-	case wire.KindResultsTaken:
-		x.onResultsTaken(from, f.ResultsTaken())
-	case wire.KindPieceTaken:
-		x.onPieceTaken(from, f.PieceTaken())
-	case wire.KindLost:
-		x.onLost(from, f.Lost())
+	case wire.KindResultsAck:
+		x.onResultsAck(from, f.ResultsAck())
+	case wire.KindPieceAck:
+		x.onPieceAck(from, f.PieceAck())
+	case wire.KindLinkLost:
+		x.onLinkLost(from, f.LinkLost())
 	case wire.KindOpenCallsQuery:
 		x.onOpenCallsQuery(from, f.OpenCallsQuery())
 	case wire.KindOpenCalls:
 		x.onOpenCalls(from, f.OpenCalls())
-	case wire.KindAudit:
-		x.onAudit(from, f.Audit())
-	case wire.KindOver:
-		x.onOver(from, f.Over())
+	case wire.KindEndedCallsQuery:
+		x.onEndedCallsQuery(from, f.EndedCallsQuery())
+	case wire.KindEndedCalls:
+		x.onEndedCalls(from, f.EndedCalls())
 	case wire.KindLoad:
 		x.onLoad(from, f.Load())
 	case wire.KindCreditRequest:
 		x.onCreditRequest(f.Via, from, f.CreditRequest())
 	case wire.KindCredit:
 		x.onCredit(f.Via, from, f.Credit())
-	case wire.KindRecall:
-		x.onRecall(f.Via, from, f.Recall())
-	case wire.KindRecalled:
-		x.onRecalled(f.Via, f.Recalled())
+	case wire.KindPathProbe:
+		x.onPathProbe(f.Via, from, f.PathProbe())
+	case wire.KindPathProbeAck:
+		x.onPathProbeAck(f.Via, f.PathProbeAck())
 	case wire.KindPiece:
 		x.onPiece(from, f)
-	case wire.KindMark:
-		x.ordering.OnMark(from, f.Mark())
+	case wire.KindOrderMarker:
+		x.ordering.OnMarker(from, f.OrderMarker())
 	}
 }
 

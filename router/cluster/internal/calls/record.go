@@ -31,8 +31,8 @@ type Call struct {
 	// example.
 	Must bool
 	// MaxAttempts is how many times an idempotent call may be attempted. It is copied from Settings.
-	MaxAttempts uint8
-	described   registry.RegistrationFlags // the callees' registration flags for which the call is already prepared
+	MaxAttempts   uint8
+	preparedFlags registry.RegistrationFlags // the callees' registration flags for which the call is already prepared
 	// Timeout is CALL.Options.timeout, or the declared timeout, in milliseconds. 0 means none. It
 	// is sent to callees that handle timeouts themselves.
 	Timeout uint32
@@ -102,26 +102,26 @@ type callRecord struct {
 	// key is the hash of the call's routing key, Call.Key. It is kept here because a call that a third router has forwarded
 	// comes back without its key if it is refused.
 	key uint64
-	// lost is how often the call was lost with a callee.
-	lost int32
+	// lostAttempts is how often the call was lost with a callee.
+	lostAttempts int32
 	// trafficPosition is a number that selects the call's group of callees in the traffic split of spec.traffic; see
 	// registry.Skip.Position. It is assigned once, so a refused call keeps its group.
 	trafficPosition uint16
-	// described holds the callees' registration flags, such as DiscloseCaller, for which the call has already been prepared.
-	described registry.RegistrationFlags
-	state     callState
+	// preparedFlags holds the callees' registration flags, such as DiscloseCaller, for which the call has already been prepared.
+	preparedFlags registry.RegistrationFlags
+	state         callState
 }
 
 // newRecord returns the record of a new call, with the fields of c that are needed after Router.Call returns.
 func newRecord(realm string, c *Call) callRecord {
 	return callRecord{
-		caller:    c.Caller,
-		realm:     realm,
-		order:     c.Order,
-		describe:  c.Describe,
-		described: c.described,
-		key:       c.Key,
-		lost:      int32(c.Lost),
+		caller:        c.Caller,
+		realm:         realm,
+		order:         c.Order,
+		describe:      c.Describe,
+		preparedFlags: c.preparedFlags,
+		key:           c.Key,
+		lostAttempts:  int32(c.Lost),
 	}
 }
 
@@ -130,7 +130,7 @@ func newRecord(realm string, c *Call) callRecord {
 func (r *routing) rebuildCall() *Call {
 	return &Call{
 		URI: r.uri, Caller: r.caller, Details: r.details, Payload: r.payload, Flags: r.flags, Timeout: r.timeout,
-		Describe: r.describe, Order: r.order, Key: r.skip.Key, Must: true, Lost: int(r.lost),
+		Describe: r.describe, Order: r.order, Key: r.skip.Key, Must: true, Lost: int(r.lostAttempts),
 	}
 }
 
@@ -163,9 +163,9 @@ type waitState struct {
 	// cancelNumber is the number by which the call can be canceled while it is queued, and its key in allQueues.byNumber. It
 	// is 0 while the call is not in that index.
 	cancelNumber uint64
-	// left is closed when the call leaves its queue. It is nil unless a further piece of a progressive call is waiting for
+	// dequeued is closed when the call leaves its queue. It is nil unless a further piece of a progressive call is waiting for
 	// that.
-	left chan struct{}
+	dequeued chan struct{}
 	// timeout is the remainder of Call.Timeout, in milliseconds, when the call was first queued.
 	timeout uint32
 }
@@ -176,13 +176,13 @@ type waitState struct {
 // function compare in waiting/call.go documents the rules that depend on this order.
 func (queues *realmQueues) newWaitState(r *routing) *waitState {
 	s := &waitState{queues: queues, timeout: r.timeout}
-	s.Position = cmp.Or(r.number, queues.x.last.Add(1))
-	s.Redelivery = r.lost > 0 || len(r.skip.Tried) > 0 && r.number == 0
-	s.Since = r.dealerCall().InheritedSince()
-	s.AddAbsent(r.holdUsed)
+	s.Position = cmp.Or(r.number, queues.x.lastNumber.Add(1))
+	s.Redelivery = r.lostAttempts > 0 || len(r.skip.Tried) > 0 && r.number == 0
+	s.Since = r.dealerCall().InheritedStartTime()
+	s.AddUnroutedTime(r.holdUsed)
 	// The retry of a lost call stays ordered behind its session's calls in flight, but must not block the session's queued
 	// calls.
-	if r.order != nil && r.lost == 0 {
+	if r.order != nil && r.lostAttempts == 0 {
 		s.Caller = &r.order.queued
 	}
 	return s

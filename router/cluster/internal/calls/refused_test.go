@@ -102,7 +102,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 		r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: stamp + 1, Invoke: registry.First, Member: r.member}, nil)
 	}
 	var got outcome
-	r.calls.wait(routing{procedure: p.ID, uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}, skip: registry.Skip{Random: r.calls.Random}})
+	r.calls.enqueue(routing{procedure: p.ID, uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}, skip: registry.Skip{Random: r.calls.Random}})
 	r.run()
 	if got.uri != wamp.ErrNoAvailableCallee {
 		t.Errorf("after %d attempts the answer is %q", r.sent, got.uri)
@@ -115,7 +115,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 	r := newRefusing(waiting.NoCallee)
 	key := registry.ProcedureKey{Realm: "realm1", URI: "com.example.nobody"}
 	var got outcome
-	r.calls.wait(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}})
+	r.calls.enqueue(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}})
 	r.run()
 	if got.uri != wamp.ErrNoSuchProcedure || !strings.Contains(got.text, key.URI) {
 		t.Errorf("%q: %s", got.uri, got.text)
@@ -126,7 +126,7 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 func TestAttemptsBeyondTheLinksAreDelayed(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusing(0), &outcome{}
-		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lost: int32(losses)}, at: r.member})
+		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lostAttempts: int32(losses)}, currentRouter: r.member})
 		r.calls.onRouted(r.member, wire.Routed{Number: 1, To: 99})
 		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
 			t.Errorf("after %d losses: answered at once is %t", losses, atOnce)
@@ -142,7 +142,7 @@ func TestLostCallSaysSo(t *testing.T) {
 	t.Parallel()
 	for lost, want := range map[int]string{0: wamp.ErrNoAvailableCallee, 1: wamp.ErrCanceled} {
 		a := &outcome{}
-		r := routing{callRecord: callRecord{caller: a, lost: int32(lost)}}
+		r := routing{callRecord: callRecord{caller: a, lostAttempts: int32(lost)}}
 		r.fail(wamp.ErrNoAvailableCallee, "all are full")
 		if a.uri != want || !strings.HasSuffix(a.text, "all are full") || a.lost {
 			t.Errorf("lost %d times: %+v", lost, a)
@@ -187,7 +187,7 @@ func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(0)
 	r.calls.Call("realm1", &Call{URI: "com.x", Caller: &outcome{}, Key: 7})
-	turn := wire.Turn{Request: r.queue[0].Deal().Request, Turn: registry.Turn{Epoch: 1, Seq: 1, Stamp: 1}}.Frame()
+	turn := wire.DispatchedCall{Request: r.queue[0].DispatchRequest().Request, Turn: registry.Turn{Epoch: 1, Seq: 1, Stamp: 1}}.Frame()
 	r.queue = nil
 	p := r.calls.table.FindOrAdd(registry.ProcedureKey{Realm: "realm1", URI: "com.x"})
 	r.calls.table.UpdateCallees(p, &registry.Entry{Stamp: 2, Invoke: registry.First, Member: r.member}, nil)
@@ -202,9 +202,9 @@ func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
 
 // settle answers recalls until the router sends something else.
 func (r *refusing) settle() {
-	for len(r.queue) > 0 && r.queue[0].Kind == wire.KindRecall {
-		recall := r.queue[0].Recall()
-		recalled := wire.Recalled{Procedure: recall.Procedure, Last: recall.Last, Through: r.member.Hash, To: recall.To}.Frame()
+	for len(r.queue) > 0 && r.queue[0].Kind == wire.KindPathProbe {
+		recall := r.queue[0].PathProbe()
+		recalled := wire.PathProbeAck{Procedure: recall.Procedure, LastCall: recall.LastCall, Through: r.member.Hash, To: recall.To}.Frame()
 		r.queue = r.queue[1:]
 		r.calls.Receive(r.member, &recalled)
 	}
@@ -223,7 +223,7 @@ func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(0)
 	caller := &outcome{}
-	r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller}, at: r.member})
+	r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller}, currentRouter: r.member})
 	passedOn := refusals.Payload(wamp.ErrNoSuchProcedure, "text")
 	r.calls.onAnswer(nil, r.member, wire.Answer{Number: 1, Error: wamp.ErrNoSuchProcedure, Payload: passedOn})
 	if caller.uri != wamp.ErrRuntime || caller.text != "text" {

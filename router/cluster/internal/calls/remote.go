@@ -12,23 +12,23 @@ import (
 
 // remoteCaller is a caller on another router.
 type remoteCaller struct {
-	x           *Router
-	to          *registry.Member
-	call        uint64
-	progressive bool // further pieces of the call may arrive
-	over        atomic.Bool
+	x            *Router
+	callerRouter *registry.Member
+	call         uint64
+	progressive  bool // further pieces of the call may arrive
+	ended        atomic.Bool
 	// stream orders and throttles the answers. It is nil unless the caller accepts progressive results.
 	stream     *answerStream
 	invocation wamp.ID // the id of the call's INVOCATION, set by the callee
 }
 
-func (c *remoteCaller) key() remoteCall { return remoteCall{c.to, c.call} }
+func (c *remoteCaller) key() remoteCall { return remoteCall{c.callerRouter, c.call} }
 
 // Invocation returns a pointer through which the callee stores and reads the id of the call's INVOCATION.
 func (c *remoteCaller) Invocation() *wamp.ID { return &c.invocation }
 
 func newRemoteCaller(x *Router, to *registry.Member, call uint64, flags CallFlags) *remoteCaller {
-	c := &remoteCaller{x: x, to: to, call: call, progressive: flags&Progress != 0}
+	c := &remoteCaller{x: x, callerRouter: to, call: call, progressive: flags&Progress != 0}
 	if flags&ReceiveProgress != 0 {
 		c.stream = &answerStream{}
 	}
@@ -52,11 +52,11 @@ func (c *remoteCaller) Refusal(string) *registry.Error { return nil }
 
 // Room returns nil if the callee may send more progressive results, and otherwise a Waiter that blocks until it may.
 func (c *remoteCaller) Room() Waiter {
-	if c.to.Full() {
-		return *c.to.Link.Load()
+	if c.callerRouter.Full() {
+		return *c.callerRouter.Link.Load()
 	}
 	if c.stream != nil {
-		return c.stream.room()
+		return c.stream.backpressure()
 	}
 	return nil
 }
@@ -64,13 +64,13 @@ func (c *remoteCaller) Room() Waiter {
 // Answer sends a result or an error to the caller's router.
 func (c *remoteCaller) Answer(a *Answer) {
 	answer := wire.Answer{
-		Number:   c.call,
-		Progress: a.Progress,
-		Error:    a.Error,
-		Lost:     a.Lost,
-		Served:   a.Served,
-		Details:  a.Details,
-		Payload:  a.Payload,
+		Number:         c.call,
+		Progress:       a.Progress,
+		Error:          a.Error,
+		Lost:           a.Lost,
+		CalleeDuration: a.Served,
+		Details:        a.Details,
+		Payload:        a.Payload,
 	}
 	if !a.Progress {
 		c.forget()
@@ -84,8 +84,8 @@ func (c *remoteCaller) Answer(a *Answer) {
 	}
 	f := peer.NewFrame()
 	answer.Fill(f)
-	if !peer.SendFrame(c.to, a.Via, f) {
-		c.x.replyLater(c.to, answer.Frame())
+	if !peer.SendFrame(c.callerRouter, a.Via, f) {
+		c.x.replyLater(c.callerRouter, answer.Frame())
 	}
 }
 
@@ -96,7 +96,7 @@ func (c *remoteCaller) forget() {
 		c.x.streams.Delete(c.key())
 	}
 	if c.progressive {
-		c.over.Store(true)
+		c.ended.Store(true)
 		c.x.progressive.Delete(c.key())
 	}
 }

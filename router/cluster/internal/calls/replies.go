@@ -42,7 +42,7 @@ func (x *Router) replyLater(to *registry.Member, f wire.Frame) {
 	}
 	s.byMember[to] = append(s.byMember[to], unsent)
 	if len(s.byMember[to]) == 1 {
-		x.clock.AfterFunc(RoutePause, func() { x.retryReplies(to) })
+		x.clock.AfterFunc(RetryInterval, func() { x.retryReplies(to) })
 	}
 }
 
@@ -53,7 +53,7 @@ func (x *Router) retryReplies(to *registry.Member) {
 	for more := true; more; {
 		wanted := x.clock.Now().Sub(next.since) < RouteWait && x.table.Member(to.Hash) == to
 		if !peer.Send(to, nil, *next.frame) && wanted {
-			x.clock.AfterFunc(RoutePause, func() { x.retryReplies(to) })
+			x.clock.AfterFunc(RetryInterval, func() { x.retryReplies(to) })
 			return
 		}
 		x.freeFrame(next.frame)

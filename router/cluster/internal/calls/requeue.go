@@ -21,8 +21,8 @@ import (
 func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	x := queues.x
 	r.skip.Key = cmp.Or(r.key, r.skip.Key)
-	if x.Returned != nil {
-		x.Returned(r.caller, refusal)
+	if x.OnRequeued != nil {
+		x.OnRequeued(r.caller, refusal)
 	}
 	// Believe another router's answer that there is no callee only if this router knows none either. Just after a network
 	// partition has healed, that router may lack some registrations.
@@ -30,18 +30,18 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	// The call was sent to the router responsible for the procedure because no callee was known here. Now there is a callee
 	// or a different responsible router, which later calls of the session may have reached. Unless the call may still wait
 	// for a callee to register, it fails instead of arriving out of order.
-	overtaken := r.calleeUnknown && refusal.Followed && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
+	overtaken := r.calleeUnknown && refusal.HasLaterCalls && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
 	switch {
 	case (noCallee || overtaken) && !x.mayHold(r):
 		x.failNoProcedure(r)
 		r.freeMemory()
 		return
 	case noCallee || refusal.From == nil:
-		queues.machine.Add(queues.prepare(r), r.called())
+		queues.machine.Add(queues.prepare(r), r.calledKey())
 	default:
-		queues.machine.Return(queues.prepare(r), r.called(), refusal)
+		queues.machine.Requeue(queues.prepare(r), r.calledKey(), refusal)
 	}
-	queues.keep(r) // cannot fail, since r.mayExceedBudget is set
+	queues.sendOrCopy(r) // cannot fail, since r.mayExceedBudget is set
 }
 
 // requeue locks the realm's queues and puts r back into its queue. It may block on the mutex.
@@ -56,18 +56,18 @@ func (x *Router) requeue(r *routing) {
 func (x *Router) onRefused(via *backlog.Via, from *registry.Member, refused wire.Refused) {
 	c, open := x.open.take(refused.Number)
 	if open {
-		x.takeRefused(via, from, &refused, &c)
+		x.requeueRefused(via, from, &refused, &c)
 		return
 	}
 	p, ok := refused.Procedure.Find(x.table)
 	if ok {
 		queues := x.queuesOf(p.Key.Realm)
-		queues.offer(via, func() { queues.machine.Barred(p.Key, from) })
+		queues.runOrPost(via, func() { queues.machine.RecordRefusal(p.Key, from) })
 	}
 }
 
-// takeRefused requeues a call from the frame in which it was returned. It does not wait for a lock.
-func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
+// requeueRefused requeues a call from the frame in which it was returned. It does not wait for a lock.
+func (x *Router) requeueRefused(via *backlog.Via, from *registry.Member, refused *wire.Refused, c *openCall) {
 	var r routing
 	r.fromRequest(x, via, &refused.Request, refused.Key)
 	r.callRecord = c.withState(stateRouted)
@@ -84,17 +84,17 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 			return
 		}
 		r.calleeUnknown = c.calleeUnknown
-		refusal.Followed = c.followed()
+		refusal.HasLaterCalls = c.hasLaterCalls()
 	case waiting.Unavailable: // the callee declined this call only; later calls are not refused
 		r.skip.Tried = append(r.skip.Tried, refused.Callee)
 		refusal = waiting.Refusal{}
 	case waiting.Busy:
-		refusal.Followed = c.followed()
+		refusal.HasLaterCalls = c.hasLaterCalls()
 	}
 	if c.killed {
 		// The cancellation crossed the refusal. Answer the caller, but still requeue: the queue drops the call, and must
 		// learn of the refusal.
-		answerError(c.caller, wamp.ErrCanceled, refusals.CanceledInWait)
+		answerError(c.caller, wamp.ErrCanceled, refusals.CanceledWhileWaitingText)
 	}
 	queues := x.queuesOf(r.realm)
 	if queues.tryLock(via) {
@@ -102,19 +102,19 @@ func (x *Router) takeRefused(via *backlog.Via, from *registry.Member, refused *w
 		queues.requeue(&r, refusal)
 		return
 	}
-	r.via = nil
+	r.writeBatch = nil
 	r.copyContent() // copy the content, since the frame is valid only until this function returns
 	queues.post(func() { queues.requeue(&r, refusal) })
 }
 
 // Reroute sends a call that its callee has declined to another callee. See cluster.Realm.Reroute.
-func (x *Router) Reroute(realm string, d *Delivery) { x.takeBack(realm, d, waiting.Unavailable) }
+func (x *Router) Reroute(realm string, d *Delivery) { x.returnToOrigin(realm, d, waiting.Unavailable) }
 
 // Return routes a call again whose callee has left before receiving it. See cluster.Realm.Return.
-func (x *Router) Return(realm string, d *Delivery) { x.takeBack(realm, d, waiting.Gone) }
+func (x *Router) Return(realm string, d *Delivery) { x.returnToOrigin(realm, d, waiting.Gone) }
 
-// takeBack returns a delivery to the router of its caller, which may be this one.
-func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
+// returnToOrigin returns a delivery to the router of its caller, which may be this one.
+func (x *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
 	c, ok := d.Caller.(*remoteCaller)
 	if ok {
 		c.forget()
@@ -126,9 +126,9 @@ func (x *Router) takeBack(realm string, d *Delivery, why waiting.Reason) {
 			Timeout:   d.Timeout,
 			Details:   d.Details,
 			Payload:   d.Payload,
-			Skips:     wire.SkipsOf(&registry.Skip{Tried: d.Tried}),
+			Skips:     wire.EncodeSkippedCallees(&registry.Skip{Tried: d.Tried}),
 		}
-		x.reply(c.to, nil, wire.Refused{Request: request, Reason: why, Callee: d.Stamp, Key: d.key}.Frame())
+		x.reply(c.callerRouter, nil, wire.Refused{Request: request, Reason: why, Callee: d.Stamp, Key: d.key}.Frame())
 		return
 	}
 	route := &routing{
@@ -157,7 +157,7 @@ func (x *Router) Retry(realm string, c *Call) {
 	var route routing
 	route.fromCall(x, realm, c)
 	route.mayExceedBudget = true
-	route.owned = true
+	route.ownsContent = true
 	route.original = nil
 	x.requeue(&route)
 }

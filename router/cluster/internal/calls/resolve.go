@@ -5,10 +5,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/pattern"
 )
 
-// Serving returns the procedure that gets a call of the URI now, or nil.
-func (x *Router) Serving(realm, uri string) *registry.Procedure {
+// ProcedureFor returns the procedure that gets a call of the URI now, or nil.
+func (x *Router) ProcedureFor(realm, uri string) *registry.Procedure {
 	call := routing{callRecord: callRecord{realm: realm}, uri: uri}
-	call.procedure = x.table.LikelyID(call.called())
+	call.procedure = x.table.LikelyID(call.calledKey())
 	return x.resolve(&call)
 }
 
@@ -16,12 +16,12 @@ func (x *Router) Serving(realm, uri string) *registry.Procedure {
 // pattern. It returns nil if this router knows neither.
 func (x *Router) resolve(r *routing) *registry.Procedure {
 	p, ok := x.table.Procedures.Get(r.procedure)
-	other := ok && !r.isFor(p)
+	other := ok && !r.matchesProcedure(p)
 	if other || r.pattern && (!ok || !p.Callees().Served()) { // another procedure has the id, or the matched pattern no longer serves
-		r.procedure = x.table.IDOf(r.called())
+		r.procedure = x.table.IDOf(r.calledKey())
 		r.pattern = false
 		p, ok = x.table.Procedures.Get(r.procedure)
-		ok = ok && r.isFor(p)
+		ok = ok && r.matchesProcedure(p)
 	}
 	if ok && p.Callees().Served() {
 		return p
@@ -38,13 +38,13 @@ func (x *Router) resolve(r *routing) *registry.Procedure {
 	return nil
 }
 
-// called returns the key of an exact registration of the called URI.
-func (r *routing) called() registry.ProcedureKey {
+// calledKey returns the key of an exact registration of the called URI.
+func (r *routing) calledKey() registry.ProcedureKey {
 	return registry.ProcedureKey{Realm: r.realm, Match: registry.Exact, URI: r.uri}
 }
 
-// isFor reports whether p, which was found under the id r.procedure, really matches the call's realm and URI.
-func (r *routing) isFor(p *registry.Procedure) bool {
+// matchesProcedure reports whether p, which was found under the id r.procedure, really matches the call's realm and URI.
+func (r *routing) matchesProcedure(p *registry.Procedure) bool {
 	switch {
 	case p.Key.Realm != r.realm:
 		return false

@@ -16,42 +16,42 @@ import (
 // links are down. It also counts the bytes that the caller has not received yet, and slows down the callee if there are too
 // many.
 type answerStream struct {
-	mu     sync.Mutex
-	late   bool // an answer could not be sent at once
-	unsent []*wire.Frame
+	mu        sync.Mutex
+	buffering bool // an answer could not be sent at once
+	unsent    []*wire.Frame
 	// dropped is true once buffered answers have been discarded. All later answers are discarded too, since the caller must
 	// see no gap.
 	dropped bool
 
-	sent, taken uint64        // bytes sent, and bytes that the caller has received
+	sent, acked uint64        // bytes sent, and bytes that the caller has received
 	wake        chan struct{} // closed when the caller's router reports progress; nil if nothing waits
 }
 
 func (s *answerStream) send(c *remoteCaller, via *backlog.Via, f *wire.Frame) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.dropped || !s.late && peer.Send(c.to, via, *f) {
+	if s.dropped || !s.buffering && peer.Send(c.callerRouter, via, *f) {
 		return
 	}
 	s.unsent = append(s.unsent, c.x.copyFrame(f))
-	if !s.late {
-		s.late = true
+	if !s.buffering {
+		s.buffering = true
 		s.retry(c, c.x.clock.Now())
 	}
 }
 
 func (s *answerStream) retry(c *remoteCaller, since time.Time) {
-	c.x.clock.AfterFunc(RoutePause, func() {
+	c.x.clock.AfterFunc(RetryInterval, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		for len(s.unsent) > 0 && peer.Send(c.to, nil, *s.unsent[0]) {
+		for len(s.unsent) > 0 && peer.Send(c.callerRouter, nil, *s.unsent[0]) {
 			c.x.freeFrame(s.unsent[0])
 			s.unsent = s.unsent[1:]
 		}
 		switch {
 		case len(s.unsent) == 0:
-			s.late = false
-		case c.x.clock.Now().Sub(since) < RouteWait && c.x.table.Member(c.to.Hash) == c.to:
+			s.buffering = false
+		case c.x.clock.Now().Sub(since) < RouteWait && c.x.table.Member(c.callerRouter.Hash) == c.callerRouter:
 			s.retry(c, since)
 		default:
 			for _, f := range s.unsent {
@@ -86,12 +86,12 @@ func (s *answerStream) count(c *remoteCaller, a *Answer) {
 	}
 }
 
-// room returns nil if the callee may send more progressive results, or a Waiter if answerWindow bytes or more are
+// backpressure returns nil if the callee may send more progressive results, or a Waiter if answerWindow bytes or more are
 // unacknowledged.
-func (s *answerStream) room() Waiter {
+func (s *answerStream) backpressure() Waiter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.sent-s.taken < answerWindow {
+	if s.sent-s.acked < answerWindow {
 		return nil
 	}
 	return s
@@ -100,7 +100,7 @@ func (s *answerStream) room() Waiter {
 // WaitRoom blocks until the next acknowledgement, if too many bytes of progressive results are unacknowledged.
 func (s *answerStream) WaitRoom(ctx context.Context) error {
 	s.mu.Lock()
-	if s.sent-s.taken < answerWindow {
+	if s.sent-s.acked < answerWindow {
 		s.mu.Unlock()
 		return nil
 	}
@@ -117,15 +117,15 @@ func (s *answerStream) WaitRoom(ctx context.Context) error {
 	}
 }
 
-// onResultsTaken handles the report of how many bytes the caller has received.
-func (x *Router) onResultsTaken(from *registry.Member, taken wire.ResultsTaken) {
+// onResultsAck handles the report of how many bytes the caller has received.
+func (x *Router) onResultsAck(from *registry.Member, taken wire.ResultsAck) {
 	s, ok := x.streams.Get(remoteCall{from, taken.Number})
 	if !ok {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.taken = max(s.taken, min(taken.Bytes, s.sent))
+	s.acked = max(s.acked, min(taken.Bytes, s.sent))
 	if s.wake != nil {
 		close(s.wake)
 		s.wake = nil
@@ -137,12 +137,12 @@ func (x *Router) onResultsTaken(from *registry.Member, taken wire.ResultsTaken) 
 type resultWindow struct {
 	mu                 sync.Mutex
 	received, reported uint64 // bytes received, and bytes acknowledged
-	waits              bool   // an acknowledgement is delayed because the caller is slow
+	ackDelayed         bool   // an acknowledgement is delayed because the caller is slow
 }
 
-// countTaken counts a progressive result for a local caller, and sends an acknowledgement after each quarter of
+// countReceivedResult counts a progressive result for a local caller, and sends an acknowledgement after each quarter of
 // answerWindow.
-func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, size int) {
+func (x *Router) countReceivedResult(from *registry.Member, call uint64, c *openCall, size int) {
 	window := c.window
 	if window == nil {
 		window = &resultWindow{}
@@ -156,19 +156,19 @@ func (x *Router) countTaken(from *registry.Member, call uint64, c *openCall, siz
 	}
 	window.mu.Lock()
 	window.received += uint64(size + answerOverhead)
-	due := window.received-window.reported >= answerWindow/4 && !window.waits
+	due := window.received-window.reported >= answerWindow/4 && !window.ackDelayed
 	window.mu.Unlock()
 	if due {
-		x.reportTaken(from, call, c.caller, window, 0)
+		x.ackResults(from, call, c.caller, window, 0)
 	}
 }
 
-// reportTaken acknowledges the received bytes to the callee's router. While the caller cannot accept more results, it
+// ackResults acknowledges the received bytes to the callee's router. While the caller cannot accept more results, it
 // retries with back-off instead.
-func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
+func (x *Router) ackResults(to *registry.Member, call uint64, caller Caller, t *resultWindow, pause time.Duration) {
 	room := caller.Room() == nil
 	t.mu.Lock()
-	t.waits = !room
+	t.ackDelayed = !room
 	received := t.received
 	if room {
 		t.reported = received
@@ -176,12 +176,12 @@ func (x *Router) reportTaken(to *registry.Member, call uint64, caller Caller, t 
 	t.mu.Unlock()
 	switch {
 	case room:
-		peer.Send(to, nil, wire.ResultsTaken{Number: call, Bytes: received})
+		peer.Send(to, nil, wire.ResultsAck{Number: call, Bytes: received})
 	case caller.Open():
-		pause = min(max(RoutePause, 2*pause), maxResultAckBackoff)
-		x.clock.AfterFunc(pause, func() { x.reportTaken(to, call, caller, t, pause) })
+		pause = min(max(RetryInterval, 2*pause), maxResultAckBackoff)
+		x.clock.AfterFunc(pause, func() { x.ackResults(to, call, caller, t, pause) })
 	}
 }
 
 // Origin returns the name of the caller's router, and that router's number for the call.
-func (c *remoteCaller) Origin() (replica string, call uint64) { return c.to.Replica, c.call }
+func (c *remoteCaller) Origin() (replica string, call uint64) { return c.callerRouter.Replica, c.call }

@@ -17,7 +17,7 @@ import (
 // A link's reader does not convert large payloads to the callee's serialization. The callee's session does that, after
 // RotationMu is released.
 //
-// A call for a callee at another router is not converted or encoded for that callee by this router; see dealRemote.
+// A call for a callee at another router is not converted or encoded for that callee by this router; see dispatchRemote.
 //
 // In two cases RotationMu is released before the call has a callee: the payload has to be converted for the chosen callee,
 // or that callee's connection turns out to be closed. Other calls may advance the rotation meanwhile, so the choice starts
@@ -27,8 +27,8 @@ import (
 type rotationState struct {
 	// converted caches the payload in other serializations. It is nil until the first conversion.
 	converted *conversions
-	// holdsRotation is true while this attempt holds the procedure's round-robin mutex, RotationMu.
-	holdsRotation bool
+	// holdsRotationLock is true while this attempt holds the procedure's round-robin mutex, RotationMu.
+	holdsRotationLock bool
 	// interrupted is true if the round-robin mutex was released before the call had a callee, so that the choice must start
 	// over.
 	interrupted bool
@@ -43,15 +43,15 @@ type conversions [wamp.CBOR + 1]struct {
 }
 
 func (r *routing) lockRotation(p *registry.Procedure) {
-	if !r.holdsRotation {
+	if !r.holdsRotationLock {
 		p.RotationMu.Lock()
-		r.holdsRotation = true
+		r.holdsRotationLock = true
 	}
 }
 
 func (r *routing) unlockRotation(p *registry.Procedure) {
-	if r.holdsRotation {
-		r.holdsRotation = false
+	if r.holdsRotationLock {
+		r.holdsRotationLock = false
 		p.RotationMu.Unlock()
 	}
 }
@@ -65,7 +65,7 @@ func (r *routing) leaveRotation(p *registry.Procedure) {
 
 // chooseUnderLock calls the given function, which picks a round-robin callee, with the procedure's round-robin mutex held.
 // It calls it again if the function had to release the mutex before the call had a callee.
-func (r *routing) rotate(p *registry.Procedure, choice func() waiting.Verdict) waiting.Verdict {
+func (r *routing) chooseUnderLock(p *registry.Procedure, choice func() waiting.SendResult) waiting.SendResult {
 	defer r.leaveRotation(p)
 	for {
 		r.lockRotation(p)
@@ -91,7 +91,7 @@ func (r *routing) takeTurn(p *registry.Procedure, e *registry.Entry, cursor *uin
 	if why == 0 {
 		return 0
 	}
-	r.interrupted = !r.holdsRotation
+	r.interrupted = !r.holdsRotationLock
 	r.lockRotation(p)
 	if *cursor == e.Stamp {
 		*cursor = before
@@ -109,7 +109,7 @@ func (r *routing) convertFor(p *registry.Procedure, e *registry.Entry) bool {
 	if e.Handle == nil || r.payload.Size() == 0 {
 		return false
 	}
-	if r.via.TooMuchWork(r.payload.Size()) && r.via.MayBeLinkReader() {
+	if r.writeBatch.TooMuchWork(r.payload.Size()) && r.writeBatch.MayBeLinkReader() {
 		return false // leave a large payload to the callee's session
 	}
 	format, limit := sessionOf(e).Conversion(r.payload.Format)
@@ -145,8 +145,8 @@ func (d *Delivery) Converted(format wamp.Format) (wamp.Payload, bool) {
 // Accept releases the procedure's round-robin mutex early, so that the next call can be routed. Callee.Deliver may call it
 // before it writes the INVOCATION, and may then return no error but ErrGone. It does nothing on a copy of the Delivery.
 func (d *Delivery) Accept() {
-	if d.rotationHolder == d {
-		d.rotationHolder = nil
+	if d.rotationLockHolder == d {
+		d.rotationLockHolder = nil
 		d.procedure.RotationMu.Unlock()
 	}
 }

@@ -90,7 +90,7 @@ var listOfOne = wamp.Payload{Format: wamp.JSON, Args: []byte("[1]")}
 func (l *pool) attempt() {
 	var r routing
 	r.fromCall(l.x, l.p.Key.Realm, &Call{URI: l.p.Key.URI, Caller: &counting{}, Payload: listOfOne})
-	l.x.attempt(&r)
+	l.x.trySend(&r)
 	if r.converted != nil || !l.unlocked() {
 		l.t.Fatal("the attempt has kept its conversion or the lock")
 	}
@@ -187,9 +187,9 @@ func TestTurnOfAnotherOwnerIsRecordedBeforeItIsWritten(t *testing.T) {
 	t.Parallel()
 	l := newPool(t, false)
 	deliver := func(turn registry.Turn) {
-		frame := wire.Turn{Turn: turn}
+		frame := wire.DispatchedCall{Turn: turn}
 		frame.Procedure = wire.Procedure{ID: l.p.ID, Name: l.p.Key}
-		l.x.deliverTurn(&frame, &routing{payload: listOfOne}, l.other, &counting{})
+		l.x.deliverDispatchedCall(&frame, &routing{payload: listOfOne}, l.other, &counting{})
 	}
 	first := registry.Turn{Epoch: 1, Seq: 1, Stamp: 1}
 	var seen registry.Turn

@@ -15,8 +15,8 @@ import (
 const (
 	// RouteWait is how long a call waits while no callee can be reached, or the router that must choose the callee cannot.
 	RouteWait = waiting.RouteWait
-	// RoutePause is the polling interval for retries that no event can trigger.
-	RoutePause = 5 * time.Millisecond
+	// RetryInterval is the polling interval for retries that no event can trigger.
+	RetryInterval = 5 * time.Millisecond
 )
 
 // Router routes the calls of one router. It sends the calls of local callers, delivers calls to local callees, and chooses
@@ -25,17 +25,17 @@ type Router struct {
 	self  *registry.Member
 	table *registry.Table
 	clock Clock
-	// last is the last sequence number assigned to a call, or to a control frame that keeps calls in order. Numbers are
+	// lastNumber is the last sequence number assigned to a call, or to a control frame that keeps calls in order. Numbers are
 	// never reused, and a later call of a session has a larger number.
-	last     atomic.Uint64
-	ordering *ordering.Keeper
+	lastNumber atomic.Uint64
+	ordering   *ordering.Sequencer
 
 	// State for local callers. A call is in at most one of open and queued; see callState.
 
 	// open holds the calls in flight. Code that removes a call must answer it or route it again.
-	open    openCalls
-	queued  allQueues
-	sending sendLocks
+	open      openCalls
+	queued    allQueues
+	sendLocks sendLocks
 	// ownerLookups remembers where calls without a known callee were sent, so that later calls do not overtake them. Such
 	// calls go to the router responsible for the procedure. There is one entry, the latest, per hash bucket of procedures;
 	// see formerowner.go.
@@ -43,29 +43,29 @@ type Router struct {
 
 	// State for the procedures whose callees this router chooses for the whole cluster.
 
-	// balanced holds the procedures whose loads are tracked for LeastBusy. It may also contain procedures that were removed.
-	balanced registry.Shards[wamp.ID, *registry.Procedure]
+	// leastBusyProcedures holds the procedures whose loads are tracked for LeastBusy. It may also contain procedures that were removed.
+	leastBusyProcedures registry.Shards[wamp.ID, *registry.Procedure]
 	// newBalancers counts the procedures whose LeastBusy load tracking has begun since removed procedures were last cleaned
 	// up.
 	newBalancers atomic.Int64
 
 	// State for local callees.
 
-	// pending calls f with the callee and the caller of each call that a local callee has not answered. The dealer tracks
+	// eachOpenInvocation calls f with the callee and the caller of each call that a local callee has not answered. The dealer tracks
 	// those calls, so this package keeps no list of its own.
-	pending     func(f func(Callee, Caller))
-	invocations invocationIndex
-	audits      audits
-	arbiters    arbiters
-	bars        waiting.Bars
-	unsent      unsentReplies
+	eachOpenInvocation func(f func(Callee, Caller))
+	invocations        invocationIndex
+	orphanChecks       orphanChecks
+	arbiters           arbiters
+	orderGuard         waiting.OrderGuard
+	unsent             unsentReplies
 	// progressive holds the progressive calls from other routers, from their first piece to their final answer.
 	progressive registry.Shards[remoteCall, remoteInvocation]
 	// streams holds the calls from other routers, from their first progressive result to their final answer.
 	streams registry.Shards[remoteCall, *answerStream]
 
-	// Alone is true if the router runs without a cluster, so no call is ever sent to another router.
-	Alone bool
+	// Standalone is true if the router runs without a cluster, so no call is ever sent to another router.
+	Standalone bool
 	// Random returns a random number in [0, n).
 	Random func(n int) int
 	// Eject marks a local callee as ejected until the given time. A zero time ends the ejection.
@@ -78,8 +78,8 @@ type Router struct {
 	Observe func(p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool)
 	// OnQueued is a test hook, called for each call that has to wait in a queue.
 	OnQueued func(Caller)
-	// Returned is a test hook, called for each refused, declined or lost call that is routed again. See realmQueues.requeue.
-	Returned func(Caller, waiting.Refusal)
+	// OnRequeued is a test hook, called for each refused, declined or lost call that is routed again. See realmQueues.requeue.
+	OnRequeued func(Caller, waiting.Refusal)
 }
 
 // Clock is the source of time. Tests replace it.
@@ -91,11 +91,11 @@ type Clock interface {
 // New returns a Router that finds callees in t. pending must call its argument for each call that a local callee has not
 // answered.
 func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Callee, Caller))) *Router {
-	x := &Router{self: self, table: t, clock: c, Random: rand.IntN, pending: pending}
-	x.ordering = ordering.NewKeeper(self, t, c, &x.last)
+	x := &Router{self: self, table: t, clock: c, Random: rand.IntN, eachOpenInvocation: pending}
+	x.ordering = ordering.NewSequencer(self, t, c, &x.lastNumber)
 	x.progressive.Init()
 	x.streams.Init()
-	x.balanced.Init()
+	x.leastBusyProcedures.Init()
 	x.queued.ids.Init()
 	x.queued.byNumber.Init()
 	x.arbiters.byKey.Init()
@@ -104,4 +104,4 @@ func New(self *registry.Member, t *registry.Table, c Clock, pending func(func(Ca
 }
 
 // LastNumber returns an upper bound of the sequence numbers of all calls so far.
-func (x *Router) LastNumber() uint64 { return x.last.Load() }
+func (x *Router) LastNumber() uint64 { return x.lastNumber.Load() }

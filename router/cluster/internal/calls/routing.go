@@ -39,14 +39,14 @@ type routing struct {
 	rotationState
 	// original is the argument of Router.Call while that runs, and nil afterwards.
 	original *Call
-	// via batches the writes of the current goroutine if that reads a connection, and is otherwise nil.
-	via *backlog.Via
+	// writeBatch batches the writes of the current goroutine if that reads a connection, and is otherwise nil.
+	writeBatch *backlog.Via
 	// role is the caller's role, waitFor identifies the earlier calls that must arrive first, and number is the call's
 	// number at its caller's router. They are zero unless the call came from another router. If a local callee hands the
 	// call back, number is the sequence number by which it is queued.
-	role   []byte
-	behind wire.Marks
-	number uint64
+	role    []byte
+	waitFor wire.OrderMarkers
+	number  uint64
 	// holdUsed is how long the procedure had no callee while the call waited for memory. It is deducted from the time that
 	// the call may wait for a callee to register.
 	holdUsed time.Duration
@@ -71,7 +71,7 @@ func (r *routing) fromCall(x *Router, realm string, c *Call) {
 	r.callRecord = newRecord(realm, c)
 	r.mayExceedBudget = c.Must
 	r.uri = c.URI
-	r.procedure = x.table.LikelyID(r.called())
+	r.procedure = x.table.LikelyID(r.calledKey())
 	r.flags = c.Flags
 	r.timeout = c.Timeout
 	r.details = c.Details
@@ -79,12 +79,12 @@ func (r *routing) fromCall(x *Router, realm string, c *Call) {
 	r.skip.Random = x.Random
 	r.skip.Key = c.Key
 	r.original = c
-	r.via = c.Via
+	r.writeBatch = c.Via
 }
 
 // fromRequest initializes the empty r from a call that has arrived over a link. It leaves callRecord zero.
 func (r *routing) fromRequest(x *Router, via *backlog.Via, request *wire.Request, key uint64) {
-	r.via = via
+	r.writeBatch = via
 	r.procedure = request.Procedure.ID
 	r.uri = request.URI
 	r.pattern = request.URI != ""
@@ -95,7 +95,7 @@ func (r *routing) fromRequest(x *Router, via *backlog.Via, request *wire.Request
 	r.skip.Random = x.Random
 	r.skip.Key = key
 	r.role = request.Role
-	r.behind = request.Behind
+	r.waitFor = request.WaitFor
 	r.number = request.Number
 	request.Skips.AddTo(&r.skip)
 }
@@ -108,14 +108,14 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 	request.Timeout = r.timeout
 	request.Details = r.details
 	request.Payload = r.payload
-	request.Skips = wire.SkipsOf(&r.skip)
-	request.Behind = r.behind
+	request.Skips = wire.EncodeSkippedCallees(&r.skip)
+	request.WaitFor = r.waitFor
 	request.Role = r.role
 	if r.caller != nil {
 		request.Role = r.caller.Role()
 	}
 	if p == nil {
-		request.Procedure.Name = r.called()
+		request.Procedure.Name = r.calledKey()
 		return
 	}
 	request.Procedure.Name = p.Key
@@ -126,8 +126,8 @@ func (r *routing) toRequest(request *wire.Request, p *registry.Procedure) {
 
 // prepareForFlags lets the caller's dealer adapt the call to the options with which callees have registered, such as
 // DiscloseCaller. It skips the flags that were handled before. It returns a Waiter if the call cannot be sent yet.
-func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callsettings.Settings) Waiter {
-	missing := flags &^ r.described
+func (r *routing) prepareForFlags(flags registry.RegistrationFlags, settings *callsettings.Settings) Waiter {
+	missing := flags &^ r.preparedFlags
 	if missing == 0 || r.describe == nil {
 		return nil
 	}
@@ -141,11 +141,11 @@ func (r *routing) describeFor(flags registry.RegistrationFlags, settings *callse
 	if lacks != nil {
 		return lacks
 	}
-	r.described |= missing
+	r.preparedFlags |= missing
 	r.details = details
 	r.mayExceedBudget = r.mayExceedBudget || c.Must
 	// Store the results in c too, since the same Call is passed to Realm.Call again after a wait for memory.
-	c.described = r.described
+	c.preparedFlags = r.preparedFlags
 	c.Details = details
 	return nil
 }

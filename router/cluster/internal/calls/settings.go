@@ -5,25 +5,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Declared returns the declared per-call settings of realm, or nil if it has none.
-func (x *Router) Declared(realm string) *callsettings.Realm {
+// DeclaredSettings returns the declared per-call settings of realm, or nil if it has none.
+func (x *Router) DeclaredSettings(realm string) *callsettings.Realm {
 	return x.table.CallLimits.Load().Settings(realm)
 }
 
 // Settings returns the settings for a call of uri that is routed to p. p is nil for a call without a callee.
 func (x *Router) Settings(realm, uri string, p *registry.Procedure) callsettings.Settings {
 	if p == nil {
-		return x.Declared(realm).Lookup(uri, nil)
+		return x.DeclaredSettings(realm).Lookup(uri, nil)
 	}
-	return x.Declared(realm).Lookup(uri, &callsettings.Name{Match: p.Key.Match, URI: p.Key.URI})
+	return x.DeclaredSettings(realm).Lookup(uri, &callsettings.Name{Match: p.Key.Match, URI: p.Key.URI})
 }
 
-// describeForCallees lets the caller's dealer prepare r for the registration flags of v, for example by disclosing the
+// prepareForCallees lets the caller's dealer prepare r for the registration flags of v, for example by disclosing the
 // caller. It returns a Waiter if the call cannot be sent yet.
-func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *registry.CalleeList) Waiter {
+func (x *Router) prepareForCallees(r *routing, p *registry.Procedure, v *registry.CalleeList) Waiter {
 	flags := v.Flags
 	if flags&registry.Idempotent == 0 {
-		return r.describeFor(flags, callsettings.None)
+		return r.prepareForFlags(flags, callsettings.None)
 	}
 	settings := v.Settings
 	if r.pattern {
@@ -36,12 +36,12 @@ func (x *Router) describeForCallees(r *routing, p *registry.Procedure, v *regist
 		// No retry will follow, so the callee's router must keep the call even if the callee stops responding.
 		r.flags |= LastAttempt
 	}
-	return r.describeFor(flags, settings)
+	return r.prepareForFlags(flags, settings)
 }
 
 // noRetrySettings are the settings for a call that must not be retried, although other URIs that match the same pattern
 // registration are idempotent.
-var sentOnce = &callsettings.Settings{MaxAttempts: 1}
+var noRetrySettings = &callsettings.Settings{MaxAttempts: 1}
 
 // patternSettings returns the settings for a call of the pattern p, some of whose calls are idempotent. It allocates only if
 // a service overrides settings for the called URI.
@@ -49,22 +49,22 @@ func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.
 	settings := x.Settings(r.realm, r.uri, p)
 	switch {
 	case !settings.Idempotent:
-		return sentOnce
+		return noRetrySettings
 	case settings == *v.Settings:
 		return v.Settings
 	}
 	return new(settings)
 }
 
-// describeForUnknownCallee prepares a call without a known callee, before it is sent to the router responsible for the
+// prepareForUnknownCallee prepares a call without a known callee, before it is sent to the router responsible for the
 // procedure. That router may know a callee that asks for the caller's identity, which only this router can add; the dealer
 // of any other callee removes it. That router looks only for an exact registration, so the settings for an exact match
 // apply. The result is a Waiter if the call cannot be sent yet.
-func (x *Router) describeForUnknownCallee(r *routing) Waiter {
+func (x *Router) prepareForUnknownCallee(r *routing) Waiter {
 	flags := registry.DiscloseCaller
-	settings := x.Declared(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})
+	settings := x.DeclaredSettings(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})
 	if settings.Idempotent {
 		flags |= registry.Idempotent
 	}
-	return r.describeFor(flags, &settings)
+	return r.prepareForFlags(flags, &settings)
 }

@@ -6,31 +6,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// onTurn delivers a call for which another router, choosing for the whole cluster, has selected a local callee.
-func (x *Router) onTurn(f *wire.Frame) {
-	turn := f.Turn()
+// onDispatchedCall delivers a call for which another router, choosing for the whole cluster, has selected a local callee.
+func (x *Router) onDispatchedCall(f *wire.Frame) {
+	turn := f.DispatchedCall()
 	origin := x.table.Member(turn.Origin)
 	switch origin {
 	case nil: // the caller's router is gone, and the caller with it
-		x.skipTurn(&turn)
+		x.dropDispatchedCall(&turn)
 	case x.self:
-		x.onOwnTurn(f, &turn)
+		x.onOwnDispatchedCall(f, &turn)
 	default:
 		var r routing
 		r.fromRequest(x, f.Via, &turn.Request, 0)
-		why := x.deliverTurn(&turn, &r, origin, newRemoteCaller(x, origin, r.number, r.flags))
+		why := x.deliverDispatchedCall(&turn, &r, origin, newRemoteCaller(x, origin, r.number, r.flags))
 		if why != 0 {
 			x.refuse(origin, f, why)
 		}
 	}
 }
 
-// onOwnTurn delivers a local caller's call that has come back from the router that chooses the callees, because the chosen
+// onOwnDispatchedCall delivers a local caller's call that has come back from the router that chooses the callees, because the chosen
 // callee is local too.
-func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
+func (x *Router) onOwnDispatchedCall(f *wire.Frame, turn *wire.DispatchedCall) {
 	c, ok := x.open.remove(turn.Number)
 	if !ok { // the call was canceled, or the links to the router that chose the callee broke
-		x.skipTurn(turn)
+		x.dropDispatchedCall(turn)
 		return
 	}
 	// Until the call is delivered, a later CALL or UNREGISTER could overtake it. So package ordering must treat it as in
@@ -43,17 +43,17 @@ func (x *Router) onOwnTurn(f *wire.Frame, turn *wire.Turn) {
 	r.fromRequest(x, f.Via, &turn.Request, 0)
 	r.callRecord = c.callRecord
 	r.caller = nil
-	why := x.deliverTurn(turn, &r, x.self, c.caller)
+	why := x.deliverDispatchedCall(turn, &r, x.self, c.caller)
 	if why != 0 {
-		x.takeRefused(f.Via, x.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)
+		x.requeueRefused(f.Via, x.self, &wire.Refused{Request: turn.Request, Reason: why, Callee: turn.Turn.Stamp}, &c)
 	} else if c.progress != nil {
-		c.progress.markTaken()
+		c.progress.markAcked()
 	}
 }
 
-// deliverTurn delivers a call to the local callee that another router has chosen. It refuses the call if this router has
+// deliverDispatchedCall delivers a call to the local callee that another router has chosen. It refuses the call if this router has
 // already accepted a successor of that router as the procedure's chooser. It returns 0 or the reason for a refusal.
-func (x *Router) deliverTurn(turn *wire.Turn, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
+func (x *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	p, ok := turn.Procedure.Find(x.table)
 	if !ok {
 		return waiting.Gone

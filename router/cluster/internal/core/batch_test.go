@@ -223,7 +223,7 @@ func TestStepOfASessionRunsBehindItsRequestsThatWaitForABatch(t *testing.T) {
 		"in order": func(c *Core, do func(*control.Machine)) { c.StepInOrder("r", 1, do) },
 		"lease": func(c *Core, do func(*control.Machine)) {
 			c.QueueLease(1, do)
-			c.HurryLeases()
+			c.ProcessLeasesSoon()
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -50,8 +50,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Random returns a number in [0, n). The control.Machine uses it.
 	Random func(n int64) int64
-	// Pending calls its argument for each call that was delivered to a local callee and is not answered yet.
-	Pending func(func(calls.Callee, calls.Caller))
+	// ForEachOpenCall calls its argument for each call that was delivered to a local callee and is not answered yet.
+	ForEachOpenCall func(func(calls.Callee, calls.Caller))
 	// MinBatch, if not 0, overrides the minimum number of simultaneous client requests that form a batch. Later requests
 	// wait until a batch is answered. Simulations lower it, because they make few requests at a time.
 	MinBatch int
@@ -68,11 +68,11 @@ type Core struct {
 	driver Driver
 	logger *slog.Logger
 
-	intake   intake
-	minBatch int
-	leases   leaseQueue
-	sessions fair.Lock // admits one session's operation at a time, fairly among realms
-	// sessionsLockUsers is the number of goroutines in StepInOrder that hold or wait for the lock Core.sessions.
+	requests     requestQueue
+	minBatch     int
+	leases       leaseQueue
+	sessionsLock fair.Lock // admits one session's operation at a time, fairly among realms
+	// sessionsLockUsers is the number of goroutines in StepInOrder that hold or wait for the lock Core.sessionsLock.
 	sessionsLockUsers atomic.Int32
 
 	// clusterGrewAt is when the configured cluster size was last raised, in registry.MonotonicNanos. The clock is read after
@@ -85,11 +85,11 @@ type Core struct {
 	// fences tracks the unanswered marker frames that were sent behind calls, to learn when those calls have arrived. Only
 	// connected routers must answer.
 	fences peer.Fences
-	// intakeFull is true if MaxPending client requests are in progress, so that queued requests must wait.
-	intakeFull bool
-	// stalledAt is when a few queued requests are next admitted although the limit of pending requests is reached, so that
+	// atPendingLimit is true if MaxPending client requests are in progress, so that queued requests must wait.
+	atPendingLimit bool
+	// admitAnywayAt is when a few queued requests are next admitted although the limit of pending requests is reached, so that
 	// stuck requests do not block all realms.
-	stalledAt time.Time
+	admitAnywayAt time.Time
 	// batching is true while queued client requests wait for the current batch of requests to be answered.
 	batching bool
 }
@@ -97,15 +97,15 @@ type Core struct {
 // New returns the Core of a router without peers.
 func New(config Config) *Core {
 	c := &Core{
-		Self:    config.Self,
-		Table:   config.Table,
-		Calls:   calls.New(config.Self, config.Table, config.Driver, config.Pending),
-		Machine: control.New(config.Self, config.Table, loglines.LimitWarnings(config.Logger), config.Random),
-		driver:  config.Driver,
-		logger:  config.Logger,
-		intake:  newIntake(),
-		links:   map[member.ID]Link{},
-		fences:  peer.Fences{},
+		Self:     config.Self,
+		Table:    config.Table,
+		Calls:    calls.New(config.Self, config.Table, config.Driver, config.ForEachOpenCall),
+		Machine:  control.New(config.Self, config.Table, loglines.LimitWarnings(config.Logger), config.Random),
+		driver:   config.Driver,
+		logger:   config.Logger,
+		requests: newRequestQueue(),
+		links:    map[member.ID]Link{},
+		fences:   peer.Fences{},
 	}
 	c.minBatch = cmp.Or(config.MinBatch, minBatch)
 	c.Calls.Eject = func(callee *registry.Record, until time.Time) { c.Eject(callee, until) }
@@ -144,28 +144,28 @@ func (c *Core) stepLocked(f func(*control.Machine)) deferredOutput {
 	c.handleLeases()
 	c.Machine.SetTime(c.driver.Now())
 	f(c.Machine)
-	rest := c.perform()
-	if c.intakeFull && c.Machine.Pending() <= MaxPending*3/4 {
-		c.intakeFull = false
-		c.intake.signal()
+	rest := c.performOutput()
+	if c.atPendingLimit && c.Machine.Pending() <= MaxPending*3/4 {
+		c.atPendingLimit = false
+		c.requests.signal()
 	}
 	if c.isStalled() {
-		c.intake.signal()
+		c.requests.signal()
 	}
 	if c.batching && !c.Machine.BatchOpen() {
 		c.batching = false
-		c.intake.resume()
+		c.requests.resume()
 	}
 	return rest
 }
 
-// perform carries out the state machine's output, and returns the part that must wait until the mutex is released. It loops
+// performOutput carries out the state machine's output, and returns the part that must wait until the mutex is released. It loops
 // because a wait for calls in transit (a fence) ends at once if no router is connected, which causes more output.
-func (c *Core) perform() (rest deferredOutput) {
+func (c *Core) performOutput() (rest deferredOutput) {
 	for {
 		out := c.Machine.TakeOutput()
 		for _, t := range out.Transfers {
-			c.driver.Go(func() { c.transfer(t) })
+			c.driver.Go(func() { c.sendRegistrationList(t) })
 		}
 		for _, r := range out.Removals {
 			c.driver.Go(func() {
@@ -199,9 +199,9 @@ func (c *Core) perform() (rest deferredOutput) {
 	}
 }
 
-// transfer builds a full copy of this router's registry records and sends it to another router. Building takes too long to
+// sendRegistrationList builds a full copy of this router's registry records and sends it to another router. Building takes too long to
 // do under the Core's mutex.
-func (c *Core) transfer(t *control.ListTransfer) {
+func (c *Core) sendRegistrationList(t *control.ListTransfer) {
 	t.AddRegistrations(c.Table, c.Self)
 	c.Step(func(m *control.Machine) { m.FinishTransfer(t) })
 }

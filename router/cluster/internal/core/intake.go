@@ -29,9 +29,9 @@ const (
 	minBatch = 8
 	// stallTime is how long the limit of pending client requests (MaxPending) must have been reached before they are
 	// considered stuck. They then wait for something other than CPU time, such as a router to approve them. So that they do
-	// not block all realms, stalledRoom further requests are admitted in each tick.
-	stallTime   = time.Second
-	stalledRoom = 4
+	// not block all realms, admitPerTickWhenStalled further requests are admitted in each tick.
+	stallTime               = time.Second
+	admitPerTickWhenStalled = 4
 )
 
 // request is a session's operation, such as a REGISTER, that waits to run on the control.Machine.
@@ -41,9 +41,9 @@ type request struct {
 	semaphore chan struct{} // the realm's semaphore, in which the request holds a permit
 }
 
-// intake queues the sessions' requests for the control.Machine. Realms are served round-robin, so no realm waits for
+// requestQueue queues the sessions' requests for the control.Machine. Realms are served round-robin, so no realm waits for
 // another's backlog.
-type intake struct {
+type requestQueue struct {
 	wake chan struct{} // contains a token if there may be work
 
 	mu      sync.Mutex
@@ -52,8 +52,8 @@ type intake struct {
 	// paused is true while the previous batch of client requests is unanswered. New requests then stay queued until that
 	// batch ends, or until there are maxRequestsPerStep of them.
 	paused bool
-	// unannounced is true if a request was added since the last Flush.
-	unannounced bool
+	// addedSinceFlush is true if a request was added since the last Flush.
+	addedSinceFlush bool
 	// bySession maps each session to the number of its queued requests. It saves scanning the queue for a session that has
 	// none.
 	bySession map[wamp.ID]int
@@ -61,14 +61,14 @@ type intake struct {
 	semaphores map[string]chan struct{}
 }
 
-func newIntake() intake {
-	return intake{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, semaphores: map[string]chan struct{}{}}
+func newRequestQueue() requestQueue {
+	return requestQueue{wake: make(chan struct{}, 1), bySession: map[wamp.ID]int{}, semaphores: map[string]chan struct{}{}}
 }
 
 // add queues a request. It blocks while the realm has MaxWaiting requests queued. If the caller is an event loop, as via
 // indicates, the queue's consumer is woken only when the loop flushes. So the requests of one iteration are handled
 // together.
-func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r request) {
+func (q *requestQueue) add(ctx context.Context, via *backlog.Via, realm string, r request) {
 	r.semaphore = q.semaphoreOf(realm)
 	select {
 	case r.semaphore <- struct{}{}:
@@ -84,7 +84,7 @@ func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r requ
 	q.waiting.Push(realm, r)
 	q.length++
 	q.bySession[r.session]++
-	q.unannounced = true
+	q.addedSinceFlush = true
 	fillsStep := q.length >= maxRequestsPerStep
 	q.mu.Unlock()
 	if via.InLoop() && !fillsStep {
@@ -96,32 +96,32 @@ func (q *intake) add(ctx context.Context, via *backlog.Via, realm string, r requ
 
 // Flush implements backlog.Flusher. It wakes the queue's consumer if there are new requests that need not wait for the
 // previous batch to be answered.
-func (q *intake) Flush(bool) {
+func (q *requestQueue) Flush(bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.unannounced && q.due() {
+	if q.addedSinceFlush && q.due() {
 		q.signal()
 	}
-	q.unannounced = false
+	q.addedSinceFlush = false
 }
 
 // due reports whether queued requests should be handled now: the queue is neither empty nor paused, or it holds a full
 // batch. mu must be held.
-func (q *intake) due() bool { return q.length > 0 && !q.paused || q.length >= maxRequestsPerStep }
+func (q *requestQueue) due() bool { return q.length > 0 && !q.paused || q.length >= maxRequestsPerStep }
 
-func (q *intake) hasDue() bool {
+func (q *requestQueue) hasDue() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.due()
 }
 
-func (q *intake) pause() {
+func (q *requestQueue) pause() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.paused = true
 }
 
-func (q *intake) resume() {
+func (q *requestQueue) resume() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.paused = false
@@ -130,7 +130,7 @@ func (q *intake) resume() {
 	}
 }
 
-func (q *intake) semaphoreOf(realm string) chan struct{} {
+func (q *requestQueue) semaphoreOf(realm string) chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.semaphores[realm] == nil {
@@ -140,7 +140,7 @@ func (q *intake) semaphoreOf(realm string) chan struct{} {
 }
 
 // busyRealms returns the realms that have waiting requests, sorted.
-func (q *intake) busyRealms() (realms []string) {
+func (q *requestQueue) busyRealms() (realms []string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for realm, permits := range q.semaphores {
@@ -152,7 +152,7 @@ func (q *intake) busyRealms() (realms []string) {
 	return realms
 }
 
-func (q *intake) signal() {
+func (q *requestQueue) signal() {
 	select {
 	case q.wake <- struct{}{}:
 	default:
@@ -160,7 +160,7 @@ func (q *intake) signal() {
 }
 
 // take removes and returns up to n requests. It returns nil while they must wait for the previous batch to be answered.
-func (q *intake) take(n int) (taken []request) {
+func (q *requestQueue) take(n int) (taken []request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if !q.due() {
@@ -181,7 +181,7 @@ func (q *intake) take(n int) (taken []request) {
 }
 
 // takeSession removes the requests of one session.
-func (q *intake) takeSession(session wamp.ID) []request {
+func (q *requestQueue) takeSession(session wamp.ID) []request {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.bySession[session] == 0 {
@@ -200,13 +200,13 @@ func (q *intake) takeSession(session wamp.ID) []request {
 // MaxWaiting requests queued, and drops the request if ctx ends meanwhile. via is the connection that the calling goroutine
 // reads, or nil.
 func (c *Core) Submit(ctx context.Context, via *backlog.Via, realm string, session wamp.ID, do func(*control.Machine)) {
-	c.intake.add(ctx, via, realm, request{session: session, do: do})
+	c.requests.add(ctx, via, realm, request{session: session, do: do})
 }
 
-// SubmitBehindAll queues a request that runs after the requests that all realms have submitted so far. It blocks
+// SubmitAfterAllQueued queues a request that runs after the requests that all realms have submitted so far. It blocks
 // like Submit.
-func (c *Core) SubmitBehindAll(ctx context.Context, do func(*control.Machine)) {
-	realms := c.intake.busyRealms()
+func (c *Core) SubmitAfterAllQueued(ctx context.Context, do func(*control.Machine)) {
+	realms := c.requests.busyRealms()
 	if len(realms) == 0 {
 		realms = []string{""}
 	}
@@ -224,49 +224,49 @@ func (c *Core) SubmitBehindAll(ctx context.Context, do func(*control.Machine)) {
 // ForgetRealm drops the queues of a realm that has no sessions any more.
 func (c *Core) ForgetRealm(realm string) {
 	c.Calls.ForgetRealm(realm)
-	c.intake.mu.Lock()
-	defer c.intake.mu.Unlock()
-	if len(c.intake.semaphores[realm]) == 0 {
-		delete(c.intake.semaphores, realm)
+	c.requests.mu.Lock()
+	defer c.requests.mu.Unlock()
+	if len(c.requests.semaphores[realm]) == 0 {
+		delete(c.requests.semaphores, realm)
 	}
 }
 
 // Submitted returns a channel that is signaled when sessions' requests may be queued. The receiver should call Admit.
-func (c *Core) Submitted() <-chan struct{} { return c.intake.wake }
+func (c *Core) Submitted() <-chan struct{} { return c.requests.wake }
 
 // Admit runs one batch of queued client requests on the state machine. It reports whether more requests are ready, so that
 // it should be called again.
 func (c *Core) Admit() (more bool) {
 	c.Step(func(m *control.Machine) {
-		room := c.takeRoom()
+		room := c.admissionQuota()
 		if room == 0 {
 			// Too many requests are in progress. The channel from Submitted is signaled when more can be admitted.
 			return
 		}
-		c.admit(c.intake.take(room))
-		more = c.intake.hasDue()
+		c.admit(c.requests.take(room))
+		more = c.requests.hasDue()
 	})
 	return more
 }
 
-// takeRoom returns how many queued requests may be passed to the control state machine now.
-func (c *Core) takeRoom() int {
+// admissionQuota returns how many queued requests may be passed to the control state machine now.
+func (c *Core) admissionQuota() int {
 	now := c.Machine.Now
-	if !c.intakeFull {
-		c.stalledAt = now.Add(stallTime)
+	if !c.atPendingLimit {
+		c.admitAnywayAt = now.Add(stallTime)
 	}
 	room := MaxPending - c.Machine.Pending()
-	c.intakeFull = room <= 0
+	c.atPendingLimit = room <= 0
 	if c.isStalled() {
-		c.stalledAt = now.Add(TickInterval)
-		return stalledRoom
+		c.admitAnywayAt = now.Add(TickInterval)
+		return admitPerTickWhenStalled
 	}
 	return min(max(room, 0), maxRequestsPerStep)
 }
 
 // isStalled reports whether the control state machine has been at its limit of pending requests for so long that a few more
 // are admitted anyway.
-func (c *Core) isStalled() bool { return c.intakeFull && !c.Machine.Now.Before(c.stalledAt) }
+func (c *Core) isStalled() bool { return c.atPendingLimit && !c.Machine.Now.Before(c.admitAnywayAt) }
 
 // admit runs client requests on the state machine. If there are at least minBatch, further requests stay queued until these
 // are answered or a short timeout has passed.
@@ -286,7 +286,7 @@ func (c *Core) admit(requests []request) {
 	m.EndStep()
 	if m.BatchOpen() {
 		c.batching = true
-		c.intake.pause()
+		c.requests.pause()
 	}
 }
 
@@ -295,14 +295,14 @@ func (c *Core) admit(requests []request) {
 // served round-robin.
 func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machine)) {
 	c.sessionsLockUsers.Add(1)
-	c.sessions.Lock(realm)
+	c.sessionsLock.Lock(realm)
 	rest := c.stepLocked(func(m *control.Machine) {
-		for _, r := range c.intake.takeSession(session) {
+		for _, r := range c.requests.takeSession(session) {
 			r.do(m)
 		}
 		f(m)
 	})
-	c.sessions.Unlock()
+	c.sessionsLock.Unlock()
 	last := c.sessionsLockUsers.Add(-1) == 0
 	c.finishStep(rest, last)
 }

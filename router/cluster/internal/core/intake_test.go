@@ -13,7 +13,7 @@ import (
 
 func TestARealmWithAFullIntakeDelaysNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &Core{intake: newIntake()}
+		c := &Core{requests: newRequestQueue()}
 		var order []string
 		submit := func(realm string, session wamp.ID) {
 			c.Submit(t.Context(), nil, realm, session, func(*control.Machine) { order = append(order, realm) })
@@ -25,10 +25,10 @@ func TestARealmWithAFullIntakeDelaysNoOther(t *testing.T) {
 		}()
 		synctest.Wait()
 		submit("quiet", 2) // the bubble deadlocks if this waits for room
-		go c.SubmitBehindAll(t.Context(), func(*control.Machine) { order = append(order, "last") })
+		go c.SubmitAfterAllQueued(t.Context(), func(*control.Machine) { order = append(order, "last") })
 		synctest.Wait()
-		for c.intake.hasDue() {
-			for _, r := range c.intake.take(maxRequestsPerStep) {
+		for c.requests.hasDue() {
+			for _, r := range c.requests.take(maxRequestsPerStep) {
 				r.do(nil)
 			}
 			synctest.Wait()
@@ -48,7 +48,7 @@ type countingLoop struct{ handOvers int }
 func (l *countingLoop) HandOver() { l.handOvers++ }
 
 func TestEventLoopSignalsItsRequestsTogether(t *testing.T) {
-	c := &Core{intake: newIntake()}
+	c := &Core{requests: newRequestQueue()}
 	var via backlog.Via
 	via.EnterLoop(&countingLoop{})
 	for range minBatch {
@@ -64,7 +64,7 @@ func TestEventLoopSignalsItsRequestsTogether(t *testing.T) {
 }
 
 func TestEventLoopIsHandedOverOnlyIfTheIntakeIsFull(t *testing.T) {
-	c := &Core{intake: newIntake()}
+	c := &Core{requests: newRequestQueue()}
 	var via backlog.Via
 	var loop countingLoop
 	via.EnterLoop(&loop)

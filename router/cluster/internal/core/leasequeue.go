@@ -16,9 +16,9 @@ const maxQueuedLeases = 64
 // other input. So an operation waits for the mutex only once, however many sessions renew at the same time, and runs before
 // its session is closed.
 type leaseQueue struct {
-	// stepping serializes the callers of StepLease, so that only one of them competes with timers and other routers'
+	// stepMu serializes the callers of StepLease, so that only one of them competes with timers and other routers'
 	// messages for the Core's mutex.
-	stepping sync.Mutex
+	stepMu sync.Mutex
 
 	mu     sync.Mutex
 	inputs []func(*control.Machine)
@@ -52,7 +52,7 @@ func (q *leaseQueue) take() []func(*control.Machine) {
 // because blocking also holds up the session's calls and results.
 func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 	queued := c.leases.add(session, func(m *control.Machine) {
-		for _, r := range c.intake.takeSession(session) {
+		for _, r := range c.requests.takeSession(session) {
 			r.do(m)
 		}
 		do(m)
@@ -62,8 +62,8 @@ func (c *Core) QueueLease(session wamp.ID, do func(*control.Machine)) {
 	}
 }
 
-// HurryLeases has the queued lease requests processed soon, instead of at the next tick.
-func (c *Core) HurryLeases() { c.intake.signal() }
+// ProcessLeasesSoon has the queued lease requests processed soon, instead of at the next tick.
+func (c *Core) ProcessLeasesSoon() { c.requests.signal() }
 
 // StepLease runs the given lease operation on the state machine after the queued ones, and returns when it has run.
 // Concurrent callers share one acquisition of the Core's mutex.
@@ -73,13 +73,13 @@ func (c *Core) StepLease(session wamp.ID, do func(*control.Machine)) {
 		do(m)
 		handled.Store(true)
 	})
-	c.leases.stepping.Lock()
+	c.leases.stepMu.Lock()
 	if handled.Load() {
-		c.leases.stepping.Unlock()
+		c.leases.stepMu.Unlock()
 		return
 	}
 	rest := c.stepLocked(func(*control.Machine) {})
-	c.leases.stepping.Unlock()
+	c.leases.stepMu.Unlock()
 	c.finishStep(rest, true)
 }
 

@@ -82,11 +82,11 @@ func (c *Core) ReceiveMessages(from member.ID, messages []control.Message) {
 func (c *Core) ReceiveFrame(from *registry.Member, f *wire.Frame) {
 	switch f.Kind {
 	case wire.KindFence:
-		peer.Send(from, nil, wire.Fenced(f.Fence()))
-	case wire.KindFenced:
-		fence := f.Fenced().Number
+		peer.Send(from, nil, wire.FenceAck(f.Fence()))
+	case wire.KindFenceAck:
+		fence := f.FenceAck().Number
 		c.Step(func(m *control.Machine) {
-			if c.fences.Answered(fence, from) {
+			if c.fences.RecordAnswer(fence, from) {
 				m.FenceDone(fence)
 			}
 		})

@@ -28,7 +28,7 @@ func (c *Core) SetQuorum(replicas int) {
 // The answer travels on the connection for calls, and could overtake the control message that announces the larger size. The
 // other router could then keep a callee active with a majority of the old size. The announcement has arrived once that
 // router has confirmed a later heartbeat. On a link that came up later, it precedes every election vote.
-func (c *Core) AnswersLinkCheck(from *registry.Member, upSince time.Time) bool {
+func (c *Core) MayAnswerLinkCheck(from *registry.Member, upSince time.Time) bool {
 	informedAt := max(from.LastConfirmed.Load(), registry.MonotonicNanos(upSince))
 	return informedAt > c.clusterGrewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)
 }

@@ -19,15 +19,15 @@ import (
 // routers keep up.
 
 const (
-	// maxDerivations limits how many election candidates are evaluated in one pass of the router's control loop.
-	// minDerivations is the lower limit that applies while a backlog of evaluations is being throttled.
-	maxDerivations = 512
-	minDerivations = 16
+	// maxEvaluations limits how many election candidates are evaluated in one pass of the router's control loop.
+	// minEvaluations is the lower limit that applies while a backlog of evaluations is being throttled.
+	maxEvaluations = 512
+	minEvaluations = 16
 	// maxConfirmationAge is how old a peer's last answered heartbeat may be before this router slows down its backlog of
 	// election work, so that the peer can catch up.
 	maxConfirmationAge = registry.LeaseDuration * 3 / 8
-	// maxStandbys limits how many standbys of one election are evaluated before the next election is processed.
-	maxStandbys = 32
+	// maxStandbysPerPass limits how many standbys of one election are evaluated before the next election is processed.
+	maxStandbysPerPass = 32
 	// maxPolls limits how many waiting election candidates one Tick checks again. The rest are checked at later ticks, so
 	// that polling does not delay the work that they wait for.
 	maxPolls = 64
@@ -37,8 +37,8 @@ const (
 	maxSleep = 5 * time.Second
 )
 
-// agenda holds the work queues and timers of the election state machine.
-type agenda struct {
+// scheduler holds the work queues and timers of the election state machine.
+type scheduler struct {
 	// queue lists the elections to process in the next Run, and backlog the elections that earlier Runs did not get to. An
 	// election whose field queued is set appears exactly once in the two lists.
 	queue, backlog []Key
@@ -46,12 +46,12 @@ type agenda struct {
 	ticked bool
 	// evaluations counts the election candidates evaluated since the last SetTime, so that all calls of Run in between share
 	// one work limit.
-	derived int
+	evaluations int
 	// evaluateFirst lists the local sessions that have just ended a term as active instance in order to be elected again,
 	// possibly for another service. They are evaluated ahead of all other work, so that other routers never see their
 	// procedures as free for a standby to take.
-	moving []seatKey
-	timers timers
+	evaluateFirst []candidateKey
+	timers        timers
 	// polls holds the timers of election candidates that must check a condition repeatedly, because no event signals its
 	// change.
 	polls timers
@@ -62,7 +62,7 @@ type pendingWork struct {
 	queued bool
 	// notifyWhenDone is true if the router has asked to be notified, through Out.Processed, when the election has no queued
 	// work left.
-	awaited bool
+	notifyWhenDone bool
 	// due holds the local sessions to evaluate when the election is processed next, and allDue is true if all must be
 	// evaluated. Other standbys are skipped unless they are next to take over, so the cost of a change does not depend on
 	// their number. Sessions that are not standbys are always evaluated.
@@ -95,15 +95,15 @@ func (t *timers) Pop() any {
 }
 
 func (m *Machine) setTimer(at time.Time, key Key, session wamp.ID) {
-	heap.Push(&m.agenda.timers, timer{at: at, key: key, session: session})
+	heap.Push(&m.scheduler.timers, timer{at: at, key: key, session: session})
 }
 
 // wakeAt schedules c to be evaluated again, at the latest at the first tick at or after the given time.
 func (m *Machine) wakeAt(c *candidate, at time.Time) {
-	m.wakeSeatAt(c.seat, seatKey{c.key, c.entry.Session}, at)
+	m.wakeCandidateAt(c.candidateState, candidateKey{c.key, c.entry.Session}, at)
 }
 
-func (m *Machine) wakeSeatAt(s *seat, key seatKey, at time.Time) {
+func (m *Machine) wakeCandidateAt(s *candidateState, key candidateKey, at time.Time) {
 	if at.Sub(m.now) > maxSleep {
 		at = m.now.Add(maxSleep)
 	}
@@ -121,18 +121,18 @@ func (m *Machine) pollAfter(c *candidate, pause time.Duration) {
 	at := m.now.Add(pause)
 	if c.pollsAt.IsZero() || at.Before(c.pollsAt) {
 		c.pollsAt = at
-		heap.Push(&m.agenda.polls, timer{at: at, key: c.key, session: c.entry.Session})
+		heap.Push(&m.scheduler.polls, timer{at: at, key: c.key, session: c.entry.Session})
 	}
 }
 
 // runPolls queues for evaluation up to maxPolls election candidates whose polling interval has elapsed.
 func (m *Machine) runPolls() {
 	polled := 0
-	for polled < maxPolls && len(m.agenda.polls) > 0 && !m.now.Before(m.agenda.polls[0].at) {
-		t := heap.Pop(&m.agenda.polls).(timer)
+	for polled < maxPolls && len(m.scheduler.polls) > 0 && !m.now.Before(m.scheduler.polls[0].at) {
+		t := heap.Pop(&m.scheduler.polls).(timer)
 		el := m.elections[t.key]
-		if el != nil && el.seats[t.session] != nil && el.seats[t.session].pollsAt.Equal(t.at) {
-			el.seats[t.session].pollsAt = noTime
+		if el != nil && el.candidates[t.session] != nil && el.candidates[t.session].pollsAt.Equal(t.at) {
+			el.candidates[t.session].pollsAt = noTime
 			m.wakeSession(t.key, t.session)
 			polled++
 		}
@@ -142,7 +142,7 @@ func (m *Machine) runPolls() {
 func (m *Machine) enqueue(el *election) {
 	if !el.queued {
 		el.queued = true
-		m.agenda.queue = append(m.agenda.queue, el.key)
+		m.scheduler.queue = append(m.scheduler.queue, el.key)
 	}
 }
 
@@ -177,24 +177,24 @@ func (m *Machine) Pending(key Key) bool {
 
 // NotifyWhenDone reports whether an election has queued work, and does not block. If so, the election is listed in
 // Out.Processed when that work is done.
-func (m *Machine) Await(key Key) (pending bool) {
+func (m *Machine) NotifyWhenDone(key Key) (pending bool) {
 	el := m.elections[key]
 	if el == nil || !el.queued {
 		return false
 	}
-	el.awaited = true
+	el.notifyWhenDone = true
 	return true
 }
 
 // Tick fires the timers and polls that are due. It must be called every few tens of milliseconds, before Run.
 func (m *Machine) Tick() {
-	m.agenda.ticked = true
-	m.advanceRunOuts()
+	m.scheduler.ticked = true
+	m.advanceLongCallWaits()
 	m.runPolls()
 	// Active instances are evaluated after the loop, since they may set a timer that is due at once.
 	var holders []timer
-	for len(m.agenda.timers) > 0 && !m.now.Before(m.agenda.timers[0].at) {
-		t := heap.Pop(&m.agenda.timers).(timer)
+	for len(m.scheduler.timers) > 0 && !m.now.Before(m.scheduler.timers[0].at) {
+		t := heap.Pop(&m.scheduler.timers).(timer)
 		el := m.elections[t.key]
 		switch {
 		case t.session == 0:
@@ -202,8 +202,8 @@ func (m *Machine) Tick() {
 			if el != nil && el.compareAt.Equal(t.at) {
 				m.enqueue(el)
 			}
-		case el != nil && el.seats[t.session] != nil && el.seats[t.session].wakesAt.Equal(t.at):
-			s := el.seats[t.session]
+		case el != nil && el.candidates[t.session] != nil && el.candidates[t.session].wakesAt.Equal(t.at):
+			s := el.candidates[t.session]
 			s.wakesAt = noTime
 			if len(s.requests) > 0 && m.hasLeasePriority(t.key, t.session, s) {
 				holders = append(holders, t)
@@ -213,53 +213,53 @@ func (m *Machine) Tick() {
 		}
 	}
 	for _, t := range holders {
-		m.deriveHolder(t.key, t.session)
+		m.evaluateActiveNow(t.key, t.session)
 	}
 }
 
 // Run advances the elections that inputs or timers have queued, up to a limit on the number of candidates evaluated. The
 // remaining elections go to a backlog for later calls.
 func (m *Machine) Run() {
-	m.deriveMoving()
+	m.evaluateUrgentCandidates()
 	m.advanceSwitchovers()
-	before := m.Derivations
-	limit := before + m.stepLimit() - m.agenda.derived
-	m.admitOldest()
+	before := m.Evaluations
+	limit := before + m.evaluationLimit() - m.scheduler.evaluations
+	m.promoteOldestBacklog()
 	m.runQueue(limit)
 	m.endSwitchovers()
 	m.runQueue(limit)
-	m.agenda.derived += m.Derivations - before
+	m.scheduler.evaluations += m.Evaluations - before
 	m.cache = cache{}
-	m.agenda.backlog = append(m.agenda.backlog, m.agenda.queue...)
-	m.agenda.queue = m.agenda.queue[:0]
-	m.agenda.ticked = false
+	m.scheduler.backlog = append(m.scheduler.backlog, m.scheduler.queue...)
+	m.scheduler.queue = m.scheduler.queue[:0]
+	m.scheduler.ticked = false
 }
 
-// admitOldest moves the oldest election of the backlog to the front of the work queue, once per Tick, so that new inputs
+// promoteOldestBacklog moves the oldest election of the backlog to the front of the work queue, once per Tick, so that new inputs
 // cannot starve the backlog.
-func (m *Machine) admitOldest() {
-	a := &m.agenda
+func (m *Machine) promoteOldestBacklog() {
+	a := &m.scheduler
 	if a.ticked && len(a.backlog) > 0 {
 		a.queue = slices.Insert(a.queue, 0, a.backlog[0])
 		a.backlog = a.backlog[1:]
 	}
 }
 
-// stepLimit returns how many election candidates may be evaluated in this pass of the router's control loop. While there is
+// evaluationLimit returns how many election candidates may be evaluated in this pass of the router's control loop. While there is
 // a backlog, the limit is low, except at a timer tick when all reachable peers have answered a recent heartbeat.
-func (m *Machine) stepLimit() int {
+func (m *Machine) evaluationLimit() int {
 	isLate := func(peer *registry.Member) bool {
 		return peer.Up.Load() && peer.LastConfirmed.Load() < registry.MonotonicNanos(m.now)-int64(maxConfirmationAge)
 	}
-	if len(m.agenda.backlog) == 0 || (m.agenda.ticked && !slices.ContainsFunc(m.host.Peers(), isLate)) {
-		return maxDerivations
+	if len(m.scheduler.backlog) == 0 || (m.scheduler.ticked && !slices.ContainsFunc(m.host.Peers(), isLate)) {
+		return maxEvaluations
 	}
-	return minDerivations
+	return minEvaluations
 }
 
 // next dequeues the next election to process, and reports whether there is one. Elections left over from earlier calls of
 // Run (the backlog) are dequeued only after a timer tick.
-func (a *agenda) next() (key Key, ok bool) {
+func (a *scheduler) next() (key Key, ok bool) {
 	from := &a.queue
 	if len(a.queue) == 0 && a.ticked {
 		from = &a.backlog
@@ -273,46 +273,46 @@ func (a *agenda) next() (key Key, ok bool) {
 }
 
 func (m *Machine) runQueue(limit int) {
-	for m.Derivations < limit {
-		key, ok := m.agenda.next()
+	for m.Evaluations < limit {
+		key, ok := m.scheduler.next()
 		if !ok {
 			return
 		}
 		el := m.elections[key]
 		el.queued = false
 		m.processElection(el)
-		m.deriveMoving()
-		if el.awaited && !el.queued {
-			el.awaited = false
-			m.Out.Settled = append(m.Out.Settled, key)
+		m.evaluateUrgentCandidates()
+		if el.notifyWhenDone && !el.queued {
+			el.notifyWhenDone = false
+			m.Out.Processed = append(m.Out.Processed, key)
 		}
 	}
 }
 
-func (m *Machine) deriveMoving() {
-	for len(m.agenda.moving) > 0 {
-		record := m.agenda.moving[0]
-		m.agenda.moving = m.agenda.moving[1:]
-		m.deriveSession(record.election, record.session)
+func (m *Machine) evaluateUrgentCandidates() {
+	for len(m.scheduler.evaluateFirst) > 0 {
+		record := m.scheduler.evaluateFirst[0]
+		m.scheduler.evaluateFirst = m.scheduler.evaluateFirst[1:]
+		m.evaluateSession(record.election, record.session)
 		m.Wake(record.election)
 	}
 }
 
-// nextOf returns the callee in list that should become active next. It caches the result, so that the list is not searched
+// cachedNextActive returns the callee in list that should become active next. It caches the result, so that the list is not searched
 // again for each standby.
-func (m *Machine) nextOf(list *registry.CalleeList) *registry.Entry {
-	if m.cache.nextIn != list {
-		m.cache.next = list.Next()
-		m.cache.nextIn = list
+func (m *Machine) cachedNextActive(list *registry.CalleeList) *registry.Entry {
+	if m.cache.nextActiveList != list {
+		m.cache.nextActive = list.Next()
+		m.cache.nextActiveList = list
 	}
-	return m.cache.next
+	return m.cache.nextActive
 }
 
 // processElection evaluates three kinds of local sessions in the election el: sessions queued for evaluation, sessions that
 // are not standbys, and the standby that is next to take over. It deletes el if its state is no longer needed.
 func (m *Machine) processElection(el *election) {
 	list := m.list(el.key)
-	m.compare(el, list)
+	m.compareInstances(el, list)
 	if el.allDue {
 		el.allDue = false
 		for i := range list.Entries {
@@ -330,19 +330,19 @@ func (m *Machine) processElection(el *election) {
 		delete(el.due, session)
 	}
 	standbys := slices.Sorted(maps.Keys(el.due))
-	if len(standbys) > maxStandbys {
-		standbys = standbys[:maxStandbys]
+	if len(standbys) > maxStandbysPerPass {
+		standbys = standbys[:maxStandbysPerPass]
 		m.enqueue(el)
 	}
 	for _, session := range append(sessions, standbys...) {
 		delete(el.due, session)
-		m.deriveSession(el.key, session)
+		m.evaluateSession(el.key, session)
 	}
 	if len(el.due) == 0 {
 		// Drop the map: the cost of clearing a map depends on its largest size ever.
 		el.due = nil
 	}
-	if !el.queued && len(el.seats) == 0 && !m.needsState(el.key) {
+	if !el.queued && len(el.candidates) == 0 && !m.needsState(el.key) {
 		delete(m.elections, el.key)
 		m.ledger.Forget(el.key)
 	}
@@ -359,7 +359,7 @@ func (m *Machine) nextInLine(key Key, list *registry.CalleeList) *registry.Entry
 	case !list.Held, list.Holder() != nil:
 		return nil
 	}
-	return m.nextOf(list)
+	return m.cachedNextActive(list)
 }
 
 // needsState reports whether the election key must stay in memory even without local candidates, to remember its largest

@@ -10,14 +10,14 @@ import (
 
 var noTime time.Time
 
-type seatKey struct {
+type candidateKey struct {
 	election Key
 	session  wamp.ID
 }
 
-// seat is a local session's state as a candidate for active instance of one service or procedure. It is not sent to other
+// candidateState is a local session's state as a candidate for active instance of one service or procedure. It is not sent to other
 // routers.
-type seat struct {
+type candidateState struct {
 	phase      Phase
 	phaseSince time.Time
 	// handoverSince is when the current handover began. It is non-zero exactly in the phases Stopping and Finishing.
@@ -34,10 +34,10 @@ type seat struct {
 
 	// previousTenure describes the term as active instance that the session has just ended in order to be elected again, or
 	// is nil. It gives the session priority over the standbys, and is cleared when the session is next evaluated.
-	former *standing.Tenure
+	previousTenure *standing.Tenure
 	// wasActiveByPolicy is true if the callee was getting the calls by its invocation policy alone when another router
 	// started an election for the procedure, as after failover was configured. The candidate's next evaluation clears it.
-	wasIncumbent bool
+	wasActiveByPolicy bool
 	// mainElection is nil except while an edit merges services. An outgoing active instance may then temporarily take over a
 	// single procedure that its open calls depend on. In its state for that procedure, mainElection identifies the service
 	// or procedure for which it was already active. See temporarytakeover.go.
@@ -49,28 +49,28 @@ type seat struct {
 	// under the policy first. It is cleared when no handover is due, and when the session is no longer active.
 	reregistered bool
 	// ejections counts how often this instance was replaced as the active instance because it failed several calls in a row.
-	// It is reset after the instance has been active for trialTime.
+	// It is reset after the instance has been active for stableAfter.
 	ejections int
-	// cutOffEnded is when this router regained contact with the other routers after a network partition.
-	cutOffEnded time.Time
+	// partitionEndedAt is when this router regained contact with the other routers after a network partition.
+	partitionEndedAt time.Time
 	// lastLoggedUnfitStandby identifies, by the sequence number of its registration, the last standby that was logged as
 	// unable to take over. It prevents repeated warnings.
-	passedOver uint64
-	ineligible ineligibility
-	ejection   ejection
-	switchover *switchover
-	runOut     electionRunOut
-	poolJob    poolJob
+	lastLoggedUnfitStandby uint64
+	ineligible             ineligibility
+	ejection               ejection
+	switchover             *switchover
+	longCallWait           electionLongCallWait
+	poolJob                poolJob
 
 	instanceInfo
-	permission
+	permissionState
 	leaseState
 }
 
 // candidate is a temporary view of a local session in the election of an active instance, used while the session is
 // evaluated. next starts as a copy of the state that other routers see, and collects the changes to send to them.
 type candidate struct {
-	*seat
+	*candidateState
 	key       Key
 	election  *election
 	procedure *registry.Procedure
@@ -85,9 +85,9 @@ type candidate struct {
 // service.
 func (m *Machine) find(key Key, session wamp.ID) *candidate {
 	el := m.elections[key]
-	seated := el != nil && el.seats[session] != nil
+	hadState := el != nil && el.candidates[session] != nil
 	c := m.lookUp(key, session)
-	if c != nil && !seated {
+	if c != nil && !hadState {
 		// lookUp has created local state for the candidate. The evaluation frees that state if it is not needed.
 		m.wakeSession(key, session)
 	}
@@ -110,17 +110,17 @@ func (m *Machine) lookUp(key Key, session wamp.ID) *candidate {
 
 func (m *Machine) candidate(p *registry.Procedure, e *registry.Entry) *candidate {
 	el := m.election(p.Key)
-	s := el.seats[e.Session]
+	s := el.candidates[e.Session]
 	if s == nil {
-		s = &seat{instanceInfo: m.nameOf(e.Session)}
-		if el.seats == nil {
-			el.seats = map[wamp.ID]*seat{}
+		s = &candidateState{instanceInfo: m.nameOf(e.Session)}
+		if el.candidates == nil {
+			el.candidates = map[wamp.ID]*candidateState{}
 		}
-		el.seats[e.Session] = s
-		m.session(e.Session).seats[p.Key] = struct{}{}
+		el.candidates[e.Session] = s
+		m.session(e.Session).elections[p.Key] = struct{}{}
 	}
 	c := &candidate{
-		seat: s, key: p.Key, election: el, procedure: p, list: p.Callees(), entry: e,
+		candidateState: s, key: p.Key, election: el, procedure: p, list: p.Callees(), entry: e,
 		declared: m.failoverOf(p.Key), next: *e.Standing(),
 	}
 	if c.declared != nil {
@@ -130,29 +130,29 @@ func (m *Machine) candidate(p *registry.Procedure, e *registry.Entry) *candidate
 	return c
 }
 
-func (m *Machine) removeSeat(el *election, id wamp.ID) {
-	s := el.seats[id]
+func (m *Machine) removeCandidateState(el *election, id wamp.ID) {
+	s := el.candidates[id]
 	delete(el.due, id)
 	if s == nil {
 		return
 	}
 	m.refuseRequests(s, func(Key) bool { return true })
-	m.leaveRunOut(s, el.key, id)
+	m.stopLongCallWait(s, el.key, id)
 	m.noteHandedOver(el.key, id)
-	delete(el.seats, id)
+	delete(el.candidates, id)
 	delete(el.nonStandbys, id)
 	owner := m.sessions[id]
-	delete(owner.seats, el.key)
+	delete(owner.elections, el.key)
 	delete(owner.finishing, el.key)
-	delete(owner.callbacks, el.key)
-	if len(owner.seats) == 0 && (!owner.retiring || owner.closed) {
+	delete(owner.acceptsCallbacksIn, el.key)
+	if len(owner.elections) == 0 && (!owner.jobsMustStop || owner.closed) {
 		delete(m.sessions, id)
 	}
 }
 
-// Describe returns the initial election state for the local registration e, which is about to be added, so that call routing
+// InitialState returns the initial election state for the local registration e, which is about to be added, so that call routing
 // never sees the registration without that state.
-func (m *Machine) Describe(p *registry.Procedure, e *registry.Entry) standing.Standing {
+func (m *Machine) InitialState(p *registry.Procedure, e *registry.Entry) standing.Standing {
 	if !m.declaresElection(p.Key) && !m.leaseCovers(p.Key, nil) {
 		return *e.Standing()
 	}
@@ -160,83 +160,83 @@ func (m *Machine) Describe(p *registry.Procedure, e *registry.Entry) standing.St
 	if len(c.list.Entries) == 0 { // a procedure without callees has no invocation policy yet
 		c.list = &registry.CalleeList{Invoke: e.Invoke}
 	}
-	m.deriveGroup(c)
-	m.describe(c)
+	m.attachToService(c)
+	m.applyConfiguration(c)
 	return c.next
 }
 
-func (m *Machine) deriveSession(key Key, session wamp.ID) {
+func (m *Machine) evaluateSession(key Key, session wamp.ID) {
 	c := m.lookUp(key, session)
 	if c != nil {
-		m.derive(c)
+		m.evaluate(c)
 	}
 }
 
 // evaluate advances the election candidate c by one step. If the state that c publishes to other routers is outdated, it
 // only updates that state. Otherwise it makes at most one phase transition, or else answers c's lease requests.
-func (m *Machine) derive(c *candidate) {
-	m.Derivations++
+func (m *Machine) evaluate(c *candidate) {
+	m.Evaluations++
 	c.pollsAt = noTime
 	if c.key.IsService() && !m.maintainCandidacy(c) {
 		return
 	}
-	m.deriveStandIn(c)
-	m.deriveGroup(c)
-	m.describe(c)
+	m.endUnneededTemporaryTakeover(c)
+	m.attachToService(c)
+	m.applyConfiguration(c)
 	c.next.Paused = m.isPaused(c)
 	// If the published state has changed, leave any phase transition to the next evaluation, which sees the updated callee
 	// list.
-	if m.store(c) {
-		if c.former != nil {
-			m.agenda.moving = append(m.agenda.moving, seatKey{c.key, c.entry.Session})
+	if m.publishIfChanged(c) {
+		if c.previousTenure != nil {
+			m.scheduler.evaluateFirst = append(m.scheduler.evaluateFirst, candidateKey{c.key, c.entry.Session})
 		}
 		return
 	}
-	if (c.list.Held && c.next.Service == "") || c.outlastsElection() {
+	if (c.list.Held && c.next.Service == "") || c.holdsObsoleteTerm() {
 		m.advance(c)
 	} else {
 		m.resign(c)
-		c.former = nil
+		c.previousTenure = nil
 	}
-	m.revokeIfOutdone(c)
+	m.revokeIfStayingStandby(c)
 	if c.next.Left && c.phase == Standby && !m.awaitsReturn(c) {
 		m.host.Remove(c.procedure.Record(c.entry).Key)
 		return
 	}
-	if m.store(c) {
+	if m.publishIfChanged(c) {
 		return
 	}
 	m.serveLease(c)
-	if m.needsNoSeat(c) {
-		m.removeSeat(c.election, c.entry.Session)
+	if m.canFreeCandidateState(c) {
+		m.removeCandidateState(c.election, c.entry.Session)
 	}
 }
 
-// outlastsElection reports whether c is still the elected callee although its procedure no longer needs an election. New
+// holdsObsoleteTerm reports whether c is still the elected callee although its procedure no longer needs an election. New
 // calls then follow the invocation policy. c stays elected until the calls delivered in its term have ended, so that the
 // next election waits for them.
-func (c *candidate) outlastsElection() bool {
-	return c.phase.holds() && c.next.Term != 0 && !c.list.Held
+func (c *candidate) holdsObsoleteTerm() bool {
+	return c.phase.isElected() && c.next.Term != 0 && !c.list.Held
 }
 
-// needsNoSeat reports whether c's local election state can be freed: c is a standby without timers or lease requests, and
+// canFreeCandidateState reports whether c's local election state can be freed: c is a standby without timers or lease requests, and
 // its procedure either has no election or is covered by its service's election.
-func (m *Machine) needsNoSeat(c *candidate) bool {
+func (m *Machine) canFreeCandidateState(c *candidate) bool {
 	rests := c.next.Service != "" || (!c.next.Declared && !c.list.Held)
 	return rests && c.phase == Standby && !c.next.Left && c.wakesAt.IsZero() && c.pollsAt.IsZero() && len(c.requests) == 0
 }
 
-// store writes the new election state c.next to c's replicated registration if the state has changed, and reports whether it
+// publishIfChanged writes the new election state c.next to c's replicated registration if the state has changed, and reports whether it
 // has.
-func (m *Machine) store(c *candidate) bool {
+func (m *Machine) publishIfChanged(c *candidate) bool {
 	if c.next == *c.entry.Standing() {
 		return false
 	}
-	m.put(c)
+	m.publishState(c)
 	return true
 }
 
-func (m *Machine) put(c *candidate) {
+func (m *Machine) publishState(c *candidate) {
 	record := c.procedure.Record(c.entry)
 	record.Detail = c.next.Encode()
 	m.host.Put(record, c.entry.Handle)
@@ -247,47 +247,47 @@ func (m *Machine) put(c *candidate) {
 // advance makes at most one transition in c's election cycle: from standby through collecting votes to active, and through a
 // handover back to standby.
 func (m *Machine) advance(c *candidate) {
-	holder := holderOf(c.list)
-	former := c.former
+	holder := electedCalleeOf(c.list)
+	former := c.previousTenure
 	switch {
-	case c.phase.holds() && holder == c.entry:
-		m.advanceHolder(c)
+	case c.phase.isElected() && holder == c.entry:
+		m.advanceActiveInstance(c)
 	case c.phase == HandedOver && holder == nil:
 		m.awaitSuccessor(c)
 	case c.mainElection != nil && holder == nil:
-		m.claimAsStandIn(c)
-	case c.phase == Claiming && m.isOutdated(c) && hasPriority(c):
-		m.regroup(c)
-	case c.phase == Claiming && m.isOutdated(c):
+		m.advanceTemporaryTakeover(c)
+	case c.phase == Claiming && m.hasOutdatedScope(c) && hasPriority(c):
+		m.beginReelection(c)
+	case c.phase == Claiming && m.hasOutdatedScope(c):
 		m.resign(c)
-	case c.phase.holds(): // two instances are active, as after a network partition, and c must yield
+	case c.phase.isElected(): // two instances are active, as after a network partition, and c must yield
 		m.endCallsOfLostTerm(c)
 		// A router that has dropped its peers does not notice that it was partitioned from them, so restart c's wait for a
 		// failback here.
 		m.restartFailbackWait(c)
 		m.resign(c)
-	case holder != nil, !m.mayClaim(c):
+	case holder != nil, !m.mayRequestVotes(c):
 		m.resign(c)
 	case c.phase == Standby:
-		m.beginClaim(c)
+		m.beginVoting(c)
 	default:
 		m.countVotes(c)
 	}
 	// If the procedure is about to join a service, keep c.previousTenure, which gives the previously active session priority
 	// in the service's election.
-	if c.former == former && m.ServiceFor(c.key) == "" {
-		c.former = nil
+	if c.previousTenure == former && m.ServiceFor(c.key) == "" {
+		c.previousTenure = nil
 	}
 }
 
-// End withdraws the local callee e from the procedure or service p. An active instance stays in the callee list until its
+// Withdraw withdraws the local callee e from the procedure or service p. An active instance stays in the callee list until its
 // handover is over. away is true if the router tells the session to reconnect elsewhere; an instance that may return then
 // stays in the list too, and keeps its position in the take-over order.
-func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
+func (m *Machine) Withdraw(p *registry.Procedure, e *registry.Entry, away bool) {
 	s := *e.Standing()
 	s.Left = true
 	s.Away = away && s.Returns && !s.Unreachable
-	s.Broken = !away && m.rosters[p.Key][e.Session].isRegistered()
+	s.Broken = !away && m.proceduresByInstance[p.Key][e.Session].isRegistered()
 	record := p.Record(e)
 	if !s.Away && !s.Phase.Holds() && s.Phase != standing.HandedOver {
 		m.host.Remove(record.Key)
@@ -297,16 +297,16 @@ func (m *Machine) End(p *registry.Procedure, e *registry.Entry, away bool) {
 	m.host.Put(record, e.Handle)
 }
 
-// Revive reactivates e, an ended registration that is still in the callee list, when the same session registers again.
+// Reregister reactivates e, an ended registration that is still in the callee list, when the same session registers again.
 // position is its new position in the take-over order, behind all other callees.
-func (m *Machine) Revive(p *registry.Procedure, e *registry.Entry, position uint64) {
+func (m *Machine) Reregister(p *registry.Procedure, e *registry.Entry, position uint64) {
 	c := m.candidate(p, e)
 	c.next.Left = false
 	c.next.Away = false
 	c.next.Broken = false
 	c.next.Place = position
-	c.reregistered = c.list.Invoke == registry.First && c.phase.holds()
-	m.store(c)
+	c.reregistered = c.list.Invoke == registry.First && c.phase.isElected()
+	m.publishIfChanged(c)
 }
 
 // Candidacies returns the services for which a local session takes part in the election of the active instance.
@@ -315,7 +315,7 @@ func (m *Machine) Candidacies(session wamp.ID) (services []Key) {
 	if s == nil {
 		return nil
 	}
-	for _, key := range sortedKeys(s.seats) {
+	for _, key := range sortedKeys(s.elections) {
 		if key.IsService() {
 			services = append(services, key)
 		}
@@ -323,11 +323,11 @@ func (m *Machine) Candidacies(session wamp.ID) (services []Key) {
 	return services
 }
 
-// HasLeftRecords reports whether this router still replicates a registration that has ended, as it does during the callee's
+// HasEndedRegistrations reports whether this router still replicates a registration that has ended, as it does during the callee's
 // handover or reconnection.
-func (m *Machine) HasLeftRecords() bool {
+func (m *Machine) HasEndedRegistrations() bool {
 	for key, el := range m.elections {
-		for session := range el.seats {
+		for session := range el.candidates {
 			e := m.list(key).FindSession(m.self, session)
 			if e != nil && e.Left() {
 				return true

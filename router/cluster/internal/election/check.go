@@ -22,7 +22,7 @@ func (m *Machine) Check() error {
 
 // checkTimers verifies that no candidate's timer is more than maxSleep in the future.
 func (m *Machine) checkTimers() error {
-	for _, t := range m.agenda.timers {
+	for _, t := range m.scheduler.timers {
 		if t.session != 0 && t.at.Sub(m.now) > maxSleep {
 			return fmt.Errorf("%s: session %d has a timer that stays for %v", t.key.URI, t.session, t.at.Sub(m.now))
 		}
@@ -32,24 +32,24 @@ func (m *Machine) checkTimers() error {
 
 func (m *Machine) checkElection(el *election) error {
 	list := m.list(el.key)
-	if el.queued != (slices.Contains(m.agenda.queue, el.key) || slices.Contains(m.agenda.backlog, el.key)) || (!el.queued && (el.allDue || len(el.due) > 0)) {
+	if el.queued != (slices.Contains(m.scheduler.queue, el.key) || slices.Contains(m.scheduler.backlog, el.key)) || (!el.queued && (el.allDue || len(el.due) > 0)) {
 		return fmt.Errorf("%s: the election has work that is not on the agenda", el.key.URI)
 	}
-	for session := range el.seats {
+	for session := range el.candidates {
 		if list.FindSession(m.self, session) == nil {
 			return fmt.Errorf("%s: session %d has a seat and no record", el.key.URI, session)
 		}
 	}
 	for i := range list.Entries {
 		e := &list.Entries[i]
-		record, t := m.ledger.TenureOf(tenure.Seat{Election: el.key, Session: e.Session}, e.Member)
+		record, t := m.ledger.TenureOf(tenure.CandidateID{Election: el.key, Session: e.Session}, e.Member)
 		if (t == nil) != (e.Standing().Phase == standing.Standby) || record.Tenure != e.Standing().Tenure {
 			return fmt.Errorf("%s: the tenure of session %d differs from its record", el.key.URI, e.Session)
 		}
 		if e.Member != m.self {
 			continue
 		}
-		err := errors.Join(m.checkSeat(el, e), m.checkOneTerm(record, t))
+		err := errors.Join(m.checkPublishedPhase(el, e), m.checkOneTerm(record, t))
 		if err != nil {
 			return fmt.Errorf("%s: session %d: %w", el.key.URI, e.Session, err)
 		}
@@ -57,12 +57,12 @@ func (m *Machine) checkElection(el *election) error {
 	return nil
 }
 
-// checkSeat verifies that the election state which other routers see for the local callee e agrees with the callee's local
+// checkPublishedPhase verifies that the election state which other routers see for the local callee e agrees with the callee's local
 // phase.
-func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
-	s := el.seats[e.Session]
+func (m *Machine) checkPublishedPhase(el *election, e *registry.Entry) error {
+	s := el.candidates[e.Session]
 	if s == nil {
-		s = &seat{}
+		s = &candidateState{}
 	}
 	record := e.Standing()
 	rule := phases[s.phase]
@@ -76,7 +76,7 @@ func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 		return fmt.Errorf("phase %v does not agree with the start of the handover", s.phase)
 	case rule.namesSuccessor != (record.Successor != 0):
 		return fmt.Errorf("phase %v has the successor %d", s.phase, record.Successor)
-	case (record.Callbacks && !s.phase.holds()) || (record.Idle && s.phase != Finishing):
+	case (record.Callbacks && !s.phase.isElected()) || (record.Idle && s.phase != Finishing):
 		return fmt.Errorf("phase %v takes callbacks or is idle", s.phase)
 	case s.phase == Claiming && record.Term == 0:
 		return errors.New("a claim has no term")
@@ -85,12 +85,12 @@ func (m *Machine) checkSeat(el *election, e *registry.Entry) error {
 	case record.Away && !record.Left:
 		return errors.New("a record is away and has not left")
 	}
-	return m.checkMembership(el.key, e)
+	return m.checkProcedureInScope(el.key, e)
 }
 
-// checkMembership verifies that, if e belongs to the active instance of a service, procedure is among the procedures for
+// checkProcedureInScope verifies that, if e belongs to the active instance of a service, procedure is among the procedures for
 // which that instance was elected.
-func (m *Machine) checkMembership(procedure Key, e *registry.Entry) error {
+func (m *Machine) checkProcedureInScope(procedure Key, e *registry.Entry) error {
 	id := e.Standing().Service
 	if id == "" || e.Left() {
 		return nil
@@ -111,7 +111,7 @@ func (m *Machine) checkOneTerm(own tenure.Record, t *tenure.ScopeState) error {
 		return nil
 	}
 	for _, other := range m.ledger.Overlapping(t.Election(), own.Scope) {
-		if other != t && other.Has(isActive) {
+		if other != t && other.AnyRecord(isActive) {
 			return fmt.Errorf("it also holds %s", other.Election().URI)
 		}
 	}

@@ -16,31 +16,31 @@ const (
 	// yieldAfterPartition is how long, after its router has rejoined the cluster, an active instance still steps down in
 	// favor of an instance that was elected during the network partition. The other routers' registrations arrive within
 	// that time.
-	cutOffMemory = 3 * time.Second
+	yieldAfterPartition = 3 * time.Second
 )
 
-// mayClaim reports whether c should ask the routers for their votes to become active. Its election must have no active
+// mayRequestVotes reports whether c should ask the routers for their votes to become active. Its election must have no active
 // instance.
-func (m *Machine) mayClaim(c *candidate) bool {
+func (m *Machine) mayRequestVotes(c *candidate) bool {
 	switch {
 	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
 	// An edit has removed some of the session's procedures from this service, but their registrations still refer to it. If
 	// the session were elected now, they would get calls although the routers have not voted on these procedures.
-	case m.rosters[c.key][c.entry.Session].hasMisplaced():
+	case m.proceduresByInstance[c.key][c.entry.Session].hasProceduresOutsideService():
 		return false
-	case c.former == nil && m.nextOf(c.list) != c.entry:
+	case c.previousTenure == nil && m.cachedNextActive(c.list) != c.entry:
 		return false
 	}
-	resumes := c.former != nil || c.next.Cause == standing.Recovered
-	return !m.isPreceded(c, resumes, nil)
+	resumes := c.previousTenure != nil || c.next.Cause == standing.Recovered
+	return !m.mustYieldToCompetitor(c, resumes, nil)
 }
 
 // mustYieldToCompetitor reports whether the candidate c must not ask for votes yet, because a session in another election
 // has priority for some of the same procedures. If so, c is evaluated again when that session's state changes. resumes is
 // true if c was active and only needs a new term. If the parameter except is not nil, competitors whose procedures overlap
 // that set are ignored.
-func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.ScopeState) bool {
+func (m *Machine) mustYieldToCompetitor(c *candidate, resumes bool, except *tenure.ScopeState) bool {
 	strict := m.needsMajority(c.list)
 	isAhead := func(other tenure.Record) bool {
 		return other.Session != c.entry.Session && other.IsRelevant(strict) && precedes(other, c.entry, resumes)
@@ -49,8 +49,8 @@ func (m *Machine) isPreceded(c *candidate, resumes bool, except *tenure.ScopeSta
 		if t.Election() == c.key || (except != nil && except.Overlaps(t)) {
 			continue
 		}
-		if t.Has(isAhead) {
-			waitFor(t, c)
+		if t.AnyRecord(isAhead) {
+			wakeOnChange(t, c)
 			return true
 		}
 	}
@@ -70,16 +70,16 @@ func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
 	return cmp.Or(cmp.Compare(t.Position, e.Place()), cmp.Compare(t.Session, e.Session)) < 0
 }
 
-// beginClaim starts the vote on making the standby c the active instance in a new term, and records the cause of the change.
-func (m *Machine) beginClaim(c *candidate) {
-	t := standing.Tenure{Scope: m.declaredScope(c.key), Horizon: max(m.host.Horizon(c.key), c.entry.Place(), c.entry.Stamp)}
+// beginVoting starts the vote on making the standby c the active instance in a new term, and records the cause of the change.
+func (m *Machine) beginVoting(c *candidate) {
+	t := standing.Tenure{Scope: m.declaredScope(c.key), Horizon: max(m.host.MaxPosition(c.key), c.entry.Place(), c.entry.Stamp)}
 	predecessor := c.list.Predecessor(c.entry)
 	switch {
-	case c.former != nil:
+	case c.previousTenure != nil:
 		t.Cause = standing.Recovered // this cause puts c ahead of the standbys; see CalleeList.Next
-		t.Pinned = c.former.Pinned
-		t.Forced = c.former.Forced
-		t.Horizon = c.former.Horizon
+		t.Pinned = c.previousTenure.Pinned
+		t.Forced = c.previousTenure.Forced
+		t.Horizon = c.previousTenure.Horizon
 	case predecessor != nil && predecessor.Standing().Handover == standing.Returned:
 		t.Cause = standing.Returned
 		t.Pinned = predecessor.Standing().Pinned
@@ -91,7 +91,7 @@ func (m *Machine) beginClaim(c *candidate) {
 		// The flag Forced means that a user knowingly switched over to an instance that lacks required procedures. c may
 		// also lack procedures only because a later edit added them, so set the flag only if the replaced instance has it
 		// too. Older routers (link protocol 6) never set it on the replaced instance.
-		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.Scopes
+		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.VersionWithScopes
 		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
 	default:
 		t.Cause = m.host.Cause(c.key, c.list, c.entry)
@@ -103,17 +103,17 @@ func (m *Machine) beginClaim(c *candidate) {
 		t.Horizon = c.entry.Place()
 	}
 	c.cause = t.Cause
-	if c.former != nil {
-		c.cause = cmp.Or(c.former.Cause, standing.Registered)
+	if c.previousTenure != nil {
+		c.cause = cmp.Or(c.previousTenure.Cause, standing.Registered)
 	}
 	c.next.Tenure = t
-	c.next.Term = m.ledger.Claim(c.id(), t.Scope)
+	c.next.Term = m.ledger.BeginVoting(c.id(), t.Scope)
 	m.enter(c, Claiming)
 }
 
 // countVotes requests and tallies the routers' votes for c, and makes c the active instance once it has enough.
 func (m *Machine) countVotes(c *candidate) {
-	progress, term := m.ledger.Count(c.id(), m.host.Relinking(c.list))
+	progress, term := m.ledger.CountVotes(c.id(), m.host.IsReconnectingAfterPause(c.list))
 	switch progress {
 	case tenure.Pending:
 		m.poll(c)
@@ -134,7 +134,7 @@ func (m *Machine) onVote(from *registry.Member, v *Vote) {
 	c := m.find(voted.Election, voted.Session)
 	m.enqueue(c.election)
 	if backs {
-		m.put(c) // copies the new votes into the registry entry
+		m.publishState(c) // copies the new votes into the registry entry
 	}
 }
 
@@ -144,11 +144,11 @@ func (m *Machine) awaitSuccessor(c *candidate) {
 	deadline := c.phaseSince.Add(successorWait)
 	if needsFailback(c) { // the successor's timeout begins only when c's lease has expired
 		if m.ownLease(c) != nil {
-			c.leasedAt = m.now
+			c.lastLeaseSeenAt = m.now
 			m.pollAfter(c, pollInterval)
 		}
-		if c.leasedAt.After(c.phaseSince) {
-			deadline = c.leasedAt.Add(successorWait)
+		if c.lastLeaseSeenAt.After(c.phaseSince) {
+			deadline = c.lastLeaseSeenAt.Add(successorWait)
 		}
 	}
 	if c.list.Successor(c.entry) == nil || c.list.LastReleased() != c.entry || !m.now.Before(deadline) {
@@ -174,18 +174,18 @@ func needsFailback(c *candidate) bool {
 	return c.list.Best(hasWaited) == nil
 }
 
-// deriveCutOff sets CutOff on an active instance whose router is, or recently was, cut off from the cluster. If two
+// updateCutOffFlag sets CutOff on an active instance whose router is, or recently was, cut off from the cluster. If two
 // instances are active after a network partition, the instance with this flag yields.
-func (m *Machine) deriveCutOff(c *candidate) {
+func (m *Machine) updateCutOffFlag(c *candidate) {
 	switch {
 	case m.members.CutOff:
 		c.next.CutOff = true
-		c.cutOffEnded = noTime
+		c.partitionEndedAt = noTime
 	case c.next.CutOff:
-		if c.cutOffEnded.IsZero() {
-			c.cutOffEnded = m.now
+		if c.partitionEndedAt.IsZero() {
+			c.partitionEndedAt = m.now
 		}
-		c.next.CutOff = m.now.Sub(c.cutOffEnded) < cutOffMemory
-		m.wakeAt(c, c.cutOffEnded.Add(cutOffMemory))
+		c.next.CutOff = m.now.Sub(c.partitionEndedAt) < yieldAfterPartition
+		m.wakeAt(c, c.partitionEndedAt.Add(yieldAfterPartition))
 	}
 }

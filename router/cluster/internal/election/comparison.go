@@ -33,15 +33,15 @@ import (
 // is no delay if no instance is active.
 const compareDelay = 100 * time.Millisecond
 
-// comparison is the result of comparing the instances of a service by the procedures that they have registered.
-type comparison struct {
+// instanceComparison is the result of comparing the instances of a service by the procedures that they have registered.
+type instanceComparison struct {
 	// bestCoverageByHealth is indexed by health level. Each element holds the procedure counts of the most complete instance
 	// that could become active and is at least that healthy.
-	best [succession.Lost + 1]coverage
+	bestCoverageByHealth [succession.Lost + 1]procedureCoverage
 	// betterStandbys holds the standbys that should replace the active instance because they offer procedures that it lacks.
 	// comparedActive is the session of the active instance that they were compared with.
-	challengers map[wamp.ID]challenge
-	challenged  wamp.ID
+	betterStandbys map[wamp.ID]pendingTakeover
+	comparedActive wamp.ID
 	// compareAt is when the instances' registered procedures are compared next, or zero if no comparison is scheduled.
 	compareAt time.Time
 }
@@ -49,45 +49,45 @@ type comparison struct {
 // procedureCoverage measures how completely an instance implements its service, by counting the non-optional procedures that
 // it has registered. inManifest counts those named in the WampService, and sharedWithActive those that the most recently
 // active instance registered too.
-type coverage struct{ listed, served int }
+type procedureCoverage struct{ inManifest, sharedWithActive int }
 
-func (a coverage) less(b coverage) bool {
-	return cmp.Or(cmp.Compare(a.listed, b.listed), cmp.Compare(a.served, b.served)) < 0
+func (a procedureCoverage) less(b procedureCoverage) bool {
+	return cmp.Or(cmp.Compare(a.inManifest, b.inManifest), cmp.Compare(a.sharedWithActive, b.sharedWithActive)) < 0
 }
 
-// challenge holds the timing for a healthy standby that is to replace the active instance because it has a better set of
+// pendingTakeover holds the timing for a healthy standby that is to replace the active instance because it has a better set of
 // procedures.
-type challenge struct {
+type pendingTakeover struct {
 	// since is when the standby was first found to offer procedures that the active instance lacks, and dueAt is when it may
 	// take over.
 	since, dueAt time.Time
 }
 
 func (m *Machine) scheduleComparison(el *election) {
-	if el.key.IsService() && el.compareAt.IsZero() && len(el.seats) > 0 {
+	if el.key.IsService() && el.compareAt.IsZero() && len(el.candidates) > 0 {
 		el.compareAt = m.now.Add(compareDelay)
 		m.setTimer(el.compareAt, el.key, 0)
 	}
 }
 
-// compare recomputes which instances of a service lack procedures or permissions, and which should replace the active
+// compareInstances recomputes which instances of a service lack procedures or permissions, and which should replace the active
 // instance. It does nothing unless a comparison is due.
-func (m *Machine) compare(el *election, list *registry.CalleeList) {
+func (m *Machine) compareInstances(el *election, list *registry.CalleeList) {
 	holder := list.Holder()
 	if el.compareAt.IsZero() || (m.now.Before(el.compareAt) && holder != nil) {
 		return
 	}
 	m.forgetUnregistered(el)
-	var next comparison
+	var next instanceComparison
 	if m.declared[el.key] != nil {
-		leastRank := m.leastRank(el, list)
-		next.best = m.bestCoverage(el, list, leastRank)
+		leastRank := m.minComparedRank(el, list)
+		next.bestCoverageByHealth = m.bestCoverage(el, list, leastRank)
 		if holder != nil && !holder.Left() {
-			next.challenged = holder.Session
-			next.challengers = m.findChallengers(el, list, holder, leastRank)
+			next.comparedActive = holder.Session
+			next.betterStandbys = m.findBetterStandbys(el, list, holder, leastRank)
 		}
 	}
-	el.comparison = next
+	el.instanceComparison = next
 	for i := range list.Entries {
 		e := &list.Entries[i]
 		if e.Member == m.self && !e.Left() && m.isIncomplete(el, e) != e.Standing().Incomplete {
@@ -99,7 +99,7 @@ func (m *Machine) compare(el *election, list *registry.CalleeList) {
 
 // minComparedRank returns the preference rank that an instance needs in order to win against other instances by having more
 // procedures. In a load-balanced service, that is the highest rank of any healthy instance. Other services have no minimum.
-func (m *Machine) leastRank(el *election, list *registry.CalleeList) (rank int) {
+func (m *Machine) minComparedRank(el *election, list *registry.CalleeList) (rank int) {
 	if !m.isPool(el.key) {
 		// Return no minimum instead of 0, since an instance that keeps failing has a negative preference rank.
 		return math.MinInt
@@ -113,7 +113,7 @@ func (m *Machine) leastRank(el *election, list *registry.CalleeList) (rank int) 
 	return rank
 }
 
-func (m *Machine) bestCoverage(el *election, list *registry.CalleeList, leastRank int) (best [succession.Lost + 1]coverage) {
+func (m *Machine) bestCoverage(el *election, list *registry.CalleeList, leastRank int) (best [succession.Lost + 1]procedureCoverage) {
 	for i := range list.Entries {
 		e := &list.Entries[i]
 		if !e.Eligible() || e.Standing().Rank < leastRank || m.isRestartOfFailedRelease(el, e) {
@@ -134,24 +134,24 @@ func (m *Machine) bestCoverage(el *election, list *registry.CalleeList, leastRan
 // release failed. A crashing instance can restart before its old lease expires, and must not win each time because it has
 // more procedures.
 func (m *Machine) isRestartOfFailedRelease(el *election, e *registry.Entry) bool {
-	t := &el.history.trial
-	r := m.rosters[el.key][e.Session]
+	t := &el.history.releaseFailures
+	r := m.proceduresByInstance[el.key][e.Session]
 	return t.hasFailed(m.now) && r.has(t.procedure) && !r.registeredAt.Before(t.failedAt) && m.now.Sub(r.registeredAt) < t.probationTime()
 }
 
 // coverageOf counts how many of the service's expected procedures the instance e has registered. Under the policy single, a
 // REGISTER that was refused because another instance has the procedure counts as well. Other routers learn only how many
 // were refused, and not which, so that number is added to both fields of the result.
-func (m *Machine) coverageOf(el *election, e *registry.Entry) coverage {
-	r := m.rosters[el.key][e.Session]
+func (m *Machine) coverageOf(el *election, e *registry.Entry) procedureCoverage {
+	r := m.proceduresByInstance[el.key][e.Session]
 	s := m.declared[el.key]
 	if r == nil || s == nil {
-		return coverage{}
+		return procedureCoverage{}
 	}
 	refused := e.Standing().Refused
-	return coverage{
-		listed: min(r.listed+refused, len(s.listed)),
-		served: min(el.history.countServed(e.Session, r)+refused, len(el.history.served)),
+	return procedureCoverage{
+		inManifest:       min(r.inManifest+refused, len(s.exactProcedures)),
+		sharedWithActive: min(el.history.countSharedWithActive(e.Session, r)+refused, len(el.history.activeProcedures)),
 	}
 }
 
@@ -159,35 +159,35 @@ func (m *Machine) coverageOf(el *election, e *registry.Entry) coverage {
 // procedures.
 func (m *Machine) isIncomplete(el *election, e *registry.Entry) bool {
 	health, _ := e.Handicap()
-	return el.key.IsService() && m.coverageOf(el, e).less(el.best[health])
+	return el.key.IsService() && m.coverageOf(el, e).less(el.bestCoverageByHealth[health])
 }
 
-// findChallengers returns the healthy standbys that have a better set of procedures than holder, the active instance.
-func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holder *registry.Entry, leastRank int) (found map[wamp.ID]challenge) {
-	own := m.rosters[el.key][holder.Session]
+// findBetterStandbys returns the healthy standbys that have a better set of procedures than holder, the active instance.
+func (m *Machine) findBetterStandbys(el *election, list *registry.CalleeList, holder *registry.Entry, leastRank int) (found map[wamp.ID]pendingTakeover) {
+	own := m.proceduresByInstance[el.key][holder.Session]
 	if own == nil {
 		return nil
 	}
-	needed := m.expectedOf(el, own)
+	needed := m.expectedProceduresOf(el, own)
 	for i := range list.Entries {
 		e := &list.Entries[i]
 		health, _ := e.Handicap()
-		if e == holder || !e.Eligible() || health > 0 || e.Standing().Rank < leastRank || m.rosters[el.key][e.Session] == nil {
+		if e == holder || !e.Eligible() || health > 0 || e.Standing().Rank < leastRank || m.proceduresByInstance[el.key][e.Session] == nil {
 			continue
 		}
 		since := m.now
-		last, known := el.challengers[e.Session]
-		if known && el.challenged == holder.Session {
+		last, known := el.betterStandbys[e.Session]
+		if known && el.comparedActive == holder.Session {
 			since = last.since
 		}
-		dueAt, challenges := m.challengeOf(el, holder, e, needed, since)
+		dueAt, challenges := m.computeTakeoverTime(el, holder, e, needed, since)
 		if !challenges {
 			continue
 		}
 		if found == nil {
-			found = map[wamp.ID]challenge{}
+			found = map[wamp.ID]pendingTakeover{}
 		}
-		found[e.Session] = challenge{since: since, dueAt: dueAt}
+		found[e.Session] = pendingTakeover{since: since, dueAt: dueAt}
 	}
 	return found
 }
@@ -197,40 +197,40 @@ func (m *Machine) findChallengers(el *election, list *registry.CalleeList, holde
 type expectedProcedures struct {
 	// inManifest holds the procedures that the WampService names. previouslyServed holds the procedures that previously
 	// active instances served.
-	listed, earlier []Key
+	inManifest, previouslyServed []Key
 }
 
-// expectedOf returns the procedures that holder, the active instance, should serve. If it serves them all, expectedOf
+// expectedProceduresOf returns the procedures that holder, the active instance, should serve. If it serves them all, expectedProceduresOf
 // returns empty lists and records that in the service's history.
-func (m *Machine) expectedOf(el *election, holder *roster) (n expectedProcedures) {
+func (m *Machine) expectedProceduresOf(el *election, holder *instanceProcedures) (n expectedProcedures) {
 	h := &el.history
 	isRequired := func(procedure Key) bool {
 		service, _ := m.declaredIn(procedure)
 		return service == el.key && !m.isOptional(procedure)
 	}
-	h.forgetEarlier(m.now)
-	n.earlier = slices.DeleteFunc(slices.Collect(maps.Keys(h.earlier)), func(procedure Key) bool { return !isRequired(procedure) })
-	n.listed = slices.DeleteFunc(slices.Clone(m.declared[el.key].listed), m.isOptional)
+	h.expirePreviouslyServed(m.now)
+	n.previouslyServed = slices.DeleteFunc(slices.Collect(maps.Keys(h.previouslyServed)), func(procedure Key) bool { return !isRequired(procedure) })
+	n.inManifest = slices.DeleteFunc(slices.Clone(m.declared[el.key].exactProcedures), m.isOptional)
 	lacks := func(procedure Key) bool { return !holder.serves(procedure) }
-	if slices.ContainsFunc(n.listed, lacks) || slices.ContainsFunc(n.earlier, lacks) {
+	if slices.ContainsFunc(n.inManifest, lacks) || slices.ContainsFunc(n.previouslyServed, lacks) {
 		return n
 	}
-	if h.holder != 0 && m.rosters[el.key][h.holder] == holder {
-		h.complete = true
-		h.earlier = nil
+	if h.lastActive != 0 && m.proceduresByInstance[el.key][h.lastActive] == holder {
+		h.hasServedAll = true
+		h.previouslyServed = nil
 	}
 	return expectedProcedures{}
 }
 
-// challengeOf reports whether standby has a better set of procedures than the active instance holder, and returns when it
+// computeTakeoverTime reports whether standby has a better set of procedures than the active instance holder, and returns when it
 // may take over.
-func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, needed expectedProcedures, since time.Time) (dueAt time.Time, challenges bool) {
-	own := m.rosters[el.key][holder.Session]
-	other := m.rosters[el.key][standby.Session]
+func (m *Machine) computeTakeoverTime(el *election, holder, standby *registry.Entry, needed expectedProcedures, since time.Time) (dueAt time.Time, challenges bool) {
+	own := m.proceduresByInstance[el.key][holder.Session]
+	other := m.proceduresByInstance[el.key][standby.Session]
 	refused := standby.Standing().Refused
-	hasMore := m.sizeOf(el.key, standby) > m.sizeOf(el.key, holder) && len(lackedBy(own, other)) <= refused
-	listed := succession.Differ(needed.listed, own.serves, other.serves)
-	earlier := succession.Differ(needed.earlier, own.serves, other.serves)
+	hasMore := m.requiredProcedureCount(el.key, standby) > m.requiredProcedureCount(el.key, holder) && len(lackedBy(own, other)) <= refused
+	listed := succession.CountDifference(needed.inManifest, own.serves, other.serves)
+	earlier := succession.CountDifference(needed.previouslyServed, own.serves, other.serves)
 	// A user chose the active instance by a switchover or drain, although it lacks procedures of its predecessor. A standby
 	// that was already registered then must not undo that choice by having those procedures.
 	if cause := holder.Standing().Cause; cause == standing.Switchover || cause == standing.InstanceDrained {
@@ -242,31 +242,31 @@ func (m *Machine) challengeOf(el *election, holder, standby *registry.Entry, nee
 	// for refused registrations.
 	gains := func(d succession.Difference) bool { return d.Gained > holder.Standing().Refused && d.Lost <= refused }
 	restores := gains(listed) || (listed.Lost <= refused && gains(earlier))
-	t := &el.history.trial
+	t := &el.history.releaseFailures
 	switch {
-	case !hasMore && (!restores || el.history.complete):
+	case !hasMore && (!restores || el.history.hasServedAll):
 		return noTime, false
 	case t.hasFailed(m.now) && other.has(t.procedure) && !own.has(t.procedure):
 		return since.Add(t.probationTime()), true
 	case !restores:
 		return since.Add(probationTime), true
 	case !hasMore: // give the standby time to register the active instance's other procedures
-		return other.grewAt.Add(registerPause), true
+		return other.lastAddedAt.Add(registrationQuietPeriod), true
 	}
 	return since, true
 }
 
-// challenges reports whether the last comparison found that standby has a better set of procedures than the active instance
+// takeoverTime reports whether the last comparison found that standby has a better set of procedures than the active instance
 // holder, and returns when it may take over.
-func (el *election) challenges(standby, holder wamp.ID) (dueAt time.Time, challenges bool) {
-	c, found := el.challengers[standby]
-	return c.dueAt, found && el.challenged == holder
+func (el *election) takeoverTime(standby, holder wamp.ID) (dueAt time.Time, challenges bool) {
+	c, found := el.betterStandbys[standby]
+	return c.dueAt, found && el.comparedActive == holder
 }
 
 // supersedes reports whether standby should replace the active instance c now, because it has a better set of procedures. If
 // that is due later, it sets a timer for c.
 func (m *Machine) supersedes(c *candidate, standby *registry.Entry) bool {
-	dueAt, challenges := c.election.challenges(standby.Session, c.entry.Session)
+	dueAt, challenges := c.election.takeoverTime(standby.Session, c.entry.Session)
 	if !challenges {
 		return false
 	}
@@ -276,7 +276,7 @@ func (m *Machine) supersedes(c *candidate, standby *registry.Entry) bool {
 			return false
 		}
 		m.pollAfter(c, pollInterval)
-		return m.waitsFor(c, standby)
+		return m.isBlockedOnStandby(c, standby)
 	}
-	return !m.stillRegisters(c, c.entry.Session)
+	return !m.isStillRegistering(c, c.entry.Session)
 }

@@ -30,7 +30,7 @@ func (m *Machine) noteEjection(c *candidate) {
 		return
 	}
 	c.ejection.pending = true
-	own := m.rosters[c.key][c.entry.Session]
+	own := m.proceduresByInstance[c.key][c.entry.Session]
 	if own == nil {
 		return
 	}
@@ -51,5 +51,5 @@ func (c *candidate) health() (succession.Health, standing.Cause) {
 // hasEjectedProcedure reports whether standby has registered a procedure for which the active instance c was ejected after
 // failing its calls.
 func (m *Machine) hasEjectedProcedure(c *candidate, standby *registry.Entry) bool {
-	return slices.ContainsFunc(sortedKeys(c.ejection.procedures), m.rosters[c.key][standby.Session].has)
+	return slices.ContainsFunc(sortedKeys(c.ejection.procedures), m.proceduresByInstance[c.key][standby.Session].has)
 }

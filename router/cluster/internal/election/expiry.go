@@ -7,6 +7,6 @@ import "maps"
 func (m *Machine) DropExpired() {
 	for _, el := range m.elections {
 		maps.DeleteFunc(el.positions, func(_ uint64, p RememberedPosition) bool { return !m.now.Before(p.until) })
-		el.history.forgetEarlier(m.now)
+		el.history.expirePreviouslyServed(m.now)
 	}
 }

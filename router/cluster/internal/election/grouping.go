@@ -25,18 +25,18 @@ import (
 // service holds the procedures of a WampService as this router knows it, and the roles with which its instances have logged
 // in.
 type service struct {
-	scope   Scope
-	encoded cbor.ByteString
-	// listed holds the service's procedures that are configured by their exact URI, not by a pattern.
-	listed []Key
+	scope        Scope
+	encodedScope cbor.ByteString
+	// exactProcedures holds the service's procedures that are configured by their exact URI, not by a pattern.
+	exactProcedures []Key
 	// pool is true if the service is load-balanced, so that all instances get calls. The election then only decides which
 	// instance runs the background job.
 	pool bool
 	// roles holds every role that an instance of the service has logged in with. It survives edits of the declarations.
 	roles map[string]struct{}
-	// holderRole is the role of the last active instance that this router has seen, or "". Like roles, it is cleared only
+	// lastActiveRole is the role of the last active instance that this router has seen, or "". Like roles, it is cleared only
 	// when the service is deleted or renamed.
-	holderRole string
+	lastActiveRole string
 }
 
 func serviceKey(procedure Key, id string) Key { return registry.ServiceKey(procedure.Realm, id) }
@@ -55,35 +55,35 @@ func (m *Machine) isPooled(procedure Key, e *registry.Entry) bool {
 	return isPoolPolicy(e.Invoke)
 }
 
-// Declare updates all elections after the WampServices or WampProcedures in the registry have changed. procedures lists the
+// ApplyDeclarations updates all elections after the WampServices or WampProcedures in the registry have changed. procedures lists the
 // registered procedures that such a resource covers or covered, in a fixed order.
-func (m *Machine) Declare(procedures []*registry.Procedure) {
+func (m *Machine) ApplyDeclarations(procedures []*registry.Procedure) {
 	m.declared = m.readServices()
-	m.regroupHistories()
-	before := m.rosters
-	m.rosters = map[Key]map[wamp.ID]*roster{}
+	m.migrateHistories()
+	before := m.proceduresByInstance
+	m.proceduresByInstance = map[Key]map[wamp.ID]*instanceProcedures{}
 	for _, p := range procedures {
 		list := p.Callees()
 		for i := range list.Entries {
 			e := &list.Entries[i]
-			m.noteRoster(p, nil, e)
+			m.updateInstanceProcedures(p, nil, e)
 			// An edit has changed this service from load balancing to active/standby, so its registrations do not name the
 			// service yet. Update them first: a session is removed from a service's election if none of its registrations
 			// names the service.
-			if e.Member == m.self && !list.Open() && m.serviceHeldFor(p.Key, e) != "" {
-				m.agenda.moving = append(m.agenda.moving, seatKey{p.Key, e.Session})
+			if e.Member == m.self && !list.Open() && m.serviceElectedFor(p.Key, e) != "" {
+				m.scheduler.evaluateFirst = append(m.scheduler.evaluateFirst, candidateKey{p.Key, e.Session})
 			}
 		}
 		m.election(p.Key)
 	}
-	for key, rosters := range m.rosters {
+	for key, rosters := range m.proceduresByInstance {
 		for session, r := range rosters {
 			if old := before[key][session]; old != nil {
 				r.registeredAt = old.registeredAt
 				r.role = cmp.Or(r.role, old.role)
 			}
 		}
-		m.noteHolderRole(key)
+		m.noteActiveRole(key)
 	}
 	m.wakeAll()
 }
@@ -102,7 +102,7 @@ func (m *Machine) readServices() map[Key]*service {
 			s = &service{pool: isPoolPolicy(d.Invoke)}
 			if before := m.declared[serviceKey(key, d.Service)]; before != nil {
 				s.roles = before.roles
-				s.holderRole = before.holderRole
+				s.lastActiveRole = before.lastActiveRole
 			}
 			all[serviceKey(key, d.Service)] = s
 		}
@@ -112,13 +112,13 @@ func (m *Machine) readServices() map[Key]*service {
 			s.scope.Procedures = append(s.scope.Procedures, key)
 		}
 		if key.Match == registry.Exact {
-			s.listed = append(s.listed, key)
+			s.exactProcedures = append(s.exactProcedures, key)
 		}
 	}
 	for _, s := range all {
 		s.scope = tenure.NewScope(s.scope.Procedures, s.scope.Patterns)
-		s.encoded = s.scope.Encode()
-		slices.SortFunc(s.listed, compareKeys)
+		s.encodedScope = s.scope.Encode()
+		slices.SortFunc(s.exactProcedures, compareKeys)
 	}
 	return all
 }
@@ -169,9 +169,9 @@ func (m *Machine) isPool(key Key) bool {
 	return s != nil && s.pool
 }
 
-// hasPoolIn reports whether any procedure that c has registered, or that is declared in scope, uses roundrobin or random.
-func (m *Machine) hasPoolIn(c *candidate, scope Scope) bool {
-	if own := m.rosters[c.key][c.entry.Session]; own != nil {
+// hasLoadBalancedProcedure reports whether any procedure that c has registered, or that is declared in scope, uses roundrobin or random.
+func (m *Machine) hasLoadBalancedProcedure(c *candidate, scope Scope) bool {
+	if own := m.proceduresByInstance[c.key][c.entry.Session]; own != nil {
 		for key := range own.procedures {
 			if m.list(key).Open() {
 				return true
@@ -192,12 +192,12 @@ func (m *Machine) declaredScope(election Key) cbor.ByteString {
 	if s == nil {
 		return ""
 	}
-	return s.encoded
+	return s.encodedScope
 }
 
-// isOutdated reports whether a configuration change has altered the set of procedures for which c is elected or collecting
+// hasOutdatedScope reports whether a configuration change has altered the set of procedures for which c is elected or collecting
 // votes: its procedure has joined a service, or its service has other procedures now.
-func (m *Machine) isOutdated(c *candidate) bool {
+func (m *Machine) hasOutdatedScope(c *candidate) bool {
 	if !c.key.IsService() {
 		return m.ServiceFor(c.key) != ""
 	}
@@ -207,40 +207,40 @@ func (m *Machine) isOutdated(c *candidate) bool {
 // serviceElectedFor handles an edit that changes a service from load balancing to active/standby. The session of the
 // registration e may then already be the service's elected instance, while e does not name the service yet. In that case it
 // returns the service's id, and otherwise "".
-func (m *Machine) serviceHeldFor(procedure Key, e *registry.Entry) string {
+func (m *Machine) serviceElectedFor(procedure Key, e *registry.Entry) string {
 	if e.Standing().Service != "" || m.failoverOf(procedure) == nil || procedure.IsService() {
 		return ""
 	}
-	return m.electionHeldBy(e.Session, procedure).ServiceID()
+	return m.electionWonBy(e.Session, procedure).ServiceID()
 }
 
-// electionHeldBy returns the election that has made session the active callee of procedure, or the zero value.
-func (m *Machine) electionHeldBy(session wamp.ID, procedure Key) Key {
+// electionWonBy returns the election that has made session the active callee of procedure, or the zero value.
+func (m *Machine) electionWonBy(session wamp.ID, procedure Key) Key {
 	for _, t := range m.ledger.Overlapping(procedure, "") {
-		if t.Has(func(own tenure.Record) bool { return own.Session == session && own.Phase.Holds() }) {
+		if t.AnyRecord(func(own tenure.Record) bool { return own.Session == session && own.Phase.Holds() }) {
 			return t.Election()
 		}
 	}
 	return Key{}
 }
 
-// deriveGroup attaches the registration c to the service that its procedure belongs to, so that it gets calls only while its
+// attachToService attaches the registration c to the service that its procedure belongs to, so that it gets calls only while its
 // session is that service's active instance. It sets c.next.Service, and enters the session in the service's election.
-func (m *Machine) deriveGroup(c *candidate) {
+func (m *Machine) attachToService(c *candidate) {
 	s := &c.next
-	wanted := cmp.Or(m.serviceHeldFor(c.key, c.entry), m.ServiceFor(c.key))
+	wanted := cmp.Or(m.serviceElectedFor(c.key, c.entry), m.ServiceFor(c.key))
 	alone := c.list.Open() || c.mainElection != nil
 	if alone {
 		wanted = ""
 	}
-	if s.Service == wanted || s.Left || c.phase != Standby || m.awaitsIncumbent(c) {
+	if s.Service == wanted || s.Left || c.phase != Standby || m.defersToUnelectedCallee(c) {
 		return
 	}
 	var position uint64
 	if s.Service != "" {
 		candidacy := m.list(serviceKey(c.key, s.Service)).FindSession(m.self, c.entry.Session)
 		if candidacy != nil && candidacy.Standing().Phase != standing.Standby && !alone {
-			waitFor(m.scopeStateOf(serviceKey(c.key, s.Service), candidacy), c)
+			wakeOnChange(m.scopeStateOf(serviceKey(c.key, s.Service), candidacy), c)
 			return
 		}
 		if candidacy != nil {
@@ -257,8 +257,8 @@ func (m *Machine) deriveGroup(c *candidate) {
 	if candidacy != nil && candidacy.Standing().Phase.Holds() {
 		held := m.scopeStateOf(key, candidacy)
 		if !held.Scope().Contains(c.key) {
-			waitFor(held, c)
-			if c.former != nil && m.isVacant(c.key) {
+			wakeOnChange(held, c)
+			if c.previousTenure != nil && m.hasNoElectedCallee(c.key) {
 				c.mainElection = &key
 			}
 			return
@@ -272,19 +272,19 @@ func (m *Machine) deriveGroup(c *candidate) {
 	if s.Unreachable {
 		s.Unreachable = false
 		joined.next.Unreachable = true
-		m.store(joined)
+		m.publishIfChanged(joined)
 	}
 	// A session's registrations join the service in any order. The oldest determines the session's position in the take-over
 	// order.
 	if joined.phase == Standby && c.entry.Stamp < joined.entry.Place() {
 		joined.next.Place = c.entry.Stamp
-		m.store(joined)
+		m.publishIfChanged(joined)
 	}
-	if c.former != nil && joined.phase == Standby {
-		joined.former = c.former
-		m.agenda.moving = append(m.agenda.moving, seatKey{key, c.entry.Session})
+	if c.previousTenure != nil && joined.phase == Standby {
+		joined.previousTenure = c.previousTenure
+		m.scheduler.evaluateFirst = append(m.scheduler.evaluateFirst, candidateKey{key, c.entry.Session})
 	}
-	c.former = nil
+	c.previousTenure = nil
 }
 
 // ensureCandidacy enters callee's session in the election of the service key if needed, and returns its state there.
@@ -305,7 +305,7 @@ func (m *Machine) ensureCandidacy(key Key, callee *registry.Entry, position uint
 		record := registry.RecordKey{Realm: key.Realm, URI: key.URI, Session: callee.Session}
 		m.host.Put(registry.Record{Key: record, Stamp: callee.Stamp, Invoke: invoke, Detail: first.Encode()}, callee.Handle)
 	case c.next.Left:
-		m.Revive(c.procedure, c.entry, max(callee.Stamp, m.host.Horizon(key)+1))
+		m.Reregister(c.procedure, c.entry, max(callee.Stamp, m.host.MaxPosition(key)+1))
 	default:
 		return c
 	}
@@ -319,7 +319,7 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	if c.next.Left {
 		return true
 	}
-	own := m.rosters[c.key][c.entry.Session]
+	own := m.proceduresByInstance[c.key][c.entry.Session]
 	switch {
 	case own.isRegistered() && own.ejectedUntil() != c.entry.EjectedUntil:
 		record := c.procedure.Record(c.entry)
@@ -335,13 +335,13 @@ func (m *Machine) maintainCandidacy(c *candidate) bool {
 	if own.isRegistered() {
 		add(&m.session(c.entry.Session).abandonedJobs, c.key)
 	}
-	m.End(c.procedure, c.entry, false)
+	m.Withdraw(c.procedure, c.entry, false)
 	return false
 }
 
 // electedCalleeOf returns the elected callee in list, or nil. If the procedure belongs to a service, it returns nil until
 // the active instance's registration names that service.
-func holderOf(list *registry.CalleeList) *registry.Entry {
+func electedCalleeOf(list *registry.CalleeList) *registry.Entry {
 	holder := list.Holder()
 	if holder == nil || !list.Tenure(holder).Phase.Holds() {
 		return nil
@@ -355,48 +355,48 @@ func hasPriority(c *candidate) bool {
 	return c.next.Cause == standing.Recovered || c.list.Predecessor(c.entry) != nil
 }
 
-// awaitsIncumbents reports whether a procedure of c's service is still served by an unelected callee, whose router has not
+// hasUnelectedCallees reports whether a procedure of c's service is still served by an unelected callee, whose router has not
 // received the WampService yet. It checks the given procedure and the procedures that the WampService lists.
-func (m *Machine) awaitsIncumbents(c *candidate, procedure Key) bool {
+func (m *Machine) hasUnelectedCallees(c *candidate, procedure Key) bool {
 	s := m.declared[c.key]
 	hasIncumbent := func(key Key) bool {
 		list := m.list(key)
 		return !list.Held && list.Active() != nil
 	}
-	return s != nil && (hasIncumbent(procedure) || slices.ContainsFunc(s.listed, hasIncumbent))
+	return s != nil && (hasIncumbent(procedure) || slices.ContainsFunc(s.exactProcedures, hasIncumbent))
 }
 
-// regroup ends c's term, and has its session stand for election again, for its procedures as they are configured now. The
+// beginReelection ends c's term, and has its session stand for election again, for its procedures as they are configured now. The
 // session has priority over standbys, so the same instance stays active, in a new term.
-func (m *Machine) regroup(c *candidate) {
+func (m *Machine) beginReelection(c *candidate) {
 	former := c.next.Tenure
 	if c.phase == Claiming {
 		former.Cause = c.cause
 	}
 	session := c.entry.Session
-	moves := c.key.IsService() && m.isOutdated(c)
+	moves := c.key.IsService() && m.hasOutdatedScope(c)
 	// Record the newest callee's position, so that the next election does not mistake the existing callees for newly
 	// registered ones.
-	if m.isOutdated(c) || former.Term == 0 {
+	if m.hasOutdatedScope(c) || former.Term == 0 {
 		former.Horizon = max(former.Horizon, m.latestPosition(c))
 	}
 	// The session may also be active for other procedures that the edit merges into the same service. Evaluate those
 	// elections at once. Until their terms end, registrations cannot move to the merged service, and a standby could take
 	// their procedures.
-	for _, t := range m.partners(c) {
-		if t.Has(func(partner tenure.Record) bool { return partner.Session == session }) {
-			m.agenda.moving = append(m.agenda.moving, seatKey{t.Election(), session})
+	for _, t := range m.mergingScopes(c) {
+		if t.AnyRecord(func(partner tenure.Record) bool { return partner.Session == session }) {
+			m.scheduler.evaluateFirst = append(m.scheduler.evaluateFirst, candidateKey{t.Election(), session})
 		}
 	}
 	m.resign(c)
-	c.former = &former
+	c.previousTenure = &former
 	if moves {
 		for _, key := range m.proceduresOf(c.key, session) {
-			m.find(key, session).former = &former
-			m.agenda.moving = append(m.agenda.moving, seatKey{key, session})
+			m.find(key, session).previousTenure = &former
+			m.scheduler.evaluateFirst = append(m.scheduler.evaluateFirst, candidateKey{key, session})
 		}
 	}
-	m.agenda.moving = append(m.agenda.moving, seatKey{c.key, session})
+	m.scheduler.evaluateFirst = append(m.scheduler.evaluateFirst, candidateKey{c.key, session})
 }
 
 // latestPosition returns the position of the newest callee among the candidates of c's election and the callees of c's
@@ -424,12 +424,12 @@ func (m *Machine) declaredServicesOf(c *candidate) []Key {
 	return sortedKeys(targets)
 }
 
-// partners returns the other sets of procedures that an edit merges with c's procedures into one service. Their active
+// mergingScopes returns the other sets of procedures that an edit merges with c's procedures into one service. Their active
 // instances and c must all end their terms before the next term begins. All their jobs stop before any calls are paused, and
 // they finish their calls together. Otherwise one instance's call could wait for another instance's paused procedure, which
 // is waiting for that call to end.
-func (m *Machine) partners(c *candidate) (found []*tenure.ScopeState) {
-	if !m.isOutdated(c) {
+func (m *Machine) mergingScopes(c *candidate) (found []*tenure.ScopeState) {
+	if !m.hasOutdatedScope(c) {
 		return nil
 	}
 	own := m.scopeStateOf(c.key, c.entry)
@@ -443,50 +443,50 @@ func (m *Machine) partners(c *candidate) (found []*tenure.ScopeState) {
 	return found
 }
 
-// awaitsPartnerRunOut reports whether the active instance c must keep serving until another session's long calls have ended.
+// mergeAwaitsLongCalls reports whether the active instance c must keep serving until another session's long calls have ended.
 // This applies when an edit merges the procedures of both into one service.
-func (m *Machine) awaitsPartnerRunOut(c *candidate) bool {
-	if m.now.Sub(c.runOut.since) >= partnerTimeoutFactor*c.finishWithin() {
+func (m *Machine) mergeAwaitsLongCalls(c *candidate) bool {
+	if m.now.Sub(c.longCallWait.since) >= mergeTimeoutFactor*c.finishWithin() {
 		return false
 	}
 	runsOut := func(t tenure.Record) bool { return t.RunsOut && t.Session != c.entry.Session && t.Member.Up.Load() }
-	return slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Has(runsOut) })
+	return slices.ContainsFunc(m.mergingScopes(c), func(t *tenure.ScopeState) bool { return t.AnyRecord(runsOut) })
 }
 
-// awaitsPartnerJob reports whether the active instance c must keep serving until another active instance's background job
+// mergeAwaitsJob reports whether the active instance c must keep serving until another active instance's background job
 // has stopped. This applies when an edit merges the procedures of both into one service.
-func (m *Machine) awaitsPartnerJob(c *candidate) bool {
-	return !m.isOverdue(c) && slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Leased() })
+func (m *Machine) mergeAwaitsJob(c *candidate) bool {
+	return !m.isJobStopOverdue(c) && slices.ContainsFunc(m.mergingScopes(c), func(t *tenure.ScopeState) bool { return t.Leased() })
 }
 
-// awaitsPartnerCalls reports whether the active instance c must keep its term because another active instance has open calls
+// mergeAwaitsCalls reports whether the active instance c must keep its term because another active instance has open calls
 // and may still call c. This applies when an edit merges the procedures of both into one service. The wait ends after half
 // of finishWithin.
-func (m *Machine) awaitsPartnerCalls(c *candidate) bool {
+func (m *Machine) mergeAwaitsCalls(c *candidate) bool {
 	works := func(t tenure.Record) bool {
-		publishesIdle := t.Member == m.self || t.Member.Protocol.Load() >= protocol.Scopes
+		publishesIdle := t.Member == m.self || t.Member.Protocol.Load() >= protocol.VersionWithScopes
 		return t.Phase.Holds() && !t.Idle && publishesIdle && t.Member.Up.Load()
 	}
 	if c.pool || m.now.Sub(c.phaseSince) >= c.finishWithin()/2 {
 		return false
 	}
-	return slices.ContainsFunc(m.partners(c), func(t *tenure.ScopeState) bool { return t.Has(works) })
+	return slices.ContainsFunc(m.mergingScopes(c), func(t *tenure.ScopeState) bool { return t.AnyRecord(works) })
 }
 
-// isBlockedByPartner detects a deadlock while an edit merges the procedures of c and another active instance into one
+// isMergeDeadlocked detects a deadlock while an edit merges the procedures of c and another active instance into one
 // service. It reports whether a call handler of c waits for a procedure that the other instance was elected for but has not
 // registered. No callee can answer that call until the other instance's term has ended.
-func (m *Machine) isBlockedByPartner(c *candidate) bool {
-	if !m.isOutdated(c) || !m.workOf(c).Calling {
+func (m *Machine) isMergeDeadlocked(c *candidate) bool {
+	if !m.hasOutdatedScope(c) || !m.callsToFinish(c).Calling {
 		return false
 	}
-	partners := m.partners(c)
-	work := allWorkOf(c.entry.Handle, noTime)
+	partners := m.mergingScopes(c)
+	work := allOpenCallsOf(c.entry.Handle, noTime)
 	return slices.ContainsFunc(work.Waiting, func(uri string) bool {
 		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
 		list := m.list(procedure)
 		lacks := func(r tenure.Record) bool { return r.Phase.Holds() && list.FindSession(r.Member, r.Session) == nil }
-		blocks := func(t *tenure.ScopeState) bool { return t.Scope().Contains(procedure) && t.Has(lacks) }
+		blocks := func(t *tenure.ScopeState) bool { return t.Scope().Contains(procedure) && t.AnyRecord(lacks) }
 		return len(list.Entries) > 0 && slices.ContainsFunc(partners, blocks)
 	})
 }
@@ -500,7 +500,7 @@ func (m *Machine) ElectionOf(procedure Key, session wamp.ID) Key {
 	}
 	// A session can remain elected after it has unregistered, and in a load-balanced service also after a change of the
 	// declarations.
-	held := m.electionHeldBy(session, procedure)
+	held := m.electionWonBy(session, procedure)
 	if held != (Key{}) {
 		return held
 	}

@@ -32,9 +32,9 @@ const (
 	// defaultFinishWithin is how long a handover waits for the active callee's open calls if the procedure has no failover
 	// settings.
 	defaultFinishWithin = 20 * time.Second
-	// callbacksAfter is how long a handover waits before it assumes that the active instance's open calls are blocked on a
+	// allowCallbacksAfter is how long a handover waits before it assumes that the active instance's open calls are blocked on a
 	// call back into that instance. Most handovers have ended by then.
-	callbacksAfter = 250 * time.Millisecond
+	allowCallbacksAfter = 250 * time.Millisecond
 	// maxSuccessors is how many standbys a handover tries at a time.
 	maxSuccessors = 8
 	// pollInterval is the interval for polling conditions that no event signals and that delay no call.
@@ -46,66 +46,66 @@ type handoverPlan struct {
 	// to is the successor, or nil. reelects is true if the active instance is not replaced, but ends its term to be elected
 	// again.
 	to       *registry.Entry
-	regroups bool
+	reelects bool
 	cause    standing.Cause
 	// planned is true if the active instance could go on serving. The successor must then answer a ping first.
 	planned bool
 }
 
-// advanceHolder ends the term of the active instance c if a majority of the routers no longer votes for it. Otherwise it
+// advanceActiveInstance ends the term of the active instance c if a majority of the routers no longer votes for it. Otherwise it
 // advances a due handover by at most one phase, or returns c to phase Active if no handover may proceed.
-func (m *Machine) advanceHolder(c *candidate) {
-	m.deriveCutOff(c)
+func (m *Machine) advanceActiveInstance(c *candidate) {
+	m.updateCutOffFlag(c)
 	if !m.ledger.KeepsMajority(c.id()) && !c.next.Left && c.phase != Finishing {
 		m.endCallsOfLostTerm(c)
 		c.next.Cause = standing.Recovered
-		m.regroup(c)
+		m.beginReelection(c)
 		return
 	}
 	m.noteEjection(c)
 	next, due := m.dueHandover(c)
-	m.noteDue(c, next, due)
-	if next.regroups && (c.phase != Active || c.next.RunsOut) {
-		m.appointStandIns(c)
+	m.recordHandoverDue(c, next, due)
+	if next.reelects && (c.phase != Active || c.next.RunsOut) {
+		m.startTemporaryTakeovers(c)
 	}
 	switch {
 	case !due || !m.mayProceed(c, next):
 		if c.phase != Active {
 			m.enter(c, Active)
 		}
-		m.setCallbacks(c, m.pausedNeedCallbacks(c))
+		m.setAcceptsCallbacks(c, m.pausedProceduresNeedCallbacks(c))
 	case c.phase == Active:
 		m.enter(c, Stopping)
 	case c.phase == Stopping:
-		m.setCallbacks(c, m.pausedNeedCallbacks(c))
-		if m.mayPause(c, next) {
+		m.setAcceptsCallbacks(c, m.pausedProceduresNeedCallbacks(c))
+		if m.mayPauseCalls(c, next) {
 			// Count the open calls only in the next evaluation. By then the new phase is in effect, and keeps new calls from
 			// being delivered.
 			m.enter(c, Finishing)
 		}
 	case !m.mayComplete(c, next):
-		m.setCallbacks(c, m.needsCallbacks(c) || (next.regroups && m.awaitsPartnerCalls(c)))
-		c.next.Idle = next.regroups && (m.workOf(c).Done() || m.isBlockedByPartner(c))
+		m.setAcceptsCallbacks(c, m.needsCallbacks(c) || (next.reelects && m.mergeAwaitsCalls(c)))
+		c.next.Idle = next.reelects && (m.callsToFinish(c).Done() || m.isMergeDeadlocked(c))
 		if next.cause == standing.Ejected {
 			m.endStreamsOfEjected(c)
 		}
 		m.poll(c)
 	default:
-		m.complete(c, next)
+		m.completeHandover(c, next)
 	}
 }
 
 // recordHandoverDue records whether the active instance c is to be replaced, and starts or ends the wait for its
 // long-running calls accordingly. If no handover is due, it clears the remembered reasons for one, such as an ejection. A
 // session that is shutting down then no longer waits for this handover.
-func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
-	if due && canRunOut(c, next) {
-		m.joinRunOut(c, next)
+func (m *Machine) recordHandoverDue(c *candidate, next handoverPlan, due bool) {
+	if due && canWaitForLongCalls(c, next) {
+		m.startLongCallWait(c, next)
 	} else if c.switchover == nil || due {
-		m.leaveRunOut(c.seat, c.key, c.entry.Session)
+		m.stopLongCallWait(c.candidateState, c.key, c.entry.Session)
 	}
 	c.next.Switching = c.switchover != nil
-	c.next.RunsOut = next.regroups && !m.hasRunOut(c, next)
+	c.next.RunsOut = next.reelects && !m.isLongCallWaitOver(c, next)
 	if !due {
 		c.reregistered = false
 		c.ejection = ejection{}
@@ -113,14 +113,14 @@ func (m *Machine) noteDue(c *candidate, next handoverPlan, due bool) {
 	}
 }
 
-// complete performs the last step of a handover: the active instance c names its successor, stands for election again in a
+// completeHandover performs the last step of a handover: the active instance c names its successor, stands for election again in a
 // new term, or becomes a standby.
-func (m *Machine) complete(c *candidate, next handoverPlan) {
+func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 	m.endCalls(c)
 	switch {
-	case next.regroups:
+	case next.reelects:
 		c.next.Cause = cmp.Or(next.cause, c.next.Cause)
-		m.regroup(c)
+		m.beginReelection(c)
 	case next.to == nil:
 		m.resign(c)
 	default:
@@ -144,9 +144,9 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 	s := &c.next
 	// After a configuration change, c only ends its term. No successor is chosen, since the standbys are leaving this
 	// election.
-	if m.isOutdated(c) || c.outlastsElection() {
+	if m.hasOutdatedScope(c) || c.holdsObsoleteTerm() {
 		c.switchover = nil
-		return handoverPlan{regroups: !s.Left && c.list.Held}, true
+		return handoverPlan{reelects: !s.Left && c.list.Held}, true
 	}
 	next := m.successor(c)
 	switch {
@@ -156,31 +156,31 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 		return next, true
 	case s.Left:
 		return handoverPlan{cause: CauseOfLeaving(c.entry)}, true
-	case c.ineligible.barred, c.ineligible.drained && m.drainsAll(c):
+	case c.ineligible.lacksPermission, c.ineligible.drained && m.areAllInstancesDrained(c):
 		return handoverPlan{cause: standing.InstanceDrained}, true
 	// A callee that is active without having been elected now stands for election, unless it is only waiting to hand over
 	// for a switchover or drain.
 	case s.Term == 0:
-		return handoverPlan{regroups: true}, !s.Switching && !c.ineligible.drained
-	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.ListsPending:
+		return handoverPlan{reelects: true}, !s.Switching && !c.ineligible.drained
+	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.RegistrationsPending:
 		// Another callee was active in a larger term on the other side of a network partition, so fencing would reject c's
 		// term for ever. c seeks a new term, but not while a router has yet to send its registrations: they may show that
 		// the other callee is still active, and it would then stay so.
-		return handoverPlan{regroups: true, cause: standing.Recovered}, true
+		return handoverPlan{reelects: true, cause: standing.Recovered}, true
 	}
-	return handoverPlan{regroups: true}, c.declared == nil && m.ownLease(c) != nil
+	return handoverPlan{reelects: true}, c.declared == nil && m.ownLease(c) != nil
 }
 
-// drainsAll reports whether spec.traffic, as this router knows it, drains all standbys as well as the active instance c. If
+// areAllInstancesDrained reports whether spec.traffic, as this router knows it, drains all standbys as well as the active instance c. If
 // it does not, a standby can be marked as drained only because its router has another version of the spec, and c serves
 // until the routers agree.
-func (m *Machine) drainsAll(c *candidate) bool {
+func (m *Machine) areAllInstancesDrained(c *candidate) bool {
 	return c.list.Find(func(e *registry.Entry) bool {
 		if e == c.entry || e.Left() || e.Standing().Barred || !e.Member.Up.Load() {
 			return false
 		}
 		instance, authID, _ := m.table.InstanceOf(e.Session)
-		return !m.drains(c.key, instance, authID)
+		return !m.isDrainedBySpec(c.key, instance, authID)
 	}) == nil
 }
 
@@ -192,7 +192,7 @@ func (m *Machine) successor(c *candidate) handoverPlan {
 	}
 	var unfit []*registry.Entry
 	for len(unfit) < maxSuccessors {
-		to, reason := m.choose(c, unfit)
+		to, reason := m.chooseSuccessor(c, unfit)
 		if reason != succession.Requested {
 			c.switchover = nil
 		}
@@ -208,7 +208,7 @@ func (m *Machine) successor(c *candidate) handoverPlan {
 		if why == "" {
 			return next
 		}
-		m.noteUnfit(c, next, why, len(unfit) == 0)
+		m.noteUnfitSuccessor(c, next, why, len(unfit) == 0)
 		unfit = append(unfit, to)
 	}
 	return handoverPlan{}
@@ -216,14 +216,14 @@ func (m *Machine) successor(c *candidate) handoverPlan {
 
 // chooseSuccessor returns the standby that should replace the active instance c, or nil, and the reason; see
 // succession.Choose. The parameter except lists standbys to ignore.
-func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
+func (m *Machine) chooseSuccessor(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
 	s := &c.next
 	active := &succession.Active{
 		Instance: instanceOf(c.entry, 0), Left: s.Left || c.reregistered, Drained: c.ineligible.applies(),
-		Pinned: s.Pinned, Forced: s.Forced, Horizon: s.Horizon,
+		ChosenBySwitchover: s.Pinned, ForcedDespiteMissingProcedures: s.Forced, MaxPositionAtActivation: s.Horizon,
 	}
 	active.Health, _ = c.health()
-	if m.yieldsToLeave(c) {
+	if m.shouldHandOverForShutdown(c) {
 		active.Drained = true
 		active.Health = max(active.Health, succession.Leaving)
 	}
@@ -234,14 +234,14 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 				continue
 			}
 			standby := instanceOf(e, i)
-			standby.Requested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
+			standby.SwitchoverRequested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
 			// Without failover settings, this router cannot tell whether c is preferred too, so it allows no failback.
-			standby.Settled = standby.Settled && c.declared != nil
-			standby.Supersedes = m.supersedes(c, e)
+			standby.FailbackDelayPassed = standby.FailbackDelayPassed && c.declared != nil
+			standby.SupersedesActive = m.supersedes(c, e)
 			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
 				covered := m.coverageOf(c.election, e)
-				standby.Listed = covered.listed
-				standby.Served = covered.served
+				standby.ManifestProcedures = covered.inManifest
+				standby.PredecessorProcedures = covered.sharedWithActive
 			}
 			if !yield(standby) {
 				return
@@ -249,8 +249,8 @@ func (m *Machine) choose(c *candidate, except []*registry.Entry) (*registry.Entr
 		}
 	}
 	best, reason := succession.Choose(active, standbys, c.list.Invoke == registry.Last)
-	if reason == succession.Stay {
-		return nil, succession.Stay
+	if reason == succession.NoChange {
+		return nil, succession.NoChange
 	}
 	return &c.list.Entries[best.ID], reason
 }
@@ -272,7 +272,7 @@ func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Re
 	case succession.Drained, succession.Healthier:
 		_, cause := c.health()
 		return cmp.Or(cause, CauseOfLeaving(c.entry))
-	case succession.Vacant:
+	case succession.NoActiveInstance:
 		if c.next.Away && to == returningEntry(c) {
 			return standing.Returned
 		}
@@ -302,7 +302,7 @@ func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason success
 	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
 	// A handover in a load-balanced service moves only the background job, so no procedure can be lost.
 	if reason.NeedsAllProcedures() && !forced && !repairs && !c.pool {
-		missing := m.missing(c, standby)
+		missing := m.missingProcedures(c, standby)
 		if len(missing) > 0 {
 			return fmt.Sprintf("it has not registered %q", missing[0].URI)
 		}
@@ -316,12 +316,12 @@ func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason success
 // PingWait is how long a standby may take to answer a ping before it counts as silent.
 const PingWait = 2 * time.Second
 
-func (m *Machine) noteUnfit(c *candidate, next handoverPlan, why string, best bool) {
+func (m *Machine) noteUnfitSuccessor(c *candidate, next handoverPlan, why string, best bool) {
 	switch {
 	case c.switchover != nil:
 		c.switchover.refusal = why
-	case best && c.passedOver != next.to.Stamp:
-		c.passedOver = next.to.Stamp
+	case best && c.lastLoggedUnfitStandby != next.to.Stamp:
+		c.lastLoggedUnfitStandby = next.to.Stamp
 		m.logger.Warn("a standby cannot take over", "procedure", c.key.URI, "realm", c.key.Realm,
 			"standby", m.table.NameOf(next.to).String(), "cause", next.cause, "reason", why)
 	}
@@ -333,27 +333,27 @@ func (m *Machine) mayProceed(c *candidate, next handoverPlan) bool {
 	switch {
 	case !next.planned, c.reregistered:
 	case next.cause == standing.Switchover:
-		return c.switchover.proceeds
+		return c.switchover.mayStopJobs
 	case c.phase == Active && m.host.Ping(next.to, c.key) != Alive:
 		return false
 	}
 	return m.mayStopJob(c, next)
 }
 
-// mayPause reports whether the handover from the active instance c may start holding back new calls: c's background job has
+// mayPauseCalls reports whether the handover from the active instance c may start holding back new calls: c's background job has
 // stopped, and no long-running call has begun meanwhile.
-func (m *Machine) mayPause(c *candidate, next handoverPlan) bool {
+func (m *Machine) mayPauseCalls(c *candidate, next handoverPlan) bool {
 	switch {
 	case m.awaitsJob(c):
-		waitFor(m.ownLease(c), c)
+		wakeOnChange(m.ownLease(c), c)
 		return false
-	case !m.hasRunOut(c, next):
+	case !m.isLongCallWaitOver(c, next):
 		return false
-	case next.regroups:
+	case next.reelects:
 		m.poll(c)
-		return !m.awaitsPartnerJob(c)
+		return !m.mergeAwaitsJob(c)
 	case next.planned && next.cause == standing.Switchover:
-		return c.switchover.pauses
+		return c.switchover.mayPauseCalls
 	}
 	return true
 }
@@ -372,24 +372,24 @@ func (m *Machine) mayComplete(c *candidate, next handoverPlan) bool {
 	case next.planned && m.host.Ping(next.to, c.key) != Alive:
 		return false
 	}
-	return m.hasFinished(c, next) && (!next.regroups || !m.awaitsPartnerCalls(c))
+	return m.hasFinished(c, next) && (!next.reelects || !m.mergeAwaitsCalls(c))
 }
 
 // hasFinished reports whether the open calls of the active instance c have ended, or the handover need no longer wait for
 // them.
 func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 	session := c.entry.Session
-	if (c.next.Left && !m.sessionOpen(session)) || (next.regroups && m.table.Flaw.Is(flaw.RegroupAtOnce)) {
+	if (c.next.Left && !m.sessionOpen(session)) || (next.reelects && m.table.Flaw.Is(flaw.NewTermWithOpenCalls)) {
 		return true
 	}
-	own := m.workOf(c)
-	all := m.workOfSession(c)
+	own := m.callsToFinish(c)
+	all := m.openCallsOfSession(c)
 	switch {
 	case all.Done() && !all.callbacks && own.Done():
 		return true
 	case own.Awaited && all.Calling && m.needsSuccessor(c, next, own):
 		return true
-	case next.regroups:
+	case next.reelects:
 	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // do not wait: a failed callee's calls may never end
 		return true
 	case next.cause == standing.Switchover:
@@ -417,22 +417,22 @@ func (m *Machine) needsSuccessor(c *candidate, next handoverPlan, work contract.
 	if next.to == nil {
 		return false
 	}
-	own := m.rosters[c.key][c.entry.Session]
-	successor := m.rosters[c.key][next.to.Session]
+	own := m.proceduresByInstance[c.key][c.entry.Session]
+	successor := m.proceduresByInstance[c.key][next.to.Session]
 	return own != nil && successor != nil && slices.ContainsFunc(work.Waiting, func(uri string) bool {
 		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
 		return !own.serves(procedure) && successor.serves(procedure)
 	})
 }
 
-// waitsFor reports whether a call handler of the active instance c is blocked on a call that only its successor standby can
+// isBlockedOnStandby reports whether a call handler of the active instance c is blocked on a call that only its successor standby can
 // answer. standby may be nil.
-func (m *Machine) waitsFor(c *candidate, standby *registry.Entry) bool {
-	own := m.workOf(c)
+func (m *Machine) isBlockedOnStandby(c *candidate, standby *registry.Entry) bool {
+	own := m.callsToFinish(c)
 	return own.Awaited && own.Calling && m.needsSuccessor(c, handoverPlan{to: standby}, own)
 }
 
-func (s *seat) finishWithin() time.Duration {
+func (s *candidateState) finishWithin() time.Duration {
 	if s.settings == nil {
 		return defaultFinishWithin
 	}
@@ -441,9 +441,9 @@ func (s *seat) finishWithin() time.Duration {
 
 // callsToFinish returns the open calls that the active instance c must finish before it is replaced. The result is empty if
 // the handover has given up waiting for all of them.
-func (m *Machine) workOf(c *candidate) contract.Work {
-	work := m.openWorkOf(c)
-	if len(work.Long) > 0 && !work.HasShort && len(c.awaited(m.now, work.Long)) == 0 {
+func (m *Machine) callsToFinish(c *candidate) contract.Work {
+	work := m.openCallsOf(c)
+	if len(work.Long) > 0 && !work.HasShort && len(c.awaitedLongCalls(m.now, work.Long)) == 0 {
 		return contract.Work{}
 	}
 	return work
@@ -453,7 +453,7 @@ func (m *Machine) workOf(c *candidate) contract.Work {
 // as by a timeout, may still be running, so it is included for another failover.finishWithin. If the invocation policy
 // chooses the callee, as with load balancing, the result is empty unless a call that c received as the elected callee is
 // still open.
-func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
+func (m *Machine) openCallsOf(c *candidate) (work contract.Work) {
 	ended := m.now.Add(-c.finishWithin())
 	scope := tenure.ScopeOf(c.key)
 	t := m.scopeStateOf(c.key, c.entry)
@@ -464,15 +464,15 @@ func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 		scope = m.declared[c.key].scope
 	}
 	switch callee := c.entry.Handle.(type) {
-	case contract.ServiceCallee:
+	case contract.ServiceWorkReporter:
 		work = callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
 			return scope.Contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
 		}, ended)
-	case contract.WorkingCallee:
+	case contract.WorkReporter:
 		work = callee.Unfinished(c.procedure.ID, ended)
 	}
 	switch {
-	case work.Done(), !c.pool && !c.outlastsElection() && !m.hasPoolIn(c, scope):
+	case work.Done(), !c.pool && !c.holdsObsoleteTerm() && !m.hasLoadBalancedProcedure(c, scope):
 		return work
 	case work.HasTerm:
 		// The calls that this session has made can be answered without a successor, so they are no reason to cut the
@@ -483,46 +483,46 @@ func (m *Machine) openWorkOf(c *candidate) (work contract.Work) {
 	return contract.Work{}
 }
 
-// sessionWork sums up a session's open calls over all services and procedures whose handover is waiting for these calls to
+// sessionOpenCalls sums up a session's open calls over all services and procedures whose handover is waiting for these calls to
 // finish. They are handed over together, since their calls may depend on each other.
-type sessionWork struct {
+type sessionOpenCalls struct {
 	contract.Work
 	// callbacks is true if the session still accepts calls from other services during the handover, since its open calls may
 	// depend on them.
 	callbacks bool
 }
 
-// workOfSession returns the open calls of c's session in all services and procedures whose handover is waiting for calls to
+// openCallsOfSession returns the open calls of c's session in all services and procedures whose handover is waiting for calls to
 // finish. The result is cached until Run returns.
-func (m *Machine) workOfSession(c *candidate) sessionWork {
+func (m *Machine) openCallsOfSession(c *candidate) sessionOpenCalls {
 	session := c.entry.Session
-	all, known := m.cache.work[session]
+	all, known := m.cache.openCalls[session]
 	if known {
 		return all
 	}
-	all.callbacks = len(m.sessions[session].callbacks) > 0
-	_, lists := c.entry.Handle.(contract.ServiceCallee)
-	if lists && allWorkOf(c.entry.Handle, noTime).Done() {
+	all.callbacks = len(m.sessions[session].acceptsCallbacksIn) > 0
+	_, lists := c.entry.Handle.(contract.ServiceWorkReporter)
+	if lists && allOpenCallsOf(c.entry.Handle, noTime).Done() {
 		return all
 	}
 	for key := range m.sessions[session].finishing {
-		all.Add(m.workOf(m.find(key, session)))
+		all.Add(m.callsToFinish(m.find(key, session)))
 	}
-	if m.cache.work == nil {
-		m.cache.work = map[wamp.ID]sessionWork{}
+	if m.cache.openCalls == nil {
+		m.cache.openCalls = map[wamp.ID]sessionOpenCalls{}
 	}
-	m.cache.work[session] = all
+	m.cache.openCalls[session] = all
 	return all
 }
 
-// setCallbacks sets whether c still gets calls from other services while a handover holds back its other calls.
-func (m *Machine) setCallbacks(c *candidate, gets bool) {
+// setAcceptsCallbacks sets whether c still gets calls from other services while a handover holds back its other calls.
+func (m *Machine) setAcceptsCallbacks(c *candidate, gets bool) {
 	c.next.Callbacks = gets
 	s := m.session(c.entry.Session)
 	if gets {
-		add(&s.callbacks, c.key)
+		add(&s.acceptsCallbacksIn, c.key)
 	} else {
-		delete(s.callbacks, c.key)
+		delete(s.acceptsCallbacksIn, c.key)
 	}
 }
 
@@ -538,7 +538,7 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	}
 	opensAt := limit / 8
 	closesAt := limit / 2
-	r := m.runOutOf(c)
+	r := m.longCallWaitOf(c)
 	if r != nil {
 		opensAt = min(limit, longcalls.MaxFullPause) / 8
 	}
@@ -546,20 +546,20 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	if r != nil && !r.pausesAll {
 		closesAt = min(closesAt, longcalls.MaxFullPause)
 	}
-	if c.next.Left || waited < callbacksAfter || waited >= closesAt {
+	if c.next.Left || waited < allowCallbacksAfter || waited >= closesAt {
 		return false
 	}
-	return m.workOfSession(c).Calling && (waited >= opensAt || !m.workOf(c).Calling)
+	return m.openCallsOfSession(c).Calling && (waited >= opensAt || !m.callsToFinish(c).Calling)
 }
 
 // pausedProceduresNeedCallbacks applies while a handover holds back new calls of some procedures, so that the long-running
 // calls of the active instance c can finish. It reports whether calls from other services should still get through, because
 // the open calls may be waiting for them. See needsCallbacks.
-func (m *Machine) pausedNeedCallbacks(c *candidate) bool {
-	r := m.runOutOf(c)
+func (m *Machine) pausedProceduresNeedCallbacks(c *candidate) bool {
+	r := m.longCallWaitOf(c)
 	if r == nil || len(r.paused) == 0 {
 		return false
 	}
 	waited := m.now.Sub(r.pausedSince)
-	return waited >= c.runOut.limit/8 && waited < c.runOut.limit/2 && m.workOf(c).Calling
+	return waited >= c.longCallWait.limit/8 && waited < c.longCallWait.limit/2 && m.callsToFinish(c).Calling
 }

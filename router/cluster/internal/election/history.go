@@ -14,10 +14,10 @@ import (
 // instance.
 
 const (
-	// earlierProcedureTTL is how long the procedures of a previously active instance are still expected of the service. It exceeds
+	// previousProcedureTTL is how long the procedures of a previously active instance are still expected of the service. It exceeds
 	// the longest back-off of a crashing container. After that, an instance with such a procedure is more likely an outdated
 	// release than a repair.
-	earlierProcedureTTL = 10 * time.Minute
+	previousProcedureTTL = 10 * time.Minute
 	// probationTime is how long a standby must have had more procedures than the active instance before it takes over. It is
 	// less than the default time for which calls wait for a callee (hold), so that a call of a new procedure is still
 	// waiting then.
@@ -26,35 +26,35 @@ const (
 	// over. It applies once for each failure of that application release after a take-over, up to maxProbationTime.
 	probationFactor  = 4
 	maxProbationTime = 15 * time.Minute
-	// trialTime is how long an instance must be active to count as stable. If it fails earlier, instances of its application
+	// stableAfter is how long an instance must be active to count as stable. If it fails earlier, instances of its application
 	// release wait longer before they take over again.
-	trialTime = 5 * time.Minute
-	// failureMemory is how long the router remembers that an instance failed soon after it became active.
-	failureMemory = 2 * maxProbationTime
+	stableAfter = 5 * time.Minute
+	// failureTTL is how long the router remembers that an instance failed soon after it became active.
+	failureTTL = 2 * maxProbationTime
 )
 
 // serviceHistory records which procedures the currently and previously active instances of a service have served.
 type serviceHistory struct {
 	// lastActive is the session of the most recently active instance, and heldSince is when it took over. lastActiveLeft is
 	// true if its registration has ended.
-	holder    wamp.ID
-	heldSince time.Time
-	ended     bool
+	lastActive     wamp.ID
+	heldSince      time.Time
+	lastActiveLeft bool
 	// activeProcedures holds the procedures of the service's most recently active instance. servedVersion is incremented
 	// with each change of that set.
-	served        map[Key]struct{}
-	servedVersion uint64
+	activeProcedures map[Key]struct{}
+	servedVersion    uint64
 	// unregistered lists the procedures that the active instance has just unregistered, oldest first. They still count as
-	// its procedures for a moment (registerPause), because an instance that stops unregisters its procedures one by one.
+	// its procedures for a moment (registrationQuietPeriod), because an instance that stops unregisters its procedures one by one.
 	unregistered []unregistration
-	// earlier maps each procedure of previously active instances to the time when the last instance that served it was
+	// previouslyServed maps each procedure of previously active instances to the time when the last instance that served it was
 	// replaced. It is emptied once the active instance serves all expected procedures.
-	earlier map[Key]time.Time
-	// complete is true if the active instance has at some time served all procedures of the manifest and of its
+	previouslyServed map[Key]time.Time
+	// hasServedAll is true if the active instance has at some time served all procedures of the manifest and of its
 	// predecessors. It is cleared when another instance becomes active, and when an edit moves procedures here from another
 	// service.
-	complete bool
-	trial    releaseTrial
+	hasServedAll    bool
+	releaseFailures releaseFailures
 }
 
 type unregistration struct {
@@ -65,19 +65,19 @@ type unregistration struct {
 // releaseFailures counts the failures of a new release of the application, after one of its instances took over because it
 // had more procedures. Instance names change, so the release's instances are recognized by one procedure that the replaced
 // instance lacked.
-type releaseTrial struct {
+type releaseFailures struct {
 	procedure Key
 	failures  int
 	failedAt  time.Time
 }
 
 // hasFailed reports whether an instance of the application release has recently failed soon after it became active.
-func (t *releaseTrial) hasFailed(now time.Time) bool {
-	return t.failures > 0 && now.Sub(t.failedAt) < failureMemory
+func (t *releaseFailures) hasFailed(now time.Time) bool {
+	return t.failures > 0 && now.Sub(t.failedAt) < failureTTL
 }
 
 // probationTime returns how long an instance of the failed release must wait before it takes over again.
-func (t *releaseTrial) probationTime() time.Duration {
+func (t *releaseFailures) probationTime() time.Duration {
 	wait := probationTime
 	for i := 0; i < t.failures && wait < maxProbationTime; i++ {
 		wait *= probationFactor
@@ -85,104 +85,104 @@ func (t *releaseTrial) probationTime() time.Duration {
 	return min(wait, maxProbationTime)
 }
 
-// noteHolder updates the history of a service's active instances when a candidate's entry changes from old to next. Either
+// updateHistory updates the history of a service's active instances when a candidate's entry changes from old to next. Either
 // may be nil.
-func (m *Machine) noteHolder(el *election, list *registry.CalleeList, old, next *registry.Entry) {
-	m.noteHolderRole(el.key)
+func (m *Machine) updateHistory(el *election, list *registry.CalleeList, old, next *registry.Entry) {
+	m.noteActiveRole(el.key)
 	if m.isPool(el.key) {
 		m.noteJobRunner(el, list.Holder())
 	}
 	h := &el.history
-	if old != nil && old.Session == h.holder {
-		m.noteHolderChanged(el, old, next)
+	if old != nil && old.Session == h.lastActive {
+		m.noteActiveInstanceChanged(el, old, next)
 	}
 	holder := list.Holder()
-	if holder != nil && !holder.Left() && (holder.Session != h.holder || h.ended) {
-		m.noteNewHolder(el, list, holder)
+	if holder != nil && !holder.Left() && (holder.Session != h.lastActive || h.lastActiveLeft) {
+		m.noteNewActiveInstance(el, list, holder)
 	}
 }
 
-// noteHolderChanged updates a service's history if the change from old to next means that the most recently active instance
+// noteActiveInstanceChanged updates a service's history if the change from old to next means that the most recently active instance
 // has left or failed.
-func (m *Machine) noteHolderChanged(el *election, old, next *registry.Entry) {
+func (m *Machine) noteActiveInstanceChanged(el *election, old, next *registry.Entry) {
 	h := &el.history
 	if next == nil || next.Left() {
 		m.forgetUnregistered(el)
-		h.ended = true
+		h.lastActiveLeft = true
 	}
 	if next == nil || !old.Standing().Phase.Holds() || old.Left() || isFailing(old) {
 		return
 	}
-	_, onTrial := h.served[h.trial.procedure]
+	_, onTrial := h.activeProcedures[h.releaseFailures.procedure]
 	if !onTrial || (!next.Standing().Broken && !isFailing(next)) {
 		return
 	}
-	if !h.trial.hasFailed(m.now) {
-		h.trial.failures = 0
+	if !h.releaseFailures.hasFailed(m.now) {
+		h.releaseFailures.failures = 0
 	}
-	h.trial.failures++
-	h.trial.failedAt = m.now
-	if m.now.Sub(h.heldSince) >= trialTime {
-		h.trial = releaseTrial{}
+	h.releaseFailures.failures++
+	h.releaseFailures.failedAt = m.now
+	if m.now.Sub(h.heldSince) >= stableAfter {
+		h.releaseFailures = releaseFailures{}
 	}
 }
 
 func isFailing(e *registry.Entry) bool { return e.Unreachable() || e.EjectedUntil != 0 }
 
-// noteNewHolder records holder as the service's most recently active instance, together with its procedures.
-func (m *Machine) noteNewHolder(el *election, list *registry.CalleeList, holder *registry.Entry) {
+// noteNewActiveInstance records holder as the service's most recently active instance, together with its procedures.
+func (m *Machine) noteNewActiveInstance(el *election, list *registry.CalleeList, holder *registry.Entry) {
 	h := &el.history
 	m.forgetUnregistered(el)
-	own := m.rosters[el.key][holder.Session]
+	own := m.proceduresByInstance[el.key][holder.Session]
 	cause := holder.Standing().Cause
-	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.holder && !e.Left() })
+	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.lastActive && !e.Left() })
 	// If the previous instance was replaced while healthy, do not expect its procedures of the successor. Otherwise each of
 	// the two could lack a procedure of the other, and they would keep replacing each other.
 	if cause == standing.Registered && replaced != nil {
-		h.beginTrial(own)
+		h.trackReleaseFailures(own)
 	} else {
 		h.rememberServed(m.now)
 	}
-	h.complete = h.complete && cause == standing.Returned
-	if h.complete {
-		h.earlier = nil
+	h.hasServedAll = h.hasServedAll && cause == standing.Returned
+	if h.hasServedAll {
+		h.previouslyServed = nil
 	}
-	h.holder = holder.Session
+	h.lastActive = holder.Session
 	h.heldSince = m.now
-	h.ended = false
+	h.lastActiveLeft = false
 	h.unregistered = nil
 	h.servedVersion++
-	h.served = map[Key]struct{}{}
+	h.activeProcedures = map[Key]struct{}{}
 	if own != nil {
 		for procedure := range own.procedures {
-			h.served[procedure] = struct{}{}
+			h.activeProcedures[procedure] = struct{}{}
 		}
 	}
 }
 
-// regroupHistories is called after an edit may have moved procedures between services. If an active instance of the old
+// migrateHistories is called after an edit may have moved procedures between services. If an active instance of the old
 // service has served such a procedure, the procedure is now expected of the new service's instances instead.
-func (m *Machine) regroupHistories() {
+func (m *Machine) migrateHistories() {
 	for _, key := range sortedKeys(m.elections) {
 		from := &m.elections[key].history
-		for procedure := range from.served {
-			to, held := m.newHistoryOf(procedure, key)
+		for procedure := range from.activeProcedures {
+			to, held := m.historyOfNewService(procedure, key)
 			if to == nil {
 				continue
 			}
 			if held {
-				to.addEarlier(procedure, m.now)
+				to.addPreviouslyServed(procedure, m.now)
 			} else {
-				add(&to.served, procedure)
+				add(&to.activeProcedures, procedure)
 				to.servedVersion++
 			}
-			delete(from.served, procedure)
+			delete(from.activeProcedures, procedure)
 			from.servedVersion++
 		}
-		for procedure, at := range from.earlier {
-			if to, _ := m.newHistoryOf(procedure, key); to != nil {
-				to.addEarlier(procedure, at)
-				delete(from.earlier, procedure)
+		for procedure, at := range from.previouslyServed {
+			if to, _ := m.historyOfNewService(procedure, key); to != nil {
+				to.addPreviouslyServed(procedure, at)
+				delete(from.previouslyServed, procedure)
 			}
 		}
 	}
@@ -191,7 +191,7 @@ func (m *Machine) regroupHistories() {
 // historyOfNewService finds the service to which an edit has moved procedure; the parameter former is its old service. It
 // returns the new service's history of served procedures, and whether that service has an active instance. history is nil if
 // no other service contains the procedure.
-func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, held bool) {
+func (m *Machine) historyOfNewService(procedure, former Key) (history *serviceHistory, held bool) {
 	key, s := m.declaredIn(procedure)
 	if s == nil || key == former {
 		return nil, false
@@ -201,101 +201,101 @@ func (m *Machine) newHistoryOf(procedure, former Key) (history *serviceHistory, 
 
 // addPreviouslyServed records that procedure, which an edit has moved here, was served in its old service until the given
 // time. This service's active instance is now expected to serve it.
-func (h *serviceHistory) addEarlier(procedure Key, at time.Time) {
-	if h.earlier == nil {
-		h.earlier = map[Key]time.Time{}
+func (h *serviceHistory) addPreviouslyServed(procedure Key, at time.Time) {
+	if h.previouslyServed == nil {
+		h.previouslyServed = map[Key]time.Time{}
 	}
-	h.earlier[procedure] = at
-	h.complete = false
+	h.previouslyServed[procedure] = at
+	h.hasServedAll = false
 }
 
 // rememberServed adds the procedures of the most recently active instance to h.previouslyServed, so that its successors are
 // expected to serve them too.
 func (h *serviceHistory) rememberServed(now time.Time) {
-	h.forgetEarlier(now)
-	if h.earlier == nil {
-		h.earlier = map[Key]time.Time{}
+	h.expirePreviouslyServed(now)
+	if h.previouslyServed == nil {
+		h.previouslyServed = map[Key]time.Time{}
 	}
-	for procedure := range h.served {
-		h.earlier[procedure] = now
+	for procedure := range h.activeProcedures {
+		h.previouslyServed[procedure] = now
 	}
 }
 
-// forgetEarlier forgets the procedures of instances that were replaced at least earlierProcedureTTL ago, so that the active
+// expirePreviouslyServed forgets the procedures of instances that were replaced at least previousProcedureTTL ago, so that the active
 // instance is no longer expected to serve them.
-func (h *serviceHistory) forgetEarlier(now time.Time) {
-	maps.DeleteFunc(h.earlier, func(_ Key, at time.Time) bool { return now.Sub(at) >= earlierProcedureTTL })
+func (h *serviceHistory) expirePreviouslyServed(now time.Time) {
+	maps.DeleteFunc(h.previouslyServed, func(_ Key, at time.Time) bool { return now.Sub(at) >= previousProcedureTTL })
 }
 
-// beginTrial starts counting the failures of successor's application release, when successor replaces a healthy active
+// trackReleaseFailures starts counting the failures of successor's application release, when successor replaces a healthy active
 // instance. If that release is already being tracked, its count is kept.
-func (h *serviceHistory) beginTrial(successor *roster) {
-	_, served := h.served[h.trial.procedure]
-	if successor == nil || (successor.has(h.trial.procedure) && !served) {
+func (h *serviceHistory) trackReleaseFailures(successor *instanceProcedures) {
+	_, served := h.activeProcedures[h.releaseFailures.procedure]
+	if successor == nil || (successor.has(h.releaseFailures.procedure) && !served) {
 		return
 	}
 	var first Key
 	for procedure, entry := range successor.procedures {
-		_, served := h.served[procedure]
+		_, served := h.activeProcedures[procedure]
 		if entry.required && !served && (first == Key{} || compareKeys(procedure, first) < 0) {
 			first = procedure
 		}
 	}
-	h.trial = releaseTrial{procedure: first}
+	h.releaseFailures = releaseFailures{procedure: first}
 }
 
 // noteServed updates a service's history when its active instance registers or unregisters a procedure. It ignores other
 // sessions.
 func (m *Machine) noteServed(service, procedure Key, session wamp.ID, registered bool) {
 	el := m.elections[service]
-	if el == nil || el.history.holder != session || el.history.ended {
+	if el == nil || el.history.lastActive != session || el.history.lastActiveLeft {
 		return
 	}
 	h := &el.history
-	_, served := h.served[procedure]
+	_, served := h.activeProcedures[procedure]
 	switch {
 	case !registered:
 		m.forgetUnregistered(el)
 		h.unregistered = append(h.unregistered, unregistration{procedure: procedure, at: m.now})
 	case !served:
-		h.served[procedure] = struct{}{}
+		h.activeProcedures[procedure] = struct{}{}
 		h.servedVersion++
 	}
 }
 
-// forgetUnregistered removes from the history the procedures that the active instance unregistered at least registerPause
+// forgetUnregistered removes from the history the procedures that the active instance unregistered at least registrationQuietPeriod
 // ago, unless that instance has ended.
 func (m *Machine) forgetUnregistered(el *election) {
 	h := &el.history
-	own := m.rosters[el.key][h.holder]
-	for !h.ended && len(h.unregistered) > 0 && m.now.Sub(h.unregistered[0].at) >= registerPause {
+	own := m.proceduresByInstance[el.key][h.lastActive]
+	for !h.lastActiveLeft && len(h.unregistered) > 0 && m.now.Sub(h.unregistered[0].at) >= registrationQuietPeriod {
 		procedure := h.unregistered[0].procedure
 		h.unregistered = h.unregistered[1:]
 		if !own.has(procedure) {
-			delete(h.served, procedure)
+			delete(h.activeProcedures, procedure)
 			h.servedVersion++
 		}
 	}
 }
 
-// countServed returns how many non-optional procedures session has in common with the service's most recently active
+// countSharedWithActive returns how many non-optional procedures session has in common with the service's most recently active
 // instance. r holds the procedures that session has registered, and caches the result.
-func (h *serviceHistory) countServed(session wamp.ID, r *roster) int {
-	if session == h.holder && !h.ended {
+func (h *serviceHistory) countSharedWithActive(session wamp.ID, r *instanceProcedures) int {
+	if session == h.lastActive && !h.lastActiveLeft {
 		return r.required
 	}
 	if r.servedVersion == h.servedVersion {
-		return r.served
+		return r.sharedWithActive
 	}
 	r.servedVersion = h.servedVersion
-	r.served = 0
+	r.sharedWithActive = 0
 	for procedure, entry := range r.procedures {
-		_, served := h.served[procedure]
-		entry.served = entry.required && served
+		_, served := h.activeProcedures[procedure]
+		entry.sharedWithActive = entry.required && served
 		r.procedures[procedure] = entry
-		if entry.served {
-			r.served++
+		if entry.sharedWithActive {
+			r.sharedWithActive++
 		}
 	}
-	return r.served
+	return r.sharedWithActive
 }

@@ -13,8 +13,8 @@ import (
 // would send one key to different instances. Therefore an instance publishes the same Identity for all its procedures, based
 // on its instance name or else on its session id. Older routers read that field too, and choose the same instance.
 
-// sharesKeys reports whether c is a callee of a service's procedure whose calls are distributed among the callees by a key.
-func (m *Machine) sharesKeys(c *candidate) bool {
+// distributesCallsByKey reports whether c is a callee of a service's procedure whose calls are distributed among the callees by a key.
+func (m *Machine) distributesCallsByKey(c *candidate) bool {
 	if c.key.IsService() || !c.list.Open() {
 		return false
 	}
@@ -26,11 +26,11 @@ func (m *Machine) sharesKeys(c *candidate) bool {
 // is even, whereas the numbers derived from names are odd.
 func sessionIdentity(session wamp.ID) uint64 { return uint64(session) << 1 }
 
-// hasOlderNamesake reports whether an older callee has the same instance name and principal as c. It compares the ages of
+// hasOlderCalleeWithSameName reports whether an older callee has the same instance name and principal as c. It compares the ages of
 // sessions, because processes that start together can register each procedure in a different order. It ignores whether the
 // other callee is currently treated as the name's owner: routers of earlier releases compare the ages of registrations, and
 // the two callees would pass the name back and forth.
-func (m *Machine) hasOlderNamesake(c *candidate) bool {
+func (m *Machine) hasOlderCalleeWithSameName(c *candidate) bool {
 	return slices.ContainsFunc(c.list.Named(c.instance), func(e *registry.Entry) bool {
 		return e.Standing().Principal == c.principal && !e.Left() && e.Member.Up.Load() && m.joinedBefore(e, c.entry)
 	})

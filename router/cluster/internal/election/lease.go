@@ -38,9 +38,9 @@ type LeaseRequest struct {
 	Age time.Duration
 }
 
-// Grant answers a LeaseRequest: whether the session may run its background job, in which term and for how long.
+// LeaseResult answers a LeaseRequest: whether the session may run its background job, in which term and for how long.
 // control.Leased has the same fields, and describes them.
-type Grant struct {
+type LeaseResult struct {
 	Error     *registry.Error
 	Held      bool
 	Term      uint64
@@ -49,11 +49,11 @@ type Grant struct {
 	Exclusive bool
 }
 
-// Answer pairs a lease request with its result. The router delivers the result by calling Done with Grant.
-type Answer struct {
+// LeaseReply pairs a lease request with its result. The router delivers the result by calling Done with Grant.
+type LeaseReply struct {
 	Request LeaseRequest
-	Grant   Grant
-	Done    func(Grant)
+	Grant   LeaseResult
+	Done    func(LeaseResult)
 }
 
 // leaseState holds a local candidate's pending lease requests and its last renewal.
@@ -62,7 +62,7 @@ type leaseState struct {
 	// lastGrants maps each running background job to the answer to its last lease request. A job is identified by the
 	// procedure in its requests. After a merge of services, a callee can have several jobs in one service, which share the
 	// lease.
-	lastGrants map[Key]Grant
+	lastGrants map[Key]LeaseResult
 	// endsAt is the latest time at which the lease expires at the callee. Shortly before, watchExpiry pings the callee to
 	// see whether it hangs, and resets endsAt. A renewal request shows that the callee is alive, so it extends endsAt even
 	// if it cannot be granted yet for lack of a majority of the routers' votes.
@@ -71,13 +71,13 @@ type leaseState struct {
 	duration time.Duration
 	// lastLeaseSeenAt is when this replaced instance was last seen to still hold the lease for its background job. The
 	// successor cannot become active before the lease ends, so its timeout counts from then.
-	leasedAt time.Time
+	lastLeaseSeenAt time.Time
 }
 
 // leaseRequest is a LeaseRequest that has not been answered yet.
 type leaseRequest struct {
 	LeaseRequest
-	done              func(Grant)
+	done              func(LeaseResult)
 	duration          time.Duration
 	askedAt, answerBy time.Time
 	// renewal is the lease renewal made for this request, and renewedAt is its time. Both are zero before the first attempt.
@@ -94,9 +94,9 @@ func leaseDuration(settings *registry.Failover) time.Duration {
 	return cmp.Or(settings.LeaseDuration, defaultLeaseDuration)
 }
 
-func (m *Machine) refuse(r LeaseRequest, done func(Grant), uri, format string, args ...any) {
-	refusal := Grant{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
-	m.Out.Grants = append(m.Out.Grants, Answer{Request: r, Grant: refusal, Done: done})
+func (m *Machine) refuse(r LeaseRequest, done func(LeaseResult), uri, format string, args ...any) {
+	refusal := LeaseResult{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
+	m.Out.Grants = append(m.Out.Grants, LeaseReply{Request: r, Grant: refusal, Done: done})
 }
 
 // leaseCandidate returns the election candidate that the lease request r belongs to, or nil. An instance of a load-balanced
@@ -116,7 +116,7 @@ func (m *Machine) leaseCandidate(r LeaseRequest) *candidate {
 // Lease takes or renews the lease for a background job if r's session is the elected instance. The request is answered once,
 // in Out. Two answers in a row that both report the lease as held have the same term, unless the callee has released the
 // lease between them.
-func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
+func (m *Machine) Lease(r LeaseRequest, done func(LeaseResult)) {
 	c := m.leaseCandidate(r)
 	switch {
 	case c == nil:
@@ -137,18 +137,18 @@ func (m *Machine) Lease(r LeaseRequest, done func(Grant)) {
 		if s := m.session(r.Session); len(s.jobs) < maxJobs {
 			add(&s.jobs, r.Procedure)
 		}
-		m.serveNow(c)
+		m.serveLeaseNow(c)
 	}
 }
 
-// serveNow processes c's lease requests at once if possible. If c's election has queued work, the requests wait for that
+// serveLeaseNow processes c's lease requests at once if possible. If c's election has queued work, the requests wait for that
 // work, unless c's background job is running or may start.
-func (m *Machine) serveNow(c *candidate) {
+func (m *Machine) serveLeaseNow(c *candidate) {
 	switch {
 	case !c.election.queued:
 		m.serveLease(c)
-	case m.hasLeasePriority(c.key, c.entry.Session, c.seat):
-		m.deriveHolder(c.key, c.entry.Session)
+	case m.hasLeasePriority(c.key, c.entry.Session, c.candidateState):
+		m.evaluateActiveNow(c.key, c.entry.Session)
 	default:
 		m.wakeSession(c.key, c.entry.Session)
 	}
@@ -156,19 +156,19 @@ func (m *Machine) serveNow(c *candidate) {
 
 // hasLeasePriority reports whether a session's lease requests bypass the work queue, because its job is running or may
 // start. The rest of a handover stays in the queue, since that work would delay the renewals of other services.
-func (m *Machine) hasLeasePriority(key Key, session wamp.ID, s *seat) bool {
-	return s.phase == Active || (s.phase.holds() && m.hasLease(key, session))
+func (m *Machine) hasLeasePriority(key Key, session wamp.ID, s *candidateState) bool {
+	return s.phase == Active || (s.phase.isElected() && m.hasLease(key, session))
 }
 
-// deriveHolder evaluates an active instance at once, bypassing the work queue, until its published state is up to date and
+// evaluateActiveNow evaluates an active instance at once, bypassing the work queue, until its published state is up to date and
 // its lease requests are served. So a change of many other services cannot make the instance lose its lease.
-func (m *Machine) deriveHolder(key Key, session wamp.ID) {
+func (m *Machine) evaluateActiveNow(key Key, session wamp.ID) {
 	const maxChanges = 4
 	c := m.lookUp(key, session)
-	for i := 0; i < maxChanges && c != nil && c.phase.holds(); i++ {
+	for i := 0; i < maxChanges && c != nil && c.phase.isElected(); i++ {
 		list := c.list
 		before := c.next
-		m.derive(c)
+		m.evaluate(c)
 		if c.procedure.Callees() == list {
 			return
 		}
@@ -198,11 +198,11 @@ func (m *Machine) Release(procedure Key, session wamp.ID) {
 	ends := func(job Key) bool { return !named || job == procedure }
 	c := m.find(elections[0], session)
 	if c != nil {
-		m.refuseRequests(c.seat, ends)
-		maps.DeleteFunc(c.lastGrants, func(job Key, _ Grant) bool { return ends(job) })
+		m.refuseRequests(c.candidateState, ends)
+		maps.DeleteFunc(c.lastGrants, func(job Key, _ LeaseResult) bool { return ends(job) })
 	}
 	for _, key := range elections {
-		m.ledger.Release(tenure.Seat{Election: key, Session: session}, ends)
+		m.ledger.Release(tenure.CandidateID{Election: key, Session: session}, ends)
 	}
 }
 
@@ -224,21 +224,21 @@ func (m *Machine) admitJob(c *candidate, job Key) bool {
 	if len(c.lastGrants) < maxJobs || c.lastGrants[job].Held {
 		return true
 	}
-	maps.DeleteFunc(c.lastGrants, func(other Key, _ Grant) bool { return !m.ledger.HasJob(c.id(), other) })
+	maps.DeleteFunc(c.lastGrants, func(other Key, _ LeaseResult) bool { return !m.ledger.HasJob(c.id(), other) })
 	return len(c.lastGrants) < maxJobs || m.list(job).FindSession(m.self, c.entry.Session) != nil
 }
 
-// Retire asks a session's background jobs to stop, because the router is about to tell the session to reconnect elsewhere.
+// StopJobs asks a session's background jobs to stop, because the router is about to tell the session to reconnect elsewhere.
 // It reports whether the session still holds a lease for a job.
-func (m *Machine) Retire(id wamp.ID) (leased bool) {
+func (m *Machine) StopJobs(id wamp.ID) (leased bool) {
 	s := m.session(id)
-	if !s.retiring {
-		s.retiring = true
-		for _, key := range sortedKeys(s.seats) {
+	if !s.jobsMustStop {
+		s.jobsMustStop = true
+		for _, key := range sortedKeys(s.elections) {
 			m.wakeSession(key, id)
 		}
 	}
-	for key := range s.seats {
+	for key := range s.elections {
 		if m.hasLease(key, id) {
 			return true
 		}
@@ -246,31 +246,31 @@ func (m *Machine) Retire(id wamp.ID) (leased bool) {
 	return false
 }
 
-// mustStop reports whether the active instance c is asked to stop its background job.
-func (m *Machine) mustStop(c *candidate) bool {
-	return c.phase != Active || c.next.Left || m.sessions[c.entry.Session].retiring
+// mustStopJob reports whether the active instance c is asked to stop its background job.
+func (m *Machine) mustStopJob(c *candidate) bool {
+	return c.phase != Active || c.next.Left || m.sessions[c.entry.Session].jobsMustStop
 }
 
 // mayLease reports whether the instance c may now take or renew the lease for the background job named by procedure.
 func (m *Machine) mayLease(c *candidate, procedure Key) bool {
 	last := c.lastGrants[procedure]
 	switch {
-	case !c.phase.holds() || c.next.Term == 0 || c.list.Holder() != c.entry:
+	case !c.phase.isElected() || c.next.Term == 0 || c.list.Holder() != c.entry:
 		return false
 	case last.Held && last.Term != c.next.Term: // the background job that began in an earlier term has to stop first
 		return false
 	case !m.mayRunJob(c, procedure):
 		return false
-	case !m.ledger.MayRenew(c.id()), m.ownLease(c) == nil && m.awaitsIncumbents(c, procedure):
+	case !m.ledger.MayRenew(c.id()), m.ownLease(c) == nil && m.hasUnelectedCallees(c, procedure):
 		return false
-	case !m.mustStop(c):
+	case !m.mustStopJob(c):
 		return true
 	}
-	return m.ownLease(c) != nil && last.Held && !m.isOverdue(c)
+	return m.ownLease(c) != nil && last.Held && !m.isJobStopOverdue(c)
 }
 
-// isOverdue reports whether c's job has missed its deadline to stop for a handover. Its lease is then no longer renewed.
-func (m *Machine) isOverdue(c *candidate) bool {
+// isJobStopOverdue reports whether c's job has missed its deadline to stop for a handover. Its lease is then no longer renewed.
+func (m *Machine) isJobStopOverdue(c *candidate) bool {
 	switch {
 	case c.handoverSince.IsZero():
 		return false
@@ -283,10 +283,10 @@ func (m *Machine) isOverdue(c *candidate) bool {
 // serveLease answers those of c's lease requests whose answers are ready, and watches for the expiry of c's lease.
 func (m *Machine) serveLease(c *candidate) {
 	c.requests = slices.DeleteFunc(c.requests, func(r *leaseRequest) bool {
-		if m.ElectionOf(r.Procedure, r.Session) != c.key && !m.table.Flaw.Is(flaw.RequestStays) {
+		if m.ElectionOf(r.Procedure, r.Session) != c.key && !m.table.Flaw.Is(flaw.StaleLeaseRequest) {
 			// Answer "not held": the procedure has moved to another election. The callee's next lease request goes to that
 			// election.
-			m.answer(r, Grant{Duration: r.duration})
+			m.answer(r, LeaseResult{Duration: r.duration})
 			return true
 		}
 		grant, final := m.grant(c, r)
@@ -310,26 +310,26 @@ func (m *Machine) serveLease(c *candidate) {
 
 // recordGrant stores grant as the answer to the last lease request of a background job, or forgets the job if the lease was
 // refused.
-func (s *leaseState) recordGrant(job Key, grant Grant) {
+func (s *leaseState) recordGrant(job Key, grant LeaseResult) {
 	if !grant.Held {
 		delete(s.lastGrants, job)
 		return
 	}
 	if s.lastGrants == nil {
-		s.lastGrants = map[Key]Grant{}
+		s.lastGrants = map[Key]LeaseResult{}
 	}
 	s.lastGrants[job] = grant
 }
 
-func (m *Machine) answer(r *leaseRequest, grant Grant) {
-	m.Out.Grants = append(m.Out.Grants, Answer{Request: r.LeaseRequest, Grant: grant, Done: r.done})
+func (m *Machine) answer(r *leaseRequest, grant LeaseResult) {
+	m.Out.Grants = append(m.Out.Grants, LeaseReply{Request: r.LeaseRequest, Grant: grant, Done: r.done})
 }
 
 // refuseRequests answers "not held" to the pending lease requests of the jobs that the predicate selects.
-func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
+func (m *Machine) refuseRequests(s *candidateState, of func(job Key) bool) {
 	s.requests = slices.DeleteFunc(s.requests, func(r *leaseRequest) bool {
 		if of(r.Procedure) {
-			m.answer(r, Grant{Duration: r.duration})
+			m.answer(r, LeaseResult{Duration: r.duration})
 		}
 		return of(r.Procedure)
 	})
@@ -337,9 +337,9 @@ func (m *Machine) refuseRequests(s *seat, of func(job Key) bool) {
 
 // grant renews c's lease for the request r if that is allowed, and returns the answer for the callee. final is false while
 // that answer must not be sent, because other routers have yet to confirm the renewal.
-func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool) {
+func (m *Machine) grant(c *candidate, r *leaseRequest) (grant LeaseResult, final bool) {
 	exclusive := c.list.Exclusive && (!m.isPool(c.key) || m.needsMajority(c.list))
-	grant = Grant{Duration: r.duration, Exclusive: exclusive}
+	grant = LeaseResult{Duration: r.duration, Exclusive: exclusive}
 	// The callee measures the lease from its request. A job that started after half of the duration would lose the lease
 	// before its first renewal.
 	if !c.lastGrants[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
@@ -374,23 +374,23 @@ func (m *Machine) grant(c *candidate, r *leaseRequest) (grant Grant, final bool)
 	}
 	grant.Held = true
 	grant.Term = c.next.Term
-	grant.Recalled = m.mustStop(c)
+	grant.Recalled = m.mustStopJob(c)
 	return grant, confirmed
 }
 
 func (m *Machine) onLeaseAck(from *registry.Member, ack *LeaseAck) {
 	m.ledger.OnLeaseAck(from, ack)
 	el := m.elections[ack.Election]
-	if el == nil || el.seats[ack.Session] == nil {
+	if el == nil || el.candidates[ack.Session] == nil {
 		return
 	}
-	s := el.seats[ack.Session]
+	s := el.candidates[ack.Session]
 	if !slices.ContainsFunc(s.requests, func(r *leaseRequest) bool { return r.renewal != tenure.Renewal{} && r.awaitsAcks }) {
 		return
 	}
 	c := m.lookUp(ack.Election, ack.Session)
 	if c != nil {
-		m.serveNow(c)
+		m.serveLeaseNow(c)
 	}
 }
 

@@ -14,9 +14,9 @@ import (
 
 // This file connects the election state machine to its tenure.Ledger, which keeps the votes, terms and leases.
 
-// VoteLife is how long a router must keep a disconnected peer's registrations, because the peer may still rely on this
+// VoteTTL is how long a router must keep a disconnected peer's registrations, because the peer may still rely on this
 // router's votes for them.
-const VoteLife = tenure.VoteLife
+const VoteTTL = tenure.VoteTTL
 
 // Scope is a set of procedures.
 type Scope = tenure.Scope
@@ -27,7 +27,7 @@ type ledgerHost struct{ m *Machine }
 
 func (h ledgerHost) Peers() []*registry.Member { return h.m.host.Peers() }
 
-func (h ledgerHost) HasAllLists() bool { return h.m.host.HasAllLists() }
+func (h ledgerHost) HasAllRegistrations() bool { return h.m.host.HasAllRegistrations() }
 
 func (h ledgerHost) Exclusive(election Key) bool { return h.m.list(election).Exclusive }
 
@@ -37,22 +37,22 @@ func (h ledgerHost) LeaseDuration(election Key) time.Duration {
 
 func (h ledgerHost) DeclaredScope(election Key) cbor.ByteString { return h.m.declaredScope(election) }
 
-func (h ledgerHost) RegisteredScope(s tenure.Seat) cbor.ByteString {
+func (h ledgerHost) RegisteredScope(s tenure.CandidateID) cbor.ByteString {
 	return tenure.NewScope(h.m.proceduresOf(s.Election, s.Session), nil).Encode()
 }
 
 func (h ledgerHost) Send(to *registry.Member, message any) {
-	lease, ok := message.(*tenure.LeaseNews)
+	lease, ok := message.(*tenure.LeaseUpdate)
 	if ok {
 		message = newsOf(lease)
 	}
 	h.m.Out.Messages = append(h.m.Out.Messages, Envelope{To: to, Message: message})
 }
 
-func (h ledgerHost) Wake(s tenure.Seat) { h.m.wakeSession(s.Election, s.Session) }
+func (h ledgerHost) Wake(s tenure.CandidateID) { h.m.wakeSession(s.Election, s.Session) }
 
-func (h ledgerHost) WakeAt(s tenure.Seat, at time.Time) {
-	h.m.wakeSeatAt(h.m.elections[s.Election].seats[s.Session], seatKey{s.Election, s.Session}, at)
+func (h ledgerHost) WakeAt(s tenure.CandidateID, at time.Time) {
+	h.m.wakeCandidateAt(h.m.elections[s.Election].candidates[s.Session], candidateKey{s.Election, s.Session}, at)
 }
 
 func (h ledgerHost) ExpireAt(election Key, at time.Time) { h.m.setTimer(at, election, 0) }
@@ -63,7 +63,9 @@ func (h ledgerHost) LeaseChanged(election Key) {
 }
 
 // id returns the election and session of c, the key under which its votes and lease are kept.
-func (c *candidate) id() tenure.Seat { return tenure.Seat{Election: c.key, Session: c.entry.Session} }
+func (c *candidate) id() tenure.CandidateID {
+	return tenure.CandidateID{Election: c.key, Session: c.entry.Session}
+}
 
 // noteTenure reports a change of an election candidate's entry to the ledger of votes, terms and leases. old and next are
 // the entry before and after the change, and either may be nil. list is the callee list before the change.
@@ -71,10 +73,10 @@ func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next 
 	isTenured := func(e *registry.Entry) bool { return e != nil && e.Standing().Phase != standing.Standby }
 	switch {
 	case isTenured(next):
-		r := tenure.Record{Member: next.Member, Session: next.Session, Stamp: next.Stamp, Position: next.Place(), Tenure: next.Standing().Tenure}
+		r := tenure.Record{Member: next.Member, Session: next.Session, RegistrationSeq: next.Stamp, Position: next.Place(), Tenure: next.Standing().Tenure}
 		if r.Term == 0 {
-			holder := holderOf(list)
-			r.FollowsTerm = holder != nil && holder.Session != r.Session && list.Tenure(holder).Term != 0
+			holder := electedCalleeOf(list)
+			r.HadElectedRival = holder != nil && holder.Session != r.Session && list.Tenure(holder).Term != 0
 		}
 		m.ledger.Observe(el.key, r)
 	case isTenured(old):
@@ -85,24 +87,24 @@ func (m *Machine) noteTenure(el *election, list *registry.CalleeList, old, next 
 // scopeStateOf returns the set of procedures for which the callee e is elected or collecting votes, with their election
 // state. It returns nil if e is a standby.
 func (m *Machine) scopeStateOf(election Key, e *registry.Entry) *tenure.ScopeState {
-	_, t := m.ledger.TenureOf(tenure.Seat{Election: election, Session: e.Session}, e.Member)
+	_, t := m.ledger.TenureOf(tenure.CandidateID{Election: election, Session: e.Session}, e.Member)
 	return t
 }
 
-// waitFor schedules c to be evaluated again when the election state of the procedures t changes, or their lease ends. It
+// wakeOnChange schedules c to be evaluated again when the election state of the procedures t changes, or their lease ends. It
 // does not block.
-func waitFor(t *tenure.ScopeState, c *candidate) { t.Await(c.id()) }
+func wakeOnChange(t *tenure.ScopeState, c *candidate) { t.WakeOnChange(c.id()) }
 
 // Votes returns the other routers' votes for the elected local callee e, and the number of routers of which it needs a
 // majority. Call routing checks that majority before each call.
 func (m *Machine) Votes(election Key, e *registry.Entry) (votes []registry.Vote, electorate *atomic.Int64) {
-	holder := tenure.Seat{Election: election, Session: e.Session}
+	holder := tenure.CandidateID{Election: election, Session: e.Session}
 	return m.ledger.Votes(holder), m.ledger.Electorate(holder)
 }
 
-// NoteList must be called when another router's full list of registrations has arrived, which implies that its leases have
+// NoteRegistrationsReceived must be called when another router's full list of registrations has arrived, which implies that its leases have
 // arrived too.
-func (m *Machine) NoteList() { m.ledger.NoteList() }
+func (m *Machine) NoteRegistrationsReceived() { m.ledger.NoteRegistrationsReceived() }
 
 // hasLease reports whether session holds the lease to run the background job of the service or procedure election.
 func (m *Machine) hasLease(election Key, session wamp.ID) bool {
@@ -124,7 +126,7 @@ func (m *Machine) ownLease(c *candidate) *tenure.ScopeState {
 func (m *Machine) leaseCovers(procedure Key, c *candidate) bool {
 	t := m.ledger.LeaseCovering(procedure)
 	if t != nil && c != nil {
-		waitFor(t, c)
+		wakeOnChange(t, c)
 	}
 	return t != nil
 }
@@ -134,5 +136,5 @@ func (m *Machine) leaseCovers(procedure Key, c *candidate) bool {
 func (m *Machine) LeaseOf(election Key) (session wamp.ID, stops bool) {
 	session, _ = m.ledger.LeaseOf(election)
 	el := m.elections[election]
-	return session, el != nil && el.seats[session] != nil && phases[el.seats[session].phase].handsOver
+	return session, el != nil && el.candidates[session] != nil && phases[el.candidates[session].phase].handsOver
 }

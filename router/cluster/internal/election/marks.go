@@ -13,8 +13,8 @@ import (
 type ineligibility struct {
 	// drained is true if spec.traffic gives the instance no calls.
 	drained bool
-	// barred is true if the instance's role may not register all required procedures of the service; see permission.go.
-	barred bool
+	// lacksPermission is true if the instance's role may not register all required procedures of the service; see permission.go.
+	lacksPermission bool
 	// leaving is true if the session is about to stop, and is not the active instance; see leave.go.
 	leaving bool
 }
@@ -30,28 +30,28 @@ func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
 	return ineligibility{
 		// A drain does not keep an outgoing active instance from temporarily taking over a procedure during a merge of
 		// services (c.mainElection), since its open calls may be waiting for that procedure.
-		drained: !c.list.Open() && c.mainElection == nil && m.drains(c.key, c.instance, c.authID),
-		barred:  m.isBarred(c),
-		leaving: m.isLeavingStandby(c),
+		drained:         !c.list.Open() && c.mainElection == nil && m.isDrainedBySpec(c.key, c.instance, c.authID),
+		lacksPermission: m.lacksPermission(c),
+		leaving:         m.isLeavingStandby(c),
 	}
 }
 
-// exclusiveness holds the reasons why an active instance needs the votes of a majority of the routers if partitionPolicy is
+// exclusiveReasons holds the reasons why an active instance needs the votes of a majority of the routers if partitionPolicy is
 // Majority.
-type exclusiveness struct {
+type exclusiveReasons struct {
 	// declared is true if failover.exclusive is set.
 	declared bool
 	// pool is true if the election chooses which instance of a load-balanced service runs the background job.
 	pool bool
-	// presumed is true if a lease is still valid after its failover settings were deleted. A new callee cannot know whether
+	// assumedFromLease is true if a lease is still valid after its failover settings were deleted. A new callee cannot know whether
 	// they had failover.exclusive, and assumes so.
-	presumed bool
-	// inherited is true if the callee was exclusive when its failover settings were deleted. The application still uses its
+	assumedFromLease bool
+	// keptAfterDeletion is true if the callee was exclusive when its failover settings were deleted. The application still uses its
 	// terms for fencing. The flag is cleared when the callee goes back to being chosen by the invocation policy alone; see
-	// describeUndeclared.
-	inherited bool
+	// applyNoFailover.
+	keptAfterDeletion bool
 }
 
 // applies reports whether the instance is exclusive for any reason, and so needs a majority of the routers' votes under the
 // partition policy Majority. Other routers see the result as the flag Exclusive.
-func (e exclusiveness) applies() bool { return e != exclusiveness{} }
+func (e exclusiveReasons) applies() bool { return e != exclusiveReasons{} }

@@ -36,7 +36,7 @@ type News struct {
 	// Replicas is the cluster size that the sender assumes; see control/quorum.go. It is part of this message because
 	// routers before 0.6.0 ignore unknown fields, but not unknown messages.
 	Replicas int `cbor:",omitempty"`
-	// The remaining fields announce that a lease was taken, renewed or released; see tenure.LeaseNews. Serial is 0 if the
+	// The remaining fields announce that a lease was taken, renewed or released; see tenure.LeaseUpdate. Serial is 0 if the
 	// message has no lease.
 	Session      wamp.ID
 	Term, Serial uint64
@@ -45,16 +45,16 @@ type News struct {
 	Confirm      bool
 }
 
-func newsOf(l *tenure.LeaseNews) *News {
+func newsOf(l *tenure.LeaseUpdate) *News {
 	return &News{
 		Election: l.Election, Session: l.Session, Term: l.Term, Serial: l.Serial,
 		Remaining: l.Remaining, Scope: l.Scope, Confirm: l.Confirm,
 	}
 }
 
-func (n *News) lease() *tenure.LeaseNews {
-	return &tenure.LeaseNews{
-		Seat: tenure.Seat{Election: n.Election, Session: n.Session}, Term: n.Term, Serial: n.Serial,
+func (n *News) lease() *tenure.LeaseUpdate {
+	return &tenure.LeaseUpdate{
+		CandidateID: tenure.CandidateID{Election: n.Election, Session: n.Session}, Term: n.Term, Serial: n.Serial,
 		Remaining: n.Remaining, Scope: n.Scope, Confirm: n.Confirm,
 	}
 }
@@ -73,9 +73,9 @@ func (m *Machine) Receive(from *registry.Member, message Message) {
 	}
 }
 
-// Greeting returns the messages that bring a newly connected router up to date on terms, leases and the take-over positions
+// InitialSyncMessages returns the messages that bring a newly connected router up to date on terms, leases and the take-over positions
 // of disconnected instances. They must be sent ahead of this router's list of registrations.
-func (m *Machine) Greeting() (messages []Message) {
+func (m *Machine) InitialSyncMessages() (messages []Message) {
 	if m.ledger.EndedTerm() != 0 {
 		messages = append(messages, &Vote{Ended: m.ledger.EndedTerm()})
 	}
@@ -109,6 +109,6 @@ func (m *Machine) onNews(from *registry.Member, news *News) {
 		m.enqueue(el)
 	}
 	if news.Serial != 0 {
-		m.ledger.OnLeaseNews(from, news.lease())
+		m.ledger.OnLeaseUpdate(from, news.lease())
 	}
 }

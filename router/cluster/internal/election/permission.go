@@ -13,18 +13,18 @@ import (
 // is barred: it never becomes active. An active instance whose registration was revoked for lack of permission gets no
 // lease, but keeps getting the calls of its other procedures until a standby has more procedures.
 
-// permission holds the missing permissions that keep a local instance from becoming active, and limits how often its
+// permissionState holds the missing permissions that keep a local instance from becoming active, and limits how often its
 // registrations are revoked.
-type permission struct {
-	bar bar
+type permissionState struct {
+	forbidden forbiddenProcedures
 	// revokeAt is the earliest time at which this standby's registrations may be revoked again, to free them for the active
 	// instance under the policy single.
 	revokeAt time.Time
 }
 
-// bar explains why an instance must not become active: it names required procedures of the service that the instance's role
+// forbiddenProcedures explains why an instance must not become active: it names required procedures of the service that the instance's role
 // may not register. Either field may be zero.
-type bar struct {
+type forbiddenProcedures struct {
 	// declared is an entry of the WampService that this instance's role may not register: a procedure, or a pattern that the
 	// realm grants to another role. comparePermissions recomputes it each time.
 	declared Key
@@ -37,7 +37,7 @@ type bar struct {
 
 // procedure returns a required procedure that the candidate's role may not register, or the zero value if no missing
 // permission keeps the candidate from becoming active.
-func (b bar) procedure() Key { return cmp.Or(b.registered, b.declared) }
+func (b forbiddenProcedures) procedure() Key { return cmp.Or(b.registered, b.declared) }
 
 // roleOf returns the role of a session, or "" if the session is not listed.
 func (m *Machine) roleOf(session wamp.ID) string {
@@ -48,14 +48,14 @@ func (m *Machine) roleOf(session wamp.ID) string {
 	return info.AuthRole
 }
 
-// noteHolderRole remembers the role of a service's active instance, if there is one.
-func (m *Machine) noteHolderRole(service Key) {
+// noteActiveRole remembers the role of a service's active instance, if there is one.
+func (m *Machine) noteActiveRole(service Key) {
 	s := m.declared[service]
 	holder := m.list(service).Holder()
 	if s == nil || holder == nil {
 		return
 	}
-	s.holderRole = cmp.Or(m.roleOf(holder.Session), s.holderRole)
+	s.lastActiveRole = cmp.Or(m.roleOf(holder.Session), s.lastActiveRole)
 }
 
 // noteRole remembers the role of an instance, for as long as its service is declared.
@@ -70,24 +70,24 @@ func (m *Machine) noteRole(service Key, session wamp.ID) {
 // comparePermissions recomputes which local candidates must not become active, because their role may not register all
 // required procedures of the service.
 func (m *Machine) comparePermissions(el *election) {
-	m.noteHolderRole(el.key) // the active instance's role can arrive later than its registration
+	m.noteActiveRole(el.key) // the active instance's role can arrive later than its registration
 	unrestricted := map[string]bool{}
-	for _, session := range slices.Sorted(maps.Keys(el.seats)) {
-		s := el.seats[session]
-		before := s.bar
-		s.bar = bar{}
+	for _, session := range slices.Sorted(maps.Keys(el.candidates)) {
+		s := el.candidates[session]
+		before := s.forbidden
+		s.forbidden = forbiddenProcedures{}
 		if !m.mayRegisterAll(el.key, session, unrestricted) {
-			s.bar.declared = m.findDeclaredBar(m.declared[el.key], session)
-			s.bar.registered = m.findRegisteredBar(el.key, session, before.registered)
+			s.forbidden.declared = m.findForbiddenDeclared(m.declared[el.key], session)
+			s.forbidden.registered = m.findForbiddenRegistered(el.key, session, before.registered)
 		}
-		if s.bar.procedure() != before.procedure() {
+		if s.forbidden.procedure() != before.procedure() {
 			el.markDue(session)
-			m.logForbidden(el.key, session, s.bar.procedure())
+			m.logForbidden(el.key, session, s.forbidden.procedure())
 		}
 	}
 }
 
-func (m *Machine) isBarred(c *candidate) bool { return c.bar != bar{} }
+func (m *Machine) lacksPermission(c *candidate) bool { return c.forbidden != forbiddenProcedures{} }
 
 // mayRegister reports whether the role of session may register procedure. It is true if the session or the permissions are
 // unknown.
@@ -127,7 +127,7 @@ func (m *Machine) MissingPermissions(service Key, role string) []Key {
 	if s == nil || m.rules == nil {
 		return nil
 	}
-	declared := slices.Concat(s.scope.Patterns, s.scope.Procedures, s.listed)
+	declared := slices.Concat(s.scope.Patterns, s.scope.Procedures, s.exactProcedures)
 	slices.SortFunc(declared, compareKeys)
 	return slices.DeleteFunc(slices.Compact(declared), func(key Key) bool {
 		return m.rules.MayRegister(key.Realm, role, key.Match, key.URI) || m.isOptional(key)
@@ -138,7 +138,7 @@ func (m *Machine) MissingPermissions(service Key, role string) []Key {
 // session's. That role must have a permission with exactly that pattern, be allowed to register the whole service, and have
 // been used by an instance. A much broader permission, such as an administrator's, does not show which role the service is
 // meant for.
-func (m *Machine) patternsOfOthers(s *service, session wamp.ID) []Key {
+func (m *Machine) patternsOfOtherRoles(s *service, session wamp.ID) []Key {
 	info, ok := m.table.Sessions.Get(session)
 	if !ok {
 		return nil
@@ -168,20 +168,20 @@ func (m *Machine) firstForbidden(session wamp.ID, procedures []Key) Key {
 	return procedures[at]
 }
 
-// findDeclaredBar returns a required procedure or pattern in the manifest of s that keeps session from becoming active,
+// findForbiddenDeclared returns a required procedure or pattern in the manifest of s that keeps session from becoming active,
 // because its role may not register it. It returns the zero value if there is none.
-func (m *Machine) findDeclaredBar(s *service, session wamp.ID) Key {
+func (m *Machine) findForbiddenDeclared(s *service, session wamp.ID) Key {
 	if m.isOnlyProvider(s, m.roleOf(session)) {
 		return Key{}
 	}
-	return m.firstForbidden(session, slices.Concat(s.listed, m.patternsOfOthers(s, session)))
+	return m.firstForbidden(session, slices.Concat(s.exactProcedures, m.patternsOfOtherRoles(s, session)))
 }
 
 // isOnlyProvider reports whether role is the role of the most recently active instance of s, and no instance has had a role
 // that may register the whole service. Excluding role would then leave the service without an active instance.
 func (m *Machine) isOnlyProvider(s *service, role string) bool {
 	covers := func(used string) bool { return m.roleCovers(used, s) }
-	return role == s.holderRole && !slices.ContainsFunc(slices.Collect(maps.Keys(s.roles)), covers)
+	return role == s.lastActiveRole && !slices.ContainsFunc(slices.Collect(maps.Keys(s.roles)), covers)
 }
 
 // findForbiddenRegistered returns a required procedure that keeps session from becoming active, or the zero value. That is a
@@ -189,7 +189,7 @@ func (m *Machine) isOnlyProvider(s *service, role string) bool {
 // parameter before is the previous result, which is kept while session still lacks the permission. An instance is more
 // privileged only if its role may also register all of session's procedures. So two roles that are each allowed a different
 // part do not exclude each other.
-func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
+func (m *Machine) findForbiddenRegistered(key Key, session wamp.ID, before Key) Key {
 	s := m.declared[key]
 	if before != (Key{}) && s.scope.Contains(before) && !slices.Contains(s.scope.Patterns, before) && m.forbids(session)(before) {
 		return before
@@ -197,9 +197,9 @@ func (m *Machine) findRegisteredBar(key Key, session wamp.ID, before Key) Key {
 	var procedures []Key
 	role := m.roleOf(session)
 	own := m.proceduresOf(key, session)
-	for _, other := range slices.Sorted(maps.Keys(m.rosters[key])) {
+	for _, other := range slices.Sorted(maps.Keys(m.proceduresByInstance[key])) {
 		isDenied := func(procedure Key) bool { return !m.mayRegister(other, procedure) }
-		if m.rosters[key][other].role != role && !slices.ContainsFunc(own, isDenied) {
+		if m.proceduresByInstance[key][other].role != role && !slices.ContainsFunc(own, isDenied) {
 			// Skip procedures that the other instance has registered although its role may not: they only show that an edit
 			// of the permissions has not reached all routers.
 			procedures = append(procedures, slices.DeleteFunc(m.proceduresOf(key, other), isDenied)...)

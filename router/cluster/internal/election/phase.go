@@ -45,8 +45,8 @@ var phases = [...]phaseRule{
 
 func (p Phase) String() string { return phases[p].name }
 
-// holds reports whether a candidate in this phase is the active instance, including during its handover.
-func (p Phase) holds() bool { return phases[p].published.Holds() }
+// isElected reports whether a candidate in this phase is the active instance, including during its handover.
+func (p Phase) isElected() bool { return phases[p].published.Holds() }
 
 // enter moves the candidate c to a new election phase, and resets the state that belongs to the old phase. No other function
 // changes the phase.
@@ -63,21 +63,21 @@ func (m *Machine) enter(c *candidate, to Phase) {
 	case c.handoverSince.IsZero():
 		c.handoverSince = m.now
 	}
-	if c.phase == Active && m.now.Sub(c.phaseSince) >= trialTime {
+	if c.phase == Active && m.now.Sub(c.phaseSince) >= stableAfter {
 		c.ejections = 0
 	}
 	c.phase = to
 	c.phaseSince = m.now
 	c.next.Phase = phases[to].published
-	m.setCallbacks(c, false)
+	m.setAcceptsCallbacks(c, false)
 	c.next.Idle = false
-	c.reregistered = c.reregistered && to.holds()
+	c.reregistered = c.reregistered && to.isElected()
 
 	session := c.entry.Session
-	if !to.holds() {
+	if !to.isElected() {
 		c.ejection = ejection{}
 		c.next.RunsOut = false
-		m.leaveRunOut(c.seat, c.key, session)
+		m.stopLongCallWait(c.candidateState, c.key, session)
 		m.noteHandedOver(c.key, session)
 	}
 	delete(m.session(session).finishing, c.key)

@@ -29,7 +29,7 @@ func (m *Machine) hasAbandonedJob(c *candidate) bool {
 	if m.ownLease(c) != nil {
 		job.term = c.next.Term
 	}
-	if c.phase != Active || !m.isPool(c.key) || m.isOutdated(c) || m.ownLease(c) != nil || len(c.requests) > 0 {
+	if c.phase != Active || !m.isPool(c.key) || m.hasOutdatedScope(c) || m.ownLease(c) != nil || len(c.requests) > 0 {
 		job.idleSince = noTime
 		return false
 	}
@@ -69,6 +69,6 @@ func (m *Machine) noteJobRunner(el *election, holder *registry.Entry) {
 	}
 	runner := m.nameOf(holder.Session)
 	traffic := m.table.Declaration(el.key).Traffic
-	el.allDue = el.allDue || groupOf(traffic, &runner) != groupOf(traffic, el.jobRunner)
+	el.allDue = el.allDue || trafficGroupOf(traffic, &runner) != trafficGroupOf(traffic, el.jobRunner)
 	el.jobRunner = &runner
 }

@@ -16,8 +16,8 @@ import (
 // over, a standby takes over, and each router only remembers the position.
 
 const (
-	// positionMemory is how long a disconnected instance's position in the order of succession is remembered.
-	positionMemory = time.Minute
+	// positionTTL is how long a disconnected instance's position in the order of succession is remembered.
+	positionTTL = time.Minute
 	// maxPositions limits for how many disconnected instances one election remembers the position in the take-over order.
 	maxPositions = 256
 )
@@ -37,7 +37,7 @@ type instanceInfo struct {
 	// reconnectListVersion is the version of this router's replicated registration list that gave a reconnected instance its
 	// old position in the take-over order. Once the other routers have acknowledged that version, they all know of the
 	// reconnection.
-	returnVersion uint64
+	reconnectListVersion uint64
 }
 
 // RememberedPosition is a disconnected instance's position (Place) in the order of succession. The instance regains it if it
@@ -68,7 +68,7 @@ func (m *Machine) notePosition(el *election, list *registry.CalleeList, e *regis
 		delete(el.positions, s.Identity)
 		return
 	}
-	m.rememberPosition(el, RememberedPosition{Instance: s.Instance, Principal: s.Principal, Identity: s.Identity, Place: e.Place(), Remaining: positionMemory})
+	m.rememberPosition(el, RememberedPosition{Instance: s.Instance, Principal: s.Principal, Identity: s.Identity, Place: e.Place(), Remaining: positionTTL})
 }
 
 func (m *Machine) rememberPosition(el *election, p RememberedPosition) {
@@ -84,8 +84,8 @@ func (m *Machine) rememberPosition(el *election, p RememberedPosition) {
 	}
 }
 
-// wakeNamesakes marks for evaluation the local callees that have the same instance name as the changed callee e.
-func (m *Machine) wakeNamesakes(el *election, list *registry.CalleeList, e *registry.Entry) {
+// wakeCalleesWithSameName marks for evaluation the local callees that have the same instance name as the changed callee e.
+func (m *Machine) wakeCalleesWithSameName(el *election, list *registry.CalleeList, e *registry.Entry) {
 	if e.Standing().Instance == "" {
 		return
 	}
@@ -100,9 +100,9 @@ func isOlder(a, b *registry.Entry) bool {
 	return cmp.Or(cmp.Compare(a.Place(), b.Place()), cmp.Compare(a.Stamp, b.Stamp)) < 0
 }
 
-// deriveName sets the instance name, and the hash that identifies the instance, in c's replicated state. If an older,
+// updateInstanceName sets the instance name, and the hash that identifies the instance, in c's replicated state. If an older,
 // reachable callee has the same name and principal, the hash is 0, so that c is treated as unnamed.
-func (m *Machine) deriveName(c *candidate) {
+func (m *Machine) updateInstanceName(c *candidate) {
 	if c.identity == 0 {
 		return
 	}
@@ -116,8 +116,8 @@ func (m *Machine) deriveName(c *candidate) {
 		duplicate = duplicate || (other.SameInstance(&own) && !other.Left && e.Member.Up.Load())
 		c.nameTaken = c.nameTaken || (!other.SameInstance(&own) && other.Rank != 0)
 	}
-	if m.sharesKeys(c) {
-		duplicate = m.hasOlderNamesake(c)
+	if m.distributesCallsByKey(c) {
+		duplicate = m.hasOlderCalleeWithSameName(c)
 	}
 	s := &c.next
 	if duplicate && (s.Identity != 0 || s.Instance == "") {
@@ -147,7 +147,7 @@ func (m *Machine) inheritPosition(c *candidate) {
 			s.Place = e.Place()
 			s.Settled = old.Settled && old.Away
 			s.Returning = old.Away
-			c.returnVersion = m.host.Version() + 1
+			c.reconnectListVersion = m.host.Version() + 1
 			return
 		}
 	}
@@ -157,7 +157,7 @@ func (m *Machine) inheritPosition(c *candidate) {
 		delete(c.election.positions, s.Identity)
 	}
 	if s.Returning {
-		s.Returning = !m.host.Acknowledged(c.returnVersion)
+		s.Returning = !m.host.Acknowledged(c.reconnectListVersion)
 		m.poll(c)
 	}
 }
@@ -177,7 +177,7 @@ func returningEntry(c *candidate) *registry.Entry {
 // instance of a service must have registered all its required procedures again.
 func (m *Machine) hasReturned(c *candidate) bool {
 	e := returningEntry(c)
-	return e != nil && (!c.phase.holds() || len(m.missing(c, e)) == 0)
+	return e != nil && (!c.phase.isElected() || len(m.missingProcedures(c, e)) == 0)
 }
 
 // awaitsReturn reports whether c's ended registration must stay in the callee list, because its instance was told to
@@ -187,13 +187,13 @@ func (m *Machine) awaitsReturn(c *candidate) bool {
 		return false
 	}
 	// Keep an ended registration of a service's procedure for as long as the service waits for the instance to reconnect;
-	// see wakeAwayRecords.
+	// see wakeEndedRegistrations.
 	if c.next.Service != "" {
 		return m.list(serviceKey(c.key, c.next.Service)).FindSession(m.self, c.entry.Session) != nil
 	}
 	if m.sessionOpen(c.entry.Session) {
 		m.poll(c)
-		return !m.hasReturned(c) || !m.workOf(c).Done()
+		return !m.hasReturned(c) || !m.callsToFinish(c).Done()
 	}
 	if c.closedAt.IsZero() {
 		c.closedAt = m.now
@@ -203,10 +203,10 @@ func (m *Machine) awaitsReturn(c *candidate) bool {
 	return !m.hasReturned(c) && m.now.Before(deadline)
 }
 
-// wakeAwayRecords is called when a session is removed from a service's election. It queues the session's ended
+// wakeEndedRegistrations is called when a session is removed from a service's election. It queues the session's ended
 // registrations, which were kept in case the instance reconnected, so that they are removed too.
-func (m *Machine) wakeAwayRecords(service Key, candidacy *registry.Entry) {
-	r := m.rosters[service][candidacy.Session]
+func (m *Machine) wakeEndedRegistrations(service Key, candidacy *registry.Entry) {
+	r := m.proceduresByInstance[service][candidacy.Session]
 	if r == nil || r.registered == len(r.procedures) {
 		return
 	}

@@ -24,18 +24,18 @@ import (
 // streams.go.
 
 const (
-	// partnerTimeoutFactor, multiplied by finishWithin, is how long an active instance waits for the long calls of other
+	// mergeTimeoutFactor, multiplied by finishWithin, is how long an active instance waits for the long calls of other
 	// active instances when an edit merges their procedures into one service.
-	partnerTimeoutFactor = 3
-	// maxLateCall is how long a switchover waits for a call that the active instance received after the switchover was
+	mergeTimeoutFactor = 3
+	// lateCallTimeout is how long a switchover waits for a call that the active instance received after the switchover was
 	// ordered. The instance got that call only because it kept serving while older calls finished, so the usual timeout,
 	// finishWithin, does not make the switchover fail.
-	maxLateCall = 5 * time.Minute
+	lateCallTimeout = 5 * time.Minute
 )
 
 // electionLongCallWait holds the timeouts and state with which the handover of one service or procedure waits for the active
 // instance's long-running calls.
-type electionRunOut struct {
+type electionLongCallWait struct {
 	// since is when the handover became due. It is non-zero exactly while this election takes part in its session's wait for
 	// long-running calls.
 	since time.Time
@@ -45,30 +45,30 @@ type electionRunOut struct {
 	proceedsOnTimeout bool
 	// endsStreams is true if the handover ends streams that appear to be endless, instead of waiting for them.
 	endsStreams bool
-	// hurried is true if the session is about to stop, or a switchover is forced. optional is true if neither applies and
+	// forcedOrStopping is true if the session is about to stop, or a switchover is forced. optional is true if neither applies and
 	// the handover is only a failback to a preferred instance, which can wait.
-	hurried, optional bool
-	// stuck is true if a switchover has timed out waiting for an open call. It is cleared when the wait for long-running
+	forcedOrStopping, optional bool
+	// switchoverTimedOut is true if a switchover has timed out waiting for an open call. It is cleared when the wait for long-running
 	// calls ends.
-	stuck bool
+	switchoverTimedOut bool
 }
 
-// outlasts reports whether call has been open for at least limit, counting only the time since the handover became due.
-func (s *electionRunOut) outlasts(now time.Time, call longcalls.Call, limit time.Duration) bool {
+// callExceedsLimit reports whether call has been open for at least limit, counting only the time since the handover became due.
+func (s *electionLongCallWait) callExceedsLimit(now time.Time, call longcalls.Call, limit time.Duration) bool {
 	return !s.since.IsZero() && min(call.Age, now.Sub(s.since)) >= limit
 }
 
-// awaited returns the long calls in calls for which the handover still waits.
-func (s *seat) awaited(now time.Time, calls []longcalls.Call) []longcalls.Call {
-	streams := s.givenUpStreams(now, calls)
+// awaitedLongCalls returns the long calls in calls for which the handover still waits.
+func (s *candidateState) awaitedLongCalls(now time.Time, calls []longcalls.Call) []longcalls.Call {
+	streams := s.streamsNotAwaited(now, calls)
 	return slices.DeleteFunc(slices.Clone(calls), func(call longcalls.Call) bool {
-		return streams[call.ID] || (s.runOut.proceedsOnTimeout && s.runOut.outlasts(now, call, s.runOut.limit))
+		return streams[call.ID] || (s.longCallWait.proceedsOnTimeout && s.longCallWait.callExceedsLimit(now, call, s.longCallWait.limit))
 	})
 }
 
-// runOut is the state of the wait for a session's long calls, with which a planned handover begins. All elections that the
+// longCallWait is the state of the wait for a session's long calls, with which a planned handover begins. All elections that the
 // session is handing over share it.
-type runOut struct {
+type longCallWait struct {
 	elections map[Key]struct{}
 	since     time.Time
 	// handle is used to inspect the open calls of the session, and realm is the name of its realm. finishWithin is the
@@ -80,7 +80,7 @@ type runOut struct {
 	// noLongCalls is true if there was no long call to wait for at the last tick. jobStopAllowed is true once the handover
 	// may ask the session's background job to stop. It is reset when the session goes back to serving, because a call has
 	// turned out to be long, or an instance whose procedures are merged into the same service still has long calls.
-	noLongCalls, begun bool
+	noLongCalls, jobStopAllowed bool
 	// paused holds the procedures whose new calls all routers hold back, so that their open calls can finish. pausedSince is
 	// when the set last grew.
 	paused      longcalls.Pauses
@@ -91,11 +91,11 @@ type runOut struct {
 	pausesAll bool
 	// pausedSlowProcedures is true once a forced switchover, or the handover of a stopping session, has also held back new
 	// calls of the procedures that are known to be slow but have no open call.
-	hurried bool
+	pausedSlowProcedures bool
 	// failbackOverdue is true if an open call has delayed a failback beyond its time limit. Normally the dealer holds back
 	// new calls briefly after each long call, so that the handover finds the callee idle. It stops doing so then, since that
 	// would only slow down other calls.
-	heldUp bool
+	failbackOverdue bool
 	// urgent is true if, at the last tick, the session had a handover that cannot be put off: any handover but a failback,
 	// or any at all if the session is about to stop.
 	urgent bool
@@ -105,87 +105,87 @@ type runOut struct {
 
 // canWaitForLongCalls reports whether the active instance c is fit to keep serving while the given handover waits for its
 // long-running calls.
-func canRunOut(c *candidate, next handoverPlan) bool {
+func canWaitForLongCalls(c *candidate, next handoverPlan) bool {
 	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.reregistered
-	return !unfit && !c.pool && !c.outlastsElection() && next.cause != standing.Recovered
+	return !unfit && !c.pool && !c.holdsObsoleteTerm() && next.cause != standing.Recovered
 }
 
 // startLongCallWait makes the given handover wait for the long-running calls of the active instance c, and sets the timeouts
 // for that wait. All handovers of one session share the wait; the first starts it.
-func (m *Machine) joinRunOut(c *candidate, next handoverPlan) {
+func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 	session := c.entry.Session
-	r := m.runOuts[session]
+	r := m.longCallWaits[session]
 	if r == nil {
-		r = &runOut{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: longcalls.Pauses{}, reportAt: m.now.Add(longcalls.MaxFullPause)}
-		m.runOuts[session] = r
-		m.awaitGap(r, true)
+		r = &longCallWait{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: longcalls.Pauses{}, reportAt: m.now.Add(longcalls.MaxFullPause)}
+		m.longCallWaits[session] = r
+		m.setPauseAfterLongCalls(r, true)
 		// If long-running calls are open, the next tick decides how to wait for them. By then the session's other handovers
 		// have begun too.
-		r.noLongCalls = len(allWorkOf(r.handle, noTime).Long) == 0
+		r.noLongCalls = len(allOpenCallsOf(r.handle, noTime).Long) == 0
 	}
 	add(&r.elections, c.key)
-	s := &c.runOut
+	s := &c.longCallWait
 	if s.since.IsZero() {
 		s.since = m.now
 	}
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
 	s.limit = c.finishWithin()
 	s.proceedsOnTimeout = next.cause != standing.Failback
-	s.hurried = m.isLeaving(session)
-	s.endsStreams = s.proceedsOnTimeout && !s.hurried
+	s.forcedOrStopping = m.isLeaving(session)
+	s.endsStreams = s.proceedsOnTimeout && !s.forcedOrStopping
 	if o := c.switchover; o != nil {
 		s.limit = o.limit
 		s.proceedsOnTimeout = o.force
 		s.endsStreams = true
-		s.hurried = s.hurried || o.force
+		s.forcedOrStopping = s.forcedOrStopping || o.force
 	}
-	s.optional = next.cause == standing.Failback && !s.hurried
+	s.optional = next.cause == standing.Failback && !s.forcedOrStopping
 }
 
 // postponesFailback reports whether a failback from c must wait until a more urgent handover of the same session is over. A
 // failback can wait for long calls without limit, so the two proceed together only if the failback has already begun and no
 // long call is open.
 func (m *Machine) postponesFailback(c *candidate) bool {
-	r := m.runOuts[c.entry.Session]
+	r := m.longCallWaits[c.entry.Session]
 	if r == nil || !r.urgent || m.isLeaving(c.entry.Session) {
 		return false
 	}
-	return m.runOutOf(c) == nil || !r.noLongCalls
+	return m.longCallWaitOf(c) == nil || !r.noLongCalls
 }
 
-// leaveRunOut stops the handover of key from waiting for the session's long-running calls. If no other handover of the
+// stopLongCallWait stops the handover of key from waiting for the session's long-running calls. If no other handover of the
 // session waits for them, its paused procedures get calls again.
-func (m *Machine) leaveRunOut(s *seat, key Key, session wamp.ID) {
-	if s.runOut.since.IsZero() {
+func (m *Machine) stopLongCallWait(s *candidateState, key Key, session wamp.ID) {
+	if s.longCallWait.since.IsZero() {
 		return
 	}
-	s.runOut = electionRunOut{}
-	r := m.runOuts[session]
+	s.longCallWait = electionLongCallWait{}
+	r := m.longCallWaits[session]
 	delete(r.elections, key)
 	if len(r.elections) == 0 {
-		delete(m.runOuts, session)
-		m.awaitGap(r, false)
+		delete(m.longCallWaits, session)
+		m.setPauseAfterLongCalls(r, false)
 		m.wakePaused(r.realm, session, r.paused)
 	}
 }
 
-func (m *Machine) awaitGap(r *runOut, awaits bool) {
-	if callee, ok := r.handle.(contract.SlowCallee); ok {
+func (m *Machine) setPauseAfterLongCalls(r *longCallWait, awaits bool) {
+	if callee, ok := r.handle.(contract.LongCallTracker); ok {
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.AwaitGap(awaits) })
 	}
 }
 
-// runOutOf returns the state of the wait for long calls that precedes the handover of c, or nil if c is not waiting.
-func (m *Machine) runOutOf(c *candidate) *runOut {
-	if c.runOut.since.IsZero() {
+// longCallWaitOf returns the state of the wait for long calls that precedes the handover of c, or nil if c is not waiting.
+func (m *Machine) longCallWaitOf(c *candidate) *longCallWait {
+	if c.longCallWait.since.IsZero() {
 		return nil
 	}
-	return m.runOuts[c.entry.Session]
+	return m.longCallWaits[c.entry.Session]
 }
 
 // isPaused reports whether new calls of c's procedure are held back, so that its long calls can finish before a handover.
 func (m *Machine) isPaused(c *candidate) bool {
-	r := m.runOuts[c.entry.Session]
+	r := m.longCallWaits[c.entry.Session]
 	if r == nil {
 		return false
 	}
@@ -206,64 +206,64 @@ func (m *Machine) wakePaused(realm string, session wamp.ID, procedures longcalls
 // mayStopJob reports whether the handover from the active instance c has finished waiting for long-running calls, so that it
 // may ask c's background job to stop.
 func (m *Machine) mayStopJob(c *candidate, next handoverPlan) bool {
-	r := m.runOutOf(c)
+	r := m.longCallWaitOf(c)
 	switch {
 	case r == nil:
 		return true
-	case !r.begun && !m.hasRunOut(c, next):
+	case !r.jobStopAllowed && !m.isLongCallWaitOver(c, next):
 		return false
-	case next.regroups && m.awaitsPartnerRunOut(c):
+	case next.reelects && m.mergeAwaitsLongCalls(c):
 		m.pollAfter(c, pollInterval)
-		r.begun = false
+		r.jobStopAllowed = false
 		return false
 	}
-	r.begun = true
+	r.jobStopAllowed = true
 	return true
 }
 
-// hasRunOut reports whether the handover from c can stop waiting for long-running calls: none is open, or they cannot finish
+// isLongCallWaitOver reports whether the handover from c can stop waiting for long-running calls: none is open, or they cannot finish
 // until the handover completes.
-func (m *Machine) hasRunOut(c *candidate, next handoverPlan) bool {
-	r := m.runOutOf(c)
+func (m *Machine) isLongCallWaitOver(c *candidate, next handoverPlan) bool {
+	r := m.longCallWaitOf(c)
 	if r == nil || r.noLongCalls {
 		return true
 	}
 	m.pollAfter(c, pollInterval)
-	return m.waitsFor(c, next.to) || m.isBlockedByPartner(c)
+	return m.isBlockedOnStandby(c, next.to) || m.isMergeDeadlocked(c)
 }
 
-// advanceRunOuts decides, for each session that waits for long calls before a handover, which procedures are paused and
+// advanceLongCallWaits decides, for each session that waits for long calls before a handover, which procedures are paused and
 // whether the handover may proceed.
-func (m *Machine) advanceRunOuts() {
-	for _, session := range slices.Sorted(maps.Keys(m.runOuts)) {
-		r := m.runOuts[session]
-		s, leased := m.situationOf(r, session)
+func (m *Machine) advanceLongCallWaits() {
+	for _, session := range slices.Sorted(maps.Keys(m.longCallWaits)) {
+		r := m.longCallWaits[session]
+		s, leased := m.pausePlanningInput(r, session)
 		r.urgent = !s.Optional
-		work := allWorkOf(r.handle, m.now.Add(-r.finishWithin))
+		work := allOpenCallsOf(r.handle, m.now.Add(-r.finishWithin))
 		s.Gap = work.Gap
 		open := longcalls.ByProcedure(m.awaitedCalls(r, session, work.Long), s.Waited)
 		before := maps.Clone(r.paused)
 		// The dealer briefly holds back new calls of p, whose last long-running call has just ended. Keep holding them back
 		// until the background job has stopped.
-		if p := s.Gap.Procedure; p != nil && r.begun && len(open) == 0 && !r.paused[*p] {
+		if p := s.Gap.Procedure; p != nil && r.jobStopAllowed && len(open) == 0 && !r.paused[*p] {
 			r.paused[*p] = false
 		}
 		servesOn := m.planPauses(r, session, before, open, s)
 		m.reportDelays(r, open)
 		outlasts := func(l *longcalls.OpenCalls) bool { return min(l.Oldest.Age, s.Waited) >= s.Limit }
-		if heldUp := s.Optional && slices.ContainsFunc(slices.Collect(maps.Values(open)), outlasts); heldUp != r.heldUp {
-			r.heldUp = heldUp
-			m.awaitGap(r, !heldUp)
+		if heldUp := s.Optional && slices.ContainsFunc(slices.Collect(maps.Values(open)), outlasts); heldUp != r.failbackOverdue {
+			r.failbackOverdue = heldUp
+			m.setPauseAfterLongCalls(r, !heldUp)
 		}
-		r.pausesAll = !servesOn && len(r.paused) > 0 && (r.pausesAll || m.lacksCallbacks(session))
+		r.pausesAll = !servesOn && len(r.paused) > 0 && (r.pausesAll || m.olderPeerBlocksCallbacks(session))
 		if r.pausesAll {
 			open = nil
 		}
 		allWait := len(m.sessions[session].finishing) > 0
 		tooLong := func(l *longcalls.OpenCalls) bool { return l.Oldest.Age >= min(longcalls.MaxFullPause, s.Limit) }
-		resumes := r.begun && slices.ContainsFunc(slices.Collect(maps.Values(open)), tooLong) && (allWait || (servesOn && !leased))
+		resumes := r.jobStopAllowed && slices.ContainsFunc(slices.Collect(maps.Values(open)), tooLong) && (allWait || (servesOn && !leased))
 		if resumes || r.noLongCalls != (len(open) == 0) {
-			r.begun = r.begun && !resumes
+			r.jobStopAllowed = r.jobStopAllowed && !resumes
 			r.noLongCalls = len(open) == 0
 			for _, key := range sortedKeys(r.elections) {
 				m.wakeSession(key, session)
@@ -272,28 +272,28 @@ func (m *Machine) advanceRunOuts() {
 	}
 }
 
-// lacksCallbacks reports whether a session that is being handed over may need calls from other services in order to finish
+// olderPeerBlocksCallbacks reports whether a session that is being handed over may need calls from other services in order to finish
 // its own calls, while a connected router is too old to deliver them to a paused procedure. Such a router delivers them only
 // in phase Finishing, when all procedures are paused.
-func (m *Machine) lacksCallbacks(session wamp.ID) bool {
+func (m *Machine) olderPeerBlocksCallbacks(session wamp.ID) bool {
 	isOlder := func(peer *registry.Member) bool {
-		return peer.Link.Load() != nil && peer.Protocol.Load() < protocol.PausedRecords
+		return peer.Link.Load() != nil && peer.Protocol.Load() < protocol.VersionWithPausedCallbacks
 	}
-	return len(m.sessions[session].callbacks) > 0 && slices.ContainsFunc(m.host.Peers(), isOlder)
+	return len(m.sessions[session].acceptsCallbacksIn) > 0 && slices.ContainsFunc(m.host.Peers(), isOlder)
 }
 
-// situationOf combines the timeouts and urgency of all handovers of session, as input for deciding which procedures to
+// pausePlanningInput combines the timeouts and urgency of all handovers of session, as input for deciding which procedures to
 // pause. leased is true if the session holds the lease for a background job in any of these elections.
-func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation, leased bool) {
-	s = longcalls.Situation{Waited: m.now.Sub(r.since), Optional: true}
+func (m *Machine) pausePlanningInput(r *longCallWait, session wamp.ID) (s longcalls.HandoverState, leased bool) {
+	s = longcalls.HandoverState{Waited: m.now.Sub(r.since), Optional: true}
 	for key := range r.elections {
-		seat := m.elections[key].seats[session]
-		s.Limit = max(s.Limit, seat.runOut.limit)
-		s.Hurried = s.Hurried || seat.runOut.hurried
-		s.Optional = s.Optional && seat.runOut.optional
+		seat := m.elections[key].candidates[session]
+		s.Limit = max(s.Limit, seat.longCallWait.limit)
+		s.Urgent = s.Urgent || seat.longCallWait.forcedOrStopping
+		s.Optional = s.Optional && seat.longCallWait.optional
 		if m.hasLease(key, session) {
 			leased = true
-			s.AwaitsJob = s.AwaitsJob || (seat.phase == Stopping && m.now.Sub(seat.phaseSince) >= longcalls.QuickCall)
+			s.AwaitsJob = s.AwaitsJob || (seat.phase == Stopping && m.now.Sub(seat.phaseSince) >= longcalls.MaxQuickDuration)
 		}
 	}
 	return s, leased
@@ -301,15 +301,15 @@ func (m *Machine) situationOf(r *runOut, session wamp.ID) (s longcalls.Situation
 
 // planPauses decides which procedures of session get no new calls while a handover waits for its long-running calls, and
 // publishes the decision. It reports whether any procedure still gets new calls although it has long-running calls open.
-func (m *Machine) planPauses(r *runOut, session wamp.ID, before longcalls.Pauses, open map[longcalls.Procedure]*longcalls.OpenCalls, s longcalls.Situation) bool {
-	callee, ok := r.handle.(contract.SlowCallee)
-	if ok && s.Hurried && !r.hurried {
+func (m *Machine) planPauses(r *longCallWait, session wamp.ID, before longcalls.Pauses, open map[longcalls.Procedure]*longcalls.OpenCalls, s longcalls.HandoverState) bool {
+	callee, ok := r.handle.(contract.LongCallTracker)
+	if ok && s.Urgent && !r.pausedSlowProcedures {
 		for _, procedure := range callee.SlowProcedures(s.Limit / 2) {
 			r.paused[procedure] = true
 		}
 	}
-	r.hurried = s.Hurried
-	maps.DeleteFunc(r.paused, func(p longcalls.Procedure, _ bool) bool { return m.pausingHolder(r, p, session) == nil })
+	r.pausedSlowProcedures = s.Urgent
+	maps.DeleteFunc(r.paused, func(p longcalls.Procedure, _ bool) bool { return m.outgoingCalleeOf(r, p, session) == nil })
 	servesOn := r.paused.Plan(open, s)
 	if !maps.Equal(before, r.paused) {
 		m.wakePaused(r.realm, session, before)
@@ -322,20 +322,20 @@ func (m *Machine) planPauses(r *runOut, session wamp.ID, before longcalls.Pauses
 }
 
 // awaitedCalls returns the long calls that the handovers of a session wait for.
-func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []longcalls.Call) (awaited []longcalls.Call) {
+func (m *Machine) awaitedCalls(r *longCallWait, session wamp.ID, all []longcalls.Call) (awaited []longcalls.Call) {
 	calls := map[longcalls.Procedure][]longcalls.Call{}
 	for _, call := range all {
 		calls[call.Procedure] = append(calls[call.Procedure], call)
 	}
 	for procedure, long := range calls {
-		c := m.pausingHolder(r, procedure, session)
+		c := m.outgoingCalleeOf(r, procedure, session)
 		if c == nil {
 			continue
 		}
-		for _, call := range c.awaited(m.now, long) {
+		for _, call := range c.awaitedLongCalls(m.now, long) {
 			awaited = append(awaited, call)
-			if c.switchover != nil && c.runOut.outlasts(m.now, call, c.runOut.limit) {
-				c.runOut.stuck = c.runOut.stuck || call.Age >= min(m.now.Sub(c.runOut.since), maxLateCall)
+			if c.switchover != nil && c.longCallWait.callExceedsLimit(m.now, call, c.longCallWait.limit) {
+				c.longCallWait.switchoverTimedOut = c.longCallWait.switchoverTimedOut || call.Age >= min(m.now.Sub(c.longCallWait.since), lateCallTimeout)
 			}
 		}
 	}
@@ -345,9 +345,9 @@ func (m *Machine) awaitedCalls(r *runOut, session wamp.ID, all []longcalls.Call)
 // outgoingCalleeOf returns the election state of session as the active callee of the procedure p, if p is being handed over
 // and that handover takes part in the wait r. It returns nil otherwise, and for a load-balanced procedure, which a handover
 // does not pause.
-func (m *Machine) pausingHolder(r *runOut, p longcalls.Procedure, session wamp.ID) *candidate {
+func (m *Machine) outgoingCalleeOf(r *longCallWait, p longcalls.Procedure, session wamp.ID) *candidate {
 	procedure := Key{Realm: r.realm, Match: p.Match, URI: p.URI}
-	key := m.electionHeldBy(session, procedure)
+	key := m.electionWonBy(session, procedure)
 	_, joined := r.elections[key]
 	if !joined || m.list(procedure).Open() {
 		return nil
@@ -356,8 +356,8 @@ func (m *Machine) pausingHolder(r *runOut, p longcalls.Procedure, session wamp.I
 }
 
 // reportDelays reports the calls that have delayed a handover for longcalls.MaxFullPause, and again every minute.
-func (m *Machine) reportDelays(r *runOut, open map[longcalls.Procedure]*longcalls.OpenCalls) {
-	callee, ok := r.handle.(contract.SlowCallee)
+func (m *Machine) reportDelays(r *longCallWait, open map[longcalls.Procedure]*longcalls.OpenCalls) {
+	callee, ok := r.handle.(contract.LongCallTracker)
 	if !ok || len(open) == 0 || m.now.Before(r.reportAt) {
 		return
 	}
@@ -369,8 +369,8 @@ func (m *Machine) reportDelays(r *runOut, open map[longcalls.Procedure]*longcall
 
 // allOpenCallsOf returns a session's unfinished calls of all procedures. The parameter ended is a cutoff: calls that ended
 // for their callers before that time, as by a timeout, are omitted.
-func allWorkOf(handle registry.CalleeHandle, ended time.Time) contract.Work {
-	callee, ok := handle.(contract.ServiceCallee)
+func allOpenCallsOf(handle registry.CalleeHandle, ended time.Time) contract.Work {
+	callee, ok := handle.(contract.ServiceWorkReporter)
 	if !ok {
 		return contract.Work{}
 	}

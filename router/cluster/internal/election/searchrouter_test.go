@@ -45,7 +45,7 @@ func (s *stage) member(at, of, run int) *registry.Member {
 	m := s.members[[3]int{at, of, run}]
 	if m == nil {
 		m = registry.NewMember(member.ID(fmt.Sprintf("r%d.%d", of, run)), fmt.Sprint("r", of))
-		m.Protocol.Store(protocol.Scopes)
+		m.Protocol.Store(protocol.VersionWithScopes)
 		s.members[[3]int{at, of, run}] = m
 	}
 	return m
@@ -209,7 +209,7 @@ func (r *router) declare() {
 	for _, p := range procedures {
 		r.table().UpdateCallees(p, nil, nil)
 	}
-	r.machine.Declare(procedures)
+	r.machine.ApplyDeclarations(procedures)
 }
 
 // step passes an input to the machine, and carries out the output.
@@ -219,7 +219,7 @@ func (r *router) step(input func()) {
 	r.loadMembers()
 	m.SetTime(r.clock())
 	input()
-	var members Members
+	var members PeerSummary
 	reached := 1
 	for i, l := range r.links {
 		members.Hash = members.Hash*128 + uint64(l.count)*4
@@ -232,9 +232,9 @@ func (r *router) step(input func()) {
 		}
 	}
 	members.CutOff = reached == 1 || int64(2*reached) <= r.table().Quorum.Load()
-	m.SetMembers(members)
+	m.SetPeerSummary(members)
 	m.Run()
-	if len(m.agenda.backlog) > 0 {
+	if len(m.scheduler.backlog) > 0 {
 		w.fail("r%d does not come to rest", r.index)
 	}
 	r.flush()
@@ -273,7 +273,7 @@ func (r *router) send(to int, p *packet) {
 
 // greet sends what a new link begins with.
 func (r *router) greet(to int) {
-	for _, message := range r.machine.Greeting() {
+	for _, message := range r.machine.InitialSyncMessages() {
 		r.send(to, &packet{message: message})
 	}
 	list := &packet{whole: true}
@@ -297,7 +297,7 @@ func (r *router) receive(p *packet) {
 			return old.entry.Member == from && !slices.ContainsFunc(p.records, kept)
 		})
 		r.links[p.from].synced = true
-		r.machine.NoteList()
+		r.machine.NoteRegistrationsReceived()
 	}
 	for _, next := range p.records {
 		next.entry.Member = from
@@ -325,7 +325,7 @@ func (r *router) apply(next record) {
 	r.records = slices.DeleteFunc(r.records, func(other record) bool { return other.key == next.key && other.entry.Session == next.entry.Session })
 	if next.removed {
 		t.UpdateCallees(p, nil, func(e *registry.Entry) bool { return e == old })
-		r.machine.Changed(p, before, old, nil)
+		r.machine.OnRegistrationChanged(p, before, old, nil)
 		return
 	}
 	r.records = append(r.records, next)
@@ -333,7 +333,7 @@ func (r *router) apply(next record) {
 		return cmp.Or(compareKeys(a.key, b.key), cmp.Compare(a.entry.Session, b.entry.Session))
 	})
 	t.UpdateCallees(p, &next.entry, func(e *registry.Entry) bool { return e == old })
-	r.machine.Changed(p, before, old, &next.entry)
+	r.machine.OnRegistrationChanged(p, before, old, &next.entry)
 }
 
 // Put implements Host.
@@ -345,7 +345,7 @@ func (r *router) Put(own registry.Record, handle registry.CalleeHandle) {
 	p := r.procedure(next.key)
 	old := p.Callees().FindSession(r.self(), own.Key.Session)
 	if old == nil {
-		described := r.machine.Describe(p, &next.entry)
+		described := r.machine.InitialState(p, &next.entry)
 		next.entry.SetStanding(described.Encode(), nil)
 	}
 	r.narrate(next.key, old, &next.entry)
@@ -381,8 +381,8 @@ func (r *router) Peers() (peers []*registry.Member) {
 	return peers
 }
 
-// HasAllLists implements Host.
-func (r *router) HasAllLists() bool {
+// HasAllRegistrations implements Host.
+func (r *router) HasAllRegistrations() bool {
 	for i := range r.stage.scenario.size() {
 		if i != r.index && !r.links[i].synced {
 			return false
@@ -403,7 +403,7 @@ func (r *router) Ping(callee *registry.Entry, _ Key) PingResult {
 func (r *router) Revoke(key registry.RecordKey) {
 	p := r.procedure(key.Procedure())
 	r.stage.world.note("    %s loses its registration of %s", instanceName(key.Session), key.URI)
-	r.machine.End(p, p.Callees().FindSession(r.self(), key.Session), false)
+	r.machine.Withdraw(p, p.Callees().FindSession(r.self(), key.Session), false)
 }
 
 // register handles the REGISTERs of a session for the procedures that it lacks. With the policy single, the router stands in for
@@ -430,12 +430,12 @@ func (r *router) register(session wamp.ID, stamp uint64) {
 
 // The rest of Host concerns reports and returns, which the search leaves to the simulation.
 
-func (*router) Relinking(*registry.CalleeList) bool                            { return false }
+func (*router) IsReconnectingAfterPause(*registry.CalleeList) bool             { return false }
 func (*router) Version() uint64                                                { return 0 }
 func (*router) Acknowledged(uint64) bool                                       { return true }
 func (*router) Registering(Key, wamp.ID) bool                                  { return false }
 func (*router) DropIfSilent(wamp.ID, time.Time)                                {}
-func (*router) Horizon(Key) uint64                                             { return 0 }
+func (*router) MaxPosition(Key) uint64                                         { return 0 }
 func (*router) Failures(Key, uint64) int                                       { return 0 }
 func (*router) FailbackWait(_ Key, _ uint64, wait time.Duration) time.Duration { return wait }
 func (*router) Cause(Key, *registry.CalleeList, *registry.Entry) standing.Cause {
@@ -450,7 +450,7 @@ type callee struct {
 
 func (callee) WaitRoom(context.Context) error { return nil }
 
-// UnfinishedOf implements contract.ServiceCallee.
+// UnfinishedOf implements contract.ServiceWorkReporter.
 func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time) contract.Work {
 	own := c.stage.world.instanceOf(c.session)
 	for i, procedure := range procedures {

@@ -84,10 +84,10 @@ func gate() []*scenario {
 	first := scenario{invoke: registry.First}
 	return slices.Concat(first.combine(bothPolicies), []*scenario{
 		// One for each flaw.
-		{finds: finds(flaw.NoOverlap), invoke: registry.First, majority: true, edit: editNamed("rename a prefix")},
-		{finds: finds(flaw.RegroupAtOnce), invoke: registry.Last, majority: true, edit: editNamed("merge into a prefix")},
+		{finds: finds(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a prefix")},
+		{finds: finds(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge into a prefix")},
 		{
-			finds: finds(flaw.RequestStays), invoke: registry.First, majority: true, edit: editNamed("move"),
+			finds: finds(flaw.StaleLeaseRequest), invoke: registry.First, majority: true, edit: editNamed("move"),
 			bound: bound{faults: 1}, only: []string{"switchover"},
 		},
 		{
@@ -111,7 +111,7 @@ func gate() []*scenario {
 			given: []string{"r0 is isolated", "r1 crashes", "r2 crashes", "r1 starts"},
 		},
 		{
-			finds: finds(flaw.BlindVote), invoke: registry.First, majority: true, edit: twoServices,
+			finds: finds(flaw.VoteDespiteActiveCallee), invoke: registry.First, majority: true, edit: twoServices,
 			given: []string{"r0 and r1", "r1 crashes"},
 		},
 		{
@@ -318,11 +318,11 @@ func TestSearch(t *testing.T) {
 }
 
 func TestSearchFindsFlaws(t *testing.T) {
-	if !flaw.BlindVote.Is(flaw.BlindVote) {
+	if !flaw.VoteDespiteActiveCallee.Is(flaw.VoteDespiteActiveCallee) {
 		t.Skip("needs -tags flaws")
 	}
-	planted := []flaw.Flaw{flaw.EndlessTerm, flaw.BlindVote, flaw.IgnoredLease}
-	for f := flaw.RequestStays; f <= flaw.NoSuspension; f++ {
+	planted := []flaw.Flaw{flaw.EndlessTerm, flaw.VoteDespiteActiveCallee, flaw.IgnoredLease}
+	for f := flaw.StaleLeaseRequest; f <= flaw.NoSuspension; f++ {
 		planted = append(planted, f)
 	}
 	for _, f := range planted {

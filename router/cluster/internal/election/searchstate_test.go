@@ -35,13 +35,13 @@ var notCopied = map[string]bool{"logger": true}
 // notCompared are the fields that follow from others, or only count.
 var notCompared = map[string]bool{
 	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "stage": true,
-	"Derivations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "handle": true,
+	"Evaluations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "handle": true,
 }
 
 // memory is how far back the election can tell the times in a field apart. Older ones are equal for the search.
 var memory = map[string]time.Duration{
-	"grewAt": registerPause, "askAt": 0, "started": 4 * time.Second, "since": tenure.VoteWait, "claimedAt": tenure.VoteWait,
-	"earlier": 0, "heldSince": 0, "failedAt": 0, // these matter only after minutes
+	"lastAddedAt": registrationQuietPeriod, "retryAt": 0, "started": 4 * time.Second, "since": tenure.VoteWait, "claimedAt": tenure.VoteWait,
+	"previouslyServed": 0, "heldSince": 0, "failedAt": 0, // these matter only after minutes
 	"registeredAt": 0, // it matters only together with failedAt
 }
 
@@ -278,8 +278,8 @@ func (r *reflection) walkStruct(v reflect.Value, memory time.Duration) {
 		r.now = (*Machine)(at).now // each router has its own clock
 		r.walkFields(v)
 		r.now = outer
-	case reflect.TypeFor[seat]():
-		s := *(*seat)(at)
+	case reflect.TypeFor[candidateState]():
+		s := *(*candidateState)(at)
 		if s.phase != Finishing && s.phase != HandedOver { // other phases do not depend on their age
 			s.phaseSince = noTime
 		}

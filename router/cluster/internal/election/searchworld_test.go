@@ -13,7 +13,7 @@ import (
 // asking for the lease of the first. An instance that is admitted always has an open call, which ends at the next tick.
 
 const (
-	// tick is the unit of time. It is VoteLife, and just longer than a heartbeat backs a holder.
+	// tick is the unit of time. It is VoteTTL, and just longer than a heartbeat backs a holder.
 	tick = time.Second
 	// searchLease is the leaseDuration, and the finishWithin too.
 	searchLease = 3 * tick
@@ -234,7 +234,7 @@ func (w *world) act(index int) bool {
 }
 
 // answer passes a grant to its instance.
-func (w *world) answer(a Answer) {
+func (w *world) answer(a LeaseReply) {
 	own := w.instanceOf(a.Request.Session)
 	if own.session != a.Request.Session {
 		return
@@ -428,7 +428,7 @@ func (w *world) disconnect(index int) {
 		for _, key := range slices.Concat(r.machine.Candidacies(session), procedures[:]) {
 			e := r.machine.list(key).FindSession(r.self(), session)
 			if e != nil {
-				r.machine.End(r.procedure(key), e, false)
+				r.machine.Withdraw(r.procedure(key), e, false)
 			}
 		}
 		r.machine.CloseSession(session)

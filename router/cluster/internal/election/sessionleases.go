@@ -10,7 +10,7 @@ func (m *Machine) LeasesOf(session wamp.ID) (leased, holdsCalls bool) {
 	if s == nil {
 		return false, false
 	}
-	for key := range s.seats {
+	for key := range s.elections {
 		holder, _ := m.LeaseOf(key)
 		if holder == session {
 			leased = true

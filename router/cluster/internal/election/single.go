@@ -13,11 +13,11 @@ import (
 // procedures. Therefore a procedure is also credited to an instance that keeps retrying a refused REGISTER. An instance that
 // tries only once would not register the procedure after a take-over.
 
-// refusalMemory is how long a refused REGISTER is remembered. The client libraries retry within 2 s.
-const refusalMemory = 15 * time.Second
+// refusalTTL is how long a refused REGISTER is remembered. The client libraries retry within 2 s.
+const refusalTTL = 15 * time.Second
 
-// refusal is the last refused REGISTER of a session for a procedure.
-type refusal struct {
+// refusedRegister is the last refused REGISTER of a session for a procedure.
+type refusedRegister struct {
 	until    time.Time
 	repeated bool
 }
@@ -27,15 +27,15 @@ type refusal struct {
 func (m *Machine) NoteRefused(service, procedure Key, session wamp.ID) {
 	own := m.refusals[session]
 	if own == nil {
-		own = map[Key]refusal{}
+		own = map[Key]refusedRegister{}
 		m.refusals[session] = own
 	}
 	last, known := own[procedure]
 	// Prune only when the size is a power of two, so that the amortized cost per refusal is constant.
 	if !known && len(own)&(len(own)-1) == 0 {
-		maps.DeleteFunc(own, func(_ Key, r refusal) bool { return !m.now.Before(r.until) })
+		maps.DeleteFunc(own, func(_ Key, r refusedRegister) bool { return !m.now.Before(r.until) })
 	}
-	own[procedure] = refusal{until: m.now.Add(refusalMemory), repeated: m.now.Before(last.until)}
+	own[procedure] = refusedRegister{until: m.now.Add(refusalTTL), repeated: m.now.Before(last.until)}
 	if own[procedure].repeated != last.repeated {
 		m.wakeSession(service, session)
 	}
@@ -50,43 +50,43 @@ func (m *Machine) countRefused(c *candidate) (count int) {
 		}
 	}
 	if count > 0 {
-		m.wakeAt(c, m.now.Add(registerPause)) // count again later, since refusals expire when the instance stops retrying
+		m.wakeAt(c, m.now.Add(registrationQuietPeriod)) // count again later, since refusals expire when the instance stops retrying
 	}
 	return count
 }
 
-// HasStoppedRegistering reports whether service has instances, none of them has registered a procedure within registerPause,
+// HasStoppedRegistering reports whether service has instances, none of them has registered a procedure within registrationQuietPeriod,
 // and the active instance is not retrying a refused registration.
 func (m *Machine) HasStoppedRegistering(service Key) bool {
 	holder := m.list(service).Holder()
 	if holder != nil && holder.Standing().Refused > 0 {
 		return false
 	}
-	for _, r := range m.rosters[service] {
-		if m.now.Sub(r.grewAt) < registerPause {
+	for _, r := range m.proceduresByInstance[service] {
+		if m.now.Sub(r.lastAddedAt) < registrationQuietPeriod {
 			return false
 		}
 	}
-	return len(m.rosters[service]) > 0
+	return len(m.proceduresByInstance[service]) > 0
 }
 
-// revokeIfOutdone revokes the registrations of the standby c in a service with the policy single, once it is clear that c
+// revokeIfStayingStandby revokes the registrations of the standby c in a service with the policy single, once it is clear that c
 // will not replace the active instance. That instance can then register these procedures.
-func (m *Machine) revokeIfOutdone(c *candidate) {
+func (m *Machine) revokeIfStayingStandby(c *candidate) {
 	if m.declared[c.key] == nil || c.phase != Standby || c.next.Left || m.table.Declaration(c.key).Invoke != registry.Single {
 		return
 	}
 	session := c.entry.Session
-	m.wakeAt(c, m.now.Add(registerPause))
+	m.wakeAt(c, m.now.Add(registrationQuietPeriod))
 	holder := c.list.Holder()
 	if holder == nil || !holder.Eligible() || holder.Standing().Phase != standing.Active || m.now.Before(c.revokeAt) {
 		return
 	}
-	_, challenges := c.election.challenges(session, holder.Session)
-	if challenges || !c.election.compareAt.IsZero() || m.stillRegisters(c, session) {
+	_, challenges := c.election.takeoverTime(session, holder.Session)
+	if challenges || !c.election.compareAt.IsZero() || m.isStillRegistering(c, session) {
 		return
 	}
-	c.revokeAt = m.now.Add(registerPause)
+	c.revokeAt = m.now.Add(registrationQuietPeriod)
 	m.RevokeService(c.key, session)
 }
 

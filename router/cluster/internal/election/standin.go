@@ -15,10 +15,10 @@ import (
 // others. An instance also stands in for a procedure whose term it has ended ahead of the other instances, so that no
 // standby takes the procedure in the meantime.
 
-// appointStandIns avoids a deadlock while an edit changes the service of the active instance c. If c's calls or background
+// startTemporaryTakeovers avoids a deadlock while an edit changes the service of the active instance c. If c's calls or background
 // job may be waiting for procedures that have no active callee, it makes c's session take them over temporarily.
-func (m *Machine) appointStandIns(c *candidate) {
-	if c.pool || !m.isOutdated(c) {
+func (m *Machine) startTemporaryTakeovers(c *candidate) {
+	if c.pool || !m.hasOutdatedScope(c) {
 		return
 	}
 	// Include the service that c was elected for. It cannot elect a new instance until c's term ends, even if an edit has
@@ -26,16 +26,16 @@ func (m *Machine) appointStandIns(c *candidate) {
 	services := slices.DeleteFunc(append(m.declaredServicesOf(c), c.key), func(service Key) bool {
 		return m.declared[service] == nil || m.declaredScope(service) == c.next.Scope
 	})
-	if len(services) == 0 || !m.mayAwaitCall(c) {
+	if len(services) == 0 || !m.mayBeBlockedOnCall(c) {
 		return
 	}
-	m.wakeAt(c, m.now.Add(callbacksAfter))
-	if m.now.Sub(c.handoverSince) < callbacksAfter {
+	m.wakeAt(c, m.now.Add(allowCallbacksAfter))
+	if m.now.Sub(c.handoverSince) < allowCallbacksAfter {
 		return
 	}
 	session := c.entry.Session
-	for _, key := range m.proceduresAwaiting(c, services) {
-		if !m.isVacant(key) {
+	for _, key := range m.proceduresBlockedByTerm(c, services) {
+		if !m.hasNoElectedCallee(key) {
 			continue
 		}
 		record := m.find(key, session)
@@ -46,19 +46,19 @@ func (m *Machine) appointStandIns(c *candidate) {
 	}
 }
 
-// mayAwaitCall reports whether c's handover is waiting for a job or a call that may itself be blocked on an outgoing call. A
+// mayBeBlockedOnCall reports whether c's handover is waiting for a job or a call that may itself be blocked on an outgoing call. A
 // session finishes the calls of all its elections together, so all of them are considered.
-func (m *Machine) mayAwaitCall(c *candidate) bool {
+func (m *Machine) mayBeBlockedOnCall(c *candidate) bool {
 	if c.phase == Active {
-		return c.next.RunsOut && allWorkOf(c.entry.Handle, noTime).Calling
+		return c.next.RunsOut && allOpenCallsOf(c.entry.Handle, noTime).Calling
 	}
-	return m.awaitsJob(c) || (c.phase == Finishing && m.workOfSession(c).Calling)
+	return m.awaitsJob(c) || (c.phase == Finishing && m.openCallsOfSession(c).Calling)
 }
 
 // proceduresBlockedByTerm applies after an edit has changed the service of the active instance c. It returns the procedures
 // of c's session that may have no active callee until c's term ends: those in the given services, and those that cannot move
 // to their new service before then.
-func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
+func (m *Machine) proceduresBlockedByTerm(c *candidate, services []Key) []Key {
 	var found []Key
 	for _, service := range services {
 		found = append(found, m.proceduresOf(service, c.entry.Session)...)
@@ -72,60 +72,60 @@ func (m *Machine) proceduresAwaiting(c *candidate, services []Key) []Key {
 	return slices.Compact(found)
 }
 
-// isVacant reports whether procedure has no elected callee, in its own election or in any service's.
-func (m *Machine) isVacant(procedure Key) bool {
+// hasNoElectedCallee reports whether procedure has no elected callee, in its own election or in any service's.
+func (m *Machine) hasNoElectedCallee(procedure Key) bool {
 	holds := func(t tenure.Record) bool { return t.Phase.Holds() }
-	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.ScopeState) bool { return t.Has(holds) })
+	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.ScopeState) bool { return t.AnyRecord(holds) })
 }
 
 // candidateInMainElection applies while an edit merges services, and an outgoing active instance temporarily takes over a
 // single procedure. Given its state c for that procedure, it returns its state for the service or procedure in which it was
 // already active. It returns nil if the instance is no longer active there, or the edit was undone.
-func (m *Machine) replacedHolder(c *candidate) *candidate {
+func (m *Machine) candidateInMainElection(c *candidate) *candidate {
 	holder := m.find(*c.mainElection, c.entry.Session)
-	if holder == nil || !holder.phase.holds() || !m.isOutdated(holder) {
+	if holder == nil || !holder.phase.isElected() || !m.hasOutdatedScope(holder) {
 		return nil
 	}
 	return holder
 }
 
-// deriveStandIn ends c's attempt to take over a procedure temporarily during a merge of services, once the procedure has an
+// endUnneededTemporaryTakeover ends c's attempt to take over a procedure temporarily during a merge of services, once the procedure has an
 // elected callee or the attempt is no longer needed.
-func (m *Machine) deriveStandIn(c *candidate) {
+func (m *Machine) endUnneededTemporaryTakeover(c *candidate) {
 	if c.mainElection == nil {
 		return
 	}
-	if m.replacedHolder(c) == nil || m.ServiceFor(c.key) == "" || !m.isVacant(c.key) {
+	if m.candidateInMainElection(c) == nil || m.ServiceFor(c.key) == "" || !m.hasNoElectedCallee(c.key) {
 		c.mainElection = nil
 		return
 	}
 	m.pollAfter(c, pollInterval)
 }
 
-// claimAsStandIn starts or continues the vote that lets c take over a procedure temporarily during a merge of services. The
+// advanceTemporaryTakeover starts or continues the vote that lets c take over a procedure temporarily during a merge of services. The
 // new term counts as a continuation of the session's ending term in another election, so that the session keeps its priority
 // in the merged service.
-func (m *Machine) claimAsStandIn(c *candidate) {
-	holder := m.replacedHolder(c)
+func (m *Machine) advanceTemporaryTakeover(c *candidate) {
+	holder := m.candidateInMainElection(c)
 	switch {
-	case !m.mayStandIn(c, holder):
+	case !m.mayTakeOverTemporarily(c, holder):
 		m.resign(c)
 	case c.phase == Standby:
-		c.former = new(holder.next.Tenure)
-		m.beginClaim(c)
-		c.former = nil
+		c.previousTenure = new(holder.next.Tenure)
+		m.beginVoting(c)
+		c.previousTenure = nil
 	default:
 		m.countVotes(c)
 	}
 }
 
-// mayStandIn reports whether c may ask for votes to take over its procedure temporarily during a merge of services. holder
+// mayTakeOverTemporarily reports whether c may ask for votes to take over its procedure temporarily during a merge of services. holder
 // is the same session in the election where it is still active. Competitors that are themselves waiting for holder's term to
 // end are ignored.
-func (m *Machine) mayStandIn(c, holder *candidate) bool {
+func (m *Machine) mayTakeOverTemporarily(c, holder *candidate) bool {
 	claims := func(e *registry.Entry) bool { return e.Standing().Phase == standing.Claiming }
-	if !c.entry.Eligible() || (c.list.FindTenured(claims) != nil && m.nextOf(c.list) != c.entry) {
+	if !c.entry.Eligible() || (c.list.FindTenured(claims) != nil && m.cachedNextActive(c.list) != c.entry) {
 		return false
 	}
-	return !m.isPreceded(c, true, m.scopeStateOf(holder.key, holder.entry))
+	return !m.mustYieldToCompetitor(c, true, m.scopeStateOf(holder.key, holder.entry))
 }

@@ -18,18 +18,20 @@ import (
 const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
 // streamLimit returns how long a handover waits for a call with progressive results.
-func (s *seat) streamLimit() time.Duration { return max(s.runOut.limit, s.finishWithin()) }
+func (s *candidateState) streamLimit() time.Duration {
+	return max(s.longCallWait.limit, s.finishWithin())
+}
 
-// givenUpStreams returns the ids of the calls with progressive results that a handover no longer waits for. They appear to
+// streamsNotAwaited returns the ids of the calls with progressive results that a handover no longer waits for. They appear to
 // be endless, or such a call of the same procedure has exceeded the timeout.
-func (s *seat) givenUpStreams(now time.Time, calls []longcalls.Call) map[wamp.ID]bool {
-	if !s.runOut.endsStreams {
+func (s *candidateState) streamsNotAwaited(now time.Time, calls []longcalls.Call) map[wamp.ID]bool {
+	if !s.longCallWait.endsStreams {
 		return nil
 	}
-	givenUp := longcalls.EndlessStreams(calls, longcalls.EndlessAfter*s.streamLimit())
+	givenUp := longcalls.EndlessStreams(calls, longcalls.EndlessStreamFactor*s.streamLimit())
 	outlasting := map[longcalls.Procedure]bool{}
 	for _, call := range calls {
-		if call.Stream && s.runOut.outlasts(now, call, s.streamLimit()) {
+		if call.Stream && s.longCallWait.callExceedsLimit(now, call, s.streamLimit()) {
 			outlasting[call.Procedure] = true
 		}
 	}
@@ -44,20 +46,20 @@ func (s *seat) givenUpStreams(now time.Time, calls []longcalls.Call) map[wamp.ID
 // endCalls ends c's calls whose duringHandover is End, and sets a deadline for the streams that the handover no longer waits
 // for. It runs last in a handover, so that a caller that reopens its stream reaches the next active instance.
 func (m *Machine) endCalls(c *candidate) {
-	callee, ok := c.entry.Handle.(contract.SlowCallee)
+	callee, ok := c.entry.Handle.(contract.LongCallTracker)
 	if !ok || c.pool {
 		return
 	}
-	work := m.openWorkOf(c)
+	work := m.openCallsOf(c)
 	m.endStreams(callee, work.Ending, contract.EndedByPolicy)
-	endlessAge := longcalls.EndlessAfter * c.streamLimit()
+	endlessAge := longcalls.EndlessStreamFactor * c.streamLimit()
 	endless := longcalls.EndlessStreams(work.Long, endlessAge)
-	givenUp := c.givenUpStreams(m.now, work.Long)
+	givenUp := c.streamsNotAwaited(m.now, work.Long)
 	for _, call := range work.Long {
 		if !givenUp[call.ID] {
 			continue
 		}
-		left := c.streamLimit() - m.now.Sub(c.runOut.since)
+		left := c.streamLimit() - m.now.Sub(c.longCallWait.since)
 		switch {
 		case c.list.Exclusive:
 			left = 0
@@ -73,7 +75,7 @@ func (m *Machine) endCalls(c *candidate) {
 func (m *Machine) endCallsOfLostTerm(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.StreamingCallee)
 	if ok && !c.pool {
-		m.endStreams(callee, m.openWorkOf(c).Ending, contract.EndedByPolicy)
+		m.endStreams(callee, m.openCallsOf(c).Ending, contract.EndedByPolicy)
 	}
 }
 
@@ -83,7 +85,7 @@ func (m *Machine) endCallsOfLostTerm(c *candidate) {
 func (m *Machine) endStreamsOfEjected(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.StreamingCallee)
 	if ok && c.list.Exclusive {
-		m.endStreams(callee, m.openWorkOf(c).Streams(), ejectedReason)
+		m.endStreams(callee, m.openCallsOf(c).Streams(), ejectedReason)
 	}
 }
 

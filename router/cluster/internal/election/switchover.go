@@ -21,12 +21,12 @@ type Switchover struct {
 	To       string
 	Timeout  time.Duration
 	Force    bool
-	// Others returns the other procedures and services for which the active instance's session is registered.
-	Others func(session wamp.ID) []Key
+	// OtherElections returns the other procedures and services for which the active instance's session is registered.
+	OtherElections func(session wamp.ID) []Key
 }
 
-// Switched is the result of a Switchover. control.Switched has the same fields.
-type Switched struct {
+// SwitchoverResult is the result of a Switchover. control.Switched has the same fields.
+type SwitchoverResult struct {
 	Error      *registry.Error
 	From, To   registry.CalleeName
 	Term       uint64
@@ -36,7 +36,7 @@ type Switched struct {
 // Outcome carries the result of the Switchover with the same Number.
 type Outcome struct {
 	Number   uint64
-	Switched Switched
+	Switched SwitchoverResult
 }
 
 // switchover is the state of a user-requested handover from a local session to a standby. All services and procedures that
@@ -50,11 +50,11 @@ type switchover struct {
 	limit    time.Duration
 	deadline time.Time
 	force    bool
-	outcome  Switched
+	outcome  SwitchoverResult
 	// mayStopJobs is true if the successor can take over and the long-running calls have ended. mayPauseCalls is true if all
 	// background jobs have stopped too. Both are reset if the switchover must wait for long calls again. handedOver is true
 	// once any of its services or procedures has been handed over.
-	proceeds, pauses, handedOver bool
+	mayStopJobs, mayPauseCalls, handedOver bool
 	// refusal is the reason why the successor cannot take over, or "".
 	refusal  string
 	canceled bool
@@ -62,10 +62,10 @@ type switchover struct {
 
 // refused reports whether the successor was found unable to take over before calls were paused. No election is handed over
 // then.
-func (o *switchover) refused() bool { return o.refusal != "" && !o.pauses }
+func (o *switchover) refused() bool { return o.refusal != "" && !o.mayPauseCalls }
 
-func failedSwitch(uri, format string, args ...any) Switched {
-	return Switched{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
+func failedSwitch(uri, format string, args ...any) SwitchoverResult {
+	return SwitchoverResult{Error: &registry.Error{URI: uri, Message: fmt.Sprintf(format, args...)}}
 }
 
 // Switch starts a switchover away from an active instance at this router. Its Outcome follows in Out. A switchover to the
@@ -81,8 +81,8 @@ func (m *Machine) Switch(s Switchover) {
 	o.limit = cmp.Or(s.Timeout, asked.finishWithin())
 	o.deadline = m.now.Add(o.limit)
 	m.addToSwitchover(o, asked)
-	if !s.Election.IsService() && s.Others != nil {
-		m.addOtherElections(o, s.Others(o.from))
+	if !s.Election.IsService() && s.OtherElections != nil {
+		m.addOtherElections(o, s.OtherElections(o.from))
 	}
 	slices.Sort(o.outcome.Procedures)
 	m.switchovers = append(m.switchovers, o)
@@ -111,7 +111,7 @@ func (m *Machine) addOtherElections(o *switchover, keys []Key) {
 			continue
 		}
 		handicap, _ := to.Handicap()
-		if handicap == 0 && (o.force || len(m.missing(c, to)) == 0) {
+		if handicap == 0 && (o.force || len(m.missingProcedures(c, to)) == 0) {
 			m.addToSwitchover(o, c)
 		}
 	}
@@ -124,12 +124,12 @@ func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 	if c.phase == Standby {
 		m.enter(c, Active)
 	}
-	m.leaveRunOut(c.seat, c.key, o.from) // restart the wait for long calls, so that the timeout counts from now
-	if next := (handoverPlan{cause: standing.Switchover}); canRunOut(c, next) {
-		m.joinRunOut(c, next)
+	m.stopLongCallWait(c.candidateState, c.key, o.from) // restart the wait for long calls, so that the timeout counts from now
+	if next := (handoverPlan{cause: standing.Switchover}); canWaitForLongCalls(c, next) {
+		m.startLongCallWait(c, next)
 	}
 	c.next.Switching = true
-	m.store(c)
+	m.publishIfChanged(c)
 	o.elections = append(o.elections, c.key)
 	if !c.key.IsService() {
 		o.outcome.Procedures = append(o.outcome.Procedures, c.key.URI)
@@ -143,7 +143,7 @@ func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 
 // planSwitchover validates a switchover of key. It returns the active callee and its successor: the callee called name, or
 // the best standby if name is empty. outcome.Error is set if the switchover is not possible.
-func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry, outcome Switched) {
+func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry, outcome SwitchoverResult) {
 	list := m.list(key)
 	subject := cmp.Or(key.ServiceID(), key.URI)
 	from = list.Active()
@@ -172,7 +172,7 @@ func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry
 	case name != "" && list.Best(func(e *registry.Entry) bool { return meant(e) && !m.sameInstance(e, to) }) != nil:
 		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has callees of several principals that are named %q; use instance@authid or a session id", subject, name)
 	default:
-		outcome = Switched{From: m.table.NameOf(from), To: m.table.NameOf(to), Term: from.Standing().Term}
+		outcome = SwitchoverResult{From: m.table.NameOf(from), To: m.table.NameOf(to), Term: from.Standing().Term}
 		handicap, why := to.Handicap()
 		if handicap > 0 && to != from {
 			outcome = failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q of %q cannot take over: %s", outcome.To, subject, why)
@@ -188,12 +188,12 @@ func (m *Machine) sameInstance(a, b *registry.Entry) bool {
 	return x.instance == y.instance && x.principal == y.principal
 }
 
-// holdersOf returns the election state of the session that the switchover o replaces, for each of o's services and
+// outgoingCandidatesOf returns the election state of the session that the switchover o replaces, for each of o's services and
 // procedures in which that session is still active.
-func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
+func (m *Machine) outgoingCandidatesOf(o *switchover) (holders []*candidate) {
 	for _, key := range o.elections {
 		c := m.find(key, o.from)
-		if c != nil && c.switchover == o && c.phase.holds() {
+		if c != nil && c.switchover == o && c.phase.isElected() {
 			holders = append(holders, c)
 		}
 	}
@@ -204,15 +204,15 @@ func (m *Machine) holdersOf(o *switchover) (holders []*candidate) {
 // switchover that is waiting for long-running calls.
 func (m *Machine) advanceSwitchovers() {
 	for _, o := range m.switchovers {
-		r := m.runOuts[o.from]
-		waits := r != nil && !r.noLongCalls && !r.begun && !o.handedOver
+		r := m.longCallWaits[o.from]
+		waits := r != nil && !r.noLongCalls && !r.jobStopAllowed && !o.handedOver
 		if waits {
-			o.proceeds = false
-			o.pauses = false
+			o.mayStopJobs = false
+			o.mayPauseCalls = false
 			o.deadline = m.now.Add(o.limit)
 		}
-		if !o.pauses && !o.refused() && (!waits || m.agenda.ticked) {
-			m.advanceSwitchover(o, m.holdersOf(o))
+		if !o.mayPauseCalls && !o.refused() && (!waits || m.scheduler.ticked) {
+			m.advanceSwitchover(o, m.outgoingCandidatesOf(o))
 		}
 	}
 }
@@ -233,20 +233,20 @@ func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 		return
 	}
 	awaitsJob := slices.ContainsFunc(holders, m.awaitsJob)
-	o.pauses = !awaitsJob && slices.ContainsFunc(holders, func(c *candidate) bool { return m.hasRunOut(c, next) })
-	if o.proceeds && awaitsJob {
+	o.mayPauseCalls = !awaitsJob && slices.ContainsFunc(holders, func(c *candidate) bool { return m.isLongCallWaitOver(c, next) })
+	if o.mayStopJobs && awaitsJob {
 		return
 	}
-	o.proceeds = true
+	o.mayStopJobs = true
 	o.deadline = m.now.Add(o.limit)
 	for _, c := range holders {
 		if c.phase == Active {
 			m.enter(c, Stopping)
 		}
-		if c.phase == Stopping && o.pauses {
+		if c.phase == Stopping && o.mayPauseCalls {
 			m.enter(c, Finishing)
 		}
-		m.store(c)
+		m.publishIfChanged(c)
 	}
 }
 
@@ -254,18 +254,18 @@ func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 func (m *Machine) isSwitchoverOverdue(o *switchover) bool {
 	isStuck := func(key Key) bool {
 		el := m.elections[key]
-		return el != nil && el.seats[o.from] != nil && el.seats[o.from].runOut.stuck
+		return el != nil && el.candidates[o.from] != nil && el.candidates[o.from].longCallWait.switchoverTimedOut
 	}
 	switch {
 	case slices.ContainsFunc(o.elections, isStuck):
 		return true
 	case m.now.Before(o.deadline):
 		return false
-	case !o.pauses, m.now.Sub(o.deadline) >= PingWait:
+	case !o.mayPauseCalls, m.now.Sub(o.deadline) >= PingWait:
 		return true
 	}
 	// At its deadline a switchover stops waiting for streams, so only other open calls make it fail.
-	return slices.ContainsFunc(m.holdersOf(o), func(c *candidate) bool { return !m.workOf(c).Done() })
+	return slices.ContainsFunc(m.outgoingCandidatesOf(o), func(c *candidate) bool { return !m.callsToFinish(c).Done() })
 }
 
 // endSwitchovers removes the switchovers that have succeeded or failed, and adds their results to Out.Outcomes.
@@ -279,7 +279,7 @@ func (m *Machine) endSwitchovers() {
 			c := m.find(key, o.from)
 			if c != nil {
 				c.switchover = nil
-				m.leaveRunOut(c.seat, key, o.from)
+				m.stopLongCallWait(c.candidateState, key, o.from)
 				m.wakeSession(key, o.from)
 			}
 		}
@@ -288,7 +288,7 @@ func (m *Machine) endSwitchovers() {
 	})
 }
 
-func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
+func (m *Machine) outcomeOf(o *switchover) (outcome SwitchoverResult, over bool) {
 	holds := false
 	leased := false
 	awaitsSuccessor := false
@@ -306,16 +306,16 @@ func (m *Machine) outcomeOf(o *switchover) (outcome Switched, over bool) {
 	switch {
 	case mayGiveUp && o.canceled:
 		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
-	case overdue && leased && o.proceeds:
+	case overdue && leased && o.mayStopJobs:
 		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
 	// The successor has not answered its ping. Nothing else can time out at this stage, since waiting for calls postpones
 	// the deadline.
-	case overdue && !o.proceeds && !m.now.Before(o.deadline):
+	case overdue && !o.mayStopJobs && !m.now.Before(o.deadline):
 		return failedSwitch(wamp.ErrTimeout, "the standby %q has not answered a ping in time, so %q stays active", o.outcome.To, o.outcome.From), true
 	case overdue:
 		return failedSwitch(wamp.ErrTimeout, "%q has not finished its calls in time and stays active; allow more time, or use force", o.outcome.From), true
 	case holds || awaitsSuccessor:
-		return Switched{}, false
+		return SwitchoverResult{}, false
 	case o.refusal != "" && (active == nil || active.Session != o.to):
 		return failedSwitch(wamp.ErrNoAvailableCallee, "the standby %q cannot take over: %s", o.outcome.To, o.refusal), true
 	case o.handedOver && list.Find(func(e *registry.Entry) bool { return e.Session == o.to && !e.Member.Up.Load() }) != nil:

@@ -10,11 +10,11 @@
 //
 // A publisher is slowed down for three reasons, each for a bounded time:
 //
-//   - The link to a receiver is full (awaitRoom).
+//   - The link to a receiver is full (waitWhileLinkFull).
 //   - Its realm has too many unconfirmed events on that link. Package fanout has that protocol, and a [Link]
 //     connects it with frames. A large event passes that window in fragments (fragments.go).
-//   - A subscriber at the receiver is slow. The receiver reports that with wire.Slow, and ends it with
-//     wire.SlowOver. The report also ends with the link, so a lost frame cannot slow a topic for ever
+//   - A subscriber at the receiver is slow. The receiver reports that with wire.SlowSubscriber, and ends it with
+//     wire.SlowSubscriberCleared. The report also ends with the link, so a lost frame cannot slow a topic for ever
 //     (slowtopics.go).
 //
 // # Locks

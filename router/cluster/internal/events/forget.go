@@ -7,7 +7,7 @@ func (r *Router) ForgetRealm(realm string) {
 		if current == nil {
 			continue
 		}
-		if carrier, ok := (*current).(Carrier); ok {
+		if carrier, ok := (*current).(LinkProvider); ok {
 			carrier.Events().outbox.Forget(realm)
 			carrier.Events().fragmentLocks.byRealm.Delete(realm)
 		}

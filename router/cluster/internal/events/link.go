@@ -18,7 +18,7 @@ type Link struct {
 	// fragmentLocks serializes the sending of large payloads in fragments, and reassembly collects the received fragments;
 	// see fragments.go.
 	fragmentLocks fragmentLocks
-	assemblies    reassemblyBuffers
+	reassembly    reassemblyBuffers
 }
 
 // NewLink returns the state for a new link.
@@ -27,28 +27,28 @@ func NewLink(l peer.Link) *Link { return &Link{link: l} }
 // Close unblocks the publishers that wait for the broken link, and frees its buffers. The link's reader must have ended.
 func (l *Link) Close() {
 	l.outbox.Close()
-	l.assemblies.drop()
+	l.reassembly.drop()
 }
 
 // LinkProvider is implemented by a connection between routers that carries events. Events returns its flow-control state.
-type Carrier interface {
+type LinkProvider interface {
 	Events() *Link
 }
 
 // ConfirmEvents acknowledges the realm's events up to position to their sender. Positions are specific to one link, so the
 // acknowledgement is sent on l even if a newer link exists. It implements fanout.Confirmer.
 func (l *Link) ConfirmEvents(realm string, position uint64) {
-	peer.SendOn(l.link, nil, wire.Delivered{Realm: realm, Position: position})
+	peer.SendOn(l.link, nil, wire.EventsAck{Realm: realm, Position: position})
 }
 
-// windowedLink returns the event state of the current link to m. It reports false if there is no link, or the link has no
+// flowControlledLink returns the event state of the current link to m. It reports false if there is no link, or the link has no
 // flow control for events.
-func windowedLink(m *registry.Member) (*Link, bool) {
+func flowControlledLink(m *registry.Member) (*Link, bool) {
 	current := m.Link.Load()
 	if current == nil {
 		return nil, false
 	}
-	carrier, ok := (*current).(Carrier)
+	carrier, ok := (*current).(LinkProvider)
 	if !ok {
 		return nil, false
 	}
@@ -56,11 +56,11 @@ func windowedLink(m *registry.Member) (*Link, bool) {
 }
 
 // send sends event to another router, and reports false if there is no link. If kept is true, the event is sent as a
-// wire.Keep, for the receiver to store instead of deliver.
+// wire.StoredEvent, for the receiver to store instead of deliver.
 func send(from *fanout.Publisher, via *backlog.Via, to registry.Receiver, event wire.Event, kept bool) (sent bool) {
-	awaitRoom(via, to.Member)
+	waitWhileLinkFull(via, to.Member)
 	f := frameOf(&event, kept)
-	l, ok := windowedLink(to.Member)
+	l, ok := flowControlledLink(to.Member)
 	if !ok {
 		return peer.Send(to.Member, via, f)
 	}
@@ -80,7 +80,7 @@ func send(from *fanout.Publisher, via *backlog.Via, to registry.Receiver, event 
 
 func frameOf(event *wire.Event, kept bool) wire.Frame {
 	if kept {
-		return wire.Keep(*event).Frame()
+		return wire.StoredEvent(*event).Frame()
 	}
 	return event.Frame()
 }
@@ -89,7 +89,7 @@ func frameOf(event *wire.Event, kept bool) wire.Frame {
 // a later frame cannot overtake them.
 func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 	for _, m := range to {
-		l, ok := windowedLink(m)
+		l, ok := flowControlledLink(m)
 		if ok {
 			l.outbox.AwaitQueued(ctx, realm)
 		}
@@ -99,8 +99,8 @@ func AwaitQueued(ctx context.Context, realm string, to []*registry.Member) {
 // publishWait is how long a publisher waits while the link to another router is full.
 const publishWait = 10 * time.Second
 
-// awaitRoom waits while the link to the router m is full, for at most publishWait.
-func awaitRoom(via *backlog.Via, m *registry.Member) {
+// waitWhileLinkFull waits while the link to the router m is full, for at most publishWait.
+func waitWhileLinkFull(via *backlog.Via, m *registry.Member) {
 	if m.Full() {
 		via.BeforeWait()
 		ctx, cancel := context.WithTimeout(context.Background(), publishWait)

@@ -29,9 +29,9 @@ type Config struct {
 	Go func(func())
 	// Deliver passes an event to the local subscribers, StoreRetained stores an event that another router has retained, and
 	// ListRetained lists the stored events. They are the methods Event, Keep and Kept of cluster.Host.
-	Deliver func(realm string, e *Event) Waiter
-	Keep    func(realm string, e *Event)
-	Kept    func(realm string, yield func(e *Event) bool)
+	Deliver       func(realm string, e *Event) Waiter
+	StoreRetained func(realm string, e *Event)
+	ListRetained  func(realm string, yield func(e *Event) bool)
 }
 
 // Router sends the events of this router to the others, and delivers theirs.
@@ -56,20 +56,20 @@ func New(c Config) *Router {
 // Receive handles a frame that has arrived on a link, and reports whether it concerns events.
 func (r *Router) Receive(from *registry.Member, l *Link, f *wire.Frame) bool {
 	switch f.Kind {
-	case wire.KindEvent, wire.KindKeep:
+	case wire.KindEvent, wire.KindStoredEvent:
 		r.onEvent(from, l, f)
 	case wire.KindFragment:
 		fragment := f.Fragment()
-		l.assemblies.add(&fragment, r.config.Memory)
+		l.reassembly.add(&fragment, r.config.Memory)
 		r.confirmInOrder(fanout.Source{Router: string(from.ID), Realm: fragment.Realm}, l, fragment.Header)
-	case wire.KindDelivered:
-		delivered := f.Delivered()
+	case wire.KindEventsAck:
+		delivered := f.EventsAck()
 		l.outbox.Confirm(delivered.Realm, delivered.Position)
-	case wire.KindSlow:
-		slow := f.Slow()
+	case wire.KindSlowSubscriber:
+		slow := f.SlowSubscriber()
 		r.slowTopics.set(topicKey{slow.Realm, slow.Topic}, from, reportOf(slow.OthersKeepUp))
-	case wire.KindSlowOver:
-		over := f.SlowOver()
+	case wire.KindSlowSubscriberCleared:
+		over := f.SlowSubscriberCleared()
 		r.slowTopics.set(topicKey{over.Realm, over.Topic}, from, noneSlow)
 	default:
 		return false
@@ -83,7 +83,7 @@ func (r *Router) onEvent(from *registry.Member, l *Link, f *wire.Frame) {
 	event := f.Event()
 	source := fanout.Source{Router: string(from.ID), Realm: event.Realm}
 	if event.Fragmented {
-		payload, complete := l.assemblies.take(&event)
+		payload, complete := l.reassembly.take(&event)
 		if !complete {
 			r.confirmInOrder(source, l, event.Header)
 			return
@@ -124,8 +124,8 @@ func (r *Router) confirmInOrder(source fanout.Source, l *Link, header fanout.Hea
 }
 
 func (r *Router) deliver(from *registry.Member, via *backlog.Via, kind wire.Kind, event *wire.Event) {
-	if kind == wire.KindKeep {
-		r.config.Keep(event.Realm, eventIn(via, event))
+	if kind == wire.KindStoredEvent {
+		r.config.StoreRetained(event.Realm, eventIn(via, event))
 		return
 	}
 	slow := r.config.Deliver(event.Realm, eventIn(via, event))
@@ -167,10 +167,10 @@ func (r *Router) withAllMembers(subscribed []registry.Receiver) []registry.Recei
 	return to
 }
 
-// SendKept sends a realm's stored events, such as retained events, to the router that requested them.
-func (r *Router) SendKept(w control.KeptRequest) {
+// SendRetained sends a realm's stored events, such as retained events, to the router that requested them.
+func (r *Router) SendRetained(w control.KeptRequest) {
 	var from fanout.Publisher
-	r.config.Kept(w.Realm, func(e *Event) bool {
+	r.config.ListRetained(w.Realm, func(e *Event) bool {
 		return send(&from, e.Via, registry.Receiver{Member: w.From}, e.message(w.Realm), true)
 	})
 }

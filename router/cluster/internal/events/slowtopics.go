@@ -20,16 +20,16 @@ const maxSlowTime = 5 * time.Second
 // slowTopics are the topics with a slow subscriber on another router. Publishers here wait a
 // moment before the next event, as they do for a slow subscriber of their own router.
 type slowTopics struct {
-	count atomic.Int64 // len(byTopic), so that publishers need no lock while it is empty
-	mu    sync.Mutex
-	at    map[topicKey]*slowTopic
+	count   atomic.Int64 // len(byTopic), so that publishers need no lock while it is empty
+	mu      sync.Mutex
+	byTopic map[topicKey]*slowTopic
 }
 
 type topicKey struct{ realm, topic string }
 
 type slowTopic struct {
-	by   map[*registry.Member]slowReport // whether some or all subscribers are slow, by router; never empty, never noneSlow
-	over chan struct{}                   // closed when no router reports a slow subscriber any more
+	reportsByRouter map[*registry.Member]slowReport // whether some or all subscribers are slow, by router; never empty, never noneSlow
+	recovered       chan struct{}                   // closed when no router reports a slow subscriber any more
 
 	allowance fanout.Allowance
 }
@@ -53,31 +53,31 @@ func reportOf(othersKeepUp bool) slowReport {
 
 func (r slowReport) send(to *registry.Member, k topicKey) {
 	if r == noneSlow {
-		peer.Send(to, nil, wire.SlowOver{Realm: k.realm, Topic: k.topic})
+		peer.Send(to, nil, wire.SlowSubscriberCleared{Realm: k.realm, Topic: k.topic})
 		return
 	}
-	peer.Send(to, nil, wire.Slow{Realm: k.realm, Topic: k.topic, OthersKeepUp: r == someSlow})
+	peer.Send(to, nil, wire.SlowSubscriber{Realm: k.realm, Topic: k.topic, OthersKeepUp: r == someSlow})
 }
 
 // set notes whether a router has slow subscribers of a topic.
 func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	t := c.at[k]
+	t := c.byTopic[k]
 	switch {
 	case report != noneSlow && t == nil:
-		if c.at == nil {
-			c.at = map[topicKey]*slowTopic{}
+		if c.byTopic == nil {
+			c.byTopic = map[topicKey]*slowTopic{}
 		}
-		c.at[k] = &slowTopic{by: map[*registry.Member]slowReport{by: report}, over: make(chan struct{})}
+		c.byTopic[k] = &slowTopic{reportsByRouter: map[*registry.Member]slowReport{by: report}, recovered: make(chan struct{})}
 		c.count.Add(1)
 	case report != noneSlow:
-		t.by[by] = report
+		t.reportsByRouter[by] = report
 	case t != nil:
-		delete(t.by, by)
-		if len(t.by) == 0 {
-			close(t.over)
-			delete(c.at, k)
+		delete(t.reportsByRouter, by)
+		if len(t.reportsByRouter) == 0 {
+			close(t.recovered)
+			delete(c.byTopic, k)
 			c.count.Add(-1)
 		}
 	}
@@ -87,8 +87,8 @@ func (c *slowTopics) set(k topicKey, by *registry.Member, report slowReport) {
 func (c *slowTopics) forget(by *registry.Member) {
 	c.mu.Lock()
 	var reported []topicKey
-	for k, t := range c.at {
-		if t.by[by] != noneSlow {
+	for k, t := range c.byTopic {
+		if t.reportsByRouter[by] != noneSlow {
 			reported = append(reported, k)
 		}
 	}
@@ -113,7 +113,7 @@ func (c *slowTopics) wait(e *Event, k topicKey, to []registry.Receiver) {
 		timer := time.NewTimer(fanout.SubscriberWait)
 		defer timer.Stop()
 		select {
-		case <-t.over:
+		case <-t.recovered:
 		case <-timer.C:
 		}
 	})
@@ -125,10 +125,10 @@ func (c *slowTopics) find(k topicKey, to []registry.Receiver) (t *slowTopic, kep
 	if c.count.Load() > 0 {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		t = c.at[k]
+		t = c.byTopic[k]
 	}
 	return t, slices.ContainsFunc(to, func(r registry.Receiver) bool {
-		return r.Subscribers > 0 && (t == nil || t.by[r.Member] != allSlow)
+		return r.Subscribers > 0 && (t == nil || t.reportsByRouter[r.Member] != allSlow)
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 
 // truncatedBits is the mask of the bits that are cleared in every hash. It is 0 unless a test has called Cut to provoke
 // collisions.
-var dropped atomic.Uint64
+var truncatedBits atomic.Uint64
 
 // Sum returns the hash of a name in 1..2^53, the range of WAMP ids. kind separates procedures from topics.
 func Sum(kind byte, realm string, match wamp.Match, uri string) wamp.ID {
@@ -22,13 +22,13 @@ func Sum(kind byte, realm string, match wamp.Match, uri string) wamp.ID {
 	name = append(name, realm...)
 	name = append(name, 0)
 	name = append(name, uri...)
-	return wamp.ID(xxhash.Sum64(name)&(1<<53-1)&^dropped.Load() | 1)
+	return wamp.ID(xxhash.Sum64(name)&(1<<53-1)&^truncatedBits.Load() | 1)
 }
 
 // Cut truncates all hashes in the process to the given number of bits, so that a test has collisions everywhere. It keeps
 // the lowest bits of the slot number. No router may run while Cut or restore is called.
 func Cut(bits int) (restore func()) {
 	const lowestBitOfSlot = 3
-	before := dropped.Swap(^(uint64(1<<bits-1) << lowestBitOfSlot))
-	return func() { dropped.Store(before) }
+	before := truncatedBits.Swap(^(uint64(1<<bits-1) << lowestBitOfSlot))
+	return func() { truncatedBits.Store(before) }
 }

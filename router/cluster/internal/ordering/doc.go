@@ -7,7 +7,7 @@
 //
 // # Markers
 //
-// When a session changes the path of its calls while some have no answer, its router sends a wire.Mark behind them
+// When a session changes the path of its calls while some have no answer, its router sends a wire.OrderMarker behind them
 // on the old path. An owner forwards the marker to all routers, behind the calls that it has forwarded. Each further
 // call of the session names the markers that it must arrive behind. The callee's router delays such a call until
 // those markers have arrived. The caller does not wait, and a session that keeps to one path causes no marker.

@@ -24,20 +24,20 @@ type Clock interface {
 	AfterFunc(d time.Duration, f func())
 }
 
-// Keeper keeps each caller's calls in order at one router. When a local caller's calls change their path, it sends a marker
+// Sequencer keeps each caller's calls in order at one router. When a local caller's calls change their path, it sends a marker
 // frame behind the calls on the old path. It delays calls to local callees until the markers sent before them have arrived.
-type Keeper struct {
+type Sequencer struct {
 	self  *registry.Member
 	table *registry.Table
 	clock Clock
-	// numbers is the counter that numbers this router's calls, and the marker frames sent behind them. It only grows, so the
+	// callCounter is the counter that numbers this router's calls, and the marker frames sent behind them. It only grows, so the
 	// arrival of a marker also covers all earlier markers on its route.
-	numbers *atomic.Uint64
+	callCounter *atomic.Uint64
 
 	mu sync.Mutex
-	// seen maps each route to the highest number of a marker frame that has arrived on it or has timed out. No call waits
+	// latestMarkers maps each route to the highest number of a marker frame that has arrived on it or has timed out. No call waits
 	// any longer for the calls sent before that marker.
-	seen map[route]uint64
+	latestMarkers map[route]uint64
 	// delayed holds the calls that wait for a marker frame, which shows that their callers' earlier calls have arrived. It
 	// maps the route of a call's first missing marker to the calls, sorted by that marker's number. No list is empty. The
 	// index avoids a scan for each call or marker, since a paused router can delay thousands of calls.
@@ -49,34 +49,34 @@ type Keeper struct {
 
 // route is a path on which calls, and the marker frames behind them, reach this router. origin is the hash of the caller's
 // router, and forwarder is that of the forwarding router. On a direct path, the two are equal.
-type route struct{ origin, through uint64 }
+type route struct{ origin, forwarder uint64 }
 
 func (r route) compare(o route) int {
-	return cmp.Or(cmp.Compare(r.origin, o.origin), cmp.Compare(r.through, o.through))
+	return cmp.Or(cmp.Compare(r.origin, o.origin), cmp.Compare(r.forwarder, o.forwarder))
 }
 
 // delayedCall is a call that is held back at its callee's router until the caller's earlier calls have arrived.
 type delayedCall struct {
-	number  uint64 // the call's number at the caller's router
-	origin  uint64
-	behind  wire.Marks
-	since   time.Time
-	release func()
+	number         uint64 // the call's number at the caller's router
+	origin         uint64
+	awaitedMarkers wire.OrderMarkers
+	since          time.Time
+	release        func()
 	// firstMissingMarker is the number of the first marker frame that the call still waits for. A marker shows that earlier
 	// calls have arrived.
-	missingMark uint64
+	firstMissingMarker uint64
 }
 
-// NewKeeper returns a Sequencer, which keeps calls in order at the router self. numbers is the counter that numbers that
+// NewSequencer returns a Sequencer, which keeps calls in order at the router self. numbers is the counter that numbers that
 // router's calls.
-func NewKeeper(self *registry.Member, table *registry.Table, clock Clock, numbers *atomic.Uint64) *Keeper {
-	return &Keeper{
-		self:    self,
-		table:   table,
-		clock:   clock,
-		numbers: numbers,
-		seen:    map[route]uint64{},
-		delayed: map[route][]*delayedCall{},
+func NewSequencer(self *registry.Member, table *registry.Table, clock Clock, numbers *atomic.Uint64) *Sequencer {
+	return &Sequencer{
+		self:          self,
+		table:         table,
+		clock:         clock,
+		callCounter:   numbers,
+		latestMarkers: map[route]uint64{},
+		delayed:       map[route][]*delayedCall{},
 	}
 }
 
@@ -85,7 +85,7 @@ func NewKeeper(self *registry.Member, table *registry.Table, clock Clock, number
 // overtaken them, and early is true. The callback must then store the call, and return a function that releases it.
 //
 // origin is the caller's router, and number is the call's number there, or 0 if the call has not left that router.
-func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint64, deliver func(early bool) (release func(), err error)) error {
+func (k *Sequencer) Deliver(origin *registry.Member, behind wire.OrderMarkers, number uint64, deliver func(early bool) (release func(), err error)) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.releaseDue() // calls that need not wait any more come first
@@ -95,12 +95,12 @@ func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint
 		return err
 	}
 	k.delay(on, &delayedCall{
-		number:      cmp.Or(number, k.numbers.Add(1)),
-		origin:      origin.Hash,
-		behind:      behind,
-		since:       k.clock.Now(),
-		release:     release,
-		missingMark: lacks,
+		number:             cmp.Or(number, k.callCounter.Add(1)),
+		origin:             origin.Hash,
+		awaitedMarkers:     behind,
+		since:              k.clock.Now(),
+		release:            release,
+		firstMissingMarker: lacks,
 	})
 	k.checkLater()
 	return nil
@@ -108,7 +108,7 @@ func (k *Keeper) Deliver(origin *registry.Member, behind wire.Marks, number uint
 
 // MarkersArrived reports whether a local caller's next call can be delivered without overtaking its earlier calls. That is
 // so if none of the given marker frames, which were sent after those calls, is still awaited.
-func (k *Keeper) Arrived(behind wire.Marks) bool {
+func (k *Sequencer) MarkersArrived(behind wire.OrderMarkers) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.releaseDue()
@@ -116,17 +116,17 @@ func (k *Keeper) Arrived(behind wire.Marks) bool {
 	return lacks == 0
 }
 
-// OnMark handles a marker frame, which shows that the calls sent before it have arrived, and releases the calls that waited
-// for them. If mark.ForAll is true, it forwards the marker to all routers.
-func (k *Keeper) OnMark(from *registry.Member, mark wire.Mark) {
+// OnMarker handles a marker frame, which shows that the calls sent before it have arrived, and releases the calls that waited
+// for them. If mark.ForwardToAll is true, it forwards the marker to all routers.
+func (k *Sequencer) OnMarker(from *registry.Member, mark wire.OrderMarker) {
 	if mark.Origin != 0 {
 		k.record(mark.Number, route{mark.Origin, from.Hash})
 		return
 	}
-	if mark.ForAll {
+	if mark.ForwardToAll {
 		for _, m := range k.table.AllMembers() {
 			if m != k.self {
-				peer.Send(m, nil, wire.Mark{Number: mark.Number, Origin: from.Hash})
+				peer.Send(m, nil, wire.OrderMarker{Number: mark.Number, Origin: from.Hash})
 			}
 		}
 	}
@@ -136,35 +136,35 @@ func (k *Keeper) OnMark(from *registry.Member, mark wire.Mark) {
 
 // LinkUp is called when a new link to a router is up. It replaces the ordering markers that may have been lost with the old
 // link.
-func (k *Keeper) LinkUp(to *registry.Member) {
-	peer.Send(to, nil, wire.Mark{Number: k.numbers.Add(1), ForAll: true})
+func (k *Sequencer) LinkUp(to *registry.Member) {
+	peer.Send(to, nil, wire.OrderMarker{Number: k.callCounter.Add(1), ForwardToAll: true})
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	// The order is fixed, so that simulations are reproducible.
-	for _, r := range slices.SortedFunc(maps.Keys(k.seen), route.compare) {
+	for _, r := range slices.SortedFunc(maps.Keys(k.latestMarkers), route.compare) {
 		switch {
-		case k.table.Member(r.origin) == nil || k.table.Member(r.through) == nil:
-			delete(k.seen, r)
-		case r.through == k.self.Hash && r.origin != to.Hash:
-			peer.Send(to, nil, wire.Mark{Number: k.seen[r], Origin: r.origin})
+		case k.table.Member(r.origin) == nil || k.table.Member(r.forwarder) == nil:
+			delete(k.latestMarkers, r)
+		case r.forwarder == k.self.Hash && r.origin != to.Hash:
+			peer.Send(to, nil, wire.OrderMarker{Number: k.latestMarkers[r], Origin: r.origin})
 		}
 	}
 }
 
 // record notes that the ordering marker with number has arrived on routes, and releases the calls that have waited for it.
-func (k *Keeper) record(number uint64, routes ...route) {
+func (k *Sequencer) record(number uint64, routes ...route) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, r := range routes {
-		k.seen[r] = max(k.seen[r], number)
+		k.latestMarkers[r] = max(k.latestMarkers[r], number)
 	}
 	k.releaseDue()
 }
 
 // routeOf returns the route on which a marker frame from the router origin reaches this router. It returns false if the
 // marker was only for another router.
-func (k *Keeper) routeOf(origin uint64, mark wire.MarkID) (route, bool) {
-	if mark.Dealt {
+func (k *Sequencer) routeOf(origin uint64, mark wire.OrderMarkerID) (route, bool) {
+	if mark.Forwarded {
 		return route{origin, mark.To}, true
 	}
 	return route{origin, origin}, mark.To == k.self.Hash
@@ -172,20 +172,20 @@ func (k *Keeper) routeOf(origin uint64, mark wire.MarkID) (route, bool) {
 
 // isMarkerPending reports whether the marker frame with the given number, which follows earlier calls on the route, has not
 // arrived yet but still can. It cannot if this router has no link to the route's forwarder.
-func (k *Keeper) awaits(on route, number uint64) bool {
-	if k.seen[on] >= number {
+func (k *Sequencer) isMarkerPending(on route, number uint64) bool {
+	if k.latestMarkers[on] >= number {
 		return false
 	}
-	through := k.table.Member(on.through)
+	through := k.table.Member(on.forwarder)
 	return through != nil && (through == k.self || through.Connected.Load())
 }
 
 // firstMissing returns the route and number of the first of the given marker frames that a call must still wait for, so as
 // not to overtake earlier calls. The number is 0 if there is none.
-func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, number uint64) {
+func (k *Sequencer) firstMissing(origin uint64, behind wire.OrderMarkers) (on route, number uint64) {
 	for mark := range behind.All {
 		r, comesHere := k.routeOf(origin, mark)
-		if comesHere && k.awaits(r, mark.Number) {
+		if comesHere && k.isMarkerPending(r, mark.Number) {
 			return r, mark.Number
 		}
 	}
@@ -193,22 +193,22 @@ func (k *Keeper) firstMissing(origin uint64, behind wire.Marks) (on route, numbe
 }
 
 // delay inserts call into k.delayed, behind the calls that wait for the same ordering marker or an earlier one.
-func (k *Keeper) delay(on route, call *delayedCall) {
-	at, _ := slices.BinarySearchFunc(k.delayed[on], call.missingMark+1, func(c *delayedCall, number uint64) int {
-		return cmp.Compare(c.missingMark, number)
+func (k *Sequencer) delay(on route, call *delayedCall) {
+	at, _ := slices.BinarySearchFunc(k.delayed[on], call.firstMissingMarker+1, func(c *delayedCall, number uint64) int {
+		return cmp.Compare(c.firstMissingMarker, number)
 	})
 	k.delayed[on] = slices.Insert(k.delayed[on], at, call)
 }
 
 // releaseDue releases the delayed calls that need no longer wait for their callers' earlier calls. mu must be held, so that
 // later calls stay behind them.
-func (k *Keeper) releaseDue() {
+func (k *Sequencer) releaseDue() {
 	if len(k.delayed) == 0 {
 		return
 	}
 	var woken []*delayedCall
 	for on, calls := range k.delayed {
-		for len(calls) > 0 && !k.awaits(on, calls[0].missingMark) {
+		for len(calls) > 0 && !k.isMarkerPending(on, calls[0].firstMissingMarker) {
 			woken = append(woken, calls[0])
 			calls[0] = nil
 			calls = calls[1:]
@@ -224,27 +224,27 @@ func (k *Keeper) releaseDue() {
 		return cmp.Or(cmp.Compare(a.number, b.number), cmp.Compare(a.origin, b.origin))
 	})
 	for _, call := range woken {
-		on, lacks := k.firstMissing(call.origin, call.behind)
+		on, lacks := k.firstMissing(call.origin, call.awaitedMarkers)
 		if lacks == 0 {
 			call.release()
 			continue
 		}
-		call.missingMark = lacks
+		call.firstMissingMarker = lacks
 		k.delay(on, call)
 	}
 }
 
 // giveUp treats the ordering markers that call waits for as arrived, which also releases later calls that wait for them.
-func (k *Keeper) giveUp(call *delayedCall) {
-	for mark := range call.behind.All {
+func (k *Sequencer) giveUp(call *delayedCall) {
+	for mark := range call.awaitedMarkers.All {
 		r, comesHere := k.routeOf(call.origin, mark)
 		if comesHere {
-			k.seen[r] = max(k.seen[r], mark.Number)
+			k.latestMarkers[r] = max(k.latestMarkers[r], mark.Number)
 		}
 	}
 }
 
-func (k *Keeper) checkLater() {
+func (k *Sequencer) checkLater() {
 	if !k.checkScheduled {
 		k.checkScheduled = true
 		k.clock.AfterFunc(checkInterval, k.check)
@@ -253,7 +253,7 @@ func (k *Keeper) checkLater() {
 
 // check releases the delayed calls that have waited too long for earlier calls, or that wait for a router whose links are
 // down.
-func (k *Keeper) check() {
+func (k *Sequencer) check() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.checkScheduled = false

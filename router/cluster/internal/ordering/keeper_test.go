@@ -23,15 +23,15 @@ func (stoppedClock) AfterFunc(time.Duration, func()) {}
 func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
 	const here, paused, other = 1, 2, 3
 	self := &registry.Member{Hash: here}
-	k := NewKeeper(self, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
+	k := NewSequencer(self, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
 	for _, hash := range []uint64{paused, other} {
 		m := &registry.Member{Hash: hash}
 		m.Connected.Store(true)
 		k.table.Members.Store(hash, m)
 	}
 	var released []uint64
-	deliver := func(number uint64, marks ...wire.MarkID) {
-		var behind wire.Marks
+	deliver := func(number uint64, marks ...wire.OrderMarkerID) {
+		var behind wire.OrderMarkers
 		for _, m := range marks {
 			behind = behind.With(m)
 		}
@@ -45,14 +45,16 @@ func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
 	arrives := func(through, number uint64, want ...uint64) {
 		t.Helper()
 		released = nil
-		k.OnMark(k.table.Member(through), wire.Mark{Number: number, Origin: here})
+		k.OnMarker(k.table.Member(through), wire.OrderMarker{Number: number, Origin: here})
 		if !slices.Equal(released, want) {
 			t.Errorf("mark %d releases %v, want %v", number, released, want)
 		}
 	}
-	through := func(owner, number uint64) wire.MarkID { return wire.MarkID{To: owner, Dealt: true, Number: number} }
+	through := func(owner, number uint64) wire.OrderMarkerID {
+		return wire.OrderMarkerID{To: owner, Forwarded: true, Number: number}
+	}
 	deliver(14, through(paused, 9))
-	k.delayed[route{here, paused}][0].behind = "" // so it is released as soon as it is looked at
+	k.delayed[route{here, paused}][0].awaitedMarkers = "" // so it is released as soon as it is looked at
 	deliver(13, through(paused, 5))
 	deliver(12, through(other, 4), through(paused, 5))
 	deliver(11, through(other, 4))
@@ -77,17 +79,17 @@ func (l *countingLink) Send(*wire.Frame) bool {
 
 // A queue can send a call of a session while the session's reader is between Depart and its frame.
 func TestMarkAheadOfItsCallIsRepeated(t *testing.T) {
-	k := NewKeeper(&registry.Member{Hash: 1}, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
+	k := NewSequencer(&registry.Member{Hash: 1}, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
 	marks := &countingLink{}
 	var link registry.Link = marks
 	owner := &registry.Member{Hash: 2}
 	owner.Link.Store(&link)
 	var s Session
-	k.Depart(&s, owner, true)
-	k.DepartHere(&s)
-	s.Sent()
-	k.DepartHere(&s)
-	k.DepartHere(&s)
+	k.BeginSend(&s, owner, true)
+	k.RecordLocalCall(&s)
+	s.FinishSend()
+	k.RecordLocalCall(&s)
+	k.RecordLocalCall(&s)
 	if marks.frames != 2 {
 		t.Errorf("%d marks were sent, want one ahead of the call and one behind it", marks.frames)
 	}

@@ -30,7 +30,7 @@ func (f Fences) Start(fence uint64, to []*registry.Member) bool {
 
 // RecordAnswer records that a router has handled all frames up to the marker frame numbered fence. It reports whether all
 // routers have now done so.
-func (f Fences) Answered(fence uint64, from *registry.Member) bool {
+func (f Fences) RecordAnswer(fence uint64, from *registry.Member) bool {
 	wait, ok := f[fence]
 	if !ok {
 		return false
@@ -48,7 +48,7 @@ func (f Fences) Answered(fence uint64, from *registry.Member) bool {
 func (f Fences) Drop(m *registry.Member) []uint64 {
 	var done []uint64
 	for _, fence := range slices.Sorted(maps.Keys(f)) {
-		if f.Answered(fence, m) {
+		if f.RecordAnswer(fence, m) {
 			done = append(done, fence)
 		}
 	}

@@ -37,16 +37,20 @@ func TestCallsAndAnswersAreSentAndReceivedWithoutAllocation(t *testing.T) {
 	}
 	f := &l.received
 	for name, roundTrip := range map[string]func() bool{
-		"call":   func() bool { return Send(to, nil, wire.Call{Request: request}) && f.Call().Number == 7 },
-		"deal":   func() bool { return Send(to, nil, wire.Deal{Request: request}) && f.Deal().Number == 7 },
-		"turn":   func() bool { return Send(to, nil, wire.Turn{Request: request}) && f.Turn().Number == 7 },
+		"call": func() bool { return Send(to, nil, wire.Call{Request: request}) && f.Call().Number == 7 },
+		"deal": func() bool {
+			return Send(to, nil, wire.DispatchRequest{Request: request}) && f.DispatchRequest().Number == 7
+		},
+		"turn": func() bool {
+			return Send(to, nil, wire.DispatchedCall{Request: request}) && f.DispatchedCall().Number == 7
+		},
 		"routed": func() bool { return Send(to, nil, wire.Routed{Number: 7}) && f.Routed().Number == 7 },
 		"answer": func() bool {
 			return Send(to, nil, wire.Answer{Number: 7, Payload: request.Payload}) && f.Answer().Number == 7
 		},
 		// Parse copies the realm and the topic, so these are empty.
 		"event": func() bool {
-			return Send(to, nil, wire.Event{Stamp: 7, Payload: request.Payload}) && f.Event().Stamp == 7
+			return Send(to, nil, wire.Event{Timestamp: 7, Payload: request.Payload}) && f.Event().Timestamp == 7
 		},
 	} {
 		allocations := testing.AllocsPerRun(100, func() {

@@ -15,14 +15,14 @@ const (
 // The first protocol version with each feature. When Oldest reaches one of these, remove the constant and the code for
 // routers without the feature.
 const (
-	// Scopes is the first version in which an active callee's record lists its procedures (standing.Tenure.Scope), so that a
+	// VersionWithScopes is the first version in which an active callee's record lists its procedures (standing.Tenure.Scope), so that a
 	// lease renewal need not repeat them.
-	Scopes = 7
-	// Attributes is the first version whose routers hide a caller's attributes from a callee that has not asked for caller
+	VersionWithScopes = 7
+	// VersionWithAttributes is the first version whose routers hide a caller's attributes from a callee that has not asked for caller
 	// disclosure.
-	Attributes = 8
+	VersionWithAttributes = 8
 	// VersionWithPausedCallbacks is the first version whose routers still deliver callbacks to a registration whose new
 	// calls are held back for a handover. A callback is a call that the callee's own open calls may have caused, and may be
 	// waiting for.
-	PausedRecords = 8
+	VersionWithPausedCallbacks = 8
 )

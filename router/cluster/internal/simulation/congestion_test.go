@@ -106,7 +106,7 @@ func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
 				t.Fatal("the first call waits before anybody was refused")
 			}
 			s.run(s.now.Add(time.Second))
-			if a.calls.Queues() == 0 {
+			if a.calls.QueueCount() == 0 {
 				t.Fatal("no callee has room, and callers do not wait: this test does not show what it should")
 			}
 			here.open = true

@@ -222,7 +222,7 @@ func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 			callee := s.register(s.third, 1)
 			s.pass(time.Second)
 			returns := 0
-			s.from.calls.Returned = func(cluster.Caller, waiting.Refusal) { returns++ }
+			s.from.calls.OnRequeued = func(cluster.Caller, waiting.Refusal) { returns++ }
 			setSilent := func(silent bool) {
 				s.owner.step(func(m *control.Machine) { m.SetLinkSilent(s.third.id, silent) })
 				if fromNotices {

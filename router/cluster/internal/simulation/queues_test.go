@@ -54,11 +54,11 @@ func TestAuditFreesTheSlotOfALostCancellation(t *testing.T) {
 	a.realm.Call(first)
 	a.realm.Call(slotCall(2))
 	a.calls.Drop(first.Caller.(*holdCaller).number)
-	s.run(s.now.Add(5 * calls.AuditInterval))
+	s.run(s.now.Add(5 * calls.OrphanCheckInterval))
 	if !slices.Equal(callee.got, []byte{1, 2}) || len(callee.node.pending) != 1 {
 		t.Errorf("the callee got %v and has %d calls", callee.got, len(callee.node.pending))
 	}
-	if lines, gates := a.calls.Queues(), callee.node.calls.Arbiters(); lines+gates != 0 {
+	if lines, gates := a.calls.QueueCount(), callee.node.calls.ArbiterCount(); lines+gates != 0 {
 		t.Errorf("%d lines and %d gates are left", lines, gates)
 	}
 }

@@ -270,16 +270,16 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	}
 	// Few requests arrive together here, so most members take even one or two for a batch.
 	minBatch := []int{1, 1, 2, 0}[self.Hash%4]
-	n.core = core.New(core.Config{Self: self, Table: t, Driver: n, Logger: s.logger, Random: s.random.Int64N, Pending: pending, MinBatch: minBatch})
+	n.core = core.New(core.Config{Self: self, Table: t, Driver: n, Logger: s.logger, Random: s.random.Int64N, ForEachOpenCall: pending, MinBatch: minBatch})
 	n.m = n.core.Machine
 	n.m.WantsEvent = func(_ string, kind control.MetaKind) bool { return kind == control.RegistrationActive }
 	n.m.Resume = func(f func(*control.Machine)) { n.later(0, func() { n.step(f) }) }
 	n.calls = n.core.Calls
 	n.calls.Random = s.random.IntN
 	// Backlogs are small here, so only small steps end in the middle of one.
-	maxStep := []int{3, 16, waiting.StepSize}[s.random.IntN(3)]
+	maxStep := []int{3, 16, waiting.DefaultCallsPerStep}[s.random.IntN(3)]
 	n.calls.SetWaitingHooks(nil, func(m *waiting.Machine) {
-		m.MaxStep = maxStep
+		m.MaxCallsPerStep = maxStep
 		if err := errors.Join(m.Check(), n.calls.CheckStep()); err != nil {
 			s.fail("the waiting calls of %s: %v", id, err)
 		}
@@ -345,7 +345,7 @@ func (s *simNet) crash(n *simNode, silent bool) {
 }
 
 func (n *simNode) onFrame(from *simLink, f *wire.Frame) {
-	if f.Kind == wire.KindFenced { // it needs a step of the machine
+	if f.Kind == wire.KindFenceAck { // it needs a step of the machine
 		own := f.Copy()
 		n.input(func() { n.core.ReceiveFrame(from.member, own) })
 		return

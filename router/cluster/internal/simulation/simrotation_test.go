@@ -29,20 +29,20 @@ type simTurn struct {
 
 // sending notes on which link a turn goes out.
 func (w *simWorld) sending(l *simLink, f *wire.Frame) {
-	if f.Kind == wire.KindTurn {
-		w.via, w.carried = l, w.calls[callNumber(f.Turn().Payload.Args)]
+	if f.Kind == wire.KindDispatchedCall {
+		w.via, w.carried = l, w.calls[callNumber(f.DispatchedCall().Payload.Args)]
 	}
 }
 
 // arriving notes that a turn came to the callee's replica.
 func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
-	if f.Kind != wire.KindTurn {
+	if f.Kind != wire.KindDispatchedCall {
 		return
 	}
 	for _, what := range simProcedures {
 		turns := w.turns[what.uri]
 		for i := len(turns) - 1; i >= 0; i-- {
-			if t := turns[i]; t.link == l && t.Turn == f.Turn().Turn {
+			if t := turns[i]; t.link == l && t.Turn == f.DispatchedCall().Turn {
 				t.arrived = w.net.now
 				t.gated = gated(l.to, f)
 				slot := &l.to.m.Table.Slots[registry.SlotOf(simID(what.uri))]
@@ -57,7 +57,7 @@ func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
 
 // gated reports whether a turn would overtake calls that wait for its callee.
 func gated(n *simNode, f *wire.Frame) bool {
-	turn := f.Turn()
+	turn := f.DispatchedCall()
 	if n.calls.Overtakes(turn.Origin, turn.Procedure.ID, turn.Turn.Stamp, turn.Number) {
 		return true
 	}

@@ -69,7 +69,7 @@ func (l *simLink) beat() {
 	if late && l.from.m.Table.Quorum.Load() != 0 {
 		answered := func() { l.member.LastLinkCheck.Store(registry.MonotonicNanos(now)) }
 		l.deliver(&l.frames, simBeatSize, nil, func() {
-			if l.to.core.AnswersLinkCheck(l.rev.member, l.rev.upSince) {
+			if l.to.core.MayAnswerLinkCheck(l.rev.member, l.rev.upSince) {
 				l.rev.deliver(&l.rev.frames, simBeatSize, nil, answered)
 			}
 		})

@@ -162,7 +162,7 @@ func (w *simWorld) equipForCalls(n *simNode) {
 		notify(p)
 	}
 	n.calls.OnQueued = w.displaced
-	n.calls.Returned = w.returned
+	n.calls.OnRequeued = w.returned
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
 }

@@ -160,7 +160,7 @@ type Tenure struct {
 func (s *Standing) Succession(stamp uint64, health int) succession.Instance {
 	return succession.Instance{
 		Stamp: stamp, Position: cmp.Or(s.Place, stamp), Health: succession.Health(health),
-		Incomplete: s.Incomplete, Rank: s.Rank, Settled: s.Settled,
+		Incomplete: s.Incomplete, Rank: s.Rank, FailbackDelayPassed: s.Settled,
 	}
 }
 

@@ -23,10 +23,10 @@ type Request struct {
 	Details wamp.Dict
 	Payload wamp.Payload
 	// Skips are the callees that the call must not be offered to.
-	Skips Skips
-	// Behind identifies earlier calls of the same caller, sent on other paths, that must arrive before this call is
+	Skips SkippedCallees
+	// WaitFor identifies earlier calls of the same caller, sent on other paths, that must arrive before this call is
 	// delivered.
-	Behind Marks
+	WaitFor OrderMarkers
 	// Role is the name of the caller's role. It is nil if the caller may do everything.
 	Role []byte
 }
@@ -41,7 +41,7 @@ func (r *Request) fill(f *Frame, kind Kind) {
 	f.details = r.Details
 	f.payload = r.Payload
 	f.skips = r.Skips
-	f.realm = string(r.Behind)
+	f.realm = string(r.WaitFor)
 	f.options.Raw = r.Role
 }
 
@@ -54,7 +54,7 @@ func (r *Request) read(f *Frame) {
 	r.Details = f.details
 	r.Payload = f.payload
 	r.Skips = f.skips
-	r.Behind = Marks(f.realm)
+	r.WaitFor = OrderMarkers(f.realm)
 	r.Role = f.options.Raw
 }
 
@@ -91,44 +91,44 @@ func (f *Frame) Call() (c Call) {
 	return c
 }
 
-// Deal carries a call from the caller's router to the router that chooses the procedure's callees for the whole cluster.
-type Deal struct {
+// DispatchRequest carries a call from the caller's router to the router that chooses the procedure's callees for the whole cluster.
+type DispatchRequest struct {
 	Request
 	// Key is the hash of the key that selects the callee, or 0.
 	Key uint64
-	// Position is a number that determines which group of callees in spec.traffic gets the call. If it is 0, the receiver
+	// TrafficPosition is a number that determines which group of callees in spec.traffic gets the call. If it is 0, the receiver
 	// picks one.
-	Position uint16
-	// Listed is true if the caller's router knows a callee. If the receiver finds none, the call will be sent again, so the
+	TrafficPosition uint16
+	// CalleeKnown is true if the caller's router knows a callee. If the receiver finds none, the call will be sent again, so the
 	// receiver also sends back the calls behind it to keep their order.
-	Listed bool
+	CalleeKnown bool
 }
 
 // Frame implements Message.
-func (d Deal) Frame() (f Frame) {
+func (d DispatchRequest) Frame() (f Frame) {
 	d.Fill(&f)
 	return f
 }
 
 // Fill writes the message into an empty frame.
-func (d *Deal) Fill(f *Frame) {
-	d.fill(f, KindDeal)
+func (d *DispatchRequest) Fill(f *Frame) {
+	d.fill(f, KindDispatchRequest)
 	f.epoch = d.Key
-	f.origin = uint64(d.Position)
-	f.bits = bit(bitThird, d.Listed)
+	f.origin = uint64(d.TrafficPosition)
+	f.bits = bit(bitThird, d.CalleeKnown)
 }
 
-// Deal returns the content of a frame of KindDeal.
-func (f *Frame) Deal() (d Deal) {
+// DispatchRequest returns the content of a frame of KindDispatchRequest.
+func (f *Frame) DispatchRequest() (d DispatchRequest) {
 	d.read(f)
 	d.Key = f.epoch
-	d.Position = uint16(f.origin)
-	d.Listed = f.has(bitThird)
+	d.TrafficPosition = uint16(f.origin)
+	d.CalleeKnown = f.has(bitThird)
 	return d
 }
 
-// Turn carries a call to its callee's router, from the router that chooses the procedure's callees for the whole cluster.
-type Turn struct {
+// DispatchedCall carries a call to its callee's router, from the router that chooses the procedure's callees for the whole cluster.
+type DispatchedCall struct {
 	Request
 	// Origin is the caller's router, which gets the answer.
 	Origin uint64
@@ -140,14 +140,14 @@ type Turn struct {
 }
 
 // Frame implements Message.
-func (t Turn) Frame() (f Frame) {
+func (t DispatchedCall) Frame() (f Frame) {
 	t.Fill(&f)
 	return f
 }
 
 // Fill writes the message into an empty frame.
-func (t *Turn) Fill(f *Frame) {
-	t.fill(f, KindTurn)
+func (t *DispatchedCall) Fill(f *Frame) {
+	t.fill(f, KindDispatchedCall)
 	f.origin = t.Origin
 	f.epoch = t.Turn.Epoch
 	f.seq = t.Turn.Seq
@@ -155,8 +155,8 @@ func (t *Turn) Fill(f *Frame) {
 	f.bits = bit(bitFirst, t.WantsLoad)
 }
 
-// Turn returns the content of a frame of KindTurn.
-func (f *Frame) Turn() (t Turn) {
+// DispatchedCall returns the content of a frame of KindDispatchedCall.
+func (f *Frame) DispatchedCall() (t DispatchedCall) {
 	t.read(f)
 	t.Origin = f.origin
 	t.Turn = f.turn()
@@ -238,10 +238,10 @@ type Answer struct {
 	Error string
 	// Lost is true if the callee was lost, and may have executed the call.
 	Lost bool
-	// Served is how long the callee took to answer, or 0.
-	Served  time.Duration
-	Details wamp.Dict
-	Payload wamp.Payload
+	// CalleeDuration is how long the callee took to answer, or 0.
+	CalleeDuration time.Duration
+	Details        wamp.Dict
+	Payload        wamp.Payload
 }
 
 // Frame implements Message.
@@ -255,7 +255,7 @@ func (a *Answer) Fill(f *Frame) {
 	f.Kind = KindAnswer
 	f.number = a.Number
 	f.text = a.Error
-	f.seq = uint64(a.Served)
+	f.seq = uint64(a.CalleeDuration)
 	f.details = a.Details
 	f.payload = a.Payload
 	f.bits = bit(bitFirst, a.Progress) | bit(bitSecond, a.Lost)
@@ -264,13 +264,13 @@ func (a *Answer) Fill(f *Frame) {
 // Answer returns the content of a frame of KindAnswer.
 func (f *Frame) Answer() Answer {
 	return Answer{
-		Number:   f.number,
-		Progress: f.has(bitFirst),
-		Error:    f.text,
-		Lost:     f.has(bitSecond),
-		Served:   time.Duration(f.seq),
-		Details:  f.details,
-		Payload:  f.payload,
+		Number:         f.number,
+		Progress:       f.has(bitFirst),
+		Error:          f.text,
+		Lost:           f.has(bitSecond),
+		CalleeDuration: time.Duration(f.seq),
+		Details:        f.details,
+		Payload:        f.payload,
 	}
 }
 

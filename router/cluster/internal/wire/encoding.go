@@ -15,8 +15,8 @@ import (
 // headerSize is the size of the part of a frame that has a fixed length.
 const headerSize = 6 + 6*8
 
-// varints is the largest number of varints in a frame.
-const varints = 11
+// maxVarints is the largest number of varints in a frame.
+const maxVarints = 11
 
 var errMalformed = errors.New("frame is cut short or has lengths that do not fit")
 
@@ -25,7 +25,7 @@ func Size(f *Frame) int {
 	name := &f.procedure.Name
 	texts := len(name.Realm) + len(name.URI) + len(f.realm) + len(f.text)
 	content := f.ContentSize() + len(f.options.Raw) + len(f.skips)
-	return headerSize + varints*binary.MaxVarintLen32 + texts + content
+	return headerSize + maxVarints*binary.MaxVarintLen32 + texts + content
 }
 
 // Append encodes a frame, without the length that precedes it on a link:
@@ -111,8 +111,8 @@ func Parse(b []byte, f *Frame) error {
 	f.text = r.string()
 	if b[2]&bitNamed != 0 {
 		f.procedure.Name.Match = registry.Match(r.atMost(uint64(registry.Wildcard)))
-		f.procedure.Name.Realm = r.view()
-		f.procedure.Name.URI = r.view()
+		f.procedure.Name.Realm = r.stringNoCopy()
+		f.procedure.Name.URI = r.stringNoCopy()
 	}
 	f.timeout = uint32(r.atMost(math.MaxUint32))
 	f.details.Raw = r.optional()
@@ -165,8 +165,8 @@ func (r *reader) take(n uint64) []byte {
 	return r.frame[start:r.at:r.at]
 }
 
-// view reads a string without copying it.
-func (r *reader) view() string {
+// stringNoCopy reads a string without copying it.
+func (r *reader) stringNoCopy() string {
 	b := r.take(r.varint())
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }

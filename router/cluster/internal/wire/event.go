@@ -10,9 +10,9 @@ type Event struct {
 	Realm       string
 	Topic       string
 	Publication wamp.ID
-	// Stamp is the time of the publication, in microseconds since 1970.
-	Stamp   uint64
-	Details wamp.Dict
+	// Timestamp is the time of the publication, in microseconds since 1970.
+	Timestamp uint64
+	Details   wamp.Dict
 	// Options are the PUBLISH.Options that the receiver must apply.
 	Options wamp.Dict
 	Payload wamp.Payload
@@ -30,7 +30,7 @@ func (e Event) Frame() Frame {
 		realm:   e.Realm,
 		text:    e.Topic,
 		number:  uint64(e.Publication),
-		stamp:   e.Stamp,
+		stamp:   e.Timestamp,
 		details: e.Details,
 		options: e.Options,
 		payload: e.Payload,
@@ -41,13 +41,13 @@ func (e Event) Frame() Frame {
 	}
 }
 
-// Event returns the content of a frame of KindEvent or KindKeep.
+// Event returns the content of a frame of KindEvent or KindStoredEvent.
 func (f *Frame) Event() Event {
 	return Event{
 		Realm:       f.realm,
 		Topic:       f.text,
 		Publication: wamp.ID(f.number),
-		Stamp:       f.stamp,
+		Timestamp:   f.stamp,
 		Details:     f.details,
 		Options:     f.options,
 		Payload:     f.payload,
@@ -92,21 +92,21 @@ func (f *Frame) Fragment() Fragment {
 	return Fragment{Realm: f.realm, Total: f.number, Bytes: f.payload.Args, Header: f.header()}
 }
 
-// Keep carries one stored event to a router that has requested a realm's retained events and event history.
-type Keep Event
+// StoredEvent carries one stored event to a router that has requested a realm's retained events and event history.
+type StoredEvent Event
 
 // Frame implements Message.
-func (k Keep) Frame() Frame {
+func (k StoredEvent) Frame() Frame {
 	f := Event(k).Frame()
-	f.Kind = KindKeep
+	f.Kind = KindStoredEvent
 	return f
 }
 
-// Keep returns the content of a frame of KindKeep.
-func (f *Frame) Keep() Keep { return Keep(f.Event()) }
+// StoredEvent returns the content of a frame of KindStoredEvent.
+func (f *Frame) StoredEvent() StoredEvent { return StoredEvent(f.Event()) }
 
 // EventsAck acknowledges a realm's events to the router that sent them, on the link that they came on.
-type Delivered struct {
+type EventsAck struct {
 	Realm string
 	// Position acknowledges all of the realm's events on this link up to the one whose flow-control header had this
 	// position.
@@ -114,17 +114,17 @@ type Delivered struct {
 }
 
 // Frame implements Message.
-func (d Delivered) Frame() Frame {
-	return Frame{Kind: KindDelivered, realm: d.Realm, seq: d.Position}
+func (d EventsAck) Frame() Frame {
+	return Frame{Kind: KindEventsAck, realm: d.Realm, seq: d.Position}
 }
 
-// Delivered returns the content of a frame of KindDelivered.
-func (f *Frame) Delivered() Delivered {
-	return Delivered{Realm: f.realm, Position: f.seq}
+// EventsAck returns the content of a frame of KindEventsAck.
+func (f *Frame) EventsAck() EventsAck {
+	return EventsAck{Realm: f.realm, Position: f.seq}
 }
 
 // SlowSubscriber tells a publisher's router that the sender has a subscriber that cannot keep up with the events of a topic.
-type Slow struct {
+type SlowSubscriber struct {
 	Realm string
 	Topic string
 	// OthersKeepUp is true if the sender also has subscribers that are not slow.
@@ -132,27 +132,27 @@ type Slow struct {
 }
 
 // Frame implements Message.
-func (s Slow) Frame() Frame {
-	return Frame{Kind: KindSlow, realm: s.Realm, text: s.Topic, bits: bit(bitFirst, s.OthersKeepUp)}
+func (s SlowSubscriber) Frame() Frame {
+	return Frame{Kind: KindSlowSubscriber, realm: s.Realm, text: s.Topic, bits: bit(bitFirst, s.OthersKeepUp)}
 }
 
-// Slow returns the content of a frame of KindSlow.
-func (f *Frame) Slow() Slow {
-	return Slow{Realm: f.realm, Topic: f.text, OthersKeepUp: f.has(bitFirst)}
+// SlowSubscriber returns the content of a frame of KindSlowSubscriber.
+func (f *Frame) SlowSubscriber() SlowSubscriber {
+	return SlowSubscriber{Realm: f.realm, Topic: f.text, OthersKeepUp: f.has(bitFirst)}
 }
 
 // SlowSubscriberCleared tells a publisher's router that the sender no longer has a slow subscriber of the topic.
-type SlowOver struct {
+type SlowSubscriberCleared struct {
 	Realm string
 	Topic string
 }
 
 // Frame implements Message.
-func (s SlowOver) Frame() Frame {
-	return Frame{Kind: KindSlowOver, realm: s.Realm, text: s.Topic}
+func (s SlowSubscriberCleared) Frame() Frame {
+	return Frame{Kind: KindSlowSubscriberCleared, realm: s.Realm, text: s.Topic}
 }
 
-// SlowOver returns the content of a frame of KindSlowOver.
-func (f *Frame) SlowOver() SlowOver {
-	return SlowOver{Realm: f.realm, Topic: f.text}
+// SlowSubscriberCleared returns the content of a frame of KindSlowSubscriberCleared.
+func (f *Frame) SlowSubscriberCleared() SlowSubscriberCleared {
+	return SlowSubscriberCleared{Realm: f.realm, Topic: f.text}
 }

@@ -16,16 +16,16 @@ func (f *Frame) Fence() Fence {
 }
 
 // FenceAck confirms that a router has handled all frames that preceded the Fence frame with the same number.
-type Fenced struct {
+type FenceAck struct {
 	Number uint64
 }
 
 // Frame implements Message.
-func (m Fenced) Frame() Frame {
-	return Frame{Kind: KindFenced, number: m.Number}
+func (m FenceAck) Frame() Frame {
+	return Frame{Kind: KindFenceAck, number: m.Number}
 }
 
-// Fenced returns the content of a frame of KindFenced.
-func (f *Frame) Fenced() Fenced {
-	return Fenced{Number: f.number}
+// FenceAck returns the content of a frame of KindFenceAck.
+func (f *Frame) FenceAck() FenceAck {
+	return FenceAck{Number: f.number}
 }

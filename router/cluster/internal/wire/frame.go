@@ -37,7 +37,7 @@ type Frame struct {
 	text      string
 	details   wamp.Dict
 	options   wamp.Dict
-	skips     Skips
+	skips     SkippedCallees
 	payload   wamp.Payload
 }
 
@@ -67,7 +67,7 @@ func (f Frame) Frame() Frame { return f }
 func (f *Frame) Copy() *Frame {
 	c := *f
 	c.Via = nil
-	c.procedure.found = nil
+	c.procedure.cached = nil
 	c.procedure.Name.Realm = strings.Clone(f.procedure.Name.Realm)
 	c.procedure.Name.URI = strings.Clone(f.procedure.Name.URI)
 	c.realm = strings.Clone(f.realm)

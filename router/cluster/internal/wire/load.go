@@ -8,8 +8,8 @@ import (
 // requests the first report by sending a Load in which Requester is set.
 type Load struct {
 	Procedure Procedure
-	// Asker identifies the router that requests a report of the callee's load. It is 0 in a report.
-	Asker uint64
+	// Requester identifies the router that requests a report of the callee's load. It is 0 in a report.
+	Requester uint64
 	// Turn identifies the callee, and the last forwarded call that the reported load includes.
 	Turn registry.Turn
 	Load registry.Load
@@ -20,7 +20,7 @@ func (l Load) Frame() Frame {
 	return Frame{
 		Kind:      KindLoad,
 		procedure: l.Procedure,
-		origin:    l.Asker,
+		origin:    l.Requester,
 		epoch:     l.Turn.Epoch,
 		seq:       l.Turn.Seq,
 		stamp:     l.Turn.Stamp,
@@ -33,7 +33,7 @@ func (l Load) Frame() Frame {
 func (f *Frame) Load() Load {
 	return Load{
 		Procedure: f.procedure,
-		Asker:     f.origin,
+		Requester: f.origin,
 		Turn:      f.turn(),
 		Load:      registry.Load{Open: int(f.number), Limit: int(f.timeout)},
 	}

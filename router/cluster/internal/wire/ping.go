@@ -7,8 +7,8 @@ import (
 
 const (
 	// Pings are encoded as Fence frames, and are recognized by the three highest bits of the frame's number: the bits in
-	// pingMask equal pingMark. Other uses of Fence either set one of the two highest bits, or count up from 1.
-	pingMark = 0b001 << 61
+	// pingMask equal pingTag. Other uses of Fence either set one of the two highest bits, or count up from 1.
+	pingTag  = 0b001 << 61
 	pingMask = 0b111 << 61
 )
 
@@ -28,9 +28,9 @@ type Ping struct {
 
 // Frame implements Message.
 func (m Ping) Frame() Frame {
-	f := Frame{Kind: KindFence, number: pingMark | uint64(m.Sent)}
+	f := Frame{Kind: KindFence, number: pingTag | uint64(m.Sent)}
 	if m.Answer {
-		f.Kind = KindFenced
+		f.Kind = KindFenceAck
 	}
 	if m.Large {
 		f.text = pingPadding
@@ -40,10 +40,10 @@ func (m Ping) Frame() Frame {
 
 // IsPing reports whether the frame is a ping or its answer.
 func (f *Frame) IsPing() bool {
-	return (f.Kind == KindFence || f.Kind == KindFenced) && f.number&pingMask == pingMark
+	return (f.Kind == KindFence || f.Kind == KindFenceAck) && f.number&pingMask == pingTag
 }
 
 // Ping returns the content of a frame for which IsPing reports true.
 func (f *Frame) Ping() Ping {
-	return Ping{Sent: time.Duration(f.number &^ pingMask), Large: f.text != "", Answer: f.Kind == KindFenced}
+	return Ping{Sent: time.Duration(f.number &^ pingMask), Large: f.text != "", Answer: f.Kind == KindFenceAck}
 }

@@ -16,7 +16,7 @@ type Procedure struct {
 
 	// cached is the procedure's entry in the receiving router's registry, if it was found when the frame arrived, or nil. It
 	// saves a second lookup.
-	found *registry.Procedure
+	cached *registry.Procedure
 }
 
 // Named reports whether the name is known.
@@ -24,8 +24,8 @@ func (p *Procedure) Named() bool { return p.Name != registry.ProcedureKey{} }
 
 // Find looks the procedure up in this router's registry, and reports whether it exists.
 func (p *Procedure) Find(table *registry.Table) (*registry.Procedure, bool) {
-	if p.found != nil {
-		return p.found, true
+	if p.cached != nil {
+		return p.cached, true
 	}
 	found, ok := table.Procedures.Get(p.ID)
 	if !ok || p.Named() && found.Key != p.Name {
@@ -44,14 +44,14 @@ func (f *Frame) AddName(table *registry.Table) {
 // UseLocalID replaces the sender's procedure ID in a received frame with this router's ID for the same name.
 func (f *Frame) UseLocalID(table *registry.Table) {
 	p := &f.procedure
-	p.found = nil
+	p.cached = nil
 	if !p.Named() {
 		return
 	}
 	// Unless two names have the same hash, all routers have the same id for a name.
 	found, ok := table.Procedures.Get(p.ID)
 	if ok && found.Key == p.Name {
-		p.found = found
+		p.cached = found
 		return
 	}
 	p.ID = table.IDOf(p.Name)

@@ -23,35 +23,35 @@ func (f *Frame) Piece() Piece {
 	return Piece{Number: f.number, Flags: f.flags, Details: f.details, Payload: f.payload}
 }
 
-// PieceTaken acknowledges the start of a progressive call, and each Piece but the last. The caller's router may then send
+// PieceAck acknowledges the start of a progressive call, and each Piece but the last. The caller's router may then send
 // the next Piece.
-type PieceTaken struct {
+type PieceAck struct {
 	Number uint64
 }
 
 // Frame implements Message.
-func (p PieceTaken) Frame() Frame {
-	return Frame{Kind: KindPieceTaken, number: p.Number}
+func (p PieceAck) Frame() Frame {
+	return Frame{Kind: KindPieceAck, number: p.Number}
 }
 
-// PieceTaken returns the content of a frame of KindPieceTaken.
-func (f *Frame) PieceTaken() PieceTaken {
-	return PieceTaken{Number: f.number}
+// PieceAck returns the content of a frame of KindPieceAck.
+func (f *Frame) PieceAck() PieceAck {
+	return PieceAck{Number: f.number}
 }
 
-// ResultsTaken goes from the caller's router to the callee's, and allows further progressive results.
-type ResultsTaken struct {
+// ResultsAck goes from the caller's router to the callee's, and allows further progressive results.
+type ResultsAck struct {
 	Number uint64
 	// Bytes is the size of all results of the call that the caller has received.
 	Bytes uint64
 }
 
 // Frame implements Message.
-func (r ResultsTaken) Frame() Frame {
-	return Frame{Kind: KindResultsTaken, number: r.Number, seq: r.Bytes}
+func (r ResultsAck) Frame() Frame {
+	return Frame{Kind: KindResultsAck, number: r.Number, seq: r.Bytes}
 }
 
-// ResultsTaken returns the content of a frame of KindResultsTaken.
-func (f *Frame) ResultsTaken() ResultsTaken {
-	return ResultsTaken{Number: f.number, Bytes: f.seq}
+// ResultsAck returns the content of a frame of KindResultsAck.
+func (f *Frame) ResultsAck() ResultsAck {
+	return ResultsAck{Number: f.number, Bytes: f.seq}
 }

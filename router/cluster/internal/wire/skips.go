@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Skips is an encoded list of the callees that a call must not be offered to, each with the reason. The zero value is empty.
-type Skips []byte
+// SkippedCallees is an encoded list of the callees that a call must not be offered to, each with the reason. The zero value is empty.
+type SkippedCallees []byte
 
 // The reasons for skipping a callee. They are encoded in the two highest bits of the number that identifies the callee's
 // registration. These bits are free, because that number is a time in microseconds since 1970.
@@ -20,12 +20,12 @@ const (
 	skipShift = 62
 )
 
-// SkipsOf encodes the lists of callees in s.
-func SkipsOf(s *registry.Skip) Skips {
+// EncodeSkippedCallees encodes the lists of callees in s.
+func EncodeSkippedCallees(s *registry.Skip) SkippedCallees {
 	if len(s.Gone)+len(s.Tried)+len(s.Limited)+len(s.Busy) == 0 {
 		return nil
 	}
-	var b Skips
+	var b SkippedCallees
 	for why, stamps := range [...][]uint64{skipGone: s.Gone, skipTried: s.Tried, skipLimited: s.Limited, skipBusy: s.Busy} {
 		for _, stamp := range stamps {
 			b = binary.BigEndian.AppendUint64(b, stamp|uint64(why)<<skipShift)
@@ -35,7 +35,7 @@ func SkipsOf(s *registry.Skip) Skips {
 }
 
 // AddTo decodes b, and appends each callee to the list in s for its reason.
-func (b Skips) AddTo(s *registry.Skip) {
+func (b SkippedCallees) AddTo(s *registry.Skip) {
 	for ; len(b) >= 8; b = b[8:] {
 		v := binary.BigEndian.Uint64(b)
 		stamp := v &^ (3 << skipShift)

@@ -24,7 +24,7 @@ func (t CreditRequest) Frame() Frame {
 		seq:       uint64(t.Request.Bytes),
 		epoch:     uint64(t.Request.Waited),
 		reason:    t.Request.Reason,
-		bits:      bit(bitThird, t.Request.Settles),
+		bits:      bit(bitThird, t.Request.ReleasesCredit),
 		origin:    uint64(t.Request.Flows),
 		flags:     uint8(t.Request.Occupancy),
 	}
@@ -36,13 +36,13 @@ func (f *Frame) CreditRequest() CreditRequest {
 		Procedure: f.procedure,
 		Callee:    f.stamp,
 		Request: waiting.CreditRequest{
-			Calls:     int(f.number),
-			Bytes:     int(f.seq),
-			Waited:    time.Duration(f.epoch),
-			Reason:    f.reason,
-			Settles:   f.has(bitThird),
-			Flows:     int(f.origin),
-			Occupancy: waiting.Occupancy(f.flags),
+			Calls:          int(f.number),
+			Bytes:          int(f.seq),
+			Waited:         time.Duration(f.epoch),
+			Reason:         f.reason,
+			ReleasesCredit: f.has(bitThird),
+			Flows:          int(f.origin),
+			Occupancy:      waiting.Occupancy(f.flags),
 		},
 	}
 }
@@ -78,10 +78,10 @@ func (f *Frame) Credit() Credit {
 // PathProbe is sent behind a procedure's calls in flight on one path between routers. Its answer shows that each of them has
 // been delivered or sent back. It also ends the refusals with which routers on the path keep later calls from overtaking a
 // refused call; see waiting.OrderGuard.
-type Recall struct {
+type PathProbe struct {
 	Procedure Procedure
-	// Last is larger than the numbers of the calls in flight, and smaller than the numbers of later calls.
-	Last uint64
+	// LastCall is larger than the numbers of the calls in flight, and smaller than the numbers of later calls.
+	LastCall uint64
 	// Origin is the callers' router.
 	Origin uint64
 	// To is the router at the end of the calls' path. An intermediate router forwards the frame to it.
@@ -89,20 +89,20 @@ type Recall struct {
 }
 
 // Frame implements Message.
-func (r Recall) Frame() Frame {
-	return Frame{Kind: KindRecall, procedure: r.Procedure, number: r.Last, origin: r.Origin, stamp: r.To}
+func (r PathProbe) Frame() Frame {
+	return Frame{Kind: KindPathProbe, procedure: r.Procedure, number: r.LastCall, origin: r.Origin, stamp: r.To}
 }
 
-// Recall returns the content of a frame of KindRecall.
-func (f *Frame) Recall() Recall {
-	return Recall{Procedure: f.procedure, Last: f.number, Origin: f.origin, To: f.stamp}
+// PathProbe returns the content of a frame of KindPathProbe.
+func (f *Frame) PathProbe() PathProbe {
+	return PathProbe{Procedure: f.procedure, LastCall: f.number, Origin: f.origin, To: f.stamp}
 }
 
 // PathProbeAck answers a PathProbe. It tells the callers' router directly that its calls on one path were all delivered or
 // sent back.
-type Recalled struct {
+type PathProbeAck struct {
 	Procedure Procedure
-	Last      uint64
+	LastCall  uint64
 	// Through is the first router of the path, and To the last one.
 	Through uint64
 	To      uint64
@@ -111,18 +111,18 @@ type Recalled struct {
 }
 
 // Frame implements Message.
-func (r Recalled) Frame() Frame {
+func (r PathProbeAck) Frame() Frame {
 	return Frame{
-		Kind:      KindRecalled,
+		Kind:      KindPathProbeAck,
 		procedure: r.Procedure,
-		number:    r.Last,
+		number:    r.LastCall,
 		origin:    r.Through,
 		stamp:     r.To,
 		reason:    r.Reason,
 	}
 }
 
-// Recalled returns the content of a frame of KindRecalled.
-func (f *Frame) Recalled() Recalled {
-	return Recalled{Procedure: f.procedure, Last: f.number, Through: f.origin, To: f.stamp, Reason: f.reason}
+// PathProbeAck returns the content of a frame of KindPathProbeAck.
+func (f *Frame) PathProbeAck() PathProbeAck {
+	return PathProbeAck{Procedure: f.procedure, LastCall: f.number, Through: f.origin, To: f.stamp, Reason: f.reason}
 }

@@ -36,27 +36,27 @@ func examples(version int) []example {
 	payload := wamp.Payload{Format: wamp.JSON, Args: []byte("[1]"), Kwargs: []byte(`{"a":2}`)}
 	request := Request{
 		Number: 0x11, Procedure: procedure, URI: "com.add", Flags: 3, Timeout: 5000, Details: details, Payload: payload,
-		Skips:  SkipsOf(&registry.Skip{Gone: []uint64{1}, Busy: []uint64{2}}),
-		Behind: Marks("").With(MarkID{To: 0x34, Dealt: true, Number: 0x10}),
-		Role:   []byte("user"),
+		Skips:   EncodeSkippedCallees(&registry.Skip{Gone: []uint64{1}, Busy: []uint64{2}}),
+		WaitFor: OrderMarkers("").With(OrderMarkerID{To: 0x34, Forwarded: true, Number: 0x10}),
+		Role:    []byte("user"),
 	}
 	rotation := registry.Turn{Epoch: 0x55, Seq: 0x66, Stamp: 0x44}
 	call := Call{Request: request, Callee: 0x44, Key: 0x77, Credited: true}
-	deal := Deal{Request: request, Key: 0x77, Position: position}
-	turn := Turn{Request: request, Origin: 0x33, Turn: rotation, WantsLoad: true}
+	deal := DispatchRequest{Request: request, Key: 0x77, TrafficPosition: position}
+	turn := DispatchedCall{Request: request, Origin: 0x33, Turn: rotation, WantsLoad: true}
 	refusal := func(m Message, why waiting.Reason) Frame {
 		f := m.Frame()
 		return f.Refusal(why)
 	}
 	event := func(header fanout.Header) Event {
 		return Event{
-			Realm: "realm1", Topic: "com.news", Publication: 0x11, Stamp: 0x44, Details: details, Payload: payload,
+			Realm: "realm1", Topic: "com.news", Publication: 0x11, Timestamp: 0x44, Details: details, Payload: payload,
 			Options: wamp.Dict{Format: wamp.CBOR, Raw: []byte{0xa0}}, Header: header,
 		}
 	}
 	declined := Request{Number: 0x11, Procedure: procedure, Details: details, Payload: payload}
-	ticket := waiting.CreditRequest{Calls: 7, Bytes: 900, Waited: time.Millisecond, Reason: waiting.Limit, Settles: true}
-	calls := Numbers(nil).Add(0x11).Add(0x12)
+	ticket := waiting.CreditRequest{Calls: 7, Bytes: 900, Waited: time.Millisecond, Reason: waiting.Limit, ReleasesCredit: true}
+	calls := CallNumbers(nil).Add(0x11).Add(0x12)
 	all := []example{
 		{"call", call, 0},
 		{"deal", deal, 0},
@@ -66,36 +66,36 @@ func examples(version int) []example {
 		{"refused deal", refusal(deal, waiting.NotOwner), 0},
 		{"refused turn", refusal(turn, waiting.Stale), 0},
 		{"declined", Refused{Request: declined, Reason: waiting.Unavailable, Callee: 0x44, Key: 0x77}, 0},
-		{"result", Answer{Number: 0x11, Progress: true, Served: time.Millisecond, Details: details, Payload: payload}, 0},
+		{"result", Answer{Number: 0x11, Progress: true, CalleeDuration: time.Millisecond, Details: details, Payload: payload}, 0},
 		{"error", Answer{Number: 0x11, Lost: true, Error: wamp.ErrCanceled}, 0},
 		{"event", event(fanout.Header{}), 0},
 		{"queued event", event(fanout.Header{Position: 0x66, Queued: true}), 6},
-		{"kept event", Keep(event(fanout.Header{})), 0},
+		{"kept event", StoredEvent(event(fanout.Header{})), 0},
 		{"event to confirm", event(fanout.Header{Position: 0x66, Confirm: true}), 6},
-		{"lost", Lost{Router: 0x33, Calls: calls}, 0},
-		{"open calls query", OpenCallsQuery{Owner: 0x33, Last: 0x11, LaterIfLinked: true}, 0},
-		{"open calls", OpenCalls{Owner: 0x33, Last: 0x11, Calls: calls}, 0},
+		{"lost", LinkLost{Router: 0x33, Calls: calls}, 0},
+		{"open calls query", OpenCallsQuery{Owner: 0x33, LastCall: 0x11, DelayIfLinked: true}, 0},
+		{"open calls", OpenCalls{Owner: 0x33, LastCall: 0x11, Calls: calls}, 0},
 		{"cancel", Cancel{Number: 0x11, Origin: 0x33, Procedure: procedure, To: 0x34, Mode: 1, Reason: wamp.ErrTimeout}, 0},
 		{"piece", Piece{Number: 0x11, Flags: 2, Details: details, Payload: payload}, 0},
-		{"piece taken", PieceTaken{Number: 0x11}, 0},
-		{"results taken", ResultsTaken{Number: 0x11, Bytes: 0x66}, 0},
-		{"all slow", Slow{Realm: "realm1", Topic: "com.news"}, 0},
-		{"some slow", Slow{Realm: "realm1", Topic: "com.news", OthersKeepUp: true}, 6},
-		{"slow over", SlowOver{Realm: "realm1", Topic: "com.news"}, 0},
+		{"piece taken", PieceAck{Number: 0x11}, 0},
+		{"results taken", ResultsAck{Number: 0x11, Bytes: 0x66}, 0},
+		{"all slow", SlowSubscriber{Realm: "realm1", Topic: "com.news"}, 0},
+		{"some slow", SlowSubscriber{Realm: "realm1", Topic: "com.news", OthersKeepUp: true}, 6},
+		{"slow over", SlowSubscriberCleared{Realm: "realm1", Topic: "com.news"}, 0},
 		{"note", Note{Content: "{}"}, 6},
 		{"fence", Fence{Number: 0x11}, 0},
-		{"fenced", Fenced{Number: 0x11}, 0},
-		{"mark", Mark{Number: 0x11, ForAll: true}, 0},
-		{"forwarded mark", Mark{Number: 0x11, Origin: 0x33}, 0},
-		{"load query", Load{Procedure: procedure, Asker: 0x33, Turn: rotation}, 0},
+		{"fenced", FenceAck{Number: 0x11}, 0},
+		{"mark", OrderMarker{Number: 0x11, ForwardToAll: true}, 0},
+		{"forwarded mark", OrderMarker{Number: 0x11, Origin: 0x33}, 0},
+		{"load query", Load{Procedure: procedure, Requester: 0x33, Turn: rotation}, 0},
 		{"load", Load{Procedure: procedure, Turn: rotation, Load: registry.Load{Open: 7, Limit: 8}}, 0},
 		{"ticket", CreditRequest{Procedure: procedure, Callee: 0x44, Request: ticket}, 0},
 		{"credit", Credit{Procedure: procedure, Callee: 0x44, Credit: waiting.Credit{Calls: 7, Reason: waiting.Busy}}, 0},
-		{"recall", Recall{Procedure: procedure, Last: 0x11, Origin: 0x33, To: 0x34}, 0},
-		{"recalled", Recalled{Procedure: procedure, Last: 0x11, Through: 0x33, To: 0x34, Reason: waiting.NotOwner}, 0},
-		{"audit", Audit{Calls: calls}, 0},
-		{"over", Over{Calls: calls}, 0},
-		{"delivered", Delivered{Realm: "realm1", Position: 0x66}, 6},
+		{"recall", PathProbe{Procedure: procedure, LastCall: 0x11, Origin: 0x33, To: 0x34}, 0},
+		{"recalled", PathProbeAck{Procedure: procedure, LastCall: 0x11, Through: 0x33, To: 0x34, Reason: waiting.NotOwner}, 0},
+		{"audit", EndedCallsQuery{Calls: calls}, 0},
+		{"over", EndedCalls{Calls: calls}, 0},
+		{"delivered", EventsAck{Realm: "realm1", Position: 0x66}, 6},
 		{"fragment", Fragment{Realm: "realm1", Total: 0x11, Bytes: []byte("[1"), Header: fanout.Header{Position: 0x66, Queued: true}}, 6},
 		{"fragmented event", Event{Realm: "realm1", Topic: "com.news", Fragmented: true, ArgsSize: 0x33}, 6},
 	}
@@ -223,7 +223,7 @@ func TestCopyOutlivesTheMessageOfAClient(t *testing.T) {
 func TestSkipsKeepTheirReasons(t *testing.T) {
 	sent := registry.Skip{Gone: []uint64{1}, Busy: []uint64{2, 3}, Limited: []uint64{4}, Tried: []uint64{1<<62 - 1}}
 	var got registry.Skip
-	SkipsOf(&sent).AddTo(&got)
+	EncodeSkippedCallees(&sent).AddTo(&got)
 	if !reflect.DeepEqual(got, sent) {
 		t.Errorf("got %+v, want %+v", got, sent)
 	}

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// maxRuns limits the entries of an encoded list of calls' waiting times. If more are needed, the youngest calls are left
+	// maxEntries limits the entries of an encoded list of calls' waiting times. If more are needed, the youngest calls are left
 	// out, and so lose their queue positions.
-	maxRuns = 4096
+	maxEntries = 4096
 	// precision bounds the error in a call's encoded waiting time. Calls that share one entry all get the time of the
 	// youngest, so a call can lose up to 1/precision of its waiting time.
 	precision = 200
@@ -34,12 +34,12 @@ type Call struct {
 // message is the wire format of the waiting times of a moving client's calls. Routers of different releases exchange it. It
 // contains no timestamps, since clocks may differ.
 type message struct {
-	Runs []run `cbor:"runs"`
+	Entries []listEntry `cbor:"runs"`
 }
 
 // listEntry encodes consecutive queued calls with the same URI and a similar waiting time. Age is the shortest of these
 // times.
-type run struct {
+type listEntry struct {
 	URI   []byte        `cbor:"1,keyasint"` // bytes, since a truncated URI may not be valid UTF-8
 	Calls int           `cbor:"2,keyasint"`
 	Age   time.Duration `cbor:"3,keyasint"`
@@ -48,15 +48,15 @@ type run struct {
 // Encode sorts calls by waiting time, and encodes their URIs and waiting times as a CBOR dictionary for another router.
 func Encode(calls []Call, now time.Time) []byte {
 	slices.SortStableFunc(calls, func(a, b Call) int { return a.Since.Compare(b.Since) })
-	var runs []run
+	var runs []listEntry
 	var youngest time.Duration // the minimum waiting time of a call that may still share the last entry
 	for _, c := range calls {
 		age := now.Sub(c.Since)
 		if len(runs) == 0 || string(runs[len(runs)-1].URI) != c.URI || age < youngest {
-			if len(runs) == maxRuns {
+			if len(runs) == maxEntries {
 				break
 			}
-			runs = append(runs, run{URI: []byte(c.URI)})
+			runs = append(runs, listEntry{URI: []byte(c.URI)})
 			youngest = age - age/precision
 		}
 		last := &runs[len(runs)-1]
@@ -73,7 +73,7 @@ func Encode(calls []Call, now time.Time) []byte {
 // List holds how long a client's calls had waited at a stopping router, until the client repeats them in its new session.
 // The zero value is empty.
 type List struct {
-	runs     []run
+	entries  []listEntry
 	received time.Time
 }
 
@@ -84,7 +84,7 @@ func Decode(encoded []byte, now time.Time) (List, error) {
 	if err := cbor.Unmarshal(encoded, &m); err != nil {
 		return List{}, err
 	}
-	return List{runs: m.Runs, received: now}, nil
+	return List{entries: m.Entries, received: now}, nil
 }
 
 // Take consumes the next entry for uri, and returns when that call first reached the stopping router. It returns the zero
@@ -95,20 +95,20 @@ func Decode(encoded []byte, now time.Time) (List, error) {
 // unchanged, since a client may make other calls to set up its session before it repeats the refused calls.
 func (l *List) Take(uri string, now time.Time) time.Time {
 	if now.Sub(l.received) > listTTL {
-		l.runs = nil
+		l.entries = nil
 	}
-	at := slices.IndexFunc(l.runs, func(r run) bool { return r.Calls > 0 && string(r.URI) == uri })
+	at := slices.IndexFunc(l.entries, func(r listEntry) bool { return r.Calls > 0 && string(r.URI) == uri })
 	if at < 0 {
 		return time.Time{}
 	}
-	l.runs = l.runs[at:]
-	since := l.received.Add(-l.runs[0].Age)
-	l.runs[0].Calls--
-	if l.runs[0].Calls == 0 {
-		l.runs = l.runs[1:]
+	l.entries = l.entries[at:]
+	since := l.received.Add(-l.entries[0].Age)
+	l.entries[0].Calls--
+	if l.entries[0].Calls == 0 {
+		l.entries = l.entries[1:]
 	}
 	return since
 }
 
 // Empty reports whether no waiting time is left for a repeated call to inherit.
-func (l *List) Empty() bool { return len(l.runs) == 0 }
+func (l *List) Empty() bool { return len(l.entries) == 0 }

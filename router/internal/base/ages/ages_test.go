@@ -76,10 +76,10 @@ func TestLargeBacklogKeepsItsAges(t *testing.T) {
 
 func TestListIsBounded(t *testing.T) {
 	var calls []Call
-	for n := range 2 * maxRuns {
+	for n := range 2 * maxEntries {
 		calls = append(calls, Call{fmt.Sprint(n), sent})
 	}
-	if got := len(transfer(t, calls).runs); got != maxRuns {
-		t.Errorf("the list has %d runs, want %d", got, maxRuns)
+	if got := len(transfer(t, calls).entries); got != maxEntries {
+		t.Errorf("the list has %d runs, want %d", got, maxEntries)
 	}
 }

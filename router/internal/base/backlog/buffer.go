@@ -20,20 +20,20 @@ const (
 type Buffer struct {
 	// Last is the chunk of the buffer to which the next frame is appended, once EnsureCapacity has made space. It is nil
 	// while nothing is queued.
-	Last   []byte
-	pooled *[]byte
-	full   []Piece // all chunks except the one being filled
-	size   int     // unwritten bytes in fullPieces
-	cost   int     // the capacity of Last if that is a large chunk, and otherwise 0
+	Last       []byte
+	pooled     *[]byte
+	fullPieces []Piece // all chunks except the one being filled
+	size       int     // unwritten bytes in fullPieces
+	cost       int     // the capacity of Last if that is a large chunk, and otherwise 0
 
 	// MemoryDelta is the change in the memory of the buffer's large chunks, in bytes, since the caller last reset the field
 	// to 0. It may be negative.
-	Grown int
+	MemoryDelta int
 }
 
 // Piece is one contiguous chunk of a Buffer's bytes, with a count of the bytes already written.
 type Piece struct {
-	all     []byte
+	data    []byte
 	written int
 	pooled  *[]byte // the pointer from the sync.Pool, which Return reuses
 	cost    int
@@ -43,14 +43,14 @@ type Piece struct {
 func (p *Piece) Cost() int { return p.cost }
 
 // Bytes returns the bytes that are not written yet.
-func (p *Piece) Bytes() []byte { return p.all[p.written:] }
+func (p *Piece) Bytes() []byte { return p.data[p.written:] }
 
-// Written records that n more bytes were written.
-func (p *Piece) Written(n int) { p.written += n }
+// MarkWritten records that n more bytes were written.
+func (p *Piece) MarkWritten(n int) { p.written += n }
 
 // The pools store *[]byte and not []byte, so that Put does not allocate.
 var (
-	small = sync.Pool{New: func() any { return new([]byte) }}
+	smallPool = sync.Pool{New: func() any { return new([]byte) }}
 	// largePools has one pool for each size of large piece: the pool at index i is for a capacity of 1<<i.
 	largePools [33]sync.Pool
 )
@@ -61,7 +61,7 @@ func (b *Buffer) Fits(n int) bool {
 }
 
 // EnsureCapacity makes space to append n bytes to b.Last, the current chunk, without copying much data.
-func (b *Buffer) Room(n int) {
+func (b *Buffer) EnsureCapacity(n int) {
 	if b.Fits(n) {
 		if need := len(b.Last) + n; need > cap(b.Last) {
 			b.Last = append(make([]byte, 0, nextPowerOfTwo(need)), b.Last...)
@@ -70,16 +70,16 @@ func (b *Buffer) Room(n int) {
 	}
 	if b.Last != nil {
 		if len(b.Last) > 0 {
-			b.full = append(b.full, b.last())
+			b.fullPieces = append(b.fullPieces, b.last())
 			b.size += len(b.Last)
 		} else {
-			b.Grown -= b.cost
+			b.MemoryDelta -= b.cost
 			b.last().Return()
 		}
 		b.cost = 0
 	}
 	if b.size == 0 && n <= maxSmallPiece {
-		b.pooled = small.Get().(*[]byte)
+		b.pooled = smallPool.Get().(*[]byte)
 		if b.Last = (*b.pooled)[:0]; cap(b.Last) < max(n, firstPieceSize) {
 			b.Last = make([]byte, 0, nextPowerOfTwo(max(n, firstPieceSize)))
 		}
@@ -87,7 +87,7 @@ func (b *Buffer) Room(n int) {
 	}
 	n = nextPowerOfTwo(max(n, minLargePiece))
 	b.cost = n
-	b.Grown += n
+	b.MemoryDelta += n
 	if box, ok := largePools[bits.Len(uint(n-1))].Get().(*[]byte); ok {
 		b.pooled, b.Last = box, (*box)[:0]
 		return
@@ -103,18 +103,18 @@ func (b *Buffer) Len() int { return b.size + len(b.Last) }
 
 // Take empties the buffer and appends its pieces to dst. The caller must call Return on each piece after writing it.
 func (b *Buffer) Take(dst []Piece) []Piece {
-	dst = append(dst, b.full...)
+	dst = append(dst, b.fullPieces...)
 	if b.Last != nil {
 		dst = append(dst, b.last())
 	}
-	clear(b.full)
-	*b = Buffer{full: b.full[:0], Grown: b.Grown}
+	clear(b.fullPieces)
+	*b = Buffer{fullPieces: b.fullPieces[:0], MemoryDelta: b.MemoryDelta}
 	return dst
 }
 
 // PutBack returns pieces that were taken but not completely written to the front of the buffer.
 func (b *Buffer) PutBack(pieces []Piece) {
-	b.full = slices.Insert(b.full, 0, pieces...)
+	b.fullPieces = slices.Insert(b.fullPieces, 0, pieces...)
 	for i := range pieces {
 		b.size += len(pieces[i].Bytes())
 	}
@@ -129,9 +129,9 @@ func (b *Buffer) Drop() (cost int) {
 	return cost
 }
 
-// DropWhole is like Drop, but keeps a partly written piece. The connection can then send a last message, which would
+// DropUnstarted is like Drop, but keeps a partly written piece. The connection can then send a last message, which would
 // otherwise begin in the middle of a frame.
-func (b *Buffer) DropWhole() (cost int) {
+func (b *Buffer) DropUnstarted() (cost int) {
 	pieces := b.Take(nil)
 	for i, p := range pieces {
 		if i == 0 && p.written > 0 {
@@ -146,17 +146,17 @@ func (b *Buffer) DropWhole() (cost int) {
 	return cost
 }
 
-func (b *Buffer) last() Piece { return Piece{all: b.Last, pooled: b.pooled, cost: b.cost} }
+func (b *Buffer) last() Piece { return Piece{data: b.Last, pooled: b.pooled, cost: b.cost} }
 
 // Return returns the memory of a piece to the pool.
 func (p Piece) Return() {
-	n := cap(p.all)
+	n := cap(p.data)
 	switch {
 	case n <= maxSmallPiece:
-		*p.pooled = p.all[:0]
-		small.Put(p.pooled)
+		*p.pooled = p.data[:0]
+		smallPool.Put(p.pooled)
 	case n >= minLargePiece && n == nextPowerOfTwo(n):
-		*p.pooled = p.all[:0]
+		*p.pooled = p.data[:0]
 		largePools[bits.Len(uint(n-1))].Put(p.pooled)
 	}
 }

@@ -17,7 +17,7 @@ func TestBufferKeepsOrder(t *testing.T) {
 		for range r.IntN(20) {
 			n := 1 << r.IntN(19)
 			frame := bytes.Repeat([]byte{byte(r.Int())}, 1+r.IntN(n))
-			b.Room(len(frame) >> r.IntN(2))
+			b.EnsureCapacity(len(frame) >> r.IntN(2))
 			b.Last = append(b.Last, frame...)
 			want = append(want, frame...)
 		}
@@ -28,7 +28,7 @@ func TestBufferKeepsOrder(t *testing.T) {
 		for pieces = b.Take(pieces[:0]); len(pieces) > 0; pieces = b.Take(pieces[:0]) {
 			part := (len(pieces[0].Bytes()) + 1) / 2
 			got = append(got, pieces[0].Bytes()[:part]...)
-			if pieces[0].Written(part); len(pieces[0].Bytes()) == 0 {
+			if pieces[0].MarkWritten(part); len(pieces[0].Bytes()) == 0 {
 				pieces[0].Return()
 				pieces = pieces[1:]
 			}
@@ -51,7 +51,7 @@ func TestBufferAllocatesNothing(t *testing.T) {
 		var pieces []Piece
 		allocs := testing.AllocsPerRun(100, func() {
 			for range 10 {
-				b.Room(len(frame))
+				b.EnsureCapacity(len(frame))
 				b.Last = append(b.Last, frame...)
 			}
 			pieces = b.Take(pieces[:0])

@@ -32,13 +32,13 @@ type Via struct {
 	linkReader bool // true if the goroutine reads a link to another router
 	// compressedEventBytes counts the bytes of events that the goroutine has compressed since the last Flush. It is at most
 	// MaxLinkEncodeBytes.
-	eventWork int32
+	compressedEventBytes int32
 
-	received int
-	toFlush  []Flusher
-	now      Moment // when the current messages were read; 0 until Now is called
-	number   uint32
-	loop     Loop // nil unless the goroutine runs an event loop
+	messagesRead int
+	toFlush      []Flusher
+	readAt       Moment // when the current messages were read; 0 until Now is called
+	readerID     uint32
+	loop         Loop // nil unless the goroutine runs an event loop
 }
 
 // Loop is an event loop, whose goroutine reads many connections and must not wait.
@@ -47,7 +47,7 @@ type Loop interface {
 	HandOver()
 }
 
-var lastNumber atomic.Uint32
+var lastReaderID atomic.Uint32
 
 // Number returns a number that identifies the reading goroutine that owns v, for spreading goroutines over shards. It
 // returns 0 if v is nil.
@@ -55,10 +55,10 @@ func (v *Via) Number() uint32 {
 	if v == nil {
 		return 0
 	}
-	if v.number == 0 {
-		v.number = lastNumber.Add(1)
+	if v.readerID == 0 {
+		v.readerID = lastReaderID.Add(1)
 	}
-	return v.number
+	return v.readerID
 }
 
 // Moment is a time in nanoseconds since the start of the process. It is never 0.
@@ -72,8 +72,8 @@ func Now() Moment { return Moment(time.Since(processStart)) + 1 }
 // Now returns when the goroutine read the messages that it is handling. It reads the clock once for all these messages. For
 // a nil Via it returns the current time.
 func (v *Via) Now() Moment {
-	if v != nil && v.now != 0 {
-		return v.now
+	if v != nil && v.readAt != 0 {
+		return v.readAt
 	}
 	return v.readClock()
 }
@@ -83,16 +83,16 @@ func (v *Via) readClock() Moment {
 	if v == nil {
 		return Now()
 	}
-	v.now = Now()
-	return v.now
+	v.readAt = Now()
+	return v.readAt
 }
 
 // Received counts a message that the goroutine has read. After several messages, Flush wakes the writer goroutines instead
 // of writing directly.
-func (v *Via) Received() { v.received++ }
+func (v *Via) Received() { v.messagesRead++ }
 
 // Busy makes the next Flush wake the connections' writer goroutines instead of writing directly.
-func (v *Via) Busy() { v.received = 2 }
+func (v *Via) Busy() { v.messagesRead = 2 }
 
 // Promise registers a connection to be flushed by the next Flush. The caller must not register the connection again before
 // that.
@@ -101,9 +101,9 @@ func (v *Via) Promise(f Flusher) { v.toFlush = append(v.toFlush, f) }
 // Flush starts the writes of all connections for which the goroutine has queued messages. The goroutine must call it before
 // it reads again, and when it ends. Before any other wait it calls BeforeWait.
 func (v *Via) Flush() {
-	now := v.received <= 1 || v.loop != nil
-	v.received, v.now = 0, 0
-	v.eventWork = 0
+	now := v.messagesRead <= 1 || v.loop != nil
+	v.messagesRead, v.readAt = 0, 0
+	v.compressedEventBytes = 0
 	for i, f := range v.toFlush {
 		v.toFlush[i] = nil
 		f.Flush(now)
@@ -111,15 +111,15 @@ func (v *Via) Flush() {
 	v.toFlush = v.toFlush[:0]
 }
 
-// writesAtOnce is how many connections WriteAll writes to before it yields the processor.
-const writesAtOnce = 64
+// writesBeforeYield is how many connections WriteAll writes to before it yields the processor.
+const writesBeforeYield = 64
 
 // WriteAll is like Flush, but always writes to the connections from the calling goroutine, however many there are. It lets
 // other goroutines run in between.
 func (v *Via) WriteAll() {
 	for i, f := range v.toFlush {
 		f.Flush(true)
-		if i%writesAtOnce == writesAtOnce-1 {
+		if i%writesBeforeYield == writesBeforeYield-1 {
 			runtime.Gosched()
 		}
 	}
@@ -165,6 +165,6 @@ func (v *Via) EnterLoop(loop Loop) { v.loop = loop }
 func (v *Via) LeaveLoop(dst []Flusher) []Flusher {
 	dst = append(dst, v.toFlush...)
 	clear(v.toFlush)
-	v.toFlush, v.received, v.now, v.loop = v.toFlush[:0], 0, 0, nil
+	v.toFlush, v.messagesRead, v.readAt, v.loop = v.toFlush[:0], 0, 0, nil
 	return dst
 }

@@ -19,17 +19,17 @@ import (
 // Budget is an amount of memory in bytes that its users share. It is safe for concurrent use. A nil
 // *Budget has no limit.
 type Budget struct {
-	limit   atomic.Int64 // 0 means no limit
-	parent  *Budget
-	reserve bool // small amounts may exceed the limit; see NewWithReserve
-	used    atomic.Int64
+	limit      atomic.Int64 // 0 means no limit
+	parent     *Budget
+	hasReserve bool // small amounts may exceed the limit; see NewWithReserve
+	used       atomic.Int64
 	// guaranteedBytes is the memory that the budget gets even when its parents are used up. realmCap is the budget that
 	// enforces the realm's memory limit; it is charged in addition to the parents. See realms.go.
-	floor    atomic.Int64
-	realmCap *Budget
+	guaranteedBytes atomic.Int64
+	realmCap        *Budget
 	// guaranteeCondition restricts the budget's guaranteed memory to times when the parent's usage is below a threshold. It
 	// is nil if the guarantee always applies.
-	ceiling atomic.Pointer[ceiling]
+	guaranteeCondition atomic.Pointer[guaranteeCondition]
 
 	waiting atomic.Int32
 	mu      sync.Mutex
@@ -52,17 +52,17 @@ func New(limit int64, parent *Budget) *Budget {
 }
 
 const (
-	// Small is the largest request, in bytes, that may exceed the limit of a budget from NewWithReserve.
-	Small = 32 << 10
-	// reservePart sets the size of the reserve for small requests, which is limit/reservePart.
-	reservePart = 4
+	// MaxSmallRequest is the largest request, in bytes, that may exceed the limit of a budget from NewWithReserve.
+	MaxSmallRequest = 32 << 10
+	// reserveDivisor sets the size of the reserve for small requests, which is limit/reserveDivisor.
+	reserveDivisor = 4
 )
 
 // NewWithReserve is like New, but requests of up to MaxSmallRequest bytes may exceed the limit by a quarter. So small
 // messages do not wait for large ones.
 func NewWithReserve(limit int64, parent *Budget) *Budget {
 	b := New(limit, parent)
-	b.reserve = true
+	b.hasReserve = true
 	return b
 }
 
@@ -76,16 +76,16 @@ func (b *Budget) SetLimit(limit int64) {
 // Take reserves bytes and returns nil. If the budget or a parent has too little left, it reserves nothing, and returns a
 // Shortfall, with which the caller can wait for free memory. An unused budget accepts any amount, so that a single large
 // message always fits.
-func (b *Budget) Take(bytes int) *Room {
+func (b *Budget) Take(bytes int) *Shortfall {
 	n := int64(bytes)
 	for at := b; at != nil; at = at.parent {
 		if room := at.takeWithCap(n); room != nil {
 			for done := b; done != at; done = done.parent {
-				done.give(n)
+				done.release(n)
 			}
 			return room
 		}
-		if floor := at.floor.Load(); floor > 0 && at.used.Load() <= floor && at.belowCeiling(n) {
+		if floor := at.guaranteedBytes.Load(); floor > 0 && at.used.Load() <= floor && at.mayUseGuarantee(n) {
 			at.parent.Force(bytes)
 			return nil
 		}
@@ -116,7 +116,7 @@ func (b *Budget) Spare(bytes int) bool {
 // Give releases reserved bytes.
 func (b *Budget) Give(bytes int) {
 	for at := b; at != nil; at = at.parent {
-		at.give(int64(bytes))
+		at.release(int64(bytes))
 	}
 }
 
@@ -165,22 +165,22 @@ func (b *Budget) ConversionLimit() int {
 
 func (b *Budget) fits(used, n int64) bool {
 	limit := b.limit.Load()
-	if b.reserve && n <= Small {
-		used -= limit / reservePart
+	if b.hasReserve && n <= MaxSmallRequest {
+		used -= limit / reserveDivisor
 	}
 	return limit == 0 || used <= 0 || used+n <= limit
 }
 
 // takeWithCap reserves n bytes in both b and b.realmCap and returns nil, or reserves nothing and returns the failed request.
-func (b *Budget) takeWithCap(n int64) *Room {
+func (b *Budget) takeWithCap(n int64) *Shortfall {
 	if b.realmCap != nil && !b.realmCap.take(n) {
-		return &Room{budget: b.realmCap, bytes: n, ofCap: true}
+		return &Shortfall{budget: b.realmCap, bytes: n, exceedsRealmCap: true}
 	}
 	if b.take(n) {
 		return nil
 	}
 	b.realmCap.Give(int(n))
-	return &Room{budget: b, bytes: n, ofCap: b.realmCap != nil}
+	return &Shortfall{budget: b, bytes: n, exceedsRealmCap: b.realmCap != nil}
 }
 
 func (b *Budget) take(n int64) bool {
@@ -195,7 +195,7 @@ func (b *Budget) take(n int64) bool {
 	}
 }
 
-func (b *Budget) give(n int64) {
+func (b *Budget) release(n int64) {
 	b.used.Add(-n)
 	b.realmCap.Give(int(n))
 	if b.waiting.Load() > 0 {
@@ -205,7 +205,7 @@ func (b *Budget) give(n int64) {
 
 // queue returns the queue in which a request for n bytes waits.
 func (b *Budget) queue(n int64) *queue {
-	if b.reserve && n <= Small {
+	if b.hasReserve && n <= MaxSmallRequest {
 		return &b.queues[1]
 	}
 	return &b.queues[0]
@@ -227,21 +227,21 @@ func (b *Budget) wake() {
 
 // Shortfall describes a request for memory that did not fit into a budget, so that the caller can wait until memory is
 // released.
-type Room struct {
-	budget *Budget
-	bytes  int64
-	ofCap  bool
-	ofFlow bool
+type Shortfall struct {
+	budget           *Budget
+	bytes            int64
+	exceedsRealmCap  bool
+	exceedsFairShare bool
 }
 
 // Of reports whether b is the budget that had too little memory for the request, as opposed to one of its parents.
-func (r *Room) Of(b *Budget) bool { return r.budget == b }
+func (r *Shortfall) Of(b *Budget) bool { return r.budget == b }
 
 // WaitRoom blocks until the request may fit, and returns nil. If ctx ends first, it returns ctx.Err(). It reserves nothing,
 // so the caller must call Take again.
-func (r *Room) WaitRoom(ctx context.Context) error {
-	if r.ofFlow {
-		return awaitShare(ctx)
+func (r *Shortfall) WaitRoom(ctx context.Context) error {
+	if r.exceedsFairShare {
+		return awaitFairShare(ctx)
 	}
 	b, w := r.budget, &waiter{bytes: r.bytes, ready: make(chan struct{})}
 	b.mu.Lock()

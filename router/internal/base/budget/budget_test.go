@@ -74,19 +74,19 @@ func TestSmallAmountsHaveAReserve(t *testing.T) {
 		go func() { _ = b.Acquire(t.Context(), 1<<19) }()
 		synctest.Wait()
 		taken := 0
-		for b.Take(Small) == nil {
-			taken += Small
+		for b.Take(MaxSmallRequest) == nil {
+			taken += MaxSmallRequest
 		}
 		if taken != 1<<18 {
 			t.Errorf("%d bytes of the reserve were taken, want %d", taken, 1<<18)
 		}
 		passed := false
-		go func() { passed = b.Acquire(t.Context(), Small) == nil }()
+		go func() { passed = b.Acquire(t.Context(), MaxSmallRequest) == nil }()
 		synctest.Wait()
 		if passed {
 			t.Error("more than the reserve was taken")
 		}
-		b.Give(Small)
+		b.Give(MaxSmallRequest)
 		synctest.Wait()
 		if !passed {
 			t.Error("a small amount waits behind a large one")

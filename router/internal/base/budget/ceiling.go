@@ -8,27 +8,27 @@ package budget
 
 // guaranteeCondition restricts a realm's guaranteed memory until the router has been able to set that memory aside. Both
 // fields are compared with the used bytes of the budget's parent.
-type ceiling struct {
+type guaranteeCondition struct {
 	// maxUsed is the parent budget's usage, in bytes, up to which the realm gets its guaranteed memory.
 	maxUsed int64
-	// shared is the parent budget's usage at which the reserve for the realms' guaranteed memory begins. Up to that usage,
+	// reserveStart is the parent budget's usage at which the reserve for the realms' guaranteed memory begins. Up to that usage,
 	// the reserve has room for the guarantees of all realms.
-	shared int64
+	reserveStart int64
 }
 
 // noGuarantee disables the guaranteed memory of a realm that the router does not serve.
-var unservedCeiling = &ceiling{shared: -1}
+var noGuarantee = &guaranteeCondition{reserveStart: -1}
 
-// belowCeiling reports whether b may use its guaranteed memory for n more bytes. Once the parent has room for the guarantees
+// mayUseGuarantee reports whether b may use its guaranteed memory for n more bytes. Once the parent has room for the guarantees
 // of all realms, it makes b's guarantee unconditional.
-func (b *Budget) belowCeiling(n int64) bool {
-	c := b.ceiling.Load()
+func (b *Budget) mayUseGuarantee(n int64) bool {
+	c := b.guaranteeCondition.Load()
 	if c == nil {
 		return true
 	}
 	used := b.parent.Used()
-	if used <= c.shared {
-		b.ceiling.CompareAndSwap(c, nil)
+	if used <= c.reserveStart {
+		b.guaranteeCondition.CompareAndSwap(c, nil)
 	}
 	return used+n <= c.maxUsed
 }
@@ -36,12 +36,12 @@ func (b *Budget) belowCeiling(n int64) bool {
 // confirmGuarantees updates which of the budgets can rely on their guaranteed minimum of memory. If the reserve, given in
 // bytes, can cover all guarantees, they all become unconditional. Otherwise those not yet confirmed apply only while usage
 // is low, so that the confirmed ones can be kept. The budgets must share one parent.
-func assureFloors(budgets []*Budget, shared, reserve int64) {
+func confirmGuarantees(budgets []*Budget, shared, reserve int64) {
 	var assured, wanted int64 // guaranteed bytes not yet used, of unconditional and of conditional guarantees
 	var waiting []*Budget
 	for _, b := range budgets {
-		unused := max(0, b.floor.Load()-b.Used())
-		if b.ceiling.Load() == nil {
+		unused := max(0, b.guaranteedBytes.Load()-b.Used())
+		if b.guaranteeCondition.Load() == nil {
 			assured += unused
 		} else {
 			wanted += unused
@@ -51,11 +51,11 @@ func assureFloors(budgets []*Budget, shared, reserve int64) {
 	if len(waiting) == 0 {
 		return
 	}
-	c := &ceiling{maxUsed: shared + reserve - assured, shared: shared}
+	c := &guaranteeCondition{maxUsed: shared + reserve - assured, reserveStart: shared}
 	if waiting[0].parent.Used()+wanted <= c.maxUsed {
 		c = nil
 	}
 	for _, b := range waiting {
-		b.ceiling.Store(c)
+		b.guaranteeCondition.Store(c)
 	}
 }

@@ -12,7 +12,7 @@ func TestFloorsOfRealmsThatAreAddedDoNotAddUp(t *testing.T) {
 		take func(*Realm) bool
 		most float64
 	}{
-		"lasting": {func(r *Realm) bool { return r.Lasting.Take(1024) == nil }, 0.75},
+		"lasting": {func(r *Realm) bool { return r.LongLived.Take(1024) == nil }, 0.75},
 		"calls":   {func(r *Realm) bool { return r.Calls.Take(1024) == nil }, 0.75*1.25 + 0.25},
 	} {
 		router := NewWithReserve(limit, nil)
@@ -21,7 +21,7 @@ func TestFloorsOfRealmsThatAreAddedDoNotAddUp(t *testing.T) {
 		for i := range 64 {
 			name := fmt.Sprint("realm", i)
 			served[name] = 0
-			realms.Serve(served)
+			realms.SetServed(served)
 			for test.take(realms.Get(name)) {
 				continue
 			}
@@ -39,31 +39,31 @@ func TestFloorHoldsWhenAnotherRealmExceedsItsPart(t *testing.T) {
 	const limit = 16 << 20
 	router := NewWithReserve(limit, nil)
 	realms := NewRealms(router, NewWithReserve(limit/4*3, router))
-	realms.Serve(map[string]int64{"quiet": 0, "noisy": 0})
+	realms.SetServed(map[string]int64{"quiet": 0, "noisy": 0})
 	noisy := realms.Get("noisy")
-	noisy.Lasting.Force(limit)
+	noisy.LongLived.Force(limit)
 	noisy.Calls.Force(2 * limit)
-	realms.Serve(map[string]int64{"quiet": 0, "noisy": 0, "late": 0})
+	realms.SetServed(map[string]int64{"quiet": 0, "noisy": 0, "late": 0})
 
 	const floor = limit / 4 / 3
 	quiet := realms.Get("quiet")
-	if quiet.Lasting.Take(floor) != nil || quiet.Calls.Take(floor) != nil {
+	if quiet.LongLived.Take(floor) != nil || quiet.Calls.Take(floor) != nil {
 		t.Error("a realm from the start does not get its floor")
 	}
-	if quiet.Lasting.Take(1) == nil {
+	if quiet.LongLived.Take(1) == nil {
 		t.Error("a realm gets more than its floor")
 	}
 	late := realms.Get("late")
-	if late.Lasting.Take(1) == nil {
+	if late.LongLived.Take(1) == nil {
 		t.Error("a new realm gets memory from a reserve that is used up")
 	}
 
-	noisy.Lasting.Give(limit)
-	if err := late.Lasting.Take(1); err != nil {
+	noisy.LongLived.Give(limit)
+	if err := late.LongLived.Take(1); err != nil {
 		t.Fatal(err)
 	}
-	noisy.Lasting.Force(limit)
-	if late.Lasting.Take(1) != nil {
+	noisy.LongLived.Force(limit)
+	if late.LongLived.Take(1) != nil {
 		t.Error("the new realm has lost a floor that it once had")
 	}
 }

@@ -23,16 +23,16 @@ const (
 // CheckShare returns nil if the waiting calls of one caller, as queue.fairness groups them, may hold a total of bytes, given
 // the free memory in b's ancestors. Otherwise it returns the refused request, on which the caller can wait. It reserves
 // nothing.
-func (b *Budget) CheckShare(bytes int) *Room {
+func (b *Budget) CheckShare(bytes int) *Shortfall {
 	if b == nil || bytes <= minFairShare {
 		return nil
 	}
 	needed := int64(bytes / fairShareFactor)
 	for at := b.parent; at != nil; at = at.parent {
 		if !at.hasFree(needed) || !at.realmCap.hasFree(needed) {
-			return &Room{budget: at, ofCap: at.realmCap != nil, ofFlow: true}
+			return &Shortfall{budget: at, exceedsRealmCap: at.realmCap != nil, exceedsFairShare: true}
 		}
-		if at.floor.Load()-at.Used() >= needed {
+		if at.guaranteedBytes.Load()-at.Used() >= needed {
 			break
 		}
 	}
@@ -45,11 +45,11 @@ func (b *Budget) hasFree(n int64) bool { return b.Limit() == 0 || b.Limit()-b.Us
 
 // OfFlow reports whether the request for memory was refused because its caller, as queue.fairness groups callers, exceeds a
 // fair share.
-func (r *Room) OfFlow() bool { return r.ofFlow }
+func (r *Shortfall) OfFlow() bool { return r.exceedsFairShare }
 
-// awaitShare sleeps for fairShareRetryDelay, or until ctx ends. A caller above its fair share of the memory polls in this way, because
+// awaitFairShare sleeps for fairShareRetryDelay, or until ctx ends. A caller above its fair share of the memory polls in this way, because
 // in a budget's queue it would block callers that use less.
-func awaitShare(ctx context.Context) error {
+func awaitFairShare(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()

@@ -8,7 +8,7 @@ import (
 // A realm can use all free memory, and that memory cannot be reclaimed. So each realm has a floor: up to that amount, it
 // gets memory even when the router's budget is used up. There is one floor for calls and one for long-lived data. For each
 // of the two kinds, the floors of all realms add up to a quarter of the router's budget, for which the container has room
-// (ceiling.go). A realm's cap is an additional budget to which all its memory is charged.
+// (guarantees.go). A realm's cap is an additional budget to which all its memory is charged.
 
 // guaranteedMemoryDivisor sets the guaranteed memory of all realms together to the router's limit divided by guaranteedMemoryDivisor, once for calls
 // and once for long-lived data.
@@ -16,13 +16,13 @@ const guaranteedMemoryDivisor = 4
 
 // Realms divides the memory of a router among realms. It is safe for concurrent use.
 type Realms struct {
-	router  *Budget
-	calls   *Budget // the budget for the calls of all realms
-	lasting *Budget // the budget for the registrations, subscriptions and testaments of all realms
+	router    *Budget
+	calls     *Budget // the budget for the calls of all realms
+	longLived *Budget // the budget for the registrations, subscriptions and testaments of all realms
 
-	mu     sync.Mutex
-	byName map[string]*Realm
-	served map[string]int64 // maps each served realm to its cap in bytes
+	mu         sync.Mutex
+	byName     map[string]*Realm
+	capByRealm map[string]int64 // maps each served realm to its cap in bytes
 }
 
 // Realm holds the memory budgets of one realm on a router.
@@ -31,14 +31,14 @@ type Realm struct {
 	Cap *Budget
 	// Calls is the budget for calls that are queued, or kept to be sent again.
 	Calls *Budget
-	// Lasting is the budget for registrations, subscriptions and testaments.
-	Lasting *Share
+	// LongLived is the budget for registrations, subscriptions and testaments.
+	LongLived *Share
 }
 
 // NewRealms returns a Realms that divides a router's memory among realms. The parameter router is the whole budget, and the
 // parameter calls is its part for the calls of all realms.
 func NewRealms(router, calls *Budget) *Realms {
-	return &Realms{router: router, calls: calls, lasting: New(0, router), byName: map[string]*Realm{}}
+	return &Realms{router: router, calls: calls, longLived: New(0, router), byName: map[string]*Realm{}}
 }
 
 // Get returns the budgets of a realm, and creates them if necessary. The realm need not be served.
@@ -48,12 +48,12 @@ func (r *Realms) Get(name string) *Realm {
 	return r.get(name)
 }
 
-// ForceLasting charges bytes to the named realm's budget for registrations, subscriptions and testaments, even beyond its
+// ForceLongLived charges bytes to the named realm's budget for registrations, subscriptions and testaments, even beyond its
 // limit. It holds the lock, so that a concurrent Forget cannot drop the realm in between.
-func (r *Realms) ForceLasting(name string, bytes int) {
+func (r *Realms) ForceLongLived(name string, bytes int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.get(name).Lasting.Force(bytes)
+	r.get(name).LongLived.Force(bytes)
 }
 
 // Unused returns the names of the realms that use no memory.
@@ -84,22 +84,22 @@ func (r *Realms) get(name string) *Realm {
 	if realm == nil {
 		realm = &Realm{Cap: New(0, nil)}
 		realm.Calls = NewCapped(r.calls, realm.Cap)
-		realm.Lasting = &Share{router: r.router, all: r.lasting, bytes: NewCapped(r.lasting, realm.Cap)}
-		realm.Calls.ceiling.Store(unservedCeiling)
-		realm.Lasting.bytes.ceiling.Store(unservedCeiling)
+		realm.LongLived = &Share{router: r.router, allRealms: r.longLived, bytes: NewCapped(r.longLived, realm.Cap)}
+		realm.Calls.guaranteeCondition.Store(noGuarantee)
+		realm.LongLived.bytes.guaranteeCondition.Store(noGuarantee)
 		r.byName[name] = realm
 		r.resize(realm)
 	}
 	return realm
 }
 
-// Serve sets the served realms. caps maps each realm's name to its memory limit in bytes, or to 0 for no limit.
-func (r *Realms) Serve(caps map[string]int64) {
+// SetServed sets the served realms. caps maps each realm's name to its memory limit in bytes, or to 0 for no limit.
+func (r *Realms) SetServed(caps map[string]int64) {
 	for name, limit := range caps {
 		r.Get(name).Cap.SetLimit(limit)
 	}
 	r.mu.Lock()
-	r.served = maps.Clone(caps)
+	r.capByRealm = maps.Clone(caps)
 	r.mu.Unlock()
 	r.Resize()
 }
@@ -111,27 +111,27 @@ func (r *Realms) Resize() {
 	var calls, lasting []*Budget
 	for name, realm := range r.byName {
 		r.resize(realm)
-		if _, served := r.served[name]; served {
+		if _, served := r.capByRealm[name]; served {
 			calls = append(calls, realm.Calls)
-			lasting = append(lasting, realm.Lasting.bytes)
+			lasting = append(lasting, realm.LongLived.bytes)
 		} else {
-			realm.Calls.ceiling.Store(unservedCeiling)
-			realm.Lasting.bytes.ceiling.Store(unservedCeiling)
+			realm.Calls.guaranteeCondition.Store(noGuarantee)
+			realm.LongLived.bytes.guaranteeCondition.Store(noGuarantee)
 		}
 	}
 	reserve := r.router.Limit() / guaranteedMemoryDivisor
-	assureFloors(calls, r.calls.Limit()+r.calls.Limit()/reservePart, reserve)
-	assureFloors(lasting, r.router.Limit()/maxShareDivisor, reserve)
+	confirmGuarantees(calls, r.calls.Limit()+r.calls.Limit()/reserveDivisor, reserve)
+	confirmGuarantees(lasting, r.router.Limit()/maxShareDivisor, reserve)
 }
 
 // resize sets a realm's floors (its guaranteed memory), and the part of its cap that calls may use. Called with mu held.
 func (r *Realms) resize(realm *Realm) {
-	floor := r.router.Limit() / guaranteedMemoryDivisor / int64(max(len(r.served), 2))
-	realm.Lasting.bytes.floor.Store(floor)
-	if len(r.served) < 2 {
+	floor := r.router.Limit() / guaranteedMemoryDivisor / int64(max(len(r.capByRealm), 2))
+	realm.LongLived.bytes.guaranteedBytes.Store(floor)
+	if len(r.capByRealm) < 2 {
 		floor = 0 // no other realm can use up the memory for calls
 	}
-	realm.Calls.floor.Store(floor)
+	realm.Calls.guaranteedBytes.Store(floor)
 	// Calls may use three quarters of the realm's memory limit. The rest is for the callees that they wait for.
 	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3)
 }
@@ -145,4 +145,4 @@ func NewCapped(parent, realmCap *Budget) *Budget {
 }
 
 // OfCap reports whether the request failed because of its realm's memory limit.
-func (r *Room) OfCap() bool { return r.ofCap }
+func (r *Shortfall) OfCap() bool { return r.exceedsRealmCap }

@@ -5,14 +5,14 @@ import "errors"
 // ErrFull is the error for a client's request when the memory for registrations, subscriptions and testaments is used up.
 var ErrFull = errors.New("the router's memory for clients (limits.memory) is used up: unregister or unsubscribe, or try again later")
 
-// errCapped is the error for a realm that has reached its own memory limit. It wraps ErrFull.
-type errCapped struct{}
+// realmLimitError is the error for a realm that has reached its own memory limit. It wraps ErrFull.
+type realmLimitError struct{}
 
-func (errCapped) Error() string {
+func (realmLimitError) Error() string {
 	return "the memory of this realm (realmLimits of the WampCluster) is used up: unregister or unsubscribe, or try again later"
 }
 
-func (errCapped) Unwrap() error { return ErrFull }
+func (realmLimitError) Unwrap() error { return ErrFull }
 
 const (
 	// maxShareDivisor limits registrations, subscriptions and testaments to half of the router's memory budget, and to half
@@ -27,17 +27,17 @@ const (
 // it cannot use up the memory for calls and messages. It also has a minimum, so that queued calls cannot prevent the
 // registration that they wait for. It is safe for concurrent use. A nil *Share has no limit.
 type Share struct {
-	router *Budget // the router's root budget
-	all    *Budget // the memory for the long-lived data of all realms
-	bytes  *Budget // this Share's usage; allRealms or a child of it
+	router    *Budget // the router's root budget
+	allRealms *Budget // the memory for the long-lived data of all realms
+	bytes     *Budget // this Share's usage; allRealms or a child of it
 }
 
 // NewShare returns the part of a budget that registrations, subscriptions and testaments may use, without dividing it among
 // realms. The budget may be nil.
 func NewShare(of *Budget) *Share {
 	bytes := New(0, of)
-	bytes.floor.Store(of.Limit() / minShareDivisor)
-	return &Share{router: of, all: bytes, bytes: bytes}
+	bytes.guaranteedBytes.Store(of.Limit() / minShareDivisor)
+	return &Share{router: of, allRealms: bytes, bytes: bytes}
 }
 
 // Take reserves bytes. If they do not fit, it returns ErrFull or an error that wraps it.
@@ -49,14 +49,14 @@ func (s *Share) Take(bytes int) error {
 	used := s.bytes.Used() + n
 	if most := s.bytes.realmCap.Limit(); most > 0 {
 		if used > most/maxShareDivisor || used > most/minShareDivisor && s.bytes.realmCap.Used()+n > most {
-			return errCapped{}
+			return realmLimitError{}
 		}
 	}
 	limit := s.router.Limit()
 	switch {
-	case limit == 0 || used <= s.bytes.floor.Load() && s.bytes.belowCeiling(n):
+	case limit == 0 || used <= s.bytes.guaranteedBytes.Load() && s.bytes.mayUseGuarantee(n):
 		s.bytes.Force(bytes)
-	case s.all.Used()+n > limit/maxShareDivisor, s.bytes.Take(bytes) != nil:
+	case s.allRealms.Used()+n > limit/maxShareDivisor, s.bytes.Take(bytes) != nil:
 		return ErrFull
 	}
 	return nil

@@ -14,16 +14,16 @@ type URIs struct {
 	bytes *Budget // the total length of the session's URIs
 	share *Share
 	// itemSize is the memory that a registration or subscription needs besides its URI. items is the number of them.
-	itemSize int
-	items    atomic.Int64
-	kind     string
-	limit    string
+	itemSize  int
+	items     atomic.Int64
+	kind      string
+	limitName string
 }
 
 // NewURIs returns a URIs with room for maxItems URIs of average size, or without a limit if maxItems is 0. The memory is
 // also charged to share. For error messages, kind names the items, and limit names the option that sets maxItems.
 func NewURIs(maxItems int, share *Share, kind, limit string) *URIs {
-	return &URIs{bytes: New(int64(maxItems)*bytesPerURI, nil), share: share, kind: kind, limit: limit}
+	return &URIs{bytes: New(int64(maxItems)*bytesPerURI, nil), share: share, kind: kind, limitName: limit}
 }
 
 // WithItemSize makes each URI cost the given number of additional bytes of the shared memory budget, to cover its
@@ -37,7 +37,7 @@ func (u *URIs) WithItemSize(bytes int) *URIs {
 func (u *URIs) Take(uri string) error {
 	if u.bytes.Take(len(uri)) != nil {
 		return fmt.Errorf("the URIs of the %s of this session may have %d bytes in total, 1 KiB for each that %s allows: remove some, or use a pattern",
-			u.kind, u.bytes.Limit(), u.limit)
+			u.kind, u.bytes.Limit(), u.limitName)
 	}
 	if err := u.share.Take(len(uri) + u.itemSize); err != nil {
 		u.bytes.Give(len(uri))

@@ -10,11 +10,11 @@ import (
 )
 
 func TestResize(t *testing.T) {
-	content := make([]byte, 4*semaphore.Large)
+	content := make([]byte, 4*semaphore.LargeMessageSize)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
 	var wg sync.WaitGroup
-	for _, n := range []int{0, 1, copyChunk, semaphore.Large - 1, semaphore.Large, semaphore.Large + 1, len(content)} {
-		for _, size := range []int{n, n + semaphore.Large} {
+	for _, n := range []int{0, 1, copyChunk, semaphore.LargeMessageSize - 1, semaphore.LargeMessageSize, semaphore.LargeMessageSize + 1, len(content)} {
+		for _, size := range []int{n, n + semaphore.LargeMessageSize} {
 			wg.Go(func() {
 				if b := Resize(content[:n], size); len(b) != size || !bytes.Equal(b[:n], content[:n]) {
 					t.Errorf("%d bytes in a buffer of %d: wrong content, or a length of %d", n, size, len(b))

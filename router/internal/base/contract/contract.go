@@ -42,13 +42,13 @@ type Callee interface {
 
 // Caller lists the methods that a local session's call implements in addition to cluster.Caller.
 type Caller interface {
-	// Copy returns the call's payload and true if the caller already keeps a copy of it. The returned payload stays valid.
-	Copy() (wamp.Payload, bool)
-	// Waited records that the call has waited in a queue.
-	Waited(uri string, details wamp.Dict, since time.Time)
-	// InheritedSince returns the call's original start time if its client has moved it here from a stopping router, and
+	// RetainedPayload returns the call's payload and true if the caller already keeps a copy of it. The returned payload stays valid.
+	RetainedPayload() (wamp.Payload, bool)
+	// RecordWait records that the call has waited in a queue.
+	RecordWait(uri string, details wamp.Dict, since time.Time)
+	// InheritedStartTime returns the call's original start time if its client has moved it here from a stopping router, and
 	// otherwise the zero time.
-	InheritedSince() time.Time
+	InheritedStartTime() time.Time
 	// TimeoutLeft returns the milliseconds that are left of Call.Timeout, or 0 if they are not known.
 	TimeoutLeft() uint32
 	// Addressee returns the session of the only callee that may get the call, or 0 if the caller has not named a callee.
@@ -56,16 +56,16 @@ type Caller interface {
 	// AddresseeWithdrawn is called before the call is refused because the callee that it names is drained, is leaving or has
 	// left.
 	AddresseeWithdrawn()
-	// Is reports whether session is the id of the caller's session.
-	Is(session wamp.ID) bool
-	// Serving reports whether the caller's session is handling an invocation, so that this may be a nested call.
-	Serving() bool
+	// IsFromSession reports whether session is the id of the caller's session.
+	IsFromSession(session wamp.ID) bool
+	// MayBeNested reports whether the caller's session is handling an invocation, so that this may be a nested call.
+	MayBeNested() bool
 	// RefusedInMinority is called before a router without a majority refuses the call.
 	RefusedInMinority()
 	// FairnessGroup returns the group of calls that a fair queue treats as one caller, for this call's session. The
 	// parameters are the fields of the setting queue.fairness. They are strings because the Go client imports this package,
 	// and must not link the API types.
-	Flow(by, attribute string) Flow
+	FairnessGroup(by, attribute string) FairnessGroup
 	// WhenEnded calls f once: when the call has ended, or when WhenEnded is called again. f must not block.
 	WhenEnded(f func())
 	// RefuseOverloaded answers a call that has waited as long as spec.queue allows, with the error that its client expects.
@@ -84,7 +84,7 @@ type Usage struct {
 
 // FairnessGroup identifies a group of calls that the setting queue.fairness treats as one caller. Callers without a value to
 // group by share the zero FairnessGroup.
-type Flow struct {
+type FairnessGroup struct {
 	Session wamp.ID
 	Value   string
 }

@@ -14,19 +14,19 @@ type JobEvent struct {
 	Realm string
 	Match wamp.Match
 	URI   string
-	// Readings computes how far the job has read each topic, in an event of the kind JobReads. It may be called only until
+	// Readings computes how far the job has read each topic, in an event of the kind JobReportsProgress. It may be called only until
 	// the event's handler returns.
-	Readings func() []Reading
+	Readings func() []TopicProgress
 }
 
 // JobEventKind classifies a job's call of a lease procedure by its outcome or content.
 type JobEventKind uint8
 
 const (
-	// JobHolds means that the job has acquired or renewed the lease.
-	JobHolds JobEventKind = iota
-	// JobWaits means that the job has requested the lease and has not got it.
-	JobWaits
+	// JobHoldsLease means that the job has acquired or renewed the lease.
+	JobHoldsLease JobEventKind = iota
+	// JobAwaitsLease means that the job has requested the lease and has not got it.
+	JobAwaitsLease
 	// JobRefused means that the job has requested the lease of a procedure that has no lease, or that its session has not
 	// registered.
 	JobRefused
@@ -37,14 +37,14 @@ const (
 	JobFailed
 	// JobReportsProgress is the kind of event that says how far a job has read its topics, if it reads any. Every call of a
 	// lease procedure causes such an event.
-	JobReads
+	JobReportsProgress
 )
 
-// MaxReadings is the most topics for which one lease call can report a job's progress. Further topics are ignored.
-const MaxReadings = 32
+// MaxProgressTopics is the most topics for which one lease call can report a job's progress. Further topics are ignored.
+const MaxProgressTopics = 32
 
 // TopicProgress describes how far a background job has processed the events of a topic or pattern.
-type Reading struct {
+type TopicProgress struct {
 	Topic string
 	Unread
 	// LastGap is when the job was last notified that it may have missed events. LastLoss is when it was last notified of a

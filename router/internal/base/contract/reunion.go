@@ -2,9 +2,9 @@ package contract
 
 import "time"
 
-// Reunion describes a reconnection to a router that was unreachable, after at least one of the two routers had declared the
+// RouterReconnection describes a reconnection to a router that was unreachable, after at least one of the two routers had declared the
 // other gone. The other router has received this router's sessions again.
-type Reunion struct {
+type RouterReconnection struct {
 	// Heard is when the other router last answered before the break. Parted is when this router noticed that the links had
 	// broken.
 	Heard, Parted time.Time

@@ -13,22 +13,22 @@ import (
 const (
 	// sampleInterval is the shortest time between two readings of the cgroup's throttling counter.
 	sampleInterval = 40 * time.Millisecond
-	// searchInterval is the time between two searches for the CPU limit, which can change while the process runs. A gap of
-	// lateSample between two samples also triggers a search, because a new limit may have caused it.
-	searchInterval = 5 * time.Second
-	lateSample     = 90 * time.Millisecond
-	// throttledFor is how long Monitor.Throttled stays true after the last throttling.
-	throttledFor = 3 * time.Second
+	// limitLookupInterval is the time between two searches for the CPU limit, which can change while the process runs. A gap of
+	// lateSampleGap between two samples also triggers a search, because a new limit may have caused it.
+	limitLookupInterval = 5 * time.Second
+	lateSampleGap       = 90 * time.Millisecond
+	// throttledStateTTL is how long Monitor.Throttled stays true after the last throttling.
+	throttledStateTTL = 3 * time.Second
 	// maxThrottlingGap is the pause after which further CPU throttling no longer counts as continuous with the earlier
 	// throttling.
-	episodeGap = 300 * time.Millisecond
+	maxThrottlingGap = 300 * time.Millisecond
 
-	// The CPU limit is reported as too low if throttling continues for longEpisode, or stops the process for longStall at
+	// The CPU limit is reported as too low if throttling continues for longThrottling, or stops the process for longStall at
 	// once. After such a stall, other routers avoid a router unless it has announced that it is throttled.
-	longEpisode = 2 * time.Second
-	longStall   = 500 * time.Millisecond
+	longThrottling = 2 * time.Second
+	longStall      = 500 * time.Millisecond
 	// shortageWarningTTL is how long the Monitor keeps warning of a CPU limit that was too low.
-	reportFor = 10 * time.Minute
+	shortageWarningTTL = 10 * time.Minute
 )
 
 // Monitor detects CPU throttling of the process. It has no goroutine: its methods read the cgroup's counters when a sample
@@ -38,13 +38,13 @@ type Monitor struct {
 	root fs.FS
 
 	// mu is not held while files are read. A throttled goroutine could hold it for a long time.
-	mu          sync.Mutex
-	limit       limit
-	searchedAt  time.Time
-	sampledAt   time.Time
-	episodeFrom time.Time // when the latest period of continuous throttling began
-	throttledAt time.Time // when the counter of throttled periods last grew
-	shortageAt  time.Time // when the limit was last found too low
+	mu              sync.Mutex
+	limit           limit
+	searchedAt      time.Time
+	sampledAt       time.Time
+	throttlingSince time.Time // when the latest period of continuous throttling began
+	throttledAt     time.Time // when the counter of throttled periods last grew
+	shortageAt      time.Time // when the limit was last found too low
 }
 
 // limit is one sample of a cgroup's CPU limit and its count of throttled periods. The zero value means no limit.
@@ -65,18 +65,18 @@ func (m *Monitor) Throttled() bool {
 	m.sample()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return time.Since(m.throttledAt) < throttledFor
+	return time.Since(m.throttledAt) < throttledStateTTL
 }
 
-// Shortage returns a warning for users if the CPU limit was too low within the last ten minutes, and otherwise "".
-func (m *Monitor) Shortage() string {
+// LowLimitWarning returns a warning for users if the CPU limit was too low within the last ten minutes, and otherwise "".
+func (m *Monitor) LowLimitWarning() string {
 	if m == nil {
 		return ""
 	}
 	m.sample()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if time.Since(m.shortageAt) >= reportFor {
+	if time.Since(m.shortageAt) >= shortageWarningTTL {
 		return ""
 	}
 	return fmt.Sprintf("its CPU limit of %dm throttled it within the last ten minutes for so long that calls and heartbeats were late", m.limit.millicores)
@@ -92,7 +92,7 @@ func (m *Monitor) sample() {
 	}
 	m.sampledAt = now
 	current := m.limit
-	search := now.Sub(m.searchedAt) >= searchInterval || current.millicores == 0 && now.Sub(before) >= lateSample
+	search := now.Sub(m.searchedAt) >= limitLookupInterval || current.millicores == 0 && now.Sub(before) >= lateSampleGap
 	if search {
 		m.searchedAt = now
 	}
@@ -120,7 +120,7 @@ func (m *Monitor) sample() {
 		m.shortageAt = time.Time{}
 		if current.throttled > 0 && !before.IsZero() {
 			m.throttledAt = now
-			m.episodeFrom = now
+			m.throttlingSince = now
 		}
 	case current.throttled > previous.throttled:
 		m.limit = current
@@ -130,17 +130,17 @@ func (m *Monitor) sample() {
 
 // noteThrottled records the periods in which the process was throttled between two samples.
 func (m *Monitor) noteThrottled(from, to time.Time, periods int64) {
-	if from.Sub(m.throttledAt) > episodeGap {
-		m.episodeFrom = from
+	if from.Sub(m.throttledAt) > maxThrottlingGap {
+		m.throttlingSince = from
 	}
 	m.throttledAt = to
 	// One throttled scheduler period cannot explain a long gap between samples, so the process was paused for another
 	// reason.
 	if periods == 1 && to.Sub(from) >= longStall {
-		m.episodeFrom = to
+		m.throttlingSince = to
 		return
 	}
-	if to.Sub(from) >= longStall || to.Sub(m.episodeFrom) >= longEpisode {
+	if to.Sub(from) >= longStall || to.Sub(m.throttlingSince) >= longThrottling {
 		m.shortageAt = to
 	}
 }

@@ -63,8 +63,8 @@ func TestShortage(t *testing.T) {
 		}
 		expect := func(when string, throttled, short bool) {
 			t.Helper()
-			if m.Throttled() != throttled || strings.Contains(m.Shortage(), "CPU limit of 100m") != short {
-				t.Errorf("%s: throttled is %v, the shortage is %q", when, m.Throttled(), m.Shortage())
+			if m.Throttled() != throttled || strings.Contains(m.LowLimitWarning(), "CPU limit of 100m") != short {
+				t.Errorf("%s: throttled is %v, the shortage is %q", when, m.Throttled(), m.LowLimitWarning())
 			}
 		}
 		const period = 100 * time.Millisecond

@@ -25,9 +25,9 @@ const (
 	Key = "_position"
 	// NoticeKey marks an EVENT that is a notice from the router, and not a publication. Its value is StartNotice or
 	// GapNotice.
-	NoticeKey = "_notice"
-	Start     = "start"
-	Gap       = "gap"
+	NoticeKey   = "_notice"
+	StartNotice = "start"
+	GapNotice   = "gap"
 	// LostKey is a detail of the notice that a subscriber may have missed events. Its value is true if the event history is
 	// known to have dropped an event that the subscriber lacks.
 	LostKey = "_lost"
@@ -36,9 +36,9 @@ const (
 const (
 	maxOrigins = 256
 	// An encoded position keeps the entries of the keptOrigins routers that published most recently, and omits any other
-	// router that has published nothing for quietFor. Otherwise the text would grow with each restart of a router.
-	keptOrigins = 8
-	quietFor    = 10 * time.Minute
+	// router that has published nothing for originIdleTimeout. Otherwise the text would grow with each restart of a router.
+	keptOrigins       = 8
+	originIdleTimeout = 10 * time.Minute
 )
 
 // Position is the immutable set of events that a subscriber has read, stored as the latest timestamp from each origin
@@ -77,7 +77,7 @@ func prepend(cursors []cursor, tail *node) *node {
 // cursors yields the timestamp of the last included event of each publishing router, the newest first. It skips timestamps
 // at or below p.Floor.
 func (p Position) cursors(yield func(*node) bool) {
-	for m := p.latest; m != nil && m.stamp > p.Floor; m = m.next {
+	for m := p.latest; m != nil && m.timestamp > p.Floor; m = m.next {
 		if !yield(m) {
 			return
 		}
@@ -86,8 +86,8 @@ func (p Position) cursors(yield func(*node) bool) {
 
 // cursor holds the timestamp of the last included event from one origin (publishing router).
 type cursor struct {
-	origin uint32
-	stamp  uint64
+	origin    uint32
+	timestamp uint64
 }
 
 // Of returns the timestamp up to which p includes the events that were published at the router origin.
@@ -97,7 +97,7 @@ func (p Position) Of(origin uint32) uint64 {
 	}
 	for m := range p.cursors {
 		if m.origin == origin {
-			return m.stamp
+			return m.timestamp
 		}
 	}
 	return p.Floor
@@ -121,10 +121,10 @@ func (p Position) With(origin uint32, stamp uint64) Position {
 		}
 		head = append(head, m.cursor)
 	}
-	at, _ := slices.BinarySearchFunc(head, stamp, func(m cursor, stamp uint64) int { return cmp.Compare(stamp, m.stamp) })
+	at, _ := slices.BinarySearchFunc(head, stamp, func(m cursor, stamp uint64) int { return cmp.Compare(stamp, m.timestamp) })
 	head = slices.Insert(head, at, cursor{origin, stamp})
 	if len(head) > maxOrigins { // only a new publishing router lengthens the list, and then head is the whole list
-		p.Floor = head[maxOrigins].stamp
+		p.Floor = head[maxOrigins].timestamp
 	}
 	p.latest = prepend(head, tail)
 	return p
@@ -136,13 +136,13 @@ func (p Position) missingFrom(q Position) iter.Seq[cursor] {
 	return func(yield func(cursor) bool) {
 		other := q.latest
 		for m := range p.cursors {
-			for other != nil && other.stamp > m.stamp {
+			for other != nil && other.timestamp > m.timestamp {
 				other = other.next
 			}
-			if m == other || m.stamp <= q.Floor {
+			if m == other || m.timestamp <= q.Floor {
 				return
 			}
-			included := other != nil && other.cursor == m.cursor || m.stamp <= q.Of(m.origin)
+			included := other != nil && other.cursor == m.cursor || m.timestamp <= q.Of(m.origin)
 			if !included && !yield(m.cursor) {
 				return
 			}
@@ -155,7 +155,7 @@ func (p Position) Union(q Position) Position {
 	p.Floor = max(p.Floor, q.Floor)
 	p.Time = max(p.Time, q.Time)
 	for m := range q.missingFrom(p) {
-		p = p.With(m.origin, m.stamp)
+		p = p.With(m.origin, m.timestamp)
 	}
 	return p
 }
@@ -174,8 +174,8 @@ func (p Position) Includes(q Position) bool {
 func (p Position) String() string {
 	kept := 0
 	for m := range p.cursors {
-		if kept >= keptOrigins && m.stamp+uint64(quietFor.Microseconds()) < p.Time {
-			p.Floor = m.stamp
+		if kept >= keptOrigins && m.timestamp+uint64(originIdleTimeout.Microseconds()) < p.Time {
+			p.Floor = m.timestamp
 			break
 		}
 		kept++
@@ -186,9 +186,9 @@ func (p Position) String() string {
 // HasQuiet reports whether some router in p has published nothing for a long time. String may omit such a router, and cover
 // its events by a common timestamp (Floor), which is less exact.
 func (p Position) HasQuiet(now time.Time) bool {
-	quiet := now.Add(-quietFor).UnixMicro()
+	quiet := now.Add(-originIdleTimeout).UnixMicro()
 	for m := range p.cursors {
-		if int64(m.stamp) < quiet {
+		if int64(m.timestamp) < quiet {
 			return true
 		}
 	}
@@ -202,7 +202,7 @@ func (p Position) Exact() string {
 	b := binary.BigEndian.AppendUint32(append(make([]byte, 0, 128), version), p.Issuer)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, p.Time), p.Floor)
 	for m := range p.cursors {
-		b = binary.AppendVarint(binary.BigEndian.AppendUint32(b, m.origin), int64(p.Time-m.stamp))
+		b = binary.AppendVarint(binary.BigEndian.AppendUint32(b, m.origin), int64(p.Time-m.timestamp))
 	}
 	return base64.RawURLEncoding.EncodeToString(b)
 }

@@ -2,8 +2,8 @@ package cursor
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// Without returns EVENT.Details without the key "_position". The result is empty if there are no other keys.
-func Without(details wamp.Dict) wamp.Dict {
+// WithoutPosition returns EVENT.Details without the key "_position". The result is empty if there are no other keys.
+func WithoutPosition(details wamp.Dict) wamp.Dict {
 	w, some := wamp.StartDict(details.Format, nil), false
 	for key, value := range details.All() {
 		if key != Key {

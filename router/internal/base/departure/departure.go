@@ -19,18 +19,18 @@ import (
 const (
 	// A stopping router makes a session idle by pausing new calls to its registrations. Once an invocation has been open for
 	// longInvocationAge, the session's other registrations are resumed, since the invocation may be waiting for one of them.
-	blockingAge = 500 * time.Millisecond
+	longInvocationAge = 500 * time.Millisecond
 	// A stopping router pauses new calls to a registration so that its open invocations can end. If one of them has been
 	// open for maxRegistrationPause, it is unlikely to end soon, so the registration is resumed.
-	maxOwnPause = 3 * blockingAge
+	maxRegistrationPause = 3 * longInvocationAge
 	// maxAttemptDuration limits how long a stopping router waits for the answers to a session's calls, in one attempt to
 	// make the session idle. The first attempts are shorter.
-	maxAttempt = 2 * time.Second
+	maxAttemptDuration = 2 * time.Second
 	// minRetryDelay is the minimum time between two attempts to make the session idle.
 	minRetryDelay = 1500 * time.Millisecond
 	// FinalAttemptLead is how long before the drain deadline a session stops getting new invocations. Possible callbacks, on
 	// which its open invocations may depend, are exempt.
-	LastAttempt = 2500 * time.Millisecond
+	FinalAttemptLead = 2500 * time.Millisecond
 )
 
 // Session lets a stopping router observe and pause the work of a session that it wants to close.
@@ -55,8 +55,8 @@ type Workload struct {
 	Latest  Durations
 }
 
-// Departure tracks the attempts to make one session idle, so that it can be closed. It is not safe for concurrent use.
-type Departure struct {
+// SessionDrainer tracks the attempts to make one session idle, so that it can be closed. It is not safe for concurrent use.
+type SessionDrainer struct {
 	session        Session
 	deadline       time.Time
 	finalAttemptAt time.Time
@@ -67,26 +67,26 @@ type Departure struct {
 
 	registrations map[wamp.ID]*registration
 
-	failed int // the number of failed attempts to make the session idle
+	failedAttempts int // the number of failed attempts to make the session idle
 	// attemptStart and attemptDeadline bound the current attempt to make the session idle. attemptStart is zero if there is
 	// none.
-	attempt, until time.Time
-	next           time.Time // the earliest start of the next attempt to make the session idle
-	nextPauseCheck time.Time // when to decide again which registrations stay paused
+	attemptStart, attemptDeadline time.Time
+	nextAttemptAt                 time.Time // the earliest start of the next attempt to make the session idle
+	nextPauseCheck                time.Time // when to decide again which registrations stay paused
 }
 
 // New returns a SessionDrainer that tries to make s idle before the deadline, partly by holding back its new calls. repeats
 // is true if the client is known to repeat such calls after it reconnects. For other clients, the first attempt holds back
 // no calls.
-func New(s Session, now, deadline time.Time, repeats bool) *Departure {
-	last := deadline.Add(-min(LastAttempt, deadline.Sub(now)/2))
-	retriesEnd := last.Add(-min(blockingAge, last.Sub(now)/10))
-	return &Departure{session: s, deadline: deadline, finalAttemptAt: last, retriesEnd: retriesEnd, clientRepeatsCalls: repeats}
+func New(s Session, now, deadline time.Time, repeats bool) *SessionDrainer {
+	last := deadline.Add(-min(FinalAttemptLead, deadline.Sub(now)/2))
+	retriesEnd := last.Add(-min(longInvocationAge, last.Sub(now)/10))
+	return &SessionDrainer{session: s, deadline: deadline, finalAttemptAt: last, retriesEnd: retriesEnd, clientRepeatsCalls: repeats}
 }
 
 // Step advances the draining of the session, and reports whether the session can be closed. It then has no open call, gets
 // no new invocations, and its new calls are held back. Call Step every few milliseconds.
-func (d *Departure) Step(now time.Time) bool {
+func (d *SessionDrainer) Step(now time.Time) bool {
 	long := d.observe(now)
 	calls, invocations := d.session.Open()
 	switch {
@@ -96,18 +96,18 @@ func (d *Departure) Step(now time.Time) bool {
 		calls, invocations = d.session.Open()
 		return calls+invocations == 0
 	case !now.Before(d.finalAttemptAt):
-		d.finish(now, calls)
+		d.makeFinalAttempt(now, calls)
 		d.session.Hold(invocations == 0)
-	case long || now.Before(d.next):
-		d.serve(now)
+	case long || now.Before(d.nextAttemptAt):
+		d.resumeServing(now)
 	default:
-		d.try(now, invocations)
+		d.continueAttempt(now, invocations)
 	}
 	return false
 }
 
-// observe refreshes d.registrations from the session, and reports whether any invocation has been open for blockingAge.
-func (d *Departure) observe(now time.Time) (anyLong bool) {
+// observe refreshes d.registrations from the session, and reports whether any invocation has been open for longInvocationAge.
+func (d *SessionDrainer) observe(now time.Time) (anyLong bool) {
 	known := d.registrations
 	d.registrations = map[wamp.ID]*registration{}
 	for id, w := range d.session.Workloads() {
@@ -118,10 +118,10 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 		}
 		r.observe(w, now, d.finalAttemptAt)
 		r.streams = w.Streams
-		r.short = w.Latest.areShort()
+		r.recentCallsShort = w.Latest.areShort()
 		// Subtract a margin, because resumeServing decides only once per longInvocationAge which registrations to pause.
-		r.late = w.Latest.outlast(d.deadline.Sub(now) - blockingAge)
-		d.registrations[id], anyLong = r, anyLong || r.oldest >= blockingAge
+		r.recentCallsTooLong = w.Latest.likelyExceed(d.deadline.Sub(now) - longInvocationAge)
+		d.registrations[id], anyLong = r, anyLong || r.oldestAge >= longInvocationAge
 	}
 	return anyLong
 }
@@ -130,63 +130,63 @@ func (d *Departure) observe(now time.Time) (anyLong bool) {
 // registration whose open invocations may end soon still gets no new calls, so that it can become idle. That choice is made
 // only once per longInvocationAge: otherwise each registration would get new calls while the others finish, and they would
 // never be idle together.
-func (d *Departure) serve(now time.Time) {
-	d.attempt = time.Time{}
+func (d *SessionDrainer) resumeServing(now time.Time) {
+	d.attemptStart = time.Time{}
 	d.session.Hold(false)
 	if now.Before(d.nextPauseCheck) {
 		return
 	}
-	d.nextPauseCheck = now.Add(blockingAge)
+	d.nextPauseCheck = now.Add(longInvocationAge)
 	for id, r := range d.registrations {
-		d.pause(id, r.slow || r.late || r.paused && len(r.seen) > 0 && r.oldest < maxOwnPause && !now.Before(d.next))
+		d.pause(id, r.openCallsTooLong || r.recentCallsTooLong || r.paused && len(r.firstSeen) > 0 && r.oldestAge < maxRegistrationPause && !now.Before(d.nextAttemptAt))
 	}
 }
 
-// try begins or continues an attempt to make the session idle, and abandons the attempt when it times out.
-func (d *Departure) try(now time.Time, invocations int) {
-	if d.attempt.IsZero() {
+// continueAttempt begins or continues an attempt to make the session idle, and abandons the attempt when it times out.
+func (d *SessionDrainer) continueAttempt(now time.Time, invocations int) {
+	if d.attemptStart.IsZero() {
 		// Add jitter, so that sessions that call each other do not begin and abandon their attempts at the same times.
-		d.attempt, d.until = now, now.Add(min(blockingAge<<min(d.failed, 2), maxAttempt)+blockingAge/2+rand.N(blockingAge/2))
+		d.attemptStart, d.attemptDeadline = now, now.Add(min(longInvocationAge<<min(d.failedAttempts, 2), maxAttemptDuration)+longInvocationAge/2+rand.N(longInvocationAge/2))
 	}
-	if !now.Before(d.until) || !now.Before(d.retriesEnd) {
-		d.failed++
-		d.next, d.nextPauseCheck = now.Add(minRetryDelay+rand.N(minRetryDelay)), now
-		d.serve(now)
+	if !now.Before(d.attemptDeadline) || !now.Before(d.retriesEnd) {
+		d.failedAttempts++
+		d.nextAttemptAt, d.nextPauseCheck = now.Add(minRetryDelay+rand.N(minRetryDelay)), now
+		d.resumeServing(now)
 		return
 	}
 	// An open invocation may call another procedure of this session, so idle registrations are paused later than busy ones.
-	all := invocations == 0 || now.Sub(d.attempt) >= blockingAge/2
+	all := invocations == 0 || now.Sub(d.attemptStart) >= longInvocationAge/2
 	for id, r := range d.registrations {
-		d.pause(id, r.paused || r.late || len(r.seen) > 0 || all)
+		d.pause(id, r.paused || r.recentCallsTooLong || len(r.firstSeen) > 0 || all)
 	}
 	// Open invocations may need to make calls, so calls are normally held only when no invocation is open. But a session
 	// that keeps calling itself always has invocations, so every third attempt holds calls regardless.
-	d.session.Hold(invocations == 0 && (d.clientRepeatsCalls || d.failed > 0) || d.failed%3 == 2)
+	d.session.Hold(invocations == 0 && (d.clientRepeatsCalls || d.failedAttempts > 0) || d.failedAttempts%3 == 2)
 }
 
-// finish pauses the registrations for the last attempt to make the session idle before the deadline. An open invocation may
+// makeFinalAttempt pauses the registrations for the last attempt to make the session idle before the deadline. An open invocation may
 // be waiting for an outgoing call whose callee calls back. While that is possible, idle registrations with short calls keep
 // serving, until just before the deadline.
-func (d *Departure) finish(now time.Time, calls int) {
+func (d *SessionDrainer) makeFinalAttempt(now time.Time, calls int) {
 	mayAwaitCallback := false
-	if calls > 0 && d.deadline.Sub(now) > blockingAge {
+	if calls > 0 && d.deadline.Sub(now) > longInvocationAge {
 		for _, r := range d.registrations {
-			mayAwaitCallback = mayAwaitCallback || len(r.seen) > r.streams
+			mayAwaitCallback = mayAwaitCallback || len(r.firstSeen) > r.streams
 		}
 	}
 	for id, r := range d.registrations {
-		serves := mayAwaitCallback && r.short && len(r.seen) == 0
+		serves := mayAwaitCallback && r.recentCallsShort && len(r.firstSeen) == 0
 		d.pause(id, !serves)
 	}
 }
 
-func (d *Departure) pauseAll() {
+func (d *SessionDrainer) pauseAll() {
 	for id := range d.registrations {
 		d.pause(id, true)
 	}
 }
 
-func (d *Departure) pause(id wamp.ID, paused bool) {
+func (d *SessionDrainer) pause(id wamp.ID, paused bool) {
 	if r := d.registrations[id]; r.paused != paused {
 		r.paused = paused
 		d.session.Pause(id, paused)

@@ -50,7 +50,7 @@ func TestIdleCalleeIsNeverPausedForTwoAttemptsInARow(t *testing.T) {
 		for ; s.now.Before(deadline); s.now = s.now.Add(step) {
 			d.Step(s.now)
 			idle := min(s.now.Sub(s.pausedAt), s.now.Sub(s.busyUntil))
-			if !s.pausedAt.IsZero() && idle > LastAttempt+2*step {
+			if !s.pausedAt.IsZero() && idle > FinalAttemptLead+2*step {
 				t.Fatalf("a callee that was busy for %v has been idle and paused for %v", busy, idle)
 			}
 		}

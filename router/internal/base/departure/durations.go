@@ -16,9 +16,9 @@ func (d *Durations) Add(took time.Duration) {
 
 // likelyExceed reports whether the next call would probably take longer than the remaining time, left. Both recorded calls
 // must have been long, since a single long call proves little.
-func (d *Durations) outlast(left time.Duration) bool {
-	return min(d[0], d[1]) > LastAttempt && max(d[0], d[1]) > left
+func (d *Durations) likelyExceed(left time.Duration) bool {
+	return min(d[0], d[1]) > FinalAttemptLead && max(d[0], d[1]) > left
 }
 
-// areShort reports whether a call has been recorded, and both durations are below blockingAge.
-func (d *Durations) areShort() bool { return d[0] > 0 && max(d[0], d[1]) < blockingAge }
+// areShort reports whether a call has been recorded, and both durations are below longInvocationAge.
+func (d *Durations) areShort() bool { return d[0] > 0 && max(d[0], d[1]) < longInvocationAge }

@@ -8,36 +8,36 @@ import (
 
 // registration tracks how long one registration's invocations take while its session is being drained.
 type registration struct {
-	paused bool
-	seen   map[wamp.ID]time.Time // when each open invocation was first seen
-	oldest time.Duration         // the age of the oldest open invocation
-	// slow is true if the open invocations suggest that new calls would be long too, and miss the drain deadline.
-	slow bool
-	// late is true if the last two finished calls suggest that a new call would miss the drain deadline.
-	late bool
-	// short is true if the last two finished calls took less than blockingAge.
-	short   bool
-	streams int // how many open invocations have had a progressive result
+	paused    bool
+	firstSeen map[wamp.ID]time.Time // when each open invocation was first seen
+	oldestAge time.Duration         // the age of the oldest open invocation
+	// openCallsTooLong is true if the open invocations suggest that new calls would be long too, and miss the drain deadline.
+	openCallsTooLong bool
+	// recentCallsTooLong is true if the last two finished calls suggest that a new call would miss the drain deadline.
+	recentCallsTooLong bool
+	// recentCallsShort is true if the last two finished calls took less than longInvocationAge.
+	recentCallsShort bool
+	streams          int // how many open invocations have had a progressive result
 
 	// since is when the router began to time the registration's invocations. Only invocations that began later predict the
 	// duration of new calls.
 	since time.Time
 	// endedBaseline is the number of invocations that had ended or were open when timing began. It is subtracted to count
 	// only the invocations that began later.
-	endedBefore uint32
-	longest     time.Duration // the duration of the longest invocation that began and ended during the observation
+	endedBaseline uint32
+	longest       time.Duration // the duration of the longest invocation that began and ended during the observation
 }
 
 // begin restarts the observation, so that only invocations that begin after now are measured.
 func (r *registration) begin(w Workload, now time.Time) {
-	r.since, r.endedBefore, r.longest, r.slow = now, w.Ended+uint32(len(w.Open)), 0, false
+	r.since, r.endedBaseline, r.longest, r.openCallsTooLong = now, w.Ended+uint32(len(w.Open)), 0, false
 }
 
 // observe updates the ages of the open invocations from w, and estimates whether new calls would take too long. last is the
 // time by which the invocations should have ended.
 func (r *registration) observe(w Workload, now, last time.Time) {
-	ended := r.seen
-	r.seen, r.oldest = make(map[wamp.ID]time.Time, len(w.Open)), 0
+	ended := r.firstSeen
+	r.firstSeen, r.oldestAge = make(map[wamp.ID]time.Time, len(w.Open)), 0
 	var long, longSince, before int
 	var newest time.Time
 	for _, invocation := range w.Open {
@@ -45,16 +45,16 @@ func (r *registration) observe(w Workload, now, last time.Time) {
 		if delete(ended, invocation); !ok {
 			at = now
 		}
-		r.seen[invocation], r.oldest = at, max(r.oldest, now.Sub(at))
+		r.firstSeen[invocation], r.oldestAge = at, max(r.oldestAge, now.Sub(at))
 		if at.After(newest) {
 			newest = at
 		}
-		if now.Sub(at) >= blockingAge {
+		if now.Sub(at) >= longInvocationAge {
 			long++
 		}
 		if !at.After(r.since) {
 			before++
-		} else if now.Sub(at) >= blockingAge {
+		} else if now.Sub(at) >= longInvocationAge {
 			longSince++
 		}
 	}
@@ -65,10 +65,10 @@ func (r *registration) observe(w Workload, now, last time.Time) {
 	}
 	// The open invocations may be outliers that take far longer than the finished ones. They keep the session open anyway,
 	// so resume the registration if there is time for more calls.
-	if r.slow && r.longest > 0 && now.Sub(newest) >= 2*r.longest && now.Add(2*r.longest).Before(last) {
+	if r.openCallsTooLong && r.longest > 0 && now.Sub(newest) >= 2*r.longest && now.Add(2*r.longest).Before(last) {
 		r.begin(w, now)
 		return
 	}
-	endedSince := int(int32(w.Ended-r.endedBefore)) + before
-	r.slow = long > 0 && (r.slow || long == w.Limit || longSince > endedSince)
+	endedSince := int(int32(w.Ended-r.endedBaseline)) + before
+	r.openCallsTooLong = long > 0 && (r.openCallsTooLong || long == w.Limit || longSince > endedSince)
 }

@@ -36,7 +36,7 @@ type Conn struct {
 	mu              sync.Mutex
 	input           sync.Cond
 	deadline        *time.Timer
-	solo            *detachedSocket // non-nil while Go's poller, and not the loop, waits for input
+	detached        *detachedSocket // non-nil while Go's poller, and not the loop, waits for input
 	backloggedSteps uint8           // consecutive calls of Reader.Step that left input unread
 	readable        bool            // epoll has reported input since the socket was last found empty
 	urgent          bool            // the peer has sent TCP urgent data, at which a read stops early
@@ -49,20 +49,20 @@ type Conn struct {
 
 // Start makes the event loop call r.Step for further input. next says when the first call is due. The caller must not use
 // r.Via(), which batches the reader's writes, afterwards.
-func (c *Conn) Start(r Reader, next Next) {
+func (c *Conn) Start(r Reader, next NextStep) {
 	c.reader = r
 	r.Via().Flush()
 	c.park(next)
 }
 
 // park queues the next call of Reader.Step if it is due, and otherwise marks the connection as waiting for input.
-func (c *Conn) park(next Next) {
+func (c *Conn) park(next NextStep) {
 	if next == Never {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if next == Later || c.ready() {
+	if next == AfterOthers || c.ready() {
 		c.schedule(next)
 	} else {
 		c.parked = true
@@ -73,13 +73,13 @@ func (c *Conn) park(next Next) {
 func (c *Conn) ready() bool { return c.readable || c.expired || c.closed }
 
 // schedule queues the connection for its next call of Reader.Step. Called with mu held.
-func (c *Conn) schedule(next Next) {
+func (c *Conn) schedule(next NextStep) {
 	if c.closed { // use a new goroutine, since the loop may have ended
 		go func() { c.Start(c.reader, c.reader.Step()) }()
 		return
 	}
-	if c.floods(next) {
-		c.loop.floods.add(c)
+	if c.trackFlooding(next) {
+		c.loop.floodReaders.add(c)
 		return
 	}
 	c.loop.enqueue(c, next)
@@ -122,7 +122,7 @@ func (c *Conn) Read(b []byte) (int, error) {
 		return 0, os.ErrDeadlineExceeded
 	case len(b) == 0:
 		return 0, nil
-	case !c.readable && c.solo == nil:
+	case !c.readable && c.detached == nil:
 		return 0, ErrWouldBlock
 	}
 	n, errno := socket.ReadFD(c.fd, b)
@@ -155,7 +155,7 @@ func (c *Conn) PeerClosed() bool { return c.hungUp.Load() }
 
 // SetReadDeadline implements net.Conn. If the Reader is waiting for input at the deadline, its Step is called.
 func (c *Conn) SetReadDeadline(t time.Time) error {
-	defer c.EndSolo()
+	defer c.Reattach()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -216,7 +216,7 @@ func (c *Conn) Close() error {
 	if again {
 		return net.ErrClosed
 	}
-	c.EndSolo()
+	c.Reattach()
 	c.loop.poller.remove(c.fd)
 	closeSocket(c.fd)
 	c.loop.remove(c)

@@ -22,7 +22,7 @@
 //     (schedule.go). After eight such steps in a row they share goroutines outside the loop, on at most half of the
 //     processors (flood.go). While no other connection has input, their passes share one write for up to 150 µs.
 //  4. A connection leaves the loop for a goroutine while the loop would only add to its cost: while it sends messages
-//     of 32 KiB or more, or many single messages to a router that has little else to do (solo.go).
+//     of 32 KiB or more, or many single messages to a router that has little else to do (detach.go).
 //
 // A session leaves the event loop's goroutine (BeforeWait) for every message except CALL, YIELD, ERROR, PUBLISH, REGISTER
 // and SUBSCRIBE, for messages above 128 KiB, and for events with more than 256 subscribers or 256 KiB for all of them. Code

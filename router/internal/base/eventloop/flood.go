@@ -5,14 +5,14 @@ import (
 	"sync"
 )
 
-// floodSteps is the number of consecutive calls of Reader.Step that leave input unread, after which a connection is treated
+// floodThreshold is the number of consecutive calls of Reader.Step that leave input unread, after which a connection is treated
 // as flooding and is read outside the event loop.
-const floodSteps = 8
+const floodThreshold = 8
 
-// floods reads the connections that keep sending more than the router handles, round-robin, in goroutines outside the event
+// floodReaders reads the connections that keep sending more than the router handles, round-robin, in goroutines outside the event
 // loop. The loop then sleeps between the messages of other clients, and the kernel schedules a thread that has slept sooner
 // than a busy one.
-type floods struct {
+type floodReaders struct {
 	mu      sync.Mutex // locked after Conn.mu
 	waiting queue
 	running int // number of goroutines; at least 1 while a connection is queued
@@ -21,20 +21,20 @@ type floods struct {
 	limit int
 }
 
-// floods updates the count of consecutive calls of Reader.Step that left input unread. It reports whether the connection is
+// trackFlooding updates the count of consecutive calls of Reader.Step that left input unread. It reports whether the connection is
 // flooding, and so must be read outside the event loop next. Called with mu held.
-func (c *Conn) floods(next Next) bool {
-	if next != Later {
+func (c *Conn) trackFlooding(next NextStep) bool {
+	if next != AfterOthers {
 		c.backloggedSteps = 0
 		return false
 	}
-	c.backloggedSteps = min(c.backloggedSteps+1, floodSteps)
-	return c.backloggedSteps == floodSteps && runtime.GOMAXPROCS(0) > 1
+	c.backloggedSteps = min(c.backloggedSteps+1, floodThreshold)
+	return c.backloggedSteps == floodThreshold && runtime.GOMAXPROCS(0) > 1
 }
 
 // add queues the flooding connection c to be read. It starts no additional goroutine for a single queued connection, because
 // the caller is usually a goroutine of f that is about to dequeue it.
-func (f *floods) add(c *Conn) {
+func (f *floodReaders) add(c *Conn) {
 	limit := max(1, runtime.GOMAXPROCS(0)/2)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -47,7 +47,7 @@ func (f *floods) add(c *Conn) {
 }
 
 // next dequeues a connection. It returns nil if the calling goroutine must exit.
-func (f *floods) next() *Conn {
+func (f *floodReaders) next() *Conn {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.waiting.n == 0 || f.running > f.limit {
@@ -57,7 +57,7 @@ func (f *floods) next() *Conn {
 	return f.waiting.pop()
 }
 
-func (f *floods) run() {
+func (f *floodReaders) run() {
 	for c := f.next(); c != nil; c = f.next() {
 		via := c.reader.Via()
 		via.EnterLoop(f)
@@ -74,4 +74,4 @@ func (f *floods) run() {
 
 // HandOver starts another goroutine to read the flooding connections, because the current one is about to block. It
 // implements backlog.Loop.
-func (f *floods) HandOver() { go f.run() }
+func (f *floodReaders) HandOver() { go f.run() }

@@ -27,7 +27,7 @@ type flooder struct {
 
 func (r *flooder) Via() *backlog.Via { return &r.via }
 
-func (r *flooder) Step() Next {
+func (r *flooder) Step() NextStep {
 	if r.all.handOver.Load() {
 		r.via.BeforeWait()
 	}
@@ -37,7 +37,7 @@ func (r *flooder) Step() Next {
 	if _, open := <-r.all.end; !open {
 		return Never
 	}
-	return Later
+	return AfterOthers
 }
 
 // startFlooders starts n connections in a bubble. They end with the test.
@@ -46,13 +46,13 @@ func startFlooders(t *testing.T, n int) *flooders {
 	for range n {
 		r := &flooder{all: f}
 		f.readers = append(f.readers, r)
-		c := &Conn{loop: &f.loop, backloggedSteps: floodSteps}
-		c.Start(r, Later)
+		c := &Conn{loop: &f.loop, backloggedSteps: floodThreshold}
+		c.Start(r, AfterOthers)
 	}
 	t.Cleanup(func() {
 		close(f.end)
 		synctest.Wait()
-		if left := &f.loop.floods; left.running != 0 || left.waiting.n != 0 {
+		if left := &f.loop.floodReaders; left.running != 0 || left.waiting.n != 0 {
 			t.Errorf("%d goroutines are counted and %d connections wait after the flood", left.running, left.waiting.n)
 		}
 	})

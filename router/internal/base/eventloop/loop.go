@@ -14,23 +14,23 @@ type Reader interface {
 	// Via returns the backlog.Via that batches the writes of Step.
 	Via() *backlog.Via
 	// Step handles a bounded amount of input.
-	Step() Next
+	Step() NextStep
 }
 
-// Next says when the loop should call a Reader's Step again.
-type Next uint8
+// NextStep says when the loop should call a Reader's Step again.
+type NextStep uint8
 
 const (
 	// Never means that Step is not called again.
-	Never Next = iota
+	Never NextStep = iota
 	// OnInput requests a call of Reader.Step as soon as Conn.Read would not return ErrWouldBlock.
 	OnInput
-	// Later requests a call of Reader.Step after other connections have been served, because the reader has input left.
-	Later
+	// AfterOthers requests a call of Reader.Step after other connections have been served, because the reader has input left.
+	AfterOthers
 )
 
-// stallCheck is how often a busy event loop is checked for a blocked call of Reader.Step.
-const stallCheck = 10 * time.Millisecond
+// stallCheckInterval is how often a busy event loop is checked for a blocked call of Reader.Step.
+const stallCheckInterval = 10 * time.Millisecond
 
 // Loop reads many connections with one epoll instance. Its methods may be called from any goroutine.
 type Loop struct {
@@ -38,36 +38,36 @@ type Loop struct {
 	watchdog *time.Timer
 	stalls   *atomic.Uint64
 	// quietPasses counts the consecutive passes of the event loop that served at most one connection. detachedConns counts
-	// the connections that wait for input in Go's poller instead of the loop. See solo.go.
+	// the connections that wait for input in Go's poller instead of the loop. See detach.go.
 	quietPasses, detachedConns atomic.Int32
-	floods                     floods
+	floodReaders               floodReaders
 
 	mu     sync.Mutex // locked after Conn.mu
 	conns  map[uint64]*Conn
 	lastID uint64
 	schedule
-	flushes  []backlog.Flusher // the connections to flush at the end of the pass
-	runners  int
-	polling  bool   // a goroutine is using the poller
-	asleep   bool   // the polling goroutine is blocked, and must be woken for other work
-	progress uint64 // counts calls of Reader.Step, flushes and polls, so that a stall can be detected
-	checked  uint64 // progress at the last check of the watchdog
-	watched  bool   // the watchdog timer is running
-	closing  bool
-	ended    bool
+	flushes             []backlog.Flusher // the connections to flush at the end of the pass
+	runners             int
+	polling             bool   // a goroutine is using the poller
+	asleep              bool   // the polling goroutine is blocked, and must be woken for other work
+	progress            uint64 // counts calls of Reader.Step, flushes and polls, so that a stall can be detected
+	progressAtLastCheck uint64 // progress at the last check of the watchdog
+	watchdogRunning     bool   // the watchdog timer is running
+	closing             bool
+	ended               bool
 }
 
 // New starts a loop. It returns errors.ErrUnsupported on systems other than Linux. The loop increments stalls whenever it
-// makes no progress for stallCheck.
+// makes no progress for stallCheckInterval.
 func New(stalls *atomic.Uint64) (*Loop, error) {
 	p, err := newPoller()
 	if err != nil {
 		return nil, err
 	}
-	l := &Loop{poller: p, stalls: stalls, conns: map[uint64]*Conn{}, watched: true}
+	l := &Loop{poller: p, stalls: stalls, conns: map[uint64]*Conn{}, watchdogRunning: true}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.watchdog = time.AfterFunc(stallCheck, l.checkStall)
+	l.watchdog = time.AfterFunc(stallCheckInterval, l.checkStall)
 	l.addRunner()
 	return l, nil
 }
@@ -123,7 +123,7 @@ func (l *Loop) Close() {
 }
 
 // enqueue queues an open connection for a call of Reader.Step.
-func (l *Loop) enqueue(c *Conn, next Next) {
+func (l *Loop) enqueue(c *Conn, next NextStep) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.push(c, next)
@@ -144,11 +144,11 @@ func (l *Loop) addRunner() {
 	go (&runner{Loop: l}).run()
 }
 
-// watch starts the timer that detects a stalled loop, unless it is running. Called with mu held.
-func (l *Loop) watch() {
-	if !l.watched {
-		l.watched = true
-		l.watchdog.Reset(stallCheck)
+// startWatchdog starts the timer that detects a stalled loop, unless it is running. Called with mu held.
+func (l *Loop) startWatchdog() {
+	if !l.watchdogRunning {
+		l.watchdogRunning = true
+		l.watchdog.Reset(stallCheckInterval)
 	}
 }
 
@@ -156,8 +156,8 @@ func (l *Loop) watch() {
 func (l *Loop) checkStall() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.watched = false
-	still := l.progress == l.checked
+	l.watchdogRunning = false
+	still := l.progress == l.progressAtLastCheck
 	if l.ended || still && l.polling {
 		return
 	}
@@ -165,6 +165,6 @@ func (l *Loop) checkStall() {
 		l.stalls.Add(1)
 		l.addRunner()
 	}
-	l.checked = l.progress
-	l.watch()
+	l.progressAtLastCheck = l.progress
+	l.startWatchdog()
 }

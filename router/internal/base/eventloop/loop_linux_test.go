@@ -90,7 +90,7 @@ func startEcho(c *eventloop.Conn, before func(*backlog.Via)) (ended chan error) 
 
 func (e *echo) Via() *backlog.Via { return &e.via }
 
-func (e *echo) Step() eventloop.Next {
+func (e *echo) Step() eventloop.NextStep {
 	var b [8]byte
 	n, err := e.conn.Read(b[:])
 	if errors.Is(err, eventloop.ErrWouldBlock) {
@@ -104,7 +104,7 @@ func (e *echo) Step() eventloop.Next {
 		e.before(&e.via)
 	}
 	_, _ = e.conn.Write(b[:n])
-	return eventloop.Later
+	return eventloop.AfterOthers
 }
 
 func send(t *testing.T, peer net.Conn, text string) {
@@ -242,13 +242,13 @@ func TestClosedLoopLeavesConnectionUsable(t *testing.T) {
 
 func TestSolo(t *testing.T) {
 	c, peer := connect(t, newLoop(t))
-	if c.BeginSolo(false) || !c.BeginSolo(true) {
+	if c.Detach(false) || !c.Detach(true) {
 		t.Fatal("a new loop must permit only connections with large messages to be solo")
 	}
 	waits, result := make(chan struct{}, 100), make(chan bool)
 	go func() {
 		for range 2 {
-			result <- c.ReadSolo(func(uintptr) bool {
+			result <- c.ReadDetached(func(uintptr) bool {
 				n, _ := c.Read(make([]byte, 8))
 				waits <- struct{}{}
 				return n > 0
@@ -269,7 +269,7 @@ func TestSolo(t *testing.T) {
 		send(t, peer, "loop")
 		expect(t, peer, "loop")
 	}
-	if !c.BeginSolo(true) {
+	if !c.Detach(true) {
 		t.Fatal("the connection cannot be solo again")
 	}
 	must(t, c.Close())
@@ -322,12 +322,12 @@ func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLoop(t)
 			c, peer := connect(t, l)
-			if !c.BeginSolo(true) {
+			if !c.Detach(true) {
 				t.Fatal("the connection cannot be solo")
 			}
-			defer time.AfterFunc(patience, c.EndSolo).Stop()
+			defer time.AfterFunc(patience, c.Reattach).Stop()
 			if test.sentAfterSolo {
-				c.EndSolo()
+				c.Reattach()
 			}
 			sendAroundUrgentByte(t, peer)
 			awaitEvents(t, l)
@@ -339,14 +339,14 @@ func TestInputBehindUrgentDataOfSoloConnection(t *testing.T) {
 				return n > 0
 			}
 			for len(got) < test.readSolo {
-				if !c.ReadSolo(read) {
+				if !c.ReadDetached(read) {
 					t.Fatalf("no input followed %q", got)
 				}
 			}
 			if want := "abcd"[:test.readSolo]; string(got) != want {
 				t.Fatalf("read %q while solo, want %q", got, want)
 			}
-			c.EndSolo()
+			c.Reattach()
 			awaitEvents(t, l)
 			startEcho(c, nil)
 			expect(t, peer, "abcd"[test.readSolo:])

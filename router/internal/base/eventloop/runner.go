@@ -18,23 +18,23 @@ const (
 // ObserveRunner is a test hook for detecting code that blocks an event loop. Package looptest sets it before the first loop
 // starts. Each goroutine of a loop calls the hook when it starts, and the returned function when it exits. The counter work
 // is odd while the goroutine must not block.
-var Observe func(work *atomic.Uint64) (ended func())
+var ObserveRunner func(work *atomic.Uint64) (ended func())
 
 // runner is a goroutine that runs a loop.
 type runner struct {
 	*Loop
-	flushing []backlog.Flusher
-	checked  backlog.Moment
-	work     *atomic.Uint64 // odd while the goroutine must not block; nil outside of tests
+	flushing    []backlog.Flusher
+	checkedAt   backlog.Moment
+	workCounter *atomic.Uint64 // odd while the goroutine must not block; nil outside of tests
 }
 
 func (r *runner) run() {
-	if Observe != nil {
-		r.work = new(atomic.Uint64)
-		defer Observe(r.work)()
+	if ObserveRunner != nil {
+		r.workCounter = new(atomic.Uint64)
+		defer ObserveRunner(r.workCounter)()
 	}
 	now := backlog.Now()
-	r.checked = now
+	r.checkedAt = now
 	r.mu.Lock()
 	for {
 		r.progress++
@@ -44,7 +44,7 @@ func (r *runner) run() {
 				return
 			}
 			now = backlog.Now()
-		case len(r.flushes) > 0 && !r.mayGather(now):
+		case len(r.flushes) > 0 && !r.mayDelayWrites(now):
 			r.flush()
 		case r.polling || r.finished():
 			r.runners--
@@ -72,7 +72,7 @@ func (r *runner) finished() bool {
 // step calls Reader.Step for c once, and reports whether the goroutine still runs the event loop. Called with mu held. It
 // returns with mu held when it reports true.
 func (r *runner) step(c *Conn, now backlog.Moment) bool {
-	yield := time.Duration(now-r.checked) > yieldEvery && r.checkPass(now)
+	yield := time.Duration(now-r.checkedAt) > yieldEvery && r.checkPass(now)
 	r.mu.Unlock()
 	if yield {
 		runtime.Gosched()
@@ -90,7 +90,7 @@ func (r *runner) step(c *Conn, now backlog.Moment) bool {
 	r.flushing = via.LeaveLoop(r.flushing)
 	c.park(next)
 	r.mu.Lock()
-	r.stepped(next, len(r.flushes) == 0, now)
+	r.recordStep(next, len(r.flushes) == 0, now)
 	r.flushes = append(r.flushes, r.flushing...)
 	clear(r.flushing)
 	r.flushing = r.flushing[:0]
@@ -100,7 +100,7 @@ func (r *runner) step(c *Conn, now backlog.Moment) bool {
 // checkPass starts another goroutine if the current pass has taken longer than longPass. It reports whether the loop's
 // goroutines already occupy all processors. Called with mu held.
 func (r *runner) checkPass(now backlog.Moment) bool {
-	r.checked = now
+	r.checkedAt = now
 	if r.runners >= runtime.GOMAXPROCS(0) {
 		return true
 	}
@@ -156,12 +156,12 @@ func (r *runner) poll() {
 	clear(events)
 	r.mu.Lock()
 	r.polling = false
-	r.watch()
+	r.startWatchdog()
 }
 
 func (r *runner) countWork() {
-	if r.work != nil {
-		r.work.Add(1)
+	if r.workCounter != nil {
+		r.workCounter.Add(1)
 	}
 }
 

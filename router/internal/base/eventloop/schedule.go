@@ -11,64 +11,66 @@ import (
 // lasts as long as the preceding pass, and has at least one step. So a client with an occasional call waits for only one
 // step of the flooding clients, however many there are. A busy callee is not starved by its callers either.
 type schedule struct {
-	fresh, busy queue
-	// leaving queues the connections that their peers have closed. Ending a session costs much more than a message, and
+	newInput, leftoverInput queue
+	// closedByPeer queues the connections that their peers have closed. Ending a session costs much more than a message, and
 	// thousands can end at once. So only a few of these connections join each pass, and new input overtakes the rest.
-	leaving queue
+	closedByPeer queue
 
-	pass  *queue // the queue that the event loop's current pass serves; nil between passes
-	steps int    // calls of Reader.Step left in the event loop's current pass
-	began backlog.Moment
+	pass      *queue // the queue that the event loop's current pass serves; nil between passes
+	stepsLeft int    // calls of Reader.Step left in the event loop's current pass
+	began     backlog.Moment
 	// busyPassTime is the time allowed for the next pass over the connections with leftover input. It is 0 after such a pass.
 	busyPassTime time.Duration
 
-	gatherUntil backlog.Moment // output may be held back until then, to share one write
+	delayWritesUntil backlog.Moment // output may be held back until then, to share one write
 }
 
 // maxWriteDelay is how long output may be held back, so that a burst of input shares one write.
 const maxWriteDelay = 150 * time.Microsecond
 
-// leavingPerPass is how many connections that their peers have closed are served in one pass of the event loop.
-const leavingPerPass = 2
+// closedConnsPerPass is how many connections that their peers have closed are served in one pass of the event loop.
+const closedConnsPerPass = 2
 
-// stepped updates how long output may be held back to share a write, after a call of Reader.Step that began at now and
+// recordStep updates how long output may be held back to share a write, after a call of Reader.Step that began at now and
 // returned next. first is true if no output was waiting before that call.
-func (s *schedule) stepped(next Next, first bool, now backlog.Moment) {
+func (s *schedule) recordStep(next NextStep, first bool, now backlog.Moment) {
 	switch {
-	case next != Later:
-		s.gatherUntil = 0
+	case next != AfterOthers:
+		s.delayWritesUntil = 0
 	case first:
-		s.gatherUntil = now + backlog.Moment(maxWriteDelay)
+		s.delayWritesUntil = now + backlog.Moment(maxWriteDelay)
 	}
 }
 
-// mayGather reports whether output may be held back for another pass of the event loop. It may if all readers that ran since
+// mayDelayWrites reports whether output may be held back for another pass of the event loop. It may if all readers that ran since
 // the last write had input left, and so will produce more output. A write costs as much as dozens of small messages.
-func (s *schedule) mayGather(now backlog.Moment) bool { return s.busy.n > 0 && now < s.gatherUntil }
+func (s *schedule) mayDelayWrites(now backlog.Moment) bool {
+	return s.leftoverInput.n > 0 && now < s.delayWritesUntil
+}
 
-func (s *schedule) push(c *Conn, next Next) {
+func (s *schedule) push(c *Conn, next NextStep) {
 	switch {
-	case next == Later:
-		s.busy.push(c)
+	case next == AfterOthers:
+		s.leftoverInput.push(c)
 	case c.PeerClosed():
-		s.leaving.push(c)
+		s.closedByPeer.push(c)
 	default:
-		s.fresh.push(c)
+		s.newInput.push(c)
 	}
 }
 
-func (s *schedule) empty() bool { return s.fresh.n+s.busy.n+s.leaving.n == 0 }
+func (s *schedule) empty() bool { return s.newInput.n+s.leftoverInput.n+s.closedByPeer.n == 0 }
 
 // beginPass chooses the connections for the next pass of the loop.
 func (s *schedule) beginPass(now backlog.Moment) {
-	for range min(s.leaving.n, leavingPerPass) {
-		s.fresh.push(s.leaving.pop())
+	for range min(s.closedByPeer.n, closedConnsPerPass) {
+		s.newInput.push(s.closedByPeer.pop())
 	}
-	s.pass = &s.fresh
-	if s.busy.n > 0 && (s.busyPassTime > 0 || s.fresh.n == 0) {
-		s.pass = &s.busy
+	s.pass = &s.newInput
+	if s.leftoverInput.n > 0 && (s.busyPassTime > 0 || s.newInput.n == 0) {
+		s.pass = &s.leftoverInput
 	}
-	s.steps, s.began = s.pass.n, now
+	s.stepsLeft, s.began = s.pass.n, now
 }
 
 // next returns the next connection of the current pass, or nil when the pass is over.
@@ -77,14 +79,14 @@ func (s *schedule) next(now backlog.Moment) *Conn {
 		return nil
 	}
 	took := time.Duration(now - s.began)
-	if s.steps > 0 && (s.pass == &s.fresh || took <= s.busyPassTime) {
-		s.steps--
+	if s.stepsLeft > 0 && (s.pass == &s.newInput || took <= s.busyPassTime) {
+		s.stepsLeft--
 		return s.pass.pop()
 	}
-	if s.busyPassTime = 0; s.pass == &s.fresh {
+	if s.busyPassTime = 0; s.pass == &s.newInput {
 		s.busyPassTime = max(took, 1)
 	}
-	s.pass, s.steps = nil, 0
+	s.pass, s.stepsLeft = nil, 0
 	return nil
 }
 

@@ -20,7 +20,7 @@ func turnOf(s *schedule, each backlog.Moment) (ids []uint64) {
 func TestSchedule(t *testing.T) {
 	var s schedule
 	for id := range uint64(10) {
-		s.push(&Conn{id: 100 + id}, Later)
+		s.push(&Conn{id: 100 + id}, AfterOthers)
 	}
 	for _, c := range []struct {
 		what    string
@@ -65,23 +65,23 @@ func TestOutputWaitsOnlyForTheRestOfABurst(t *testing.T) {
 	const late = 1 + backlog.Moment(maxWriteDelay)
 	for _, c := range []struct {
 		what  string
-		steps []Next // each has output
+		steps []NextStep // each has output
 		now   backlog.Moment
 		want  bool
 	}{
-		{"all steps have input left", []Next{Later, Later}, late - 1, true},
-		{"the first output has waited long enough", []Next{Later, Later}, late, false},
-		{"another client's step came before", []Next{OnInput, Later}, 3, false},
-		{"another client's step came after", []Next{Later, OnInput}, 3, false},
+		{"all steps have input left", []NextStep{AfterOthers, AfterOthers}, late - 1, true},
+		{"the first output has waited long enough", []NextStep{AfterOthers, AfterOthers}, late, false},
+		{"another client's step came before", []NextStep{OnInput, AfterOthers}, 3, false},
+		{"another client's step came after", []NextStep{AfterOthers, OnInput}, 3, false},
 	} {
 		var s schedule
 		for i, next := range c.steps {
-			s.stepped(next, i == 0, backlog.Moment(1+i))
+			s.recordStep(next, i == 0, backlog.Moment(1+i))
 		}
-		if s.mayGather(c.now) {
+		if s.mayDelayWrites(c.now) {
 			t.Errorf("%s: output waits although no step will follow", c.what)
 		}
-		if s.push(&Conn{}, Later); s.mayGather(c.now) != c.want {
+		if s.push(&Conn{}, AfterOthers); s.mayDelayWrites(c.now) != c.want {
 			t.Errorf("%s: output waits is %v", c.what, !c.want)
 		}
 	}

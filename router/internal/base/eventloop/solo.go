@@ -32,16 +32,16 @@ type detachedSocket struct {
 // countPass updates the count of consecutive passes of the event loop that serve at most one connection. Called with mu
 // held.
 func (l *Loop) countPass() {
-	if l.fresh.n > 1 || l.busy.n > 0 {
+	if l.newInput.n > 1 || l.leftoverInput.n > 0 {
 		l.quietPasses.Store(0)
 	} else if l.quietPasses.Load() < quietPassesToDetach {
 		l.quietPasses.Add(1)
 	}
 }
 
-// BeginSolo tries to move the connection's input from the event loop to Go's poller, and reports whether it did. large is
-// true for a connection with large messages. Until EndSolo, the reader must use ReadSolo.
-func (c *Conn) BeginSolo(large bool) bool {
+// Detach tries to move the connection's input from the event loop to Go's poller, and reports whether it did. large is
+// true for a connection with large messages. Until Reattach, the reader must use ReadDetached.
+func (c *Conn) Detach(large bool) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := c.loop
@@ -49,38 +49,38 @@ func (c *Conn) BeginSolo(large bool) bool {
 		return false
 	}
 	if n := l.detachedConns.Add(1); n <= maxDetached || large && n <= maxDetachedLarge {
-		c.solo = l.poller.detach(c.fd, c.id)
+		c.detached = l.poller.detach(c.fd, c.id)
 	}
-	if c.solo == nil {
+	if c.detached == nil {
 		l.detachedConns.Add(-1)
 		return false
 	}
-	c.solo.large = large
+	c.detached.large = large
 	return true
 }
 
-// ReadSolo calls read at once and then whenever there is input, until read returns true. ReadSolo returns false if the
-// reader must call EndSolo, because the loop is busy, a deadline was set, or the connection is ending.
-func (c *Conn) ReadSolo(read func(uintptr) bool) bool {
+// ReadDetached calls read at once and then whenever there is input, until read returns true. ReadDetached returns false if the
+// reader must call Reattach, because the loop is busy, a deadline was set, or the connection is ending.
+func (c *Conn) ReadDetached(read func(uintptr) bool) bool {
 	c.mu.Lock()
-	s := c.solo
+	s := c.detached
 	c.mu.Unlock()
 	return s != nil && (s.large || c.loop.quietPasses.Load() >= quietPassesToDetach) && s.raw.Read(read) == nil
 }
 
-// EndSolo reverts BeginSolo, so that the event loop watches the input again. Any goroutine may call it, but not from within
-// the callback of ReadSolo.
-func (c *Conn) EndSolo() {
+// Reattach reverts Detach, so that the event loop watches the input again. Any goroutine may call it, but not from within
+// the callback of ReadDetached.
+func (c *Conn) Reattach() {
 	c.mu.Lock()
-	s := c.solo
+	s := c.detached
 	if s != nil && !c.closed {
 		c.readable = true
 		c.loop.poller.attach(c.fd, c.id)
 	}
-	c.solo = nil
+	c.detached = nil
 	c.mu.Unlock()
 	if s != nil {
-		_ = s.file.Close() // ends ReadSolo
+		_ = s.file.Close() // ends ReadDetached
 		c.loop.detachedConns.Add(-1)
 	}
 }

@@ -34,7 +34,7 @@ func (c Cost) deliveries() uint64 {
 	return uint64(max(1, c.Subscribers)) * uint64(1+c.Bytes/bytesPerDelivery)
 }
 
-func (c Cost) units() uint64 { return c.deliveries() + uint64(c.Bytes/bytesPerUnit) }
+func (c Cost) workUnits() uint64 { return c.deliveries() + uint64(c.Bytes/bytesPerUnit) }
 
 // heavy reports whether the event has too large a fan-out to be delivered by the goroutine that reads the link between the
 // routers.

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// batch is how much work, counted in deliveries of small events, is done before the sending router gets a confirmation
+	// workPerBatch is how much work, counted in deliveries of small events, is done before the sending router gets a confirmation
 	// and the subscribers are flushed. It is half of the flow-control window, so that the sender can refill the other half
 	// meanwhile.
-	batch = window / 2
+	workPerBatch = window / 2
 	// yieldAfter is how much work, counted in deliveries of small events, is done between two calls of runtime.Gosched.
 	yieldAfter = 4 << 10
 	// eventOverhead is the approximate memory of a queued event besides its frame, in bytes.
@@ -114,7 +114,7 @@ func (in *Inbox) takeBatch(q *queue) []Event {
 	defer in.mu.Unlock()
 	first := q.events[0]
 	n := 1
-	for n < len(q.events) && q.events[n].Link == first.Link && q.events[n].Position-first.Position < batch {
+	for n < len(q.events) && q.events[n].Link == first.Link && q.events[n].Position-first.Position < workPerBatch {
 		n++
 	}
 	events := q.events[:n:n]

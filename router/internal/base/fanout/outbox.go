@@ -39,19 +39,19 @@ type realmWindow struct {
 	// and not merely to keep the order.
 	lastHeavy uint64
 
-	waiting  []*sender // in the order of their arrival
-	reserved uint64    // total cost of the events that were admitted but not sent yet
-	// advanced is closed when confirmed grows or the link closes. It is nil while no goroutine waits on it.
-	advanced chan struct{}
+	waiting  []*waitingPublisher // in the order of their arrival
+	reserved uint64              // total cost of the events that were admitted but not sent yet
+	// progressSignal is closed when confirmed grows or the link closes. It is nil while no goroutine waits on it.
+	progressSignal chan struct{}
 }
 
-// sender is a publisher that waits for room in the flow-control window.
-type sender struct {
+// waitingPublisher is a publisher that waits for room in the flow-control window.
+type waitingPublisher struct {
 	cost     Cost
 	admitted chan struct{}
 }
 
-func (o *Outbox) flow(realm string) *realmWindow {
+func (o *Outbox) windowOf(realm string) *realmWindow {
 	found, ok := o.realms.Load(realm)
 	if !ok {
 		found, _ = o.realms.LoadOrStore(realm, &realmWindow{outbox: o})
@@ -63,7 +63,7 @@ func (o *Outbox) flow(realm string) *realmWindow {
 // Before that, Send waits for room in the realm's flow-control window, unless from is nil: the router's own events are few,
 // and may come from a goroutine that must not wait. via holds the calling goroutine's postponed writes, and may be nil.
 func (o *Outbox) Send(from *Publisher, via *backlog.Via, realm string, cost Cost, write func(Header)) {
-	f := o.flow(realm)
+	f := o.windowOf(realm)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if from != nil && (len(f.waiting) > 0 || !f.admits(cost)) {
@@ -98,7 +98,7 @@ func (f *realmWindow) needsQueue(cost Cost) bool {
 // add adds an event to the window and returns its header.
 func (f *realmWindow) add(cost Cost) Header {
 	heavy := f.needsQueue(cost)
-	f.sent += cost.units()
+	f.sent += cost.workUnits()
 	header := Header{Position: f.sent, Queued: heavy || f.confirmed < f.lastQueued}
 	if heavy {
 		f.lastHeavy = f.sent
@@ -117,7 +117,7 @@ func (f *realmWindow) add(cost Cost) Header {
 // awaitAdmission waits behind earlier publishers until the window has room for an event, but at most for windowWait. Called
 // with mu held, which it releases meanwhile.
 func (f *realmWindow) awaitAdmission(via *backlog.Via, cost Cost) {
-	s := &sender{cost: cost, admitted: make(chan struct{})}
+	s := &waitingPublisher{cost: cost, admitted: make(chan struct{})}
 	f.waiting = append(f.waiting, s)
 	f.mu.Unlock()
 	via.BeforeWait()
@@ -132,7 +132,7 @@ func (f *realmWindow) awaitAdmission(via *backlog.Via, cost Cost) {
 		f.waiting = slices.Delete(f.waiting, i, i+1)
 		return
 	}
-	f.reserved -= cost.units()
+	f.reserved -= cost.workUnits()
 }
 
 // advance admits the waiting publishers that now fit into the window, and wakes the goroutines that wait for a confirmation.
@@ -141,12 +141,12 @@ func (f *realmWindow) advance() {
 	for len(f.waiting) > 0 && f.admits(f.waiting[0].cost) {
 		s := f.waiting[0]
 		f.waiting = f.waiting[1:]
-		f.reserved += s.cost.units()
+		f.reserved += s.cost.workUnits()
 		close(s.admitted)
 	}
-	if f.advanced != nil {
-		close(f.advanced)
-		f.advanced = nil
+	if f.progressSignal != nil {
+		close(f.progressSignal)
+		f.progressSignal = nil
 	}
 }
 
@@ -180,7 +180,7 @@ func (o *Outbox) Close() {
 // AwaitQueued waits until the queued events that a realm has sent so far are delivered, or ctx ends. A frame that
 // is sent afterwards arrives behind all of these events.
 func (o *Outbox) AwaitQueued(ctx context.Context, realm string) {
-	f := o.flow(realm)
+	f := o.windowOf(realm)
 	f.mu.Lock()
 	position := f.lastQueued
 	f.mu.Unlock()
@@ -189,7 +189,7 @@ func (o *Outbox) AwaitQueued(ctx context.Context, realm string) {
 
 // await waits until the other router has confirmed the events up to position, the link is closed or ctx ends.
 func (f *realmWindow) await(ctx context.Context, position uint64) {
-	for advanced := f.pending(position); advanced != nil; advanced = f.pending(position) {
+	for advanced := f.nextConfirmation(position); advanced != nil; advanced = f.nextConfirmation(position) {
 		select {
 		case <-advanced:
 		case <-ctx.Done():
@@ -198,16 +198,16 @@ func (f *realmWindow) await(ctx context.Context, position uint64) {
 	}
 }
 
-// pending returns a channel that is closed at the next confirmation. It returns nil if position is already confirmed or the
+// nextConfirmation returns a channel that is closed at the next confirmation. It returns nil if position is already confirmed or the
 // link is closed.
-func (f *realmWindow) pending(position uint64) <-chan struct{} {
+func (f *realmWindow) nextConfirmation(position uint64) <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.confirmed >= position || f.outbox.closed.Load() {
 		return nil
 	}
-	if f.advanced == nil {
-		f.advanced = make(chan struct{})
+	if f.progressSignal == nil {
+		f.progressSignal = make(chan struct{})
 	}
-	return f.advanced
+	return f.progressSignal
 }

@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	// orderWait is the longest that a session's message waits for the delivery of the session's earlier events.
-	orderWait = time.Second
+	// maxOrderingWait is the longest that a session's message waits for the delivery of the session's earlier events.
+	maxOrderingWait = time.Second
 
 	// SubscriberWait is how long a publisher waits for slow subscribers after one event.
 	SubscriberWait = 250 * time.Millisecond
-	// waitShare limits a publisher to spending 1/waitShare of its time waiting for slow subscribers, as long as other
+	// waitTimeDivisor limits a publisher to spending 1/waitTimeDivisor of its time waiting for slow subscribers, as long as other
 	// subscribers keep up.
-	waitShare = 10
+	waitTimeDivisor = 10
 	// allowanceBytes is how many bytes of events a slow subscriber may be sent before publishers must wait; see Allowance.
 	allowanceBytes = 64 << 10
 )
@@ -72,34 +72,34 @@ type Publisher struct {
 }
 
 type queuedEvent struct {
-	flow     *realmWindow
+	window   *realmWindow
 	position uint64
 }
 
 func (p *Publisher) noteQueued(f *realmWindow, position uint64) {
 	for i := range p.queued {
-		if p.queued[i].flow == f {
+		if p.queued[i].window == f {
 			p.queued[i].position = position
 			return
 		}
 	}
-	p.queued = slices.DeleteFunc(p.queued, func(e queuedEvent) bool { return e.flow.outbox.closed.Load() })
+	p.queued = slices.DeleteFunc(p.queued, func(e queuedEvent) bool { return e.window.outbox.closed.Load() })
 	p.queued = append(p.queued, queuedEvent{f, position})
 }
 
 // AwaitDelivery waits until other routers have confirmed the publisher's queued events, so that no later frame can overtake
-// them. It waits for at most orderWait. via holds the calling goroutine's postponed writes, and may be nil.
+// them. It waits for at most maxOrderingWait. via holds the calling goroutine's postponed writes, and may be nil.
 func (p *Publisher) AwaitDelivery(via *backlog.Via) {
-	queued := slices.DeleteFunc(p.queued, func(e queuedEvent) bool { return e.flow.pending(e.position) == nil })
+	queued := slices.DeleteFunc(p.queued, func(e queuedEvent) bool { return e.window.nextConfirmation(e.position) == nil })
 	p.queued = nil
 	if len(queued) == 0 {
 		return
 	}
 	via.BeforeWait()
-	ctx, cancel := context.WithTimeout(context.Background(), orderWait)
+	ctx, cancel := context.WithTimeout(context.Background(), maxOrderingWait)
 	defer cancel()
 	for _, e := range queued {
-		e.flow.await(ctx, e.position)
+		e.window.await(ctx, e.position)
 	}
 }
 
@@ -135,8 +135,8 @@ func (p *Publisher) WaitForSlow(publication uint64, size int, allowance *Allowan
 	}
 	wait()
 	// As in a token bucket, time without waiting earns the right to wait, up to a total of SubscriberWait.
-	if earliest := began.Add(-waitShare * SubscriberWait); p.nextWait.Before(earliest) {
+	if earliest := began.Add(-waitTimeDivisor * SubscriberWait); p.nextWait.Before(earliest) {
 		p.nextWait = earliest
 	}
-	p.nextWait = p.nextWait.Add(waitShare * time.Since(began))
+	p.nextWait = p.nextWait.Add(waitTimeDivisor * time.Since(began))
 }

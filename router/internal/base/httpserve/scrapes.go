@@ -12,11 +12,11 @@ import (
 const (
 	// maxResponses is how many responses to metrics scrapes may be held in memory at once.
 	maxResponses = 3
-	// reuseFor is how long after its creation a response is also sent to new requests, provided that a client is still
+	// responseReuseTTL is how long after its creation a response is also sent to new requests, provided that a client is still
 	// reading it.
-	reuseFor = time.Second
-	// readWithin is the time that a client has to read a response, which stays in memory meanwhile.
-	readWithin = 30 * time.Second
+	responseReuseTTL = time.Second
+	// responseReadTimeout is the time that a client has to read a response, which stays in memory meanwhile.
+	responseReadTimeout = 30 * time.Second
 )
 
 type scrapeHandler struct {
@@ -60,7 +60,7 @@ func (h *scrapeHandler) ServeHTTP(w http.ResponseWriter, request *http.Request) 
 	}
 	defer h.release(r)
 	// The server clears the deadline after the response. Not every writer has deadlines.
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(readWithin))
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(responseReadTimeout))
 	maps.Copy(w.Header(), r.header.Clone())
 	w.WriteHeader(r.status)
 	_, _ = w.Write(r.body.Bytes())
@@ -82,7 +82,7 @@ func (h *scrapeHandler) acquire(request *http.Request) *response {
 		}
 		select {
 		case <-h.freed:
-		case <-time.After(reuseFor):
+		case <-time.After(responseReuseTTL):
 		case <-request.Context().Done():
 			return nil
 		}
@@ -95,8 +95,8 @@ func (h *scrapeHandler) findOrMake(request *http.Request, variant string, arrive
 	defer func() { <-h.lock }()
 	for _, r := range slices.Backward(h.responses) {
 		// Near maxResponses, reuse older responses too, so that stalled readers of one format leave room for another format.
-		crowded := len(h.responses) >= maxResponses-1 && arrived.Sub(r.madeAt) < readWithin
-		if r.variant == variant && (arrived.Sub(r.madeAt) < reuseFor || crowded) {
+		crowded := len(h.responses) >= maxResponses-1 && arrived.Sub(r.madeAt) < responseReadTimeout
+		if r.variant == variant && (arrived.Sub(r.madeAt) < responseReuseTTL || crowded) {
 			r.readers++
 			return r
 		}

@@ -11,21 +11,21 @@ import (
 const Schema = 2
 
 const (
-	perOctave = 1 << Schema
+	bucketsPerDoubling = 1 << Schema
 	// The buckets range from 2^minExponent to 2^maxExponent seconds, which is from 61 µs to 4.5 hours.
-	lowest, highest = -14, 14
+	minExponent, maxExponent = -14, 14
 	// bucketsPerBlock is the number of buckets that are allocated together. They fill one cache line.
 	bucketsPerBlock = 8
-	blockCount      = (highest - lowest) * perOctave / bucketsPerBlock
+	blockCount      = (maxExponent - minExponent) * bucketsPerDoubling / bucketsPerBlock
 )
 
 // ZeroThreshold is the largest duration, in seconds, that is counted as zero.
-const ZeroThreshold = 1.0 / (1 << -lowest)
+const ZeroThreshold = 1.0 / (1 << -minExponent)
 
 // bounds holds the float64 mantissas of the bucket boundaries between two powers of two.
-var bounds = func() (b [perOctave - 1]uint64) {
+var bounds = func() (b [bucketsPerDoubling - 1]uint64) {
 	for i := range b {
-		b[i] = math.Float64bits(math.Exp2(float64(i+1)/perOctave)) & mantissa
+		b[i] = math.Float64bits(math.Exp2(float64(i+1)/bucketsPerDoubling)) & mantissa
 	}
 	return b
 }()
@@ -74,7 +74,7 @@ func (h *Histogram) addSeconds(seconds float64) {
 // bucketIndex returns the bucket of a duration above ZeroThreshold. A bucket includes its upper bound.
 func bucketIndex(seconds float64) int {
 	bits := math.Float64bits(seconds) - 1
-	at := (int(bits>>52) - 1023 - lowest) * perOctave
+	at := (int(bits>>52) - 1023 - minExponent) * bucketsPerDoubling
 	for _, bound := range bounds {
 		if bits&mantissa >= bound {
 			at++
@@ -109,7 +109,7 @@ func (h *Histogram) AddTo(c *Counts) {
 				if c.Buckets == nil {
 					c.Buckets = map[int]int64{}
 				}
-				c.Buckets[lowest*perOctave+i*bucketsPerBlock+j+1] += int64(n)
+				c.Buckets[minExponent*bucketsPerDoubling+i*bucketsPerBlock+j+1] += int64(n)
 				c.Count += n
 			}
 		}
@@ -123,7 +123,7 @@ func Bound(exponent float64) float64 { return math.Exp2(exponent) }
 func (c *Counts) UpTo(exponent float64) uint64 {
 	n := c.Zero
 	for index, count := range c.Buckets {
-		if float64(index) <= exponent*perOctave {
+		if float64(index) <= exponent*bucketsPerDoubling {
 			n += uint64(count)
 		}
 	}

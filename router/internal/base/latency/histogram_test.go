@@ -26,7 +26,7 @@ func TestBuckets(t *testing.T) {
 			continue
 		}
 		for index := range c.Buckets {
-			low, high := math.Exp2(float64(index-1)/perOctave), math.Exp2(float64(index)/perOctave)
+			low, high := math.Exp2(float64(index-1)/bucketsPerDoubling), math.Exp2(float64(index)/bucketsPerDoubling)
 			if s := d.Seconds(); s <= low || s > high {
 				t.Errorf("%v is in the bucket from %v to %v", d, low, high)
 			}

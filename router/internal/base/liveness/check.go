@@ -20,7 +20,7 @@ const (
 	// take-over ends within 1.5 s.
 	probeAfter = interval * 3 / 2
 	// limitsRefreshInterval is how often a callee's timeouts for silence are read again.
-	limitsEvery = 500 * time.Millisecond
+	limitsRefreshInterval = 500 * time.Millisecond
 	// probesPerLimit is how many TCP keep-alive probes are sent within the timeout for an unreachable host, but at most one
 	// a second.
 	probesPerLimit = 10
@@ -29,24 +29,24 @@ const (
 	firstProbeAfter = time.Second - interval
 	// These intervals apply to an idle callee that is probed without a limit on its silence (Limits.Probed). It gets a TCP
 	// keep-alive probe every idleProbeEvery, and its TCP state is read every idleSampleEvery. While its host is unreachable
-	// it is probed every lostProbeEvery, so that the kernel ends the connection no sooner than with the default keep-alive.
-	idleProbeEvery  = time.Second
-	idleSampleEvery = 500 * time.Millisecond
-	lostProbeEvery  = 2 * time.Second
+	// it is probed every unreachableProbeInterval, so that the kernel ends the connection no sooner than with the default keep-alive.
+	idleProbeEvery           = time.Second
+	idleSampleEvery          = 500 * time.Millisecond
+	unreachableProbeInterval = 2 * time.Second
 )
 
-// check holds the state of the periodic liveness checks of one callee. It belongs to the Monitor's goroutine.
-type check struct {
+// calleeChecker holds the state of the periodic liveness checks of one callee. It belongs to the Monitor's goroutine.
+type calleeChecker struct {
 	*Watch
-	last              time.Time // when run was last called
+	lastRunAt         time.Time // when run was last called
 	limits            Limits
 	limitsAge         time.Duration
-	ackTracker        acks
+	ackTracker        tcpAckTracker
 	received          uint32        // TCPState.Received of the previous sample
 	idle              time.Duration // time without data to acknowledge, for a callee whose open calls could go to another callee
 	keepAliveInterval time.Duration // the current interval of TCP keep-alive; 0 for the default
 	pinged            bool
-	quiet             time.Duration // time since the ping if pinged, and otherwise since the last input
+	quietTime         time.Duration // time since the ping if pinged, and otherwise since the last input
 	// sinceInput is the time since the last input, even for a callee that is never pinged.
 	sinceInput time.Duration
 	// sinceSample is the time since the last sample of the TCP state.
@@ -60,34 +60,34 @@ type check struct {
 }
 
 // run checks the callee once, and reports whether it needs another check.
-func (c *check) run(elapsed time.Duration) bool {
+func (c *calleeChecker) run(elapsed time.Duration) bool {
 	if c.conn.Watch() != c.Watch {
-		c.ackTracker = acks{}
-		c.probeEvery(0) // restore the default keep-alive, since the connection may get another session
+		c.ackTracker = tcpAckTracker{}
+		c.setKeepAliveInterval(0) // restore the default keep-alive, since the connection may get another session
 		return false
 	}
 	c.sinceInput += elapsed
 	c.sinceSample += elapsed
-	input := c.input.Swap(false)
+	input := c.hasNewInput.Swap(false)
 	if input {
 		c.sinceInput = 0
 	}
 	if c.needsNoSample() {
-		c.quiet += elapsed
+		c.quietTime += elapsed
 		c.limitsAge += elapsed
 		return true
 	}
 	c.sinceSample = 0
 	// Clear the wake-up flag before reading the TCP state, so that any later output triggers another check.
-	wasWoken := c.state.Swap(checked) == woken
+	wasWoken := c.state.Swap(watchChecked) == watchWoken
 	queued := c.conn.Queued()
 	state, isTCP := c.conn.TCPState()
 	unacknowledged := isTCP && (queued || state.InFlight || state.Unsent)
 	pending := wasWoken || unacknowledged
-	if c.limitsAge += elapsed; c.limitsAge >= limitsEvery || !pending && c.limits == (Limits{}) {
+	if c.limitsAge += elapsed; c.limitsAge >= limitsRefreshInterval || !pending && c.limits == (Limits{}) {
 		c.limits, c.limitsAge = c.callee.Limits(), 0
 	}
-	replaceable := isTCP && !pending && c.callee.Replaceable()
+	replaceable := isTCP && !pending && c.callee.HasResendableCall()
 	if isTCP {
 		c.ackTracker.observe(state, elapsed)
 		c.sendProbe(replaceable, elapsed)
@@ -96,22 +96,22 @@ func (c *check) run(elapsed time.Duration) bool {
 	c.updateSuspicion(answered, elapsed)
 	c.setUnreachable(c.ackTracker.unreachable || c.suspicion.isUnreachable())
 	if c.unreachable {
-		c.callee.PassOver()
+		c.callee.ResendCallsElsewhere()
 	}
 	c.ping(answered, wasWoken, elapsed)
 	c.received = state.Received
-	if why := c.exceeded(); why != "" {
+	if why := c.disconnectReason(); why != "" {
 		c.setUnreachable(true) // so that other routers report unreachability as the cause of the take-over
 		c.conn.Drop(why)
 		return false
 	}
-	suspected := c.suspicion.level != NoDoubt
-	c.nothingUnanswered = c.limits != (Limits{}) && !suspected && !unacknowledged && !c.pinged && !c.ackTracker.waiting && !c.callee.Working()
+	suspected := c.suspicion.level != NotSuspected
+	c.nothingUnanswered = c.limits != (Limits{}) && !suspected && !unacknowledged && !c.pinged && !c.ackTracker.waiting && !c.callee.HasUnansweredCall()
 	return pending || replaceable || suspected || c.ackTracker.unreachable || c.limits != (Limits{}) || c.keepAliveInterval != 0 ||
-		!c.state.CompareAndSwap(checked, resting)
+		!c.state.CompareAndSwap(watchChecked, watchIdle)
 }
 
-func (c *check) setUnreachable(unreachable bool) {
+func (c *calleeChecker) setUnreachable(unreachable bool) {
 	if c.unreachable != unreachable {
 		c.unreachable = unreachable
 		c.callee.SetUnreachable(unreachable)
@@ -121,8 +121,8 @@ func (c *check) setUnreachable(unreachable bool) {
 // needsNoSample reports whether this check can skip reading the TCP state, because the kernel has sent nothing since the
 // last sample and no ping is due. That saves most system calls for a callee that only renews its lease. A callee with only
 // Limits.Probed is sampled less often, since its unanswered probes may be noticed a little later.
-func (c *check) needsNoSample() bool {
-	if !c.nothingUnanswered || c.state.Load() != checked {
+func (c *calleeChecker) needsNoSample() bool {
+	if !c.nothingUnanswered || c.state.Load() != watchChecked {
 		return false
 	}
 	if c.limits == (Limits{Probed: true}) && c.sinceSample < idleSampleEvery {
@@ -137,8 +137,8 @@ func (c *check) needsNoSample() bool {
 
 // sendProbe pings the callee or adjusts TCP keep-alive, so that the callee's host has something to acknowledge. Otherwise
 // the host could fail unnoticed while the callee is idle or works on a long call.
-func (c *check) sendProbe(replaceable bool, elapsed time.Duration) {
-	probes := c.idleProbes()
+func (c *calleeChecker) sendProbe(replaceable bool, elapsed time.Duration) {
+	probes := c.idleProbeInterval()
 	switch c.idle += elapsed; {
 	case !replaceable:
 		c.idle = 0
@@ -150,21 +150,21 @@ func (c *check) sendProbe(replaceable bool, elapsed time.Duration) {
 	default:
 		probes = probeAfter
 	}
-	c.probeEvery(probes)
+	c.setKeepAliveInterval(probes)
 }
 
-// idleProbes returns the interval of keep-alive probes that the limits ask for, or 0.
-func (c *check) idleProbes() time.Duration {
+// idleProbeInterval returns the interval of keep-alive probes that the limits ask for, or 0.
+func (c *calleeChecker) idleProbeInterval() time.Duration {
 	switch {
 	case c.limits.Unreachable != 0 || !c.limits.Probed:
 		return c.limits.Unreachable / probesPerLimit
 	case c.ackTracker.unreachable:
-		return lostProbeEvery
+		return unreachableProbeInterval
 	}
 	return idleProbeEvery
 }
 
-func (c *check) probeEvery(interval time.Duration) {
+func (c *calleeChecker) setKeepAliveInterval(interval time.Duration) {
 	// Do not restore the default keep-alive while probes are unanswered. With the default probe count, the kernel would
 	// close a connection that has just missed many probes.
 	if interval != c.keepAliveInterval && (interval != 0 || !c.ackTracker.waiting) {
@@ -175,47 +175,47 @@ func (c *check) probeEvery(interval time.Duration) {
 
 // ping pings a quiet callee, and measures how long the answer takes. Bytes that the kernel has received
 // count as an answer, since a busy router may not have read them yet.
-func (c *check) ping(answered, output bool, elapsed time.Duration) {
+func (c *calleeChecker) ping(answered, output bool, elapsed time.Duration) {
 	if c.limits.Unresponsive == 0 || answered || !c.conn.CanPing() {
-		c.pinged, c.quiet = false, 0
+		c.pinged, c.quietTime = false, 0
 		return
 	}
 	if c.conn.Reading() {
-		c.quiet += elapsed
+		c.quietTime += elapsed
 	}
-	if !c.pinged && (output && c.quiet > 0 && c.callee.Working() || c.isQuietTooLong()) {
-		c.pinged, c.quiet = true, 0
+	if !c.pinged && (output && c.quietTime > 0 && c.callee.HasUnansweredCall() || c.isQuietTooLong()) {
+		c.pinged, c.quietTime = true, 0
 		c.conn.Ping()
 	}
 }
 
-func (c *check) isQuietTooLong() bool {
-	return c.quiet >= pingAfter && (c.quiet >= c.idlePingAfter() || c.callee.Working())
+func (c *calleeChecker) isQuietTooLong() bool {
+	return c.quietTime >= pingAfter && (c.quietTime >= c.idlePingAfter() || c.callee.HasUnansweredCall())
 }
 
-func (c *check) idlePingAfter() time.Duration {
+func (c *calleeChecker) idlePingAfter() time.Duration {
 	return min(c.limits.Unresponsive/idlePingsPerLimit, maxIdlePingAfter)
 }
 
-// due returns how long after the last check the callee's silence will reach a limit, or 0 if no limit is approaching.
-func (c *check) due() time.Duration {
-	due := c.ackTracker.due
+// timeUntilLimit returns how long after the last check the callee's silence will reach a limit, or 0 if no limit is approaching.
+func (c *calleeChecker) timeUntilLimit() time.Duration {
+	due := c.ackTracker.untilUnreachable
 	if c.ackTracker.unreachable {
 		due = max(0, c.limits.Unreachable-c.ackTracker.silence)
 	}
 	if c.pinged && c.conn.Reading() {
-		due = stricter(due, c.limits.Unresponsive-c.quiet)
+		due = stricter(due, c.limits.Unresponsive-c.quietTime)
 	}
 	return due
 }
 
-// exceeded returns the reason for ending the session if the callee's silence has exceeded a limit, and otherwise "".
-func (c *check) exceeded() string {
+// disconnectReason returns the reason for ending the session if the callee's silence has exceeded a limit, and otherwise "".
+func (c *calleeChecker) disconnectReason() string {
 	switch l := c.limits; {
 	case l.Unreachable > 0 && c.ackTracker.unreachable && c.ackTracker.silence >= l.Unreachable:
 		return fmt.Sprintf("the callee's host acknowledged nothing for %v (failover.unreachableAfter)", l.Unreachable)
-	case c.pinged && c.quiet >= l.Unresponsive:
+	case c.pinged && c.quietTime >= l.Unresponsive:
 		return fmt.Sprintf("the callee did not answer a ping within %v (failover.unresponsiveAfter)", l.Unresponsive)
 	}
-	return c.suspicion.exceeded(c.limits)
+	return c.suspicion.disconnectReason(c.limits)
 }

@@ -77,9 +77,9 @@ func (p *peer) SetRawSocketPings(bool)   {}
 func (p *peer) CanPing() bool            { return !p.noPings }
 func (p *peer) Ping()                    { time.AfterFunc(p.pongAfter, p.Watch().Input) }
 func (p *peer) Limits() Limits           { return p.limits }
-func (p *peer) Working() bool            { return !p.noCalls || p.called.Load() }
-func (p *peer) Replaceable() bool        { return false }
-func (p *peer) PassOver()                {}
+func (p *peer) HasUnansweredCall() bool  { return !p.noCalls || p.called.Load() }
+func (p *peer) HasResendableCall() bool  { return false }
+func (p *peer) ResendCallsElsewhere()    {}
 
 func (p *peer) TCPState() (socket.TCPState, bool) {
 	p.mu.Lock()
@@ -317,7 +317,7 @@ type worker struct {
 	unanswered time.Duration // when the first ping after the cut was sent, or 0
 }
 
-func (w *worker) Replaceable() bool { return true }
+func (w *worker) HasResendableCall() bool { return true }
 
 func (w *worker) Ping() {
 	at := time.Since(w.began)

@@ -62,7 +62,7 @@ func (m *Monitor) Run(ctx context.Context) {
 func (m *Monitor) runChecks(ctx context.Context) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	var checks []*check
+	var checks []*calleeChecker
 	for extra := (<-chan time.Time)(nil); ; {
 		all := false
 		select {
@@ -73,18 +73,18 @@ func (m *Monitor) runChecks(ctx context.Context) {
 			all, checks = true, m.appendAdded(checks)
 		}
 		next := interval
-		checks = slices.DeleteFunc(checks, func(c *check) bool {
-			if !all && c.due() == 0 {
+		checks = slices.DeleteFunc(checks, func(c *calleeChecker) bool {
+			if !all && c.timeUntilLimit() == 0 {
 				return false
 			}
 			now := time.Now()
-			if elapsed := now.Sub(c.last); all || elapsed >= c.due() {
-				if c.last = now; !c.run(min(elapsed, maxElapsed)) {
+			if elapsed := now.Sub(c.lastRunAt); all || elapsed >= c.timeUntilLimit() {
+				if c.lastRunAt = now; !c.run(min(elapsed, maxElapsed)) {
 					return true
 				}
 			}
-			if due := c.due(); due > 0 {
-				next = min(next, due-now.Sub(c.last))
+			if due := c.timeUntilLimit(); due > 0 {
+				next = min(next, due-now.Sub(c.lastRunAt))
 			}
 			return false
 		})
@@ -97,12 +97,12 @@ func (m *Monitor) runChecks(ctx context.Context) {
 	}
 }
 
-func (m *Monitor) appendAdded(checks []*check) []*check {
+func (m *Monitor) appendAdded(checks []*calleeChecker) []*calleeChecker {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	last := time.Now().Add(-interval)
 	for _, w := range m.added {
-		checks = append(checks, &check{Watch: w, last: last, limitsAge: limitsEvery})
+		checks = append(checks, &calleeChecker{Watch: w, lastRunAt: last, limitsAge: limitsRefreshInterval})
 	}
 	m.added = nil
 	return checks

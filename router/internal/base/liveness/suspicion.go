@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Doubt is the level of suspicion against a callee that was pinged because its instance has another session. It determines
+// SuspicionLevel is the level of suspicion against a callee that was pinged because its instance has another session. It determines
 // the consequence if the callee stays silent. The instance may have reconnected while a proxy keeps its old connection open,
 // or it may have several busy processes.
-type Doubt uint32
+type SuspicionLevel uint32
 
 const (
-	// NoDoubt means that the callee is not under suspicion: it has answered, or was not pinged.
-	NoDoubt Doubt = iota
+	// NotSuspected means that the callee is not under suspicion: it has answered, or was not pinged.
+	NotSuspected SuspicionLevel = iota
 	// Pinged means that the callee's silence is measured, but has no effect yet.
 	Pinged
 	// Suspect means that the callee is marked unreachable if it stays silent.
@@ -20,24 +20,24 @@ const (
 	// BlocksRegistration is the level for a pinged callee that prevents another session of its instance from registering. If
 	// it stays silent, it is marked unreachable. It is also disconnected after Limits.Unresponsive, or after
 	// BlockingCalleeTimeout if that limit is not set.
-	Obstructing
+	BlocksRegistration
 )
 
-// ObstructionLimit is how long a callee may leave a ping unanswered while it prevents another session of its instance from
+// BlockingCalleeTimeout is how long a callee may leave a ping unanswered while it prevents another session of its instance from
 // registering. It applies only if Limits.Unresponsive is not set.
-const ObstructionLimit = 10 * time.Second
+const BlockingCalleeTimeout = 10 * time.Second
 
 // SetDoubt sets the consequence if a pinged callee stays silent: none, being marked unreachable, or also being disconnected.
-// It must be reset to NoDoubt when the callee answers.
-func (w *Watch) SetDoubt(d Doubt) {
-	if w != nil && Doubt(w.suspicionLevel.Swap(uint32(d))) != d {
+// It must be reset to NotSuspected when the callee answers.
+func (w *Watch) SetDoubt(d SuspicionLevel) {
+	if w != nil && SuspicionLevel(w.suspicionLevel.Swap(uint32(d))) != d {
 		w.Wake()
 	}
 }
 
 // suspectState tracks the silence of a callee that was pinged because its instance has another session.
 type suspectState struct {
-	level Doubt
+	level SuspicionLevel
 	// silence is how long the callee has not answered. It excludes the time in which the router was not reading the
 	// connection.
 	silence time.Duration
@@ -45,11 +45,11 @@ type suspectState struct {
 
 // updateSuspicion measures the silence of a callee that was pinged because its instance has another session. It adds
 // elapsed, or resets the silence if the callee has answered.
-func (c *check) updateSuspicion(answered bool, elapsed time.Duration) {
+func (c *calleeChecker) updateSuspicion(answered bool, elapsed time.Duration) {
 	d := &c.suspicion
-	d.level = Doubt(c.suspicionLevel.Load())
+	d.level = SuspicionLevel(c.suspicionLevel.Load())
 	switch {
-	case d.level == NoDoubt || answered || !c.conn.CanPing():
+	case d.level == NotSuspected || answered || !c.conn.CanPing():
 		d.silence = 0
 	case c.conn.Reading():
 		d.silence += elapsed
@@ -58,11 +58,11 @@ func (c *check) updateSuspicion(answered bool, elapsed time.Duration) {
 
 func (d *suspectState) isUnreachable() bool { return d.level >= Suspect && d.silence >= minSilence }
 
-// exceeded returns the reason for ending the session if the callee has been silent for ObstructionLimit while it prevents
+// disconnectReason returns the reason for ending the session if the callee has been silent for BlockingCalleeTimeout while it prevents
 // another session of its instance from registering. Otherwise it returns "".
-func (d *suspectState) exceeded(limits Limits) string {
-	if d.level == Obstructing && limits.Unresponsive == 0 && d.silence >= ObstructionLimit {
-		return fmt.Sprintf("the callee keeps another session of its instance out, and did not answer a ping within %v", ObstructionLimit)
+func (d *suspectState) disconnectReason(limits Limits) string {
+	if d.level == BlocksRegistration && limits.Unresponsive == 0 && d.silence >= BlockingCalleeTimeout {
+		return fmt.Sprintf("the callee keeps another session of its instance out, and did not answer a ping within %v", BlockingCalleeTimeout)
 	}
 	return ""
 }

@@ -50,14 +50,14 @@ type Callee interface {
 	Limits() Limits
 	// SetUnreachable is called when the callee becomes unreachable, and when it answers again.
 	SetUnreachable(bool)
-	// Working reports whether the callee has an unanswered call.
-	Working() bool
-	// Replaceable reports whether the callee has an unanswered call that may be sent to another callee if this one becomes
+	// HasUnansweredCall reports whether the callee has an unanswered call.
+	HasUnansweredCall() bool
+	// HasResendableCall reports whether the callee has an unanswered call that may be sent to another callee if this one becomes
 	// unreachable.
-	Replaceable() bool
-	// PassOver sends the callee's unanswered calls to other callees, as far as that is allowed. It is called at every check
+	HasResendableCall() bool
+	// ResendCallsElsewhere sends the callee's unanswered calls to other callees, as far as that is allowed. It is called at every check
 	// while the callee is unreachable.
-	PassOver()
+	ResendCallsElsewhere()
 }
 
 // Limits says how long a callee may be unreachable or unresponsive before its session is ended. 0 means no limit.
@@ -87,16 +87,16 @@ type Watch struct {
 	conn           Conn
 	callee         Callee
 	state          atomic.Uint32
-	input          atomic.Bool // true if input has arrived since the last check
+	hasNewInput    atomic.Bool // true if input has arrived since the last check
 	suspicionLevel atomic.Uint32
-	responsive     atomic.Pointer[waiter]
+	onResponse     atomic.Pointer[waiter]
 }
 
 // The states of a Watch.
 const (
-	resting = iota // the monitor is not checking the callee
-	checked        // Wake was not called since the last check began
-	woken
+	watchIdle    = iota // the monitor is not checking the callee
+	watchChecked        // Wake was not called since the last check began
+	watchWoken
 )
 
 // waiter is a node in the linked list of callbacks that WhenResponsive has registered.
@@ -108,7 +108,7 @@ type waiter struct {
 // Wake makes the Monitor check the callee until all output is acknowledged. It is called after output was queued, and after
 // limits have changed.
 func (w *Watch) Wake() {
-	if w != nil && w.state.Load() != woken && w.state.Swap(woken) == resting {
+	if w != nil && w.state.Load() != watchWoken && w.state.Swap(watchWoken) == watchIdle {
 		w.monitor.add(w)
 	}
 }
@@ -118,11 +118,11 @@ func (w *Watch) Input() {
 	if w == nil {
 		return
 	}
-	if !w.input.Load() {
-		w.input.Store(true)
+	if !w.hasNewInput.Load() {
+		w.hasNewInput.Store(true)
 	}
-	if w.responsive.Load() != nil {
-		for next := w.responsive.Swap(nil); next != nil; next = next.next {
+	if w.onResponse.Load() != nil {
+		for next := w.onResponse.Swap(nil); next != nil; next = next.next {
 			go next.f()
 		}
 	}
@@ -135,9 +135,9 @@ func (w *Watch) WhenResponsive(f func()) {
 		f()
 		return
 	}
-	first := &waiter{f, w.responsive.Load()}
-	for !w.responsive.CompareAndSwap(first.next, first) {
-		first.next = w.responsive.Load()
+	first := &waiter{f, w.onResponse.Load()}
+	for !w.onResponse.CompareAndSwap(first.next, first) {
+		first.next = w.onResponse.Load()
 	}
 	w.conn.Ping()
 }

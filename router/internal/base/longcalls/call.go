@@ -7,16 +7,16 @@ import (
 )
 
 const (
-	// RunOutAge is the age from which a call is considered long: a handover lets it finish before it pauses the other calls.
-	RunOutAge = 250 * time.Millisecond
+	// LongCallAge is the age from which a call is considered long: a handover lets it finish before it pauses the other calls.
+	LongCallAge = 250 * time.Millisecond
 	// MaxQuickDuration is the longest duration of a call for which a handover can pause other calls without harm.
-	QuickCall = time.Second
+	MaxQuickDuration = time.Second
 	// MaxSafePause is how long a handover can keep calls waiting, so that they still end within the client libraries'
 	// default timeout.
-	AffordablePause = 8 * time.Second
-	// EndlessAfter is the age from which a stream is considered endless, as a multiple of the timeout for finishing open
+	MaxSafePause = 8 * time.Second
+	// EndlessStreamFactor is the age from which a stream is considered endless, as a multiple of the timeout for finishing open
 	// calls.
-	EndlessAfter = 3
+	EndlessStreamFactor = 3
 )
 
 // Procedure identifies a registration of a session.
@@ -26,7 +26,7 @@ type Procedure struct {
 }
 
 // Gap describes the short pause that the dealer makes after a long call has ended, so that a waiting handover can proceed;
-// see contract.SlowCallee.AwaitGap.
+// see contract.LongCallTracker.AwaitGap.
 type Gap struct {
 	// Procedure is the registration that the dealer is pausing at this moment, or nil.
 	Procedure *Procedure
@@ -65,11 +65,11 @@ type Summary struct {
 	FinishesStreams bool
 }
 
-// Quick reports whether one of the last two calls took less than QuickCall.
-func (h Summary) Quick() bool { return h.Shorter != 0 && h.Shorter < QuickCall }
+// Quick reports whether one of the last two calls took less than MaxQuickDuration.
+func (h Summary) Quick() bool { return h.Shorter != 0 && h.Shorter < MaxQuickDuration }
 
-// Slow reports whether the last two calls both took at least QuickCall. It is false until a call has ended.
-func (h Summary) Slow() bool { return h.Shorter >= QuickCall }
+// Slow reports whether the last two calls both took at least MaxQuickDuration. It is false until a call has ended.
+func (h Summary) Slow() bool { return h.Shorter >= MaxQuickDuration }
 
 // EndlessStreams returns the ids of the streams that no handover needs to wait for, because they are at least age old.
 // Younger streams of the same procedure are included if that procedure has streamed but has never finished a stream.

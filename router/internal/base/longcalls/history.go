@@ -9,8 +9,8 @@ import (
 
 // History records the durations and timeouts of a registration's recent calls. It is not safe for concurrent use.
 type History struct {
-	// took holds the durations of the last two calls that have ended, newest first. The very first call fills both elements.
-	took [2]time.Duration
+	// durations holds the durations of the last two calls that have ended, newest first. The very first call fills both elements.
+	durations [2]time.Duration
 	// newestAnswered is the latest start time of any call that the callee has answered.
 	newestAnswered  backlog.Moment
 	timeouts        timeouts
@@ -21,8 +21,8 @@ type History struct {
 
 func (h *History) add(took time.Duration, unanswered bool) {
 	h.unanswered = [2]bool{unanswered, h.unanswered[0]}
-	h.took[1] = cmp.Or(h.took[0], took)
-	h.took[0] = took
+	h.durations[1] = cmp.Or(h.durations[0], took)
+	h.durations[0] = took
 }
 
 // Summary returns a copy of the recorded durations and timeouts. h may be nil.
@@ -31,7 +31,7 @@ func (h *History) Summary() Summary {
 		return Summary{}
 	}
 	return Summary{
-		Shorter: min(h.took[0], h.took[1]), Longer: max(h.took[0], h.took[1]), Unanswered: h.unanswered[0] && h.unanswered[1],
+		Shorter: min(h.durations[0], h.durations[1]), Longer: max(h.durations[0], h.durations[1]), Unanswered: h.unanswered[0] && h.unanswered[1],
 		Timeout:         time.Duration(h.timeouts.last) * time.Millisecond,
 		ShortestTimeout: time.Duration(h.timeouts.shortest()) * time.Millisecond,
 		FinishesStreams: h.finishesStreams,
@@ -51,9 +51,9 @@ func (h *History) NoteAnswered(began backlog.Moment, took time.Duration, finishe
 }
 
 // NoteInterrupted records a call that has ended without an answer. Its age is only a lower bound of the time that the callee
-// needs, so a call younger than QuickCall is ignored.
+// needs, so a call younger than MaxQuickDuration is ignored.
 func (h *History) NoteInterrupted(age time.Duration, streamed bool) {
-	if age >= QuickCall {
+	if age >= MaxQuickDuration {
 		h.add(age, !streamed)
 	}
 }

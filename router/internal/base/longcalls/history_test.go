@@ -14,7 +14,7 @@ func TestHistoryHasTheLastTwoCalls(t *testing.T) {
 		note func()
 		want Summary
 	}{
-		{"a young call is canceled", func() { h.NoteInterrupted(QuickCall-1, false) }, Summary{}},
+		{"a young call is canceled", func() { h.NoteInterrupted(MaxQuickDuration-1, false) }, Summary{}},
 		{"the first answer", func() { h.NoteAnswered(1, 5*second, false) }, took(5 * second)},
 		{"a timeout", func() { h.NoteInterrupted(9*second, false) }, Summary{Shorter: 5 * second, Longer: 9 * second}},
 		{"another timeout", func() { h.NoteInterrupted(second, false) }, Summary{Shorter: second, Longer: 9 * second, Unanswered: true}},

@@ -28,16 +28,16 @@ const (
 	outlierFactor = 3
 	// idleWaitFactor is how long a handover waits for a moment without long calls, as a multiple of its timeout for
 	// finishing a call. After that, it also pauses the procedures that answer quickly.
-	gapTimeoutFactor = 2
+	idleWaitFactor = 2
 )
 
-// Situation holds the timing and urgency of a session's pending handovers, as input for Pauses.Plan.
-type Situation struct {
+// HandoverState holds the timing and urgency of a session's pending handovers, as input for Pauses.Plan.
+type HandoverState struct {
 	// Waited is how long the handover has waited for long calls. Limit is its timeout for finishing a call.
 	Waited, Limit time.Duration
-	// Hurried is true if the session is about to stop, or a switchover is forced. Optional is true if all handovers are
+	// Urgent is true if the session is about to stop, or a switchover is forced. Optional is true if all handovers are
 	// failbacks.
-	Hurried, Optional bool
+	Urgent, Optional bool
 	// AwaitsJob is true if a job is slow to stop, so that paused calls would have to wait for the job too.
 	AwaitsJob bool
 	Gap       Gap
@@ -54,35 +54,35 @@ type OpenCalls struct {
 // longest returns the longest time that a recent call has taken.
 func (l *OpenCalls) longest() time.Duration { return max(l.Oldest.Age, l.Oldest.History.Longer) }
 
-// isAffordable reports whether pausing the procedure fails no extra calls: a new call can wait for the open calls and still
+// canPauseSafely reports whether pausing the procedure fails no extra calls: a new call can wait for the open calls and still
 // end within its timeout, or would fail anyway.
-func (l *OpenCalls) isAffordable(s Situation) bool {
+func (l *OpenCalls) canPauseSafely(s HandoverState) bool {
 	h := l.Oldest.History
 	fits := (h.ShortestTimeout == 0 || 2*l.longest() <= h.ShortestTimeout) && l.longest() <= s.Limit && !h.Quick() && !l.mayBeEndless
-	return fits || (s.Gap.Trailed && !l.mayBeEndless) || l.longest() <= AffordablePause || (h.Unanswered && !l.Oldest.Overtaken)
+	return fits || (s.Gap.Trailed && !l.mayBeEndless) || l.longest() <= MaxSafePause || (h.Unanswered && !l.Oldest.Overtaken)
 }
 
 // hasOutlier reports whether the oldest call began before the handover, and takes far longer than later calls of its
 // procedure.
-func (l *OpenCalls) hasOutlier(s Situation) bool {
+func (l *OpenCalls) hasOutlier(s HandoverState) bool {
 	call := l.Oldest
 	return call.Age >= s.Waited && call.Overtaken && (call.History.Quick() || call.Age >= outlierFactor*call.History.Longer)
 }
 
-// expectsGap reports whether the procedure is likely to run out of long calls without being paused. pausing is true if the
+// mayFinishWithoutPause reports whether the procedure is likely to run out of long calls without being paused. pausing is true if the
 // handover or the dealer has begun to pause procedures.
-func (l *OpenCalls) expectsGap(s Situation, pausing bool) bool {
+func (l *OpenCalls) mayFinishWithoutPause(s HandoverState, pausing bool) bool {
 	quick := l.Oldest.History.Quick()
-	canWait := !s.Hurried && s.Waited < gapTimeoutFactor*s.Limit && (l.mayBeEndless || (quick && !s.Gap.Trailed))
+	canWait := !s.Urgent && s.Waited < idleWaitFactor*s.Limit && (l.mayBeEndless || (quick && !s.Gap.Trailed))
 	return canWait || ((l.Oldest.Age >= s.Waited || (quick && !pausing)) && (l.mayBeEndless || l.count < continuousLoadCalls))
 }
 
 // ByProcedure groups open calls by their procedure. waited is how long the handover has been due. A call that began within
-// that time is left out while it is younger than QuickCall, unless the last calls of its procedure were slow.
+// that time is left out while it is younger than MaxQuickDuration, unless the last calls of its procedure were slow.
 func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 	all := map[Procedure]*OpenCalls{}
 	for _, call := range calls {
-		if call.Age < min(QuickCall, waited) && !call.History.Slow() {
+		if call.Age < min(MaxQuickDuration, waited) && !call.History.Slow() {
 			continue
 		}
 		l := all[call.Procedure]
@@ -105,23 +105,23 @@ type Pauses map[Procedure]bool
 
 // Plan updates the set of paused procedures. It reports whether the session keeps serving, to wait for a moment without long
 // calls instead of pausing.
-func (p Pauses) Plan(open map[Procedure]*OpenCalls, s Situation) (servesOn bool) {
+func (p Pauses) Plan(open map[Procedure]*OpenCalls, s HandoverState) (servesOn bool) {
 	var longest time.Duration
-	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < gapTimeoutFactor*s.Limit)
+	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < idleWaitFactor*s.Limit)
 	pausing := s.Gap.Procedure != nil || slices.Contains(slices.Collect(maps.Values(p)), false)
 	for procedure, l := range open {
 		longest = max(longest, l.longest())
-		if s.Hurried && !l.Oldest.History.Quick() && !s.Gap.Trailed && !l.mayBeEndless && l.longest() >= s.Limit/2 {
+		if s.Urgent && !l.Oldest.History.Quick() && !s.Gap.Trailed && !l.mayBeEndless && l.longest() >= s.Limit/2 {
 			p[procedure] = true
 		}
 		_, paused := p[procedure]
 		outlasts := min(l.Oldest.Age, s.Waited) >= s.Limit
-		spared := outlasts || l.hasOutlier(s) || (s.Optional && !l.isAffordable(s))
-		servesOn = servesOn || spared || (!paused && l.expectsGap(s, pausing))
+		spared := outlasts || l.hasOutlier(s) || (s.Optional && !l.canPauseSafely(s))
+		servesOn = servesOn || spared || (!paused && l.mayFinishWithoutPause(s, pausing))
 	}
 	if servesOn || s.AwaitsJob {
 		for procedure, stays := range p {
-			if !stays || !s.Hurried {
+			if !stays || !s.Urgent {
 				delete(p, procedure)
 			}
 		}

@@ -30,14 +30,14 @@ func TestPlan(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		calls        []Call
-		situation    Situation
+		situation    HandoverState
 		before, want Pauses
 		servesOn     bool
 	}{
 		"no calls":                 {},
 		"a few calls leave a gap":  {calls: exports[1:], servesOn: true},
 		"a crowd leaves none":      {calls: exports, want: Pauses{export: false}},
-		"a later call leaves none": {calls: exports[:1], situation: Situation{Waited: 6 * second}, want: Pauses{export: false}},
+		"a later call leaves none": {calls: exports[:1], situation: HandoverState{Waited: 6 * second}, want: Pauses{export: false}},
 		"the longest calls are paused first": {
 			calls: slices.Concat(exports, callsOf(render, continuousLoadCalls, 2*second, took(7*second))), want: Pauses{export: false},
 		},
@@ -47,31 +47,31 @@ func TestPlan(t *testing.T) {
 		"shorter calls are paused when the longest have ended": {
 			calls: callsOf(render, continuousLoadCalls, 2*second, took(7*second)), before: Pauses{export: false}, want: Pauses{export: false, render: false},
 		},
-		"a quick procedure serves on": {calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: Situation{Waited: 39 * second}, servesOn: true},
+		"a quick procedure serves on": {calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: HandoverState{Waited: 39 * second}, servesOn: true},
 		"a quick procedure is paused in the end": {
-			calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: Situation{Waited: 40 * second}, want: Pauses{export: false},
+			calls: callsOf(export, continuousLoadCalls, 5*second, mixed), situation: HandoverState{Waited: 40 * second}, want: Pauses{export: false},
 		},
 		"an outlier ends the pause": {
 			calls: []Call{{Procedure: export, Age: 6 * second, Overtaken: true, History: took(2 * second)}}, before: Pauses{export: false}, servesOn: true,
 		},
-		"a slow job ends the pause":     {calls: exports, situation: Situation{AwaitsJob: true}, before: Pauses{export: false}},
-		"an overdue gap ends the pause": {calls: exports, situation: Situation{Gap: Gap{Overdue: true}}, before: Pauses{export: false}, servesOn: true},
+		"a slow job ends the pause":     {calls: exports, situation: HandoverState{AwaitsJob: true}, before: Pauses{export: false}},
+		"an overdue gap ends the pause": {calls: exports, situation: HandoverState{Gap: Gap{Overdue: true}}, before: Pauses{export: false}, servesOn: true},
 
 		"a hurry pauses calls that would end too late": {
-			calls: callsOf(export, 1, 2*second, took(10*second)), situation: Situation{Hurried: true}, want: Pauses{export: true},
+			calls: callsOf(export, 1, 2*second, took(10*second)), situation: HandoverState{Urgent: true}, want: Pauses{export: true},
 		},
 		"a hurry keeps that pause beside a slow job": {
-			calls: exports, situation: Situation{Hurried: true, AwaitsJob: true}, want: Pauses{export: true},
+			calls: exports, situation: HandoverState{Urgent: true, AwaitsJob: true}, want: Pauses{export: true},
 		},
-		"a hurry spares calls that end in time": {calls: callsOf(export, 1, 2*second, took(9*second)), situation: Situation{Hurried: true}, servesOn: true},
-		"a hurry spares a quick procedure":      {calls: callsOf(export, 1, 2*second, mixed), situation: Situation{Hurried: true}, servesOn: true},
+		"a hurry spares calls that end in time": {calls: callsOf(export, 1, 2*second, took(9*second)), situation: HandoverState{Urgent: true}, servesOn: true},
+		"a hurry spares a quick procedure":      {calls: callsOf(export, 1, 2*second, mixed), situation: HandoverState{Urgent: true}, servesOn: true},
 
 		"a failback pauses calls that can wait": {
-			calls: withTimeout(15*second, 30*second), situation: Situation{Optional: true}, want: Pauses{export: false},
+			calls: withTimeout(15*second, 30*second), situation: HandoverState{Optional: true}, want: Pauses{export: false},
 		},
-		"a failback heeds the shortest timeout": {calls: withTimeout(15*second, 29*second), situation: Situation{Optional: true}, servesOn: true},
+		"a failback heeds the shortest timeout": {calls: withTimeout(15*second, 29*second), situation: HandoverState{Optional: true}, servesOn: true},
 		"a failback makes a short pause anyway": {
-			calls: withTimeout(AffordablePause, 10*second), situation: Situation{Optional: true}, want: Pauses{export: false},
+			calls: withTimeout(MaxSafePause, 10*second), situation: HandoverState{Optional: true}, want: Pauses{export: false},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,10 +92,10 @@ func TestByProcedureLeavesOutCallsThatMayBeQuick(t *testing.T) {
 		waited time.Duration
 		counts bool
 	}{
-		"young":                    {Call{Age: QuickCall - 1}, time.Minute, false},
-		"no longer quick":          {Call{Age: QuickCall}, time.Minute, true},
-		"from before the handover": {Call{Age: RunOutAge}, RunOutAge, true},
-		"of a slow procedure":      {Call{History: took(QuickCall)}, time.Minute, true},
+		"young":                    {Call{Age: MaxQuickDuration - 1}, time.Minute, false},
+		"no longer quick":          {Call{Age: MaxQuickDuration}, time.Minute, true},
+		"from before the handover": {Call{Age: LongCallAge}, LongCallAge, true},
+		"of a slow procedure":      {Call{History: took(MaxQuickDuration)}, time.Minute, true},
 	} {
 		if counts := len(ByProcedure([]Call{test.call}, test.waited)) > 0; counts != test.counts {
 			t.Errorf("%s: it counts: %t", name, counts)

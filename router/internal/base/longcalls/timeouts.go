@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// timeoutMemory is how long the timeout of a call is remembered. It is forgotten within a further timeoutPeriod.
-	timeoutMemory = backlog.Moment(time.Minute)
-	timeoutPeriod = timeoutMemory / 4
+	// timeoutRetention is how long the timeout of a call is remembered. It is forgotten within a further timeoutPeriod.
+	timeoutRetention = backlog.Moment(time.Minute)
+	timeoutPeriod    = timeoutRetention / 4
 )
 
 // timeouts tracks the shortest timeout of a registration's recent calls in a sliding window. Values are in milliseconds, and
@@ -18,7 +18,7 @@ type timeouts struct {
 	// periodBegan is the start of the timeoutPeriod that byPeriod[0] covers.
 	periodBegan backlog.Moment
 	// byPeriod holds the shortest timeout of each timeoutPeriod, newest first.
-	byPeriod [timeoutMemory/timeoutPeriod + 1]uint32
+	byPeriod [timeoutRetention/timeoutPeriod + 1]uint32
 	// last is the timeout of the latest call.
 	last uint32
 }
@@ -31,10 +31,10 @@ type timeouts struct {
 func (t *timeouts) add(now backlog.Moment, timeout uint32, duringHandover bool) {
 	t.last = timeout
 	if duringHandover && timeout != 0 {
-		timeout = max(timeout, t.remembered())
+		timeout = max(timeout, t.shortestInWindow())
 	}
 	elapsed := now - t.periodBegan
-	if elapsed >= timeoutMemory+timeoutPeriod || t.periodBegan == 0 {
+	if elapsed >= timeoutRetention+timeoutPeriod || t.periodBegan == 0 {
 		clear(t.byPeriod[:])
 		t.periodBegan = now
 	}
@@ -46,8 +46,8 @@ func (t *timeouts) add(now backlog.Moment, timeout uint32, duringHandover bool) 
 	t.byPeriod[0] = shorterTimeout(t.byPeriod[0], timeout)
 }
 
-// remembered returns the shortest timeout of all periods.
-func (t *timeouts) remembered() (shortest uint32) {
+// shortestInWindow returns the shortest timeout of all periods.
+func (t *timeouts) shortestInWindow() (shortest uint32) {
 	for _, timeout := range t.byPeriod {
 		shortest = shorterTimeout(shortest, timeout)
 	}
@@ -55,7 +55,7 @@ func (t *timeouts) remembered() (shortest uint32) {
 }
 
 // shortest returns the shortest timeout of all periods and of the latest call.
-func (t *timeouts) shortest() uint32 { return shorterTimeout(t.remembered(), t.last) }
+func (t *timeouts) shortest() uint32 { return shorterTimeout(t.shortestInWindow(), t.last) }
 
 func shorterTimeout(a, b uint32) uint32 {
 	if a == 0 || b == 0 {

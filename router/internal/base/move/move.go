@@ -2,10 +2,10 @@
 //
 // A move is a reconnect in which the old session stays open for the answers to its calls:
 //
-//  1. The client has sent [AbleKey] in HELLO.
+//  1. The client has sent [SupportsMovesKey] in HELLO.
 //  2. If the session has open calls, the stopping router sends the notice: an EVENT with [NoticeSubscription] and
 //     [NoticeTopic].
-//  3. The client opens the successor, a session at another router, with [SucceedsKey]. It does not use that session yet,
+//  3. The client opens the successor, a session at another router, with [ReplacedSessionKey]. It does not use that session yet,
 //     and other clients do not see it if it has the same authid.
 //  4. It calls [PrepareProcedure] in the old session, and goes on working there. The result comes when the session has no
 //     lease, no invocation (but see [OverlapFeature]), and no call that waits for a callee (but see below). The session
@@ -21,7 +21,7 @@
 // # Calls that wait
 //
 // With [RepeatFeature], queued calls do not delay [PrepareProcedure]. [Procedure] hands back the calls that have reached no
-// callee: before its result, each gets wamp.error.unavailable with [HandedBackKey]. The client repeats them in the new
+// callee: before its result, each gets wamp.error.unavailable with [MustRepeatKey]. The client repeats them in the new
 // session, in their original order and before any new call of the same procedures. It may first briefly set up the new
 // session, also with calls. The repeated calls keep their age in the queue: see package ages.
 //
@@ -31,27 +31,27 @@
 package move
 
 const (
-	// AbleKey is the entry of HELLO.Details.authextra by which a client asks to be notified when its router stops, so that
+	// SupportsMovesKey is the entry of HELLO.Details.authextra by which a client asks to be notified when its router stops, so that
 	// it can move. Its value is true.
-	AbleKey = "moves"
+	SupportsMovesKey = "moves"
 	// OverlapFeature is announced by a callee that can move to another router while it still runs invocations with
 	// duringHandover: Overlap. Clients written for 0.7.0 assume that the old session has no invocations after a move, and
 	// may close it before they have answered.
 	OverlapFeature = "x_overlapping_moves"
 	// RepeatFeature is announced by a caller that repeats, in its new session, the queued calls that a stopping router has
-	// refused (see HandedBackKey). It repeats them in order and before new calls.
+	// refused (see MustRepeatKey). It repeats them in order and before new calls.
 	RepeatFeature = "x_ordered_repeats"
-	// HandedBackKey is the entry of ERROR.Details for a call that is refused because its session moves to another router or
+	// MustRepeatKey is the entry of ERROR.Details for a call that is refused because its session moves to another router or
 	// ends. Its value is true. Only callers that have announced RepeatFeature get it. It is valid only if the error also
 	// carries refusals.NotExecutedKey, which states that the call was not executed.
-	HandedBackKey = "x_handed_back"
+	MustRepeatKey = "x_handed_back"
 	// PrefixKey is an entry of ERROR.Details for a call that the client must repeat in its new session, if the call matched
 	// a pattern registration. Its value is the prefix that all URIs of that registration share, since the client has to keep
 	// the calls of all these URIs in order.
 	PrefixKey = "x_prefix"
-	// SucceedsKey is the entry of HELLO.Details.authextra in which a new session names the id of the old session that it
+	// ReplacedSessionKey is the entry of HELLO.Details.authextra in which a new session names the id of the old session that it
 	// replaces.
-	SucceedsKey = "succeeds"
+	ReplacedSessionKey = "succeeds"
 	// NoticeSubscription is the subscription id of the EVENT that asks a client to move. It is the largest WAMP id.
 	NoticeSubscription = 1 << 53
 	// NoticeTopic is Details.topic of the EVENT that asks a client to move.

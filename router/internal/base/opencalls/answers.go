@@ -2,8 +2,8 @@ package opencalls
 
 import "time"
 
-// Answers records when an authenticator or authorizer last answered, and how many calls it has missed since.
-type Answers struct {
+// AnswerStats records when an authenticator or authorizer last answered, and how many calls it has missed since.
+type AnswerStats struct {
 	// Last is the time of the last answer, or zero.
 	Last time.Time
 	// Missed counts the calls since the last answer that got no answer, or were not made because the procedure was not
@@ -12,7 +12,7 @@ type Answers struct {
 	FirstMissed, LastMissed time.Time
 }
 
-func (a *Answers) miss(now time.Time) {
+func (a *AnswerStats) recordMiss(now time.Time) {
 	if a.Missed == 0 {
 		a.FirstMissed = now
 	}
@@ -22,12 +22,12 @@ func (a *Answers) miss(now time.Time) {
 
 // Answers returns when procedure last answered, and the calls that it has missed since. The data may be dropped a minute
 // after the procedure's last call.
-func (l *Limits) Answers(realm, procedure string) Answers {
+func (l *Limits) Answers(realm, procedure string) AnswerStats {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	p := l.byName[name{realm, procedure}]
+	p := l.byName[procedureKey{realm, procedure}]
 	if p == nil {
-		return Answers{}
+		return AnswerStats{}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

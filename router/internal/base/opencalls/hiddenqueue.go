@@ -8,11 +8,11 @@ const (
 	uncachedLatency = 500 * time.Millisecond
 	// The router collects the latencies of an authenticator's or authorizer's slow answers, to detect that it queues calls
 	// internally. These statistics are reset after statsResetAfter without a slow answer.
-	runPause = 5 * time.Second
+	statsResetAfter = 5 * time.Second
 	// An overloaded authenticator or authorizer answers the first calls of a burst, and lets the rest time out.
 	// minTrailingTimeouts is how many of these later calls must time out before the router assumes such a queue. Each
 	// timeout of an early call speaks against a queue, and requires that many more.
-	minTimeoutsBehind = 8
+	minTrailingTimeouts = 8
 	// retryLimitDuration is how long retries to an overloaded authenticator or authorizer stay limited after its internal
 	// queue is estimated to be empty.
 	retryLimitDuration = 15 * time.Second
@@ -36,34 +36,34 @@ const (
 // filled the queue. Accepting weaker evidence would delay retries at procedures that work in parallel. In these cases only a
 // declared concurrency limit ends the retry storm. A slow procedure that keeps working on interrupted calls also needs
 // spec.queue, so that these calls still count against its concurrency limit.
-type hiddenQueue struct {
-	run answerRun
+type retryLimiter struct {
+	stats latencyStats
 	// retries is the number of retried calls in flight. limit, which is at least 1, caps that number until limitedUntil.
 	retries, limit int
-	until          time.Time
+	limitedUntil   time.Time
 	// timePerCall estimates how long the overloaded authenticator or authorizer needs for each queued call of this router.
-	pace time.Duration
+	timePerCall time.Duration
 	// queueDetectedAt is when the procedure was found to queue calls internally. busyUntil is the earliest time at which it
 	// can have finished the calls that timed out. If a later call is answered before then, there is no queue, or the
 	// procedure drops calls that time out.
-	found, busyUntil time.Time
+	queueDetectedAt, busyUntil time.Time
 	// lastAnswer is when a retry was last answered.
 	lastAnswer time.Time
 }
 
 // latencyStats describes the latest series of slow answers from an authenticator or authorizer, and the timeouts around
 // them. Quick answers are left out, since they may come from its cache.
-type answerRun struct {
+type latencyStats struct {
 	// began is when the first answered call was made, and last the time of the last answer.
 	began, last time.Time
 	answers     int
-	// newest is when the latest of the answered calls was made. Calls that are opened together arrive in any order.
-	newest time.Time
-	// firstTook is the latency of the first answer, and newestTook the latency of the most recently made call that was
+	// newestCallStart is when the latest of the answered calls was made. Calls that are opened together arrive in any order.
+	newestCallStart time.Time
+	// firstLatency is the latency of the first answer, and newestLatency the latency of the most recently made call that was
 	// answered.
-	firstTook, newestTook time.Duration
-	// numberSum is the sum of the answered calls' sequence numbers, from which their mean is computed.
-	numberSum uint64
+	firstLatency, newestLatency time.Duration
+	// sequenceNumberSum is the sum of the answered calls' sequence numbers, from which their mean is computed.
+	sequenceNumberSum uint64
 	// If a procedure works through a queue in order, its early calls are answered and its late calls time out.
 	// earlierTimeouts counts the timeouts against that pattern: calls whose sequence number is below the mean of the
 	// answered calls. laterTimeouts counts those that fit it: calls made no earlier than the newest answered call. It is
@@ -71,88 +71,88 @@ type answerRun struct {
 	earlierTimeouts, laterTimeouts int
 }
 
-func (a *answerRun) add(r *request, now time.Time) {
+func (a *latencyStats) add(r *request, now time.Time) {
 	took := now.Sub(r.began)
 	// Reset the statistics after a pause, or if the latency has halved: in a growing queue, no call is much quicker than an
 	// earlier call.
-	if now.Sub(a.last) > runPause || r.began.After(a.newest) && took < a.newestTook/2 {
-		*a = answerRun{began: r.began, firstTook: took}
+	if now.Sub(a.last) > statsResetAfter || r.began.After(a.newestCallStart) && took < a.newestLatency/2 {
+		*a = latencyStats{began: r.began, firstLatency: took}
 	}
 	a.last = now
 	a.answers++
-	a.numberSum += r.number
-	if !r.began.Before(a.newest) {
-		a.newest = r.began
-		a.newestTook = took
+	a.sequenceNumberSum += r.number
+	if !r.began.Before(a.newestCallStart) {
+		a.newestCallStart = r.began
+		a.newestLatency = took
 		a.laterTimeouts = 0
 	}
 }
 
-func (a *answerRun) addTimeout(r *request) {
+func (a *latencyStats) addTimeout(r *request) {
 	switch {
-	case r.number*uint64(a.answers) < a.numberSum:
+	case r.number*uint64(a.answers) < a.sequenceNumberSum:
 		a.earlierTimeouts++
-	case !r.began.Before(a.newest):
+	case !r.began.Before(a.newestCallStart):
 		a.laterTimeouts++
 	}
 }
 
-// showsQueue reports whether the latency has grown from call to call until it neared the timeout, and the following calls
+// indicatesQueueing reports whether the latency has grown from call to call until it neared the timeout, and the following calls
 // time out.
-func (a *answerRun) showsQueue(now time.Time) bool {
-	grewLate := a.newestTook > lateLatency && a.newestTook > a.firstTook+a.firstTook/2
-	return grewLate && a.laterTimeouts >= minTimeoutsBehind*(1+a.earlierTimeouts) && a.earlierTimeouts <= a.answers && now.Sub(a.last) <= retryLimitDuration
+func (a *latencyStats) indicatesQueueing(now time.Time) bool {
+	grewLate := a.newestLatency > nearTimeoutLatency && a.newestLatency > a.firstLatency+a.firstLatency/2
+	return grewLate && a.laterTimeouts >= minTrailingTimeouts*(1+a.earlierTimeouts) && a.earlierTimeouts <= a.answers && now.Sub(a.last) <= retryLimitDuration
 }
 
 // admitsRetry reports whether a further retry may be opened.
-func (q *hiddenQueue) admitsRetry(now time.Time) bool {
-	return q.retries < q.limit || !now.Before(q.until)
+func (q *retryLimiter) admitsRetry(now time.Time) bool {
+	return q.retries < q.limit || !now.Before(q.limitedUntil)
 }
 
-// answered records the answer to an open call.
-func (q *hiddenQueue) answered(r *request, now time.Time) {
+// recordAnswer records the answer to an open call.
+func (q *retryLimiter) recordAnswer(r *request, now time.Time) {
 	took := now.Sub(r.began)
 	if took >= uncachedLatency {
-		if r.began.After(q.found) && now.Before(q.busyUntil) {
-			*q = hiddenQueue{retries: q.retries}
+		if r.began.After(q.queueDetectedAt) && now.Before(q.busyUntil) {
+			*q = retryLimiter{retries: q.retries}
 		}
-		q.run.add(r, now)
+		q.stats.add(r, now)
 	}
-	if !r.retry || !now.Before(q.until) {
+	if !r.retry || !now.Before(q.limitedUntil) {
 		return
 	}
 	q.lastAnswer = now
 	if took >= uncachedLatency { // the procedure has finished the calls that had timed out
-		q.until = now.Add(retryLimitDuration)
+		q.limitedUntil = now.Add(retryLimitDuration)
 	}
 	// Allow one more concurrent retry if, at the estimated time per call, all would be answered in time. Also allow it after
 	// an answer that is timely but too slow for a cache hit, which shows that the procedure has become faster.
-	hasRoom := time.Duration(q.limit+1)*q.pace <= lateLatency || took >= uncachedLatency && took < targetLatency
+	hasRoom := time.Duration(q.limit+1)*q.timePerCall <= nearTimeoutLatency || took >= uncachedLatency && took < targetLatency
 	if hasRoom && q.retries >= q.limit {
 		q.limit++
 	}
 }
 
-// timedOut records that an open call got no answer.
-func (q *hiddenQueue) timedOut(r *request, now time.Time) {
-	q.run.addTimeout(r)
-	if now.Before(q.until) {
+// recordTimeout records that an open call got no answer.
+func (q *retryLimiter) recordTimeout(r *request, now time.Time) {
+	q.stats.addTimeout(r)
+	if now.Before(q.limitedUntil) {
 		// Prolong the limit on retries by twice the estimated time for this call, because lifting it too early would
 		// overload the procedure again.
-		q.until = q.until.Add(2 * q.pace)
-		q.busyUntil = q.busyUntil.Add(q.pace / 4)
-		if r.retry && now.Sub(q.lastAnswer) > lateLatency {
+		q.limitedUntil = q.limitedUntil.Add(2 * q.timePerCall)
+		q.busyUntil = q.busyUntil.Add(q.timePerCall / 4)
+		if r.retry && now.Sub(q.lastAnswer) > nearTimeoutLatency {
 			q.limit = max(q.limit/2, 1)
 		}
 		return
 	}
 	// Look for an internal queue only if a later call has been answered. Otherwise the general limit on open calls handles
 	// the timeout.
-	if r.inBacklog == nil && q.run.showsQueue(now) {
-		q.pace = min(q.run.last.Sub(q.run.began)/time.Duration(q.run.answers), targetLatency)
+	if r.inBacklog == nil && q.stats.indicatesQueueing(now) {
+		q.timePerCall = min(q.stats.last.Sub(q.stats.began)/time.Duration(q.stats.answers), targetLatency)
 		q.limit = 1
-		q.found = now
+		q.queueDetectedAt = now
 		q.busyUntil = now
-		q.until = now.Add(retryLimitDuration + 2*time.Duration(q.run.laterTimeouts)*q.pace)
+		q.limitedUntil = now.Add(retryLimitDuration + 2*time.Duration(q.stats.laterTimeouts)*q.timePerCall)
 	}
 }

@@ -14,7 +14,7 @@
 // others first (queue.go). Retries are never used as probes, so retrying clients cannot keep a procedure overloaded.
 //
 // A procedure with a cache before its queue does not begin its calls in order. The router notices that only when calls
-// time out, and then bounds the calls of the clients that try again (hiddenqueue.go).
+// time out, and then bounds the calls of the clients that try again (retrylimiter.go).
 package opencalls
 
 import (
@@ -29,14 +29,14 @@ const (
 	// checkEvery is how often a waiting call checks whether it is still wanted.
 	checkEvery = time.Second
 	// measurementTTL is how long the latency measurements of an authenticator or authorizer stay valid without new evidence.
-	forgetAfter = time.Minute
+	measurementTTL = time.Minute
 )
 
 var (
-	// ErrSilent is returned for a call that was not made because the procedure is not answering earlier calls.
-	ErrSilent = errors.New("earlier calls get no answer")
+	// ErrNotAnswering is returned for a call that was not made because the procedure is not answering earlier calls.
+	ErrNotAnswering = errors.New("earlier calls get no answer")
 	// ErrAbandoned is returned for a waiting call that was not made because its answer is no longer needed.
-	ErrUnwanted = errors.New("the answer is no longer needed")
+	ErrAbandoned = errors.New("the answer is no longer needed")
 )
 
 // Call describes a call that the router is about to make to an authenticator or authorizer.
@@ -50,12 +50,12 @@ type Call struct {
 	// only while another call for that subject is open or waiting, because a single client may present a new credential with
 	// each attempt.
 	Proof string
-	// SilenceTimeout is how long the call waits while the procedure answers no call at all. Begin then returns ErrSilent.
+	// SilenceTimeout is how long the call waits while the procedure answers no call at all. Begin then returns ErrNotAnswering.
 	SilenceTimeout time.Duration
 	// BeforeWait is called if the call has to wait. It may be nil.
 	BeforeWait func()
-	// Unwanted reports whether the answer is no longer needed. It is checked during a wait and at its end, and may be nil.
-	Unwanted func() bool
+	// IsAbandoned reports whether the answer is no longer needed. It is checked during a wait and at its end, and may be nil.
+	IsAbandoned func() bool
 }
 
 // Limits keeps an adaptive limit of open calls for each procedure. The zero value is ready to use. It is safe for concurrent
@@ -63,16 +63,16 @@ type Call struct {
 type Limits struct {
 	// mu is taken before the lock of a procedure.
 	mu     sync.Mutex
-	byName map[name]*procedure
+	byName map[procedureKey]*procedure
 }
 
-type name struct{ realm, procedure string }
+type procedureKey struct{ realm, procedure string }
 
 // Begin waits until a call may be made. Unless it returns an error, end must be called when the call is over, with
 // whether the procedure has answered.
 func (l *Limits) Begin(ctx context.Context, c Call) (end func(answered bool), err error) {
 	r := newRequest(&c)
-	p, admitted := l.enter(name{c.Realm, c.Procedure}, r)
+	p, admitted := l.enter(procedureKey{c.Realm, c.Procedure}, r)
 	if !admitted {
 		err := wait(ctx, &c, p, r)
 		if err != nil {
@@ -85,19 +85,19 @@ func (l *Limits) Begin(ctx context.Context, c Call) (end func(answered bool), er
 
 // enter admits or queues r at the procedure n, whose state it creates if needed. It reports whether the call may be made at
 // once.
-func (l *Limits) enter(n name, r *request) (*procedure, bool) {
+func (l *Limits) enter(n procedureKey, r *request) (*procedure, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p := l.byName[n]
 	if p == nil || p.isUnused() {
 		if l.byName == nil {
-			l.byName = map[name]*procedure{}
+			l.byName = map[procedureKey]*procedure{}
 		}
-		maps.DeleteFunc(l.byName, func(_ name, other *procedure) bool { return other.isUnused() })
+		maps.DeleteFunc(l.byName, func(_ procedureKey, other *procedure) bool { return other.isUnused() })
 		p = newProcedure()
 		l.byName[n] = p
 	}
-	return p, p.enter(r)
+	return p, p.admitOrQueue(r)
 }
 
 func wait(ctx context.Context, c *Call, p *procedure, r *request) error {
@@ -115,11 +115,11 @@ func wait(ctx context.Context, c *Call, p *procedure, r *request) error {
 			admitted = true
 		case <-check.C:
 		}
-		if c.Unwanted != nil && c.Unwanted() {
-			return ErrUnwanted
+		if c.IsAbandoned != nil && c.IsAbandoned() {
+			return ErrAbandoned
 		}
-		if time.Since(arrived) >= c.SilenceTimeout && p.refuse(r, c.SilenceTimeout) {
-			return ErrSilent
+		if time.Since(arrived) >= c.SilenceTimeout && p.refuseIfSilent(r, c.SilenceTimeout) {
+			return ErrNotAnswering
 		}
 	}
 	return nil

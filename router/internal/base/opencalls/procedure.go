@@ -7,11 +7,11 @@ import (
 
 // procedure holds the open and the waiting calls of one authenticator or authorizer, and their limits.
 type procedure struct {
-	mu     sync.Mutex
-	window window
-	hidden hiddenQueue
-	// opened counts the calls that were made.
-	opened uint64
+	mu           sync.Mutex
+	window       adaptiveLimit
+	retryLimiter retryLimiter
+	// callsMade counts the calls that were made.
+	callsMade uint64
 	// waiting holds the calls that the router has not made yet. While the limit on open calls is not reached, these are only
 	// retries, held back because the procedure was found to queue calls internally.
 	waiting queue
@@ -23,7 +23,7 @@ type procedure struct {
 	// the procedure.
 	backlog requestList
 
-	answers Answers
+	answers AnswerStats
 	lastEnd time.Time
 	// quietSince is when a call in backlog was last answered, or when backlog became non-empty if that is later.
 	quietSince time.Time
@@ -34,18 +34,18 @@ type procedure struct {
 }
 
 func newProcedure() *procedure {
-	return &procedure{window: window{limit: initialLimit}, bySubject: map[uint64]int{}}
+	return &procedure{window: adaptiveLimit{limit: initialLimit}, bySubject: map[uint64]int{}}
 }
 
-// isUnused reports whether the procedure has had no call for forgetAfter.
+// isUnused reports whether the procedure has had no call for measurementTTL.
 func (p *procedure) isUnused() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.requests == 0 && time.Since(p.lastEnd) > forgetAfter
+	return p.requests == 0 && time.Since(p.lastEnd) > measurementTTL
 }
 
-// enter admits r and returns true if the limits allow it. Otherwise it queues r.
-func (p *procedure) enter(r *request) bool {
+// admitOrQueue admits r and returns true if the limits allow it. Otherwise it queues r.
+func (p *procedure) admitOrQueue(r *request) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
@@ -59,7 +59,7 @@ func (p *procedure) enter(r *request) bool {
 		p.window.expire(now)
 	}
 	r.retry = p.waiting.unanswered.has(r.subject)
-	if p.backlog.Len() < p.window.size() && (!r.retry || p.hidden.admitsRetry(now)) {
+	if p.backlog.Len() < p.window.size() && (!r.retry || p.retryLimiter.admitsRetry(now)) {
 		p.open(r, now)
 		return true
 	}
@@ -72,10 +72,10 @@ func (p *procedure) enter(r *request) bool {
 func (p *procedure) open(r *request, now time.Time) {
 	r.inBacklog = p.backlog.PushBack(r)
 	if r.retry {
-		p.hidden.retries++
+		p.retryLimiter.retries++
 	}
-	p.opened++
-	r.number = p.opened
+	p.callsMade++
+	r.number = p.callsMade
 	r.began = now
 	r.position = p.backlog.Len()
 	r.limit = p.window.size()
@@ -93,28 +93,28 @@ func (p *procedure) end(r *request, answered, canceled bool) {
 	took := now.Sub(r.began)
 	switch {
 	case answered:
-		p.answers = Answers{Last: now}
+		p.answers = AnswerStats{Last: now}
 		p.waiting.unanswered.remove(r.subject)
-		p.hidden.answered(r, now)
+		p.retryLimiter.recordAnswer(r, now)
 		if r.inBacklog != nil {
-			p.window.measure(measurement{position: r.position, overtaken: p.overtake(r), took: took}, now)
+			p.window.measure(measurement{position: r.position, overtaken: p.removeEarlierFromBacklog(r), took: took}, now)
 			p.quietSince = now
 		}
 	case canceled:
 	case took < timedOutAfter: // failed too early for a timeout: the procedure has no callee, or lost it
-		p.answers.miss(now)
+		p.answers.recordMiss(now)
 	default:
-		p.answers.miss(now)
+		p.answers.recordMiss(now)
 		p.waiting.unanswered.add(r.subject)
-		p.hidden.timedOut(r, now)
-		p.window.timedOut(r.limit, r.inBacklog != nil, now)
+		p.retryLimiter.recordTimeout(r, now)
+		p.window.recordTimeout(r.limit, r.inBacklog != nil, now)
 	}
-	p.leave(r, now)
+	p.removeCall(r, now)
 }
 
 // removeEarlierFromBacklog removes the calls made before the given answered call from the list of calls that may still be
 // queued inside the procedure. The procedure must have started them. It returns their number.
-func (p *procedure) overtake(answered *request) int {
+func (p *procedure) removeEarlierFromBacklog(answered *request) int {
 	overtaken := 0
 	for p.backlog.first() != answered {
 		p.removeFromBacklog(p.backlog.first())
@@ -132,19 +132,19 @@ func (p *procedure) removeFromBacklog(r *request) {
 func (p *procedure) giveUp(r *request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if r.waits {
+	if r.isQueued {
 		p.waiting.remove(r)
 	}
-	p.leave(r, time.Now())
+	p.removeCall(r, time.Now())
 }
 
-// leave removes a call, and admits waiting ones.
-func (p *procedure) leave(r *request, now time.Time) {
+// removeCall removes a call, and admits waiting ones.
+func (p *procedure) removeCall(r *request, now time.Time) {
 	if r.inBacklog != nil {
 		p.removeFromBacklog(r)
 	}
 	if r.retry && !r.began.IsZero() {
-		p.hidden.retries--
+		p.retryLimiter.retries--
 	}
 	p.requests--
 	p.bySubject[r.subjectHash]--
@@ -152,7 +152,7 @@ func (p *procedure) leave(r *request, now time.Time) {
 		delete(p.bySubject, r.subjectHash)
 	}
 	p.lastEnd = now
-	for p.backlog.Len() < p.window.size() && p.waiting.len() > 0 && (p.waiting.hasProbe() || p.hidden.admitsRetry(now)) {
+	for p.backlog.Len() < p.window.size() && p.waiting.len() > 0 && (p.waiting.hasProbe() || p.retryLimiter.admitsRetry(now)) {
 		p.open(p.waiting.pop(), now)
 	}
 	p.scheduleProbe(now)
@@ -160,20 +160,20 @@ func (p *procedure) leave(r *request, now time.Time) {
 
 // refuseIfSilent reports whether r should fail, because it is still waiting and the procedure has answered nothing for the
 // given timeout. If so, the next call for the same client or request counts as a retry.
-func (p *procedure) refuse(r *request, timeout time.Duration) bool {
+func (p *procedure) refuseIfSilent(r *request, timeout time.Duration) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !r.waits || time.Since(p.answers.Last) < timeout {
+	if !r.isQueued || time.Since(p.answers.Last) < timeout {
 		return false
 	}
-	p.answers.miss(time.Now())
+	p.answers.recordMiss(time.Now())
 	p.waiting.unanswered.add(r.subject)
 	return true
 }
 
 // untilProbe returns the time until the next probe, a call beyond the limit, is due.
 func (p *procedure) untilProbe(now time.Time) time.Duration {
-	first, next := p.window.probePauses(now)
+	first, next := p.window.probeDelays(now)
 	return max(first-now.Sub(p.quietSince), next-now.Sub(p.lastProbe))
 }
 

@@ -12,8 +12,8 @@ const (
 	// maxSubjects is the size of each half of a subjectSet, which remembers the clients or requests whose last call got no
 	// answer. So at least that many can be remembered, and at most twice as many.
 	maxSubjects = 1 << 14
-	// minCompacted is the number of removed requests below which a queue is not compacted.
-	minCompacted = 64
+	// compactionThreshold is the number of removed requests below which a queue is not compacted.
+	compactionThreshold = 64
 )
 
 var subjectSeed = maphash.MakeSeed()
@@ -29,9 +29,9 @@ type request struct {
 	// number is the call's sequence number at its procedure, assigned when it is admitted.
 	number uint64
 
-	// waits is true while the request is queued. admitted is closed when a queued request may proceed; it is nil if the
+	// isQueued is true while the request is queued. admitted is closed when a queued request may proceed; it is nil if the
 	// request was never queued.
-	waits    bool
+	isQueued bool
 	admitted chan struct{}
 	// inArrivals and inBacklog are the request's elements in queue.arrivals and procedure.backlog, or nil.
 	inArrivals, inBacklog *list.Element
@@ -64,7 +64,7 @@ type queue struct {
 	unanswered subjectSet
 	// firstAttempts and retries hold the waiting calls. Removed requests stay in both until they are popped or compacted
 	// away.
-	fresh, repeated fair.Queues[*request]
+	firstAttempts, retries fair.Queues[*request]
 	// arrivals lists the waiting first attempts, oldest first.
 	arrivals requestList
 	// waiting counts the live requests in the queue, and removed counts those that were removed but are still stored.
@@ -76,24 +76,24 @@ type queue struct {
 func (q *queue) len() int { return q.waiting }
 
 func (q *queue) push(r *request) {
-	r.waits = true
+	r.isQueued = true
 	q.waiting++
 	if r.retry {
-		q.repeated.Push(r.group, r)
+		q.retries.Push(r.group, r)
 		return
 	}
-	q.fresh.Push(r.group, r)
+	q.firstAttempts.Push(r.group, r)
 	r.inArrivals = q.arrivals.PushBack(r)
 }
 
 // pop removes and returns the next call, preferring first attempts to retries. The queue must not be empty.
 func (q *queue) pop() *request {
 	for {
-		r, found := q.fresh.Pop()
+		r, found := q.firstAttempts.Pop()
 		if !found {
-			r, _ = q.repeated.Pop()
+			r, _ = q.retries.Pop()
 		}
-		if r.waits {
+		if r.isQueued {
 			q.release(r)
 			return r
 		}
@@ -123,16 +123,16 @@ func (q *queue) popProbe() *request {
 func (q *queue) remove(r *request) {
 	q.release(r)
 	q.removed++
-	if q.removed > max(q.waiting, minCompacted) {
-		isRemoved := func(r *request) bool { return !r.waits }
-		q.fresh.Remove(isRemoved)
-		q.repeated.Remove(isRemoved)
+	if q.removed > max(q.waiting, compactionThreshold) {
+		isRemoved := func(r *request) bool { return !r.isQueued }
+		q.firstAttempts.Remove(isRemoved)
+		q.retries.Remove(isRemoved)
 		q.removed = 0
 	}
 }
 
 func (q *queue) release(r *request) {
-	r.waits = false
+	r.isQueued = false
 	q.waiting--
 	if r.inArrivals != nil {
 		q.arrivals.Remove(r.inArrivals)

@@ -18,8 +18,8 @@ func TestQueueKeepsFewRequestsThatHaveLeft(t *testing.T) {
 	if subjects := len(q.unanswered.newer) + len(q.unanswered.older); subjects > 2*maxSubjects {
 		t.Errorf("%d subjects are remembered", subjects)
 	}
-	kept := q.fresh.Remove(func(r *request) bool { return r != stays })
-	if len(kept) > minCompacted || q.len() != 1 || q.pop() != stays {
+	kept := q.firstAttempts.Remove(func(r *request) bool { return r != stays })
+	if len(kept) > compactionThreshold || q.len() != 1 || q.pop() != stays {
 		t.Errorf("%d requests are kept, and %d wait", len(kept), q.len())
 	}
 }

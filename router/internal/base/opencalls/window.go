@@ -14,8 +14,8 @@ const (
 	// targetLatency is the time within which the procedure should answer all calls that are queued inside it. Calls time out
 	// after 5 s.
 	targetLatency = 2 * time.Second
-	// lateLatency is the latency above which an answer is considered close to the timeout.
-	lateLatency = 3 * time.Second
+	// nearTimeoutLatency is the latency above which an answer is considered close to the timeout.
+	nearTimeoutLatency = 3 * time.Second
 	// timedOutAfter is how long a call without an answer must have been open to count as timed out.
 	timedOutAfter = 3 * time.Second
 	// firstProbeAfter is the minimum time without an answer before a call is made beyond the limit, as a probe. probeEvery
@@ -24,33 +24,33 @@ const (
 	probeEvery      = 125 * time.Millisecond
 )
 
-// window is an adaptive limit on a procedure's backlog, the open calls that it may not have started yet. It is computed from
+// adaptiveLimit is an adaptive limit on a procedure's backlog, the open calls that it may not have started yet. It is computed from
 // the latency of the answers.
 //
 // The position of a call is the length of the backlog when the call was made, including itself. Its answer shows that the
 // procedure starts that many calls within the answer's latency. So the limit moves toward the number of calls that the
 // procedure starts within targetLatency. That rule alone would throttle a procedure that is slow but has no queue. With a
 // queue, latency grows with position, so the limit also doubles as long as latency does not grow.
-type window struct {
+type adaptiveLimit struct {
 	// limit is how many open calls may be waiting inside the procedure, between 1 and maxLimit.
 	limit float64
-	// confirmed is when an answer last showed that the procedure can handle at least half of limit.
-	confirmed time.Time
-	// lastLate is when an answer last took longer than lateLatency because of queueing.
-	lastLate time.Time
+	// limitConfirmedAt is when an answer last showed that the procedure can handle at least half of limit.
+	limitConfirmedAt time.Time
+	// lastLateAnswerAt is when an answer last took longer than nearTimeoutLatency because of queueing.
+	lastLateAnswerAt time.Time
 	// overloadedAt is when a call last timed out because of queueing. For measurementTTL from then on, the limit on open
 	// calls is adjusted cautiously. Answers near the timeout lower it, and prolong that period. Above half of
 	// maxTimelyBacklog, the most queued calls that the procedure could answer in time, it grows by only one per round trip.
 	// An answer that overtakes many calls still raises it at once.
-	overloaded time.Time
-	ceiling    float64
+	overloadedAt     time.Time
+	maxTimelyBacklog float64
 	// latencyByPosition holds the latest latency, or 0, for each range of queue lengths that a call has met at the
 	// procedure. The index is the bit length of the call's position in that queue.
-	latest [bits.UintSize + 1]time.Duration
+	latencyByPosition [bits.UintSize + 1]time.Duration
 	// afterTimeout is true from a timeout until the next answer, which may have been delayed by the calls that timed out.
 	afterTimeout bool
-	// pace estimates the time per call: the last answer's latency divided by the call's position in the backlog.
-	pace time.Duration
+	// timePerCall estimates the time per call: the last answer's latency divided by the call's position in the backlog.
+	timePerCall time.Duration
 }
 
 // measurement holds the latency of an answered call, and the call's position in the backlog when it was made.
@@ -63,17 +63,17 @@ type measurement struct {
 }
 
 // size returns the current limit, rounded to a whole number of calls.
-func (w *window) size() int { return int(math.Round(w.limit)) }
+func (w *adaptiveLimit) size() int { return int(math.Round(w.limit)) }
 
 // measure adjusts the limit to the latency of one answer.
-func (w *window) measure(m measurement, now time.Time) {
-	queued := w.showsQueue(m)
+func (w *adaptiveLimit) measure(m measurement, now time.Time) {
+	queued := w.indicatesQueueing(m)
 	growth := min(maxGrowth, float64(targetLatency)/float64(max(m.took, 1)))
-	if !queued && !w.afterTimeout && (!w.isOverloaded(now) || w.limit < w.ceiling/2) {
+	if !queued && !w.afterTimeout && (!w.isOverloaded(now) || w.limit < w.maxTimelyBacklog/2) {
 		growth = maxGrowth
 	}
 	justified := min(growth*float64(m.position), maxLimit)
-	if w.isOverloaded(now) && w.limit >= w.ceiling/2 && m.overtaken < initialLimit {
+	if w.isOverloaded(now) && w.limit >= w.maxTimelyBacklog/2 && m.overtaken < initialLimit {
 		growth = min(growth, 1+1/w.limit)
 	}
 	// Raise the limit by one increment for the answered call, and one for each earlier call that it overtook. The limit thus
@@ -81,49 +81,51 @@ func (w *window) measure(m measurement, now time.Time) {
 	raised := w.limit + (growth-1)*float64(1+m.overtaken)
 	w.limit = max(w.limit, min(raised, justified))
 	if 2*justified >= w.limit {
-		w.confirmed = now
+		w.limitConfirmedAt = now
 	}
-	if queued && m.took > lateLatency {
-		w.lastLate = now
+	if queued && m.took > nearTimeoutLatency {
+		w.lastLateAnswerAt = now
 		if w.isOverloaded(now) {
-			w.overloaded = now
+			w.overloadedAt = now
 			w.limit = max(w.limit-1, 1)
 		}
 	}
 	if !w.afterTimeout {
-		w.latest[bits.Len(uint(m.position))] = m.took
+		w.latencyByPosition[bits.Len(uint(m.position))] = m.took
 	}
 	w.afterTimeout = false
-	w.pace = m.took / time.Duration(m.position)
+	w.timePerCall = m.took / time.Duration(m.position)
 }
 
-func (w *window) isOverloaded(now time.Time) bool { return now.Sub(w.overloaded) <= forgetAfter }
+func (w *adaptiveLimit) isOverloaded(now time.Time) bool {
+	return now.Sub(w.overloadedAt) <= measurementTTL
+}
 
-// showsQueue reports whether answers get slower as the backlog grows. It compares an answer with the latest one whose
+// indicatesQueueing reports whether answers get slower as the backlog grows. It compares an answer with the latest one whose
 // call met a backlog about a quarter as long, or else the next shorter backlog.
-func (w *window) showsQueue(m measurement) bool {
+func (w *adaptiveLimit) indicatesQueueing(m measurement) bool {
 	if m.position == 1 {
 		return false
 	}
 	for length := max(bits.Len(uint(m.position))-2, 1); length > 0; length-- {
-		if earlier := w.latest[length]; earlier > 0 {
+		if earlier := w.latencyByPosition[length]; earlier > 0 {
 			return m.took > earlier+earlier/8
 		}
 	}
 	return false
 }
 
-// timedOut lowers the limit for a call that got no answer.
+// recordTimeout lowers the limit for a call that got no answer.
 //
 // Answers near the timeout alone may be slow refusals, and timeouts alone may be hanging calls. Both together mean overload,
 // and the limit falls to the number of calls that the procedure starts within targetLatency. inBacklog is true if no later
 // call has been answered. The procedure may then have stalled, so the limit also falls to half of its value when the call
 // began.
-func (w *window) timedOut(limitAtBegin int, inBacklog bool, now time.Time) {
-	if now.Sub(w.lastLate) <= targetLatency && w.pace > 0 {
-		w.overloaded = now
-		w.ceiling = float64(lateLatency) / float64(w.pace)
-		w.limit = max(min(w.limit, float64(targetLatency)/float64(w.pace)), 1)
+func (w *adaptiveLimit) recordTimeout(limitAtBegin int, inBacklog bool, now time.Time) {
+	if now.Sub(w.lastLateAnswerAt) <= targetLatency && w.timePerCall > 0 {
+		w.overloadedAt = now
+		w.maxTimelyBacklog = float64(nearTimeoutLatency) / float64(w.timePerCall)
+		w.limit = max(min(w.limit, float64(targetLatency)/float64(w.timePerCall)), 1)
 	}
 	if inBacklog {
 		w.limit = max(min(w.limit, float64(limitAtBegin)/2), 1)
@@ -132,18 +134,18 @@ func (w *window) timedOut(limitAtBegin int, inBacklog bool, now time.Time) {
 }
 
 // expire drops a high limit that has not been needed for a while, because the next burst may meet fewer callees.
-func (w *window) expire(now time.Time) {
-	if w.limit > initialLimit && now.Sub(w.confirmed) > forgetAfter {
-		*w = window{limit: initialLimit}
+func (w *adaptiveLimit) expire(now time.Time) {
+	if w.limit > initialLimit && now.Sub(w.limitConfirmedAt) > measurementTTL {
+		*w = adaptiveLimit{limit: initialLimit}
 	}
 }
 
-// probePauses returns the delay from the last answer to the first probe, a call beyond the limit, and the interval between
+// probeDelays returns the delay from the last answer to the first probe, a call beyond the limit, and the interval between
 // probes. Probes are sent at no more than half the rate at which the procedure is known to start calls.
-func (w *window) probePauses(now time.Time) (first, next time.Duration) {
+func (w *adaptiveLimit) probeDelays(now time.Time) (first, next time.Duration) {
 	first = firstProbeAfter
 	if w.isOverloaded(now) { // the answers of a few slow workers come in batches
-		first = lateLatency
+		first = nearTimeoutLatency
 	}
-	return max(first, 2*w.pace), max(probeEvery, 2*w.pace)
+	return max(first, 2*w.timePerCall), max(probeEvery, 2*w.timePerCall)
 }

@@ -6,10 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// IsMarked reports whether an error has the keyword argument [NotExecutedKey], by which a router states that the call was not
+// IsNotExecuted reports whether an error has the keyword argument [NotExecutedKey], by which a router states that the call was not
 // executed.
-func IsMarked(payload wamp.Payload) bool {
-	_, found := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(Mark)
+func IsNotExecuted(payload wamp.Payload) bool {
+	_, found := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}.Get(NotExecutedKey)
 	return found
 }
 

@@ -5,7 +5,7 @@
 // unlike ERROR.Details, every library shows to the program.
 //
 // A callee's library forwards that keyword argument, the [NotExecutedKey], with the error of a nested call. Therefore each error that
-// enters a router, from a callee or from another router, goes through [PassedOn], so that it cannot claim that the outer
+// enters a router, from a callee or from another router, goes through [ConvertCalleeError], so that it cannot claim that the outer
 // call was not executed. Only the caller's router adds the mark, so routers of other releases cannot cause a false mark.
 package refusals
 
@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	// Mark is the keyword argument, with the value true, by which the caller's router states that a call was not executed.
-	Mark = "refused_by_router"
+	// NotExecutedKey is the keyword argument, with the value true, by which the caller's router states that a call was not executed.
+	NotExecutedKey = "refused_by_router"
 	// CrossbarOverloaded replaces wamp.error.timeout in the Crossbar dialect, for a call that spec.queue refuses.
 	CrossbarOverloaded = "crossbar.error.max_concurrency_reached"
-	// SessionEnds is the text for a call that is refused because the router ends the session of its caller.
-	SessionEnds = "the call was not executed because the router ends this session: repeat it in the next one"
-	// CanceledInWait is the error text for a call that is canceled while it waits for a callee. It does not claim that the
+	// SessionEndingText is the text for a call that is refused because the router ends the session of its caller.
+	SessionEndingText = "the call was not executed because the router ends this session: repeat it in the next one"
+	// CanceledWhileWaitingText is the error text for a call that is canceled while it waits for a callee. It does not claim that the
 	// call has not run, because an earlier callee may have been lost with the call, or the call may be on its way to a
 	// callee.
-	CanceledInWait = "the call was canceled while it waited for a callee"
+	CanceledWhileWaitingText = "the call was canceled while it waited for a callee"
 	// causeKey is the keyword argument that holds the original error URI when a callee forwards the refusal of a nested
 	// call.
 	causeKey = "cause"
@@ -35,10 +35,10 @@ const (
 
 // notExecutedKwargs holds the keyword arguments {NotExecutedKey: true} in MessagePack, which state that a call was not executed. It is never
 // modified.
-var notExecutedKwargs = wamp.MustDict(wamp.MessagePack, map[string]any{Mark: true}).Raw
+var notExecutedKwargs = wamp.MustDict(wamp.MessagePack, map[string]any{NotExecutedKey: true}).Raw
 
-// HasURI reports whether uri is one of the error URIs with which routers refuse calls.
-func HasURI(uri string) bool {
+// IsRefusalURI reports whether uri is one of the error URIs with which routers refuse calls.
+func IsRefusalURI(uri string) bool {
 	return uri == wamp.ErrNoSuchProcedure || uri == wamp.ErrNoAvailableCallee || uri == wamp.ErrUnavailable
 }
 
@@ -47,32 +47,32 @@ func HasURI(uri string) bool {
 func Payload(uri, text string) wamp.Payload {
 	list := msgp.AppendArrayHeader(make([]byte, 0, 1+msgp.StringPrefixSize+len(text)), 1)
 	payload := wamp.Payload{Format: wamp.MessagePack, Args: msgp.AppendString(list, strings.ToValidUTF8(text, "\uFFFD"))}
-	if HasURI(uri) {
+	if IsRefusalURI(uri) {
 		payload.Kwargs = notExecutedKwargs
 	}
 	return payload
 }
 
-// PassedOn converts a callee's error to the error that the caller receives. A callee may forward a router's refusal of a
+// ConvertCalleeError converts a callee's error to the error that the caller receives. A callee may forward a router's refusal of a
 // nested call, whose keyword argument [NotExecutedKey] means "not executed". That is false for the outer call. So the URI becomes
 // wamp.error.runtime_error, because callers that check only the URI would repeat the call. A timeout keeps its URI, and only
 // loses the keyword argument. Other errors are returned unchanged.
-func PassedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
+func ConvertCalleeError(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	if uri == wamp.ErrTimeout || uri == CrossbarOverloaded {
-		return uri, withoutMark(payload)
+		return uri, withoutNotExecutedKey(payload)
 	}
-	if !HasURI(uri) {
+	if !IsRefusalURI(uri) {
 		return uri, payload
 	}
 	kwargs := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}
-	_, found := kwargs.Get(Mark)
+	_, found := kwargs.Get(NotExecutedKey)
 	if !found {
 		return uri, payload
 	}
 	w := wamp.StartDict(payload.Format, nil)
 	w.Str(causeKey, uri)
 	for key, value := range kwargs.All() {
-		if key != Mark && key != causeKey {
+		if key != NotExecutedKey && key != causeKey {
 			w.Value(key, value)
 		}
 	}
@@ -80,10 +80,10 @@ func PassedOn(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	return wamp.ErrRuntime, payload
 }
 
-// Cause returns the original URI of an error that [PassedOn] has turned into wamp.error.runtime_error, and otherwise uri.
+// Cause returns the original URI of an error that [ConvertCalleeError] has turned into wamp.error.runtime_error, and otherwise uri.
 func Cause(uri string, kwargs map[string]any) string {
 	cause, _ := kwargs[causeKey].(string)
-	if uri == wamp.ErrRuntime && HasURI(cause) {
+	if uri == wamp.ErrRuntime && IsRefusalURI(cause) {
 		return cause
 	}
 	return uri

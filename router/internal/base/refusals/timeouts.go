@@ -2,24 +2,24 @@ package refusals
 
 import "github.com/wamp-operator/wamp-operator/router/wamp"
 
-// TimedOut returns the arguments of wamp.error.timeout for a call that has reached no callee. They include the keyword
+// TimeoutPayload returns the arguments of wamp.error.timeout for a call that has reached no callee. They include the keyword
 // argument [NotExecutedKey], which states that the call was not executed.
-func TimedOut(text string) wamp.Payload {
+func TimeoutPayload(text string) wamp.Payload {
 	payload := Payload(wamp.ErrTimeout, text)
 	payload.Kwargs = notExecutedKwargs
 	return payload
 }
 
-// withoutMark removes the keyword argument [NotExecutedKey], which states that a call was not executed, from an error's payload.
-func withoutMark(payload wamp.Payload) wamp.Payload {
+// withoutNotExecutedKey removes the keyword argument [NotExecutedKey], which states that a call was not executed, from an error's payload.
+func withoutNotExecutedKey(payload wamp.Payload) wamp.Payload {
 	kwargs := wamp.Dict{Format: payload.Format, Raw: payload.Kwargs}
-	_, found := kwargs.Get(Mark)
+	_, found := kwargs.Get(NotExecutedKey)
 	if !found {
 		return payload
 	}
 	w := wamp.StartDict(payload.Format, nil)
 	for key, value := range kwargs.All() {
-		if key != Mark {
+		if key != NotExecutedKey {
 			w.Value(key, value)
 		}
 	}

@@ -18,15 +18,15 @@ const (
 // thousands of short ones. Other orders of ids work as well, at the cost of a map. The zero Ring is empty. Ids are at least
 // 1.
 type Ring[K ~uint64, V any] struct {
-	entries    []ringEntry[K, V] // its length is a power of two
-	stragglers map[K]V
-	newest     K   // an upper bound of the ids that were moved from the ring to the map
-	count      int // number of used entries
-	puts       int // calls of Put since obsolete values were last removed
-	due        int // calls of Put after which obsolete values are removed again
+	entries        []ringEntry[K, V] // its length is a power of two
+	overflow       map[K]V
+	maxOverflowID  K   // an upper bound of the ids that were moved from the ring to the map
+	count          int // number of used entries
+	putsSinceSweep int // calls of Put since obsolete values were last removed
+	sweepAfterPuts int // calls of Put after which obsolete values are removed again
 	// IsObsolete reports whether a value is no longer needed. Such values need not be removed, because their entries are
 	// reused. The field may be nil.
-	Forget func(V) bool
+	IsObsolete func(V) bool
 }
 
 type ringEntry[K ~uint64, V any] struct {
@@ -36,14 +36,14 @@ type ringEntry[K ~uint64, V any] struct {
 
 // Put stores v under id. The id must be unused, or r.IsObsolete must be true for its value.
 func (r *Ring[K, V]) Put(id K, v V) {
-	r.puts++
+	r.putsSinceSweep++
 	for {
 		if len(r.entries) > 0 {
 			if s := &r.entries[int(id)&(len(r.entries)-1)]; s.id == 0 {
 				s.id, s.value = id, v
 				r.count++
 				return
-			} else if r.Forget != nil && r.Forget(s.value) {
+			} else if r.IsObsolete != nil && r.IsObsolete(s.value) {
 				s.id, s.value = id, v
 				return
 			}
@@ -54,8 +54,8 @@ func (r *Ring[K, V]) Put(id K, v V) {
 
 // makeRoom frees the entry that id needs, or grows the ring.
 func (r *Ring[K, V]) makeRoom(id K) {
-	swept := r.Forget == nil || r.puts >= r.due
-	if r.Forget != nil && swept {
+	swept := r.IsObsolete == nil || r.putsSinceSweep >= r.sweepAfterPuts
+	if r.IsObsolete != nil && swept {
 		r.sweep()
 	}
 	if swept && 2*r.count >= len(r.entries) {
@@ -66,11 +66,11 @@ func (r *Ring[K, V]) makeRoom(id K) {
 	if s.id == 0 {
 		return
 	}
-	if r.stragglers == nil {
-		r.stragglers = make(map[K]V)
+	if r.overflow == nil {
+		r.overflow = make(map[K]V)
 	}
-	r.stragglers[s.id] = s.value
-	r.newest = max(r.newest, s.id)
+	r.overflow[s.id] = s.value
+	r.maxOverflowID = max(r.maxOverflowID, s.id)
 	*s = ringEntry[K, V]{}
 	r.count--
 }
@@ -79,20 +79,20 @@ func (r *Ring[K, V]) makeRoom(id K) {
 // calls of Put.
 func (r *Ring[K, V]) sweep() {
 	for i := range r.entries {
-		if s := &r.entries[i]; s.id != 0 && r.Forget(s.value) {
+		if s := &r.entries[i]; s.id != 0 && r.IsObsolete(s.value) {
 			*s = ringEntry[K, V]{}
 			r.count--
 		}
 	}
-	for id, v := range r.stragglers {
-		if r.Forget(v) {
-			delete(r.stragglers, id)
+	for id, v := range r.overflow {
+		if r.IsObsolete(v) {
+			delete(r.overflow, id)
 		}
 	}
-	if len(r.stragglers) == 0 {
-		r.stragglers, r.newest = nil, 0
+	if len(r.overflow) == 0 {
+		r.overflow, r.maxOverflowID = nil, 0
 	}
-	r.puts, r.due = 0, len(r.entries)/2+len(r.stragglers)
+	r.putsSinceSweep, r.sweepAfterPuts = 0, len(r.entries)/2+len(r.overflow)
 }
 
 // grow doubles the ring. Ids that had different entries cannot collide in the larger ring.
@@ -113,8 +113,8 @@ func (r *Ring[K, V]) Find(id K) (v V, ok bool) {
 			return s.value, true
 		}
 	}
-	if id <= r.newest {
-		v, ok = r.stragglers[id]
+	if id <= r.maxOverflowID {
+		v, ok = r.overflow[id]
 	}
 	return v, ok
 }
@@ -126,9 +126,9 @@ func (r *Ring[K, V]) Get(id K) *V {
 			return &s.value
 		}
 	}
-	if v, ok := r.stragglers[id]; ok {
+	if v, ok := r.overflow[id]; ok {
 		// Move the value from the map back into the ring, because a map's values have no address.
-		delete(r.stragglers, id)
+		delete(r.overflow, id)
 		r.Put(id, v)
 		return r.Get(id)
 	}
@@ -147,19 +147,19 @@ func (r *Ring[K, V]) Take(id K) (v V, ok bool) {
 			return v, true
 		}
 	}
-	if v, ok = r.stragglers[id]; ok {
-		delete(r.stragglers, id)
+	if v, ok = r.overflow[id]; ok {
+		delete(r.overflow, id)
 	}
 	return v, ok
 }
 
 // Oversized reports whether the ring has grown beyond the size that it may keep while idle.
 func (r *Ring[K, V]) Oversized() bool {
-	return len(r.entries) > maxIdleEntries || len(r.stragglers) > maxIdleEntries
+	return len(r.entries) > maxIdleEntries || len(r.overflow) > maxIdleEntries
 }
 
 // Len returns the number of values, including obsolete values that have not been removed yet.
-func (r *Ring[K, V]) Len() int { return r.count + len(r.stragglers) }
+func (r *Ring[K, V]) Len() int { return r.count + len(r.overflow) }
 
 // All iterates over the values in no particular order. The ring must not change meanwhile.
 func (r *Ring[K, V]) All() iter.Seq2[K, V] {
@@ -169,7 +169,7 @@ func (r *Ring[K, V]) All() iter.Seq2[K, V] {
 				return
 			}
 		}
-		for id, v := range r.stragglers {
+		for id, v := range r.overflow {
 			if !yield(id, v) {
 				return
 			}

@@ -69,7 +69,7 @@ func TestRingOfRandomIDs(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
 			type call struct{ over bool }
 			looked := 0
-			r := Ring[uint64, *call]{Forget: func(c *call) bool { looked++; return c.over }}
+			r := Ring[uint64, *call]{IsObsolete: func(c *call) bool { looked++; return c.over }}
 			open, order := map[uint64]*call{}, []uint64{}
 			const calls, most = 50_000, 60
 			for range calls {
@@ -109,7 +109,7 @@ func TestRingOfRandomIDs(t *testing.T) {
 func TestStragglersDoNotGrowARing(t *testing.T) {
 	for name, r := range map[string]*Ring[uint64, *bool]{
 		"taken out": {},
-		"forgotten": {Forget: func(done *bool) bool { return *done }},
+		"forgotten": {IsObsolete: func(done *bool) bool { return *done }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var stay []*bool
@@ -119,7 +119,7 @@ func TestStragglersDoNotGrowARing(t *testing.T) {
 				switch {
 				case id%25_000 == 1:
 					stay = append(stay, done)
-				case r.Forget != nil:
+				case r.IsObsolete != nil:
 					*done = true
 				default:
 					r.Take(id)

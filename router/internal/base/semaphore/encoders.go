@@ -26,7 +26,7 @@ func AcquireEncoder(bytes int, fromLink bool) *sync.Mutex {
 	if fromLink {
 		pool = linkEncoders()
 	}
-	if bytes < Large {
+	if bytes < LargeMessageSize {
 		return pool.small.Acquire()
 	}
 	return pool.large.Acquire()

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// Large is the smallest size, in bytes, at which encoding a message needs a permit.
-	Large = 256 << 10
+	// LargeMessageSize is the smallest size, in bytes, at which encoding a message needs a permit.
+	LargeMessageSize = 256 << 10
 	// memoryPerPermit is how much memory the process must have for each large message that it encodes concurrently.
 	memoryPerPermit = 128 << 20
 )
@@ -27,7 +27,7 @@ type Semaphore struct {
 
 // Take waits for a permit if bytes is at least LargeMessageSize. Call done to release it.
 func (t *Semaphore) Take(bytes int) (done func()) {
-	if bytes < Large {
+	if bytes < LargeMessageSize {
 		return func() {}
 	}
 	t.once.Do(func() { t.permits = make(Permits, permitCount(runtime.GOMAXPROCS(0), debug.SetMemoryLimit(-1))) })

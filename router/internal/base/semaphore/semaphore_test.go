@@ -28,12 +28,12 @@ func TestTake(t *testing.T) {
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
-			defer turns.Take(Large)()
+			defer turns.Take(LargeMessageSize)()
 			n := now.Add(1)
 			for seen := most.Load(); n > seen && !most.CompareAndSwap(seen, n); seen = most.Load() {
 			}
 			runtime.Gosched()
-			turns.Take(Large - 1)() // small ones do not wait
+			turns.Take(LargeMessageSize - 1)() // small ones do not wait
 			now.Add(-1)
 		})
 	}

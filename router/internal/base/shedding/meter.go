@@ -13,8 +13,8 @@ const (
 	// rateSeconds is the shortest time over which a rate is measured. A HorizontalPodAutoscaler reads its metrics this
 	// often, so it misses no refusal.
 	rateSeconds = 15
-	// meanOver is the approximate number of calls in the moving average of call durations.
-	meanOver = 32
+	// movingAverageSamples is the approximate number of calls in the moving average of call durations.
+	movingAverageSamples = 32
 )
 
 // Meter counts the refused calls of one procedure. The zero value is ready to use. It is safe for concurrent use.
@@ -24,7 +24,7 @@ type Meter struct {
 	// seconds is a ring buffer with the number of refusals in each second, indexed by Unix time.
 	seconds [keptSeconds]second
 	// mean is the moving average of the time that callees took for a call. samples is the number of calls in that average,
-	// up to meanOver.
+	// up to movingAverageSamples.
 	mean    time.Duration
 	samples int
 }
@@ -59,7 +59,7 @@ func (m *Meter) Refused(now time.Time) {
 func (m *Meter) Served(took time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.samples = min(m.samples+1, meanOver)
+	m.samples = min(m.samples+1, movingAverageSamples)
 	m.mean += (took - m.mean) / time.Duration(m.samples)
 }
 

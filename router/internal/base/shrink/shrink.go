@@ -6,9 +6,9 @@ import "maps"
 const (
 	// smallMap is the size up to which a map is never copied, so that ordinary churn allocates nothing.
 	smallMap = 1024
-	// sparseness is the ratio of a map's peak size to its present size at which the map is copied. A copy then follows
+	// shrinkRatio is the ratio of a map's peak size to its present size at which the map is copied. A copy then follows
 	// many deletions, so its cost for each deletion is constant.
-	sparseness = 8
+	shrinkRatio = 8
 )
 
 // Peak is the largest size that one map has had since it was made. The zero value suits any map.
@@ -19,7 +19,7 @@ type Peak int
 func Delete[K comparable, V any](m *map[K]V, key K, peak *Peak) {
 	*peak = max(*peak, Peak(len(*m)))
 	delete(*m, key)
-	if *peak <= smallMap || len(*m)*sparseness > int(*peak) {
+	if *peak <= smallMap || len(*m)*shrinkRatio > int(*peak) {
 		return
 	}
 	smaller := make(map[K]V, len(*m)) // maps.Clone would keep the capacity

@@ -17,7 +17,7 @@ const (
 
 // ErrUnreadableAnswer is wrapped by the errors for an authenticator's or authorizer's result that is too large or cannot be
 // decoded.
-var ErrAnswer = errors.New("its answer cannot be read")
+var ErrUnreadableAnswer = errors.New("its answer cannot be read")
 
 // DecodeExtra decodes the authextra of HELLO or the Extra of AUTHENTICATE. limits.handshakeSize bounds their size.
 func DecodeExtra(d wamp.Dict) (map[string]any, error) {
@@ -31,13 +31,13 @@ func DecodeExtra(d wamp.Dict) (map[string]any, error) {
 // result that is too large.
 func DecodeAnswer(p wamp.Payload) (args []any, kwargs map[string]any, err error) {
 	if p.Size() > maxAnswerBytes {
-		return nil, nil, fmt.Errorf("%w: it has more than %d bytes", ErrAnswer, maxAnswerBytes)
+		return nil, nil, fmt.Errorf("%w: it has more than %d bytes", ErrUnreadableAnswer, maxAnswerBytes)
 	}
 	if args, err = decode[[]any](wamp.Value{Format: p.Format, Raw: p.Args}, maxAnswerValues); err == nil {
 		kwargs, err = decode[map[string]any](wamp.Value{Format: p.Format, Raw: p.Kwargs}, maxAnswerValues)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", ErrAnswer, err)
+		return nil, nil, fmt.Errorf("%w: %w", ErrUnreadableAnswer, err)
 	}
 	return args, kwargs, nil
 }

@@ -18,7 +18,7 @@ type Socket struct {
 	raw   syscall.RawConn // if nil, the methods of conn are used
 	read  transfer
 	write transfer
-	tls   *tlsWriter // nil unless conn is a tls.Conn on top of the result of BelowTLS
+	tls   *tlsWriter // nil unless conn is a tls.Conn on top of the result of WrapForTLS
 
 	// BeforeWait, when set, is called by Read before it waits because no data has arrived. Only unencrypted sockets that are
 	// read with raw system calls call it.
@@ -35,7 +35,7 @@ type transfer struct {
 }
 
 // New returns the Socket of a connection. Only kernel sockets, TCP or Unix, are accessed directly, also under TLS
-// (see BelowTLS). For others it calls the methods of the connection.
+// (see WrapForTLS). For others it calls the methods of the connection.
 func New(conn net.Conn) *Socket {
 	s := &Socket{conn: conn}
 	switch c := conn.(type) {

@@ -17,11 +17,11 @@ const (
 
 var errPending = errors.New("too many TLS records are pending")
 
-// BelowTLS wraps a connection before it is passed to tls.Client or tls.Server, so that the Socket of the TLS connection
+// WrapForTLS wraps a connection before it is passed to tls.Client or tls.Server, so that the Socket of the TLS connection
 // supports non-blocking writes. A connection that is not a kernel socket is returned unchanged.
 //
 // The TLS connection works as usual until its Socket writes for the first time. From then on, only the Socket may write.
-func BelowTLS(conn net.Conn) net.Conn {
+func WrapForTLS(conn net.Conn) net.Conn {
 	sock := New(conn)
 	if sock.raw == nil {
 		return conn
@@ -38,7 +38,7 @@ type recordConn struct {
 
 	mu          sync.Mutex // never held during a wait
 	nonblocking bool       // a Socket has taken over the writing
-	gathering   bool       // further records follow, and share a system call
+	batching    bool       // further records follow, and share a system call
 	pending     []byte     // accepted and not yet written; at most maxPending bytes
 }
 
@@ -58,26 +58,26 @@ func (c *recordConn) Write(record []byte) (int, error) {
 		return 0, errPending
 	}
 	written := 0
-	if !c.gathering && len(c.pending) == 0 { // a record that crypto/tls sends by itself, such as close_notify
+	if !c.batching && len(c.pending) == 0 { // a record that crypto/tls sends by itself, such as close_notify
 		written = c.sock.TryWrite(record)
 	}
 	c.pending = append(c.pending, record[written:]...)
 	return len(record), nil
 }
 
-// gather buffers the following TLS records until tryFlush, so that they share one system call.
-func (c *recordConn) gather() {
+// beginBatch buffers the following TLS records until tryFlush, so that they share one system call.
+func (c *recordConn) beginBatch() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.nonblocking = true
-	c.gathering = true
+	c.batching = true
 }
 
 // tryFlush writes pending records without waiting, and reports whether none is left.
 func (c *recordConn) tryFlush() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.gathering = false
+	c.batching = false
 	c.dropLocked(c.sock.TryWrite(c.pending))
 	return len(c.pending) == 0
 }
@@ -108,7 +108,7 @@ type tlsWriter struct {
 	encrypted int
 }
 
-// newTLSWriter returns a non-blocking writer for conn, or nil if conn was not created on top of BelowTLS.
+// newTLSWriter returns a non-blocking writer for conn, or nil if conn was not created on top of WrapForTLS.
 func newTLSWriter(conn *tls.Conn) *tlsWriter {
 	records, ok := conn.NetConn().(*recordConn)
 	if !ok {
@@ -122,7 +122,7 @@ func (s *tlsWriter) tryWrite(b []byte) (int, error) {
 	written := 0
 	for written < len(b) {
 		if s.encrypted == 0 {
-			s.records.gather()
+			s.records.beginBatch()
 			n, err := s.conn.Write(b[written:min(written+encryptChunk, len(b))])
 			if err != nil {
 				return written, err

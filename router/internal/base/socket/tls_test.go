@@ -21,7 +21,7 @@ func overTLS(t *testing.T, test func(t *testing.T, s *Socket, there *tls.Conn)) 
 	}
 	config := &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}, InsecureSkipVerify: true}
 	over(t, []string{"tcp", "unix"}, func(t *testing.T, plain *Socket, there net.Conn) {
-		server := tls.Server(BelowTLS(plain.conn), config)
+		server := tls.Server(WrapForTLS(plain.conn), config)
 		client := tls.Client(there, config)
 		done := make(chan error)
 		go func() { done <- client.Handshake() }()

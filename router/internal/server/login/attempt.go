@@ -20,9 +20,9 @@ type attempt struct {
 	auth.Attempt
 	// ticket is the client's session cookie or its answer to a challenge. It is empty until the client has presented either.
 	ticket string
-	// kills records the last session kill (such as wamp.session.kill_by_authid) that the log-in has taken into account.
+	// killCheckpoint records the last session kill (such as wamp.session.kill_by_authid) that the log-in has taken into account.
 	// Later kills have yet to be applied to the client. It is nil unless the client logs in with a session cookie.
-	kills *realms.KillMark
+	killCheckpoint *realms.KillCheckpoint
 }
 
 // newAttempt returns the input of authentication for a client.
@@ -39,7 +39,7 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 	}
 	a.OnCookie = func(value string) {
 		a.ticket = value
-		a.kills = g.Realms.MarkKills()
+		a.killCheckpoint = g.Realms.CurrentKillCheckpoint()
 	}
 	a.OnInvalidCookie = func(name string) { g.logInvalidCookie(hello.Realm, name) }
 	var err error
@@ -48,8 +48,8 @@ func (g *Gate) newAttempt(s *session.Session, hello *session.Hello) (*attempt, e
 	}
 	// The authextra key that announces support for moves between routers is not meant for the authenticator, which may
 	// accept only string values.
-	if a.Extra[move.AbleKey] == true {
-		delete(a.Extra, move.AbleKey)
+	if a.Extra[move.SupportsMovesKey] == true {
+		delete(a.Extra, move.SupportsMovesKey)
 	}
 	a.Challenge = func(method string, extra map[string]any) (string, map[string]any, error) {
 		signature, answer, refusal := s.Challenge(method, extra)

@@ -31,15 +31,15 @@ func (g *Gate) permitWaiter(s *session.Session, hello *session.Hello, ticket *st
 		if s.JoinContext() != nil {
 			waiting = s.Context()
 			call.BeforeWait = func() { resume = s.SuspendHandshake() }
-			call.Unwanted = func() bool { return g.Realms.Refusing.Load() || s.PeerClosed() }
+			call.IsAbandoned = func() bool { return g.Realms.RefusesNewSessions.Load() || s.PeerClosed() }
 		}
 		end, err := g.authenticators.Begin(waiting, call)
 		if resume != nil {
 			ctx = resume()
 		}
 		switch {
-		case errors.Is(err, opencalls.ErrUnwanted):
-			return nil, nil, interrupted()
+		case errors.Is(err, opencalls.ErrAbandoned):
+			return nil, nil, interruptedRefusal()
 		case err != nil:
 			return nil, nil, fmt.Errorf("%w: %w", auth.ErrUnreachable, err)
 		}
@@ -49,11 +49,11 @@ func (g *Gate) permitWaiter(s *session.Session, hello *session.Hello, ticket *st
 
 // AuthenticatorAnswers returns when an authenticator last answered a log-in at this router, and how many log-ins it has left
 // unanswered.
-func (g *Gate) AuthenticatorAnswers(realm, procedure string) opencalls.Answers {
+func (g *Gate) AuthenticatorAnswers(realm, procedure string) opencalls.AnswerStats {
 	return g.authenticators.Answers(realm, procedure)
 }
 
-// interrupted returns the refusal for a log-in that ends because the client has disconnected or the router stops.
-func interrupted() *auth.Refusal {
+// interruptedRefusal returns the refusal for a log-in that ends because the client has disconnected or the router stops.
+func interruptedRefusal() *auth.Refusal {
 	return &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the log-in was interrupted", Temporary: true}
 }

@@ -15,21 +15,21 @@ import (
 // killed during the first call, because the user may just have logged out. See realms/logouts.go.
 func (g *Gate) admitAgainAfterKill(a *attempt, realm string, admit func() (auth.Identity, error)) (auth.Identity, error) {
 	identity, err := admit()
-	if err != nil || a.kills == nil {
+	if err != nil || a.killCheckpoint == nil {
 		return identity, err
 	}
-	if _, killed := a.kills.LaterKill(cmp.Or(identity.Realm, realm), &identity); !killed {
+	if _, killed := a.killCheckpoint.LaterKill(cmp.Or(identity.Realm, realm), &identity); !killed {
 		return identity, nil
 	}
 	identity, err = admit()
-	a.kills = g.Realms.MarkKills()
+	a.killCheckpoint = g.Realms.CurrentKillCheckpoint()
 	return identity, err
 }
 
 // applyLaterKills ends the HTTP request of s if a call such as wamp.session.kill_by_authid has targeted its client during
 // the log-in. The parameter since marks the last kill that is already accounted for. The check runs when the given context
 // ends. By then the realm tracks the request, so later kills reach it directly.
-func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.Realm, since *realms.KillMark) {
+func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.Realm, since *realms.KillCheckpoint) {
 	context.AfterFunc(admission, func() {
 		if _, killed := since.LaterKill(in.Name, &s.Identity); killed {
 			in.Evict(broker.Eviction{Session: s.ID})

@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// otherLogin is the metric label value for unknown realms and methods, so that clients cannot create new time series.
-const otherLogin = "other"
+// otherLabel is the metric label value for unknown realms and methods, so that clients cannot create new time series.
+const otherLabel = "other"
 
 // Results of an authentication.
 const (
@@ -28,14 +28,14 @@ const (
 	loginFailed = "failed" // the router could not check the credentials, or the client disconnected or timed out
 )
 
-// logins counts authentications by their result.
-type logins struct {
+// loginCounters counts authentications by their result.
+type loginCounters struct {
 	mu       sync.Mutex
-	counts   map[login]uint64
+	counts   map[loginLabels]uint64
 	logLimit loglimit.Limit
 }
 
-type login struct{ realm, method, result string }
+type loginLabels struct{ realm, method, result string }
 
 // knownMethods is the set of authentication methods that appear by name in metric labels.
 var knownMethods = map[string]bool{
@@ -48,12 +48,12 @@ func (g *Gate) recordLogin(s *session.Session, hello *session.Hello, served bool
 	if method == "" {
 		method = triedMethod(s, hello)
 	}
-	key := login{realm: hello.Realm, method: method, result: loginResult(err)}
+	key := loginLabels{realm: hello.Realm, method: method, result: loginResult(err)}
 	if !served {
-		key.realm = otherLogin
+		key.realm = otherLabel
 	}
 	if !knownMethods[method] {
-		key.method = otherLogin
+		key.method = otherLabel
 	}
 	var refused *auth.Refusal
 	switch {
@@ -84,8 +84,8 @@ func (g *Gate) recordLogin(s *session.Session, hello *session.Hello, served bool
 // describeUnreachable returns the text that the call log shows for a log-in whose authenticator did not answer.
 func describeUnreachable(cause error) string {
 	text := cause.Error()
-	if errors.Is(cause, context.DeadlineExceeded) || errors.Is(cause, opencalls.ErrSilent) {
-		return text[:min(len(text), calllog.MaxText-len(view.AuthenticatorTimeout))] + view.AuthenticatorTimeout
+	if errors.Is(cause, context.DeadlineExceeded) || errors.Is(cause, opencalls.ErrNotAnswering) {
+		return text[:min(len(text), calllog.MaxText-len(view.AuthenticatorTimeoutSuffix))] + view.AuthenticatorTimeoutSuffix
 	}
 	return text
 }
@@ -128,17 +128,17 @@ func loginReason(err error) string {
 	return wamp.ErrAuthenticationFailed
 }
 
-func (l *logins) count(key login) {
+func (l *loginCounters) count(key loginLabels) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.counts == nil {
-		l.counts = map[login]uint64{}
+		l.counts = map[loginLabels]uint64{}
 	}
 	l.counts[key]++
 }
 
 // each calls f with the number of authentications for each realm, method and result. It holds mu meanwhile.
-func (l *logins) each(f func(key login, n uint64)) {
+func (l *loginCounters) each(f func(key loginLabels, n uint64)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for key, n := range l.counts {
@@ -148,7 +148,7 @@ func (l *logins) each(f func(key login, n uint64)) {
 
 // Counts calls f with the number of authentications for each realm, method and result.
 func (g *Gate) Counts(f func(realm, method, result string, n uint64)) {
-	g.logins.each(func(l login, n uint64) { f(l.realm, l.method, l.result, n) })
+	g.logins.each(func(l loginLabels, n uint64) { f(l.realm, l.method, l.result, n) })
 }
 
 // Forget drops the authentication counters of the given realms, which are no longer served.
@@ -156,6 +156,6 @@ func (g *Gate) Forget(realms []string) {
 	g.logins.mu.Lock()
 	defer g.logins.mu.Unlock()
 	for _, realm := range realms {
-		maps.DeleteFunc(g.logins.counts, func(key login, _ uint64) bool { return key.realm == realm })
+		maps.DeleteFunc(g.logins.counts, func(key loginLabels, _ uint64) bool { return key.realm == realm })
 	}
 }

@@ -34,8 +34,8 @@ const (
 
 // loginSource identifies clients by their address and claimed authid. The authid is hashed, since it may have any length.
 type loginSource struct {
-	network netip.Prefix // one address of IPv4, a /64 of IPv6
-	name    uint64
+	network    netip.Prefix // one address of IPv4, a /64 of IPv6
+	authIDHash uint64
 }
 
 type failureCount struct {
@@ -48,9 +48,9 @@ type failureCount struct {
 type failedLogins struct {
 	seed maphash.Seed
 
-	mu       sync.Mutex
-	bySource map[loginSource]*failureCount
-	total    uint64 // the number of refusals that were delayed so far
+	mu           sync.Mutex
+	bySource     map[loginSource]*failureCount
+	totalDelayed uint64 // the number of refusals that were delayed so far
 }
 
 func newFailedLogins() *failedLogins {
@@ -93,7 +93,7 @@ func (g *failedLogins) add(ctx context.Context, who loginSource, now time.Time) 
 	if count.failures++; count.failures <= undelayedFailures {
 		return 0
 	}
-	g.total++
+	g.totalDelayed++
 	delay := min(minLoginDelay<<min(count.failures-undelayedFailures-1, 10), maxLoginDelay)
 	if end, ok := ctx.Deadline(); ok {
 		delay = min(delay, max(0, end.Sub(now)/2))
@@ -150,7 +150,7 @@ func (g *failedLogins) makeRoom(now time.Time) {
 func (g *failedLogins) delayed() uint64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.total
+	return g.totalDelayed
 }
 
 func wait(ctx context.Context, d time.Duration) {
@@ -162,5 +162,5 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// Delayed returns how many refusals of log-ins were delayed so far because of repeated failures.
-func (g *Gate) Delayed() uint64 { return g.failedLogins.delayed() }
+// DelayedRefusals returns how many refusals of log-ins were delayed so far because of repeated failures.
+func (g *Gate) DelayedRefusals() uint64 { return g.failedLogins.delayed() }

@@ -43,14 +43,14 @@ type Config struct {
 type Gate struct {
 	Config
 	ctx          context.Context
-	logins       logins
+	logins       loginCounters
 	failedLogins *failedLogins
 	// authenticators bounds the open calls to dynamic authenticators.
 	authenticators opencalls.Limits
 	// uncheckedLogLimit rate-limits the log lines about credentials that the router could not check.
 	uncheckedLogLimit loglimit.Limit
-	// invalidInstances rate-limits the log lines about invalid instance names.
-	invalidInstances loglimit.Limit
+	// invalidInstanceLogLimit rate-limits the log lines about invalid instance names.
+	invalidInstanceLogLimit loglimit.Limit
 	// invalidCookies remembers the session cookies for which an invalid value was already logged.
 	invalidCookies loglimit.Once
 }
@@ -62,7 +62,7 @@ func New(ctx context.Context, cfg Config) *Gate {
 
 // Join implements session.Router.
 func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *session.Refusal) {
-	if g.Realms.Refusing.Load() {
+	if g.Realms.RefusesNewSessions.Load() {
 		return nil, session.Stopping()
 	}
 	ctx := s.JoinContext()
@@ -83,7 +83,7 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 	}
 	identity, err := g.authenticate(ctx, s, &hello, attempt, func() (auth.Identity, error) { return rules.Admit(s.JoinContext(), &attempt.Attempt) })
 	if err != nil {
-		if g.Realms.Refusing.Load() {
+		if g.Realms.RefusesNewSessions.Load() {
 			return nil, session.Stopping()
 		}
 		if rules.Crossbar() {
@@ -101,8 +101,8 @@ func (g *Gate) Join(s *session.Session, hello session.Hello) (session.Handler, *
 		return nil, realms.NoSuchRealm(name)
 	}
 	handler, refusal := g.Realms.Join(s, found, identity, wamp.ID(attempt.Session), &hello)
-	if refusal == nil && attempt.kills != nil {
-		g.Realms.AddCookieSession(s, attempt.kills)
+	if refusal == nil && attempt.killCheckpoint != nil {
+		g.Realms.AddCookieSession(s, attempt.killCheckpoint)
 	}
 	return handler, refusal
 }
@@ -127,8 +127,8 @@ func (g *Gate) AdmitRequest(ctx context.Context, s *session.Session, in *httpapi
 		return g.refuse(in.Name, err)
 	}
 	s.Admitted(in.Name, identity, in.Access)
-	if attempt.kills != nil {
-		applyLaterKills(ctx, s, in, attempt.kills)
+	if attempt.killCheckpoint != nil {
+		applyLaterKills(ctx, s, in, attempt.killCheckpoint)
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 	counts = counts && !g.PromptRefusals
 	if counts {
 		if g.failedLogins.pause(ctx, who); errors.Is(ctx.Err(), context.Canceled) {
-			return auth.Identity{}, interrupted()
+			return auth.Identity{}, interruptedRefusal()
 		}
 	}
 	identity, err := g.admitAgainAfterKill(a, hello.Realm, admit)

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// maxInstance is the longest instance name in bytes. It equals the limit for a pod's name.
-	maxInstance  = 253
-	instanceRule = "must be printable text of at most 253 bytes without @"
+	// maxInstanceNameLength is the longest instance name in bytes. It equals the limit for a pod's name.
+	maxInstanceNameLength = 253
+	instanceNameRule      = "must be printable text of at most 253 bytes without @"
 )
 
 func validInstance(name string) bool {
-	return len(name) <= maxInstance && utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool { return r == '@' || !unicode.IsPrint(r) })
+	return len(name) <= maxInstanceNameLength && utf8.ValidString(name) && !strings.ContainsFunc(name, func(r rune) bool { return r == '@' || !unicode.IsPrint(r) })
 }
 
 // claimedInstance returns the instance name that a client sends in authextra or in its URL, or "". An invalid name is logged
@@ -33,7 +33,7 @@ func (g *Gate) claimedInstance(realm string, a *auth.Attempt) string {
 		if name, ok := claim.(string); ok && validInstance(name) {
 			return strings.Clone(name)
 		}
-		g.invalidInstances.Warn(g.Log.Logger, "instance is ignored: it "+instanceRule, "realm", realm, "session", a.Session)
+		g.invalidInstanceLogLimit.Warn(g.Log.Logger, "instance is ignored: it "+instanceNameRule, "realm", realm, "session", a.Session)
 	}
 	return ""
 }

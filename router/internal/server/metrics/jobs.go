@@ -16,9 +16,9 @@ func (r *Collector) collectJobs(out *sink) {
 	for _, reading := range r.JobProgress() {
 		series := out.forRealm(reading.Realm, reading.Service, reading.URI, string(reading.Match), reading.Topic)
 		series.gauge(descJobBacklog, float64(reading.Backlog))
-		series.gauge(descJobHistoryShare, reading.HistoryShare)
+		series.gauge(descJobHistoryShare, reading.HistoryFraction)
 		gap := 0.0
-		if !reading.LastGap.IsZero() {
+		if !reading.LastPossibleLoss.IsZero() {
 			gap = 1
 		}
 		series.gauge(descJobGap, gap)

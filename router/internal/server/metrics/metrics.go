@@ -32,21 +32,21 @@ type Collector struct {
 	Documents func() *v1alpha1.RouterDocumentsState
 	// Certificate returns the expiry of the TLS certificate in use, and whether the newest certificate files are valid. It
 	// is nil without TLS.
-	Certificate func() (time.Time, bool)
-	Clients     *transport.Server
-	HTTP        *httpapi.Server
-	Logins      *login.Gate
-	Realms      *realms.Set
-	Webhooks    *outgoing.Webhooks
-	Memory      *budget.Budget
-	Problems    func() []view.Problem
-	Overloads   func() []view.Overload
-	JobProgress func() []view.JobProgress
-	Vacancies   func() []view.Vacancy
+	Certificate    func() (time.Time, bool)
+	Clients        *transport.Server
+	HTTP           *httpapi.Server
+	Logins         *login.Gate
+	Realms         *realms.Set
+	Webhooks       *outgoing.Webhooks
+	Memory         *budget.Budget
+	Problems       func() []view.Problem
+	Overloads      func() []view.Overload
+	JobProgress    func() []view.JobProgress
+	MissingCallees func() []view.MissingCallee
 
 	// hasOwnTrafficSeries records, for the procedures of services with many procedures, whether the last scrape reported
 	// each one's spec.traffic metrics separately, and not in the service's sum.
-	ownTraffic atomic.Pointer[map[cluster.ProcedureKey]bool]
+	hasOwnTrafficSeries atomic.Pointer[map[cluster.ProcedureKey]bool]
 }
 
 func describe(name, help string, labels ...string) *prometheus.Desc {
@@ -67,24 +67,24 @@ var (
 	descRefused = describe("connections_refused_total", "Connections that the router refused. The reasons are full (limits.connections), address "+
 		"(limits.connectionsPerAddress), origin (a web page that is not allowed), timeout (a slow handshake) and other "+
 		"(an invalid handshake).", "reason")
-	descPauses        = describe("message_rate_pauses_total", "Times that reading from a client was paused because it sent more than limits.messagesPerSecond.")
-	descLoopStalls    = describe("event_loop_stalls_total", "Times that the event loop made no progress for 10 ms while it had work, usually for lack of CPU.")
-	descRegistrations = describe("procedures", "Number of procedures that have a callee at any router.", "realm")
-	descCallees       = describe("callees", "Number of registrations at all routers together.", "realm")
-	descUnreachable   = describe("callees_unreachable_total", "Times that a callee connected to this router became unreachable, or exceeded failover.unresponsiveAfter.")
-	descTopics        = describe("topics", "Number of topics that have a subscriber at this router.", "realm")
-	descMembers       = describe("cluster_members", "Number of routers that this router sees, including itself.")
-	descDocuments     = describe("documents_info", "Always 1. The label hash identifies the version of the realms and procedures that the router has loaded.", "hash")
-	descBuild         = describe("build_info", "Always 1. The labels are the versions of the router and of Go.", "version", "goversion")
-	descCertExpiry    = describe("certificate_expiration_timestamp_seconds", "Expiry of the certificate of the client port, in seconds since 1970; absent without TLS.")
-	descCertOK        = describe("certificate_last_reload_ok", "0 when the newest certificate of the client port is invalid and the previous one is in use.")
-	descReloadOK      = describe("documents_last_reload_ok", "0 if the router has rejected the newest realms and procedures, and still uses the previous ones. Otherwise 1.")
+	descRateLimitPauses = describe("message_rate_pauses_total", "Times that reading from a client was paused because it sent more than limits.messagesPerSecond.")
+	descLoopStalls      = describe("event_loop_stalls_total", "Times that the event loop made no progress for 10 ms while it had work, usually for lack of CPU.")
+	descRegistrations   = describe("procedures", "Number of procedures that have a callee at any router.", "realm")
+	descCallees         = describe("callees", "Number of registrations at all routers together.", "realm")
+	descUnreachable     = describe("callees_unreachable_total", "Times that a callee connected to this router became unreachable, or exceeded failover.unresponsiveAfter.")
+	descTopics          = describe("topics", "Number of topics that have a subscriber at this router.", "realm")
+	descMembers         = describe("cluster_members", "Number of routers that this router sees, including itself.")
+	descDocuments       = describe("documents_info", "Always 1. The label hash identifies the version of the realms and procedures that the router has loaded.", "hash")
+	descBuild           = describe("build_info", "Always 1. The labels are the versions of the router and of Go.", "version", "goversion")
+	descCertExpiry      = describe("certificate_expiration_timestamp_seconds", "Expiry of the certificate of the client port, in seconds since 1970; absent without TLS.")
+	descCertOK          = describe("certificate_last_reload_ok", "0 when the newest certificate of the client port is invalid and the previous one is in use.")
+	descReloadOK        = describe("documents_last_reload_ok", "0 if the router has rejected the newest realms and procedures, and still uses the previous ones. Otherwise 1.")
 )
 
 // Describe implements prometheus.Collector.
 func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range append([]*prometheus.Desc{
-		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descPauses,
+		descReady, descSessions, descConnections, descCalls, descMessages, descBytes, descDropped, descRefused, descRateLimitPauses,
 		descRegistrations, descCallees, descUnreachable, descTopics, descMembers, descDocuments, descReloadOK,
 		descBuild, descCertExpiry, descCertOK, descLoopStalls, descOmitted,
 	}, slices.Concat(descLinks, descMemory, descRPC, descPubSub, descProcedures, descProblems, descJobs, descTraffic, descOutgoing)...) {
@@ -96,18 +96,18 @@ func (r *Collector) Describe(out chan<- *prometheus.Desc) {
 func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	out := r.newSink(metrics)
 	stats, documents := &r.Clients.Stats, r.Documents()
-	out.gauge(descReady, flag(len(r.State.Missing()) == 0))
+	out.gauge(descReady, boolToFloat(len(r.State.Missing()) == 0))
 	out.gauge(descMembers, float64(len(r.Realms.Node.Members())))
 	out.gauge(descDocuments, 1, documents.Hash)
-	out.gauge(descReloadOK, flag(documents.Error == ""))
+	out.gauge(descReloadOK, boolToFloat(documents.Error == ""))
 	out.gauge(descBuild, 1, r.Version, runtime.Version())
 	if r.Certificate != nil {
 		ends, ok := r.Certificate()
 		out.gauge(descCertExpiry, float64(ends.Unix()))
-		out.gauge(descCertOK, flag(ok))
+		out.gauge(descCertOK, boolToFloat(ok))
 	}
 	out.gauge(descConnections, float64(stats.Open.Load()))
-	results, failures := r.Realms.Answered()
+	results, failures := r.Realms.AnsweredCalls()
 	httpResults, httpFailures := r.HTTP.Answered()
 	out.counter(descCalls, results+httpResults, "ok")
 	out.counter(descCalls, failures+httpFailures, "error")
@@ -121,8 +121,8 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	each(descDropped, map[string]*atomic.Uint64{"overflow": &stats.Overflows, "stall": &stats.Stalls, "silence": &stats.Silences, "oversize": &stats.Oversizes, "memory": &stats.Starved})
 	each(descRefused, map[string]*atomic.Uint64{"full": &stats.RefusedFull, "address": &stats.RefusedAddress, "origin": &stats.RefusedOrigin, "timeout": &stats.RefusedSlow})
 	out.counter(descRefused, stats.RefusedOther.Load(), "other")
-	out.counter(descUnreachable, r.Realms.Unreachable())
-	out.counter(descPauses, stats.Pauses.Load())
+	out.counter(descUnreachable, r.Realms.UnreachableCount())
+	out.counter(descRateLimitPauses, stats.Pauses.Load())
 	out.counter(descLoopStalls, stats.LoopStalls.Load())
 	r.collectLinks(out)
 	r.collectMemory(out)
@@ -142,8 +142,8 @@ func (r *Collector) Collect(metrics chan<- prometheus.Metric) {
 	r.collectProblems(out)
 	r.collectJobs(out)
 	unseen := r.collectProcedures(out)
-	r.collectVacancies(out)
-	collectUnseen(unseen)
+	r.collectMissingCallees(out)
+	collectZeroCounters(unseen)
 	out.gauge(descOmitted, float64(out.omitted))
 }
 
@@ -152,7 +152,7 @@ type realmCounts struct{ sessions, procedures, callees, topics int }
 // perRealm maps each realm's name to its numbers of sessions, procedures, callees and topics. Realms that this router has
 // never served are left out.
 func (r *Collector) perRealm() map[string]*realmCounts {
-	sessions, _ := r.Realms.Open()
+	sessions, _ := r.Realms.OpenSessionsAndCalls()
 	counts := map[string]*realmCounts{}
 	for found := range r.Realms.All {
 		counts[found.Name] = &realmCounts{sessions: sessions[found.Name], topics: found.Broker.Topics()}
@@ -166,7 +166,7 @@ func (r *Collector) perRealm() map[string]*realmCounts {
 	return counts
 }
 
-func flag(b bool) float64 {
+func boolToFloat(b bool) float64 {
 	if b {
 		return 1
 	}

@@ -16,12 +16,12 @@ var (
 		"JobBehindHistory and JobLostEvents concern a job that reads events. "+
 		"AuthenticatorMissing and AuthenticatorSilent are problems of a realm. "+
 		"RouterFull is a problem of the router itself, and has no other labels.", "realm", "wamp_service", "procedure", "match", "reason")
-	descProblemCount = describe("problems", "Number of problems of declared procedures and services.")
-	descVacancy      = describe("callee_missing", "1 for each procedure or service without a callee that has standbys: 0, a hold of at most 10 s and no scalesToZero.",
+	descProblemCount  = describe("problems", "Number of problems of declared procedures and services.")
+	descCalleeMissing = describe("callee_missing", "1 for each procedure or service without a callee that has standbys: 0, a hold of at most 10 s and no scalesToZero.",
 		"realm", "wamp_service", "procedure", "match", "invoke")
 )
 
-var descProblems = []*prometheus.Desc{descProblem, descProblemCount, descVacancy}
+var descProblems = []*prometheus.Desc{descProblem, descProblemCount, descCalleeMissing}
 
 func (r *Collector) collectProblems(out *sink) {
 	found := slices.Clone(r.Problems())
@@ -35,8 +35,8 @@ func (r *Collector) collectProblems(out *sink) {
 	}
 }
 
-func (r *Collector) collectVacancies(out *sink) {
-	for _, v := range r.Vacancies() {
-		out.forRealm(v.Realm).gauge(descVacancy, 1, v.Service, v.URI, string(v.Match), string(v.Invoke))
+func (r *Collector) collectMissingCallees(out *sink) {
+	for _, v := range r.MissingCallees() {
+		out.forRealm(v.Realm).gauge(descCalleeMissing, 1, v.Service, v.URI, string(v.Match), string(v.Invoke))
 	}
 }

@@ -17,42 +17,42 @@ import (
 var procedureLabels = []string{"realm", "procedure", "match"}
 
 var (
-	descEnded = describe("procedure_calls_total", "Finished calls of a declared procedure, counted at the caller's router. The outcome is ok, error (from the "+
+	descFinishedCalls = describe("procedure_calls_total", "Finished calls of a declared procedure, counted at the caller's router. The outcome is ok, error (from the "+
 		"callee), timeout, canceled (by the caller), lost (the callee or its router failed), no_callee, unavailable (no"+
 		" callee accepted the call) or refused (the call was denied, or the router could not pass it or its result on).", append(procedureLabels, "outcome")...)
 	descRunning = describe("procedure_calls_in_flight", "Calls of a declared procedure that a callee is working on. Counted at the callee's router.", procedureLabels...)
 	descWaiting = describe("procedure_calls_waiting", "Calls of a declared procedure that are waiting, because there is no callee or all callees have reached their "+
 		"concurrency limit. Counted at the caller's router.", procedureLabels...)
-	descLate     = describe("procedure_calls_late_total", "Calls that took longer than the procedure's latencyTarget. The metric exists only for procedures that set latencyTarget.", procedureLabels...)
-	descTarget   = describe("procedure_latency_target_seconds", "The procedure's latencyTarget, if it is set.", procedureLabels...)
-	descAnswered = describe("procedure_call_duration_seconds", "Time from the arrival of a call until it was answered, canceled or timed out.", procedureLabels...)
-	descWaited   = describe("procedure_call_wait_seconds", "Time from CALL until the callee got the call, including the wait for a free callee. Calls that the callee never answered are not counted.", procedureLabels...)
+	descLateCalls     = describe("procedure_calls_late_total", "Calls that took longer than the procedure's latencyTarget. The metric exists only for procedures that set latencyTarget.", procedureLabels...)
+	descLatencyTarget = describe("procedure_latency_target_seconds", "The procedure's latencyTarget, if it is set.", procedureLabels...)
+	descCallDuration  = describe("procedure_call_duration_seconds", "Time from the arrival of a call until it was answered, canceled or timed out.", procedureLabels...)
+	descCallWaitTime  = describe("procedure_call_wait_seconds", "Time from CALL until the callee got the call, including the wait for a free callee. Calls that the callee never answered are not counted.", procedureLabels...)
 
 	descBacklogAge    = describe("procedure_backlog_age_seconds", "How long the oldest call has waited for callees at their concurrency limit. Absent while no call waits for them.", procedureLabels...)
 	descQueueRefusals = describe("procedure_queue_refusals_total", "Calls that the procedure's queue has refused. They also count with the outcome timeout.", procedureLabels...)
-	descUnmet         = describe("procedure_calls_unmet", "Estimate of how many more calls would be running if the queue had refused none. Absent while it is 0.", procedureLabels...)
+	descUnmetDemand   = describe("procedure_calls_unmet", "Estimate of how many more calls would be running if the queue had refused none. Absent while it is 0.", procedureLabels...)
 )
 
 var descProcedures = []*prometheus.Desc{
-	descEnded, descRunning, descWaiting, descLate, descTarget, descAnswered, descWaited, descActiveChanges,
-	descBacklogAge, descQueueRefusals, descUnmet,
+	descFinishedCalls, descRunning, descWaiting, descLateCalls, descLatencyTarget, descCallDuration, descCallWaitTime, descActiveChanges,
+	descBacklogAge, descQueueRefusals, descUnmetDemand,
 }
 
 // Upper bounds of the classic histogram buckets: x means 2^x seconds. Each bucket costs one series per procedure, so the
 // bounds are dense only where latency targets usually are: from 62 ms to 2 s.
 var (
-	answeredBounds = []float64{-10, -8, -7, -6, -5, -4, -3.5, -3, -2.5, -2, -1.5, -1, -0.5, 0, 0.5, 1, 2, 3, 4, 6}
-	waitedBounds   = []float64{-10, -6, -4, -3, -2, -1, 0, 1, 2, 4, 6}
+	callDurationBounds = []float64{-10, -8, -7, -6, -5, -4, -3.5, -3, -2.5, -2, -1.5, -1, -0.5, 0, 0.5, 1, 2, 3, 4, 6}
+	waitTimeBounds     = []float64{-10, -6, -4, -3, -2, -1, 0, 1, 2, 4, 6}
 )
 
 // collectProcedures emits the call metrics of declared procedures. A procedure that was never called on this router gets no
 // histograms and no outcome counters. It returns the outcomes that got no series because no call has had them; see
-// collectUnseen.
+// collectZeroCounters.
 func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	var declared []declaredProcedure
 	for _, realm := range out.realms {
 		for f := range realm.Dealer.Figures {
-			declared = append(declared, declaredProcedure{realm: realm, key: cluster.ProcedureKey{Realm: realm.Name, Match: f.Match, URI: f.URI}, figures: f})
+			declared = append(declared, declaredProcedure{realm: realm, key: cluster.ProcedureKey{Realm: realm.Name, Match: f.Match, URI: f.URI}, stats: f})
 		}
 	}
 	slices.SortFunc(declared, func(a, b declaredProcedure) int { return compareKeys(a.key, b.key) })
@@ -62,7 +62,7 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 		of.gauge(descRunning, float64(p.Running))
 		of.gauge(descWaiting, float64(p.Waiting))
 		if p.Unmet > 0 {
-			of.gauge(descUnmet, float64(p.Unmet))
+			of.gauge(descUnmetDemand, float64(p.Unmet))
 		}
 	}
 	for _, o := range r.Overloads() {
@@ -72,11 +72,11 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 	}
 	for _, p := range declared {
 		of := p.sink(out)
-		if outcomes := collectCalls(of, p.figures); len(outcomes) > 0 {
+		if outcomes := collectCalls(of, p.stats); len(outcomes) > 0 {
 			unseen = append(unseen, unseenOutcomes{of, outcomes})
 		}
 		if d := r.Realms.Node.Declaration(p.key); d != nil && d.Pool.Queue != nil {
-			of.counter(descQueueRefusals, p.figures.QueueRefusals().Total)
+			of.counter(descQueueRefusals, p.stats.QueueRefusals().Total)
 		}
 	}
 	collectLargeServices := r.collectTraffic(out, declared)
@@ -87,27 +87,27 @@ func (r *Collector) collectProcedures(out *sink) (unseen []unseenOutcomes) {
 
 // unseenOutcomes lists the outcomes, such as timeout, with which no call of one procedure has ended yet.
 type unseenOutcomes struct {
-	of       realmSink
+	sink     realmSink
 	outcomes []dealer.Outcome
 }
 
-// collectUnseen emits a counter of 0 for each outcome that no call has had, so that Prometheus sees the first such call as
+// collectZeroCounters emits a counter of 0 for each outcome that no call has had, so that Prometheus sees the first such call as
 // an increase. It runs last, and uses only the series that the scrape's limit has left. Counters that do not fit hide no
 // call, so series_omitted excludes them.
-func collectUnseen(all []unseenOutcomes) {
+func collectZeroCounters(all []unseenOutcomes) {
 	for _, unseen := range all {
 		for _, how := range unseen.outcomes {
-			if reserved, ok := unseen.of.reserve(1); ok {
-				reserved.counter(descEnded, 0, how.String())
+			if reserved, ok := unseen.sink.reserve(1); ok {
+				reserved.counter(descFinishedCalls, 0, how.String())
 			}
 		}
 	}
 }
 
 type declaredProcedure struct {
-	realm   *realms.Realm
-	key     cluster.ProcedureKey
-	figures *dealer.Figures
+	realm *realms.Realm
+	key   cluster.ProcedureKey
+	stats *dealer.Figures
 }
 
 func (p *declaredProcedure) sink(out *sink) realmSink {
@@ -118,7 +118,7 @@ func (p *declaredProcedure) sink(out *sink) realmSink {
 // outcomes that got no series.
 func collectCalls(of realmSink, f *dealer.Figures) (unseen []dealer.Outcome) {
 	if target := f.Target(); target > 0 {
-		of.gauge(descTarget, target.Seconds())
+		of.gauge(descLatencyTarget, target.Seconds())
 	}
 	c := f.Counts()
 	if c.Answered.Count == 0 {
@@ -127,23 +127,23 @@ func collectCalls(of realmSink, f *dealer.Figures) (unseen []dealer.Outcome) {
 	for how, n := range c.Outcomes {
 		// Emit ok and error even at 0, so that Prometheus sees the first error as an increase.
 		if how := dealer.Outcome(how); n > 0 || how <= dealer.Failed {
-			of.counter(descEnded, n, how.String())
+			of.counter(descFinishedCalls, n, how.String())
 		} else {
 			unseen = append(unseen, how)
 		}
 	}
 	if f.Target() > 0 {
-		of.counter(descLate, c.Late)
+		of.counter(descLateCalls, c.Late)
 	}
-	of.histogram(descAnswered, f, &c.Answered, answeredBounds)
-	of.histogram(descWaited, f, &c.Waited, waitedBounds)
+	of.histogram(descCallDuration, f, &c.Answered, callDurationBounds)
+	of.histogram(descCallWaitTime, f, &c.Waited, waitTimeBounds)
 	return unseen
 }
 
 // histogram emits a histogram, if the series of its classic buckets fit in the scrape's limit.
 func (s realmSink) histogram(d *prometheus.Desc, f *dealer.Figures, c *latency.Counts, bounds []float64) {
 	if s.admit(histogramSeries(bounds)) {
-		s.all.out <- newHistogram(d, f, c, bounds, s.labels)
+		s.parent.out <- newHistogram(d, f, c, bounds, s.labels)
 	}
 }
 

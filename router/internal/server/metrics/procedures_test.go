@@ -17,8 +17,8 @@ func TestClassicBucketsShowTheMedian(t *testing.T) {
 		var c latency.Counts
 		h.Observe(d)
 		h.AddTo(&c)
-		i := slices.IndexFunc(answeredBounds, func(exponent float64) bool { return c.UpTo(exponent) == 1 })
-		if median := (latency.Bound(answeredBounds[i-1]) + latency.Bound(answeredBounds[i])) / 2; math.Abs(median/d.Seconds()-1) > 0.21 {
+		i := slices.IndexFunc(callDurationBounds, func(exponent float64) bool { return c.UpTo(exponent) == 1 })
+		if median := (latency.Bound(callDurationBounds[i-1]) + latency.Bound(callDurationBounds[i])) / 2; math.Abs(median/d.Seconds()-1) > 0.21 {
 			t.Errorf("calls of %v show as %.3f s", d, median)
 		}
 	}

@@ -28,7 +28,7 @@ var descRPC = []*prometheus.Desc{descInFlight, descQueued, descHeld, descCancele
 // collectRPC emits each realm's call and log-in metrics, the configured limits, and the refusals that those limits have
 // caused.
 func (r *Collector) collectRPC(out *sink) {
-	_, open := r.Realms.Open()
+	_, open := r.Realms.OpenSessionsAndCalls()
 	for _, found := range out.realms {
 		of := out.forRealm(found.Name)
 		c := found.Dealer.Counts()
@@ -49,8 +49,8 @@ func (r *Collector) collectRPC(out *sink) {
 	r.Logins.Counts(func(realm, method, result string, n uint64) {
 		out.forRealm(realm).counter(descLogins, n, method, result)
 	})
-	out.counter(descLoginsDelayed, r.Logins.Delayed())
-	out.counter(descSessionsRefused, r.Realms.Refused())
+	out.counter(descLoginsDelayed, r.Logins.DelayedRefusals())
+	out.counter(descSessionsRefused, r.Realms.RefusedSessions())
 	for name, value := range r.limitValues() {
 		out.gauge(descLimit, value, name)
 	}

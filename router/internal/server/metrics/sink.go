@@ -32,11 +32,11 @@ type sink struct {
 	deleted map[string]bool
 	// seriesPerRealm is the number of Prometheus series that one scrape reserves for each realm. used maps a realm's name to
 	// how many of them it has used.
-	share int
-	used  map[string]int
-	// spare is the number of Prometheus series that are left for realms that have used up their reserved series.
-	spare   int
-	omitted int
+	seriesPerRealm int
+	used           map[string]int
+	// spareSeries is the number of Prometheus series that are left for realms that have used up their reserved series.
+	spareSeries int
+	omitted     int
 }
 
 func (r *Collector) newSink(out chan<- prometheus.Metric) *sink {
@@ -53,8 +53,8 @@ func (r *Collector) newSink(out chan<- prometheus.Metric) *sink {
 		}
 	}
 	slices.SortFunc(s.realms, func(a, b *realms.Realm) int { return cmp.Compare(a.Name, b.Name) })
-	s.share = most / 2 / max(1, len(s.realms))
-	s.spare = most - s.share*len(s.realms)
+	s.seriesPerRealm = most / 2 / max(1, len(s.realms))
+	s.spareSeries = most - s.seriesPerRealm*len(s.realms)
 	for _, realm := range s.realms {
 		s.used[realm.Name] = 0
 	}
@@ -74,11 +74,11 @@ func (s *sink) counter(d *prometheus.Desc, v uint64, labels ...string) {
 // forRealm returns a sink whose series count against the given realm's limit of series. Their label values begin with the
 // realm's name and the given labels.
 func (s *sink) forRealm(realm string, labels ...string) realmSink {
-	return realmSink{all: s, labels: slices.Clip(append([]string{realm}, labels...))}
+	return realmSink{parent: s, labels: slices.Clip(append([]string{realm}, labels...))}
 }
 
 type realmSink struct {
-	all    *sink
+	parent *sink
 	labels []string
 	// reserved is true if reserve has already counted this sink's series against the limit.
 	reserved bool
@@ -103,22 +103,22 @@ func (s realmSink) admit(series int) bool {
 	if s.reserved || s.take(series) {
 		return true
 	}
-	if !s.all.deleted[s.labels[0]] {
-		s.all.omitted += series
+	if !s.parent.deleted[s.labels[0]] {
+		s.parent.omitted += series
 	}
 	return false
 }
 
 func (s realmSink) take(series int) bool {
 	realm := s.labels[0]
-	used, served := s.all.used[realm]
+	used, served := s.parent.used[realm]
 	switch {
-	case s.all.deleted[realm]:
+	case s.parent.deleted[realm]:
 		return false
-	case served && used+series <= s.all.share:
-		s.all.used[realm] += series
-	case series <= s.all.spare:
-		s.all.spare -= series
+	case served && used+series <= s.parent.seriesPerRealm:
+		s.parent.used[realm] += series
+	case series <= s.parent.spareSeries:
+		s.parent.spareSeries -= series
 	default:
 		return false
 	}
@@ -127,12 +127,12 @@ func (s realmSink) take(series int) bool {
 
 func (s realmSink) gauge(d *prometheus.Desc, v float64, labels ...string) {
 	if s.admit(1) {
-		s.all.gauge(d, v, append(s.labels, labels...)...)
+		s.parent.gauge(d, v, append(s.labels, labels...)...)
 	}
 }
 
 func (s realmSink) counter(d *prometheus.Desc, v uint64, labels ...string) {
 	if s.admit(1) {
-		s.all.counter(d, v, append(s.labels, labels...)...)
+		s.parent.counter(d, v, append(s.labels, labels...)...)
 	}
 }

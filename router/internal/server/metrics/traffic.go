@@ -15,22 +15,22 @@ import (
 var trafficLabels = []string{"realm", "wamp_service", "procedure", "match", "instances"}
 
 var (
-	descEntryCalls = describe("traffic_calls_total", "Calls for each entry of spec.traffic, counted at the callee's router. The outcome is ok, timeout, or error if "+
+	descTrafficCalls = describe("traffic_calls_total", "Calls for each entry of spec.traffic, counted at the callee's router. The outcome is ok, timeout, or error if "+
 		"the callee answered with an error or was lost. The label instances is empty for callees that match no entry. "+
 		"In a WampService that declares more than 10 procedures and patterns, a procedure gets series with its first call. Calls "+
 		"beyond the limit of series have empty labels procedure and match.", slices.Concat(trafficLabels, []string{"outcome"})...)
-	descEntryTime = describe("traffic_call_duration_seconds", "Time that callees took to answer, for each entry of spec.traffic. A call that times out counts with the time until its timeout.", trafficLabels...)
+	descTrafficDuration = describe("traffic_call_duration_seconds", "Time that callees took to answer, for each entry of spec.traffic. A call that times out counts with the time until its timeout.", trafficLabels...)
 )
 
-var descTraffic = []*prometheus.Desc{descEntryCalls, descEntryTime}
+var descTraffic = []*prometheus.Desc{descTrafficCalls, descTrafficDuration}
 
 // seriesPerEntry is the number of series of one entry of spec.traffic: three outcomes and a histogram.
-var seriesPerEntry = 3 + histogramSeries(answeredBounds)
+var seriesPerEntry = 3 + histogramSeries(callDurationBounds)
 
 // entryTotals sums the calls of one entry of spec.traffic, over one or more procedures.
 type entryTotals struct {
 	succeeded, failed, timedOut uint64
-	took                        latency.Counts
+	latencies                   latency.Counts
 }
 
 // trafficTotals maps each entry of spec.traffic, identified by its "instances" value, to the totals of its calls.
@@ -50,7 +50,7 @@ func (t trafficTotals) add(entries iter.Seq2[string, *dealer.ServedCounts]) {
 		t[instances].succeeded += counts.Succeeded.Load()
 		t[instances].failed += counts.Failed.Load()
 		t[instances].timedOut += counts.TimedOut.Load()
-		counts.Times.AddTo(&t[instances].took)
+		counts.Times.AddTo(&t[instances].latencies)
 	}
 }
 
@@ -60,10 +60,10 @@ func (t trafficTotals) report(out realmSink, figures *dealer.Figures) {
 	for _, instances := range slices.Sorted(maps.Keys(t)) {
 		of := out.with(instances)
 		sum := t[instances]
-		of.counter(descEntryCalls, sum.succeeded, dealer.OK.String())
-		of.counter(descEntryCalls, sum.failed, dealer.Failed.String())
-		of.counter(descEntryCalls, sum.timedOut, dealer.TimedOut.String())
-		of.histogram(descEntryTime, figures, &sum.took, answeredBounds)
+		of.counter(descTrafficCalls, sum.succeeded, dealer.OK.String())
+		of.counter(descTrafficCalls, sum.failed, dealer.Failed.String())
+		of.counter(descTrafficCalls, sum.timedOut, dealer.TimedOut.String())
+		of.histogram(descTrafficDuration, figures, &sum.latencies, callDurationBounds)
 	}
 }
 
@@ -101,7 +101,7 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 		id := r.Realms.Node.ProcedureID(p.key)
 		counts := p.realm.Dealer.TrafficCounts(id)
 		if !r.Realms.IsLargeService(d.Service) {
-			totalsOf(counts).report(out.forRealm(p.key.Realm, d.Service, p.key.URI, p.key.Match.String()), p.figures)
+			totalsOf(counts).report(out.forRealm(p.key.Realm, d.Service, p.key.URI, p.key.Match.String()), p.stats)
 			continue
 		}
 		service, known := services[d.Service]
@@ -109,18 +109,18 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 			remainder := totalsOf(p.realm.Dealer.TrafficRemainder(id))
 			reserved, ok := out.forRealm(p.key.Realm, d.Service, "", "").reserve(len(remainder) * seriesPerEntry)
 			if ok {
-				service = &largeService{id: d.Service, remainder: remainder, out: reserved, figures: p.figures}
+				service = &largeService{id: d.Service, remainder: remainder, out: reserved, figures: p.stats}
 			} else {
 				out.omitted += len(remainder) * seriesPerEntry
 			}
 			services[d.Service] = service
 		}
 		if service != nil && p.realm.Dealer.HasTrafficCalls(id) {
-			called = append(called, calledProcedure{key: p.key, figures: p.figures, counts: counts, service: service})
+			called = append(called, calledProcedure{key: p.key, figures: p.stats, counts: counts, service: service})
 		}
 	}
 	return func() {
-		r.collectCalled(out, called)
+		r.collectCalledProcedures(out, called)
 		for _, service := range services {
 			if service != nil {
 				service.remainder.report(service.out, service.figures)
@@ -133,9 +133,9 @@ func (r *Collector) collectTraffic(out *sink, declared []declaredProcedure) (fin
 // calls of the others are added to one sum for each service. Procedures that had their own series in the last scrape come
 // first, because moving their calls into the sum would look like new calls. Procedures in the sum stay there, or its
 // counters would fall.
-func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
+func (r *Collector) collectCalledProcedures(out *sink, called []calledProcedure) {
 	var before map[cluster.ProcedureKey]bool
-	if last := r.ownTraffic.Load(); last != nil {
+	if last := r.hasOwnTrafficSeries.Load(); last != nil {
 		before = *last
 	}
 	now := map[cluster.ProcedureKey]bool{}
@@ -160,5 +160,5 @@ func (r *Collector) collectCalled(out *sink, called []calledProcedure) {
 			totalsOf(p.counts).report(reserved, p.figures)
 		}
 	}
-	r.ownTraffic.Store(&now)
+	r.hasOwnTrafficSeries.Store(&now)
 }

@@ -17,7 +17,7 @@ func TestCallWithoutAnOutcomeIsNotOK(t *testing.T) {
 	counts := &dealer.ServedCounts{}
 	counts.Times.Observe(time.Second)
 	metrics := make(chan prometheus.Metric, seriesPerEntry)
-	out := &sink{out: metrics, spare: seriesPerEntry}
+	out := &sink{out: metrics, spareSeries: seriesPerEntry}
 	totals := totalsOf(maps.All(map[string]*dealer.ServedCounts{"canary": counts}))
 	totals.report(out.forRealm("realm1", "api", "api.get", "exact"), &dealer.Figures{})
 	close(metrics)

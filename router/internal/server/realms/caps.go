@@ -26,7 +26,7 @@ func (r *Set) applyCaps(docs *config.Documents) {
 			sessions[name] = int(*limit.Sessions)
 		}
 	}
-	r.Limits.Realms.Serve(memory)
+	r.Limits.Realms.SetServed(memory)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sessionCaps = sessions
@@ -37,7 +37,7 @@ func (r *Set) dealerLimits(realm string) dealer.Limits {
 	limits := r.Limits.Dealer
 	memory := r.Limits.Realms.Get(realm)
 	limits.Calls = memory.Calls
-	limits.Lasting = memory.Lasting
+	limits.Lasting = memory.LongLived
 	return limits
 }
 
@@ -46,13 +46,15 @@ func (r *Set) brokerLimits(realm string) broker.Limits {
 	limits := r.Limits.Broker
 	memory := r.Limits.Realms.Get(realm)
 	limits.Cap = memory.Cap
-	limits.Lasting = memory.Lasting
+	limits.Lasting = memory.LongLived
 	return limits
 }
 
-// CountList charges bytes, which may be negative, to a realm's memory budget. The bytes are for this router's copy of the
+// ChargeRegistryMemory charges bytes, which may be negative, to a realm's memory budget. The bytes are for this router's copy of the
 // cluster's registrations, subscriptions and sessions.
-func (r *Set) CountList(realm string, bytes int) { r.Limits.Realms.ForceLasting(realm, bytes) }
+func (r *Set) ChargeRegistryMemory(realm string, bytes int) {
+	r.Limits.Realms.ForceLongLived(realm, bytes)
+}
 
 // hasSessionLimit reports whether a cluster-wide limit on sessions, per principal or per realm, applies to s.
 func (r *Set) hasSessionLimit(s *session.Session) bool {
@@ -68,7 +70,7 @@ func (r *Set) hasSessionLimit(s *session.Session) bool {
 // exempt, because it replaces the client's session at a stopping router. Called with mu held.
 func (r *Set) checkSessionCap(in *Realm, replaces bool) *session.Refusal {
 	most := r.sessionCaps[in.Name]
-	if most == 0 || replaces || in.sessions+r.marks(in, waitingMarks).SessionsElsewhere()+in.Cluster.SessionsElsewhere() < most {
+	if most == 0 || replaces || in.sessions+r.moveRecordRealm(in, unlistedSessionRecords).SessionsElsewhere()+in.Cluster.SessionsElsewhere() < most {
 		return nil
 	}
 	r.refusedSessions++

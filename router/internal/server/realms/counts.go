@@ -1,17 +1,17 @@
 package realms
 
-// counts sums the results and errors of the calls of several sessions. A call updates only the counters of its session; the
+// callCounts sums the results and errors of the calls of several sessions. A call updates only the counters of its session; the
 // sums are computed when metrics are read.
-type counts struct{ results, failures uint64 }
+type callCounts struct{ results, failures uint64 }
 
-func (c *counts) add(h *handler) {
+func (c *callCounts) add(h *handler) {
 	results, failures := h.dealer.Answered()
 	c.results += results
 	c.failures += failures
 }
 
-// Answered returns how many calls have ended with a result and with an error, including the calls of closed sessions.
-func (r *Set) Answered() (results, failures uint64) {
+// AnsweredCalls returns how many calls have ended with a result and with an error, including the calls of closed sessions.
+func (r *Set) AnsweredCalls() (results, failures uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	sum := r.closedSessionCalls
@@ -21,8 +21,8 @@ func (r *Set) Answered() (results, failures uint64) {
 	return sum.results, sum.failures
 }
 
-// Refused returns how many sessions were refused because their principal or their realm had reached its limit of sessions.
-func (r *Set) Refused() uint64 {
+// RefusedSessions returns how many sessions were refused because their principal or their realm had reached its limit of sessions.
+func (r *Set) RefusedSessions() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.refusedSessions
@@ -43,9 +43,9 @@ func (l *LimitRefusals) add(realm *Realm) {
 
 // LimitRefusals returns how many requests each limit has refused in all realms, including deleted realms.
 func (r *Set) LimitRefusals() LimitRefusals {
-	r.forgetting.Lock()
-	defer r.forgetting.Unlock()
-	sum := r.forgottenRefusals
+	r.forgetMu.Lock()
+	defer r.forgetMu.Unlock()
+	sum := r.removedRealmRefusals
 	for realm := range r.All {
 		sum.add(realm)
 	}
@@ -59,8 +59,8 @@ func (r *Set) Count() int {
 	return len(r.handlers)
 }
 
-// Open returns the number of sessions and of their open calls, by realm.
-func (r *Set) Open() (sessions, calls map[string]int) {
+// OpenSessionsAndCalls returns the number of sessions and of their open calls, by realm.
+func (r *Set) OpenSessionsAndCalls() (sessions, calls map[string]int) {
 	sessions, calls = map[string]int{}, map[string]int{}
 	for _, h := range r.all() {
 		sessions[h.realm.Name]++

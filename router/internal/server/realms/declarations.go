@@ -139,7 +139,7 @@ func measuredProcedures(procedures []effectiveProcedure) map[string][]dealer.Dec
 	all := map[string][]dealer.Declared{}
 	for _, p := range procedures {
 		match, _ := cluster.ParseMatch(string(p.Spec.Match))
-		d := dealer.Declared{Match: match, URI: p.Spec.URI, Covers: p.covers}
+		d := dealer.Declared{Match: match, URI: p.Spec.URI, Covers: p.isServicePattern}
 		if p.Spec.LatencyTarget != nil {
 			d.Target = p.Spec.LatencyTarget.Duration
 		}

@@ -8,13 +8,13 @@ import (
 
 const (
 	// drainBatchInterval is the time between two batches of sessions that are told to reconnect.
-	waveEvery = 50 * time.Millisecond
-	// minWave is the smallest batch of sessions that are told to reconnect together, so that a router with few sessions
+	drainBatchInterval = 50 * time.Millisecond
+	// minDrainBatch is the smallest batch of sessions that are told to reconnect together, so that a router with few sessions
 	// drains quickly.
-	minWave = 16
-	// maxWavesForBusySessions is the most batches over which a drain spreads the sessions with jobs or open calls, which may need the
+	minDrainBatch = 16
+	// maxBatchesForBusySessions is the most batches over which a drain spreads the sessions with jobs or open calls, which may need the
 	// whole drain timeout.
-	maxWavesForBusySessions = 10
+	maxBatchesForBusySessions = 10
 	// pollEvery is how often the router checks whether a session that it wants to close still has open calls.
 	pollEvery = 5 * time.Millisecond
 )
@@ -22,7 +22,7 @@ const (
 // DrainSessions closes all sessions in batches, each session when it has no open calls or when ctx ends. Sessions with a job
 // or with open calls begin to wind down in the first batches. Idle sessions are spread over up to half of the time until the
 // deadline, so that they do not all log in at the other routers together, and the last of them still has time for its calls.
-func (r *Set) SendAway(ctx context.Context) {
+func (r *Set) DrainSessions(ctx context.Context) {
 	var working, idle []*handler
 	for _, h := range r.all() {
 		calls, invocations := h.dealer.OpenCalls()
@@ -32,31 +32,31 @@ func (r *Set) SendAway(ctx context.Context) {
 			idle = append(idle, h)
 		}
 	}
-	waves := maxWavesForBusySessions
+	waves := maxBatchesForBusySessions
 	if deadline, ok := ctx.Deadline(); ok {
-		waves = max(waves, int(time.Until(deadline)/2/waveEvery))
+		waves = max(waves, int(time.Until(deadline)/2/drainBatchInterval))
 	}
 	var both sync.WaitGroup
-	both.Go(func() { sendInWaves(ctx, working, maxWavesForBusySessions, (*handler).goAway) })
-	sendInWaves(ctx, idle, waves, (*handler).goAway)
+	both.Go(func() { closeInBatches(ctx, working, maxBatchesForBusySessions, (*handler).drainAndClose) })
+	closeInBatches(ctx, idle, waves, (*handler).drainAndClose)
 	both.Wait()
 }
 
-func (h *handler) goAway(ctx context.Context) {
-	h.retire(ctx)
+func (h *handler) drainAndClose(ctx context.Context) {
+	h.windDown(ctx)
 	h.session.GoAway()
 }
 
 // closeInBatches calls send for each session in a goroutine of its own, and waits for all of them. It spreads the starts
 // over time; waves is the maximum number of batches.
-func sendInWaves(ctx context.Context, sessions []*handler, waves int, send func(*handler, context.Context)) {
+func closeInBatches(ctx context.Context, sessions []*handler, waves int, send func(*handler, context.Context)) {
 	var leaving sync.WaitGroup
 	defer leaving.Wait()
-	wave := max(minWave, (len(sessions)+waves-1)/waves)
+	wave := max(minDrainBatch, (len(sessions)+waves-1)/waves)
 	began := time.Now()
 	for i, h := range sessions {
 		if i > 0 && i%wave == 0 && ctx.Err() == nil {
-			time.Sleep(time.Until(began.Add(time.Duration(i/wave) * waveEvery)))
+			time.Sleep(time.Until(began.Add(time.Duration(i/wave) * drainBatchInterval)))
 		}
 		leaving.Go(func() { send(h, ctx) })
 	}
@@ -70,5 +70,5 @@ func (r *Set) EndAll(wait time.Duration) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	poll(ctx, func() bool { return r.Count()+int(r.closing.Load()) <= 0 })
+	poll(ctx, func() bool { return r.Count()+int(r.closingConnections.Load()) <= 0 })
 }

@@ -7,58 +7,58 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// keptEndings is the size of each of the two maps, newer and older, that record how the sessions of callees have ended. It
+// maxExitReasons is the size of each of the two maps, newer and older, that record how the sessions of callees have ended. It
 // can be small, because report.Recorder looks up each entry within seconds.
-const keptEndings = 4096
+const maxExitReasons = 4096
 
-// endings maps the session IDs of this router's recently ended callees to the way they ended. It holds only callees that
+// calleeExitReasons maps the session IDs of this router's recently ended callees to the way they ended. It holds only callees that
 // crashed or that the router ended, not callees that said GOODBYE.
-type endings struct {
+type calleeExitReasons struct {
 	mu           sync.Mutex
-	newer, older map[wamp.ID]incidents.Ending
+	newer, older map[wamp.ID]incidents.ExitKind
 }
 
-// noteEnding records how a callee's session ends, for Set.EndingOf. An empty ending means that the router ends the session.
+// recordExitReason records how a callee's session ends, for Set.ExitReasonOf. An empty ending means that the router ends the session.
 // It must be called before the session's registrations are removed.
-func (h *handler) noteEnding(ending incidents.Ending) {
+func (h *handler) recordExitReason(ending incidents.ExitKind) {
 	if !h.dealer.Registered() {
 		return
 	}
-	all := &h.set.endings
+	all := &h.set.exitReasons
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if all.newer == nil || len(all.newer) == keptEndings {
+	if all.newer == nil || len(all.newer) == maxExitReasons {
 		all.older = all.newer
-		all.newer = map[wamp.ID]incidents.Ending{}
+		all.newer = map[wamp.ID]incidents.ExitKind{}
 	}
 	all.newer[h.session.ID] = ending
 }
 
 // forget drops the entries that were recorded before the previous call of forget.
-func (all *endings) forget() {
+func (all *calleeExitReasons) forget() {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	all.older = all.newer
 	all.newer = nil
 }
 
-// noteLeave records, for Set.EndingOf, that the session has crashed or was ended by the router. It records nothing if the
+// noteLeave records, for Set.ExitReasonOf, that the session has crashed or was ended by the router. It records nothing if the
 // client said GOODBYE.
 func (h *handler) noteLeave() {
 	switch {
 	case h.session.EndedAbruptly():
-		h.noteEnding(incidents.Crashed)
+		h.recordExitReason(incidents.Crashed)
 	case h.session.EndedByRouter():
-		h.noteEnding("")
+		h.recordExitReason("")
 	}
 }
 
-// EndingOf returns how a callee that has just left this router ended: Crashed, Stopped, or "" if the router ended the
+// ExitReasonOf returns how a callee that has just left this router ended: Crashed, Stopped, or "" if the router ended the
 // session.
-func (r *Set) EndingOf(session wamp.ID) incidents.Ending {
-	r.endings.mu.Lock()
-	defer r.endings.mu.Unlock()
-	for _, generation := range []map[wamp.ID]incidents.Ending{r.endings.newer, r.endings.older} {
+func (r *Set) ExitReasonOf(session wamp.ID) incidents.ExitKind {
+	r.exitReasons.mu.Lock()
+	defer r.exitReasons.mu.Unlock()
+	for _, generation := range []map[wamp.ID]incidents.ExitKind{r.exitReasons.newer, r.exitReasons.older} {
 		ending, known := generation[session]
 		if known {
 			return ending

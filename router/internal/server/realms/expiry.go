@@ -21,9 +21,9 @@ const (
 	tokenExpired = "the token has expired: connect again with a new one"
 )
 
-// expiry holds the timer that ends a session when its token expires, unless the client renews the token in time. See
+// tokenExpiry holds the timer that ends a session when its token expires, unless the client renews the token in time. See
 // renewal.go.
-type expiry struct {
+type tokenExpiry struct {
 	// renewing is true while a renewal waits for the authorizer.
 	renewing atomic.Bool
 
@@ -48,11 +48,11 @@ func (h *handler) watchExpiry() {
 }
 
 // newExpiry returns the expiry state for a session, or nil if identity does not expire.
-func newExpiry(identity *auth.Identity) *expiry {
+func newExpiry(identity *auth.Identity) *tokenExpiry {
 	if identity.Expires.IsZero() {
 		return nil
 	}
-	return &expiry{identity: identity}
+	return &tokenExpiry{identity: identity}
 }
 
 // scheduleExpiry starts the timer that closes the session before its newest token expires. Called with h.expiry.mu held.
@@ -82,13 +82,13 @@ func (h *handler) expire(token *auth.Identity) {
 	}
 	ctx, cancel := context.WithDeadline(h.session.Context(), token.Expires)
 	defer cancel()
-	h.retire(ctx)
+	h.windDown(ctx)
 	h.session.Expire(tokenExpired)
 }
 
 // beginEnd marks the session as ending, after which no renewal succeeds. It returns false, and does nothing, if token has
 // been renewed or the session is already ending.
-func (e *expiry) beginEnd(token *auth.Identity) bool {
+func (e *tokenExpiry) beginEnd(token *auth.Identity) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.identity != token || e.ending {
@@ -99,7 +99,7 @@ func (e *expiry) beginEnd(token *auth.Identity) bool {
 }
 
 // stop ends the timer of a session that has ended.
-func (e *expiry) stop() {
+func (e *tokenExpiry) stop() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.ending = true

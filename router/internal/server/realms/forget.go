@@ -32,7 +32,7 @@ func (r *Set) Forget() (forgotten []string) {
 	}
 	r.Node.ForgetMembers()
 	r.Calls.Forget()
-	r.endings.forget()
+	r.exitReasons.forget()
 	r.RefusedRegistrations() // called for its side effect of dropping old entries
 	return forgotten
 }
@@ -40,9 +40,9 @@ func (r *Set) Forget() (forgotten []string) {
 // forgetRealm removes realm from the Set. It keeps the realm's counts of refused requests, so that the router's totals do
 // not fall.
 func (r *Set) forgetRealm(realm *Realm) {
-	r.forgetting.Lock()
-	defer r.forgetting.Unlock()
-	r.forgottenRefusals.add(realm)
+	r.forgetMu.Lock()
+	defer r.forgetMu.Unlock()
+	r.removedRealmRefusals.add(realm)
 	r.byName.Delete(realm.Name)
 }
 

@@ -36,32 +36,34 @@ func (h *handler) handBackCalls() []ages.Call {
 	return calls
 }
 
-// offerAges publishes how long the given calls have waited, so that they keep their queue positions when the client repeats
+// publishWaitTimes publishes how long the given calls have waited, so that they keep their queue positions when the client repeats
 // them at another router. successors lists the client's new sessions; nothing is published unless there is exactly one. The
 // returned function waits until the new router has read the times, and then withdraws them.
-func (h *handler) offerAges(calls []ages.Call, successors []wamp.ID) (end func()) {
+func (h *handler) publishWaitTimes(calls []ages.Call, successors []wamp.ID) (end func()) {
 	if len(calls) == 0 || len(successors) != 1 {
 		return func() {}
 	}
-	unmark := h.markWith(ageMarks, markKey(successors[0]), ages.Encode(calls, time.Now()))
+	unmark := h.publishMoveRecordWithDetails(callWaitTimeRecords, moveRecordKey(successors[0]), ages.Encode(calls, time.Now()))
 	return func() {
 		ctx, cancel := context.WithTimeout(context.Background(), otherRoutersWait)
 		defer cancel()
-		poll(ctx, func() bool { return len(h.set.marked(h.realm, successorMarks, markKey(h.session.ID))) == 0 })
+		poll(ctx, func() bool {
+			return len(h.set.sessionsWithMoveRecord(h.realm, successorRecords, moveRecordKey(h.session.ID))) == 0
+		})
 		unmark()
 	}
 }
 
-// receiveAges reads how long the client's calls had waited when its previous, stopping router refused them, so that the
+// receiveWaitTimes reads how long the client's calls had waited when its previous, stopping router refused them, so that the
 // repeated calls keep their queue positions. It runs only once.
-func (h *handler) receiveAges() {
-	s := h.succession
+func (h *handler) receiveWaitTimes() {
+	s := h.replacement
 	if _, listed := h.realm.Cluster.Session(s.predecessor); listed {
 		h.realm.Cluster.Refresh(h.session.Context())
 	}
-	h.set.marks(h.realm, ageMarks).SessionsOf(markKey(h.session.ID), func(mark *cluster.SessionInfo) bool {
+	h.set.moveRecordRealm(h.realm, callWaitTimeRecords).SessionsOf(moveRecordKey(h.session.ID), func(mark *cluster.SessionInfo) bool {
 		var err error
-		s.ages, err = ages.Decode([]byte(mark.Details), time.Now())
+		s.callWaitTimes, err = ages.Decode([]byte(mark.Details), time.Now())
 		if err != nil {
 			h.set.Log.Warn("cannot decode the ages of a moved session's calls; they start last in their queues",
 				"session", h.session.ID, "realm", h.realm.Name, "error", err)
@@ -73,13 +75,13 @@ func (h *handler) receiveAges() {
 // call passes a CALL to the dealer. In a session that has moved from a stopping router, the first calls may repeat calls
 // that were queued and then refused there. These keep their waiting time, and so their position in the queue.
 func (h *handler) call(m *wamp.Message) {
-	s := h.succession
-	if s == nil || s.repeated || strings.HasPrefix(m.URI, "wamp.") {
+	s := h.replacement
+	if s == nil || s.allCallsRepeated || strings.HasPrefix(m.URI, "wamp.") {
 		h.dealer.Call(m)
 		return
 	}
 	h.session.Via().BeforeWait()
-	s.received.Do(h.receiveAges)
-	h.dealer.RepeatCall(m, &s.ages)
-	s.repeated = s.ages.Empty()
+	s.fetchWaitTimesOnce.Do(h.receiveWaitTimes)
+	h.dealer.RepeatCall(m, &s.callWaitTimes)
+	s.allCallsRepeated = s.callWaitTimes.Empty()
 }

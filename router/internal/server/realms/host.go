@@ -18,7 +18,7 @@ var _ interface {
 	nodehost.MetaFilter
 	nodehost.NoteReceiver
 	nodehost.PeerObserver
-	nodehost.ReunionObserver
+	nodehost.ReconnectObserver
 } = host{}
 
 // withRealm calls f with the named realm. It does nothing if the Set has no such realm.
@@ -87,8 +87,8 @@ func (h host) ObservePeers(live func() []*registry.Member) { h.LivePeers = live 
 // ReceiveNote implements nodehost.NoteReceiver. It passes a diagnostic message from another router to the configured
 // callback, if there is one.
 func (h host) ReceiveNote(from *registry.Member, content string) {
-	if h.Notes != nil {
-		h.Notes(from, content)
+	if h.OnPeerMessage != nil {
+		h.OnPeerMessage(from, content)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// unreachable is the set of error URIs which mean that a call got no answer from a callee.
-var unreachable = map[string]bool{
+// noAnswerErrors is the set of error URIs which mean that a call got no answer from a callee.
+var noAnswerErrors = map[string]bool{
 	wamp.ErrNoSuchProcedure: true, wamp.ErrNoAvailableCallee: true, wamp.ErrCanceled: true,
 	wamp.ErrNetworkFailure: true, wamp.ErrTimeout: true, wamp.ErrUnavailable: true,
 }
@@ -26,7 +26,7 @@ func (r *Set) CallInternal(ctx context.Context, realm, procedure string, args []
 	answer, more, err := found.Dealer.CallInternal(ctx, procedure, args, kwargs)
 	var failed *dealer.CallError
 	switch {
-	case errors.As(err, &failed) && unreachable[failed.Err.URI]:
+	case errors.As(err, &failed) && noAnswerErrors[failed.Err.URI]:
 		err = fmt.Errorf("%w: %w", auth.ErrUnreachable, err)
 	case failed != nil:
 		err = &auth.ProcedureError{URI: failed.Err.URI, Args: failed.Args, Kwargs: failed.Kwargs}

@@ -16,19 +16,19 @@ import (
 func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, hello *session.Hello) (session.Handler, *session.Refusal) {
 	counted := identity.Method != auth.Anonymous
 	most, elsewhere := r.Limits.SessionsPerPrincipal, 0
-	succeeds := r.successionOf(in, &identity, hello)
+	succeeds := r.replacementOf(in, &identity, hello)
 	if most > 0 && counted {
 		elsewhere = r.sessionsElsewhere(in, identity.AuthID, most, succeeds)
 	}
-	h, refused := r.enter(s, in, identity, id, elsewhere, hello, succeeds)
+	h, refused := r.admitSession(s, in, identity, id, elsewhere, hello, succeeds)
 	if refused != nil {
 		return nil, refused
 	}
 	h.goClient = hello.Agent == session.GoClient
 	if succeeds != nil {
-		h.beginSuccession()
+		h.beginReplacement()
 	} else {
-		h.list()
+		h.addToSessionList()
 	}
 	h.allowPings()
 	h.watchExpiry()
@@ -36,23 +36,23 @@ func (r *Set) Join(s *session.Session, in *Realm, identity auth.Identity, id wam
 	return h, nil
 }
 
-// enter checks the limits, and creates the handler of a new session or returns a refusal. elsewhere is the number of the
+// admitSession checks the limits, and creates the handler of a new session or returns a refusal. elsewhere is the number of the
 // principal's sessions at other routers. succeeds is nil unless the session replaces one at a stopping router.
-func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int, hello *session.Hello, succeeds *succession) (*handler, *session.Refusal) {
+func (r *Set) admitSession(s *session.Session, in *Realm, identity auth.Identity, id wamp.ID, elsewhere int, hello *session.Hello, succeeds *sessionReplacement) (*handler, *session.Refusal) {
 	most, counted := r.Limits.SessionsPerPrincipal, identity.Method != auth.Anonymous
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch rules := in.Access.Load(); {
 	// A draining router refuses new sessions. It has already chosen the sessions that it closes gracefully, and would cut
 	// off the calls of any later one.
-	case r.Refusing.Load():
+	case r.RefusesNewSessions.Load():
 		return nil, session.Stopping()
 	case rules == nil:
 		return nil, NoSuchRealm(in.Name)
 	case !rules.StillAdmits(identity): // the realm's credentials have changed during the log-in
 		return nil, &session.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "these credentials are no longer accepted"}
 	}
-	replaces := succeeds != nil && succeeds.first && !in.moves.replacedSessions[succeeds.predecessor]
+	replaces := succeeds != nil && succeeds.isFirstReplacement && !in.moves.replacedSessions[succeeds.predecessor]
 	if refused := r.checkSessionCap(in, replaces); refused != nil {
 		return nil, refused
 	}
@@ -65,11 +65,11 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 	s.ID = newSessionID(id, func(id wamp.ID) bool { return r.handlers[id] != nil })
 	s.Realm, s.Identity, s.Access = in.Name, identity, &in.Access
 	s.OwnIDs = in.Access.Load().OwnIDs()
-	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s), joined: uint32(time.Now().Unix())}
-	h.supportsMoves, _ = hello.AuthExtra.Bool(move.AbleKey)
+	h := &handler{set: r, session: s, realm: in, dealer: in.Dealer.Join(s), broker: in.Broker.Join(s), joinedAt: uint32(time.Now().Unix())}
+	h.supportsMoves, _ = hello.AuthExtra.Bool(move.SupportsMovesKey)
 	if succeeds != nil {
-		succeeds.first = replaces
-		h.succession = succeeds
+		succeeds.isFirstReplacement = replaces
+		h.replacement = succeeds
 	}
 	if replaces {
 		if in.moves.replacedSessions == nil {
@@ -89,7 +89,7 @@ func (r *Set) enter(s *session.Session, in *Realm, identity auth.Identity, id wa
 // sessionsElsewhere returns how many sessions a principal has at other routers. It stops counting when it reaches limit. It
 // skips anonymous sessions, whatever authid an authenticator gave them. It also skips the session at a stopping router that
 // the new session replaces, but counts any earlier replacement of that session.
-func (r *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *succession) (n int) {
+func (r *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *sessionReplacement) (n int) {
 	count := func(info *cluster.SessionInfo) bool {
 		succeeded := succeeds != nil && info.Session == succeeds.predecessor
 		if info.Replica != r.Replica && !succeeded && methodOf(info) != auth.Anonymous {
@@ -99,7 +99,7 @@ func (r *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *s
 	}
 	// First count the sessions of clients that are moving between routers, and are not in the session list yet. Such a
 	// session enters the list before its temporary record is removed, so this order cannot miss it.
-	r.marks(in, waitingMarks).SessionsOf(authID, count)
+	r.moveRecordRealm(in, unlistedSessionRecords).SessionsOf(authID, count)
 	in.Cluster.SessionsOf(authID, count)
 	return n
 }

@@ -26,7 +26,7 @@ import (
 type logouts struct {
 	// last is the newest entry in the linked list of session kills that this router has received. It is never nil, and is
 	// written with mu held.
-	last atomic.Pointer[KillMark]
+	last atomic.Pointer[KillCheckpoint]
 
 	mu sync.Mutex
 	// sessions maps a realm and authid to its open sessions that logged in with a cookie. The value is a set, because
@@ -36,19 +36,19 @@ type logouts struct {
 
 // KillCheckpoint is a position in the sequence of session kills, such as wamp.session.kill_by_authid, that this router has
 // received. The sequence is linked only forward, so a kill uses memory only while a log-in holds an earlier checkpoint.
-type KillMark struct {
+type KillCheckpoint struct {
 	realm string
 	kill  broker.Eviction
-	next  atomic.Pointer[KillMark]
+	next  atomic.Pointer[KillCheckpoint]
 }
 
-// MarkKills returns the current end of the sequence of session kills. KillMark.LaterKill finds the kills that arrive
+// CurrentKillCheckpoint returns the current end of the sequence of session kills. KillCheckpoint.LaterKill finds the kills that arrive
 // afterwards.
-func (r *Set) MarkKills() *KillMark { return r.logouts.last.Load() }
+func (r *Set) CurrentKillCheckpoint() *KillCheckpoint { return r.logouts.last.Load() }
 
 // LaterKill returns the first session kill after the checkpoint m that targets the given realm and identity, and reports
 // whether there is one.
-func (m *KillMark) LaterKill(realm string, who *auth.Identity) (broker.Eviction, bool) {
+func (m *KillCheckpoint) LaterKill(realm string, who *auth.Identity) (broker.Eviction, bool) {
 	for at := m.next.Load(); at != nil; at = at.next.Load() {
 		if at.realm == realm && cmp.Or(at.kill.AuthID, who.AuthID) == who.AuthID && cmp.Or(at.kill.AuthRole, who.Role.Name) == who.Role.Name {
 			return at.kill, true
@@ -59,7 +59,7 @@ func (m *KillMark) LaterKill(realm string, who *auth.Identity) (broker.Eviction,
 
 // AddCookieSession tracks s, which has just logged in with a cookie, so that calls such as wamp.session.kill_by_authid reach
 // it. since is the last such kill that the log-in has taken into account. If a later kill selects s, s is ended.
-func (r *Set) AddCookieSession(s *session.Session, since *KillMark) {
+func (r *Set) AddCookieSession(s *session.Session, since *KillCheckpoint) {
 	r.mu.Lock()
 	h := r.handlers[s.ID]
 	r.mu.Unlock()
@@ -70,7 +70,7 @@ func (r *Set) AddCookieSession(s *session.Session, since *KillMark) {
 }
 
 func (l *logouts) init() {
-	l.last.Store(&KillMark{})
+	l.last.Store(&KillCheckpoint{})
 	l.sessions = map[principalKey]map[*handler]struct{}{}
 }
 
@@ -102,7 +102,7 @@ func (l *logouts) apply(realm string, kill broker.Eviction) {
 	}
 	kill.AuthID = strings.Clone(kill.AuthID) // the strings point into the buffer of an event
 	kill.AuthRole = strings.Clone(kill.AuthRole)
-	mark := &KillMark{realm: realm, kill: kill}
+	mark := &KillCheckpoint{realm: realm, kill: kill}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last.Load().next.Store(mark)

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// reportedDelay is how long an invocation must delay the handover of a job before the delay is reported.
-const reportedDelay = 3 * time.Second
+// minReportedDelay is how long an invocation must delay the handover of a job before the delay is reported.
+const minReportedDelay = 3 * time.Second
 
 const endlessStreamText = "the stream was ended because the router ends the session of its callee: open it again"
 
@@ -30,12 +30,12 @@ type leavingCallee struct {
 	reported   map[longcalls.Procedure]bool
 	// endedByPolicy and endlessStreams hold the IDs of the invocations that do not delay closing the session: those with
 	// duringHandover: End, and streaming calls that are assumed never to finish. classifyInvocations updates both.
-	ending, endless map[wamp.ID]bool
+	endedByPolicy, endlessStreams map[wamp.ID]bool
 }
 
 func (h *handler) newLeavingCallee(s departure.Session, deadline time.Time) *leavingCallee {
 	l := &leavingCallee{
-		Session: s, handler: h, endlessAge: longcalls.EndlessAfter * time.Until(deadline),
+		Session: s, handler: h, endlessAge: longcalls.EndlessStreamFactor * time.Until(deadline),
 		since: time.Now(), reported: map[longcalls.Procedure]bool{},
 	}
 	l.Open()
@@ -51,22 +51,22 @@ func (l *leavingCallee) classifyInvocations() {
 		l.handsOver = true
 		h.realm.Cluster.HandOver(h.session.ID, func(bool) {})
 	}
-	l.ending = make(map[wamp.ID]bool, len(work.Ending))
+	l.endedByPolicy = make(map[wamp.ID]bool, len(work.Ending))
 	for _, id := range work.Ending {
-		l.ending[id] = true
+		l.endedByPolicy[id] = true
 	}
 	if h.hasJob.Load() {
-		l.endless = longcalls.EndlessStreams(work.Long, l.endlessAge)
+		l.endlessStreams = longcalls.EndlessStreams(work.Long, l.endlessAge)
 		l.reportDelays(work.Long)
 	}
 }
 
-// reportDelays reports, once per procedure, the calls that have delayed the job's handover for reportedDelay, and the
+// reportDelays reports, once per procedure, the calls that have delayed the job's handover for minReportedDelay, and the
 // endless streams that will be ended.
 func (l *leavingCallee) reportDelays(calls []longcalls.Call) {
 	for _, call := range calls {
-		delays := min(call.Age, time.Since(l.since)) >= reportedDelay
-		if (delays || l.endless[call.ID]) && !l.reported[call.Procedure] {
+		delays := min(call.Age, time.Since(l.since)) >= minReportedDelay
+		if (delays || l.endlessStreams[call.ID]) && !l.reported[call.Procedure] {
 			l.reported[call.Procedure] = true
 			l.handler.dealer.NoteDelay(call)
 		}
@@ -81,7 +81,7 @@ func (l *leavingCallee) Open() (calls, invocations int) {
 	}
 	forgotten := l.handler.dealer.ForgetOldCalls() // after Open, so that an invocation that ends in between still counts as open
 	l.classifyInvocations()
-	return calls, max(invocations-forgotten-len(l.ending)-len(l.endless), 0)
+	return calls, max(invocations-forgotten-len(l.endedByPolicy)-len(l.endlessStreams), 0)
 }
 
 // Workloads implements departure.Session.
@@ -89,7 +89,7 @@ func (l *leavingCallee) Workloads() map[wamp.ID]departure.Workload {
 	all := l.Session.Workloads()
 	for id, w := range all {
 		before := len(w.Open)
-		w.Open = slices.DeleteFunc(w.Open, func(invocation wamp.ID) bool { return l.ending[invocation] || l.endless[invocation] })
+		w.Open = slices.DeleteFunc(w.Open, func(invocation wamp.ID) bool { return l.endedByPolicy[invocation] || l.endlessStreams[invocation] })
 		w.Streams = max(w.Streams-(before-len(w.Open)), 0)
 		all[id] = w
 	}
@@ -100,6 +100,6 @@ func (l *leavingCallee) Workloads() map[wamp.ID]departure.Workload {
 // paused, so that callers who retry reach the callee's next session.
 func (l *leavingCallee) endCalls() {
 	l.Open()
-	l.handler.dealer.EndStreams(slices.Sorted(maps.Keys(l.ending)), contract.EndedByPolicy)
-	l.handler.dealer.EndStreams(slices.Sorted(maps.Keys(l.endless)), endlessStreamText)
+	l.handler.dealer.EndStreams(slices.Sorted(maps.Keys(l.endedByPolicy)), contract.EndedByPolicy)
+	l.handler.dealer.EndStreams(slices.Sorted(maps.Keys(l.endlessStreams)), endlessStreamText)
 }

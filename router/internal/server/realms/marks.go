@@ -14,49 +14,49 @@ import (
 
 // moveRecordKind is a kind of replicated record about clients that move between routers. Appended to a realm's name, it
 // names the hidden realm that stores these records.
-type markKind string
+type moveRecordKind string
 
 const (
 	// unlistedSessionRecords list, by authid, the new sessions of clients that are moving between routers, until they enter
 	// the session list. They count toward the limits of sessions.
-	waitingMarks markKind = " waiting"
-	// successorMarks map the ID of a moving client's old session to the ID of its new session.
-	successorMarks markKind = " successors"
+	unlistedSessionRecords moveRecordKind = " waiting"
+	// successorRecords map the ID of a moving client's old session to the ID of its new session.
+	successorRecords moveRecordKind = " successors"
 	// movingSessionRecords hold the ID of each session that may be missing from the session list while its client moves
 	// between routers. They show other routers that the session is open.
-	movingMarks markKind = " moving"
-	// ageMarks map the ID of a moving client's new session to the time that each call it will repeat has already waited at
+	movingSessionRecords moveRecordKind = " moving"
+	// callWaitTimeRecords map the ID of a moving client's new session to the time that each call it will repeat has already waited at
 	// the old router.
-	ageMarks markKind = " ages"
+	callWaitTimeRecords moveRecordKind = " ages"
 )
 
-func markKey(session wamp.ID) string { return strconv.FormatUint(uint64(session), 10) }
+func moveRecordKey(session wamp.ID) string { return strconv.FormatUint(uint64(session), 10) }
 
 // moveRecordRealm returns the hidden realm that stores one kind of replicated records about the given realm's clients that
 // move between routers.
-func (r *Set) marks(in *Realm, kind markKind) *cluster.Realm {
+func (r *Set) moveRecordRealm(in *Realm, kind moveRecordKind) *cluster.Realm {
 	name := in.Name + string(kind)
-	r.CountList(name, 0) // creates a memory budget, by which Forget later finds this realm
+	r.ChargeRegistryMemory(name, 0) // creates a memory budget, by which Forget later finds this realm
 	return r.Node.Realm(name)
 }
 
-// mark publishes to all routers a record that maps key to this session's ID. The returned function removes the record.
-func (h *handler) mark(kind markKind, key string) (remove func()) {
-	return h.markWith(kind, key, nil)
+// publishMoveRecord publishes to all routers a record that maps key to this session's ID. The returned function removes the record.
+func (h *handler) publishMoveRecord(kind moveRecordKind, key string) (remove func()) {
+	return h.publishMoveRecordWithDetails(kind, key, nil)
 }
 
-// markWith publishes to all routers a record that maps key to this session's ID and to details, a CBOR dictionary. The
+// publishMoveRecordWithDetails publishes to all routers a record that maps key to this session's ID and to details, a CBOR dictionary. The
 // returned function removes the record.
-func (h *handler) markWith(kind markKind, key string, details []byte) (remove func()) {
+func (h *handler) publishMoveRecordWithDetails(kind moveRecordKind, key string, details []byte) (remove func()) {
 	id := wamp.RandomID()
-	h.set.marks(h.realm, kind).Joined(&cluster.SessionInfo{Session: id, AuthID: key, AuthRole: markKey(h.session.ID), Details: string(details)})
+	h.set.moveRecordRealm(h.realm, kind).Joined(&cluster.SessionInfo{Session: id, AuthID: key, AuthRole: moveRecordKey(h.session.ID), Details: string(details)})
 	return func() { h.set.Node.CloseSession(id) }
 }
 
 // sessionsWithMoveRecord returns the IDs of the sessions, at any router, that have published a record of the given kind and
 // key while their client moves between routers.
-func (r *Set) marked(in *Realm, kind markKind, key string) (sessions []wamp.ID) {
-	r.marks(in, kind).SessionsOf(key, func(mark *cluster.SessionInfo) bool {
+func (r *Set) sessionsWithMoveRecord(in *Realm, kind moveRecordKind, key string) (sessions []wamp.ID) {
+	r.moveRecordRealm(in, kind).SessionsOf(key, func(mark *cluster.SessionInfo) bool {
 		if id, err := strconv.ParseUint(mark.AuthRole, 10, 64); err == nil {
 			sessions = append(sessions, wamp.ID(id))
 		}

@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// minorityEvery is how often a router checks for sessions that it cannot serve without a majority. A session is closed
+	// minorityCheckInterval is how often a router checks for sessions that it cannot serve without a majority. A session is closed
 	// one check after it was found, so that its last answers arrive, and so that a short split closes no session.
-	minorityEvery = 500 * time.Millisecond
+	minorityCheckInterval = 500 * time.Millisecond
 
 	minorityGoodbye = "this router cannot reach more than half of the routers: connect again to reach another one"
 )
@@ -19,7 +19,7 @@ const (
 // to reconnect: callees of exclusive procedures, and callers whose calls it had to refuse. Both can work only on the
 // majority's side. All other sessions stay.
 func (r *Set) WatchMinority() {
-	ticker := time.NewTicker(minorityEvery)
+	ticker := time.NewTicker(minorityCheckInterval)
 	defer ticker.Stop()
 	var due map[wamp.ID]bool
 	for {

@@ -17,29 +17,29 @@ import (
 // calls here finish. Package move describes the protocol.
 
 const (
-	// noticeAfter is how long a stopping router waits for a session's open calls before it asks the client to move to
+	// moveNoticeDelay is how long a stopping router waits for a session's open calls before it asks the client to move to
 	// another router. Short calls end within that time, and their client simply reconnects.
-	noticeAfter = 250 * time.Millisecond
+	moveNoticeDelay = 250 * time.Millisecond
 	// After a stopping router has asked a client to move to another router, it avoids holding back the client's new calls
 	// for newSessionWait. The client's reply, a call of wamp.session.prepare_move, would queue behind a held call.
-	successorWait = time.Second
+	newSessionWait = time.Second
 	// waitingCallsWait is how long a session's move to another router waits for its queued calls to reach a callee. After
 	// that, later calls may overtake them (P7 in docs/guarantees.md).
 	waitingCallsWait = time.Second
 	// otherRoutersWait is how long a session's move waits for other routers to report the client's new session, and to
 	// receive on_leave for the old session.
 	otherRoutersWait = time.Second
-	// lastStepWait is how long the router waits for a client to finish moving to another router, after it has answered the
+	// moveCompletionTimeout is how long the router waits for a client to finish moving to another router, after it has answered the
 	// client's call of move.PrepareProcedure.
-	lastStepWait = 3 * time.Second
+	moveCompletionTimeout = 3 * time.Second
 )
 
 const movedText = "this session has moved to another router: repeat the request in its successor"
 
 // moveState tracks the steps of a client that the router has asked to move to another router.
 type moveState struct {
-	// prepare is the request id of the client's call of move.PrepareProcedure, or 0 before that call.
-	prepare atomic.Uint64
+	// prepareRequestID is the request id of the client's call of move.PrepareProcedure, or 0 before that call.
+	prepareRequestID atomic.Uint64
 	// prepared is set just before the call of move.PrepareProcedure is answered.
 	prepared atomic.Bool
 	// begun is true once the client has called wamp.session.move, the last step of its move to another router. Only the
@@ -53,13 +53,13 @@ type moveState struct {
 // sessionMover wraps a session that a stopping router is draining, and lets its client move to another router. Once the
 // client has opened a session there, two kinds of open calls no longer delay the drain: the client's own calls, and its
 // invocations with duringHandover: Overlap.
-type mover struct {
+type sessionMover struct {
 	departure.Session
 	handler *handler
 	// notifyAt is the earliest time at which the client is asked to move to another router, and latestMoveStart the latest
 	// time at which the move may begin. A later move would start the calls that were held back, only for the drain's
 	// deadline to cut them off.
-	notifyAt, lastStart time.Time
+	notifyAt, latestMoveStart time.Time
 
 	state      *moveState // nil until the client is asked to move
 	notifiedAt time.Time
@@ -70,24 +70,24 @@ type mover struct {
 
 // newMover wraps s in a departure.Session that asks the client to move to another router. It asks only if this router stops,
 // and both the client and the realm allow moves.
-func (h *handler) newMover(s departure.Session, deadline time.Time) *mover {
-	m := &mover{Session: s, handler: h}
-	if h.supportsMoves && h.set.Refusing.Load() && !h.realm.moves.disabled.Load() {
-		m.notifyAt = time.Now().Add(noticeAfter)
-		m.lastStart = deadline.Add(-departure.LastAttempt)
+func (h *handler) newMover(s departure.Session, deadline time.Time) *sessionMover {
+	m := &sessionMover{Session: s, handler: h}
+	if h.supportsMoves && h.set.RefusesNewSessions.Load() && !h.realm.moves.disabled.Load() {
+		m.notifyAt = time.Now().Add(moveNoticeDelay)
+		m.latestMoveStart = deadline.Add(-departure.FinalAttemptLead)
 	}
 	return m
 }
 
 // Open implements departure.Session. It also asks the client to move if calls are still open at notifyAt.
-func (m *mover) Open() (calls, invocations int) {
+func (m *sessionMover) Open() (calls, invocations int) {
 	calls, invocations = m.Session.Open()
 	now := time.Now()
 	m.ready = false
-	if calls+invocations == 0 || now.Before(m.notifyAt) || !now.Before(m.lastStart) {
+	if calls+invocations == 0 || now.Before(m.notifyAt) || !now.Before(m.latestMoveStart) {
 		return calls, invocations
 	}
-	overlapping := len(m.overlapping()) // after Open, so that an invocation that ends in between still counts as open
+	overlapping := len(m.overlappingInvocations()) // after Open, so that an invocation that ends in between still counts as open
 	if calls+overlapping == 0 {
 		return calls, invocations
 	}
@@ -111,16 +111,16 @@ func (m *mover) Open() (calls, invocations int) {
 // call might be refused at the drain deadline, and be repeated after the new session's calls. A call does not delay the move
 // if spec.queue will time it out while there is still time to move. The caller of an overloaded service always has such
 // calls; see flushQueuedCalls.
-func (m *mover) canMove() bool {
-	if m.state == nil || m.state.prepare.Load() == 0 || !time.Now().Before(m.lastStart) {
+func (m *sessionMover) canMove() bool {
+	if m.state == nil || m.state.prepareRequestID.Load() == 0 || !time.Now().Before(m.latestMoveStart) {
 		return false
 	}
-	return m.handler.session.Has(session.CallerOrderedRepeats) || !m.handler.dealer.CallsWaitUntil(m.lastStart)
+	return m.handler.session.Has(session.CallerOrderedRepeats) || !m.handler.dealer.CallsWaitUntil(m.latestMoveStart)
 }
 
-// overlapping returns the invocations that may finish in this session while the client's new session already gets calls. It
+// overlappingInvocations returns the invocations that may finish in this session while the client's new session already gets calls. It
 // returns nil for a callee with a concurrency limit, because the two sessions together would exceed that limit.
-func (m *mover) overlapping() []wamp.ID {
+func (m *sessionMover) overlappingInvocations() []wamp.ID {
 	if !m.handler.session.Has(session.CalleeOverlappingMoves) {
 		return nil
 	}
@@ -139,13 +139,13 @@ func (m *mover) overlapping() []wamp.ID {
 
 // Workloads returns the open invocations of each registration, except those that may continue after the client has moved to
 // another router. While such a long invocation was counted, the drain would not pause the registrations with short calls.
-func (m *mover) Workloads() map[wamp.ID]departure.Workload {
+func (m *sessionMover) Workloads() map[wamp.ID]departure.Workload {
 	all := m.Session.Workloads()
 	if !m.canMove() {
 		return all
 	}
 	overlaps := map[wamp.ID]bool{}
-	for _, id := range m.overlapping() {
+	for _, id := range m.overlappingInvocations() {
 		overlaps[id] = true
 	}
 	for id, w := range all {
@@ -158,15 +158,15 @@ func (m *mover) Workloads() map[wamp.ID]departure.Workload {
 
 // Hold sets whether the session's new calls are held back. Shortly after a client with open calls was asked to move to
 // another router, they are let through, because its reply is a call too.
-func (m *mover) Hold(held bool) {
-	if held && time.Since(m.notifiedAt) < successorWait && m.state.prepare.Load() == 0 {
+func (m *sessionMover) Hold(held bool) {
+	if held && time.Since(m.notifiedAt) < newSessionWait && m.state.prepareRequestID.Load() == 0 {
 		calls, _ := m.Session.Open()
-		held = calls == 0 || !time.Now().Before(m.lastStart)
+		held = calls == 0 || !time.Now().Before(m.latestMoveStart)
 	}
 	m.Session.Hold(held)
 }
 
-func (m *mover) notify(now time.Time) {
+func (m *sessionMover) notify(now time.Time) {
 	m.state = &moveState{done: make(chan struct{})}
 	if !m.handler.move.CompareAndSwap(nil, m.state) { // the token's expiry is closing the session concurrently
 		return
@@ -180,18 +180,18 @@ func (m *mover) notify(now time.Time) {
 
 // complete performs the last steps of the client's move to another router, once the drain has found that the session may
 // end. It returns when the session's open calls are answered, or when ctx ends. It does nothing if the client does not move.
-func (m *mover) complete(ctx context.Context, deadline time.Time) {
+func (m *sessionMover) complete(ctx context.Context, deadline time.Time) {
 	if !m.ready {
 		return
 	}
 	h := m.handler
-	h.withdraw()
+	h.withdrawRegistrations()
 	m.Session.Hold(false)
 	m.state.prepared.Store(true)
-	h.answerMoveCall(wamp.ID(m.state.prepare.Load()))
+	h.answerMoveCall(wamp.ID(m.state.prepareRequestID.Load()))
 	select {
 	case <-m.state.done:
-	case <-time.After(lastStepWait):
+	case <-time.After(moveCompletionTimeout):
 	case <-ctx.Done():
 	}
 	rest := departure.New(m.Session, time.Now(), deadline, true)
@@ -221,7 +221,7 @@ func (h *handler) handleMove(state *moveState, m *wamp.Message) bool {
 
 func (h *handler) handleMoveCall(state *moveState, m *wamp.Message) {
 	switch {
-	case m.URI == move.PrepareProcedure && state.prepare.CompareAndSwap(0, uint64(m.Request)):
+	case m.URI == move.PrepareProcedure && state.prepareRequestID.CompareAndSwap(0, uint64(m.Request)):
 	case m.URI == move.Procedure && state.prepared.Load():
 		state.begun = true
 		endOffer := h.moveOut()
@@ -249,13 +249,13 @@ func (h *handler) moveOut() (endOffer func()) {
 	}
 	ctx, cancel := context.WithTimeout(h.session.Context(), otherRoutersWait)
 	defer cancel()
-	h.unwatchSilence()
+	h.unwatchLiveness()
 	successors := h.successors(ctx)
-	endOffer = h.offerAges(handedBack, successors)
+	endOffer = h.publishWaitTimes(handedBack, successors)
 	h.addMoving(successors)
-	h.noteEnding("")
-	h.unlist(func() {
-		if !h.Awaited() {
+	h.recordExitReason("")
+	h.removeFromCluster(func() {
+		if !h.HasOpenInvocations() {
 			h.dealer.GoodbyeSent()
 		}
 	})
@@ -278,18 +278,18 @@ func (h *handler) flushQueuedCalls() {
 // successors returns the IDs of the sessions at other routers that have joined to replace this session. Routers before 0.8.0
 // do not report such sessions.
 func (h *handler) successors(ctx context.Context) []wamp.ID {
-	key := markKey(h.session.ID)
-	if found := h.set.marked(h.realm, successorMarks, key); len(found) > 0 {
+	key := moveRecordKey(h.session.ID)
+	if found := h.set.sessionsWithMoveRecord(h.realm, successorRecords, key); len(found) > 0 {
 		return found
 	}
 	h.realm.Cluster.Refresh(ctx)
-	return h.set.marked(h.realm, successorMarks, key)
+	return h.set.sessionsWithMoveRecord(h.realm, successorRecords, key)
 }
 
 // awaitOnLeave waits until the session's on_leave event has reached its subscribers, so that it precedes on_join of the
 // client's new session.
 func (h *handler) awaitOnLeave(ctx context.Context) {
-	if !h.realm.subscribed(onLeave) {
+	if !h.realm.hasSubscribers(onLeave) {
 		return
 	}
 	published := make(chan struct{})

@@ -10,12 +10,12 @@ const (
 	// nextCallWait is the longest time that a closing session stays open after its last answer, in case the client sends
 	// another call. Only a slow client, or one that cannot be pinged, needs all of it.
 	nextCallWait = 200 * time.Millisecond
-	// reactionTime is how long a closing session stays open after the client's pong. A library may send the pong before its
+	// clientReactionTime is how long a closing session stays open after the client's pong. A library may send the pong before its
 	// program has seen the preceding answer and made the next call.
-	reactionTime = 20 * time.Millisecond
+	clientReactionTime = 20 * time.Millisecond
 )
 
-// nextCall delays closing a session that has just received an answer. Many programs send their next call at that moment, and
+// closeDelay delays closing a session that has just received an answer. Many programs send their next call at that moment, and
 // some libraries never complete a call that is in flight when the connection closes. A call that arrives during the delay
 // gets an error instead.
 //
@@ -24,8 +24,8 @@ const (
 //
 // While the close is delayed, the session stays registered, though it gets no new calls. So the delay does not count against
 // the timeouts for a missing callee, spec.hold and failover.returnWithin.
-type nextCall struct {
-	session retiring
+type closeDelay struct {
+	session closingSession
 	// until is when the router stops waiting for another call. It is at most nextCallWait after the session was last seen
 	// with an open call.
 	until time.Time
@@ -35,7 +35,7 @@ type nextCall struct {
 
 // observe restarts the wait for the client's next call if the closing session has an open call. Call it before each
 // departure.SessionDrainer.Step.
-func (n *nextCall) observe(now time.Time) {
+func (n *closeDelay) observe(now time.Time) {
 	if calls, _ := n.session.Open(); calls > 0 {
 		n.until = now.Add(nextCallWait)
 		n.pinged = false
@@ -45,7 +45,7 @@ func (n *nextCall) observe(now time.Time) {
 // expectsAnotherCall reports whether the session should stay open because the client may be about to send another call. It
 // pings the client to find out. The session must have no open call, and its new calls must be held back, so that no answer
 // follows that ping.
-func (n *nextCall) expected(now time.Time) bool {
+func (n *closeDelay) expectsAnotherCall(now time.Time) bool {
 	h := n.session.handler
 	if h.session.RepeatsCalls() || h.supportsMoves || !h.session.Open() {
 		return false
@@ -60,7 +60,7 @@ func (n *nextCall) expected(now time.Time) bool {
 
 // limitToRoundTrip pings the client. Once the pong has arrived, it shortens the time that the closing session waits for
 // another call.
-func (n *nextCall) limitToRoundTrip(now time.Time) {
+func (n *closeDelay) limitToRoundTrip(now time.Time) {
 	conn, ok := n.session.handler.session.Liveness().(contract.RoundTripper)
 	if !ok {
 		return
@@ -69,7 +69,7 @@ func (n *nextCall) limitToRoundTrip(now time.Time) {
 		n.pinged = true
 		conn.BeginRoundTrip()
 	}
-	if conn.RoundTripsEnded() && n.until.Sub(now) > reactionTime {
-		n.until = now.Add(reactionTime)
+	if conn.RoundTripsEnded() && n.until.Sub(now) > clientReactionTime {
+		n.until = now.Add(clientReactionTime)
 	}
 }

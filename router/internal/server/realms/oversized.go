@@ -10,7 +10,7 @@ import (
 
 // OnOversizedMessage fails the call whose answer from this callee exceeds the size limit, before the session is closed.
 // Otherwise the call would count as lost and be retried, although the next callee would give the same answer.
-func (h *handler) Oversized(message *sizelimit.Error) {
+func (h *handler) OnOversizedMessage(message *sizelimit.Error) {
 	format := h.session.Format()
 	request, readable := message.Invocation(format)
 	if !readable { // if only one invocation is open, assume that the message answers it

@@ -9,33 +9,33 @@ const (
 	onLeave = "wamp.session.on_leave"
 )
 
-func (r *Realm) subscribed(topic string) bool {
+func (r *Realm) hasSubscribers(topic string) bool {
 	return r.Broker.HasSubscribers(topic) || r.Cluster.SubscribedElsewhere(topic)
 }
 
-// list adds the session to the cluster's session list, which publishes on_join.
-func (h *handler) list() {
+// addToSessionList adds the session to the cluster's session list, which publishes on_join.
+func (h *handler) addToSessionList() {
 	if h.set.hasSessionLimit(h.session) {
 		h.realm.Cluster.Joined(meta.Info(h.session))
 	} else {
 		h.realm.Cluster.JoinedUncounted(meta.Info(h.session))
 	}
-	if h.realm.subscribed(onJoin) {
+	if h.realm.hasSubscribers(onJoin) {
 		h.session.BeginChange()
 		h.realm.Cluster.AfterMetaEvents(onJoin, h.session.EndChange)
 	}
 }
 
-// unlist removes the session, its subscriptions and its registrations from the cluster. It calls endCalls as soon as no
+// removeFromCluster removes the session, its subscriptions and its registrations from the cluster. It calls endCalls as soon as no
 // further call is routed to the session. The subscriptions end first: otherwise the client could receive its own on_leave
 // before GOODBYE.
-func (h *handler) unlist(endCalls func()) {
-	h.endSuccession()
+func (h *handler) removeFromCluster(endCalls func()) {
+	h.endReplacement()
 	h.broker.EndSubscriptions()
 	if h.dealer.Registered() {
 		h.set.Node.Resign(h.session.ID, h.dealer.GoodbyeSent)
 	}
-	if !h.realm.subscribed(onLeave) {
+	if !h.realm.hasSubscribers(onLeave) {
 		h.set.Node.CloseSession(h.session.ID)
 		endCalls()
 		return

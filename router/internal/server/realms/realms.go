@@ -50,7 +50,7 @@ type Realm struct {
 	// goroutine that applies documents uses it.
 	invalidationTopics map[string]bool
 	accessRechecks     accessRechecker
-	moves              moves
+	moves              moveTracker
 }
 
 // Config holds the settings and dependencies of a Set.
@@ -65,9 +65,9 @@ type Config struct {
 	Changed func(admin.ProcedureKey)
 	// Calls records failed and slow calls. Jobs is called when a job requests or releases a lease, or reports on its work.
 	// OnPeerMessage receives the diagnostic messages of other routers (Node.SendNote). Each may be nil.
-	Calls *calllog.Log
-	Jobs  func(contract.JobEvent)
-	Notes func(from *registry.Member, content string)
+	Calls         *calllog.Log
+	Jobs          func(contract.JobEvent)
+	OnPeerMessage func(from *registry.Member, content string)
 
 	// The following fields depend on the Set, so they are assigned after New, but before Serve is called.
 
@@ -84,15 +84,15 @@ type Config struct {
 type Set struct {
 	Config
 	Authorizers *access.Authorizers
-	// Refusing is set shortly after the drain began. New sessions are refused from then on.
-	Refusing atomic.Bool
+	// RefusesNewSessions is set shortly after the drain began. New sessions are refused from then on.
+	RefusesNewSessions atomic.Bool
 
-	ctx     context.Context
-	byName  sync.Map        // maps a realm's name to its *Realm
-	unused  map[string]bool // the realms that the last Forget found unused
-	silent  silentCallees
-	endings endings
-	logouts logouts
+	ctx            context.Context
+	byName         sync.Map        // maps a realm's name to its *Realm
+	unused         map[string]bool // the realms that the last Forget found unused
+	calleeLiveness calleeLiveness
+	exitReasons    calleeExitReasons
+	logouts        logouts
 	// services indexes the WampServices that the router serves.
 	services atomic.Pointer[services.Index]
 
@@ -100,20 +100,20 @@ type Set struct {
 	handlers           map[wamp.ID]*handler
 	perPrincipal       map[principalKey]int // the number of each principal's sessions at this router, except anonymous ones
 	sessionCaps        map[string]int       // maps a realm's name to its limit of sessions; see applyCaps
-	closedSessionCalls counts               // the calls of sessions that have ended
-	// closing is the number of sessions that have ended while their connections are still open.
-	closing atomic.Int64
+	closedSessionCalls callCounts           // the calls of sessions that have ended
+	// closingConnections is the number of sessions that have ended while their connections are still open.
+	closingConnections atomic.Int64
 	// refusedSessions counts the sessions that were refused by sessionsPerPrincipal or realmLimits.
 	refusedSessions uint64
 
-	// forgetting is held while a realm is removed from byName and its refusals are added to forgottenRefusals, so that
+	// forgetMu is held while a realm is removed from byName and its refusals are added to removedRealmRefusals, so that
 	// LimitRefusals counts them exactly once.
-	forgetting        sync.Mutex
-	forgottenRefusals LimitRefusals
+	forgetMu             sync.Mutex
+	removedRealmRefusals LimitRefusals
 
 	largeServices atomic.Pointer[map[string]bool] // the services whose procedures report spec.traffic statistics only once they are called
-	// pools maps a realm's name to its procedures' overload settings, such as spec.queue, as of the last call of Declare.
-	pools map[string]realmPools
+	// overloadSettings maps a realm's name to its procedures' overload settings, such as spec.queue, as of the last call of Declare.
+	overloadSettings map[string]realmOverloadSettings
 }
 
 // principalKey identifies a principal of a realm.
@@ -124,7 +124,7 @@ func New(ctx context.Context, cfg Config) *Set {
 	r := &Set{Config: cfg, ctx: ctx, handlers: map[wamp.ID]*handler{}, perPrincipal: map[principalKey]int{}}
 	r.Authorizers = access.NewAuthorizers(r, cfg.Log.Logger)
 	r.logouts.init()
-	r.silent.monitor = liveness.NewMonitor()
+	r.calleeLiveness.monitor = liveness.NewMonitor()
 	return r
 }
 
@@ -169,12 +169,12 @@ func (r *Set) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Cli
 	return nil, nil, nil, false
 }
 
-// Joined returns when a session of this router joined, in seconds since 1970. It returns 0 for other sessions.
-func (r *Set) Joined(id wamp.ID) int64 {
+// JoinedAt returns when a session of this router joined, in seconds since 1970. It returns 0 for other sessions.
+func (r *Set) JoinedAt(id wamp.ID) int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if h := r.handlers[id]; h != nil {
-		return int64(h.joined)
+		return int64(h.joinedAt)
 	}
 	return 0
 }

@@ -19,8 +19,8 @@ import (
 // list of calls.
 
 var (
-	errSessionEnds = &auth.Refusal{URI: wamp.ErrUnavailable, Message: "the router has begun to end this session: connect again with the new token"}
-	errNotReviewed = &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the authorizer has not confirmed the access of this session: try again"}
+	errSessionEnds     = &auth.Refusal{URI: wamp.ErrUnavailable, Message: "the router has begun to end this session: connect again with the new token"}
+	errNotReauthorized = &auth.Refusal{URI: wamp.ErrAuthenticationFailed, Message: "the authorizer has not confirmed the access of this session: try again"}
 )
 
 // renewToken handles a call of contract.RenewTokenProcedure.
@@ -35,18 +35,18 @@ func (h *handler) renewToken(m *wamp.Message) {
 	// authorizer answers that are dropped here.
 	h.session.DropAnswers()
 	if !h.session.Role().HasAuthorizer() {
-		h.answerRenewal(request, h.extend(&renewed))
+		h.answerRenewal(request, h.applyRenewedToken(&renewed))
 		return
 	}
 	h.session.AwaitChanges() // a pending REGISTER stores its authorizer's answer again when it completes
 	streams, recheckStreams := h.dealer.StreamGrants()
 	h.expiry.renewing.Store(true)
 	go func() {
-		var err error = errNotReviewed
+		var err error = errNotReauthorized
 		answered := h.authorizeAgain(streams)
 		recheckStreams()
 		if answered {
-			err = h.extend(&renewed)
+			err = h.applyRenewedToken(&renewed)
 		}
 		h.expiry.renewing.Store(false)
 		h.answerRenewal(request, err)
@@ -56,7 +56,7 @@ func (h *handler) renewToken(m *wamp.Message) {
 // verifyToken verifies the new token, which is the first argument in p, and returns the identity that it proves. The error
 // is an *auth.Refusal.
 func (h *handler) verifyToken(p wamp.Payload) (auth.Identity, error) {
-	token, given := firstText(p)
+	token, given := firstStringArg(p)
 	rules := h.realm.Access.Load()
 	switch {
 	case h.expiry == nil:
@@ -72,8 +72,8 @@ func (h *handler) verifyToken(p wamp.Payload) (auth.Identity, error) {
 	return rules.Renew(h.session.Context(), h.session.Identity, token)
 }
 
-// firstText returns a copy of the first argument, and whether that is a string.
-func firstText(p wamp.Payload) (string, bool) {
+// firstStringArg returns a copy of the first argument, and whether that is a string.
+func firstStringArg(p wamp.Payload) (string, bool) {
 	arguments, ok := wamp.Value{Format: p.Format, Raw: p.Args}.Elements()
 	if !ok {
 		return "", false
@@ -89,18 +89,18 @@ func firstText(p wamp.Payload) (string, bool) {
 // and registrations that are no longer allowed. It reports whether the authorizer answered every call.
 func (h *handler) authorizeAgain(streams []access.Grant) bool {
 	round := newAccessRecheckRound()
-	round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
-	round.reconsider(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
-	round.reconsider(h.session, streams, func(access.Request) {})
+	round.reauthorize(h.session, h.broker.Grants(), h.broker.RecheckGrant)
+	round.reauthorize(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
+	round.reauthorize(h.session, streams, func(access.Request) {})
 	if !round.wait() { // finish first, because the open calls that are authorized next may include the same streaming calls
 		return false
 	}
-	round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
+	round.reauthorize(h.session, h.dealer.CallGrants(), func(access.Request) {})
 	return round.wait()
 }
 
-// extend replaces the session's token with renewed, and restarts the expiry timer.
-func (h *handler) extend(renewed *auth.Identity) error {
+// applyRenewedToken replaces the session's token with renewed, and restarts the expiry timer.
+func (h *handler) applyRenewedToken(renewed *auth.Identity) error {
 	e := h.expiry
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The values of handler.newCalls, which say whether a session's new calls are passed to the dealer, held back or dropped.
+// The values of handler.newCallMode, which say whether a session's new calls are passed to the dealer, held back or dropped.
 const (
-	callsPass uint32 = iota
+	callsAllowed uint32 = iota
 	// callsHeld holds back new calls, unless the client is receiving a long stream of results, which keeps the session open
 	// anyway.
 	callsHeld
@@ -22,9 +22,9 @@ const (
 	callsDropped
 )
 
-// longStream is the age at which a streaming call is no longer expected to finish within one attempt to close its session
+// longStreamAge is the age at which a streaming call is no longer expected to finish within one attempt to close its session
 // (package departure).
-const longStream = 3 * time.Second
+const longStreamAge = 3 * time.Second
 
 // refusalsWait is how long a closing session may take to refuse the calls that it has held back. This time is granted even
 // after the deadline.
@@ -37,17 +37,17 @@ const lastRequestsWait = 500 * time.Millisecond
 // each check is work for the cluster protocol's loop, and thousands of sessions may wait at once.
 const maxLeasePoll = 200 * time.Millisecond
 
-const droppedText = refusals.SessionEnds
+const droppedText = refusals.SessionEndingText
 
-// retire winds down a session whose client will be told to reconnect. It returns when the session has no registration and no
+// windDown winds down a session whose client will be told to reconnect. It returns when the session has no registration and no
 // open call, or when ctx ends.
-func (h *handler) retire(ctx context.Context) {
+func (h *handler) windDown(ctx context.Context) {
 	now := time.Now()
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = now.Add(24 * time.Hour)
 	}
-	plain := retiring{h.dealer, h, deadline}
+	plain := closingSession{h.dealer, h, deadline}
 	s := h.newLeavingCallee(plain, deadline)
 	if h.dealer.Registered() {
 		h.awaitLeases(ctx, now.Add(deadline.Sub(now)*3/4))
@@ -55,26 +55,26 @@ func (h *handler) retire(ctx context.Context) {
 	}
 	mover := h.newMover(s, deadline)
 	d := departure.New(mover, now, deadline, h.session.RepeatsCalls())
-	next := nextCall{session: plain}
+	next := closeDelay{session: plain}
 	mayEnd := func() bool {
 		now := time.Now()
 		next.observe(now)
-		return d.Step(now) && !next.expected(now)
+		return d.Step(now) && !next.expectsAnotherCall(now)
 	}
 	if !mayEnd() {
 		poll(ctx, mayEnd)
 	}
 	s.endCalls()
 	mover.complete(ctx, deadline)
-	if ctx.Err() != nil && h.set.Refusing.Load() {
+	if ctx.Err() != nil && h.set.RefusesNewSessions.Load() {
 		h.session.DrainTimedOut.Store(true)
 	}
-	h.newCalls.Store(callsDropped)
+	h.newCallMode.Store(callsDropped)
 	// Refuse the queued calls before the newer, held calls, so that the client repeats them in order.
 	h.dealer.RefuseWaitingCalls(droppedText)
 	h.dealer.EndOwnStreams()
 	h.session.Wake()
-	h.withdraw()
+	h.withdrawRegistrations()
 	refusing, stop := context.WithTimeout(context.WithoutCancel(ctx), refusalsWait)
 	defer stop()
 	poll(refusing, func() bool { return h.session.Waiting() == 0 })
@@ -101,8 +101,8 @@ func (h *handler) awaitLeases(ctx context.Context, deadline time.Time) {
 	}
 }
 
-// withdraw ends the registrations of a session right before its GOODBYE.
-func (h *handler) withdraw() {
+// withdrawRegistrations ends the registrations of a session right before its GOODBYE.
+func (h *handler) withdrawRegistrations() {
 	h.dealer.Quiesce()
 	h.set.Node.SendAway(h.session.ID)
 }
@@ -122,34 +122,34 @@ func poll(ctx context.Context, done func() bool) {
 	}
 }
 
-// retiring adapts a session's handler and dealer client to departure.Session.
-type retiring struct {
+// closingSession adapts a session's handler and dealer client to departure.Session.
+type closingSession struct {
 	*dealer.Client
 	handler  *handler
 	deadline time.Time
 }
 
-func (r retiring) Open() (calls, invocations int) {
+func (r closingSession) Open() (calls, invocations int) {
 	waiting := r.handler.session.Waiting() // read first, since a request moves from this queue to the open calls
 	calls, invocations = r.OpenCalls()
 	if calls > 0 {
 		calls = max(calls-r.EndingStreams(), 0) // after OpenCalls, so that a stream that ends in between still counts as open
 	}
-	state := r.handler.newCalls.Load()
+	state := r.handler.newCallMode.Load()
 	if state != callsHeld && state != allCallsHeld {
 		calls += waiting
 	}
 	return calls, invocations
 }
 
-func (r retiring) Hold(held bool) {
+func (r closingSession) Hold(held bool) {
 	h := r.handler
 	if held {
-		h.newCalls.CompareAndSwap(callsPass, callsHeld)
-		if time.Until(r.deadline) <= departure.LastAttempt {
+		h.newCallMode.CompareAndSwap(callsAllowed, callsHeld)
+		if time.Until(r.deadline) <= departure.FinalAttemptLead {
 			h.holdAllCalls()
 		}
-	} else if h.newCalls.CompareAndSwap(callsHeld, callsPass) || h.newCalls.CompareAndSwap(allCallsHeld, callsPass) {
+	} else if h.newCallMode.CompareAndSwap(callsHeld, callsAllowed) || h.newCallMode.CompareAndSwap(allCallsHeld, callsAllowed) {
 		h.session.Wake()
 	}
 }
@@ -157,13 +157,13 @@ func (r retiring) Hold(held bool) {
 // holdAllCalls holds back all new calls, for the last attempt to close the session before the deadline. A stopping router
 // also refuses the calls that wait under spec.queue, since the deadline would cut off those that reach a callee last.
 func (h *handler) holdAllCalls() {
-	if h.newCalls.CompareAndSwap(callsHeld, allCallsHeld) && h.set.Refusing.Load() {
+	if h.newCallMode.CompareAndSwap(callsHeld, allCallsHeld) && h.set.RefusesNewSessions.Load() {
 		h.dealer.RefuseLimitedWaits(droppedText)
 	}
 }
 
 // holdsCalls reports whether a new call has to wait because the session is about to end.
 func (h *handler) holdsCalls() bool {
-	state := h.newCalls.Load()
-	return state == allCallsHeld || state == callsHeld && !h.dealer.ReadsStream(longStream)
+	state := h.newCallMode.Load()
+	return state == allCallsHeld || state == callsHeld && !h.dealer.ReadsStream(longStreamAge)
 }

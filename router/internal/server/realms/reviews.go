@@ -123,13 +123,13 @@ func (h *handler) registrationsToReauthorize() []access.Grant {
 func (r *Set) reauthorizeOutdated(in *Realm) bool {
 	round := newAccessRecheckRound()
 	for s, subscriber := range in.HTTP.Streams() {
-		round.reconsider(s, subscriber.Grants(), subscriber.RecheckGrant)
+		round.reauthorize(s, subscriber.Grants(), subscriber.RecheckGrant)
 	}
 	for _, h := range r.all() {
 		if h.realm == in && h.session.Role().HasAuthorizer() {
-			round.reconsider(h.session, h.broker.Grants(), h.broker.RecheckGrant)
-			round.reconsider(h.session, h.registrationsToReauthorize(), h.dealer.RecheckGrant)
-			round.reconsider(h.session, h.dealer.CallGrants(), func(access.Request) {})
+			round.reauthorize(h.session, h.broker.Grants(), h.broker.RecheckGrant)
+			round.reauthorize(h.session, h.registrationsToReauthorize(), h.dealer.RecheckGrant)
+			round.reauthorize(h.session, h.dealer.CallGrants(), func(access.Request) {})
 		}
 	}
 	return round.wait()
@@ -149,7 +149,7 @@ func newAccessRecheckRound() *accessRecheckRound {
 
 // reauthorize asks the authorizer again, in the background, about each allowed request (such as a subscription) whose cached
 // answer is outdated. It calls recheck for each request that gets a new answer.
-func (v *accessRecheckRound) reconsider(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
+func (v *accessRecheckRound) reauthorize(s *session.Session, grants []access.Grant, recheck func(access.Request)) {
 	for _, g := range grants {
 		last := g.Answer.Load()
 		if !s.Outdated(g.Request, last) {

@@ -18,7 +18,7 @@ import (
 func (r *Set) Declare(declared map[cluster.ProcedureKey]cluster.Declaration) {
 	r.Node.SetDeclared(declared)
 	r.declareLivenessLimits(declared)
-	r.declarePools(declared)
+	r.applyOverloadSettings(declared)
 }
 
 // Serve puts docs into effect. rules maps the name of each realm in docs to its compiled access rules. All other realms are

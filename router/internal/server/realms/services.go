@@ -17,7 +17,7 @@ type effectiveProcedure struct {
 	service *v1alpha1.WampService
 	// overridesService is true if the procedure belongs to a service and also has its own WampProcedure. isServicePattern is
 	// true if it is a pattern in spec.procedures of its service.
-	refined, covers bool
+	overridesService, isServicePattern bool
 }
 
 type procedureName struct {
@@ -37,7 +37,7 @@ func effectiveProcedures(docs *config.Documents) (all []effectiveProcedure) {
 			p = &v1alpha1.WampProcedure{Spec: spec}
 		}
 		positions[procedureName{p.Spec.Realm, p.Spec.Match, p.Spec.URI}] = len(all)
-		all = append(all, effectiveProcedure{WampProcedure: p, service: service, refined: service != nil})
+		all = append(all, effectiveProcedure{WampProcedure: p, service: service, overridesService: service != nil})
 	}
 	for _, service := range docs.Services {
 		for _, entry := range service.Spec.Procedures {
@@ -47,7 +47,7 @@ func effectiveProcedures(docs *config.Documents) (all []effectiveProcedure) {
 				positions[name] = len(all)
 				all = append(all, effectiveProcedure{WampProcedure: &v1alpha1.WampProcedure{Spec: spec}, service: service})
 			}
-			all[positions[name]].covers = entry.Match != v1alpha1.MatchExact
+			all[positions[name]].isServicePattern = entry.Match != v1alpha1.MatchExact
 		}
 	}
 	return all
@@ -73,7 +73,7 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 	unrefined := services.NewIndex(docs.Services, nil, docs.PartitionPolicy())
 	var patterns []*v1alpha1.WampProcedure
 	for _, p := range all {
-		if p.covers {
+		if p.isServicePattern {
 			_, spec := unrefined.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 			patterns = append(patterns, &v1alpha1.WampProcedure{Spec: spec})
 		}
@@ -91,12 +91,12 @@ func DeclarationsOf(docs *config.Documents) (map[cluster.ProcedureKey]cluster.De
 		key := cluster.ProcedureKey{Realm: p.Spec.Realm, Match: match, URI: p.Spec.URI}
 		d := declared[key]
 		d.Service = p.service.ID()
-		d.Refined = p.refined
+		d.Refined = p.overridesService
 		d.Pool.InstanceConcurrency = unrefined.InstanceConcurrency(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if d.Pool.InstanceConcurrency > 0 {
 			d.Pool.Service = d.Service
 		}
-		if p.covers {
+		if p.isServicePattern {
 			d.Covers = new(covering[key])
 			d.Covers.Service = d.Service
 			d.Covers.Pool.InstanceConcurrency = d.Pool.InstanceConcurrency

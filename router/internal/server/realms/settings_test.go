@@ -75,7 +75,7 @@ func randomWorld(random *rand.Rand) *world {
 	policies := []v1alpha1.HandoverPolicy{"", "", v1alpha1.HandoverWait, v1alpha1.HandoverOverlap, v1alpha1.HandoverEnd}
 	policy := func() v1alpha1.HandoverPolicy { return policies[random.IntN(len(policies))] }
 	w := &world{}
-	var claims services.Claims
+	var claims services.ConflictChecker
 	for i := range random.IntN(3) {
 		s := &v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Realm: realmName, Idempotent: random.IntN(2) == 0, Hold: duration(), Timeout: duration()}}
 		s.Spec.DuringHandover = policy()

@@ -10,14 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// silentCallees detects the callees of this router that have become unreachable or unresponsive.
-type silentCallees struct {
+// calleeLiveness detects the callees of this router that have become unreachable or unresponsive.
+type calleeLiveness struct {
 	monitor *liveness.Monitor
 	// limits maps a registration ID to its liveness limits, which derive from spec.failover and spec.invoke.
 	limits atomic.Pointer[map[wamp.ID]liveness.Limits]
 	// unreachable counts how often a callee became unreachable.
 	unreachable atomic.Uint64
-	logged      loglimit.Limit
+	logLimit    loglimit.Limit
 }
 
 // declareLivenessLimits applies failover.unreachableAfter and failover.unresponsiveAfter of the declared procedures, also to
@@ -34,7 +34,7 @@ func (r *Set) declareLivenessLimits(declared map[cluster.ProcedureKey]cluster.De
 			limits[r.Node.ProcedureID(key)] = limit
 		}
 	}
-	r.silent.limits.Store(&limits)
+	r.calleeLiveness.limits.Store(&limits)
 	if len(limits) == 0 {
 		return
 	}
@@ -52,15 +52,15 @@ func (h *handler) allowPings() {
 	}
 }
 
-// watchSilence starts to monitor whether the callee still responds. Monitoring lasts from the session's first REGISTER until
-// unwatchSilence.
-func (h *handler) watchSilence() {
+// watchLiveness starts to monitor whether the callee still responds. Monitoring lasts from the session's first REGISTER until
+// unwatchLiveness.
+func (h *handler) watchLiveness() {
 	if conn := h.session.Liveness(); conn != nil {
-		h.set.silent.monitor.Watch(conn, watchedCallee{h})
+		h.set.calleeLiveness.monitor.Watch(conn, watchedCallee{h})
 	}
 }
 
-func (h *handler) unwatchSilence() {
+func (h *handler) unwatchLiveness() {
 	if conn := h.session.Liveness(); conn != nil {
 		conn.Attach(nil)
 	}
@@ -70,7 +70,7 @@ func (h *handler) unwatchSilence() {
 type watchedCallee struct{ *handler }
 
 func (c watchedCallee) Limits() liveness.Limits {
-	if declared := c.set.silent.limits.Load(); declared != nil {
+	if declared := c.set.calleeLiveness.limits.Load(); declared != nil {
 		return c.dealer.SilenceLimits(*declared)
 	}
 	return liveness.Limits{}
@@ -82,27 +82,27 @@ func (c watchedCallee) SetUnreachable(unreachable bool) {
 	message := "callee is reachable again"
 	if unreachable {
 		message = "callee is unreachable"
-		r.silent.unreachable.Add(1)
+		r.calleeLiveness.unreachable.Add(1)
 	}
-	r.Log.Event(&r.silent.logged, message, func() []any {
+	r.Log.Event(&r.calleeLiveness.logLimit, message, func() []any {
 		return []any{"realm", s.Realm, "session", uint64(s.ID), "authid", clientlog.Truncate(s.Identity.AuthID)}
 	})
 }
 
-func (c watchedCallee) Working() bool {
+func (c watchedCallee) HasUnansweredCall() bool {
 	_, invocations := c.dealer.OpenCalls()
 	return invocations > 0
 }
 
-func (c watchedCallee) Replaceable() bool { return c.dealer.CanGiveUpCalls(c.canResend) }
-func (c watchedCallee) PassOver()         { c.dealer.GiveUpCalls(c.canResend) }
+func (c watchedCallee) HasResendableCall() bool { return c.dealer.CanGiveUpCalls(c.canResend) }
+func (c watchedCallee) ResendCallsElsewhere()   { c.dealer.GiveUpCalls(c.canResend) }
 
 func (c watchedCallee) canResend(registration wamp.ID) bool {
 	return c.realm.Cluster.CanResend(registration, c.session.ID)
 }
 
-// Unreachable returns how often a callee became unreachable.
-func (r *Set) Unreachable() uint64 { return r.silent.unreachable.Load() }
+// UnreachableCount returns how often a callee became unreachable.
+func (r *Set) UnreachableCount() uint64 { return r.calleeLiveness.unreachable.Load() }
 
 // WatchCallees detects unreachable and unresponsive callees until the router closes.
-func (r *Set) WatchCallees() { r.silent.monitor.Run(r.ctx) }
+func (r *Set) WatchCallees() { r.calleeLiveness.monitor.Run(r.ctx) }

@@ -23,38 +23,38 @@ import (
 // interval, so that the other routers learn of the leave before the join.
 const predecessorPoll = 100 * time.Millisecond
 
-// succession is the state of a session that replaces the same client's session at a stopping router.
-type succession struct {
+// sessionReplacement is the state of a session that replaces the same client's session at a stopping router.
+type sessionReplacement struct {
 	predecessor wamp.ID
-	// waits is true if the session stays out of the session list until the client's old session, at a stopping router, has
+	// waitsForOldSession is true if the session stays out of the session list until the client's old session, at a stopping router, has
 	// left. It is false for an anonymous session with a new authid.
-	waits bool
-	// first is true if no other session has joined to replace the client's old session. Only the first replacement may join
+	waitsForOldSession bool
+	// isFirstReplacement is true if no other session has joined to replace the client's old session. Only the first replacement may join
 	// a realm that is at its limit of sessions.
-	first bool
-	// waitOver ensures that the wait for the client's old session ends only once: when the new session is added to the
+	isFirstReplacement bool
+	// endWaitOnce ensures that the wait for the client's old session ends only once: when the new session is added to the
 	// session list, or ends before that.
-	waitOver sync.Once
+	endWaitOnce sync.Once
 	// removeRecord removes the replicated record that counts this session toward the limits of sessions while it is not in
 	// the session list. It is nil unless waitsForOldSession is set.
-	unmark func()
+	removeRecord func()
 	// stop ends the goroutine that waits for the client's old session to leave.
 	stop context.CancelFunc
 
 	// fetchWaitTimesOnce guards the fetching of callWaitTimes, which says how long the client's calls had waited when its
 	// old router refused them. Afterwards, only the goroutine that reads the connection uses callWaitTimes and
 	// allCallsRepeated.
-	received sync.Once
-	ages     ages.List
-	// repeated is true once the client has no more calls to repeat that its old router has refused, so that all further
+	fetchWaitTimesOnce sync.Once
+	callWaitTimes      ages.List
+	// allCallsRepeated is true once the client has no more calls to repeat that its old router has refused, so that all further
 	// calls are new.
-	repeated bool
+	allCallsRepeated bool
 }
 
-// successionOf returns the state for a session that replaces another. It returns nil unless hello names a session of the
+// replacementOf returns the state for a session that replaces another. It returns nil unless hello names a session of the
 // same client at another router, and that router is stopping.
-func (r *Set) successionOf(in *Realm, identity *auth.Identity, hello *session.Hello) *succession {
-	id, named := hello.AuthExtra.Uint(move.SucceedsKey)
+func (r *Set) replacementOf(in *Realm, identity *auth.Identity, hello *session.Hello) *sessionReplacement {
+	id, named := hello.AuthExtra.Uint(move.ReplacedSessionKey)
 	if !named {
 		return nil
 	}
@@ -67,19 +67,19 @@ func (r *Set) successionOf(in *Realm, identity *auth.Identity, hello *session.He
 	if anonymous != (methodOf(&old) == auth.Anonymous) || !anonymous && !sameName {
 		return nil
 	}
-	return &succession{predecessor: old.Session, waits: sameName, first: len(r.marked(in, successorMarks, markKey(old.Session))) == 0}
+	return &sessionReplacement{predecessor: old.Session, waitsForOldSession: sameName, isFirstReplacement: len(r.sessionsWithMoveRecord(in, successorRecords, moveRecordKey(old.Session))) == 0}
 }
 
 // beginReplacement is called instead of addToSessionList for a session that replaces the client's session at a stopping
 // router. It tells the other routers of the replacement, and starts a goroutine that waits for the old session to leave.
-func (h *handler) beginSuccession() {
-	s := h.succession
-	unmark := h.mark(successorMarks, markKey(s.predecessor))
-	if s.waits {
-		s.unmark = h.mark(waitingMarks, waitingKey(&h.session.Identity))
+func (h *handler) beginReplacement() {
+	s := h.replacement
+	unmark := h.publishMoveRecord(successorRecords, moveRecordKey(s.predecessor))
+	if s.waitsForOldSession {
+		s.removeRecord = h.publishMoveRecord(unlistedSessionRecords, unlistedSessionKey(&h.session.Identity))
 		h.addMoving([]wamp.ID{s.predecessor})
 	} else {
-		h.list()
+		h.addToSessionList()
 	}
 	ctx, cancel := context.WithCancel(h.session.Context())
 	s.stop = cancel
@@ -88,20 +88,20 @@ func (h *handler) beginSuccession() {
 		left := h.awaitPredecessor(ctx)
 		h.endWait(left)
 		if left {
-			s.received.Do(h.receiveAges)
+			s.fetchWaitTimesOnce.Do(h.receiveWaitTimes)
 		}
 		unmark()
 		h.set.mu.Lock()
 		defer h.set.mu.Unlock()
-		if s.first {
+		if s.isFirstReplacement {
 			delete(h.realm.moves.replacedSessions, s.predecessor)
 		}
 	}()
 }
 
-// waitingKey returns the key under which a moving client's new session is counted until it is in the session list: its
+// unlistedSessionKey returns the key under which a moving client's new session is counted until it is in the session list: its
 // authid, or "" for an anonymous session, which counts toward no principal's limit.
-func waitingKey(identity *auth.Identity) string {
+func unlistedSessionKey(identity *auth.Identity) string {
 	if identity.Method == auth.Anonymous {
 		return ""
 	}
@@ -111,7 +111,7 @@ func waitingKey(identity *auth.Identity) string {
 // awaitPredecessor waits until the client's old session has left the session list. It returns false if ctx ends first.
 func (h *handler) awaitPredecessor(ctx context.Context) bool {
 	for listed := true; listed; {
-		_, listed = h.realm.Cluster.Session(h.succession.predecessor)
+		_, listed = h.realm.Cluster.Session(h.replacement.predecessor)
 		select {
 		case <-time.After(predecessorPoll):
 		case <-ctx.Done():
@@ -123,7 +123,7 @@ func (h *handler) awaitPredecessor(ctx context.Context) bool {
 
 // BeforeFirstRequest adds a moving client's new session to the session list, if it is not there yet.
 func (h *handler) BeforeFirstRequest() {
-	if h.succession != nil {
+	if h.replacement != nil {
 		h.session.Via().BeforeWait()
 		h.endWait(true)
 	}
@@ -132,24 +132,24 @@ func (h *handler) BeforeFirstRequest() {
 // endWait stops waiting for the client's old session to leave. If list is true, it adds the new session to the session list.
 // Only the first call has an effect.
 func (h *handler) endWait(list bool) {
-	s := h.succession
-	if !s.waits {
+	s := h.replacement
+	if !s.waitsForOldSession {
 		return
 	}
-	s.waitOver.Do(func() {
+	s.endWaitOnce.Do(func() {
 		if list {
-			h.list()
+			h.addToSessionList()
 			h.removeMovingSoon()
 		}
-		s.unmark()
+		s.removeRecord()
 	})
 }
 
-// endSuccession stops waiting for the client's old session, so that this session is not added to the session list after it
+// endReplacement stops waiting for the client's old session, so that this session is not added to the session list after it
 // has ended.
-func (h *handler) endSuccession() {
-	if h.succession != nil {
+func (h *handler) endReplacement() {
+	if h.replacement != nil {
 		h.endWait(false)
-		h.succession.stop()
+		h.replacement.stop()
 	}
 }

@@ -16,11 +16,11 @@ func (h *handler) CallReady(*wamp.Message) bool {
 }
 
 // IsLeaseRenewal reports whether m renews the session's token or one of its leases, and can be handled now.
-func (h *handler) Renews(m *wamp.Message) bool {
+func (h *handler) IsLeaseRenewal(m *wamp.Message) bool {
 	if m.Type == wamp.Call && m.URI == contract.RenewTokenProcedure {
 		return true
 	}
-	if m.Type != wamp.Call || m.URI != contract.LeaseProcedure || h.newCalls.Load() != callsPass {
+	if m.Type != wamp.Call || m.URI != contract.LeaseProcedure || h.newCallMode.Load() != callsAllowed {
 		return false
 	}
 	return h.session.RunningJobs.Has(contract.JobOf(m.Payload))
@@ -33,10 +33,10 @@ func (h *handler) CallTimeout(m *wamp.Message) time.Duration { return h.dealer.T
 func (h *handler) RefuseCall(m *wamp.Message, uri, text string) { h.dealer.RefuseCall(m, uri, text) }
 
 // WithdrawCalls implements contract.CallWithdrawer.
-func (h *handler) WithdrawCalls() { h.dealer.RefuseWaitingCalls(refusals.SessionEnds) }
+func (h *handler) WithdrawCalls() { h.dealer.RefuseWaitingCalls(refusals.SessionEndingText) }
 
 // HasOpenInvocations reports whether the client has invocations to answer.
-func (h *handler) Awaited() bool {
+func (h *handler) HasOpenInvocations() bool {
 	_, invocations := h.dealer.OpenCalls()
 	return invocations > 0
 }

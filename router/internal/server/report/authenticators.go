@@ -24,7 +24,7 @@ func (f *ProblemFinder) authenticators(docs *config.Documents) []view.Authentica
 }
 
 func (f *ProblemFinder) authenticator(serves, realm, uri string) view.Authenticator {
-	a := view.Authenticator{Serves: serves, Realm: realm, URI: uri}
+	a := view.Authenticator{ClientRealm: serves, Realm: realm, URI: uri}
 	in := f.reporter.realms.Get(realm)
 	if in == nil || in.Access.Load() == nil {
 		return a
@@ -73,10 +73,10 @@ func (f *ProblemFinder) authenticatorProblems(docs *config.Documents) []view.Pro
 // Problems answers GET /v1/problems.
 func (f *ProblemFinder) Problems() *view.Problems {
 	out := view.NewProblems(f.Find())
-	out.Vacancies = view.MergeVacancies(f.Vacancies())
+	out.MissingCallees = view.MergeMissingCallees(f.MissingCallees())
 	out.Overloads = view.MergeOverloads(f.Overloads())
 	out.Links = f.reporter.unhealthyLinks()
-	out.KeptPlaces = f.reporter.keptPlaces()
+	out.AbandonedCalls = f.reporter.abandonedCallCounts()
 	docs := f.documents()
 	if docs == nil {
 		return out
@@ -85,10 +85,10 @@ func (f *ProblemFinder) Problems() *view.Problems {
 	out.RetainedLosses = f.retainedLosses()
 	for _, a := range f.authenticators(docs) {
 		if a.IsAnswering(time.Now()) {
-			out.Answering = append(out.Answering, a.Name())
+			out.ResponsiveAuthenticators = append(out.ResponsiveAuthenticators, a.Name())
 		}
 	}
-	slices.Sort(out.Answering)
-	out.Answering = slices.Compact(out.Answering)
+	slices.Sort(out.ResponsiveAuthenticators)
+	out.ResponsiveAuthenticators = slices.Compact(out.ResponsiveAuthenticators)
 	return out
 }

@@ -49,12 +49,12 @@ func Calls(in *realms.Set, ofRealm, text string) *view.OpenCalls {
 	out := &view.OpenCalls{Omitted: total - len(oldest)}
 	for _, call := range oldest {
 		one := view.OpenCall{
-			Realm: call.realm, Declared: call.Declared, AgeSeconds: call.Age.Seconds(),
+			Realm: call.realm, DeclaredURI: call.Declared, AgeSeconds: call.Age.Seconds(),
 			Session: uint64(call.caller.ID), Caller: cmp.Or(call.caller.Identity.Instance, call.caller.Identity.AuthID),
-			Here: callName(dealer.CallRef{Caller: call.caller.ID, Request: call.Request}),
+			LocalID: callName(dealer.CallRef{Caller: call.caller.ID, Request: call.Request}),
 		}
 		if call.Number != 0 {
-			one.Elsewhere = callName(dealer.CallRef{Replica: in.Replica, Number: call.Number})
+			one.RemoteID = callName(dealer.CallRef{Replica: in.Replica, Number: call.Number})
 		}
 		out.Calls = append(out.Calls, one)
 	}

@@ -29,7 +29,7 @@ type memberState struct {
 	stopped bool
 	// supportsMessages is true once the other router's Recorder has sent a message, which shows that its release supports
 	// such messages.
-	supportsNotes bool
+	supportsMessages bool
 }
 
 // compareMembers returns a history entry for each other router that has joined, begun to stop or been lost since the
@@ -86,9 +86,9 @@ type subjectState struct {
 	// inOutage is true if the service or procedure has lost all its instances.
 	inOutage    bool
 	outageEnded time.Time
-	// outageListed is true if the beginning of the last outage got its own history entry, and was not merged into the entry
+	// outageHasEntry is true if the beginning of the last outage got its own history entry, and was not merged into the entry
 	// of another procedure.
-	outageListed bool
+	outageHasEntry bool
 	// lastDisruption is the time of the last change that can affect callers, which is any change except a joining instance.
 	lastDisruption time.Time
 	// entry and entryAt identify, by service or procedure and by time, the history entry that failed or delayed calls are
@@ -105,9 +105,9 @@ func (s *subjectState) noteChange(change, entry *incidents.Change) {
 	}
 	s.lastDisruption = change.At
 	if change.Kind == incidents.OutageBegan {
-		s.outageListed = entry.Subject == change.Subject
+		s.outageHasEntry = entry.Subject == change.Subject
 	}
-	if change.Kind == incidents.OutageEnded && !s.outageListed {
+	if change.Kind == incidents.OutageEnded && !s.outageHasEntry {
 		return // the history has no entry for the beginning of this outage to refer to
 	}
 	s.entry = entry.Subject
@@ -125,7 +125,7 @@ type instanceName struct {
 func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 	subjects := r.changedSubjects(pending)
 	callees := r.calleesOf(subjects)
-	r.listsChanged = r.listsChanged || pending.all || len(subjects) > 0
+	r.calleesChanged = r.calleesChanged || pending.all || len(subjects) > 0
 	var changes []incidents.Change
 	for _, subject := range subjects {
 		state := r.subjects[subject]
@@ -135,9 +135,9 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 		}
 		before := state.instances
 		changes = append(changes, r.compareInstances(subject, state, callees[subject], pending.since)...)
-		r.noteDepartures(subject, before, state.instances, callees[subject])
+		r.collectInstanceExits(subject, before, state.instances, callees[subject])
 		if subject.Service != "" {
-			r.Past.setServed(subject, len(state.instances) > 0)
+			r.AccessHistory.setServed(subject, len(state.instances) > 0)
 		}
 		changes = append(changes, r.compareActive(subject, state)...)
 	}
@@ -158,7 +158,7 @@ func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 	registered := func(key cluster.ProcedureKey) {
 		subject, _ := r.reporter.subjectOf(key)
 		if subject.Service != "" && !key.IsService() {
-			r.Past.remember(key)
+			r.AccessHistory.remember(key)
 		}
 	}
 	for key := range pending.keys {
@@ -180,7 +180,7 @@ func (r *Recorder) changedSubjects(pending pendingChanges) []view.Subject {
 		for subject := range r.subjects {
 			if !found[subject] {
 				delete(r.subjects, subject)
-				r.Past.setServed(subject, false)
+				r.AccessHistory.setServed(subject, false)
 			}
 		}
 	}
@@ -272,19 +272,19 @@ func (r *Recorder) compareInstances(subject view.Subject, state *subjectState, c
 
 // collectInstanceExits appends to r.instanceExits this router's instances of a service or procedure that have stopped or
 // crashed. It skips instances whose session the router itself has ended.
-func (r *Recorder) noteDepartures(subject view.Subject, before, after map[wamp.ID]instanceName, callees []registry.CalleeInfo) {
+func (r *Recorder) collectInstanceExits(subject view.Subject, before, after map[wamp.ID]instanceName, callees []registry.CalleeInfo) {
 	in := r.reporter.realms
 	for session, instance := range before {
 		_, stays := after[session]
-		if stays || instance.router != in.Replica || len(r.departures) == incidents.MaxEntries {
+		if stays || instance.router != in.Replica || len(r.instanceExits) == incidents.MaxEntries {
 			continue
 		}
-		ending := in.EndingOf(session)
+		ending := in.ExitReasonOf(session)
 		away := slices.ContainsFunc(callees, func(c registry.CalleeInfo) bool { return c.Session == session && c.Away })
 		if ending != "" && !away {
-			r.departures = append(r.departures, formerInstance{
+			r.instanceExits = append(r.instanceExits, formerInstance{
 				Subject: subject, Session: strconv.FormatUint(uint64(session), 10), Instance: instance.name,
-				Ending: ending, Stayed: time.Since(instance.since),
+				Ending: ending, RegisteredFor: time.Since(instance.since),
 			})
 		}
 	}
@@ -300,7 +300,7 @@ func (r *Recorder) nameOf(callee *registry.CalleeInfo) instanceName {
 // the previous call.
 func (r *Recorder) compareActive(subject view.Subject, state *subjectState) []incidents.Change {
 	key := keyOf(subject)
-	kind := incidents.Moved
+	kind := incidents.ActiveInstanceChanged
 	d := r.reporter.realms.Node.Declaration(key)
 	if d != nil && !v1alpha1.InvocationPolicy(d.Invoke.String()).HasActiveCallee() {
 		kind = incidents.LeaseMoved
@@ -347,12 +347,12 @@ func (r *Recorder) limitSimilarChanges(changes []incidents.Change) []incidents.C
 		switch {
 		case !change.IsProcedure():
 			kept = append(kept, change)
-		case len(positions[like]) < maxSimilarChanges || change.Kind == incidents.OutageEnded && state.outageListed:
+		case len(positions[like]) < maxSimilarChanges || change.Kind == incidents.OutageEnded && state.outageHasEntry:
 			positions[like] = append(positions[like], len(kept))
 			kept = append(kept, change)
 		default:
 			entry = &kept[positions[like][maxSimilarChanges-1]]
-			entry.More = true
+			entry.MoreProcedures = true
 		}
 		state.noteChange(&change, entry)
 	}

@@ -21,19 +21,19 @@ type coverage struct {
 	optional func(cluster.ProcedureKey) bool
 	// patterns maps the IDs of the service's pattern registrations to their keys. registrationFor returns the ID of the
 	// registration that gets the calls of a URI.
-	patterns map[wamp.ID]cluster.ProcedureKey
-	serving  func(uri string) wamp.ID
+	patterns        map[wamp.ID]cluster.ProcedureKey
+	registrationFor func(uri string) wamp.ID
 }
 
 // coverageOf returns the data for finding the missing procedures of a service. serving lists the instances that get its
 // calls.
 func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster.ProcedureInfo, serving []*instance) coverage {
 	c := coverage{
-		listed:   r.realms.Node.ListedProcedures(service),
-		served:   map[cluster.ProcedureKey]bool{},
-		optional: r.realms.IsOptional,
-		patterns: map[wamp.ID]cluster.ProcedureKey{},
-		serving:  r.realms.Node.Realm(service.Realm).Serving,
+		listed:          r.realms.Node.ListedProcedures(service),
+		served:          map[cluster.ProcedureKey]bool{},
+		optional:        r.realms.IsOptional,
+		patterns:        map[wamp.ID]cluster.ProcedureKey{},
+		registrationFor: r.realms.Node.Realm(service.Realm).Serving,
 	}
 	for i := range registered {
 		if registered[i].Match != cluster.Exact {
@@ -48,12 +48,12 @@ func (r *Reporter) coverageOf(service cluster.ProcedureKey, registered []cluster
 
 // notOffered returns the sorted URIs of the wanted procedures that are not offered, either directly or through a pattern
 // registration. It skips optional procedures.
-func (c coverage) lacking(wanted iter.Seq[cluster.ProcedureKey], offered map[cluster.ProcedureKey]bool) (uris []string) {
+func (c coverage) notOffered(wanted iter.Seq[cluster.ProcedureKey], offered map[cluster.ProcedureKey]bool) (uris []string) {
 	registered := func(key cluster.ProcedureKey) bool {
 		if offered[key] || key.Match != cluster.Exact {
 			return offered[key]
 		}
-		pattern, byPattern := c.patterns[c.serving(key.URI)]
+		pattern, byPattern := c.patterns[c.registrationFor(key.URI)]
 		return byPattern && offered[pattern]
 	}
 	byURI := func(a, b cluster.ProcedureKey) int {
@@ -65,12 +65,12 @@ func (c coverage) lacking(wanted iter.Seq[cluster.ProcedureKey], offered map[clu
 	return uris
 }
 
-// describeLacks fills in the fields of state that list the procedures which instance i has not registered.
-func (c coverage) describeLacks(state *v1alpha1.RouterInstanceState, i *instance) {
-	served := c.lacking(maps.Keys(c.served), i.procedures)
+// describeMissing fills in the fields of state that list the procedures which instance i has not registered.
+func (c coverage) describeMissing(state *v1alpha1.RouterInstanceState, i *instance) {
+	served := c.notOffered(maps.Keys(c.served), i.procedures)
 	state.Lacks = len(served)
 	state.Lacked = v1alpha1.NewURIList(served[:min(len(served), v1alpha1.MaxLackedProcedures)]...)
-	listed := c.lacking(slices.Values(c.listed), i.procedures)
+	listed := c.notOffered(slices.Values(c.listed), i.procedures)
 	state.LacksListed = len(listed)
 	state.LackedListed = v1alpha1.NewURIList(listed[:min(len(listed), v1alpha1.MaxLackedProcedures)]...)
 }
@@ -83,7 +83,7 @@ func (c coverage) missing(registered []cluster.ProcedureInfo, allServed bool) []
 		all[registered[i].ProcedureKey] = true
 	}
 	if allServed {
-		return c.lacking(slices.Values(c.listed), all)
+		return c.notOffered(slices.Values(c.listed), all)
 	}
-	return c.lacking(slices.Values(slices.AppendSeq(slices.Clone(c.listed), maps.Keys(all))), c.served)
+	return c.notOffered(slices.Values(slices.AppendSeq(slices.Clone(c.listed), maps.Keys(all))), c.served)
 }

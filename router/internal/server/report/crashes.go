@@ -9,22 +9,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// maxCrashing is the most instances whose crashes are tracked at a time.
-const maxCrashing = 1024
+// maxTrackedInstances is the most instances whose crashes are tracked at a time.
+const maxTrackedInstances = 1024
 
 // formerInstance records how an instance has left a service or procedure, as seen by the router that it was connected to.
 type formerInstance struct {
 	view.Subject
-	Session  string           `json:"session"`
-	Instance string           `json:"instance"`
-	Ending   incidents.Ending `json:"ending"`
-	// Stayed is how long the instance was registered.
-	Stayed time.Duration `json:"stayed"`
+	Session  string             `json:"session"`
+	Instance string             `json:"instance"`
+	Ending   incidents.ExitKind `json:"ending"`
+	// RegisteredFor is how long the instance was registered.
+	RegisteredFor time.Duration `json:"stayed"`
 }
 
 // recordInstanceExits adds a SessionEnded entry to the history for each of the given instances, and counts the crashes. The
 // instances may have been at any router.
-func (r *Recorder) recordDepartures(all []formerInstance) {
+func (r *Recorder) recordInstanceExits(all []formerInstance) {
 	now := time.Now()
 	recorded := map[string]bool{}
 	r.mu.Lock()
@@ -36,7 +36,7 @@ func (r *Recorder) recordDepartures(all []formerInstance) {
 		}
 		if !recorded[left.Session] {
 			recorded[left.Session] = true
-			r.add(incidents.Change{At: now, Kind: incidents.SessionEnded, ID: left.Session, Ending: left.Ending})
+			r.add(incidents.Change{At: now, Kind: incidents.SessionEnded, ID: left.Session, ExitKind: left.Ending})
 		}
 	}
 }
@@ -58,9 +58,9 @@ func (c *crashes) add(left *formerInstance, now time.Time) {
 	key := crashKey{left.Subject, left.Instance}
 	series := c.series[key]
 	switch {
-	case series != nil && now.Add(-left.Stayed).Before(series.Last.Add(-2*settleTime)):
+	case series != nil && now.Add(-left.RegisteredFor).Before(series.Last.Add(-2*settleTime)):
 		return // not a restart, but a concurrent process with the same instance name
-	case series == nil && len(c.series) == maxCrashing:
+	case series == nil && len(c.series) == maxTrackedInstances:
 		return
 	case series == nil:
 		series = &view.FailureSeries{}

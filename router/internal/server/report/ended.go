@@ -21,17 +21,17 @@ const (
 	// suggestionTTL is how long the "did you mean" suggestion for an unknown URI is cached while calls of that URI
 	// continue.
 	suggestionTTL = time.Minute
-	// searchEvery is the shortest time between two searches for similar URIs, and searchedAtOnce the most unknown URIs in
+	// searchEvery is the shortest time between two searches for similar URIs, and maxURIsPerSearch the most unknown URIs in
 	// one search. Both are limited because a search reads all procedures, and clients can call any number of unknown URIs.
-	searchEvery    = time.Second
-	searchedAtOnce = 8
+	searchEvery      = time.Second
+	maxURIsPerSearch = 8
 )
 
 // suggestions caches, for each unknown URI that clients have called, the most similar registered URI.
 type suggestions struct {
-	mu       sync.Mutex
-	byKind   map[view.CallKind]suggestion
-	searched time.Time
+	mu           sync.Mutex
+	byKind       map[view.CallKind]suggestion
+	lastSearchAt time.Time
 }
 
 type suggestion struct {
@@ -57,7 +57,7 @@ func EndedCalls(r *Reporter) *view.EndedCalls {
 
 // completeGroup fills in the service of a group of failed calls and, if they were denied, the permission that they lack.
 func (r *Reporter) completeGroup(group *view.CallGroup) {
-	if declared := group.Declared; declared != nil {
+	if declared := group.Declaration; declared != nil {
 		d := r.realms.Node.Declaration(clusterKey(admin.ProcedureKey{Realm: declared.Realm, Match: declared.Match, URI: declared.URI}))
 		if d != nil {
 			declared.Service = d.Service
@@ -133,12 +133,12 @@ func (s *suggestions) add(node *cluster.Node, groups []*view.CallGroup) {
 			kept[group.CallKind] = known
 		}
 		outdated := !found || group.Last.Sub(known.at) > suggestionTTL
-		if outdated && len(searches) < searchedAtOnce && now.Sub(s.searched) >= searchEvery {
-			searches = append(searches, search{group.CallKind, view.NewNearest(group.URI)})
+		if outdated && len(searches) < maxURIsPerSearch && now.Sub(s.lastSearchAt) >= searchEvery {
+			searches = append(searches, search{group.CallKind, view.NewSimilarURIFinder(group.URI)})
 		}
 	}
 	if len(searches) > 0 {
-		s.searched = now
+		s.lastSearchAt = now
 		runSearches(node, searches)
 	}
 	for _, done := range searches {
@@ -146,13 +146,13 @@ func (s *suggestions) add(node *cluster.Node, groups []*view.CallGroup) {
 	}
 	s.byKind = kept
 	for _, group := range groups {
-		group.Nearest = kept[group.CallKind].uri
+		group.SimilarURI = kept[group.CallKind].uri
 	}
 }
 
 type search struct {
 	kind    view.CallKind
-	nearest *view.Nearest
+	nearest *view.SimilarURIFinder
 }
 
 func runSearches(node *cluster.Node, searches []search) {

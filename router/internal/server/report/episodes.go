@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	// episodePause is the time without a failed call after which a further failure begins a new entry of the history.
-	episodePause = 15 * time.Second
-	// maxNewEpisodes is the most problems that are added to the history in one sampling interval. One fault can give
+	// problemQuietPeriod is the time without a failed call after which a further failure begins a new entry of the history.
+	problemQuietPeriod = 15 * time.Second
+	// maxNewProblems is the most problems that are added to the history in one sampling interval. One fault can give
 	// thousands of procedures a problem.
-	maxNewEpisodes = 20
+	maxNewProblems = 20
 )
 
-// episodeKey identifies a problem in the history. All procedures of a service share the key of the service.
-type episodeKey struct {
+// problemKey identifies a problem in the history. All procedures of a service share the key of the service.
+type problemKey struct {
 	subject view.Subject
 	reason  view.Reason
 }
 
-// episode tracks how one ongoing problem has been recorded in the history.
-type episode struct {
+// ongoingProblem tracks how one ongoing problem has been recorded in the history.
+type ongoingProblem struct {
 	// change is the problem's latest entry in the history. Its Kind is empty until the problem is recorded.
 	change incidents.Change
 	// needsNoEntry is true if a lasting problem needs no further history entry: it already has one, or it is older than the
@@ -33,71 +33,71 @@ type episode struct {
 	needsNoEntry bool
 	// recovered is true if, since the last failure, a sampling interval has had calls but no failure.
 	recovered bool
-	// recorded holds the IDs of the problem's entries in the history. Each further kind of failure adds an entry.
-	recorded []string
+	// entryIDs holds the IDs of the problem's entries in the history. Each further kind of failure adds an entry.
+	entryIDs []string
 }
 
-func episodeOf(p *view.Problem) episodeKey {
+func problemKeyOf(p *view.Problem) problemKey {
 	if p.Service != "" {
-		return episodeKey{view.Subject{Realm: p.Realm, Service: p.Service}, p.Reason}
+		return problemKey{view.Subject{Realm: p.Realm, Service: p.Service}, p.Reason}
 	}
-	return episodeKey{p.Subject, p.Reason}
+	return problemKey{p.Subject, p.Reason}
 }
 
 // concernsCalls reports whether the problem consists of failed, unserved or denied calls.
-func (k episodeKey) concernsCalls() bool {
+func (k problemKey) concernsCalls() bool {
 	return k.reason == view.CallsFail || k.reason == view.CallsUnserved || k.reason == view.CallsDenied
 }
 
 // recordProblems adds the problems found at the end of a sampling interval to the history. steps holds the calls of that
 // interval. Called with mu held.
-func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*stepCalls, now time.Time) {
-	latest := map[episodeKey]*view.Problem{}
+func (r *Recorder) recordProblems(found []view.Problem, steps map[view.Subject]*intervalCalls, now time.Time) {
+	latest := map[problemKey]*view.Problem{}
 	for i := range found {
-		key := episodeOf(&found[i])
+		key := problemKeyOf(&found[i])
 		if latest[key] == nil || found[i].Last.After(latest[key].Last) {
 			latest[key] = &found[i]
 		}
 	}
-	maps.DeleteFunc(r.episodes, func(key episodeKey, _ *episode) bool { return latest[key] == nil })
-	maps.DeleteFunc(r.foundAtStart, func(key episodeKey, _ bool) bool { return latest[key] == nil })
-	r.newEpisodes = 0
+	maps.DeleteFunc(r.ongoingProblems, func(key problemKey, _ *ongoingProblem) bool { return latest[key] == nil })
+	maps.DeleteFunc(r.problemsAtStart, func(key problemKey, _ bool) bool { return latest[key] == nil })
+	r.newProblems = 0
 	for key, p := range latest {
-		e := r.episodes[key]
+		e := r.ongoingProblems[key]
 		first := e == nil
 		if first {
-			e = &episode{}
-			r.episodes[key] = e
+			e = &ongoingProblem{}
+			r.ongoingProblems[key] = e
 		}
 		switch p.Reason {
 		case view.NoCallee, view.StandbyMissing, view.PolicyDiffers, view.GuaranteeLimited: // not recorded: other history entries show the cause
 		case view.AuthenticatorSilent: // not recorded: the authenticator may be answering other routers
 		case view.NoUsableCallee, view.CalleesFailing, view.ProceduresMissing, view.CallsSlow, view.JobNotRunning, view.AuthenticatorMissing,
 			view.JobBehindHistory:
-			r.recordState(key, e, p, first, now)
+			r.recordLastingProblem(key, e, p, first, now)
 		default:
 			r.recordFailures(key, e, p, steps[key.subject], now)
 		}
 	}
 }
 
-// recordState records a problem that is a lasting condition, not a series of failures. It adds one history entry when the
+// recordLastingProblem records a problem that is a lasting condition, not a series of failures. It adds one history entry when the
 // problem has lasted for a sampling interval. It skips a problem that already existed when the router started.
-func (r *Recorder) recordState(key episodeKey, e *episode, p *view.Problem, first bool, now time.Time) {
+func (r *Recorder) recordLastingProblem(key problemKey, e *ongoingProblem, p *view.Problem, first bool, now time.Time) {
 	switch {
 	case first:
-		e.needsNoEntry = r.foundAtStart[key]
-		delete(r.foundAtStart, key)
+		e.needsNoEntry = r.problemsAtStart[key]
+		delete(r.problemsAtStart, key)
 		e.change.At = now
 	case !e.needsNoEntry:
 		e.needsNoEntry = true
-		r.beginEpisode(key, e, p, e.change.At, time.Time{})
+		r.addProblemEntry(key, e, p, e.change.At, time.Time{})
 	}
 }
 
 // recordFailures adds or extends the history entry of a problem that consists of failures. step holds the calls of the last
 // sampling interval, and may be nil.
-func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, step *stepCalls, now time.Time) {
+func (r *Recorder) recordFailures(key problemKey, e *ongoingProblem, p *view.Problem, step *intervalCalls, now time.Time) {
 	last := cmp.Or(p.Last, now)
 	began := cmp.Or(p.Since, last)
 	if series := r.series[key.subject]; key.concernsCalls() && series != nil && !isRejectionProblem(p) {
@@ -106,46 +106,46 @@ func (r *Recorder) recordFailures(key episodeKey, e *episode, p *view.Problem, s
 			return
 		}
 		began = series.firstFailure(last)
-		p = r.withinStep(key, p, step)
+		p = r.restrictToInterval(key, p, step)
 	}
-	if e.recovered && last.Sub(e.change.Until) > episodePause {
-		e.recorded = nil
+	if e.recovered && last.Sub(e.change.Until) > problemQuietPeriod {
+		e.entryIDs = nil
 	}
 	e.recovered = false
 	switch {
-	case !slices.Contains(e.recorded, idOf(p)):
-		e.recorded = append(e.recorded, idOf(p))
-		r.beginEpisode(key, e, p, began, last)
+	case !slices.Contains(e.entryIDs, idOf(p)):
+		e.entryIDs = append(e.entryIDs, idOf(p))
+		r.addProblemEntry(key, e, p, began, last)
 	case last.After(e.change.Until):
 		e.change.Until = last
-		r.log.Extend(e.change)
+		r.log.UpdateProblem(e.change)
 	}
 }
 
 // hasUnexplainedFailures reports whether a sampling interval (step) had failed calls of the kind in key, although no recent
 // outage or change of instances accounts for them.
-func (r *Recorder) hasUnexplainedFailures(key episodeKey, step *stepCalls) bool {
+func (r *Recorder) hasUnexplainedFailures(key problemKey, step *intervalCalls) bool {
 	state := cmp.Or(r.subjects[key.subject], &subjectState{})
 	switch key.reason {
 	case view.CallsDenied:
 		return step.denied > 0
 	case view.CallsUnserved:
-		return step.unserved > 0 && !state.inOutage && time.Since(state.outageEnded) > view.SeriesStep
+		return step.noCallee > 0 && !state.inOutage && time.Since(state.outageEnded) > view.SeriesStep
 	}
-	others := step.effect.Failed - step.denied - step.unserved
-	return others > step.lost || step.lost > 0 && time.Since(state.lastDisruption) > impactAfter
+	others := step.effect.Failed - step.denied - step.noCallee
+	return others > step.lost || step.lost > 0 && time.Since(state.lastDisruption) > attributionWindowAfter
 }
 
-// withinStep returns a copy of a CallsFail problem with only the counts of step, the last sampling interval, because the
+// restrictToInterval returns a copy of a CallsFail problem with only the counts of step, the last sampling interval, because the
 // failures of the last minute may mostly have an earlier cause. It omits lost calls that a recent change of instances
 // explains. It returns other problems unchanged.
-func (r *Recorder) withinStep(key episodeKey, p *view.Problem, step *stepCalls) *view.Problem {
+func (r *Recorder) restrictToInterval(key problemKey, p *view.Problem, step *intervalCalls) *view.Problem {
 	if p.Reason != view.CallsFail {
 		return p
 	}
 	current := *p
-	current.Calls = &view.CallCounts{Errors: step.raised, Timeouts: step.timeouts, Refused: step.refused, Failing: p.Calls.Failing}
-	if state := r.subjects[key.subject]; state == nil || time.Since(state.lastDisruption) > impactAfter {
+	current.Calls = &view.CallCounts{Errors: step.runtimeErrors, Timeouts: step.timeouts, Refused: step.refused, Failing: p.Calls.Failing}
+	if state := r.subjects[key.subject]; state == nil || time.Since(state.lastDisruption) > attributionWindowAfter {
 		current.Calls.Lost = step.lost
 	}
 	return &current
@@ -168,10 +168,10 @@ func idOf(p *view.Problem) string {
 	return string(p.Reason)
 }
 
-func (r *Recorder) beginEpisode(key episodeKey, e *episode, p *view.Problem, at, until time.Time) {
-	r.newEpisodes++
+func (r *Recorder) addProblemEntry(key problemKey, e *ongoingProblem, p *view.Problem, at, until time.Time) {
+	r.newProblems++
 	e.change = incidents.Change{At: at, Until: until, Kind: incidents.ProblemFound, Subject: key.subject, Router: p.Router, ID: idOf(p), Detail: p.SummaryWithCause()}
-	if r.newEpisodes <= maxNewEpisodes {
+	if r.newProblems <= maxNewProblems {
 		r.add(e.change)
 	}
 }
@@ -180,7 +180,7 @@ func (r *Recorder) beginEpisode(key episodeKey, e *episode, p *view.Problem, at,
 // the zero time if there is none.
 func (r *Recorder) failingSince(subject view.Subject, now time.Time) time.Time {
 	for _, reason := range []view.Reason{view.CallsDenied, view.CallsFail, view.CallsUnserved} {
-		e := r.episodes[episodeKey{subject, reason}]
+		e := r.ongoingProblems[problemKey{subject, reason}]
 		if e != nil && e.change.Kind != "" && now.Sub(e.change.Until) <= 2*view.SeriesStep {
 			return e.change.At
 		}

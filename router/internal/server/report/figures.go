@@ -41,12 +41,12 @@ func (r *Reporter) Figures(of *admin.ProcedureKey) v1alpha1.RouterFigures {
 				c := f.Counts()
 				figures.Outcomes, figures.Times = outcomes(&c), times(&c.Answered)
 				if of != nil || !r.realms.IsLargeService(p.Service) || realm.Dealer.HasTrafficCalls(id) {
-					figures.Traffic = trafficFigures(realm.Dealer, id)
+					figures.Traffic = trafficStats(realm.Dealer, id)
 				}
 			}
 		}
 		if of != nil {
-			figures.Sessions = r.calleeFigures(of, r.realms.Node.ProcedureID(clusterKey(*of)))
+			figures.Sessions = r.calleeStats(of, r.realms.Node.ProcedureID(clusterKey(*of)))
 		}
 		out.Procedures = append(out.Procedures, figures)
 	}
@@ -65,7 +65,7 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 		for _, id := range ids {
 			f := in.Dealer.FiguresOf(id)
 			if f == nil {
-				out.Procedures = append(out.Procedures, r.coveredFigures(in, id, callees)...)
+				out.Procedures = append(out.Procedures, r.patternMatchedStats(in, id, callees)...)
 				continue
 			}
 			c := f.Counts()
@@ -74,8 +74,8 @@ func (r *Reporter) FiguresOf(registrations []uint64, callees bool) v1alpha1.Rout
 				Outcomes:            outcomes(&c), Times: times(&c.Answered),
 			}
 			if callees {
-				one.Traffic = trafficFigures(in.Dealer, id)
-				one.Sessions = r.calleeFigures(&admin.ProcedureKey{Realm: one.Realm, Match: one.Match, URI: one.URI}, id)
+				one.Traffic = trafficStats(in.Dealer, id)
+				one.Sessions = r.calleeStats(&admin.ProcedureKey{Realm: one.Realm, Match: one.Match, URI: one.URI}, id)
 			}
 			out.Procedures = append(out.Procedures, one)
 		}
@@ -102,8 +102,8 @@ func times(c *latency.Counts) v1alpha1.RouterTimes {
 	return v1alpha1.RouterTimes{Count: c.Count, Short: c.Zero, Seconds: c.Seconds, Buckets: c.Buckets}
 }
 
-// calleeFigures returns the call statistics of a procedure's callees at this router.
-func (r *Reporter) calleeFigures(of *admin.ProcedureKey, id wamp.ID) (all []v1alpha1.RouterCalleeFigures) {
+// calleeStats returns the call statistics of a procedure's callees at this router.
+func (r *Reporter) calleeStats(of *admin.ProcedureKey, id wamp.ID) (all []v1alpha1.RouterCalleeFigures) {
 	here := r.realms.Replica
 	for _, callee := range r.Procedure(*of).Callees {
 		if callee.Replica != here || len(all) == v1alpha1.MaxRouterCallees {
@@ -130,9 +130,9 @@ func (r *Reporter) calleeFigures(of *admin.ProcedureKey, id wamp.ID) (all []v1al
 	return all
 }
 
-// coveredFigures returns the call statistics of a procedure that is declared only by a pattern of a WampService, and nil for
+// patternMatchedStats returns the call statistics of a procedure that is declared only by a pattern of a WampService, and nil for
 // any other procedure. Callers' routers count only by pattern, so it sums the statistics of this router's callees.
-func (r *Reporter) coveredFigures(in *realms.Realm, id wamp.ID, callees bool) []v1alpha1.RouterProcedureFigures {
+func (r *Reporter) patternMatchedStats(in *realms.Realm, id wamp.ID, callees bool) []v1alpha1.RouterProcedureFigures {
 	info, registered := in.Cluster.Registration(id)
 	if !registered {
 		return nil
@@ -146,7 +146,7 @@ func (r *Reporter) coveredFigures(in *realms.Realm, id wamp.ID, callees bool) []
 		RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: key.Realm, URI: key.URI, Match: key.Match},
 		Outcomes:            map[string]uint64{},
 	}
-	sessions := r.calleeFigures(&key, id)
+	sessions := r.calleeStats(&key, id)
 	for _, callee := range sessions {
 		sum.Times = durations.Sum(sum.Times, callee.Times)
 		sum.Outcomes[dealer.Failed.String()] += callee.Errors
@@ -155,12 +155,12 @@ func (r *Reporter) coveredFigures(in *realms.Realm, id wamp.ID, callees bool) []
 	}
 	if callees {
 		sum.Sessions = sessions
-		sum.Traffic = trafficFigures(in.Dealer, r.realms.Node.ProcedureID(declared))
+		sum.Traffic = trafficStats(in.Dealer, r.realms.Node.ProcedureID(declared))
 	}
 	return []v1alpha1.RouterProcedureFigures{sum}
 }
 
-func trafficFigures(d *dealer.Dealer, id wamp.ID) []v1alpha1.RouterTrafficFigures {
+func trafficStats(d *dealer.Dealer, id wamp.ID) []v1alpha1.RouterTrafficFigures {
 	var all []v1alpha1.RouterTrafficFigures
 	for instances, counts := range d.TrafficCounts(id) {
 		var took latency.Counts

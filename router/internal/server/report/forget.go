@@ -12,33 +12,33 @@ import (
 // It must be called about once a minute.
 func (r *Recorder) Forget() {
 	now := time.Now()
-	r.Past.forget(now)
+	r.AccessHistory.forget(now)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.log.Expire(now) {
-		r.changes++ // makes logIncidents forget the expired incidents
+		r.logVersion++ // makes logIncidents forget the expired incidents
 	}
 }
 
-// forget drops the role versions that were replaced more than roleKept ago, and the procedures that were neither registered
-// nor called for procedureKept.
-func (p *Past) forget(now time.Time) {
+// forget drops the role versions that were replaced more than roleRetention ago, and the procedures that were neither registered
+// nor called for procedureRetention.
+func (p *AccessHistory) forget(now time.Time) {
 	for key := range p.Realms.Node.DeclaredKeys {
-		p.renew(key, now)
+		p.refreshIfKnown(key, now)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	expired := func(_ cluster.ProcedureKey, last *time.Time) bool { return now.Sub(*last) > procedureKept }
+	expired := func(_ cluster.ProcedureKey, last *time.Time) bool { return now.Sub(*last) > procedureRetention }
 	maps.DeleteFunc(p.newer, expired)
 	maps.DeleteFunc(p.older, expired)
 	maps.DeleteFunc(p.roles, func(_ roleKey, versions []earlierRole) bool {
-		return !slices.ContainsFunc(versions, func(r earlierRole) bool { return now.Sub(r.replaced) <= roleKept })
+		return !slices.ContainsFunc(versions, func(r earlierRole) bool { return now.Sub(r.replaced) <= roleRetention })
 	})
 }
 
-// renew reports whether p remembers that a procedure has been registered. If so, it sets the procedure's time of last use to
+// refreshIfKnown reports whether p remembers that a procedure has been registered. If so, it sets the procedure's time of last use to
 // now.
-func (p *Past) renew(key cluster.ProcedureKey, now time.Time) bool {
+func (p *AccessHistory) refreshIfKnown(key cluster.ProcedureKey, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, generation := range []map[cluster.ProcedureKey]*time.Time{p.newer, p.older} {

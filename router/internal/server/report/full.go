@@ -7,38 +7,38 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// refusals tracks when a counter of refused requests has grown, and groups the increases into bursts.
-type refusals struct {
-	// before is the counter's value when the current burst of refusals began, and count its latest value.
-	before, count uint64
-	since, last   time.Time
+// refusalTracker tracks when a counter of refused requests has grown, and groups the increases into bursts.
+type refusalTracker struct {
+	// countAtBurstStart is the counter's value when the current burst of refusals began, and count its latest value.
+	countAtBurstStart, count uint64
+	since, last              time.Time
 }
 
-// update records count, the current number of refusals, and reports whether that number has grown within view.RecentFor.
-func (r *refusals) update(count uint64, now time.Time) bool {
+// update records count, the current number of refusals, and reports whether that number has grown within view.ProblemShownFor.
+func (r *refusalTracker) update(count uint64, now time.Time) bool {
 	if count > r.count {
-		if now.Sub(r.last) > view.RecentFor {
-			r.before = r.count
+		if now.Sub(r.last) > view.ProblemShownFor {
+			r.countAtBurstStart = r.count
 			r.since = now
 		}
 		r.count = count
 		r.last = now
 	}
-	return now.Sub(r.last) <= view.RecentFor
+	return now.Sub(r.last) <= view.ProblemShownFor
 }
 
 // capacityMonitor detects that the router refuses clients because of limits.memory or limits.connections. It ignores limits
 // per session or address, which do not mean that the router is full.
 type capacityMonitor struct {
 	clients             *transport.Stats
-	memory, connections refusals
+	memory, connections refusalTracker
 }
 
 func (f *capacityMonitor) find(r *Reporter) []view.Problem {
 	memory := f.clients.MemoryRefused.Load() + r.realms.LimitRefusals().Memory
 	now := time.Now()
-	problem := func(limit string, series *refusals) []view.Problem {
-		return []view.Problem{view.FullRouter(r.realms.Replica, limit, series.count-series.before, series.since, series.last)}
+	problem := func(limit string, series *refusalTracker) []view.Problem {
+		return []view.Problem{view.RouterFullProblem(r.realms.Replica, limit, series.count-series.countAtBurstStart, series.since, series.last)}
 	}
 	lacksMemory := f.memory.update(memory, now)
 	lacksConnections := f.connections.update(f.clients.RefusedFull.Load(), now)

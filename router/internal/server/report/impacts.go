@@ -9,15 +9,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 )
 
-// Calls are attributed to a change, such as a take-over, if they end at most impactBefore before it or impactAfter after it.
+// Calls are attributed to a change, such as a take-over, if they end at most attributionWindowBefore before it or attributionWindowAfter after it.
 // Calls to an unresponsive instance time out before it is replaced, and a queued call ends some time after the take-over.
 const (
-	impactBefore = 10 * time.Second
-	impactAfter  = 15 * time.Second
+	attributionWindowBefore = 10 * time.Second
+	attributionWindowAfter  = 15 * time.Second
 )
 
-// batch counts calls of one service or procedure that ended in one sampling interval.
-type batch struct {
+// callBatch counts calls of one service or procedure that ended in one sampling interval.
+type callBatch struct {
 	incidents.Impact
 	// rejected is true if each call failed because the callee raised an exception, or because a router refused or denied it.
 	// At is then the time of the last call. A later take-over does not explain such calls, so they are attributed only to a
@@ -25,22 +25,22 @@ type batch struct {
 	rejected bool
 	// lost is true if a router has ended at least one of the calls, or has lost its callee.
 	lost bool
-	// listed is true if the history lists the calls as unexplained failures.
-	listed bool
+	// recordedAsUnexplained is true if the history lists the calls as unexplained failures.
+	recordedAsUnexplained bool
 }
 
 // addBatches stores the call counts of one sampling interval until they can be attributed to a cause in the history, such as
 // a take-over. Calls that raised an exception, or were refused or denied, are counted separately. lastRejection is the time
 // of the last such call, and may be zero.
-func (s *subjectSeries) addBatches(subject view.Subject, step *stepCalls, lastRejection, now time.Time) {
+func (s *subjectSeries) addBatches(subject view.Subject, step *intervalCalls, lastRejection, now time.Time) {
 	rest := step.effect
-	if n := step.raised + step.refused + step.denied; n > 0 {
+	if n := step.runtimeErrors + step.refused + step.denied; n > 0 {
 		rest.Calls -= n
 		rest.Failed -= n
-		rejected := incidents.Impact{At: cmp.Or(lastRejection, now), Subject: subject, Effect: incidents.Effect{Calls: n, Failed: n}}
-		s.unattributed = append(s.unattributed, batch{Impact: rejected, rejected: true})
+		rejected := incidents.Impact{At: cmp.Or(lastRejection, now), Subject: subject, CallStats: incidents.CallStats{Calls: n, Failed: n}}
+		s.unattributed = append(s.unattributed, callBatch{Impact: rejected, rejected: true})
 	}
-	s.unattributed = append(s.unattributed, batch{Impact: incidents.Impact{At: now, Subject: subject, Effect: rest}, lost: step.lost > 0})
+	s.unattributed = append(s.unattributed, callBatch{Impact: incidents.Impact{At: now, Subject: subject, CallStats: rest}, lost: step.lost > 0})
 }
 
 // lastRejections maps services and procedures to the time of their last call that raised an exception, or was refused or
@@ -49,10 +49,10 @@ func (r *Recorder) lastRejections() map[view.Subject]time.Time {
 	last := map[view.Subject]time.Time{}
 	for _, cause := range []calllog.Cause{calllog.RuntimeError, calllog.Refused, calllog.PermissionRemoved} {
 		for _, group := range r.reporter.realms.Calls.Groups(cause) {
-			if group.Declared == nil || time.Since(group.Last) > 2*view.SeriesStep {
+			if group.Declaration == nil || time.Since(group.Last) > 2*view.SeriesStep {
 				continue
 			}
-			subject, declared := r.reporter.subjectOf(keyOf(*group.Declared))
+			subject, declared := r.reporter.subjectOf(keyOf(*group.Declaration))
 			if declared && group.Last.After(last[subject]) {
 				last[subject] = group.Last
 			}
@@ -75,36 +75,36 @@ func (s *subjectSeries) firstFailure(last time.Time) time.Time {
 // attributeCalls adds the latest call counts of a service or procedure to the history entry of their probable cause: its
 // last change of instances, its ongoing problem, or the last router that left. Other failures are recorded as unexplained,
 // because an entry in another router's history may explain them.
-func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now time.Time) {
+func (r *Recorder) attributeCalls(subject view.Subject, series *subjectSeries, now time.Time) {
 	problem := incidents.Impact{At: r.failingSince(subject, now), Subject: subject}
 	change := problem
 	state := r.subjects[subject]
 	switch {
-	case state != nil && !state.lastDisruption.IsZero() && (state.inOutage || now.Sub(state.lastDisruption) <= impactAfter):
+	case state != nil && !state.lastDisruption.IsZero() && (state.inOutage || now.Sub(state.lastDisruption) <= attributionWindowAfter):
 		change = incidents.Impact{At: state.entryAt, Subject: state.entry}
-	case problem.At.IsZero() && now.Sub(r.routerLeaving) <= impactAfter:
+	case problem.At.IsZero() && now.Sub(r.routerLeaving) <= attributionWindowAfter:
 		change = incidents.Impact{At: r.routerLeft}
 	case problem.At.IsZero():
 		change.At = r.recordLoss(series, now)
 	}
-	var kept []batch
+	var kept []callBatch
 	for _, b := range series.unattributed {
 		age := now.Sub(b.At)
 		into := &change
-		if b.rejected || age >= impactBefore+view.SeriesStep {
+		if b.rejected || age >= attributionWindowBefore+view.SeriesStep {
 			into = &problem
 		}
 		switch {
 		case !into.At.IsZero():
-			into.Add(b.Effect)
-			if b.listed {
+			into.Add(b.CallStats)
+			if b.recordedAsUnexplained {
 				r.log.RemoveUnexplained(b.Impact)
 			}
-		case b.Failed > 0 && !b.listed:
+		case b.Failed > 0 && !b.recordedAsUnexplained:
 			r.log.AddUnexplained(b.Impact)
-			b.listed = true
+			b.recordedAsUnexplained = true
 			kept = append(kept, b)
-		case age < impactBefore || b.Failed > 0 && age < shortWindow:
+		case age < attributionWindowBefore || b.Failed > 0 && age < shortWindow:
 			kept = append(kept, b)
 		}
 	}
@@ -121,8 +121,8 @@ func (r *Recorder) attribute(subject view.Subject, series *subjectSeries, now ti
 // the same instance stays active. No client can cause that, so one call is enough for an entry.
 func (r *Recorder) recordLoss(series *subjectSeries, now time.Time) time.Time {
 	for _, b := range series.unattributed {
-		if b.lost && b.At.Before(now) && r.newEpisodes < maxNewEpisodes {
-			r.newEpisodes++
+		if b.lost && b.At.Before(now) && r.newProblems < maxNewProblems {
+			r.newProblems++
 			r.add(incidents.Change{At: b.At, Kind: incidents.ProblemFound, Subject: b.Subject, ID: string(view.CauseLost), Detail: "routers ended open calls"})
 			return b.At
 		}

@@ -12,8 +12,8 @@ import (
 const (
 	// logDelay is how long after a change its incident is logged, so that related changes appear in the same log line.
 	logDelay = time.Second
-	// overAfter is the time after an incident's last change at which the incident is considered over.
-	overAfter = impactAfter + view.SeriesStep
+	// incidentQuietPeriod is the time after an incident's last change at which the incident is considered over.
+	incidentQuietPeriod = attributionWindowAfter + view.SeriesStep
 	// maxLoggedSummary is how many bytes of an incident's summary are logged. The limit is needed because clients choose the
 	// names in a summary.
 	maxLoggedSummary = 1024
@@ -29,10 +29,10 @@ type incidentLog struct {
 	version uint64
 	// lines maps each incident to the line that was last logged for it. An incident that was never logged is skipped if it
 	// ended before ignoreBefore.
-	lines   map[incidentKey]loggedLine
-	settled time.Time
-	// due is the earliest time at which an ongoing incident will be over, or zero if none is ongoing.
-	due time.Time
+	lines        map[incidentKey]loggedLine
+	ignoreBefore time.Time
+	// nextIncidentEnd is the earliest time at which an ongoing incident will be over, or zero if none is ongoing.
+	nextIncidentEnd time.Time
 }
 
 // incidentKey identifies an incident by one of its events.
@@ -55,7 +55,7 @@ func lineFor(incident *incidents.Incident) loggedLine {
 	line := loggedLine{severity: incident.Severity, summary: incident.LocalSummary()}
 	for i := range incident.Events {
 		e := &incident.Events[i]
-		if incident.Severity == incidents.Failure && (e.Kind == incidents.Moved || e.Kind == incidents.LeaseMoved) {
+		if incident.Severity == incidents.Failure && (e.Kind == incidents.ActiveInstanceChanged || e.Kind == incidents.LeaseMoved) {
 			line.takeOver = e.At.UnixNano()
 		}
 	}
@@ -67,13 +67,13 @@ func (r *Recorder) logIncidents(final bool) {
 	l := &r.incidentLog
 	now := time.Now()
 	r.mu.Lock()
-	version := r.changes
+	version := r.logVersion
 	r.mu.Unlock()
-	if version == l.version && (l.due.IsZero() || now.Before(l.due) && !final) {
+	if version == l.version && (l.nextIncidentEnd.IsZero() || now.Before(l.nextIncidentEnd) && !final) {
 		return
 	}
 	l.version = version
-	l.due = time.Time{}
+	l.nextIncidentEnd = time.Time{}
 	history := r.HistoryOf(r.reporter, nil)
 	history.Inherited = nil
 	all := incidents.Merge([]*incidents.History{history})
@@ -81,22 +81,22 @@ func (r *Recorder) logIncidents(final bool) {
 	for i := len(all) - 1; i >= 0; i-- {
 		incident := &all[i]
 		line, known := l.lineOf(incident)
-		if !known && incident.Ended.Before(l.settled) {
+		if !known && incident.Ended.Before(l.ignoreBefore) {
 			continue
 		}
-		over := final || now.Sub(incident.Ended) >= overAfter
+		over := final || now.Sub(incident.Ended) >= incidentQuietPeriod
 		current := lineFor(incident)
 		if !known || current.severity != line.severity || current.takeOver != line.takeOver || over && current != line {
 			line = current
 			l.write(incident)
 		}
 		lines[keyOfEvent(&incident.Events[0])] = line
-		if due := incident.Ended.Add(overAfter); !over && (l.due.IsZero() || due.Before(l.due)) {
-			l.due = due
+		if due := incident.Ended.Add(incidentQuietPeriod); !over && (l.nextIncidentEnd.IsZero() || due.Before(l.nextIncidentEnd)) {
+			l.nextIncidentEnd = due
 		}
 	}
 	l.lines = lines
-	l.settled = now.Add(-longWindow)
+	l.ignoreBefore = now.Add(-longWindow)
 }
 
 // lineOf returns the line that was last logged for incident, and reports whether there is one. It tries the key of each

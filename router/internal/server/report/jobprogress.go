@@ -11,12 +11,12 @@ import (
 )
 
 // A job's backlog of unread events is shown until its next lease request, or the end of its session. A gap in its events is
-// shown for view.GapShownFor. Both this router and the client remember the gap for that long, so it survives a restart of
+// shown for view.MissedEventsShownFor. Both this router and the client remember the gap for that long, so it survives a restart of
 // either.
 
 // noteProgress stores how far a job has read its topics, which the callback measure computes. Any client can claim to read
 // events, so the callback runs only if the job's lease requests have been accepted.
-func (j *Jobs) noteProgress(key jobKey, measure func() []contract.Reading) {
+func (j *Jobs) noteProgress(key jobKey, measure func() []contract.TopicProgress) {
 	j.mu.Lock()
 	known := j.accepted[key]
 	j.mu.Unlock()
@@ -26,28 +26,28 @@ func (j *Jobs) noteProgress(key jobKey, measure func() []contract.Reading) {
 	readings := measure()
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	known.readings = readings
+	known.topicProgress = readings
 	for _, r := range readings {
-		if time.Since(r.LastGap) < view.GapShownFor {
-			gap := view.JobProgress{Topic: r.Topic, LastGap: r.LastGap, LastLoss: r.LastLoss}
-			gaps := view.MergeJobProgress(append(j.gaps[key.procedure], gap))
-			j.gaps[key.procedure] = gaps[:min(len(gaps), contract.MaxReadings)]
+		if time.Since(r.LastGap) < view.MissedEventsShownFor {
+			gap := view.JobProgress{Topic: r.Topic, LastPossibleLoss: r.LastGap, LastLoss: r.LastLoss}
+			gaps := view.MergeJobProgress(append(j.eventGaps[key.procedure], gap))
+			j.eventGaps[key.procedure] = gaps[:min(len(gaps), contract.MaxProgressTopics)]
 		}
 	}
 }
 
 // recentGaps returns copies of the recent reports that a background job may have missed events, keyed by the procedure whose
-// lease the job uses. It drops reports older than view.GapShownFor.
+// lease the job uses. It drops reports older than view.MissedEventsShownFor.
 func (j *Jobs) recentGaps(now time.Time) map[cluster.ProcedureKey][]view.JobProgress {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	recent := map[cluster.ProcedureKey][]view.JobProgress{}
-	for procedure, gaps := range j.gaps {
-		gaps = slices.DeleteFunc(gaps, func(r view.JobProgress) bool { return now.Sub(r.LastGap) >= view.GapShownFor })
-		j.gaps[procedure] = gaps
+	for procedure, gaps := range j.eventGaps {
+		gaps = slices.DeleteFunc(gaps, func(r view.JobProgress) bool { return now.Sub(r.LastPossibleLoss) >= view.MissedEventsShownFor })
+		j.eventGaps[procedure] = gaps
 		recent[procedure] = slices.Clone(gaps)
 	}
-	maps.DeleteFunc(j.gaps, func(_ cluster.ProcedureKey, gaps []view.JobProgress) bool { return len(gaps) == 0 })
+	maps.DeleteFunc(j.eventGaps, func(_ cluster.ProcedureKey, gaps []view.JobProgress) bool { return len(gaps) == 0 })
 	return recent
 }
 
@@ -60,8 +60,8 @@ func (f *ProblemFinder) JobProgress() []view.JobProgress {
 		if _, connected := f.reporter.instanceName(key.session); !connected {
 			continue
 		}
-		for _, r := range one.readings {
-			backlog := view.JobProgress{Topic: r.Topic, Backlog: r.Events, HistoryShare: r.Share, Uncovered: r.Evicted}
+		for _, r := range one.topicProgress {
+			backlog := view.JobProgress{Topic: r.Topic, Backlog: r.Events, HistoryFraction: r.Share, BacklogExceedsHistory: r.Evicted}
 			byProcedure[key.procedure] = append(byProcedure[key.procedure], backlog)
 		}
 	}

@@ -41,7 +41,7 @@ type Jobs struct {
 	allRoutersReport bool
 	// eventGaps holds the recent reports that a background job may have missed events, keyed by the procedure whose lease
 	// the job uses.
-	gaps map[cluster.ProcedureKey][]view.JobProgress
+	eventGaps map[cluster.ProcedureKey][]view.JobProgress
 }
 
 type jobKey struct {
@@ -52,10 +52,10 @@ type jobKey struct {
 type job struct {
 	// waitingSince is when the session began to wait for the lease, or zero while it holds the lease. lastAnswerAt is when
 	// the router last answered its lease request.
-	waiting, last time.Time
-	failures      view.FailureSeries
-	// readings is the job's progress in each topic, as of its last lease request. The slice is replaced, never modified.
-	readings []contract.Reading
+	waitingSince, lastAnswerAt time.Time
+	failures                   view.FailureSeries
+	// topicProgress is the job's progress in each topic, as of its last lease request. The slice is replaced, never modified.
+	topicProgress []contract.TopicProgress
 }
 
 type refusedJob struct {
@@ -66,10 +66,10 @@ type refusedJob struct {
 // NewJobs returns an empty Jobs.
 func NewJobs() *Jobs {
 	return &Jobs{
-		accepted: map[jobKey]*job{},
-		refused:  map[wamp.ID]*refusedJob{},
-		released: map[cluster.ProcedureKey]bool{},
-		gaps:     map[cluster.ProcedureKey][]view.JobProgress{},
+		accepted:  map[jobKey]*job{},
+		refused:   map[wamp.ID]*refusedJob{},
+		released:  map[cluster.ProcedureKey]bool{},
+		eventGaps: map[cluster.ProcedureKey][]view.JobProgress{},
 	}
 }
 
@@ -77,7 +77,7 @@ func NewJobs() *Jobs {
 func (j *Jobs) Note(e contract.JobEvent) {
 	now := time.Now()
 	key := jobKey{e.Session, cluster.ProcedureKey{Realm: e.Realm, Match: e.Match, URI: e.URI}}
-	if e.Kind == contract.JobReads {
+	if e.Kind == contract.JobReportsProgress {
 		j.noteProgress(key, e.Readings)
 		return
 	}
@@ -87,17 +87,17 @@ func (j *Jobs) Note(e contract.JobEvent) {
 	switch {
 	case e.Kind == contract.JobRefused:
 		j.noteRefusal(key, now)
-	case e.Kind == contract.JobHolds || e.Kind == contract.JobWaits:
+	case e.Kind == contract.JobHoldsLease || e.Kind == contract.JobAwaitsLease:
 		if known == nil {
 			known = &job{}
 			j.accepted[key] = known
 		}
-		known.noteAnswer(e.Kind == contract.JobHolds, now)
+		known.noteAnswer(e.Kind == contract.JobHoldsLease, now)
 		delete(j.refused, e.Session)
 	case known == nil: // ignored: any client can report a release or failure, for any URI
 	case e.Kind == contract.JobFailed:
 		known.failures.Add("", now, view.MaxJobPause)
-	case known.waiting.IsZero():
+	case known.waitingSince.IsZero():
 		j.released[key.procedure] = true
 	}
 }
@@ -105,11 +105,11 @@ func (j *Jobs) Note(e contract.JobEvent) {
 func (j *job) noteAnswer(held bool, now time.Time) {
 	switch {
 	case held:
-		j.waiting = time.Time{}
-	case j.waiting.IsZero() || now.Sub(j.last) > leaseRequestInterval:
-		j.waiting = now
+		j.waitingSince = time.Time{}
+	case j.waitingSince.IsZero() || now.Sub(j.lastAnswerAt) > leaseRequestInterval:
+		j.waitingSince = now
 	}
-	j.last = now
+	j.lastAnswerAt = now
 }
 
 func (j *Jobs) noteRefusal(key jobKey, now time.Time) {
@@ -132,8 +132,8 @@ func (j *Jobs) takeReleased() []cluster.ProcedureKey {
 	return released
 }
 
-// noteRan records that the leases of the given services or procedures were held until just now.
-func (j *Jobs) noteRan(subjects []view.Subject) {
+// recordLeasesHeld records that the leases of the given services or procedures were held until just now.
+func (j *Jobs) recordLeasesHeld(subjects []view.Subject) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, subject := range subjects {
@@ -143,7 +143,7 @@ func (j *Jobs) noteRan(subjects []view.Subject) {
 	}
 }
 
-func (j *Jobs) setComplete(complete bool) {
+func (j *Jobs) setAllRoutersReport(complete bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.allRoutersReport = complete
@@ -154,7 +154,7 @@ func (j *Jobs) setComplete(complete bool) {
 func (j *Jobs) current(now time.Time) (map[jobKey]job, map[wamp.ID]refusedJob) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	maps.DeleteFunc(j.accepted, func(_ jobKey, one *job) bool { return now.Sub(one.last) > view.MaxJobPause })
+	maps.DeleteFunc(j.accepted, func(_ jobKey, one *job) bool { return now.Sub(one.lastAnswerAt) > view.MaxJobPause })
 	maps.DeleteFunc(j.refused, func(_ wamp.ID, one *refusedJob) bool { return now.Sub(one.last) > refusedRequestInterval })
 	accepted := make(map[jobKey]job, len(j.accepted))
 	for key, one := range j.accepted {
@@ -185,19 +185,19 @@ func (j *Jobs) find(r *Reporter) []view.Problem {
 		}
 		one.failures.Instance = instance
 		found = append(found, view.EvaluateJobFailures(subject, &one.failures, now)...)
-		if one.waiting.IsZero() || now.Sub(one.last) > leaseRequestInterval {
+		if one.waitingSince.IsZero() || now.Sub(one.lastAnswerAt) > leaseRequestInterval {
 			continue
 		}
 		longest, known := waiting[subject]
 		if !known {
 			held[subject] = r.leaseIsHeld(subject, key.procedure)
 		}
-		if !known || one.waiting.Before(accepted[longest].waiting) {
+		if !known || one.waitingSince.Before(accepted[longest].waitingSince) {
 			waiting[subject] = key
 		}
 	}
-	for subject, ran := range j.idleSubjects(held, now) {
-		if one := accepted[waiting[subject]]; now.Sub(one.waiting) >= view.JobAbsentAfter {
+	for subject, ran := range j.unheldLeases(held, now) {
+		if one := accepted[waiting[subject]]; now.Sub(one.waitingSince) >= view.JobAbsentAfter {
 			instance, _ := r.instanceName(waiting[subject].session)
 			found = append(found, view.JobWithoutLease(subject, instance, ran))
 		}
@@ -215,9 +215,9 @@ func (r *Reporter) leaseIsHeld(subject view.Subject, procedure cluster.Procedure
 	return node.LeaseOf(procedure).Session != 0
 }
 
-// idleSubjects returns the services and procedures whose lease has had no holder for view.JobAbsentAfter, each with the time
+// unheldLeases returns the services and procedures whose lease has had no holder for view.JobAbsentAfter, each with the time
 // at which it was last held. held says, for each lease that a local session waits for, whether it is held now.
-func (j *Jobs) idleSubjects(held map[view.Subject]bool, now time.Time) map[view.Subject]time.Time {
+func (j *Jobs) unheldLeases(held map[view.Subject]bool, now time.Time) map[view.Subject]time.Time {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	ran := make(map[view.Subject]time.Time, len(held))

@@ -6,14 +6,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// keptPlaces returns the procedures with the most calls that have ended for their callers, but still count against the
+// abandonedCallCounts returns the procedures with the most calls that have ended for their callers, but still count against the
 // concurrency limit of a callee at this router.
-func (r *Reporter) keptPlaces() []view.KeptPlaces {
-	var parts []view.KeptPlaces
+func (r *Reporter) abandonedCallCounts() []view.AbandonedCalls {
+	var parts []view.AbandonedCalls
 	for realm := range r.realms.All {
 		parts = append(parts, realm.Dealer.KeptPlaces()...)
 	}
-	all := view.MergeKeptPlaces(parts)
+	all := view.MergeAbandonedCalls(parts)
 	for i := range all {
 		kept := &all[i]
 		match, _ := wamp.ParseMatch(string(kept.Match)) // cannot fail: the value comes from the dealer

@@ -18,12 +18,12 @@ func (r *Reporter) unhealthyLinks() []view.UnhealthyLink {
 	var found []view.UnhealthyLink
 	for _, peer := range r.realms.Node.LinkHealth() {
 		link := view.UnhealthyLink{Routers: view.LinkEnds(r.realms.Replica, peer.Replica), SlowSince: peer.SlowSince}
-		if time.Since(peer.Latest.Last) <= linkhealth.RecentFor {
+		if time.Since(peer.Latest.Last) <= linkhealth.MaxFailureGap {
 			link.Breaks = peer.Latest
 		}
-		lost := view.RestartsRepeatedly(peer.Losses, time.Now())
+		lost := view.RestartsRepeatedly(peer.RouterLosses, time.Now())
 		if lost {
-			link.Losses[slices.Index(link.Routers[:], peer.Replica)] = peer.Losses
+			link.Losses[slices.Index(link.Routers[:], peer.Replica)] = peer.RouterLosses
 		}
 		if lost || link.Breaks.Count > 0 || !link.SlowSince.IsZero() {
 			found = append(found, link)
@@ -86,5 +86,5 @@ func (r *Recorder) recordBreaks(state *linkState, peer *linkhealth.Peer) {
 		r.add(state.entry)
 		return
 	}
-	r.log.Extend(state.entry)
+	r.log.UpdateProblem(state.entry)
 }

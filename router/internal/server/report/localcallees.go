@@ -27,7 +27,7 @@ func (f *ProblemFinder) rejectionProblems(docs *config.Documents) []view.Problem
 			continue
 		}
 		subject := view.Subject{Realm: key.Realm, Service: declaredAs.Service, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
-		found = append(found, view.EvaluateRejections(subject, run.Instance, &run.Rejections, run.Ended, time.Now())...)
+		found = append(found, view.EvaluateRejections(subject, run.Instance, &run.RejectionStreak, run.Ended, time.Now())...)
 	}
 	return found
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// namedManifests is how many changed manifests an entry of the history names.
-const namedManifests = 4
+// maxNamedManifests is how many changed manifests an entry of the history names.
+const maxNamedManifests = 4
 
 // DocumentsChanged adds a history entry for the resources that differ between the current configuration (served) and the new
 // one (next). Call it before the new one takes effect. served is nil when the router starts.
@@ -21,13 +21,13 @@ func (r *Recorder) DocumentsChanged(served, next *config.Documents) {
 	if served == nil {
 		return
 	}
-	r.Past.KeepRoles(served, next)
+	r.AccessHistory.RememberChangedRoles(served, next)
 	changed := changedManifests(served, next)
 	if len(changed) == 0 {
 		return
 	}
-	if more := len(changed) - namedManifests; more > 0 {
-		changed = append(changed[:namedManifests], fmt.Sprintf("%d more", more))
+	if more := len(changed) - maxNamedManifests; more > 0 {
+		changed = append(changed[:maxNamedManifests], fmt.Sprintf("%d more", more))
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -20,55 +20,55 @@ import (
 const (
 	// maxPeerMessageBytes limits the messages that the Recorders of different routers exchange: both the total size of the
 	// queued incoming messages, and the size of each outgoing message.
-	maxNoteBytes = 8 << 20
+	maxPeerMessageBytes = 8 << 20
 	// historyCopies is the number of routers to which a stopping router sends its history.
 	historyCopies = 2
-	// handOverWait is the longest time that a stopping router waits for its Recorder to send the history to other routers.
-	handOverWait = 500 * time.Millisecond
+	// historyTransferTimeout is the longest time that a stopping router waits for its Recorder to send the history to other routers.
+	historyTransferTimeout = 500 * time.Millisecond
 )
 
-// note is a JSON message from one router's Recorder to another's. Later releases may add fields.
-type note struct {
-	// Greets is true if the receiving router should reply, to show that its release supports these messages.
-	Greets bool `json:"greets,omitempty"`
-	// Departures lists the instances at the sending router that have stopped or crashed.
-	Departures []formerInstance `json:"departures,omitempty"`
-	// Ran lists the services and procedures whose job has released its lease at the sending router.
-	Ran []view.Subject `json:"ran,omitempty"`
+// peerMessage is a JSON message from one router's Recorder to another's. Later releases may add fields.
+type peerMessage struct {
+	// WantsReply is true if the receiving router should reply, to show that its release supports these messages.
+	WantsReply bool `json:"greets,omitempty"`
+	// InstanceExits lists the instances at the sending router that have stopped or crashed.
+	InstanceExits []formerInstance `json:"departures,omitempty"`
+	// ReleasedLeases lists the services and procedures whose job has released its lease at the sending router.
+	ReleasedLeases []view.Subject `json:"ran,omitempty"`
 	// History is the sending router's history, if that router is stopping.
 	History *incidents.History `json:"history,omitempty"`
 }
 
-type receivedNote struct {
+type receivedPeerMessage struct {
 	from    cluster.MemberID
 	content string
 }
 
-// ReceiveNote queues a message from another router's Recorder, or drops it if the queue is full. It never blocks.
-func (r *Recorder) ReceiveNote(from *registry.Member, content string) {
+// ReceivePeerMessage queues a message from another router's Recorder, or drops it if the queue is full. It never blocks.
+func (r *Recorder) ReceivePeerMessage(from *registry.Member, content string) {
 	r.updatePending(func(p *pendingChanges) {
-		if p.noteBytes+len(content) <= maxNoteBytes {
-			p.noteBytes += len(content)
-			p.notes = append(p.notes, receivedNote{from.ID, strings.Clone(content)})
+		if p.peerMessageBytes+len(content) <= maxPeerMessageBytes {
+			p.peerMessageBytes += len(content)
+			p.peerMessages = append(p.peerMessages, receivedPeerMessage{from.ID, strings.Clone(content)})
 		}
 	})
 }
 
 // applyPeerMessages applies the messages received from other routers' Recorders, and replies to those that request it.
-func (r *Recorder) readNotes(received []receivedNote) {
+func (r *Recorder) applyPeerMessages(received []receivedPeerMessage) {
 	for _, one := range received {
-		var n note
+		var n peerMessage
 		if json.Unmarshal([]byte(one.content), &n) != nil {
 			continue
 		}
 		if sender := r.members[one.from]; sender != nil {
-			sender.supportsNotes = true
-			if n.Greets {
-				r.send(&note{}, sender)
+			sender.supportsMessages = true
+			if n.WantsReply {
+				r.send(&peerMessage{}, sender)
 			}
 		}
-		r.recordDepartures(n.Departures)
-		r.Jobs.noteRan(n.Ran)
+		r.recordInstanceExits(n.InstanceExits)
+		r.Jobs.recordLeasesHeld(n.ReleasedLeases)
 		if n.History != nil {
 			r.mu.Lock()
 			r.log.Inherit(n.History)
@@ -78,12 +78,12 @@ func (r *Recorder) readNotes(received []receivedNote) {
 }
 
 // send sends n to the given routers, and returns for how many of them a link has accepted it.
-func (r *Recorder) send(n *note, to ...*memberState) (sent int) {
+func (r *Recorder) send(n *peerMessage, to ...*memberState) (sent int) {
 	if len(to) == 0 {
 		return 0
 	}
 	encoded, err := json.Marshal(n)
-	if err != nil || len(encoded) > maxNoteBytes {
+	if err != nil || len(encoded) > maxPeerMessageBytes {
 		return 0
 	}
 	content := string(encoded)
@@ -105,16 +105,16 @@ func (r *Recorder) peers(selects func(*memberState) bool) (found []*memberState)
 	return found
 }
 
-func (r *Recorder) broadcast(n *note) {
+func (r *Recorder) broadcast(n *peerMessage) {
 	r.send(n, r.peers(func(*memberState) bool { return true })...)
 }
 
-// greet requests a reply from each router whose Recorder has sent no message yet, to learn whether its release supports such
+// probePeerSupport requests a reply from each router whose Recorder has sent no message yet, to learn whether its release supports such
 // messages.
-func (r *Recorder) greet() {
-	silent := r.peers(func(m *memberState) bool { return !m.supportsNotes })
-	r.Jobs.setComplete(len(silent) == 0)
-	r.send(&note{Greets: true}, silent...)
+func (r *Recorder) probePeerSupport() {
+	silent := r.peers(func(m *memberState) bool { return !m.supportsMessages })
+	r.Jobs.setAllRoutersReport(len(silent) == 0)
+	r.send(&peerMessage{WantsReply: true}, silent...)
 }
 
 // broadcastReleasedLeases tells all other routers which leases this router's sessions have released.
@@ -127,21 +127,21 @@ func (r *Recorder) broadcastReleasedLeases() {
 		}
 	}
 	if len(ran) > 0 {
-		r.Jobs.noteRan(ran)
-		r.broadcast(&note{Ran: ran})
+		r.Jobs.recordLeasesHeld(ran)
+		r.broadcast(&peerMessage{ReleasedLeases: ran})
 	}
 }
 
-// HandOver records the last calls of this stopping router, and sends its history to other routers. It waits at most
-// handOverWait.
-func (r *Recorder) HandOver() {
+// TransferHistory records the last calls of this stopping router, and sends its history to other routers. It waits at most
+// historyTransferTimeout.
+func (r *Recorder) TransferHistory() {
 	r.mu.Lock()
 	recording := !r.since.IsZero()
 	r.mu.Unlock()
 	if !recording {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), handOverWait)
+	ctx, cancel := context.WithTimeout(context.Background(), historyTransferTimeout)
 	defer cancel()
 	done := make(chan struct{})
 	select {
@@ -154,15 +154,15 @@ func (r *Recorder) HandOver() {
 	}
 }
 
-// handOver records the last calls of this stopping router, and sends its history to other routers. It prefers routers whose
+// transferHistory records the last calls of this stopping router, and sends its history to other routers. It prefers routers whose
 // release is known to accept the history. It runs in the goroutine of Run.
-func (r *Recorder) handOver() {
-	r.compare()
+func (r *Recorder) transferHistory() {
+	r.recordChanges()
 	r.sample(time.Now())
 	r.logIncidents(true)
-	history := &note{History: r.HistoryOf(r.reporter, nil)}
+	history := &peerMessage{History: r.HistoryOf(r.reporter, nil)}
 	staying := func(supportsNotes bool) []*memberState {
-		return r.peers(func(m *memberState) bool { return m.supportsNotes == supportsNotes && !m.Draining.Load() })
+		return r.peers(func(m *memberState) bool { return m.supportsMessages == supportsNotes && !m.Draining.Load() })
 	}
 	sent := 0
 	for _, member := range slices.Concat(staying(true), staying(false)) {

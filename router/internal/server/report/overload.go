@@ -33,7 +33,7 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 		overload.BacklogMillis = max(overload.BacklogMillis, time.Since(since).Milliseconds())
 		all[key] = overload
 	})
-	r.addGivenUp(all)
+	r.addAbandonedCalls(all)
 	for key, overload := range all {
 		d := node.Declaration(key)
 		if d == nil {
@@ -41,7 +41,7 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 			continue
 		}
 		overload.Subject = view.Subject{Realm: key.Realm, Service: d.Service, URI: key.URI, Match: v1alpha1.MatchPolicy(key.Match.String())}
-		overload.Remedy = view.Capacity{
+		overload.Remedy = view.CapacitySettings{
 			Pool:                d.Invoke == registry.RoundRobin || d.Invoke == registry.Random,
 			Concurrency:         d.Concurrency > 0,
 			InstanceConcurrency: d.Pool.InstanceConcurrency > 0,
@@ -54,7 +54,7 @@ func (r *Reporter) overloads() map[cluster.ProcedureKey]view.Overload {
 
 // addAbandonedCalls sets, for each of the given overloaded procedures, the number of calls that their callers have recently
 // given up on. It adds no entries, because canceled calls alone do not show that a procedure is overloaded.
-func (r *Reporter) addGivenUp(all map[cluster.ProcedureKey]view.Overload) {
+func (r *Reporter) addAbandonedCalls(all map[cluster.ProcedureKey]view.Overload) {
 	if len(all) == 0 {
 		return
 	}

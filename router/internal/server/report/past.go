@@ -17,21 +17,21 @@ import (
 )
 
 const (
-	// roleKept is how long a role's previous permissions are remembered after an edit, and roleVersions the most versions
+	// roleRetention is how long a role's previous permissions are remembered after an edit, and maxRoleVersions the most versions
 	// that are remembered for one role.
-	roleKept     = time.Hour
-	roleVersions = 8
+	roleRetention   = time.Hour
+	maxRoleVersions = 8
 	// maxRemembered is the size of each of the two maps that remember the procedures which services have registered. When
 	// the newer map is full, it replaces the older.
 	maxRemembered = 10_000
 	// procedureRetention is how long a service's procedure is remembered after it was last registered or called.
-	procedureKept = time.Hour
+	procedureRetention = time.Hour
 )
 
 // AccessHistory remembers earlier permissions and registrations, to distinguish a caller's mistake from a fault of the
 // application. A denied call is a fault if a recent edit has removed the permission. A call without a callee is a fault if
 // the service is down, or has recently offered that procedure. It implements calllog.Past.
-type Past struct {
+type AccessHistory struct {
 	// Realms must be set before a session joins.
 	Realms *realms.Set
 
@@ -53,7 +53,7 @@ type earlierRole struct {
 
 // RememberChangedRoles remembers the current version of each role that the new configuration, next, changes or removes. It
 // must be called before that configuration takes effect.
-func (p *Past) KeepRoles(served, next *config.Documents) {
+func (p *AccessHistory) RememberChangedRoles(served, next *config.Documents) {
 	specs := map[roleKey]*v1alpha1.Role{}
 	for _, realm := range next.Realms {
 		for i := range realm.Spec.Roles {
@@ -68,12 +68,12 @@ func (p *Past) KeepRoles(served, next *config.Documents) {
 		for i := range realm.Spec.Roles {
 			spec := &realm.Spec.Roles[i]
 			key := roleKey{realm.Spec.Realm, spec.Name}
-			versions := slices.DeleteFunc(p.roles[key], func(r earlierRole) bool { return time.Since(r.replaced) > roleKept })
+			versions := slices.DeleteFunc(p.roles[key], func(r earlierRole) bool { return time.Since(r.replaced) > roleRetention })
 			if rules != nil && !reflect.DeepEqual(spec, specs[key]) {
 				versions = append(versions, earlierRole{rules.Role(spec.Name), time.Now()})
 			}
 			if len(versions) > 0 {
-				kept[key] = versions[max(0, len(versions)-roleVersions):]
+				kept[key] = versions[max(0, len(versions)-maxRoleVersions):]
 			}
 		}
 	}
@@ -81,31 +81,31 @@ func (p *Past) KeepRoles(served, next *config.Documents) {
 }
 
 // CouldCall reports whether a client with the given role, authid and attributes was recently allowed to call uri.
-func (p *Past) CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool {
+func (p *AccessHistory) CouldCall(realm, role, authID string, attributes ownuris.Attributes, uri string) bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	return slices.ContainsFunc(p.roles[roleKey{realm, role}], func(r earlierRole) bool {
-		return time.Since(r.replaced) <= roleKept && r.ForClient(authID, attributes).Allows(auth.Call, uri)
+		return time.Since(r.replaced) <= roleRetention && r.ForClient(authID, attributes).Allows(auth.Call, uri)
 	})
 }
 
 // ExpectsCallee reports whether callers can expect a callee for uri, which matches the given declared pattern. If not,
 // calling uri is the caller's mistake.
-func (p *Past) ExpectsCallee(realm string, covering calllog.Pattern, uri string) bool {
+func (p *AccessHistory) ExpectsCallee(realm string, covering calllog.Pattern, uri string) bool {
 	pattern := cluster.ProcedureKey{Realm: realm, Match: covering.Match, URI: covering.URI}
 	d := p.Realms.Node.Declaration(pattern)
 	if d == nil || d.Service == "" {
 		return true
 	}
 	now := time.Now()
-	remembered := p.renew(cluster.ProcedureKey{Realm: realm, URI: uri}, now) || p.renew(pattern, now)
+	remembered := p.refreshIfKnown(cluster.ProcedureKey{Realm: realm, URI: uri}, now) || p.refreshIfKnown(pattern, now)
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	return remembered || !p.served[view.Subject{Realm: realm, Service: d.Service}]
 }
 
 // remember records that a procedure of a service is or was registered.
-func (p *Past) remember(key cluster.ProcedureKey) {
+func (p *AccessHistory) remember(key cluster.ProcedureKey) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.newer == nil || len(p.newer) >= maxRemembered {
@@ -116,7 +116,7 @@ func (p *Past) remember(key cluster.ProcedureKey) {
 }
 
 // setServed records whether a service has an instance.
-func (p *Past) setServed(service view.Subject, served bool) {
+func (p *AccessHistory) setServed(service view.Subject, served bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !served {

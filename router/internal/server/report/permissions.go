@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	barredRole   = "Instances with the role %q get neither term nor lease, because that role may not register all procedures of the service."
-	barredRemedy = " If that role should serve, permit it to register %s."
-	limitedRole  = "The active instance may not register all listed procedures, so the service stops if all routers restart at once. " +
+	ineligibleRoleText   = "Instances with the role %q get neither term nor lease, because that role may not register all procedures of the service."
+	ineligibleRoleAdvice = " If that role should serve, permit it to register %s."
+	limitedRoleText      = "The active instance may not register all listed procedures, so the service stops if all routers restart at once. " +
 		"Permit the role %q to register %s."
 
 	// maxNamedPermissions is the most missing permissions that one message in a service's Limitations names.
 	maxNamedPermissions = 5
 )
 
-// barredRoles returns a message for each role whose instances cannot become active, because the role may not register all
+// ineligibleRoleMessages returns a message for each role whose instances cannot become active, because the role may not register all
 // procedures of service.
-func (r *Reporter) barredRoles(service cluster.ProcedureKey) (limitations []string) {
+func (r *Reporter) ineligibleRoleMessages(service cluster.ProcedureKey) (limitations []string) {
 	for _, role := range r.realms.Node.BarredRoles(service) {
-		text := fmt.Sprintf(barredRole, role)
+		text := fmt.Sprintf(ineligibleRoleText, role)
 		missing := r.realms.Node.MissingPermissions(service, role)
 		if len(missing) > 0 { // can be empty if the instance's router serves another snapshot
-			text += fmt.Sprintf(barredRemedy, describePermissions(missing))
+			text += fmt.Sprintf(ineligibleRoleAdvice, describePermissions(missing))
 		}
 		limitations = append(limitations, text)
 	}
@@ -46,7 +46,7 @@ func (r *Reporter) limitedActiveRole(service cluster.ProcedureKey, active wamp.I
 	if len(missing) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf(limitedRole, session.AuthRole, describePermissions(missing))}
+	return []string{fmt.Sprintf(limitedRoleText, session.AuthRole, describePermissions(missing))}
 }
 
 func describePermissions(keys []cluster.ProcedureKey) string {

@@ -29,7 +29,7 @@ const (
 type ProblemFinder struct {
 	// AuthenticatorAnswers returns how an authenticator has answered recent log-ins. It must be set before the finder is
 	// used.
-	AuthenticatorAnswers func(realm, procedure string) opencalls.Answers
+	AuthenticatorAnswers func(realm, procedure string) opencalls.AnswerStats
 
 	reporter  *Reporter
 	recorder  *Recorder
@@ -39,13 +39,13 @@ type ProblemFinder struct {
 	// windows maps each procedure that has been called to its sliding window of recent calls.
 	windows map[*dealer.Figures]*callWindow
 	// index looks up the WampService of a procedure. indexedDocuments is the configuration from which it was built.
-	index    *services.Index
-	indexed  *config.Documents
-	capacity capacityMonitor
-	found    []view.Problem
-	foundAt  time.Time
-	// vacancies caches the services and procedures with standbys: 0 that have no callee, as of foundAt.
-	vacancies []view.Vacancy
+	index            *services.Index
+	indexedDocuments *config.Documents
+	capacity         capacityMonitor
+	cachedProblems   []view.Problem
+	foundAt          time.Time
+	// missingCallees caches the services and procedures with standbys: 0 that have no callee, as of foundAt.
+	missingCallees []view.MissingCallee
 }
 
 // NewProblemFinder returns a router's ProblemFinder. documents must return the realms, services and procedures that the
@@ -87,16 +87,16 @@ func (f *ProblemFinder) Find() []view.Problem {
 	return found
 }
 
-// Vacancies returns the services and procedures with standbys: 0 that have no callee (see view.Vacancy), in the order of the
+// MissingCallees returns the services and procedures with standbys: 0 that have no callee (see view.MissingCallee), in the order of the
 // documents. The caller must not modify the result.
-func (f *ProblemFinder) Vacancies() []view.Vacancy {
+func (f *ProblemFinder) MissingCallees() []view.MissingCallee {
 	_, vacancies := f.findRecent()
 	return vacancies
 }
 
 // findRecent returns the cached problems, and the services and procedures with standbys: 0 that have no callee. It
 // recomputes both if they are older than problemCacheTTL, or if the served resources have changed.
-func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
+func (f *ProblemFinder) findRecent() ([]view.Problem, []view.MissingCallee) {
 	docs := f.documents()
 	if docs == nil {
 		return nil, nil
@@ -104,11 +104,11 @@ func (f *ProblemFinder) findRecent() ([]view.Problem, []view.Vacancy) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.useDocuments(docs) || time.Since(f.foundAt) >= problemCacheTTL {
-		f.found, f.vacancies = f.calleeProblems(docs)
-		f.found = append(f.found, f.failureProblems(docs)...)
+		f.cachedProblems, f.missingCallees = f.calleeProblems(docs)
+		f.cachedProblems = append(f.cachedProblems, f.failureProblems(docs)...)
 		f.foundAt = time.Now()
 	}
-	return f.found, f.vacancies
+	return f.cachedProblems, f.missingCallees
 }
 
 // findNow returns the current problems without using the cache. ofFailures concerns calls, log-ins, jobs, crashes and
@@ -132,11 +132,11 @@ func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Prob
 
 // useDocuments rebuilds the index of WampServices unless it was built from docs, and reports whether it did.
 func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
-	if docs == f.indexed {
+	if docs == f.indexedDocuments {
 		return false
 	}
 	f.index = services.NewIndex(docs.Services, docs.Procedures, docs.PartitionPolicy())
-	f.indexed = docs
+	f.indexedDocuments = docs
 	return true
 }
 
@@ -160,13 +160,13 @@ func (f *ProblemFinder) denialProblems() []view.Problem {
 	bySubject := map[view.Subject][]view.CallGroup{}
 	for _, group := range f.reporter.realms.Calls.Groups(calllog.PermissionRemoved) {
 		rules := f.reporter.realms.Access(group.Realm)
-		if time.Since(group.Last) > view.RecentFor || rules == nil || rules.Role(group.Role).ForClient(group.AuthID, group.Attributes).Allows(auth.Call, group.URI) {
+		if time.Since(group.Last) > view.ProblemShownFor || rules == nil || rules.Role(group.Role).ForClient(group.AuthID, group.Attributes).Allows(auth.Call, group.URI) {
 			continue
 		}
 		f.reporter.completeGroup(&group)
 		subject := view.Subject{Realm: group.Realm}
-		if group.Declared != nil {
-			subject = *group.Declared
+		if group.Declaration != nil {
+			subject = *group.Declaration
 		}
 		bySubject[subject] = append(bySubject[subject], group)
 	}
@@ -183,15 +183,15 @@ func (f *ProblemFinder) recentFailures() map[view.Subject][]view.CallGroup {
 	bySubject := map[view.Subject][]view.CallGroup{}
 	for _, cause := range []calllog.Cause{calllog.RuntimeError, calllog.TimedOut, calllog.GivenUp, calllog.Lost, calllog.Refused, calllog.NoCallee} {
 		for _, group := range f.reporter.realms.Calls.Groups(cause) {
-			if group.Declared != nil && time.Since(group.Last) <= longWindow {
-				bySubject[*group.Declared] = append(bySubject[*group.Declared], group)
+			if group.Declaration != nil && time.Since(group.Last) <= longWindow {
+				bySubject[*group.Declaration] = append(bySubject[*group.Declaration], group)
 			}
 		}
 	}
 	return bySubject
 }
 
-func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Problem, vacancies []view.Vacancy) {
+func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Problem, vacancies []view.MissingCallee) {
 	for _, p := range docs.Procedures {
 		service, _ := f.index.Lookup(p.Spec.Realm, p.Spec.Match, p.Spec.URI)
 		if service != nil {
@@ -200,9 +200,9 @@ func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Pro
 		state := f.reporter.Procedure(admin.ProcedureKey{Realm: p.Spec.Realm, Match: p.Spec.Match, URI: p.Spec.URI})
 		found = append(found, view.EvaluateProcedure(&p.Spec, &state)...)
 		found = append(found, f.hangingCallProblems(&p.Spec, &state)...)
-		if view.IsProcedureVacant(&p.Spec, &state) {
+		if view.ProcedureLacksOnlyCallee(&p.Spec, &state) {
 			subject := view.Subject{Realm: p.Spec.Realm, URI: p.Spec.URI, Match: p.Spec.Match}
-			vacancies = append(vacancies, view.Vacancy{Subject: subject, Invoke: p.Spec.Invoke})
+			vacancies = append(vacancies, view.MissingCallee{Subject: subject, Invoke: p.Spec.Invoke})
 		}
 	}
 	keys := make([]admin.ServiceKey, len(docs.Services))
@@ -213,9 +213,9 @@ func (f *ProblemFinder) calleeProblems(docs *config.Documents) (found []view.Pro
 		for i, state := range f.reporter.Services(keys) {
 			service := docs.Services[i]
 			found = append(found, view.EvaluateService(service, &state)...)
-			if view.IsServiceVacant(service, &state) {
+			if view.ServiceLacksOnlyInstance(service, &state) {
 				subject := view.Subject{Realm: service.Spec.Realm, Service: service.ID()}
-				vacancies = append(vacancies, view.Vacancy{Subject: subject, Invoke: service.Spec.Invoke})
+				vacancies = append(vacancies, view.MissingCallee{Subject: subject, Invoke: service.Spec.Invoke})
 			}
 		}
 	}

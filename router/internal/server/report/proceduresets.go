@@ -18,15 +18,15 @@ const maxComparedSets = 8
 // instances a new pod replaces, so the router compares each group with all others.
 type procedureSets struct {
 	coverage
-	// sums maps each session to the sum of its registration IDs. The IDs are hashes of the procedures' names, so the sum is
+	// fingerprints maps each session to the sum of its registration IDs. The IDs are hashes of the procedures' names, so the sum is
 	// a fingerprint of the session's procedures.
-	sums map[wamp.ID]uint64
-	// compared holds one instance for each distinct set of procedures.
-	compared []*instance
+	fingerprints map[wamp.ID]uint64
+	// representatives holds one instance for each distinct set of procedures.
+	representatives []*instance
 }
 
 func newProcedureSets(c coverage, registered []cluster.ProcedureInfo) *procedureSets {
-	sets := &procedureSets{coverage: c, sums: map[wamp.ID]uint64{}}
+	sets := &procedureSets{coverage: c, fingerprints: map[wamp.ID]uint64{}}
 	for i := range registered {
 		p := &registered[i]
 		// Skip optional procedures, but not optional patterns: a pattern can serve the calls of a required procedure.
@@ -34,32 +34,34 @@ func newProcedureSets(c coverage, registered []cluster.ProcedureInfo) *procedure
 			continue
 		}
 		for j := range p.Callees {
-			sets.sums[p.Callees[j].Session] += uint64(p.Registration)
+			sets.fingerprints[p.Callees[j].Session] += uint64(p.Registration)
 		}
 	}
 	return sets
 }
 
 func (s *procedureSets) fingerprint(i *instance) string {
-	return strconv.FormatUint(s.sums[i.callee.Session], 16)
+	return strconv.FormatUint(s.fingerprints[i.callee.Session], 16)
 }
 
 // add includes the set of procedures of instance i in the comparisons, and returns the fingerprint of that set.
 func (s *procedureSets) add(i *instance) string {
-	sameSet := func(other *instance) bool { return s.sums[other.callee.Session] == s.sums[i.callee.Session] }
-	if len(s.compared) < maxComparedSets && !slices.ContainsFunc(s.compared, sameSet) {
-		s.compared = append(s.compared, i)
+	sameSet := func(other *instance) bool {
+		return s.fingerprints[other.callee.Session] == s.fingerprints[i.callee.Session]
+	}
+	if len(s.representatives) < maxComparedSets && !slices.ContainsFunc(s.representatives, sameSet) {
+		s.representatives = append(s.representatives, i)
 	}
 	return s.fingerprint(i)
 }
 
 func (s *procedureSets) comparisons() (all []v1alpha1.RouterSetComparison) {
-	for _, i := range s.compared {
-		for _, other := range s.compared {
+	for _, i := range s.representatives {
+		for _, other := range s.representatives {
 			if i == other {
 				continue
 			}
-			lacked := s.lacking(maps.Keys(other.procedures), i.procedures)
+			lacked := s.notOffered(maps.Keys(other.procedures), i.procedures)
 			all = append(all, v1alpha1.RouterSetComparison{
 				Set:    s.fingerprint(i),
 				Other:  s.fingerprint(other),

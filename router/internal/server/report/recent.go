@@ -8,13 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/calllog"
 )
 
-// A procedure's health is evaluated over the calls of the last shortWindow. If these are fewer than enoughCalls, the window
+// A procedure's health is evaluated over the calls of the last shortWindow. If these are fewer than minWindowCalls, the window
 // reaches further back, up to longWindow. So a busy procedure is soon reported as recovered, and the failures of a rarely
 // called procedure are still seen.
 const (
-	shortWindow = time.Minute
-	longWindow  = 5 * time.Minute
-	enoughCalls = 20
+	shortWindow    = time.Minute
+	longWindow     = 5 * time.Minute
+	minWindowCalls = 20
 )
 
 // totals holds the cumulative numbers of a procedure's calls, by outcome. Calls of unknown URIs and calls that were never
@@ -23,7 +23,7 @@ const (
 type totals struct {
 	all uint64
 	// The numbers of failed calls, by cause.
-	raised, timeouts, givenUp, lost, refused, unserved, denied uint64
+	runtimeErrors, timeouts, givenUp, lost, refused, noCallee, denied uint64
 	// applicationErrors counts the calls that the callee answered with an application's error. late counts the calls that
 	// took longer than latencyTarget, and slow the late calls that had a result.
 	applicationErrors, late, slow uint64
@@ -35,12 +35,12 @@ func totalsOf(f *dealer.Figures) totals {
 	ended, late := f.Ended()
 	causes := f.Causes()
 	t := totals{
-		raised:            causes[calllog.RuntimeError],
+		runtimeErrors:     causes[calllog.RuntimeError],
 		timeouts:          causes[calllog.TimedOut],
 		givenUp:           causes[calllog.GivenUp],
 		lost:              causes[calllog.Lost],
 		refused:           causes[calllog.Refused],
-		unserved:          causes[calllog.NoCallee],
+		noCallee:          causes[calllog.NoCallee],
 		denied:            causes[calllog.PermissionRemoved],
 		applicationErrors: causes[calllog.ApplicationError],
 		late:              late,
@@ -52,18 +52,18 @@ func totalsOf(f *dealer.Figures) totals {
 }
 
 func (t *totals) failed() uint64 {
-	return t.raised + t.timeouts + t.givenUp + t.lost + t.refused + t.unserved + t.denied
+	return t.runtimeErrors + t.timeouts + t.givenUp + t.lost + t.refused + t.noCallee + t.denied
 }
 
 // since returns how much each counter has grown from the earlier sample to t.
 func (t totals) since(before *totals) totals {
 	t.all -= before.all
-	t.raised -= before.raised
+	t.runtimeErrors -= before.runtimeErrors
 	t.timeouts -= before.timeouts
 	t.givenUp -= before.givenUp
 	t.lost -= before.lost
 	t.refused -= before.refused
-	t.unserved -= before.unserved
+	t.noCallee -= before.noCallee
 	t.denied -= before.denied
 	t.applicationErrors -= before.applicationErrors
 	t.late -= before.late
@@ -97,7 +97,7 @@ func (w *callWindow) add(now time.Time, current totals) {
 	for len(w.samples) > 0 {
 		age := now.Sub(w.samples[0].at)
 		callsSince := current.all - w.samples[0].all
-		if age < shortWindow || age < longWindow && callsSince < enoughCalls {
+		if age < shortWindow || age < longWindow && callsSince < minWindowCalls {
 			return
 		}
 		w.before = w.samples[0].totals
@@ -111,13 +111,13 @@ func (w *callWindow) recent(router string, current totals) *view.CallCounts {
 	return &view.CallCounts{
 		Routers:           []string{router},
 		All:               t.all,
-		Errors:            t.raised + t.applicationErrors,
+		Errors:            t.runtimeErrors + t.applicationErrors,
 		ApplicationErrors: t.applicationErrors,
 		Timeouts:          t.timeouts + t.givenUp,
 		GivenUp:           t.givenUp,
 		Lost:              t.lost,
 		Refused:           t.refused,
-		Unserved:          t.unserved,
+		Unserved:          t.noCallee,
 		Late:              max(t.late-min(t.late, t.unknown), min(t.late, t.slow)),
 	}
 }

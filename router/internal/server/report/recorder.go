@@ -37,8 +37,8 @@ const (
 // It records only subjects, which are the services and the declared procedures outside of services. Undeclared procedures
 // are not recorded, so that clients cannot make it grow. It reads only data that the administration port shows anyway.
 type Recorder struct {
-	Past *Past
-	Jobs *Jobs
+	AccessHistory *AccessHistory
+	Jobs          *Jobs
 
 	crashes crashes
 	// drainBegan is nil until this router begins to stop.
@@ -59,34 +59,34 @@ type Recorder struct {
 	subjects map[view.Subject]*subjectState
 	// routerLeft is when a router was last lost or began to stop. routerLeaving is the same, but keeps advancing while a
 	// router is still stopping. Both include this router.
-	routerLeft    time.Time
-	routerLeaving time.Time
-	counted       map[*dealer.Figures]*countedCalls
-	totals        routerTotals
+	routerLeft     time.Time
+	routerLeaving  time.Time
+	lastCallCounts map[*dealer.Figures]*countedCalls
+	totals         routerTotals
 	// instanceExits collects, during one run of recordChanges, the instances at this router that have stopped or crashed.
-	departures []formerInstance
-	// calleeProblems caches the problems of callees, such as NoCallee. listsChanged is true if a callee list has changed
+	instanceExits []formerInstance
+	// calleeProblems caches the problems of callees, such as NoCallee. calleesChanged is true if a callee list has changed
 	// since, so that findProblems must evaluate them again.
-	calleeProblems []view.Problem
-	listsChanged   bool
-	episodes       map[episodeKey]*episode
-	// delays maps each procedure that has recently delayed a handover to its latest history entry.
-	delays map[view.Subject]*incidents.Change
-	// foundAtStart is the set of problems that already existed when recording began. Lasting conditions among them get no
+	calleeProblems  []view.Problem
+	calleesChanged  bool
+	ongoingProblems map[problemKey]*ongoingProblem
+	// handoverDelays maps each procedure that has recently delayed a handover to its latest history entry.
+	handoverDelays map[view.Subject]*incidents.Change
+	// problemsAtStart is the set of problems that already existed when recording began. Lasting conditions among them get no
 	// history entry.
-	foundAtStart map[episodeKey]bool
-	// newEpisodes counts the problems that began in the current sampling interval; see maxNewEpisodes.
-	newEpisodes int
+	problemsAtStart map[problemKey]bool
+	// newProblems counts the problems that began in the current sampling interval; see maxNewProblems.
+	newProblems int
 	incidentLog incidentLog
 
 	mu sync.Mutex
 	// since is when recording began. It is zero until then.
 	since time.Time
 	log   incidents.Log
-	// changes grows whenever entries of log are added or expire.
-	changes uint64
-	// router is the time series of all calls of this router. Its field Recent is not set.
-	router view.Series
+	// logVersion grows whenever entries of log are added or expire.
+	logVersion uint64
+	// routerSeries is the time series of all calls of this router. Its field Recent is not set.
+	routerSeries view.Series
 	// series maps each service or procedure that had calls within view.SeriesLength to its time series.
 	series map[view.Subject]*subjectSeries
 }
@@ -99,26 +99,26 @@ type pendingChanges struct {
 	keys  map[admin.ProcedureKey]struct{}
 	// all is true if any service or procedure may have changed.
 	all bool
-	// notes holds the messages from other routers' Recorders, and noteBytes is their total size.
-	notes     []receivedNote
-	noteBytes int
+	// peerMessages holds the messages from other routers' Recorders, and peerMessageBytes is their total size.
+	peerMessages     []receivedPeerMessage
+	peerMessageBytes int
 }
 
 // NewRecorder returns an empty recorder. Run starts it.
 func NewRecorder(logger *slog.Logger) *Recorder {
 	return &Recorder{
-		Past:         &Past{},
-		Jobs:         NewJobs(),
-		stopping:     make(chan chan struct{}),
-		episodes:     map[episodeKey]*episode{},
-		delays:       map[view.Subject]*incidents.Change{},
-		foundAtStart: map[episodeKey]bool{},
-		incidentLog:  incidentLog{logger: logger},
-		wake:         make(chan struct{}, 1),
-		members:      map[cluster.MemberID]*memberState{},
-		counted:      map[*dealer.Figures]*countedCalls{},
-		subjects:     map[view.Subject]*subjectState{},
-		series:       map[view.Subject]*subjectSeries{},
+		AccessHistory:   &AccessHistory{},
+		Jobs:            NewJobs(),
+		stopping:        make(chan chan struct{}),
+		ongoingProblems: map[problemKey]*ongoingProblem{},
+		handoverDelays:  map[view.Subject]*incidents.Change{},
+		problemsAtStart: map[problemKey]bool{},
+		incidentLog:     incidentLog{logger: logger},
+		wake:            make(chan struct{}, 1),
+		members:         map[cluster.MemberID]*memberState{},
+		lastCallCounts:  map[*dealer.Figures]*countedCalls{},
+		subjects:        map[view.Subject]*subjectState{},
+		series:          map[view.Subject]*subjectSeries{},
 	}
 }
 
@@ -180,7 +180,7 @@ func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func(
 		}
 	}
 	r.begin()
-	step := time.NewTimer(untilNextStep())
+	step := time.NewTimer(untilNextSample())
 	defer step.Stop()
 	pause := settleTime
 	var logDue <-chan time.Time // nil unless logIncidents is scheduled
@@ -189,13 +189,13 @@ func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func(
 		case <-ctx.Done():
 			return
 		case <-step.C:
-			r.compare() // before sample, so that calls can be attributed to the latest changes
-			r.greet()
+			r.recordChanges() // before sample, so that calls can be attributed to the latest changes
+			r.probePeerSupport()
 			r.broadcastReleasedLeases()
 			r.sample(time.Now())
-			step.Reset(untilNextStep())
+			step.Reset(untilNextSample())
 		case done := <-r.stopping:
-			r.handOver()
+			r.transferHistory()
 			close(done)
 		case <-logDue:
 			logDue = nil
@@ -206,7 +206,7 @@ func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func(
 				return
 			}
 			began := time.Now()
-			r.compare()
+			r.recordChanges()
 			pause = min(max(settleTime, idleFactor*time.Since(began)), view.SeriesStep/2)
 		}
 		if logDue == nil {
@@ -215,7 +215,7 @@ func (r *Recorder) Run(ctx context.Context, finder *ProblemFinder, serving func(
 	}
 }
 
-func untilNextStep() time.Duration {
+func untilNextSample() time.Duration {
 	now := time.Now()
 	return now.Truncate(view.SeriesStep).Add(view.SeriesStep).Sub(now)
 }
@@ -233,15 +233,15 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // begin reads the current state of the cluster as the baseline, without adding it to the history.
 func (r *Recorder) begin() {
 	now := time.Now()
-	notes := r.takePending().notes
+	notes := r.takePending().peerMessages
 	r.compareMembers(now)
 	r.compareSubjects(pendingChanges{since: now, all: true})
-	r.readNotes(notes)
-	r.greet()
+	r.applyPeerMessages(notes)
+	r.probePeerSupport()
 	ofCallees, ofFailures, _ := r.finder.findNow(true)
 	r.calleeProblems = ofCallees
 	for _, found := range slices.Concat(ofCallees, ofFailures) {
-		r.foundAtStart[episodeOf(&found)] = true
+		r.problemsAtStart[problemKeyOf(&found)] = true
 	}
 	r.totals = r.readTotals(now)
 	r.mu.Lock()
@@ -249,8 +249,8 @@ func (r *Recorder) begin() {
 	r.since = now
 }
 
-// compare adds to the history the changes of routers, links and instances since its previous run.
-func (r *Recorder) compare() {
+// recordChanges adds to the history the changes of routers, links and instances since its previous run.
+func (r *Recorder) recordChanges() {
 	pending := r.takePending()
 	changes := append(r.compareMembers(pending.since), r.compareSubjects(pending)...)
 	r.mu.Lock()
@@ -259,17 +259,17 @@ func (r *Recorder) compare() {
 	}
 	r.mu.Unlock()
 	r.compareLinks()
-	if len(r.departures) > 0 {
-		r.recordDepartures(r.departures)
-		r.broadcast(&note{Departures: r.departures})
-		r.departures = nil
+	if len(r.instanceExits) > 0 {
+		r.recordInstanceExits(r.instanceExits)
+		r.broadcast(&peerMessage{InstanceExits: r.instanceExits})
+		r.instanceExits = nil
 	}
-	r.readNotes(pending.notes)
+	r.applyPeerMessages(pending.peerMessages)
 }
 
 // add appends change to the history. Called with mu held.
 func (r *Recorder) add(change incidents.Change) {
-	r.changes++
+	r.logVersion++
 	r.log.Add(change)
 }
 

@@ -32,11 +32,11 @@ func New(in *realms.Set, requests *httpapi.Server) *Reporter {
 
 // Activity implements admin.Source.
 func (r *Reporter) Activity(registrations []uint64) v1alpha1.RouterActivity {
-	results, failures := r.realms.Answered()
+	results, failures := r.realms.AnsweredCalls()
 	httpResults, httpFailures := r.http.Answered()
 	failures += httpFailures
 	out := v1alpha1.RouterActivity{Replica: r.realms.Replica, Calls: results + httpResults + failures, Errors: failures}
-	_, open := r.realms.Open()
+	_, open := r.realms.OpenSessionsAndCalls()
 	for realm := range r.realms.All {
 		out.Open += open[realm.Name] + realm.HTTP.Open()
 	}
@@ -88,7 +88,7 @@ func (r *Reporter) Realm(name, text string) (v1alpha1.RouterRealm, bool) {
 		if info, ok := found.Cluster.Session(wamp.ID(listed.Session)); ok {
 			listed.Address = info.ClientAddress()
 		}
-		listed.Joined = r.realms.Joined(wamp.ID(listed.Session))
+		listed.Joined = r.realms.JoinedAt(wamp.ID(listed.Session))
 	}
 	out.Topics = out.Topics[:min(len(out.Topics), v1alpha1.MaxRouterRealmItems)]
 	return out, true

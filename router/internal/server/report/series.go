@@ -21,8 +21,8 @@ type countedCalls struct {
 	totals
 	// ended counts all finished calls. Unlike the embedded totals, it includes calls of unknown URIs, and calls for which
 	// the caller never had permission.
-	ended            view.Tally
-	answered, waited v1alpha1.RouterTimes
+	ended                    view.Tally
+	callDurations, waitTimes v1alpha1.RouterTimes
 	// subject is the service or procedure under which the calls are recorded. declaredAt is the last time at which the
 	// procedure was still declared.
 	subject    view.Subject
@@ -54,14 +54,14 @@ func tallyOf(f *dealer.Figures) view.Tally {
 	return view.TallyOf(outcomes(&dealer.FigureCounts{Outcomes: ended}))
 }
 
-// stepCalls counts the calls of one service or procedure that ended in one sampling interval.
-type stepCalls struct {
+// intervalCalls counts the calls of one service or procedure that ended in one sampling interval.
+type intervalCalls struct {
 	ended view.Tally
 	// The numbers of failed calls, by cause. They add up to effect.Failed. timeouts includes the calls that their callers
 	// gave up on.
-	raised, timeouts, lost, refused, unserved, denied uint64
-	answered                                          v1alpha1.RouterTimes
-	effect                                            incidents.Effect
+	runtimeErrors, timeouts, lost, refused, noCallee, denied uint64
+	callDurations                                            v1alpha1.RouterTimes
+	effect                                                   incidents.CallStats
 }
 
 // subjectSeries holds the time series of the calls of one service or procedure.
@@ -69,7 +69,7 @@ type subjectSeries struct {
 	points []view.Point
 	// unattributed holds the call counts for which the history shows no cause yet, such as a take-over, the oldest first.
 	// They are kept for attributionWindowBefore, and failures for shortWindow.
-	unattributed []batch
+	unattributed []callBatch
 }
 
 // sample ends a sampling interval. It adds a point to each time series, records problems, and attributes the interval's
@@ -87,12 +87,12 @@ func (r *Recorder) sample(now time.Time) {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.router.Points = append(slices.DeleteFunc(r.router.Points, expired), r.totals.endedSince(&before).Point(end))
-	r.router.First = r.router.Points[0].At
-	r.router.Latest = end
-	r.router.MemoryBytes = memory
+	r.routerSeries.Points = append(slices.DeleteFunc(r.routerSeries.Points, expired), r.totals.endedSince(&before).Point(end))
+	r.routerSeries.First = r.routerSeries.Points[0].At
+	r.routerSeries.Latest = end
+	r.routerSeries.MemoryBytes = memory
 	if r.totals.processorTime > 0 && now.After(before.at) {
-		r.router.CPU = new((r.totals.processorTime - before.processorTime).Seconds() / now.Sub(before.at).Seconds())
+		r.routerSeries.CPU = new((r.totals.processorTime - before.processorTime).Seconds() / now.Sub(before.at).Seconds())
 	}
 	for subject, step := range steps {
 		series := r.series[subject]
@@ -101,14 +101,14 @@ func (r *Recorder) sample(now time.Time) {
 			r.series[subject] = series
 		}
 		point := step.ended.Point(end)
-		point.P99 = float32(durations.Quantile(step.answered, 0.99))
+		point.P99 = float32(durations.Quantile(step.callDurations, 0.99))
 		series.points = append(series.points, point)
 		series.addBatches(subject, step, rejections[subject], now)
 	}
 	r.recordProblems(found, steps, now)
 	r.recordDelays(now)
 	for subject, series := range r.series {
-		r.attribute(subject, series, now)
+		r.attributeCalls(subject, series, now)
 		series.points = slices.DeleteFunc(series.points, expired)
 	}
 	maps.DeleteFunc(r.series, func(_ view.Subject, series *subjectSeries) bool { return len(series.points) == 0 })
@@ -116,36 +116,36 @@ func (r *Recorder) sample(now time.Time) {
 
 // findProblems returns the current problems. It reuses the cached problems of callees unless they may have changed.
 func (r *Recorder) findProblems() []view.Problem {
-	reevaluate := r.listsChanged || slices.ContainsFunc(r.calleeProblems, func(p view.Problem) bool {
+	reevaluate := r.calleesChanged || slices.ContainsFunc(r.calleeProblems, func(p view.Problem) bool {
 		return p.Reason == view.CalleesFailing || p.Reason == view.NoUsableCallee // a callee's ejection expires without a notification
 	})
 	ofCallees, ofFailures, ok := r.finder.findNow(reevaluate)
 	if ok && reevaluate {
 		r.calleeProblems = ofCallees
-		r.listsChanged = false
+		r.calleesChanged = false
 	}
 	return append(ofFailures, r.calleeProblems...)
 }
 
 // readCalls maps each service or procedure to its calls that have ended since the last sample.
-func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
-	r.findCalled(now)
-	steps := map[view.Subject]*stepCalls{}
-	for figures, last := range r.counted {
+func (r *Recorder) readCalls(now time.Time) map[view.Subject]*intervalCalls {
+	r.trackCalledProcedures(now)
+	steps := map[view.Subject]*intervalCalls{}
+	for figures, last := range r.lastCallCounts {
 		current := totalsOf(figures)
 		ended := tallyOf(figures)
 		if current == last.totals && ended == last.ended {
 			continue
 		}
 		if steps[last.subject] == nil {
-			steps[last.subject] = &stepCalls{}
+			steps[last.subject] = &intervalCalls{}
 		}
 		counts := figures.Counts()
 		before := *last
 		last.totals = current
 		last.ended = ended
-		last.answered = times(&counts.Answered)
-		last.waited = times(&counts.Waited)
+		last.callDurations = times(&counts.Answered)
+		last.waitTimes = times(&counts.Waited)
 		steps[last.subject].add(&before, last)
 	}
 	return steps
@@ -153,7 +153,7 @@ func (r *Recorder) readCalls(now time.Time) map[view.Subject]*stepCalls {
 
 // trackCalledProcedures updates the set of sampled procedures to the declared procedures that have had calls. A procedure
 // whose declaration was removed stays for shortWindow, because its open calls still update its counters when they end.
-func (r *Recorder) findCalled(now time.Time) {
+func (r *Recorder) trackCalledProcedures(now time.Time) {
 	for realm := range r.reporter.realms.All {
 		for figures := range realm.Dealer.Figures {
 			if tallyOf(figures).Calls == 0 {
@@ -163,31 +163,31 @@ func (r *Recorder) findCalled(now time.Time) {
 			if !declared {
 				continue
 			}
-			if r.counted[figures] == nil {
-				r.counted[figures] = &countedCalls{}
+			if r.lastCallCounts[figures] == nil {
+				r.lastCallCounts[figures] = &countedCalls{}
 			}
-			r.counted[figures].subject = subject
-			r.counted[figures].declaredAt = now
+			r.lastCallCounts[figures].subject = subject
+			r.lastCallCounts[figures].declaredAt = now
 		}
 	}
-	maps.DeleteFunc(r.counted, func(_ *dealer.Figures, c *countedCalls) bool { return now.Sub(c.declaredAt) > shortWindow })
+	maps.DeleteFunc(r.lastCallCounts, func(_ *dealer.Figures, c *countedCalls) bool { return now.Sub(c.declaredAt) > shortWindow })
 }
 
 // add adds to s the calls that ended between the two given samples of a procedure's counters.
-func (s *stepCalls) add(before, now *countedCalls) {
+func (s *intervalCalls) add(before, now *countedCalls) {
 	calls := now.since(&before.totals)
 	ended := now.ended.Since(before.ended)
 	s.ended.Calls += ended.Calls
 	s.ended.Errors += ended.Errors
 	s.denied += calls.denied
-	s.unserved += calls.unserved
+	s.noCallee += calls.noCallee
 	s.lost += calls.lost
-	s.raised += calls.raised
+	s.runtimeErrors += calls.runtimeErrors
 	s.timeouts += calls.timeouts + calls.givenUp
 	s.refused += calls.refused
-	s.answered = durations.Sum(s.answered, durations.Since(now.answered, before.answered))
-	effect := incidents.Effect{Calls: calls.all, Failed: calls.failed(), TimedOut: calls.timeouts + calls.givenUp}
-	for bucket := range durations.Since(now.waited, before.waited).Buckets {
+	s.callDurations = durations.Sum(s.callDurations, durations.Since(now.callDurations, before.callDurations))
+	effect := incidents.CallStats{Calls: calls.all, Failed: calls.failed(), TimedOut: calls.timeouts + calls.givenUp}
+	for bucket := range durations.Since(now.waitTimes, before.waitTimes).Buckets {
 		effect.WaitedSeconds = max(effect.WaitedSeconds, math.Exp2(float64(bucket)/4)) // the bucket's upper bound
 	}
 	s.effect.Add(effect)
@@ -213,13 +213,13 @@ func (r *Recorder) Series(query url.Values) *view.Series {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if subject != (view.Subject{}) {
-		out := &view.Series{First: r.router.First, Latest: r.router.Latest}
+		out := &view.Series{First: r.routerSeries.First, Latest: r.routerSeries.Latest}
 		if series := r.series[subject]; series != nil {
 			out.Points = slices.Clone(series.points)
 		}
 		return out
 	}
-	out := r.router
+	out := r.routerSeries
 	out.Points = slices.Clone(out.Points)
 	after := out.Latest - view.RecentSteps*int64(view.SeriesStep.Seconds())
 	for subject, series := range r.series {

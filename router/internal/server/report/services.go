@@ -14,7 +14,7 @@ import (
 
 var _ admin.ServiceSource = (*Reporter)(nil)
 
-const notExclusive = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
+const notExclusiveText = "failover.exclusive does not hold in a split, because the WampCluster does not have partitionPolicy: Majority."
 
 // ServiceOf implements admin.ServiceSource.
 func (r *Reporter) ServiceOf(named admin.ProcedureKey) (service admin.ServiceKey, itself bool) {
@@ -115,7 +115,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	state.ActiveChanges = r.activeChanges(key)
 	state.Lease = r.leaseState(key)
 	if state.Exclusive && node.MaySplit() {
-		state.Limitations = append(state.Limitations, notExclusive)
+		state.Limitations = append(state.Limitations, notExclusiveText)
 	}
 
 	election, _ := node.Procedure(key)
@@ -133,9 +133,9 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	}
 	state.Term = election.Term
 	if active == nil {
-		state.Limitations = append(state.Limitations, r.barredRoles(key)...)
+		state.Limitations = append(state.Limitations, r.ineligibleRoleMessages(key)...)
 	}
-	serving := r.serving(key, state.Invoke, instances, active)
+	serving := r.servingInstances(key, state.Invoke, instances, active)
 	covered := r.coverageOf(key, procedures, serving)
 	sets := newProcedureSets(covered, procedures)
 	for _, i := range instances {
@@ -145,7 +145,7 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 			continue
 		}
 		described := v1alpha1.RouterInstanceState{RouterCalleeState: r.calleeState(key, &i.callee), Procedures: len(i.procedures)}
-		covered.describeLacks(&described, i)
+		covered.describeMissing(&described, i)
 		if i == active && described.LacksListed > 0 && len(election.Callees) > 0 {
 			state.Limitations = append(state.Limitations, r.limitedActiveRole(key, i.callee.Session)...)
 		}
@@ -159,8 +159,8 @@ func (r *Reporter) serviceState(key cluster.ProcedureKey, procedures []cluster.P
 	return state
 }
 
-// serving returns the instances that get the calls of a service. active may be nil.
-func (r *Reporter) serving(service cluster.ProcedureKey, invoke v1alpha1.InvocationPolicy, instances []*instance, active *instance) []*instance {
+// servingInstances returns the instances that get the calls of a service. active may be nil.
+func (r *Reporter) servingInstances(service cluster.ProcedureKey, invoke v1alpha1.InvocationPolicy, instances []*instance, active *instance) []*instance {
 	switch {
 	case !invoke.HasActiveCallee():
 		return slices.DeleteFunc(slices.Clone(instances), func(i *instance) bool {

@@ -22,8 +22,8 @@ type Answer struct {
 	// sessionGeneration is how often the session's authorizer answers had been invalidated when this answer was requested.
 	// The answer is stale once that count has grown.
 	sessionGeneration uint64
-	cache             bool
-	until             time.Time // when the cached answer expires; zero if it lasts for the session
+	cacheable         bool
+	expires           time.Time // when the cached answer expires; zero if it lasts for the session
 }
 
 // Options returns the request options with which to ask the authorizer again. It returns an empty Dict if a is nil.
@@ -55,7 +55,7 @@ func readAnswer(action auth.Action, args []any, kwargs map[string]any) (Answer, 
 	var seconds float64
 	switch cache := answer["cache"].(type) {
 	case bool:
-		out.cache = cache
+		out.cacheable = cache
 	case int64:
 		seconds = float64(cache)
 	case uint64:
@@ -64,7 +64,7 @@ func readAnswer(action auth.Action, args []any, kwargs map[string]any) (Answer, 
 		seconds = cache
 	}
 	if seconds > 0 {
-		out.cache, out.until = true, time.Now().Add(time.Duration(min(seconds, maxCached)*float64(time.Second)))
+		out.cacheable, out.expires = true, time.Now().Add(time.Duration(min(seconds, maxCacheSeconds)*float64(time.Second)))
 	}
 	if !allow {
 		return out, nil
@@ -82,5 +82,5 @@ func readAnswer(action auth.Action, args []any, kwargs map[string]any) (Answer, 
 	return out, nil
 }
 
-// maxCached is the longest time for which an answer is cached, in seconds.
-const maxCached = 365 * 24 * 3600
+// maxCacheSeconds is the longest time for which an answer is cached, in seconds.
+const maxCacheSeconds = 365 * 24 * 3600

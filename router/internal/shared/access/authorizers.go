@@ -24,19 +24,19 @@ const (
 
 // Authorizers calls the authorizers of all realms. It is safe for concurrent use.
 type Authorizers struct {
-	caller   auth.Caller
-	log      *slog.Logger
-	logLimit loglimit.Limit
-	open     opencalls.Limits
+	caller         auth.Caller
+	log            *slog.Logger
+	logLimit       loglimit.Limit
+	openCallLimits opencalls.Limits
 
 	// generations maps a realm's name to a version number, an *atomic.Uint64, that changes whenever the answers of its
 	// authorizers are invalidated. Numbers are never reused, so that no invalidated answer becomes valid again after the
 	// realm's entry was deleted.
-	cleared   sync.Map
-	lastClear atomic.Uint64
-	// absent is the set of authorizers that stayed unreachable for a whole Timeout and have not answered since. Requests do
+	generations    sync.Map
+	lastGeneration atomic.Uint64
+	// unreachable is the set of authorizers that stayed unreachable for a whole Timeout and have not answered since. Requests do
 	// not wait for them again.
-	absent sync.Map // the keys are of type auth.Authorizer
+	unreachable sync.Map // the keys are of type auth.Authorizer
 }
 
 // NewAuthorizers returns an Authorizers that makes its calls through caller.
@@ -46,22 +46,22 @@ func NewAuthorizers(caller auth.Caller, log *slog.Logger) *Authorizers {
 
 // Clear invalidates all earlier answers of the authorizers that are registered in realm.
 func (z *Authorizers) Clear(realm string) {
-	count, _ := z.cleared.LoadOrStore(realm, new(atomic.Uint64))
-	count.(*atomic.Uint64).Store(z.lastClear.Add(1))
+	count, _ := z.generations.LoadOrStore(realm, new(atomic.Uint64))
+	count.(*atomic.Uint64).Store(z.lastGeneration.Add(1))
 }
 
 // Forget drops the state of the authorizers in a realm that is no longer served.
 func (z *Authorizers) Forget(realm string) {
-	z.cleared.Delete(realm)
-	for by := range z.absent.Range {
+	z.generations.Delete(realm)
+	for by := range z.unreachable.Range {
 		if by.(auth.Authorizer).Realm == realm {
-			z.absent.Delete(by)
+			z.unreachable.Delete(by)
 		}
 	}
 }
 
-func (z *Authorizers) clears(realm string) uint64 {
-	if count, ok := z.cleared.Load(realm); ok {
+func (z *Authorizers) generationOf(realm string) uint64 {
+	if count, ok := z.generations.Load(realm); ok {
 		return count.(*atomic.Uint64).Load()
 	}
 	return 0
@@ -69,7 +69,7 @@ func (z *Authorizers) clears(realm string) uint64 {
 
 // Current reports whether the authorizer's answer a is still valid: it is not nil, and Clear has not invalidated it.
 func (z *Authorizers) Current(a *Answer) bool {
-	return a != nil && (z == nil || a.realmGeneration == z.clears(a.By.Realm))
+	return a != nil && (z == nil || a.realmGeneration == z.generationOf(a.By.Realm))
 }
 
 // Asker describes the session whose request an authorizer is asked to decide.
@@ -88,14 +88,14 @@ func (z *Authorizers) Ask(ctx context.Context, session Asker, q *Question) *Answ
 		return &Answer{By: q.By, Err: ErrOptionsTooLarge}
 	}
 	var a Answer
-	end, err := z.open.Begin(ctx, queueEntry(session, q))
-	clears := z.clears(q.By.Realm)
+	end, err := z.openCallLimits.Begin(ctx, queueEntry(session, q))
+	clears := z.generationOf(q.By.Realm)
 	if err == nil {
 		a, err = z.call(ctx, session.Details, q)
 		end(!errors.Is(err, auth.ErrUnreachable) && !errors.Is(err, context.DeadlineExceeded))
 	}
 	a.By, a.Err, a.realmGeneration, a.options = q.By, err, clears, q.keptOptions()
-	if err != nil && ctx.Err() == nil && !errors.Is(err, opencalls.ErrUnwanted) {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, opencalls.ErrAbandoned) {
 		z.logLimit.Warn(z.log, "authorizer gives no answer, the request is refused", "realm", q.By.Realm, "procedure", q.By.Procedure, "error", err)
 	}
 	return &a
@@ -108,7 +108,7 @@ func queueEntry(session Asker, q *Question) opencalls.Call {
 	authID, _ := session.Details["authid"].(string)
 	call.Subject = authID + " " + q.URI
 	if q.Action == auth.Register || q.Action == auth.Subscribe {
-		call.Unwanted = session.Gone
+		call.IsAbandoned = session.Gone
 	}
 	return call
 }
@@ -122,16 +122,16 @@ func (z *Authorizers) call(ctx context.Context, session map[string]any, q *Quest
 	for {
 		args, kwargs, err := z.caller.CallInternal(ctx, q.By.Realm, q.By.Procedure, question, nil)
 		if err == nil {
-			z.absent.Delete(q.By)
+			z.unreachable.Delete(q.By)
 			return readAnswer(q.Action, args, kwargs)
 		}
-		if _, known := z.absent.Load(q.By); known || !errors.Is(err, auth.ErrUnreachable) {
+		if _, known := z.unreachable.Load(q.By); known || !errors.Is(err, auth.ErrUnreachable) {
 			return Answer{}, err
 		}
 		select {
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				z.absent.Store(q.By, struct{}{})
+				z.unreachable.Store(q.By, struct{}{})
 			}
 			return Answer{}, err
 		case <-time.After(retryEvery):

@@ -15,8 +15,8 @@ const maxAnswers = 1000
 type Cache struct {
 	mu      sync.Mutex
 	answers map[Request]*Answer
-	// drops counts how often Drop has invalidated all of the session's authorizer answers. It is written with mu held.
-	drops atomic.Uint64
+	// invalidations counts how often Drop has invalidated all of the session's authorizer answers. It is written with mu held.
+	invalidations atomic.Uint64
 }
 
 // Drop invalidates all authorizer answers for the session, including answers stored outside the cache and answers to calls
@@ -24,18 +24,20 @@ type Cache struct {
 func (c *Cache) Drop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.drops.Add(1)
+	c.invalidations.Add(1)
 	c.answers = nil
 }
 
 // Dropped reports whether the session's authorizer answers were invalidated after the answer a was requested. It returns
 // false if a is nil.
-func (c *Cache) Dropped(a *Answer) bool { return a != nil && a.sessionGeneration != c.drops.Load() }
+func (c *Cache) Dropped(a *Answer) bool {
+	return a != nil && a.sessionGeneration != c.invalidations.Load()
+}
 
 // Fill gets the authorizer's answer to q by calling the function ask, and returns it. It caches the answer if the authorizer
 // allows caching.
 func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
-	drops := c.drops.Load()
+	drops := c.invalidations.Load()
 	a := ask()
 	a.sessionGeneration = drops
 	c.Put(q, a)
@@ -47,7 +49,7 @@ func (c *Cache) Fill(q *Question, ask func() *Answer) *Answer {
 func (c *Cache) Get(by auth.Authorizer, r Request) *Answer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if a := c.answers[r]; a != nil && a.By == by && (a.until.IsZero() || time.Now().Before(a.until)) {
+	if a := c.answers[r]; a != nil && a.By == by && (a.expires.IsZero() || time.Now().Before(a.expires)) {
 		return a
 	}
 	return nil
@@ -55,7 +57,7 @@ func (c *Cache) Get(by auth.Authorizer, r Request) *Answer {
 
 // Put caches a as the answer to q, if the authorizer allows caching.
 func (c *Cache) Put(q *Question, a *Answer) {
-	if !a.cache {
+	if !a.cacheable {
 		return
 	}
 	c.mu.Lock()

@@ -132,19 +132,19 @@ func RefusesAll(role *auth.Role, r Request) bool {
 // candidateClients yields the clients to test in order to decide r for a whole role, as pairs of authid and attribute value.
 // Permissions can contain placeholders for these two. So it yields the values with which a permission can match r, and dummy
 // pairs that represent all other clients.
-func candidateClients(r Request, roles ...*auth.Role) iter.Seq2[string, ownuris.Value] {
+func candidateClients(r Request, roles ...*auth.Role) iter.Seq2[string, ownuris.ConstantAttributes] {
 	var values []string
 	for _, role := range roles {
 		values = append(values, role.AttributeValues(r.Match, r.URI)...)
 	}
 	if values != nil {
-		values = append(values, ownuris.StandIn)
+		values = append(values, ownuris.DummyValue)
 	}
 	values = append(values, "")
-	return func(yield func(string, ownuris.Value) bool) {
+	return func(yield func(string, ownuris.ConstantAttributes) bool) {
 		for _, authID := range append(strings.Split(r.URI, "."), "") {
 			for _, value := range values {
-				if !yield(authID, ownuris.Value(value)) {
+				if !yield(authID, ownuris.ConstantAttributes(value)) {
 					return
 				}
 			}

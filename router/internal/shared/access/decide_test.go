@@ -47,7 +47,7 @@ func TestDenialNamesTheAttribute(t *testing.T) {
 		{"globex", "shop.acme.api.list", "attribute tenant has another value"},
 		{"", "bank.acme.api.list", ""},
 	} {
-		got := access.ExplainPlaceholders(callerBelow("shop.{attribute:tenant}.api."), "ann", ownuris.Value(c.value), access.Request{Action: auth.Call, URI: c.uri})
+		got := access.ExplainPlaceholders(callerBelow("shop.{attribute:tenant}.api."), "ann", ownuris.ConstantAttributes(c.value), access.Request{Action: auth.Call, URI: c.uri})
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%q at %s: got %q, want %q", c.value, c.uri, got, c.want)
 		}

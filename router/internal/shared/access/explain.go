@@ -15,7 +15,7 @@ import (
 // attributes may be nil.
 func ExplainPlaceholders(role *auth.Role, authID string, attributes ownuris.Attributes, r Request) string {
 	if attributes == nil {
-		attributes = ownuris.Value("")
+		attributes = ownuris.ConstantAttributes("")
 	}
 	return cmp.Or(explainAuthID(role, authID, attributes, r), explainAttribute(role, authID, attributes, r))
 }
@@ -29,8 +29,8 @@ func explainAuthID(role *auth.Role, authID string, attributes ownuris.Attributes
 	if authID == "" || problem == "" || !strings.Contains(r.URI, authID) {
 		return ""
 	}
-	r.URI = strings.ReplaceAll(r.URI, authID, ownuris.StandIn)
-	if allows(role.ForClient("", attributes), r) || !allows(role.ForClient(ownuris.StandIn, attributes), r) {
+	r.URI = strings.ReplaceAll(r.URI, authID, ownuris.DummyValue)
+	if allows(role.ForClient("", attributes), r) || !allows(role.ForClient(ownuris.DummyValue, attributes), r) {
 		return ""
 	}
 	return fmt.Sprintf("%s does not stand for the authid %q, because that %s", ownuris.Placeholder, authID, problem)
@@ -47,13 +47,13 @@ func explainAttribute(role *auth.Role, authID string, attributes ownuris.Attribu
 	problem := ownuris.ValueProblem(value)
 	others := role.AttributeValues(r.Match, r.URI)
 	if problem != "" {
-		others = append(others, ownuris.StandIn)
+		others = append(others, ownuris.DummyValue)
 	}
-	helps := func(other string) bool { return allows(role.ForClient(authID, ownuris.Value(other)), r) }
+	helps := func(other string) bool { return allows(role.ForClient(authID, ownuris.ConstantAttributes(other)), r) }
 	helped := slices.ContainsFunc(others, helps)
 	if !helped && strings.Contains(value, ".") { // such a value spans several components of the URI
-		r.URI = strings.ReplaceAll(r.URI, value, ownuris.StandIn)
-		helped = helps(ownuris.StandIn)
+		r.URI = strings.ReplaceAll(r.URI, value, ownuris.DummyValue)
+		helped = helps(ownuris.DummyValue)
 	}
 	if !helped {
 		return ""

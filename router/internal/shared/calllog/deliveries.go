@@ -44,10 +44,10 @@ type Delivery struct {
 	At time.Time
 }
 
-type deliveryKind struct{ realm, procedure, errorURI, callerRouter string }
+type deliveryGroupKey struct{ realm, procedure, errorURI, callerRouter string }
 
 type deliveryGroup struct {
-	kind deliveryKind
+	kind deliveryGroupKey
 	// latest is a ring buffer, and count the number of deliveries that were added to it.
 	latest [deliveriesPerGroup]Delivery
 	count  int
@@ -56,7 +56,7 @@ type deliveryGroup struct {
 
 type deliveries struct {
 	mu     sync.Mutex
-	groups map[deliveryKind]*deliveryGroup
+	groups map[deliveryGroupKey]*deliveryGroup
 }
 
 // AddDelivery records a call that has failed, or was answered late, at a callee of this router. l may be nil.
@@ -68,22 +68,22 @@ func (l *Log) AddDelivery(d Delivery) {
 	all := &l.deliveries
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	g := all.groupOf(deliveryKind{d.Realm, cut(d.Procedure), cut(d.Error), d.Ref.Router})
+	g := all.groupOf(deliveryGroupKey{d.Realm, truncate(d.Procedure), truncate(d.Error), d.Ref.Router})
 	d.Procedure = g.kind.procedure
 	d.Error = g.kind.errorURI
 	entry := &g.latest[g.count%deliveriesPerGroup]
-	d.Instance = keep(entry.Instance, d.Instance)
+	d.Instance = truncatedCopy(entry.Instance, d.Instance)
 	*entry = d
 	g.count++
 	g.last = d.At
 }
 
-func (all *deliveries) groupOf(kind deliveryKind) *deliveryGroup {
+func (all *deliveries) groupOf(kind deliveryGroupKey) *deliveryGroup {
 	if g := all.groups[kind]; g != nil {
 		return g
 	}
 	if all.groups == nil {
-		all.groups = map[deliveryKind]*deliveryGroup{}
+		all.groups = map[deliveryGroupKey]*deliveryGroup{}
 	}
 	if len(all.groups) == maxDeliveryGroups {
 		delete(all.groups, all.evictionCandidate().kind)
@@ -119,7 +119,7 @@ func (l *Log) Deliveries() map[string]Delivery {
 	for _, g := range l.deliveries.groups {
 		for _, d := range g.latest[:min(g.count, deliveriesPerGroup)] {
 			name := d.Ref.String()
-			if time.Since(d.At) < keptFor && !d.At.Before(out[name].At) {
+			if time.Since(d.At) < groupTTL && !d.At.Before(out[name].At) {
 				out[name] = d
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Forget drops the groups of calls and deliveries whose last call is older than keptFor. l may be nil.
+// Forget drops the groups of calls and deliveries whose last call is older than groupTTL. l may be nil.
 func (l *Log) Forget() {
 	if l == nil {
 		return
@@ -16,14 +16,14 @@ func (l *Log) Forget() {
 	}
 	l.deliveries.mu.Lock()
 	defer l.deliveries.mu.Unlock()
-	maps.DeleteFunc(l.deliveries.groups, func(_ deliveryKind, g *deliveryGroup) bool { return now.Sub(g.last) >= keptFor })
+	maps.DeleteFunc(l.deliveries.groups, func(_ deliveryGroupKey, g *deliveryGroup) bool { return now.Sub(g.last) >= groupTTL })
 }
 
 func (s *groupSet) forget(now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, g := range s.groups {
-		if now.Sub(g.newest(0).at) >= keptFor {
+		if now.Sub(g.newest(0).at) >= groupTTL {
 			s.remove(g)
 		}
 	}

@@ -24,16 +24,16 @@ import (
 const (
 	// maxGroups is the most groups of similar calls that are kept for each Cause.
 	maxGroups = 64
-	// keptFor is how long a group of similar failed or slow calls is kept after its last call.
-	keptFor = time.Hour
+	// groupTTL is how long a group of similar failed or slow calls is kept after its last call.
+	groupTTL = time.Hour
 	// MaxText is how many bytes are kept of each string that a client has chosen, such as a URI.
 	MaxText = 256
 	// logEvery is the shortest time between two log lines about one group of similar calls.
 	logEvery = time.Minute
-	// linePause is the shortest time between two log lines about calls with the same Cause, after an initial burst of
+	// logLineInterval is the shortest time between two log lines about calls with the same Cause, after an initial burst of
 	// lineBurst lines.
-	linePause = 6 * time.Second
-	lineBurst = 10
+	logLineInterval = 6 * time.Second
+	lineBurst       = 10
 )
 
 // Pattern is the URI and match policy of the declared procedure that a called URI matches.
@@ -97,30 +97,30 @@ func New(router string, past Past, logger *slog.Logger) *Log {
 
 // groupSet holds the groups of similar calls for one Cause.
 type groupSet struct {
-	mu       sync.Mutex
-	groups   map[view.CallKind]*group
-	families map[familyKey]*family
-	// linesUntil rate-limits log lines. Each line moves it linePause further into the future, and logging pauses while it is
+	mu     sync.Mutex
+	groups map[view.CallKind]*group
+	scopes map[scopeKey]*scope
+	// rateLimitTime rate-limits log lines. Each line moves it logLineInterval further into the future, and logging pauses while it is
 	// too far ahead; see allowLogLine.
-	linesUntil time.Time
+	rateLimitTime time.Time
 }
 
 // scopeKey identifies a declared procedure, or all undeclared procedures of a realm. Groups of logged calls are counted per
 // key, so that a full log can evict from the key with the most groups.
-type familyKey struct {
+type scopeKey struct {
 	realm    string
 	declared Pattern
 }
 
-type family struct {
-	key familyKey
-	// size is the number of groups of similar calls that belong to this declared procedure or realm. It is never 0.
-	size int
+type scope struct {
+	key scopeKey
+	// groupCount is the number of groups of similar calls that belong to this declared procedure or realm. It is never 0.
+	groupCount int
 }
 
 type group struct {
 	kind       view.CallKind
-	family     *family
+	scope      *scope
 	count      uint64
 	first      time.Time
 	detail     string
@@ -155,20 +155,20 @@ func (l *Log) Add(c *Call) {
 	set := &l.sets[c.Cause]
 	set.mu.Lock()
 	g := set.groupOf(c, now)
-	set.setFamily(g, c.Declared)
+	set.setScope(g, c.Declared)
 	g.count++
-	g.detail = keep(g.detail, c.Detail)
-	g.authID = keep(g.authID, c.AuthID)
+	g.detail = truncatedCopy(g.detail, c.Detail)
+	g.authID = truncatedCopy(g.authID, c.AuthID)
 	g.attributes = c.Attributes
 	last := g.newest(0)
-	*last = sample{at: now, caller: keep(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
+	*last = sample{at: now, caller: truncatedCopy(last.caller, c.Caller), ref: c.Ref, number: c.Number, took: c.Took, ran: c.Ran, traceID: c.TraceID}
 	last.timedOutWaiting = c.TimedOutWaiting
 	logged := g.kind.Cause.IsFailedCall() && set.allowLogLine(g, now)
 	count := g.count
 	set.mu.Unlock()
 	if logged {
-		l.logger.Info("call failed", "realm", g.kind.Realm, "procedure", valid(g.kind.URI), "cause", string(g.kind.Cause),
-			"error", valid(g.kind.Error), "caller", valid(cut(c.Caller)), "count", count)
+		l.logger.Info("call failed", "realm", g.kind.Realm, "procedure", cloneAsValidUTF8(g.kind.URI), "cause", string(g.kind.Cause),
+			"error", cloneAsValidUTF8(g.kind.Error), "caller", cloneAsValidUTF8(truncate(c.Caller)), "count", count)
 	}
 }
 
@@ -179,16 +179,16 @@ func (l *Log) LoginFailed(realm, method, authID, errorURI, detail string) {
 
 // groupOf returns the group of the calls with the same realm, URI, error and role as c. It creates the group if necessary.
 func (s *groupSet) groupOf(c *Call, now time.Time) *group {
-	kind := view.CallKind{Cause: causeNames[c.Cause], Realm: cut(c.Realm), URI: cut(c.URI), Error: cut(c.Error), Role: cut(c.Role)}
+	kind := view.CallKind{Cause: causeNames[c.Cause], Realm: truncate(c.Realm), URI: truncate(c.URI), Error: truncate(c.Error), Role: truncate(c.Role)}
 	known := s.groups[kind]
 	switch {
-	case known != nil && now.Sub(known.newest(0).at) < keptFor:
+	case known != nil && now.Sub(known.newest(0).at) < groupTTL:
 		return known
 	case known != nil:
 		s.remove(known)
 	case s.groups == nil:
 		s.groups = map[view.CallKind]*group{}
-		s.families = map[familyKey]*family{}
+		s.scopes = map[scopeKey]*scope{}
 	case len(s.groups) == maxGroups:
 		s.remove(s.evictionCandidate(now))
 	}
@@ -200,24 +200,24 @@ func (s *groupSet) groupOf(c *Call, now time.Time) *group {
 	return g
 }
 
-// setFamily counts the call group g under declared, the declared procedure that g's latest call matches. That procedure can
+// setScope counts the call group g under declared, the declared procedure that g's latest call matches. That procedure can
 // change when declarations are edited.
-func (s *groupSet) setFamily(g *group, declared *Pattern) {
-	key := familyKey{realm: g.kind.Realm}
+func (s *groupSet) setScope(g *group, declared *Pattern) {
+	key := scopeKey{realm: g.kind.Realm}
 	if declared != nil {
 		key.declared = *declared
 	}
-	if g.family != nil {
-		if g.family.key == key {
+	if g.scope != nil {
+		if g.scope.key == key {
 			return
 		}
-		s.leaveFamily(g)
+		s.leaveScope(g)
 	}
-	if s.families[key] == nil {
-		s.families[key] = &family{key: key}
+	if s.scopes[key] == nil {
+		s.scopes[key] = &scope{key: key}
 	}
-	g.family = s.families[key]
-	g.family.size++
+	g.scope = s.scopes[key]
+	g.scope.groupCount++
 }
 
 // evictionCandidate returns the call group to drop from a full set: an expired group, or else a group of the declared
@@ -226,7 +226,7 @@ func (s *groupSet) evictionCandidate(now time.Time) *group {
 	var worst *group
 	for _, g := range s.groups {
 		last := g.newest(0).at
-		if now.Sub(last) >= keptFor {
+		if now.Sub(last) >= groupTTL {
 			return g
 		}
 		if worst == nil {
@@ -234,7 +234,7 @@ func (s *groupSet) evictionCandidate(now time.Time) *group {
 			continue
 		}
 		order := cmp.Or(
-			cmp.Compare(g.family.size, worst.family.size),
+			cmp.Compare(g.scope.groupCount, worst.scope.groupCount),
 			cmp.Compare(min(worst.count, 2), min(g.count, 2)), // in a flood of random URIs, each group has one call
 			worst.newest(0).at.Compare(last),
 		)
@@ -247,25 +247,25 @@ func (s *groupSet) evictionCandidate(now time.Time) *group {
 
 func (s *groupSet) remove(g *group) {
 	delete(s.groups, g.kind)
-	s.leaveFamily(g)
+	s.leaveScope(g)
 }
 
-func (s *groupSet) leaveFamily(g *group) {
-	g.family.size--
-	if g.family.size == 0 {
-		delete(s.families, g.family.key)
+func (s *groupSet) leaveScope(g *group) {
+	g.scope.groupCount--
+	if g.scope.groupCount == 0 {
+		delete(s.scopes, g.scope.key)
 	}
 }
 
 // allowLogLine reports whether the rate limits allow a log line about g now. If so, it counts the line.
 func (s *groupSet) allowLogLine(g *group, now time.Time) bool {
-	if now.Sub(g.loggedAt) < logEvery || s.linesUntil.Sub(now) > (lineBurst-1)*linePause {
+	if now.Sub(g.loggedAt) < logEvery || s.rateLimitTime.Sub(now) > (lineBurst-1)*logLineInterval {
 		return false
 	}
-	if s.linesUntil.Before(now) {
-		s.linesUntil = now
+	if s.rateLimitTime.Before(now) {
+		s.rateLimitTime = now
 	}
-	s.linesUntil = s.linesUntil.Add(linePause)
+	s.rateLimitTime = s.rateLimitTime.Add(logLineInterval)
 	g.loggedAt = now
 	return true
 }
@@ -291,12 +291,12 @@ func (l *Log) Groups(cause Cause) []view.CallGroup {
 	var out []view.CallGroup
 	for _, g := range set.groups {
 		last := g.newest(0).at
-		if time.Since(last) >= keptFor {
+		if time.Since(last) >= groupTTL {
 			continue
 		}
 		listed := view.CallGroup{CallKind: g.kind, Count: g.count, First: g.first, Last: last, Detail: g.detail, AuthID: g.authID, Attributes: g.attributes}
-		if declared := g.family.key.declared; declared != (Pattern{}) {
-			listed.Declared = &view.Subject{Realm: g.kind.Realm, URI: declared.URI, Match: v1alpha1.MatchPolicy(declared.Match.String())}
+		if declared := g.scope.key.declared; declared != (Pattern{}) {
+			listed.Declaration = &view.Subject{Realm: g.kind.Realm, URI: declared.URI, Match: v1alpha1.MatchPolicy(declared.Match.String())}
 		}
 		for n := range min(g.count, view.CallsPerGroup) {
 			listed.Latest = append(listed.Latest, l.describe(g.newest(n)))
@@ -313,22 +313,22 @@ func (l *Log) describe(s *sample) view.EndedCall {
 		TimedOutWaiting: s.timedOutWaiting,
 	}
 	if s.ref.Number != 0 {
-		out.Names = append(out.Names, s.ref.String())
+		out.LookupIDs = append(out.LookupIDs, s.ref.String())
 	}
 	if s.number != 0 {
-		out.Names = append(out.Names, Ref{Router: l.router, Number: s.number}.String())
+		out.LookupIDs = append(out.LookupIDs, Ref{Router: l.router, Number: s.number}.String())
 	}
 	return out
 }
 
-func cut(text string) string { return text[:min(len(text), MaxText)] }
+func truncate(text string) string { return text[:min(len(text), MaxText)] }
 
-func valid(text string) string { return strings.Clone(strings.ToValidUTF8(text, "?")) }
+func cloneAsValidUTF8(text string) string { return strings.Clone(strings.ToValidUTF8(text, "?")) }
 
-// keep returns a copy of text, truncated to MaxText bytes. If that equals previous, it returns previous without allocating.
-func keep(previous, text string) string {
-	if previous == cut(text) {
+// truncatedCopy returns a copy of text, truncated to MaxText bytes. If that equals previous, it returns previous without allocating.
+func truncatedCopy(previous, text string) string {
+	if previous == truncate(text) {
 		return previous
 	}
-	return strings.Clone(cut(text))
+	return strings.Clone(truncate(text))
 }

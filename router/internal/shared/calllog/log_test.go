@@ -44,7 +44,7 @@ func TestFloodDisplacesNoOtherKind(t *testing.T) {
 		if n := strings.Count(lines.String(), "\n"); n != lineBurst+1 {
 			t.Errorf("%d lines were logged, want %d", n, lineBurst+1)
 		}
-		time.Sleep(keptFor)
+		time.Sleep(groupTTL)
 		if groups := log.List().Groups; len(groups) > 0 {
 			t.Errorf("%d groups remain after an hour", len(groups))
 		}

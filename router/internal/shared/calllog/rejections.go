@@ -29,10 +29,10 @@ func (c *Callee) calls() uint64 {
 }
 
 // Run is a streak of recent calls in which one callee has mostly answered with standard WAMP errors, such as
-// wamp.error.invalid_argument; see view.Rejections.
+// wamp.error.invalid_argument; see view.RejectionStreak.
 type Run struct {
 	Callee
-	view.Rejections
+	view.RejectionStreak
 	// Ended is the callee's total number of ended calls, at the time when Log.Runs returned this value.
 	Ended uint64
 }
@@ -59,11 +59,11 @@ func (l *Log) AddRejection(by Callee, errorURI string, recent uint64) {
 		if l.rejections.byCallee == nil {
 			l.rejections.byCallee = map[*latency.Histogram]*Run{}
 		}
-		by.Instance = strings.Clone(cut(by.Instance))
+		by.Instance = strings.Clone(truncate(by.Instance))
 		run = &Run{Callee: by}
 		l.rejections.byCallee[by.Calls] = run
 	}
-	run.Add(keep(run.Error, errorURI), by.calls(), recent, time.Now())
+	run.Add(truncatedCopy(run.Error, errorURI), by.calls(), recent, time.Now())
 }
 
 // Runs returns, in no order, each callee's ongoing streak of calls that it has mostly rejected with errors such as

@@ -20,7 +20,7 @@ type Log struct {
 	*slog.Logger
 	Level slog.Level // the level at which Event logs
 
-	endings, refusals, renewals, throttled loglimit.Limit
+	sessionEndLimit, refusalLimit, renewalLimit, throttleLimit loglimit.Limit
 }
 
 // Event logs message at l.Level, unless the given rate limiter suppresses it.
@@ -28,15 +28,15 @@ func (l *Log) Event(limit *loglimit.Limit, message string, attributes func() []a
 	limit.Log(l.Logger, l.Level, message, attributes)
 }
 
-// Ended logs that the router has ended a session, or has refused a client that had no session yet.
-func (l *Log) Ended(e session.Ending) {
+// SessionEnded logs that the router has ended a session, or has refused a client that had no session yet.
+func (l *Log) SessionEnded(e session.Ending) {
 	if e.Session == 0 {
-		l.Event(&l.endings, "client refused", func() []any {
+		l.Event(&l.sessionEndLimit, "client refused", func() []any {
 			return []any{"peer", address(e.Peer), "reason", Truncate(e.Reason), "message", Truncate(e.Message)}
 		})
 		return
 	}
-	l.Event(&l.endings, "session ended by the router", func() []any {
+	l.Event(&l.sessionEndLimit, "session ended by the router", func() []any {
 		return []any{
 			"peer", address(e.Peer), "realm", e.Realm, "session", uint64(e.Session),
 			"authid", Truncate(e.AuthID), "reason", Truncate(e.Reason), "message", Truncate(e.Message),
@@ -44,14 +44,14 @@ func (l *Log) Ended(e session.Ending) {
 	})
 }
 
-// Refused logs that the transport refused a client.
-func (l *Log) Refused(remote net.Addr, why string) {
-	l.Event(&l.refusals, "connection refused", func() []any { return []any{"peer", address(remote), "message", Truncate(why)} })
+// ConnectionRefused logs that the transport refused a client.
+func (l *Log) ConnectionRefused(remote net.Addr, why string) {
+	l.Event(&l.refusalLimit, "connection refused", func() []any { return []any{"peer", address(remote), "message", Truncate(why)} })
 }
 
 // RenewalFailed logs why the router has not accepted a session's new token.
 func (l *Log) RenewalFailed(s *session.Session, refusal *auth.Refusal) {
-	l.Event(&l.renewals, "token renewal failed", func() []any {
+	l.Event(&l.renewalLimit, "token renewal failed", func() []any {
 		attributes := []any{
 			"peer", address(s.Info().Peer), "realm", s.Realm, "session", uint64(s.ID), "authid", Truncate(s.Identity.AuthID),
 			"reason", refusal.URI, "error", Truncate(refusal.Message),
@@ -65,7 +65,7 @@ func (l *Log) RenewalFailed(s *session.Session, refusal *auth.Refusal) {
 
 // CalleeThrottled warns that the rate limit delays the messages of a session with registrations.
 func (l *Log) CalleeThrottled(s *session.Session) {
-	l.throttled.Warn(l.Logger, "limits.messagesPerSecond delays a callee: raise it, or add the role to limits.rateExempt",
+	l.throttleLimit.Warn(l.Logger, "limits.messagesPerSecond delays a callee: raise it, or add the role to limits.rateExempt",
 		"realm", s.Realm, "role", s.Identity.Role.Name, "session", uint64(s.ID), "authid", Truncate(s.Identity.AuthID))
 }
 

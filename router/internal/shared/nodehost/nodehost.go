@@ -28,9 +28,9 @@ type PeerObserver interface {
 	ObservePeers(live func() []*registry.Member)
 }
 
-// ReunionObserver is a Host that is notified when an unreachable router is connected again, so that it can announce its
+// ReconnectObserver is a Host that is notified when an unreachable router is connected again, so that it can announce its
 // sessions anew.
-type ReunionObserver interface {
-	// Reunited is called when a router that was unreachable is connected again. It must not block.
-	Reunited(contract.Reunion)
+type ReconnectObserver interface {
+	// RouterReconnected is called when a router that was unreachable is connected again. It must not block.
+	RouterReconnected(contract.RouterReconnection)
 }

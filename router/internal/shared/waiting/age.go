@@ -23,7 +23,7 @@ const (
 
 // positionHistory maps past times to the highest sequence number (Call.Position) of the calls queued by then. Queues are
 // sorted by that number, so this lets a call that began at another router be inserted according to its age.
-type timeline struct {
+type positionHistory struct {
 	// samples holds pairs of a time and the highest call sequence number at that time. Both values ascend.
 	samples []sample
 	// highest is the highest sequence number of any call queued so far.
@@ -41,19 +41,19 @@ type sample struct {
 
 // record takes position, the sequence number of a newly queued call, and stores the highest number so far with the current
 // time. It stores at most one such pair per sampleInterval.
-func (t *timeline) note(position uint64, now time.Time) {
+func (t *positionHistory) record(position uint64, now time.Time) {
 	t.highest = max(t.highest, position)
 	n := len(t.samples)
 	if n > 0 && now.Sub(t.samples[n-1].at) < sampleInterval {
 		return
 	}
 	if n >= maxSamples && now.Sub(t.lastRanked) > OrderWait {
-		t.thin(now)
+		t.downsample(now)
 	}
 	t.samples = append(t.samples, sample{now, t.highest})
 }
 
-func (t *timeline) thin(now time.Time) {
+func (t *positionHistory) downsample(now time.Time) {
 	kept := t.samples[:1]
 	for _, s := range t.samples[1:] {
 		if s.at.Sub(kept[len(kept)-1].at) >= now.Sub(s.at)/samplePrecision {
@@ -64,7 +64,7 @@ func (t *timeline) thin(now time.Time) {
 }
 
 // reset forgets the recorded times and sequence numbers. It is called when no call waits.
-func (t *timeline) reset() {
+func (t *positionHistory) reset() {
 	const keptSamples = 8
 	t.samples = t.samples[:0]
 	if cap(t.samples) > keptSamples {
@@ -75,7 +75,7 @@ func (t *timeline) reset() {
 // rank returns the sequence number by which to sort a call that began at another router, so that it queues among calls of
 // its age. The parameters position and since are the call's own number and its start time. The result is the first number
 // sampled after the start time, but at most the call's own.
-func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
+func (t *positionHistory) rank(position uint64, since, now time.Time) uint64 {
 	t.lastRanked = now
 	at := sort.Search(len(t.samples), func(i int) bool { return t.samples[i].at.After(since) })
 	if at == len(t.samples) {
@@ -85,18 +85,18 @@ func (t *timeline) rank(position uint64, since, now time.Time) uint64 {
 }
 
 // initCall sets the start time and the sort key of a call that is queued for the first time.
-func (m *Machine) begin(c *Call, q *Queue) {
-	m.timeline.note(c.Position, m.now)
-	c.begun = true
+func (m *Machine) initCall(c *Call, q *Queue) {
+	m.positions.record(c.Position, m.now)
+	c.initialized = true
 	if c.Since.IsZero() {
 		c.Since = m.now
 		return
 	}
-	c.rankOffset = c.Position - m.timeline.rank(c.Position, c.Since, m.now)
-	if q.usesHold && len(q.unrouted) > 0 {
+	c.rankOffset = c.Position - m.positions.rank(c.Position, c.Since, m.now)
+	if q.hasHeldCalls && len(q.unrouted) > 0 {
 		// A call that was first made at another router may be sorted before calls that have long waited for a callee, and
 		// only the first of these calls is checked for expiry. So treat it as having waited for a callee too, or the calls
 		// behind it would fail late.
-		c.absent = max(c.absent, min(m.now.Sub(c.Since), q.unrouted[0].first().HoldUsed()))
+		c.unroutedTime = max(c.unroutedTime, min(m.now.Sub(c.Since), q.unrouted[0].first().HoldUsed()))
 	}
 }

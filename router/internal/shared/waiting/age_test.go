@@ -11,9 +11,9 @@ func TestInheritedAgeRanksBehindAllOlderCalls(t *testing.T) {
 	const every = 5 * time.Millisecond
 	const last = uint64(time.Hour / every)
 	at := func(position uint64) time.Time { return time.Unix(1, 0).Add(time.Duration(position) * every) }
-	var line timeline
+	var line positionHistory
 	for position := range last {
-		line.note(position, at(position))
+		line.record(position, at(position))
 	}
 	if len(line.samples) > maxSamples {
 		t.Errorf("the timeline has %d samples, want at most %d", len(line.samples), maxSamples)

@@ -14,18 +14,18 @@ const (
 	// CreditBytes limits the total size of the calls that a router sends for one Credit (permission to send waiting calls).
 	// A single call may be larger.
 	CreditBytes = 256 << 10
-	// Renewal is the interval at which a queue repeats its request to send waiting calls (CreditRequest), because requests
+	// RenewalInterval is the interval at which a queue repeats its request to send waiting calls (CreditRequest), because requests
 	// are lost when a link breaks.
-	Renewal = time.Second
+	RenewalInterval = time.Second
 
 	// requestTTL is how long a callee's router keeps a request to send waiting calls, unless the request is repeated.
-	requestTTL = 3 * Renewal
+	requestTTL = 3 * RenewalInterval
 	// creditTTL is how long a callee's capacity stays reserved for a router that was allowed to send calls, but has not
 	// reported that it is done.
-	creditTTL = Renewal
-	// spareCalls is how many calls a router is allowed to send beyond the number it asked for, to cover calls that arrive
+	creditTTL = RenewalInterval
+	// extraCreditCalls is how many calls a router is allowed to send beyond the number it asked for, to cover calls that arrive
 	// meanwhile. Without it, a queue with steady arrivals would never become empty.
-	spareCalls = 8
+	extraCreditCalls = 8
 )
 
 // CreditRequest asks a callee's router for permission to send the calls that wait at the requesting router. A request with
@@ -36,9 +36,9 @@ type CreditRequest struct {
 	Waited time.Duration
 	// Reason is why the calls wait, as far as the requesting router knows.
 	Reason Reason
-	// Settles is true if the requesting router is done with its last permission to send calls, so that the capacity still
+	// ReleasesCredit is true if the requesting router is done with its last permission to send calls, so that the capacity still
 	// reserved for it can be released.
-	Settles bool
+	ReleasesCredit bool
 	// Flows is the number of groups of callers, such as tenants, that have waiting calls. It is 0 without queue.fairness.
 	Flows int
 	// Occupancy is the requesting router's assumption about whether the callee is at its concurrency limit. The callee's
@@ -69,16 +69,16 @@ type Arbiter[R comparable] struct {
 
 	// virtualTime is the clock of the stride scheduling (a weighted round-robin) that shares the callee among routers. It is
 	// the latest virtual time for which a permitted call was scheduled. See weights.go.
-	round float64
-	// claims holds each router's latest request to send waiting calls. The router with the oldest call is first.
-	claims []*claim[R]
+	virtualTime float64
+	// requests holds each router's latest request to send waiting calls. The router with the oldest call is first.
+	requests []*routerRequest[R]
 	// usage records how long each router's calls have occupied the callee. It is nil unless queue.share is Time.
 	usage *routerUsageTable[R]
 }
 
-// claim is one router's latest request to send waiting calls, as stored at the callee's router. Calls is decremented as the
+// routerRequest is one router's latest request to send waiting calls, as stored at the callee's router. Calls is decremented as the
 // permitted calls arrive.
-type claim[R comparable] struct {
+type routerRequest[R comparable] struct {
 	CreditRequest
 	from    R
 	since   time.Time // when the router's oldest call began to wait
@@ -90,14 +90,14 @@ type claim[R comparable] struct {
 	// due is the virtual time at which stride scheduling serves the router's next call. The router with the lowest value
 	// goes first.
 	due float64
-	// account records how long the router's calls have occupied the callee. ShareTime sets it.
-	account *routerAccount[R]
+	// usage records how long the router's calls have occupied the callee. ShareByTime sets it.
+	usage *routerUsage[R]
 }
 
 // reservedCapacity returns for how many calls the callee's capacity is reserved, after the router was allowed to send. While
 // the router has further calls, that is at least 1. Otherwise the router would be passed over whenever a call ends before
 // its next request arrives.
-func (c *claim[R]) held() int {
+func (c *routerRequest[R]) reservedCapacity() int {
 	if c.Calls > 0 {
 		return max(c.reserved, 1)
 	}
@@ -105,43 +105,43 @@ func (c *claim[R]) held() int {
 }
 
 // Empty reports whether no router is asking to send calls to the callee.
-func (a *Arbiter[R]) Empty() bool { return len(a.claims) == 0 }
+func (a *Arbiter[R]) Empty() bool { return len(a.requests) == 0 }
 
-// Ask stores t, a router's request to send waiting calls, in place of that router's previous request.
-func (a *Arbiter[R]) Ask(from R, t CreditRequest, now time.Time) {
-	at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.from == from })
-	var previous *claim[R]
+// SetRequest stores t, a router's request to send waiting calls, in place of that router's previous request.
+func (a *Arbiter[R]) SetRequest(from R, t CreditRequest, now time.Time) {
+	at := slices.IndexFunc(a.requests, func(c *routerRequest[R]) bool { return c.from == from })
+	var previous *routerRequest[R]
 	if at >= 0 {
-		previous = a.claims[at]
-		if previous.credited && !t.Settles && t.Calls > 0 {
+		previous = a.requests[at]
+		if previous.credited && !t.ReleasesCredit && t.Calls > 0 {
 			// The router sent this request before it received our permission to send. It will ask again after using that
 			// permission.
 			return
 		}
-		a.claims = slices.Delete(a.claims, at, at+1)
+		a.requests = slices.Delete(a.requests, at, at+1)
 	}
 	if t.Calls <= 0 {
 		return
 	}
-	added := &claim[R]{CreditRequest: t, from: from, since: now.Add(-t.Waited), expires: now.Add(requestTTL)}
+	added := &routerRequest[R]{CreditRequest: t, from: from, since: now.Add(-t.Waited), expires: now.Add(requestTTL)}
 	a.setDue(added, previous)
-	at = len(a.claims)
-	for at > 0 && a.claims[at-1].since.After(added.since) {
+	at = len(a.requests)
+	for at > 0 && a.requests[at-1].since.After(added.since) {
 		at--
 	}
 	if flaw.Is(flaw.UnfairArbiter) {
 		at = 0
 	}
-	a.claims = slices.Insert(a.claims, at, added)
+	a.requests = slices.Insert(a.requests, at, added)
 }
 
 // unreserved returns the callee's free capacity (room) minus the part reserved for routers that were allowed to send calls.
 // It returns 0 if the calls waiting at those routers total CreditBytes or more.
-func (a *Arbiter[R]) free(room int) int {
+func (a *Arbiter[R]) unreserved(room int) int {
 	bytes := 0
-	for _, c := range a.claims {
+	for _, c := range a.requests {
 		if c.credited {
-			room -= c.held()
+			room -= c.reservedCapacity()
 			bytes += c.Bytes
 		}
 	}
@@ -156,14 +156,14 @@ func (a *Arbiter[R]) free(room int) int {
 func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[R]) {
 	var parts []int
 	if a.sharesByFlows() {
-		parts = a.share(a.free(room), now)
+		parts = a.divideCapacity(a.unreserved(room), now)
 	}
-	for i, c := range a.claims {
+	for i, c := range a.requests {
 		if c.credited {
 			continue
 		}
 		var credit Credit
-		free := a.free(room)
+		free := a.unreserved(room)
 		if parts != nil {
 			free = min(free, parts[i])
 		}
@@ -174,7 +174,7 @@ func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[
 			c.reserved = credit.Calls
 			c.expires = now.Add(creditTTL)
 			if parts != nil {
-				a.charge(c)
+				a.advanceDue(c)
 			}
 			if a.usage != nil {
 				a.chargeTime(c)
@@ -193,7 +193,7 @@ func (a *Arbiter[R]) Grant(room int, why Reason, now time.Time) (grants []Grant[
 		}
 	}
 	if why == Gone {
-		a.claims = nil
+		a.requests = nil
 	}
 	return grants
 }
@@ -215,8 +215,8 @@ func occupancyOf(room int, why Reason, spare int) Occupancy {
 // is true if capacity was reserved for the call. Any other call is admitted only if it overtakes no waiting call and uses no
 // reserved capacity.
 func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
-	passes := a.free(room) > 0
-	for _, c := range a.claims {
+	passes := a.unreserved(room) > 0
+	for _, c := range a.requests {
 		if c.from == from && credited && c.reserved > 0 {
 			c.reserved--
 			c.Calls--
@@ -227,7 +227,7 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	switch {
 	case passes || a.Empty():
 		return 0
-	case a.claims[0].Reason == Limit && room != Unlimited: // the request's Reason may be its sender's guess
+	case a.requests[0].Reason == Limit && room != Unlimited: // the request's Reason may be its sender's guess
 		return Limit
 	}
 	return Busy
@@ -236,7 +236,7 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 // Expire forgets the routers waiting for this callee that are lost, or have not repeated their request to send calls in
 // time. That frees the capacity reserved for them. It reports whether it removed any router.
 func (a *Arbiter[R]) Expire(now time.Time, lost func(R) bool) bool {
-	before := len(a.claims)
-	a.claims = slices.DeleteFunc(a.claims, func(c *claim[R]) bool { return now.After(c.expires) || lost(c.from) })
-	return len(a.claims) < before
+	before := len(a.requests)
+	a.requests = slices.DeleteFunc(a.requests, func(c *routerRequest[R]) bool { return now.After(c.expires) || lost(c.from) })
+	return len(a.requests) < before
 }

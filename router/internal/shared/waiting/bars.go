@@ -12,7 +12,7 @@ import (
 
 // RefusalTTL is how long a router that has refused a call goes on refusing the calls behind it, to keep them in order. It is
 // counted from the last refusal. The limit is needed because the message that ends the refusals may be lost.
-const BarLife = 2 * time.Second
+const RefusalTTL = 2 * time.Second
 
 // OrderKey identifies calls that must not overtake each other. Fields that do not matter are 0.
 type OrderKey struct {
@@ -27,49 +27,49 @@ type OrderKey struct {
 // sends back the calls behind it, even if the callee has capacity by then. The caller's router then sends a probe with the
 // number of the last such call, and later calls are accepted again. The zero value refuses nothing. It is safe for
 // concurrent use.
-type Bars struct {
-	n    atomic.Int32 // len(rules), so that Check needs no lock if it is 0
-	mu   sync.Mutex
-	bars map[OrderKey]bar
+type OrderGuard struct {
+	ruleCount atomic.Int32 // len(rules), so that Check needs no lock if it is 0
+	mu        sync.Mutex
+	rules     map[OrderKey]refusalRule
 }
 
-type bar struct {
+type refusalRule struct {
 	why Reason
 	// procedure is the ID of the refused call's procedure. Only a probe for this procedure ends the refusals of later calls.
-	procedure uint64
-	last      uint64
-	expires   time.Time
+	procedure       uint64
+	lastRefusedCall uint64
+	expires         time.Time
 }
 
 // StartRefusing records that a call was refused, so that Check refuses the later calls with the same key w, which could
 // overtake it. It returns true if b was empty before, in which case the caller must begin to call Expire periodically.
-func (b *Bars) Raise(w OrderKey, procedure, call uint64, why Reason, now time.Time) (first bool) {
+func (b *OrderGuard) StartRefusing(w OrderKey, procedure, call uint64, why Reason, now time.Time) (first bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	first = b.bars == nil
+	first = b.rules == nil
 	if first {
-		b.bars = map[OrderKey]bar{}
+		b.rules = map[OrderKey]refusalRule{}
 	}
-	raised, ok := b.bars[w]
-	if !ok || call > raised.last {
-		raised = bar{why: why, procedure: procedure, last: math.MaxUint64}
+	raised, ok := b.rules[w]
+	if !ok || call > raised.lastRefusedCall {
+		raised = refusalRule{why: why, procedure: procedure, lastRefusedCall: math.MaxUint64}
 	}
-	raised.expires = now.Add(BarLife)
-	b.bars[w] = raised
-	b.n.Store(int32(len(b.bars)))
+	raised.expires = now.Add(RefusalTTL)
+	b.rules[w] = raised
+	b.ruleCount.Store(int32(len(b.rules)))
 	return first
 }
 
 // Check returns a reason to refuse the call with the given number, if it could overtake a refused call with the same key w.
 // Otherwise it returns 0.
-func (b *Bars) Check(w OrderKey, call uint64) Reason {
-	if b.n.Load() == 0 || flaw.Is(flaw.NoBars) {
+func (b *OrderGuard) Check(w OrderKey, call uint64) Reason {
+	if b.ruleCount.Load() == 0 || flaw.Is(flaw.OvertakesRefusedCall) {
 		return 0
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	found := b.bars[w]
-	if call <= found.last {
+	found := b.rules[w]
+	if call <= found.lastRefusedCall {
 		return found.why
 	}
 	return 0
@@ -77,26 +77,26 @@ func (b *Bars) Check(w OrderKey, call uint64) Reason {
 
 // AcceptAfter stops refusing one router's calls of procedure, for call numbers greater than last. origin is that router's
 // hash.
-func (b *Bars) Recall(origin, procedure, last uint64) {
+func (b *OrderGuard) AcceptAfter(origin, procedure, last uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for w, found := range b.bars {
-		if w.Origin == origin && found.procedure == procedure && found.last > last {
-			found.last = last
-			b.bars[w] = found
+	for w, found := range b.rules {
+		if w.Origin == origin && found.procedure == procedure && found.lastRefusedCall > last {
+			found.lastRefusedCall = last
+			b.rules[w] = found
 		}
 	}
 }
 
 // Expire stops refusing calls for each key whose last refusal was recorded at least RefusalTTL ago. It reports whether any
 // keys are left.
-func (b *Bars) Expire(now time.Time) (left bool) {
+func (b *OrderGuard) Expire(now time.Time) (left bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	maps.DeleteFunc(b.bars, func(_ OrderKey, found bar) bool { return !now.Before(found.expires) })
-	b.n.Store(int32(len(b.bars)))
-	if len(b.bars) == 0 {
-		b.bars = nil
+	maps.DeleteFunc(b.rules, func(_ OrderKey, found refusalRule) bool { return !now.Before(found.expires) })
+	b.ruleCount.Store(int32(len(b.rules)))
+	if len(b.rules) == 0 {
+		b.rules = nil
 	}
-	return b.bars != nil
+	return b.rules != nil
 }

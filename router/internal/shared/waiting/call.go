@@ -16,12 +16,12 @@ const (
 	NotWaiting State = iota
 	// ForCallee means that the call waits to be routed, or for a reachable callee. Every waiting call begins in this state.
 	ForCallee
-	// ForRoom means that the callee is full or paused, and the call waits until the callee's router allows it to be sent.
-	ForRoom
-	// Behind means that the call waits for an earlier call of the same caller to another procedure of the same callee.
-	Behind
+	// ForCapacity means that the callee is full or paused, and the call waits until the callee's router allows it to be sent.
+	ForCapacity
+	// ForEarlierCall means that the call waits for an earlier call of the same caller to another procedure of the same callee.
+	ForEarlierCall
 
-	states = iota
+	stateCount = iota
 )
 
 // Caller counts the waiting calls of one session. A new call reads the counters, without a lock, to learn whether it could
@@ -29,7 +29,7 @@ const (
 type Caller struct {
 	// Waiting is the number of the session's calls in queues. BlockingLaterCalls is how many of them also hold up the
 	// session's later calls to other procedures of the same callee.
-	Waiting, Chained atomic.Int32
+	Waiting, BlockingLaterCalls atomic.Int32
 }
 
 // Call is the queueing state of one call. It is kept after the call is sent. So a call that is refused and sent back regains
@@ -59,36 +59,36 @@ type Call struct {
 
 	// queue and subQueue are the queue and the sub-queue in which the call waits, as subQueue.calls[index]. Both are nil if
 	// it does not wait.
-	queue *Queue
-	lane  *lane
-	index int
+	queue    *Queue
+	subQueue *subQueue
+	index    int
 	// policy holds the call's queue timeout and fairness group. It is nil until the call has waited in a queue with
 	// spec.queue.
 	policy *policyState
 
-	entered time.Time     // when the call entered its current sub-queue
-	absent  time.Duration // time spent waiting to be routed or for a callee, in earlier sub-queues
+	enteredAt    time.Time     // when the call entered its current sub-queue
+	unroutedTime time.Duration // time spent waiting to be routed or for a callee, in earlier sub-queues
 	// waitedWhileReachable is the part of unroutedTime that is not due to a missing callee. The call was then waiting for
 	// earlier calls in flight, or for the router that chooses the callee. It does not count toward the limit on waiting for
 	// a callee to register.
-	reachable time.Duration
+	waitedWhileReachable time.Duration
 
-	// chain identifies the caller and callee whose waiting calls must stay in order with this call. It is a key of
-	// Machine.chains, or zero if the call is in no such list.
-	chain chainKey
+	// orderedKey identifies the caller and callee whose waiting calls must stay in order with this call. It is a key of
+	// Machine.ordered, or zero if the call is in no such list.
+	orderedKey callerCalleeKey
 	// boundTo identifies the registration of the only callee that may receive the call, or is 0. It is set if going to
 	// another callee could put the call behind later calls of its caller.
 	boundTo uint64
 	// stalledInPass is the number of the last iteration over the queue's unrouted calls that found no callee for this call.
-	stalledIn uint64
-	// returns is how many times a router has refused the call and sent it back.
-	returns int
+	stalledInPass uint64
+	// refusalCount is how many times a router has refused the call and sent it back.
+	refusalCount int
 	// needsCredit is true if the call may be sent only with permission from the callee's router. It is set once the call has
 	// waited for a full or paused callee, or for any callee among more than CreditBytes of calls. Otherwise a whole backlog
 	// would travel to each new callee and back.
 	needsCredit bool
-	// begun is true once the call has been passed to Machine.Add.
-	begun bool
+	// initialized is true once the call has been passed to Machine.Add.
+	initialized bool
 }
 
 // compare defines the order in which waiting calls are sent. Redelivered calls go first, since they were made first. The
@@ -102,12 +102,12 @@ type Call struct {
 //   - The first call of a sub-queue must be the one that has waited longest. Only that one is checked for the end of its
 //     hold (Queue.awaitCallee). Calls that are sorted by anything but age need sub-queues of their own: see Class.
 //   - It applies to the calls of one router. Between routers, an Arbiter serves the router with the oldest call of any
-//     sub-queue (Queue.firstFor), but the credit goes to the first call. So the oldest call must not be overtaken forever:
+//     sub-queue (Queue.nextCallAndRequest), but the credit goes to the first call. So the oldest call must not be overtaken forever:
 //     its router would win every credit, and the others would starve, and so would that call itself (P5). Redeliveries are
 //     limited by the calls in flight. With fairness, flows pass each other, and arbiters ignore the age.
-//   - It must be transitive, and 0 only for a call and itself, because Machine.unchain finds a call by binary search. So
+//   - It must be transitive, and 0 only for a call and itself, because Machine.untrackOrder finds a call by binary search. So
 //     Position breaks all ties, and no rule can depend on whether two calls have the same caller.
-//   - It also orders the calls of one caller to different procedures of a callee whose connection is full (chains.go). Calls
+//   - It also orders the calls of one caller to different procedures of a callee whose connection is full (callorder.go). Calls
 //     usually join such a list at its end. Any other position costs time in proportion to its length.
 //   - Classes must be few, so a value from a client has to be mapped to a small range. A queue visits every sub-queue to
 //     find its first call. The first call of a new sub-queue costs O(callees) (Queue.blockEligibleForClass).
@@ -127,18 +127,18 @@ func (c *Call) rank() uint64 { return c.Position - c.rankOffset }
 
 // State returns why the call is waiting, or NotWaiting.
 func (c *Call) State() State {
-	if c.lane == nil {
+	if c.subQueue == nil {
 		return NotWaiting
 	}
-	return c.lane.state
+	return c.subQueue.state
 }
 
 // inStateSince returns when a waiting call entered its current state, either alone or together with its whole sub-queue.
 func (c *Call) inStateSince() time.Time {
-	if c.lane.moved.After(c.entered) {
-		return c.lane.moved
+	if c.subQueue.reroutedAt.After(c.enteredAt) {
+		return c.subQueue.reroutedAt
 	}
-	return c.entered
+	return c.enteredAt
 }
 
 // Queue returns the queue of the call, or nil if it does not wait.
@@ -147,22 +147,22 @@ func (c *Call) Queue() *Queue { return c.queue }
 // NeedsCredit reports whether the call may be sent only after a callee's router has reserved capacity for it.
 func (c *Call) NeedsCredit() bool { return c.needsCredit }
 
-// Absent returns the total time that the call has waited to be routed, or for a reachable callee. That excludes waits for a
+// UnroutedTime returns the total time that the call has waited to be routed, or for a reachable callee. That excludes waits for a
 // full callee.
-func (c *Call) Absent() time.Duration {
+func (c *Call) UnroutedTime() time.Duration {
 	if c.State() == ForCallee {
-		return c.absent + c.queue.m.now.Sub(c.inStateSince())
+		return c.unroutedTime + c.queue.m.now.Sub(c.inStateSince())
 	}
-	return c.absent
+	return c.unroutedTime
 }
 
 // HoldUsed returns how much the call has used of its hold time, the limit on waiting for a callee to register. Earlier
 // delays with other causes, such as waiting for calls in flight, do not count.
-func (c *Call) HoldUsed() time.Duration { return c.Absent() - c.reachable }
+func (c *Call) HoldUsed() time.Duration { return c.UnroutedTime() - c.waitedWhileReachable }
 
-// AddAbsent adds d to the time that the call has waited without a callee. It is for time that the call spent outside the
+// AddUnroutedTime adds d to the time that the call has waited without a callee. It is for time that the call spent outside the
 // queues.
-func (c *Call) AddAbsent(d time.Duration) { c.absent += d }
+func (c *Call) AddUnroutedTime(d time.Duration) { c.unroutedTime += d }
 
 // Class holds the properties by which a queue divides its calls into sub-queues. Calls of one class may go to the same
 // callees, may wait equally long for a callee, and are sorted by age.

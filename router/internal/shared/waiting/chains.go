@@ -12,50 +12,50 @@ import (
 // callee is full or changing holds up the caller's later calls to that callee. A call that waits at a concurrency limit does
 // not, because the callee's open invocations may depend on those later calls.
 
-// chainKey identifies the calls of one caller to the session of one callee.
-type chainKey struct {
+// callerCalleeKey identifies the calls of one caller to the session of one callee.
+type callerCalleeKey struct {
 	caller *Caller
 	callee wamp.ID
 }
 
 // orderedCalls lists one caller's waiting calls to one callee, across procedures, in sending order. A call that waits for an
 // earlier call is never first.
-type chain []*Call
+type orderedCalls []*Call
 
-// chainedCallee returns the callee at which c must stay in order with its caller's other calls. It returns nil if the order
+// calleeForOrdering returns the callee at which c must stay in order with its caller's other calls. It returns nil if the order
 // does not matter, or if several callees could receive c.
-func (q *Queue) chainedCallee(c *Call) *registry.Entry {
+func (q *Queue) calleeForOrdering(c *Call) *registry.Entry {
 	if c.Caller == nil {
 		return nil
 	}
 	return c.Request.SoleCallee(q.callees)
 }
 
-// chain moves c to the list that keeps its caller's calls to callee in order. If callee is nil, it only removes c from its
+// trackOrder moves c to the list that keeps its caller's calls to callee in order. If callee is nil, it only removes c from its
 // current list.
-func (m *Machine) chain(c *Call, callee *registry.Entry) {
-	var key chainKey
-	if callee != nil && c.Caller != nil && !flaw.Is(flaw.NoChains) {
-		key = chainKey{c.Caller, callee.Session}
+func (m *Machine) trackOrder(c *Call, callee *registry.Entry) {
+	var key callerCalleeKey
+	if callee != nil && c.Caller != nil && !flaw.Is(flaw.NoCrossProcedureOrdering) {
+		key = callerCalleeKey{c.Caller, callee.Session}
 	}
-	if key == c.chain {
+	if key == c.orderedKey {
 		return
 	}
-	if c.chain != (chainKey{}) {
-		m.unchain(c)
+	if c.orderedKey != (callerCalleeKey{}) {
+		m.untrackOrder(c)
 	}
-	c.chain = key
-	if key != (chainKey{}) {
-		at, _ := slices.BinarySearchFunc(m.chains[key], c, compare)
-		m.chains[key] = slices.Insert(m.chains[key], at, c)
-		c.Caller.Chained.Add(1)
+	c.orderedKey = key
+	if key != (callerCalleeKey{}) {
+		at, _ := slices.BinarySearchFunc(m.ordered[key], c, compare)
+		m.ordered[key] = slices.Insert(m.ordered[key], at, c)
+		c.Caller.BlockingLaterCalls.Add(1)
 	}
 }
 
-// unchain removes c from the ordered list of its caller's calls to one callee. If the next call of that list was waiting for
+// untrackOrder removes c from the ordered list of its caller's calls to one callee. If the next call of that list was waiting for
 // c, it is scheduled for routing.
-func (m *Machine) unchain(c *Call) {
-	calls := m.chains[c.chain]
+func (m *Machine) untrackOrder(c *Call) {
+	calls := m.ordered[c.orderedKey]
 	at, _ := slices.BinarySearchFunc(calls, c, compare)
 	if at == 0 {
 		calls[0] = nil
@@ -64,45 +64,45 @@ func (m *Machine) unchain(c *Call) {
 		calls = slices.Delete(calls, at, at+1)
 	}
 	if len(calls) == 0 {
-		delete(m.chains, c.chain)
+		delete(m.ordered, c.orderedKey)
 	} else {
-		m.chains[c.chain] = calls
+		m.ordered[c.orderedKey] = calls
 	}
-	c.Caller.Chained.Add(-1)
-	if at < len(calls) && calls[at].State() == Behind {
+	c.Caller.BlockingLaterCalls.Add(-1)
+	if at < len(calls) && calls[at].State() == ForEarlierCall {
 		q := calls[at].queue
 		q.put(calls[at], &q.unrouted, ForCallee)
 		q.markDirty()
 	}
 }
 
-// staysBehind reports whether c would overtake an earlier call of its caller to callee, and if so makes c wait for that
+// deferIfOvertaking reports whether c would overtake an earlier call of its caller to callee, and if so makes c wait for that
 // call. An earlier call that waits for capacity in the same queue is ignored, because it is sent first anyway.
-func (q *Queue) staysBehind(c *Call, callee *registry.Entry) bool {
+func (q *Queue) deferIfOvertaking(c *Call, callee *registry.Entry) bool {
 	if callee == nil {
-		q.m.chain(c, nil)
+		q.m.trackOrder(c, nil)
 		return false
 	}
-	calls := q.m.chains[chainKey{c.Caller, callee.Session}]
+	calls := q.m.ordered[callerCalleeKey{c.Caller, callee.Session}]
 	at, _ := slices.BinarySearchFunc(calls, c, compare)
-	if at == 0 || calls[at-1].queue == q && calls[at-1].State() == ForRoom {
+	if at == 0 || calls[at-1].queue == q && calls[at-1].State() == ForCapacity {
 		return false
 	}
-	q.m.chain(c, callee)
-	q.put(c, &q.behind, Behind)
+	q.m.trackOrder(c, callee)
+	q.put(c, &q.awaitingEarlierCall, ForEarlierCall)
 	return true
 }
 
-// refreshChains updates the lists that keep each caller's calls to one callee in order, after the callees have changed. That
+// refreshOrderedCalls updates the lists that keep each caller's calls to one callee in order, after the callees have changed. That
 // cannot wait until the calls are routed again, since other queues consult the lists meanwhile.
-func (q *Queue) refreshChains() {
-	if len(q.m.chains) == 0 {
+func (q *Queue) refreshOrderedCalls() {
+	if len(q.m.ordered) == 0 {
 		return
 	}
 	var chained []*Call
 	for _, l := range slices.Concat(q.unrouted, q.unsorted) {
 		for _, c := range l.calls {
-			if c.chain != (chainKey{}) {
+			if c.orderedKey != (callerCalleeKey{}) {
 				chained = append(chained, c)
 			}
 		}
@@ -110,6 +110,6 @@ func (q *Queue) refreshChains() {
 	// Sorted calls are cheap to move: each leaves the front of one list for the end of another.
 	slices.SortFunc(chained, compare)
 	for _, c := range chained {
-		q.m.chain(c, q.chainedCallee(c))
+		q.m.trackOrder(c, q.calleeForOrdering(c))
 	}
 }

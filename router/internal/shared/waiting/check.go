@@ -30,7 +30,7 @@ func (m *Machine) Check() error {
 		if q.dirty {
 			dirty++
 		}
-		if err := errors.Join(q.checkSchedule(), q.checkLanes(waiting), q.checkBlocked(), q.checkPolicy()); err != nil {
+		if err := errors.Join(q.checkSchedule(), q.checkSubQueues(waiting), q.checkBlocked(), q.checkPolicy()); err != nil {
 			return fmt.Errorf("queue %s: %w", q.Key.URI, err)
 		}
 	}
@@ -49,34 +49,34 @@ func (q *Queue) checkSchedule() error {
 		return nil
 	case q.deadline.IsZero():
 		return errors.New("it has no deadline")
-	case q.empty() && len(q.blocked) == 0 && q.recall == nil && !q.hasAccounts():
+	case q.empty() && len(q.blocked) == 0 && q.probe == nil && !q.tracksUsage():
 		return errors.New("it has ended and is still open")
-	case len(q.due) > 0 && q.recall == nil:
+	case len(q.due) > 0 && q.probe == nil:
 		return errors.New("a ticket is due and no step is scheduled")
 	}
 	return nil
 }
 
 // checkSubQueues verifies the sub-queues and call counts of q, and adds each caller's number of calls to the given map.
-func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
-	var calls [states]int
+func (q *Queue) checkSubQueues(waiting map[*Caller]int32) error {
+	var calls [stateCount]int
 	var broken error
-	check := func(set *laneSet, state State) {
+	check := func(set *subQueueSet, state State) {
 		for _, l := range *set {
 			if l.set != set || l.state != state || len(l.calls) == 0 || set != &q.unsorted && set.find(l.class) != l {
 				broken = errors.New("a lane is empty or misplaced")
 				return
 			}
-			broken = cmp.Or(broken, q.checkLane(l, waiting))
+			broken = cmp.Or(broken, q.checkSubQueue(l, waiting))
 			calls[state] += len(l.calls)
 		}
 	}
 	check(&q.unrouted, ForCallee)
 	check(&q.unsorted, ForCallee)
-	check(&q.behind, Behind)
-	check(&q.shared, ForRoom)
+	check(&q.awaitingEarlierCall, ForEarlierCall)
+	check(&q.awaitingAnyCallee, ForCapacity)
 	for _, t := range q.blocked {
-		check(&t.lanes, ForRoom)
+		check(&t.subQueues, ForCapacity)
 	}
 	if broken != nil {
 		return broken
@@ -93,22 +93,22 @@ func (q *Queue) checkLanes(waiting map[*Caller]int32) error {
 	return nil
 }
 
-func (q *Queue) checkLane(l *lane, waiting map[*Caller]int32) error {
+func (q *Queue) checkSubQueue(l *subQueue, waiting map[*Caller]int32) error {
 	bytes := 0
 	for i, c := range l.calls {
 		var calls []*Call
-		if c.chain != (chainKey{}) {
-			calls = q.m.chains[c.chain]
+		if c.orderedKey != (callerCalleeKey{}) {
+			calls = q.m.ordered[c.orderedKey]
 		}
 		at, chained := slices.BinarySearchFunc(calls, c, compare)
 		switch {
-		case c.queue != q || c.lane != l || c.index != i || c.Request == nil:
+		case c.queue != q || c.subQueue != l || c.index != i || c.Request == nil:
 			return fmt.Errorf("call %d is misplaced", c.Position)
 		case compare(l.calls[max(0, i-1)/2], c) > 0:
 			return fmt.Errorf("call %d is out of order", c.Position)
-		case chained != (c.chain != chainKey{}):
+		case chained != (c.orderedKey != callerCalleeKey{}):
 			return fmt.Errorf("call %d is not in its chain", c.Position)
-		case l.state == Behind && at == 0:
+		case l.state == ForEarlierCall && at == 0:
 			return fmt.Errorf("call %d waits behind no call", c.Position)
 		}
 		bytes += c.Size
@@ -133,24 +133,24 @@ func (q *Queue) checkBlocked() error {
 		switch {
 		case t.index != i || q.byStamp[stamp] != t || q.callees.FindAt(t.callee.Member, stamp) != t.callee:
 			return fmt.Errorf("the ticket for %d is misplaced", stamp)
-		case t.due != slices.Contains(q.due, t), !t.due && (t.sent.IsZero() || t.granted > 0):
+		case t.due != slices.Contains(q.due, t), !t.due && (t.requestedAt.IsZero() || t.granted > 0):
 			return fmt.Errorf("the ticket for %d is not scheduled", stamp)
 		case slices.Contains(q.paused, t) != (t.reason == Paused && t.callee.Handle != nil):
 			return fmt.Errorf("the pause of %d is not noted", stamp)
-		case t.backlog && t.reason != Paused:
+		case t.atLimitBeforePause && t.reason != Paused:
 			return fmt.Errorf("the ticket for %d has a backlog without a pause", stamp)
 		}
 	}
-	if limited != q.limited {
-		return fmt.Errorf("it has %d tickets with reason Limit and counts %d", limited, q.limited)
+	if limited != q.atLimitCount {
+		return fmt.Errorf("it has %d tickets with reason Limit and counts %d", limited, q.atLimitCount)
 	}
-	if q.invalid || q.hashAvailability(q.procedure, q.callees) != q.availability {
+	if q.invalid || q.hashAvailability(q.procedure, q.callees) != q.availabilityHash {
 		return nil // the callees' state is outdated until the next Machine.Step
 	}
-	for _, l := range q.shared {
+	for _, l := range q.awaitingAnyCallee {
 		for i := range q.callees.Entries {
 			callee := &q.callees.Entries[i]
-			if l.first().Request.MayTake(q.callees, l.class, callee) && q.byStamp[callee.Stamp] == nil {
+			if l.first().Request.IsEligible(q.callees, l.class, callee) && q.byStamp[callee.Stamp] == nil {
 				return fmt.Errorf("call %d waits for room and has not asked %d", l.first().Position, callee.Stamp)
 			}
 		}
@@ -164,11 +164,11 @@ func (q *Queue) checkPolicy() error {
 		return nil
 	}
 	var limits limitCounts
-	lanes := slices.Concat(q.unrouted, q.unsorted, q.behind, q.shared)
+	lanes := slices.Concat(q.unrouted, q.unsorted, q.awaitingEarlierCall, q.awaitingAnyCallee)
 	for _, t := range q.blocked {
 		limits.count(t, 1)
-		lanes = append(lanes, t.lanes...)
-		if slices.ContainsFunc(t.lanes, func(l *lane) bool { return l.waitsFor != t }) {
+		lanes = append(lanes, t.subQueues...)
+		if slices.ContainsFunc(t.subQueues, func(l *subQueue) bool { return l.waitsFor != t }) {
 			return errors.New("a lane does not know its ticket")
 		}
 	}
@@ -203,12 +203,12 @@ func (q *Queue) checkPolicy() error {
 }
 
 func (l *flowUsageTable) check() error {
-	if l.weight == 0 || l.weight+len(l.idle) != len(l.accounts) {
-		return fmt.Errorf("a ledger has %d accounts, and counts %d active and %d idle ones", len(l.accounts), l.weight, len(l.idle))
+	if l.weight == 0 || l.weight+len(l.idle) != len(l.byFlow) {
+		return fmt.Errorf("a ledger has %d accounts, and counts %d active and %d idle ones", len(l.byFlow), l.weight, len(l.idle))
 	}
-	for _, a := range l.accounts {
-		stray := slices.ContainsFunc(a.parts, func(p *laneFlow) bool { return len(p.members) == 0 || !p.rotation.byTime.has(p) })
-		if stray || a.places < 0 || a.active() == l.idle.has(a) {
+	for _, a := range l.byFlow {
+		stray := slices.ContainsFunc(a.subQueueFlows, func(p *subQueueFlow) bool { return len(p.members) == 0 || !p.rotation.byTime.has(p) })
+		if stray || a.openCalls < 0 || a.active() == l.idle.has(a) {
 			return fmt.Errorf("the account of flow %v is misplaced", a.flow)
 		}
 	}
@@ -217,18 +217,18 @@ func (l *flowUsageTable) check() error {
 
 // checkIndexes verifies that the calls of l are in the indexes for queue.fairness and queue.timeout. It adds the number of
 // calls of each fairness group to members, and returns the number of calls with a queue timeout.
-func (q *Queue) checkIndexes(l *lane, members map[*flow]int) (timed int, err error) {
+func (q *Queue) checkIndexes(l *subQueue, members map[*flow]int) (timed int, err error) {
 	for _, c := range l.calls {
 		state := cmp.Or(c.policy, &policyState{})
 		m := &state.member
 		members[m.flow]++
-		if q.isFair() && l.state == ForRoom && (m.part == nil || l.rotation.byFlow[m.flow] != m.part || !m.part.members.has(m)) {
+		if q.isFair() && l.state == ForCapacity && (m.subQueueFlow == nil || l.rotation.byFlow[m.flow] != m.subQueueFlow || !m.subQueueFlow.members.has(m)) {
 			return 0, fmt.Errorf("call %d gets no turn", c.Position)
 		}
-		if state.wait.watch == nil {
+		if state.wait.stopwatch == nil {
 			continue
 		}
-		if state.wait.watch != l.watch || !l.watch.waits.has(&state.wait) {
+		if state.wait.stopwatch != l.stopwatch || !l.stopwatch.waits.has(&state.wait) {
 			return 0, fmt.Errorf("call %d is not timed by its lane", c.Position)
 		}
 		timed++
@@ -238,17 +238,17 @@ func (q *Queue) checkIndexes(l *lane, members map[*flow]int) (timed int, err err
 
 func (m *Machine) checkCallers(waiting map[*Caller]int32) error {
 	chained := map[*Caller]int32{}
-	for key, calls := range m.chains {
-		stray := slices.ContainsFunc(calls, func(c *Call) bool { return c.chain != key || c.queue == nil })
+	for key, calls := range m.ordered {
+		stray := slices.ContainsFunc(calls, func(c *Call) bool { return c.orderedKey != key || c.queue == nil })
 		if stray || len(calls) == 0 || !slices.IsSortedFunc(calls, compare) {
 			return fmt.Errorf("the chain to session %d is broken", key.callee)
 		}
 		chained[key.caller] += int32(len(calls))
 	}
 	for caller, n := range waiting {
-		if caller != nil && (caller.Waiting.Load() != n || caller.Chained.Load() != chained[caller]) {
+		if caller != nil && (caller.Waiting.Load() != n || caller.BlockingLaterCalls.Load() != chained[caller]) {
 			return fmt.Errorf("a caller has %d waiting and %d chained calls, and counts %d and %d",
-				n, chained[caller], caller.Waiting.Load(), caller.Chained.Load())
+				n, chained[caller], caller.Waiting.Load(), caller.BlockingLaterCalls.Load())
 		}
 	}
 	return nil

@@ -20,21 +20,21 @@ type blockedCallee struct {
 	// occupancy says whether the callee is at its concurrency limit, as its router last reported, or else as derived from
 	// reason. Queue.updateBlocked sets both fields.
 	occupancy Occupancy
-	// backlog is true if the callee is paused, and the calls waited at its concurrency limit before the pause. Such calls
+	// atLimitBeforePause is true if the callee is paused, and the calls waited at its concurrency limit before the pause. Such calls
 	// are not ordered with calls of other procedures, so they can move to the next callee in bulk; see follow.go.
-	backlog bool
-	// lanes holds the calls that wait for capacity at this callee and no other.
-	lanes laneSet
-	// sent is when the callee's router was last asked for permission to send calls, or zero if it never was.
-	sent time.Time
+	atLimitBeforePause bool
+	// subQueues holds the calls that wait for capacity at this callee and no other.
+	subQueues subQueueSet
+	// requestedAt is when the callee's router was last asked for permission to send calls, or zero if it never was.
+	requestedAt time.Time
 	// granted is how many calls may be sent under the latest permission from the callee's router.
 	granted int
-	// since is when the oldest call began to wait, as last reported to the callee's router. Periodic repeats of a request do
+	// oldestCallSince is when the oldest call began to wait, as last reported to the callee's router. Periodic repeats of a request do
 	// not update it.
-	since time.Time
+	oldestCallSince time.Time
 	// returnedCredit is true if the last permission to send calls was given back unused, because the call for which it was
 	// requested had ended meanwhile.
-	declined bool
+	returnedCredit bool
 	// due is true if the queue's next run must send calls to this callee, or ask its router for permission to send. The
 	// callee is then listed in blockedSet.due.
 	due bool
@@ -46,8 +46,8 @@ type blockedSet struct {
 	// registration. The slice's fixed order keeps simulations reproducible.
 	blocked []*blockedCallee
 	byStamp map[uint64]*blockedCallee
-	// limited is the number of callees in the set that are at their concurrency limit.
-	limited int
+	// atLimitCount is the number of callees in the set that are at their concurrency limit.
+	atLimitCount int
 	// due lists the callees that the next Machine.Step must handle: their routers have allowed calls to be sent, or must be
 	// asked for that permission, perhaps again. So for each call that waits for permission, a request is either sent or
 	// pending here.
@@ -61,9 +61,9 @@ type blockedSet struct {
 	fullyBlockedClass *Class
 }
 
-// Blocked returns why the queue waits for a callee, or 0 if calls may be sent without asking that callee's router first.
+// BlockedReason returns why the queue waits for a callee, or 0 if calls may be sent without asking that callee's router first.
 // stamp is the unique ID of the callee's registration.
-func (q *Queue) Blocked(stamp uint64) Reason {
+func (q *Queue) BlockedReason(stamp uint64) Reason {
 	t := q.byStamp[stamp]
 	if t != nil {
 		return t.reason
@@ -71,9 +71,9 @@ func (q *Queue) Blocked(stamp uint64) Reason {
 	return 0
 }
 
-// BlockedOf yields each callee in list for which the queue waits, as the unique ID of its registration, with the reason. It
+// BlockedCallees yields each callee in list for which the queue waits, as the unique ID of its registration, with the reason. It
 // may also yield callees that are not in list.
-func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
+func (q *Queue) BlockedCallees(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 	return func(yield func(uint64, Reason) bool) {
 		if len(list.Entries) < len(q.blocked) {
 			for i := range list.Entries {
@@ -95,18 +95,18 @@ func (q *Queue) BlockedOf(list *registry.CalleeList) iter.Seq2[uint64, Reason] {
 // HasBlocked reports whether the queue waits for any callee that could not accept a call.
 func (q *Queue) HasBlocked() bool { return len(q.blocked) > 0 }
 
-// OnlyLimited reports whether every callee for which the queue waits is at its concurrency limit.
-func (q *Queue) OnlyLimited() bool { return q.limited == len(q.blocked) }
+// AllBlockedAreAtLimit reports whether every callee for which the queue waits is at its concurrency limit.
+func (q *Queue) AllBlockedAreAtLimit() bool { return q.atLimitCount == len(q.blocked) }
 
 // Saturated reports whether all callees that could receive c are full, and similar calls already wait for any of them. If
 // so, c has to wait too.
 func (q *Queue) Saturated(c *Call) bool {
-	return len(q.shared) > 0 && q.shared.find(c.class(q.callees)) != nil
+	return len(q.awaitingAnyCallee) > 0 && q.awaitingAnyCallee.find(c.class(q.callees)) != nil
 }
 
-// Credit applies the answer of a callee's router to a request to send calls. It returns false if the procedure has no queue
+// ApplyCredit applies the answer of a callee's router to a request to send calls. It returns false if the procedure has no queue
 // that waits for that callee. The request must then be withdrawn, so that no capacity is reserved in vain.
-func (m *Machine) Credit(key registry.ProcedureKey, stamp uint64, credit Credit) bool {
+func (m *Machine) ApplyCredit(key registry.ProcedureKey, stamp uint64, credit Credit) bool {
 	q := m.queues[key]
 	if q == nil || q.byStamp[stamp] == nil {
 		return false
@@ -120,7 +120,7 @@ func (q *Queue) applyCredit(t *blockedCallee, credit Credit) {
 	case credit.Calls > 0:
 		t.granted = credit.Calls
 		q.schedule(t)
-	case credit.Reason == Gone && q.followsNewerList(t):
+	case credit.Reason == Gone && q.bulkMovePending(t):
 		q.markDirty()
 	case credit.Reason != 0:
 		q.setReason(t, credit.Reason)
@@ -153,7 +153,7 @@ func (q *Queue) block(callee *registry.Entry, why Reason) *blockedCallee {
 	t = &blockedCallee{callee: callee, index: len(q.blocked)}
 	q.blocked = append(q.blocked, t)
 	q.byStamp[callee.Stamp] = t
-	q.needsRecall = true
+	q.needsProbe = true
 	q.noteReason(t, why)
 	q.schedule(t)
 	return t
@@ -175,7 +175,7 @@ func (q *Queue) blockEligibleForClass(c *Call, class Class, why Reason) bool {
 	entries := q.callees.Group(class.Group).Entries
 	for i := range entries {
 		callee := q.callees.FindAt(entries[i].Member, entries[i].Stamp)
-		if c.Request.MayTake(q.callees, class, callee) && q.block(callee, why).reason != Gone {
+		if c.Request.IsEligible(q.callees, class, callee) && q.block(callee, why).reason != Gone {
 			found = true
 		}
 	}
@@ -185,14 +185,14 @@ func (q *Queue) blockEligibleForClass(c *Call, class Class, why Reason) bool {
 	return found
 }
 
-// mayTake reports whether the callee t is eligible for c, a call that is not tied to one callee.
-func (q *Queue) mayTake(c *Call, t *blockedCallee) bool {
-	return c.Request.MayTake(q.callees, c.class(q.callees), t.callee)
+// isEligible reports whether the callee t is eligible for c, a call that is not tied to one callee.
+func (q *Queue) isEligible(c *Call, t *blockedCallee) bool {
+	return c.Request.IsEligible(q.callees, c.class(q.callees), t.callee)
 }
 
 // unblock stops waiting for the callee t. Calls that waited for that callee alone are routed again.
 func (q *Queue) unblock(t *blockedCallee) {
-	q.rerouteSet(&t.lanes)
+	q.rerouteSet(&t.subQueues)
 	last := len(q.blocked) - 1
 	q.blocked[t.index] = q.blocked[last]
 	q.blocked[t.index].index = t.index
@@ -203,9 +203,9 @@ func (q *Queue) unblock(t *blockedCallee) {
 	q.updateBlocked(t, t.reason, NotLimited)
 	q.fullyBlockedClass = nil
 	if t.reason == Limit {
-		q.limited--
+		q.atLimitCount--
 	}
-	q.notePause(t)
+	q.updatePausedList(t)
 }
 
 // refreshBlocked looks up each callee that the queue waits for in the new callee list. It stops waiting for callees that
@@ -229,15 +229,15 @@ func (q *Queue) setReason(t *blockedCallee, why Reason) {
 	if t.reason == why {
 		return
 	}
-	stays := q.followsActive(t) && (why == Limit || why == Paused && !q.mayPassPause(t.callee))
+	stays := q.canMoveInBulk(t) && (why == Limit || why == Paused && !q.mayBypassPause(t.callee))
 	q.noteReason(t, why)
-	t.backlog = stays && why == Paused
+	t.atLimitBeforePause = stays && why == Paused
 	if !stays {
-		q.rerouteSet(&t.lanes)
+		q.rerouteSet(&t.subQueues)
 	}
-	q.rerouteSet(&q.behind)
-	if why == Paused && q.m.router.Calling(t.callee) || len(q.callees.Entries) == 1 {
-		q.rerouteSet(&q.shared) // the calls may now bypass the pause, or need ordering across procedures
+	q.rerouteSet(&q.awaitingEarlierCall)
+	if why == Paused && q.m.router.HasOutgoingCalls(t.callee) || len(q.callees.Entries) == 1 {
+		q.rerouteSet(&q.awaitingAnyCallee) // the calls may now bypass the pause, or need ordering across procedures
 	}
 	if why == Gone {
 		q.fullyBlockedClass = nil
@@ -249,27 +249,27 @@ func (q *Queue) setReason(t *blockedCallee, why Reason) {
 // noteReason records why the callee t accepts no calls, and updates the counts and lists that depend on that reason.
 func (q *Queue) noteReason(t *blockedCallee, why Reason) {
 	if t.reason == Limit {
-		q.limited--
+		q.atLimitCount--
 	}
 	if why == Limit {
-		q.limited++
+		q.atLimitCount++
 	}
 	q.updateBlocked(t, why, t.occupancyAfter(why))
-	q.notePause(t)
+	q.updatePausedList(t)
 }
 
-// firstFor returns the next call to send to the callee t, or nil, and a request for permission to send all calls that wait
+// nextCallAndRequest returns the next call to send to the callee t, or nil, and a request for permission to send all calls that wait
 // for t.
 //
 // Without fairness, the returned call is the first in sending order, but the request reports the age of the oldest call. If
 // these are different calls for long, other routers starve. The callee's router sorts requests only by that age, so adding
-// an offset to it would prioritize calls across routers. The offset must be constant for one call, because isOutdated
+// an offset to it would prioritize calls across routers. The offset must be constant for one call, because isCreditOutdated
 // recognizes the call by its age. A newly queued call triggers no request: it is reported after the next permission, or when
 // the request is repeated.
-func (q *Queue) firstFor(t *blockedCallee) (*Call, CreditRequest) {
+func (q *Queue) nextCallAndRequest(t *blockedCallee) (*Call, CreditRequest) {
 	var first *Call
 	ask := CreditRequest{Reason: t.reason}
-	for l := range q.lanesFor(t) {
+	for l := range q.subQueuesFor(t) {
 		ask.Calls += len(l.calls)
 		ask.Bytes += l.bytes
 		// Take the maximum over all sub-queues, because the call that sorts first may be a redelivery with a short wait.
@@ -291,17 +291,17 @@ func (q *Queue) firstFor(t *blockedCallee) (*Call, CreditRequest) {
 	return first, ask
 }
 
-// lanesFor yields the sub-queues whose calls wait for capacity at the callee t, including those that could also use other
+// subQueuesFor yields the sub-queues whose calls wait for capacity at the callee t, including those that could also use other
 // callees.
-func (q *Queue) lanesFor(t *blockedCallee) iter.Seq[*lane] {
-	return func(yield func(*lane) bool) {
-		for _, l := range t.lanes {
+func (q *Queue) subQueuesFor(t *blockedCallee) iter.Seq[*subQueue] {
+	return func(yield func(*subQueue) bool) {
+		for _, l := range t.subQueues {
 			if !yield(l) {
 				return
 			}
 		}
-		for _, l := range q.shared {
-			if l.first().Request.MayTake(q.callees, l.class, t.callee) && !yield(l) {
+		for _, l := range q.awaitingAnyCallee {
+			if l.first().Request.IsEligible(q.callees, l.class, t.callee) && !yield(l) {
 				return
 			}
 		}
@@ -314,10 +314,10 @@ func (q *Queue) lanesFor(t *blockedCallee) iter.Seq[*lane] {
 func (q *Queue) exchangeCredits() bool {
 	q.scheduleRenewals()
 	for len(q.due) > 0 && !q.rerouted {
-		if q.m.work <= 0 {
+		if q.m.workLeft <= 0 {
 			return false
 		}
-		q.m.work--
+		q.m.workLeft--
 		t := q.due[0]
 		q.due[0] = nil
 		q.due = q.due[1:]
@@ -333,21 +333,21 @@ func (q *Queue) exchangeCredits() bool {
 // lost.
 func (q *Queue) scheduleRenewals() {
 	now := q.m.now
-	if now.Before(q.renewAt) || flaw.Is(flaw.NoRenewal) {
+	if now.Before(q.renewAt) || flaw.Is(flaw.NoCreditRequestRenewal) {
 		return
 	}
 	q.renewAt = now.Add(PollInterval)
 	for _, t := range q.blocked {
-		if now.Sub(t.sent) >= Renewal {
+		if now.Sub(t.requestedAt) >= RenewalInterval {
 			q.schedule(t)
 		}
 	}
 }
 
 func (q *Queue) exchangeCredit(t *blockedCallee) {
-	fresh := t.sent.IsZero()
+	fresh := t.requestedAt.IsZero()
 	settles := fresh || t.granted > 0
-	t.sent = q.m.now
+	t.requestedAt = q.m.now
 	if t.reason == Gone {
 		t.granted = 0
 		if !fresh && !settles { // the callee is still listed, so it is tried again
@@ -359,60 +359,60 @@ func (q *Queue) exchangeCredit(t *blockedCallee) {
 	if t.granted > 0 {
 		// Never give back two permissions to send in a row unused. Otherwise calls that time out one after the other could
 		// keep the callee idle.
-		t.declined = !t.declined && q.isOutdated(t)
+		t.returnedCredit = !t.returnedCredit && q.isCreditOutdated(t)
 	}
-	if t.declined {
+	if t.returnedCredit {
 		t.granted = 0
 	}
-	q.spend(t)
-	_, ask := q.firstFor(t)
+	q.spendCredit(t)
+	_, ask := q.nextCallAndRequest(t)
 	if fresh && ask.Calls == 0 {
 		// No call waits for this callee, but it was full. Ask to send one call anyway, so that new calls skip the callee
 		// until its router reports free capacity.
 		ask = CreditRequest{Calls: 1, Reason: t.reason}
 	}
-	ask.Settles = settles
+	ask.ReleasesCredit = settles
 	if q.HasPolicy() {
 		ask.Occupancy = t.occupancy
 	}
 	if settles {
-		t.since = q.m.now.Add(-ask.Waited)
+		t.oldestCallSince = q.m.now.Add(-ask.Waited)
 	}
-	q.applyCredit(t, q.m.router.Ask(q.ID, t.callee.Member, t.callee.Stamp, ask))
+	q.applyCredit(t, q.m.router.RequestCredit(q.ID, t.callee.Member, t.callee.Stamp, ask))
 	if ask.Calls == 0 && t.reason != Gone {
 		q.unblock(t)
 	}
 }
 
-// isOutdated reports whether the callee t has reserved capacity for a call that has since ended in the queue, so that a much
+// isCreditOutdated reports whether the callee t has reserved capacity for a call that has since ended in the queue, so that a much
 // newer call would use it. Other routers may have older calls, so the callee's router has to decide again.
-func (q *Queue) isOutdated(t *blockedCallee) bool {
+func (q *Queue) isCreditOutdated(t *blockedCallee) bool {
 	if q.isFair() {
 		return false // with fairness, routers are not served by the age of their calls
 	}
-	if len(q.shared) > 0 && len(q.blocked) > 1 {
+	if len(q.awaitingAnyCallee) > 0 && len(q.blocked) > 1 {
 		return false // the first call is expected to have gone to another callee
 	}
-	first, ask := q.firstFor(t)
-	return first != nil && q.m.now.Add(-ask.Waited).Sub(t.since) > PollInterval
+	first, ask := q.nextCallAndRequest(t)
+	return first != nil && q.m.now.Add(-ask.Waited).Sub(t.oldestCallSince) > PollInterval
 }
 
-// spend sends as many calls to the callee t as its router has allowed. The next CreditRequest returns any unused capacity to
+// spendCredit sends as many calls to the callee t as its router has allowed. The next CreditRequest returns any unused capacity to
 // that router, which grants it anew.
-func (q *Queue) spend(t *blockedCallee) {
+func (q *Queue) spendCredit(t *blockedCallee) {
 	left := t.granted
 	t.granted = 0
-	for bytes := 0; left > 0 && (bytes == 0 || q.m.work > 0); q.m.work-- {
-		c, _ := q.firstFor(t)
+	for bytes := 0; left > 0 && (bytes == 0 || q.m.workLeft > 0); q.m.workLeft-- {
+		c, _ := q.nextCallAndRequest(t)
 		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
 			return
 		}
 		// Order across procedures matters only if this is the call's only callee. A call that may go to several callees must
 		// not be set aside to wait for another procedure's call, because later calls of its own queue would overtake it. A
 		// call with a selection key may go to several callees too, if it is in q.awaitingAnyCallee.
-		keepsToKey := c.Request.Keyed(q.callees) && c.lane.set != &q.shared
+		keepsToKey := c.Request.Keyed(q.callees) && c.subQueue.set != &q.awaitingAnyCallee
 		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !keepsToKey
-		if !hasChoice && q.staysBehind(c, t.callee) {
+		if !hasChoice && q.deferIfOvertaking(c, t.callee) {
 			continue
 		}
 		switch c.Request.Send(t.callee).Reason {
@@ -430,8 +430,8 @@ func (q *Queue) spend(t *blockedCallee) {
 	}
 }
 
-// notePause updates the queue's list of paused local callees, after the callee t was added, changed or removed.
-func (q *Queue) notePause(t *blockedCallee) {
+// updatePausedList updates the queue's list of paused local callees, after the callee t was added, changed or removed.
+func (q *Queue) updatePausedList(t *blockedCallee) {
 	if t.callee.Handle == nil {
 		return
 	}

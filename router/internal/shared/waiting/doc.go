@@ -49,13 +49,13 @@
 // A caller at router C calls a procedure whose only callee is at router A, and is full.
 //
 //  1. Package calls sends the call without asking for room, and A returns it. C puts it into the procedure's queue
-//     ([Machine.Return]). A call that finds other calls waiting is queued at once ([Machine.Add]).
+//     ([Machine.Requeue]). A call that finds other calls waiting is queued at once ([Machine.Add]).
 //  2. The machine routes the call ([Queue.route]). The callee has no room, so the call enters a sub-queue in the state
-//     [ForRoom], and the queue sends a credit request to A.
-//  3. The callee's arbiter stores the request of C beside those of other routers ([Arbiter.Ask]).
+//     [ForCapacity], and the queue sends a credit request to A.
+//  3. The callee's arbiter stores the request of C beside those of other routers ([Arbiter.SetRequest]).
 //  4. The callee answers a call, which frees a place. The arbiter reserves the place for the request with the oldest call,
 //     and sends that router a credit ([Arbiter.Grant]).
-//  5. When C gets the credit ([Machine.Credit]), its queue sends the first call of the sub-queues that wait for this callee.
+//  5. When C gets the credit ([Machine.ApplyCredit]), its queue sends the first call of the sub-queues that wait for this callee.
 //     The function compare in call.go defines "first", which is normally the oldest call. At A, the call takes the reserved
 //     place ([Arbiter.Admit]).
 //  6. C sends another request, which releases the credit: it returns unused places, and asks for the calls that still wait.
@@ -63,7 +63,7 @@
 // So a call is sent when its router's request has the oldest call, and the call is first in that router's queue. With
 // several callees, the queue sends a credit request for each eligible callee, and uses the first credit that arrives.
 //
-// A call is sent without a credit only if its callee is not blocked ([Queue.Blocked]), and the call has waited neither for
+// A call is sent without a credit only if its callee is not blocked ([Queue.BlockedReason]), and the call has waited neither for
 // room nor among more than [CreditBytes] of held calls ([Call.NeedsCredit]). Credit requests and credits can be lost when a
 // link breaks. Therefore queues repeat their requests, and the arbiter drops a request that is not repeated.
 //
@@ -113,7 +113,7 @@
 // A step sorts, routes and sends a bounded number of calls. A backlog that has to be routed again changes its state as a
 // whole ([Queue.reroute]), and its calls are visited over the next steps. Two passes over a backlog always finish within one
 // step, because other calls must not see a partial result: moving calls to the ordered lists of their new callees
-// ([Queue.refreshChains]), and comparing keys with a new callee. Neither routes a call.
+// ([Queue.refreshOrderedCalls]), and comparing keys with a new callee. Neither routes a call.
 //
 // Adding a call, removing a call and applying a credit each cost O(log n) in the number of waiting calls, whatever the
 // number of callees. A change of the callees costs O(callees). Waiting calls are routed again only if they wait for one

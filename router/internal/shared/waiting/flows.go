@@ -16,7 +16,7 @@ import (
 
 // flow counts the waiting calls that get one share under queue.fairness, such as the calls of one tenant.
 type flow struct {
-	key contract.Flow
+	key contract.FairnessGroup
 	// calls is the number of the flow's waiting calls, which is never 0. bytes is their total size.
 	calls, bytes int
 }
@@ -25,34 +25,34 @@ type flow struct {
 type flowSet struct {
 	// flows holds the groups of callers, such as tenants, that have waiting calls. It is set to nil when empty, because a Go
 	// map does not shrink.
-	flows map[contract.Flow]*flow
+	flows map[contract.FairnessGroup]*flow
 	// lastTurn is the last sequence number given to a group of callers when it moved to the end of the round-robin order.
-	turns uint64
+	lastTurn uint64
 	// usageTables records how long each group of callers has occupied the callees. It is empty unless queue.share is Time.
 	usageTables map[usageKey]*flowUsageTable
 }
 
 // rotation is the round-robin order of the groups of callers, such as tenants, that have calls in one sub-queue.
 type rotation struct {
-	// order lists the groups of callers as *laneFlow values, in round-robin order. byFlow indexes the same values.
+	// order lists the groups of callers as *subQueueFlow values, in round-robin order. byFlow indexes the same values.
 	order  list.List
-	byFlow map[*flow]*laneFlow
+	byFlow map[*flow]*subQueueFlow
 	// usage records how long each group of callers has occupied the callees. It is nil unless queue.share is Time. If it is
 	// set, byTime contains the same groups as order, with the least-served group first.
 	usage  *flowUsageTable
-	byTime indexedHeap[*laneFlow]
+	byTime indexedHeap[*subQueueFlow]
 }
 
 // front returns the group of callers that is served next.
-func (r *rotation) front() *laneFlow {
+func (r *rotation) front() *subQueueFlow {
 	if r.usage != nil {
 		return r.byTime[0]
 	}
-	return r.order.Front().Value.(*laneFlow)
+	return r.order.Front().Value.(*subQueueFlow)
 }
 
-// laneFlow holds the calls that one group of callers, such as a tenant, has in one sub-queue.
-type laneFlow struct {
+// subQueueFlow holds the calls that one group of callers, such as a tenant, has in one sub-queue.
+type subQueueFlow struct {
 	flow *flow
 	// members holds the waiting calls in sending order. It is never empty.
 	members indexedHeap[*flowMember]
@@ -61,10 +61,10 @@ type laneFlow struct {
 	turn     uint64
 	element  *list.Element
 	rotation *rotation
-	// account records how long this group of callers has occupied the callees. It is nil unless queue.share is Time. If it
+	// usage records how long this group of callers has occupied the callees. It is nil unless queue.share is Time. If it
 	// is set, index is the position in rotation.byTime.
-	account *flowAccount
-	index   int
+	usage *flowUsage
+	index int
 }
 
 // flowMember links a waiting call to the group of callers, such as a tenant, to which queue.fairness assigns it.
@@ -74,8 +74,8 @@ type flowMember struct {
 	flow *flow
 	// subQueueFlow holds the calls of the same group of callers in the same sub-queue, and index is this call's position in
 	// its heap. It is nil unless the call was queued for a full or paused callee.
-	part  *laneFlow
-	index int
+	subQueueFlow *subQueueFlow
+	index        int
 }
 
 func (m *flowMember) position() *int                { return &m.index }
@@ -98,11 +98,11 @@ func (q *Queue) FlowOf(r Request) (calls, bytes int) {
 
 // join adds a newly queued call to the group of callers that key identifies. If the call waits for capacity, and is the
 // group's first in its sub-queue, the group goes to the end of that sub-queue's round-robin order.
-func (s *flowSet) join(m *flowMember, key contract.Flow) {
+func (s *flowSet) join(m *flowMember, key contract.FairnessGroup) {
 	f := s.flows[key]
 	if f == nil {
 		if s.flows == nil {
-			s.flows = map[contract.Flow]*flow{}
+			s.flows = map[contract.FairnessGroup]*flow{}
 		}
 		f = &flow{key: key}
 		s.flows[key] = f
@@ -110,24 +110,24 @@ func (s *flowSet) join(m *flowMember, key contract.Flow) {
 	f.calls++
 	f.bytes += m.call.Size
 	m.flow = f
-	l := m.call.lane
-	if l.state != ForRoom {
+	l := m.call.subQueue
+	if l.state != ForCapacity {
 		return
 	}
 	if l.rotation == nil {
-		l.rotation = &rotation{byFlow: map[*flow]*laneFlow{}, usage: m.call.queue.usageTableFor(m.call)}
+		l.rotation = &rotation{byFlow: map[*flow]*subQueueFlow{}, usage: m.call.queue.usageTableFor(m.call)}
 	}
-	m.part = l.rotation.byFlow[f]
-	if m.part == nil {
-		s.turns++
-		m.part = &laneFlow{flow: f, turn: s.turns, rotation: l.rotation}
-		m.part.element = l.rotation.order.PushBack(m.part)
-		l.rotation.byFlow[f] = m.part
+	m.subQueueFlow = l.rotation.byFlow[f]
+	if m.subQueueFlow == nil {
+		s.lastTurn++
+		m.subQueueFlow = &subQueueFlow{flow: f, turn: s.lastTurn, rotation: l.rotation}
+		m.subQueueFlow.element = l.rotation.order.PushBack(m.subQueueFlow)
+		l.rotation.byFlow[f] = m.subQueueFlow
 		if l.rotation.usage != nil {
-			l.rotation.usage.add(m.part)
+			l.rotation.usage.add(m.subQueueFlow)
 		}
 	}
-	m.part.members.add(m)
+	m.subQueueFlow.members.add(m)
 }
 
 // leave removes a call from its fairness group, if it has one, before the call leaves its sub-queue.
@@ -136,8 +136,8 @@ func (s *flowSet) leave(m *flowMember) {
 	if f == nil {
 		return
 	}
-	if m.part != nil {
-		m.call.lane.rotation.remove(m)
+	if m.subQueueFlow != nil {
+		m.call.subQueue.rotation.remove(m)
 	}
 	m.flow = nil
 	f.calls--
@@ -151,22 +151,22 @@ func (s *flowSet) leave(m *flowMember) {
 }
 
 func (r *rotation) remove(m *flowMember) {
-	m.part.members.remove(m)
-	if len(m.part.members) == 0 {
-		r.order.Remove(m.part.element)
+	m.subQueueFlow.members.remove(m)
+	if len(m.subQueueFlow.members) == 0 {
+		r.order.Remove(m.subQueueFlow.element)
 		delete(r.byFlow, m.flow)
 		if r.usage != nil {
-			r.usage.remove(m.part)
+			r.usage.remove(m.subQueueFlow)
 		}
 	}
-	m.part = nil
+	m.subQueueFlow = nil
 }
 
 // nextTurn returns the call that queue.fairness sends next to the callee t, and how many groups of callers wait for that
 // callee.
 func (q *Queue) nextTurn(t *blockedCallee) (c *Call, flows int) {
-	var due *laneFlow
-	for l := range q.lanesFor(t) {
+	var due *subQueueFlow
+	for l := range q.subQueuesFor(t) {
 		flows += l.rotation.order.Len()
 		front := l.rotation.front()
 		if due == nil || front.before(due) {
@@ -177,7 +177,7 @@ func (q *Queue) nextTurn(t *blockedCallee) (c *Call, flows int) {
 		return nil, 0
 	}
 	first := due.members[0]
-	for l := range q.lanesFor(t) {
+	for l := range q.subQueuesFor(t) {
 		part := l.rotation.byFlow[due.flow]
 		if part != nil && part.members[0].before(first) {
 			first = part.members[0]
@@ -193,19 +193,19 @@ func (q *Queue) endTurn(c *Call, t *blockedCallee) {
 		return
 	}
 	f := c.policy.member.flow
-	q.policy.turns++
-	for l := range q.lanesFor(t) {
+	q.policy.lastTurn++
+	for l := range q.subQueuesFor(t) {
 		part := l.rotation.byFlow[f]
 		if part == nil {
 			continue
 		}
-		part.turn = q.policy.turns
+		part.turn = q.policy.lastTurn
 		l.rotation.order.MoveToBack(part.element)
-		if part.account != nil {
+		if part.usage != nil {
 			l.rotation.byTime.fix(part.index)
 		}
 	}
-	if a := c.policy.member.part.account; a != nil {
-		a.takePlace(c)
+	if a := c.policy.member.subQueueFlow.usage; a != nil {
+		a.startRunningCall(c)
 	}
 }

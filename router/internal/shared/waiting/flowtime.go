@@ -11,9 +11,9 @@ import (
 // is charged for each call that has waited for capacity, from when it is sent until it ends for its caller or is sent back.
 // Choosing the next group costs O(log n) in the number of groups.
 
-// maxPrunedAccounts is how many usage records of idle groups of callers one update deletes at most. That is enough, because
+// maxPrunedUsageRecords is how many usage records of idle groups of callers one update deletes at most. That is enough, because
 // an update makes at most one group idle.
-const maxPrunedAccounts = 2
+const maxPrunedUsageRecords = 2
 
 // usageKey identifies a set of callees for which groups of callers compete. Used time is recorded separately for each set,
 // because time spent at other callees must not affect the shares.
@@ -28,41 +28,41 @@ type usageKey struct {
 // has waiting or running calls.
 type flowUsageTable struct {
 	usageTable
-	key      usageKey
-	queue    *Queue
-	accounts map[contract.Flow]*flowAccount
+	key    usageKey
+	queue  *Queue
+	byFlow map[contract.FairnessGroup]*flowUsage
 	// idle holds the usage records of exactly those groups of callers that have no waiting or running calls, with the lowest
 	// used time first.
-	idle indexedHeap[*flowAccount]
+	idle indexedHeap[*flowUsage]
 }
 
-type flowAccount struct {
-	account
-	flow  contract.Flow
+type flowUsage struct {
+	usageRecord
+	flow  contract.FairnessGroup
 	table *flowUsageTable
-	// parts holds the waiting calls of this group of callers, with one entry for each sub-queue that waits for the same
+	// subQueueFlows holds the waiting calls of this group of callers, with one entry for each sub-queue that waits for the same
 	// callees.
-	parts []*laneFlow
+	subQueueFlows []*subQueueFlow
 	// index is the position in flowUsageTable.idle.
 	index int
 }
 
-func (a *flowAccount) position() *int                 { return &a.index }
-func (a *flowAccount) before(other *flowAccount) bool { return a.used < other.used }
+func (a *flowUsage) position() *int               { return &a.index }
+func (a *flowUsage) before(other *flowUsage) bool { return a.used < other.used }
 
-func (p *laneFlow) position() *int { return &p.index }
+func (p *subQueueFlow) position() *int { return &p.index }
 
 // before reports whether the group of callers p is served before other, which may be in another sub-queue.
-func (p *laneFlow) before(other *laneFlow) bool {
-	if p.account == nil || other.account == nil || p.account.table != other.account.table {
+func (p *subQueueFlow) before(other *subQueueFlow) bool {
+	if p.usage == nil || other.usage == nil || p.usage.table != other.usage.table {
 		return p.turn < other.turn
 	}
-	return cmp.Or(p.account.compare(&other.account.account), cmp.Compare(p.turn, other.turn)) < 0
+	return cmp.Or(p.usage.compare(&other.usage.usageRecord), cmp.Compare(p.turn, other.turn)) < 0
 }
 
 // tracksUsage reports whether the queue still measures the callee time used by any group of callers, as it does if
 // queue.share is Time. The queue stays open meanwhile.
-func (q *Queue) hasAccounts() bool { return q.policy != nil && len(q.policy.usageTables) > 0 }
+func (q *Queue) tracksUsage() bool { return q.policy != nil && len(q.policy.usageTables) > 0 }
 
 // usageTableFor returns the table of the time used at the callees that c waits for, and creates it if necessary. It returns
 // nil unless queue.share is Time. The caller must add an entry to the table.
@@ -70,8 +70,8 @@ func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 	if !q.policy.SharesTime {
 		return nil
 	}
-	key := usageKey{group: c.lane.class.Group}
-	if c.lane.set != &q.shared && c.Request.Keyed(q.callees) {
+	key := usageKey{group: c.subQueue.class.Group}
+	if c.subQueue.set != &q.awaitingAnyCallee && c.Request.Keyed(q.callees) {
 		if callee := c.Request.SoleCallee(q.callees); callee != nil {
 			key.stamp = callee.Stamp
 		}
@@ -80,45 +80,45 @@ func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 		q.policy.usageTables = map[usageKey]*flowUsageTable{}
 	}
 	if q.policy.usageTables[key] == nil {
-		q.policy.usageTables[key] = &flowUsageTable{key: key, queue: q, accounts: map[contract.Flow]*flowAccount{}}
+		q.policy.usageTables[key] = &flowUsageTable{key: key, queue: q, byFlow: map[contract.FairnessGroup]*flowUsage{}}
 	}
 	return q.policy.usageTables[key]
 }
 
 // add attaches one caller group's waiting calls in a sub-queue (part) to the record of how long that group has occupied the
 // callees. It creates the record if necessary.
-func (l *flowUsageTable) add(part *laneFlow) {
-	a := l.accounts[part.flow.key]
+func (l *flowUsageTable) add(part *subQueueFlow) {
+	a := l.byFlow[part.flow.key]
 	if a == nil {
-		a = &flowAccount{flow: part.flow.key, table: l}
-		l.accounts[a.flow] = a
+		a = &flowUsage{flow: part.flow.key, table: l}
+		l.byFlow[a.flow] = a
 	} else if !a.active() {
 		l.idle.remove(a)
 	}
-	part.account = a
-	a.parts = append(a.parts, part)
+	part.usage = a
+	a.subQueueFlows = append(a.subQueueFlows, part)
 	part.rotation.byTime.add(part)
 	a.adjust(0)
 }
 
 // remove detaches a caller group's emptied share of a sub-queue (part) from the record of how long that group has occupied
 // the callees.
-func (l *flowUsageTable) remove(part *laneFlow) {
-	a := part.account
+func (l *flowUsageTable) remove(part *subQueueFlow) {
+	a := part.usage
 	part.rotation.byTime.remove(part)
-	a.parts = slices.DeleteFunc(a.parts, func(other *laneFlow) bool { return other == part })
+	a.subQueueFlows = slices.DeleteFunc(a.subQueueFlows, func(other *subQueueFlow) bool { return other == part })
 	a.adjust(0)
 }
 
 // adjust updates the time used by a group of callers, and the group's rank among the others. places is 1 if one of its calls
 // was sent, -1 if one has ended, and 0 if only its waiting calls have changed.
-func (a *flowAccount) adjust(places int) {
+func (a *flowUsage) adjust(places int) {
 	l := a.table
-	l.update(&a.account, currentUsage{places: a.places + places, weight: 1, waits: len(a.parts) > 0}, l.queue.m.now)
+	l.update(&a.usageRecord, currentUsage{openCalls: a.openCalls + places, weight: 1, waits: len(a.subQueueFlows) > 0}, l.queue.m.now)
 	if places > 0 {
-		l.serve(&a.account)
+		l.recordServed(&a.usageRecord)
 	}
-	for _, part := range a.parts {
+	for _, part := range a.subQueueFlows {
 		part.rotation.byTime.fix(part.index)
 	}
 	if !a.active() {
@@ -135,34 +135,34 @@ func (l *flowUsageTable) prune() {
 		l.queue.markDirty()
 		return
 	}
-	for range maxPrunedAccounts {
-		if len(l.idle) == 0 || !l.isSettled(&l.idle[0].account) {
+	for range maxPrunedUsageRecords {
+		if len(l.idle) == 0 || !l.canForget(&l.idle[0].usageRecord) {
 			return
 		}
-		delete(l.accounts, l.idle[0].flow)
+		delete(l.byFlow, l.idle[0].flow)
 		l.idle.remove(l.idle[0])
 	}
 }
 
 // RunningCall measures one call's running time, when callees are shared fairly by time (queue.share is Time). The time until
 // Release is added to the usage of the call's group of callers, such as its tenant.
-type Place struct {
-	// account is the usage record to which the call's running time is added. It is nil after Release.
-	account *flowAccount
+type RunningCall struct {
+	// usage is the usage record to which the call's running time is added. It is nil after Release.
+	usage *flowUsage
 }
 
-// takePlace begins to add the running time of c, which was just sent, to the usage of its group of callers.
-func (a *flowAccount) takePlace(c *Call) {
+// startRunningCall begins to add the running time of c, which was just sent, to the usage of its group of callers.
+func (a *flowUsage) startRunningCall(c *Call) {
 	a.adjust(1)
-	c.policy.place = &Place{account: a}
-	c.Request.ReleaseAtEnd(c.policy.place)
+	c.policy.running = &RunningCall{usage: a}
+	c.Request.ReleaseAtEnd(c.policy.running)
 }
 
 // Release stops adding the call's running time to the usage of its group of callers. It modifies the queue, so it needs the
 // same locking as the methods of Machine. It is idempotent, and p may be nil.
-func (p *Place) Release() {
-	if p != nil && p.account != nil {
-		p.account.adjust(-1)
-		p.account = nil
+func (p *RunningCall) Release() {
+	if p != nil && p.usage != nil {
+		p.usage.adjust(-1)
+		p.usage = nil
 	}
 }

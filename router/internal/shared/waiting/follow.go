@@ -11,38 +11,38 @@ import (
 // Their sub-queues therefore move to a new active callee as a whole, also through the pause of a handover, without any work
 // per call.
 
-// followsActive reports whether the calls that wait for the callee t can move to a new active callee, or change their reason
+// canMoveInBulk reports whether the calls that wait for the callee t can move to a new active callee, or change their reason
 // for waiting, in bulk and without being routed again.
-func (q *Queue) followsActive(t *blockedCallee) bool {
-	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.backlog)
+func (q *Queue) canMoveInBulk(t *blockedCallee) bool {
+	return !q.callees.Open() && !q.callees.AllDrained() && (t.reason == Limit || t.reason == Paused && t.atLimitBeforePause)
 }
 
 // bulkMovePending reports whether the callee t has left the registry, and the queue's next refresh will move its waiting
 // calls to the new active callee in bulk. Until then, a report from t's router that t is gone must be ignored, since it
 // would make the queue route each call separately.
-func (q *Queue) followsNewerList(t *blockedCallee) bool {
-	return q.followsActive(t) && q.procedure.Callees().FindAt(t.callee.Member, t.callee.Stamp) == nil
+func (q *Queue) bulkMovePending(t *blockedCallee) bool {
+	return q.canMoveInBulk(t) && q.procedure.Callees().FindAt(t.callee.Member, t.callee.Stamp) == nil
 }
 
-// mayPassPause reports whether some calls may be delivered to callee although it is paused, so that each call has to be
+// mayBypassPause reports whether some calls may be delivered to callee although it is paused, so that each call has to be
 // checked.
-func (q *Queue) mayPassPause(callee *registry.Entry) bool {
-	return q.m.router.Calling(callee) || q.m.router.TakesCallbacks(q.callees, callee)
+func (q *Queue) mayBypassPause(callee *registry.Entry) bool {
+	return q.m.router.HasOutgoingCalls(callee) || q.m.router.TakesCallbacks(q.callees, callee)
 }
 
-// followActive moves waiting calls in bulk to the callee that is active now. It runs before refreshBlocked, which would
+// moveToActiveCallee moves waiting calls in bulk to the callee that is active now. It runs before refreshBlocked, which would
 // route the calls of a departed callee one by one.
-func (q *Queue) followActive() {
+func (q *Queue) moveToActiveCallee() {
 	if q.callees.Open() {
 		return
 	}
 	for _, t := range slices.Clone(q.blocked) {
-		if !q.followsActive(t) {
+		if !q.canMoveInBulk(t) {
 			continue
 		}
 		var previous *blockedCallee
-		for _, l := range slices.Clone(t.lanes) {
-			to := q.follow(l, t, previous)
+		for _, l := range slices.Clone(t.subQueues) {
+			to := q.moveSubQueue(l, t, previous)
 			if to == nil {
 				q.reroute(l)
 			} else {
@@ -55,7 +55,7 @@ func (q *Queue) followActive() {
 // moveSubQueue moves the sub-queue l from its present callee (from) to the callee that now gets its calls, and returns the
 // destination. It returns nil if the calls have to be routed separately instead. previous is the destination of the last
 // sub-queue that was moved, or nil.
-func (q *Queue) follow(l *lane, from, previous *blockedCallee) *blockedCallee {
+func (q *Queue) moveSubQueue(l *subQueue, from, previous *blockedCallee) *blockedCallee {
 	callee := l.first().Request.SoleCallee(q.callees)
 	if callee == nil {
 		return nil
@@ -64,26 +64,26 @@ func (q *Queue) follow(l *lane, from, previous *blockedCallee) *blockedCallee {
 	if q.m.router.Paused(q.procedure, q.callees, callee) {
 		why = Paused
 	}
-	if why == Paused && q.mayPassPause(callee) {
+	if why == Paused && q.mayBypassPause(callee) {
 		return nil
 	}
 	to := q.byStamp[callee.Stamp]
 	// Do not merge with sub-queues that already wait for the destination. They may have the same Class, and a callee has
 	// only one sub-queue per Class. Their calls may also be ordered across procedures because of to.reason, which would be
 	// overwritten. Neither problem arises with sub-queues that came from the same callee.
-	if to != nil && to != from && to != previous && (to.reason == Gone || len(to.lanes) > 0) {
+	if to != nil && to != from && to != previous && (to.reason == Gone || len(to.subQueues) > 0) {
 		return nil
 	}
 	to = q.block(callee, why)
 	if to != from {
-		l.moveTo(&to.lanes)
-		q.assignLane(l, to)
+		l.moveTo(&to.subQueues)
+		q.assignSubQueue(l, to)
 		q.schedule(to)
 	}
 	if to.reason != why {
 		q.noteReason(to, why)
 		q.schedule(to)
 	}
-	to.backlog = why == Paused
+	to.atLimitBeforePause = why == Paused
 	return to
 }

@@ -17,7 +17,7 @@ func (r *classedRequest) Class(*registry.CalleeList) Class { return r.class }
 
 func (r *classedRequest) SoleCallee(*registry.CalleeList) *registry.Entry { return r.active }
 
-func (*classedRequest) PayForQueue() {}
+func (*classedRequest) ChargeQueueMemory() {}
 
 // unpausedRouter is a Router whose callees are never paused.
 type unpausedRouter struct{ Router }
@@ -41,14 +41,14 @@ func TestAllLanesFollowTheActiveCallee(t *testing.T) {
 	from := q.block(former, Limit)
 	for number, class := range []Class{{Lost: true}, {}, {}} {
 		request := &classedRequest{class: class, active: next}
-		q.put(&Call{Request: request, Position: uint64(number), Size: 1}, &from.lanes, ForRoom)
+		q.put(&Call{Request: request, Position: uint64(number), Size: 1}, &from.subQueues, ForCapacity)
 	}
 
-	q.followActive()
+	q.moveToActiveCallee()
 	if rerouted := q.Len(ForCallee); rerouted != 0 {
 		t.Errorf("%d calls are routed again", rerouted)
 	}
-	if lanes := len(q.byStamp[next.Stamp].lanes); lanes != 2 {
+	if lanes := len(q.byStamp[next.Stamp].subQueues); lanes != 2 {
 		t.Errorf("%d lanes wait for the new callee, want 2", lanes)
 	}
 }

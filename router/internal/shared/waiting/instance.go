@@ -9,56 +9,56 @@ import "slices"
 // The zero value has no procedures. It is not safe for concurrent use.
 type InstanceArbiter[P comparable] struct {
 	// order lists the procedures with waiting calls, starting with the next to be served. No entry has the zero Demand.
-	order []contender[P]
+	order []waitingProcedure[P]
 	// capacity is how many more calls the callee's session accepts: instanceConcurrency minus its open calls, as of the last
 	// SetCapacity.
-	room int
+	capacity int
 	// changed is true if a procedure's share of the session's free capacity may have grown since the last call of TakeReady.
 	changed bool
 	// usage records how long each procedure's calls have occupied the session. It is nil unless queue.share is Time.
 	usage *procedureUsageTable
 }
 
-type contender[P comparable] struct {
+type waitingProcedure[P comparable] struct {
 	procedure P
 	Demand
-	// account records how long the procedure's calls have occupied the callee's session. It is nil unless queue.share is
+	// usage records how long the procedure's calls have occupied the callee's session. It is nil unless queue.share is
 	// Time.
-	account *account
+	usage *usageRecord
 }
 
 // Demand says how much of a callee session's capacity one procedure has reserved, and whether it needs more.
 type Demand struct {
-	// Held is the number of calls for which capacity is reserved, because routers were allowed to send them.
-	Held int
+	// Reserved is the number of calls for which capacity is reserved, because routers were allowed to send them.
+	Reserved int
 	// HasRequests is true if any router has asked to send calls. WantsMore is true if the routers can use more of the
 	// callee's capacity than is reserved for them.
-	Waits, Wants bool
+	HasRequests, WantsMore bool
 }
 
 // Demand returns how much of the callee's capacity is reserved for waiting routers, and whether they need more. room is how
 // many more calls the procedure's own concurrency limit allows.
 func (a *Arbiter[R]) Demand(room int) Demand {
-	d := Demand{Waits: !a.Empty()}
+	d := Demand{HasRequests: !a.Empty()}
 	calls := 0
-	for _, c := range a.claims {
+	for _, c := range a.requests {
 		calls += max(c.Calls, c.reserved)
 		if c.credited {
-			d.Held += c.held()
+			d.Reserved += c.reservedCapacity()
 		}
 	}
-	d.Wants = min(calls, room) > d.Held
+	d.WantsMore = min(calls, room) > d.Reserved
 	return d
 }
 
 func (a *InstanceArbiter[P]) find(p P) int {
-	return slices.IndexFunc(a.order, func(c contender[P]) bool { return c.procedure == p })
+	return slices.IndexFunc(a.order, func(c waitingProcedure[P]) bool { return c.procedure == p })
 }
 
-// SetRoom sets how many more calls the session's instanceConcurrency allows.
-func (a *InstanceArbiter[P]) SetRoom(room int) {
-	a.changed = a.changed || room > a.room
-	a.room = room
+// SetCapacity sets how many more calls the session's instanceConcurrency allows.
+func (a *InstanceArbiter[P]) SetCapacity(room int) {
+	a.changed = a.changed || room > a.capacity
+	a.capacity = room
 }
 
 // Update records how much of the session's capacity the procedure p has reserved, and whether it needs more. A procedure
@@ -66,11 +66,11 @@ func (a *InstanceArbiter[P]) SetRoom(room int) {
 func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 	at := a.find(p)
 	switch {
-	case at < 0 && d.Waits:
-		a.order = append(a.order, contender[P]{procedure: p, Demand: d})
+	case at < 0 && d.HasRequests:
+		a.order = append(a.order, waitingProcedure[P]{procedure: p, Demand: d})
 	case at < 0 || a.order[at].Demand == d:
 		return
-	case d.Waits:
+	case d.HasRequests:
 		a.order[at].Demand = d
 	default:
 		a.order = slices.Delete(a.order, at, at+1)
@@ -78,32 +78,32 @@ func (a *InstanceArbiter[P]) Update(p P, d Demand) {
 	a.changed = true
 }
 
-// Served records that a call of p was delivered, and moves p behind the other waiting procedures.
-func (a *InstanceArbiter[P]) Served(p P) {
+// RecordDelivery records that a call of p was delivered, and moves p behind the other waiting procedures.
+func (a *InstanceArbiter[P]) RecordDelivery(p P) {
 	at := a.find(p)
 	if at >= 0 {
 		served := a.order[at]
-		if served.account != nil {
-			a.usage.serve(served.account)
+		if served.usage != nil {
+			a.usage.recordServed(served.usage)
 		}
 		a.order = append(slices.Delete(a.order, at, at+1), served)
 		a.changed = true
 	}
 }
 
-// free returns how many more calls the session accepts, beyond those that routers have already been allowed to send.
-func (a *InstanceArbiter[P]) free() int {
-	free := a.room
+// unreserved returns how many more calls the session accepts, beyond those that routers have already been allowed to send.
+func (a *InstanceArbiter[P]) unreserved() int {
+	free := a.capacity
 	for _, c := range a.order {
-		free -= c.Held
+		free -= c.Reserved
 	}
 	return free
 }
 
-// Room returns how many more calls the procedure p may deliver to the session, including those for which capacity is
+// CapacityFor returns how many more calls the procedure p may deliver to the session, including those for which capacity is
 // reserved. If p has not asked for more capacity, as for a call that has not waited, it ranks behind all procedures that
 // have.
-func (a *InstanceArbiter[P]) Room(p P) int {
+func (a *InstanceArbiter[P]) CapacityFor(p P) int {
 	held := 0
 	competitors := 0
 	ahead := 0
@@ -111,9 +111,9 @@ func (a *InstanceArbiter[P]) Room(p P) int {
 	for _, c := range a.order {
 		switch {
 		case c.procedure == p:
-			held = c.Held
-			passed = c.Wants
-		case c.Wants:
+			held = c.Reserved
+			passed = c.WantsMore
+		case c.WantsMore:
 			competitors++
 			if !passed {
 				ahead++
@@ -121,19 +121,19 @@ func (a *InstanceArbiter[P]) Room(p P) int {
 		}
 	}
 	// The free capacity is distributed round-robin among the waiting procedures.
-	return held + max(0, a.free()-ahead+competitors)/(competitors+1)
+	return held + max(0, a.unreserved()-ahead+competitors)/(competitors+1)
 }
 
-// Due returns the waiting procedures that may now deliver a further call. It returns nil if nothing has changed since its
+// TakeReady returns the waiting procedures that may now deliver a further call. It returns nil if nothing has changed since its
 // last call.
-func (a *InstanceArbiter[P]) Due() (due []P) {
+func (a *InstanceArbiter[P]) TakeReady() (due []P) {
 	if !a.changed {
 		return nil
 	}
 	a.changed = false
-	free := a.free()
+	free := a.unreserved()
 	for _, c := range a.order {
-		if c.Wants && len(due) < free {
+		if c.WantsMore && len(due) < free {
 			due = append(due, c.procedure)
 		}
 	}

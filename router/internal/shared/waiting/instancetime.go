@@ -15,50 +15,50 @@ import (
 // because excess usage must be remembered even while none of the procedure's calls wait.
 type procedureUsageTable struct {
 	usageTable
-	accounts map[wamp.ID]*account
+	byProcedure map[wamp.ID]*usageRecord
 }
 
 // ShareByCallCount gives the procedures of the callee's session equal numbers of calls, instead of equal running time. That
 // is the default.
-func (a *InstanceArbiter[P]) CountCalls() {
+func (a *InstanceArbiter[P]) ShareByCallCount() {
 	a.usage = nil
 	for i := range a.order {
-		a.order[i].account = nil
+		a.order[i].usage = nil
 	}
 }
 
 // ShareByTime updates how long the calls of the procedure p have occupied the callee's session, and sorts the waiting
 // procedures so that the least-served goes first. id is the ID of p, and open is the number of its open calls at the
 // session. It must be called after each Update, and after the end of each call.
-func (a *InstanceArbiter[P]) ShareTime(p P, id wamp.ID, open int, now time.Time) {
+func (a *InstanceArbiter[P]) ShareByTime(p P, id wamp.ID, open int, now time.Time) {
 	if a.usage == nil {
-		a.usage = &procedureUsageTable{accounts: map[wamp.ID]*account{}}
+		a.usage = &procedureUsageTable{byProcedure: map[wamp.ID]*usageRecord{}}
 	}
 	l := a.usage
-	own := l.accounts[id]
+	own := l.byProcedure[id]
 	if own == nil {
-		maps.DeleteFunc(l.accounts, func(_ wamp.ID, other *account) bool { return l.isSettled(other) })
-		own = &account{}
-		l.accounts[id] = own
+		maps.DeleteFunc(l.byProcedure, func(_ wamp.ID, other *usageRecord) bool { return l.canForget(other) })
+		own = &usageRecord{}
+		l.byProcedure[id] = own
 	}
-	next := currentUsage{places: open, weight: 1}
+	next := currentUsage{openCalls: open, weight: 1}
 	if at := a.find(p); at >= 0 {
-		a.order[at].account = own
-		next.places += a.order[at].Held
+		a.order[at].usage = own
+		next.openCalls += a.order[at].Reserved
 		next.waits = true
 	}
 	l.update(own, next, now)
-	if !slices.IsSortedFunc(a.order, contender[P].compareTime) {
-		slices.SortStableFunc(a.order, contender[P].compareTime)
+	if !slices.IsSortedFunc(a.order, waitingProcedure[P].compareTime) {
+		slices.SortStableFunc(a.order, waitingProcedure[P].compareTime)
 		a.changed = true
 	}
 }
 
 // compareTime orders procedures by their usage of the callee's session, lowest first. It returns 0 if either has no recorded
 // usage, as happens briefly after queue.share has changed.
-func (c contender[P]) compareTime(other contender[P]) int {
-	if c.account == nil || other.account == nil {
+func (c waitingProcedure[P]) compareTime(other waitingProcedure[P]) int {
+	if c.usage == nil || other.usage == nil {
 		return 0
 	}
-	return c.account.compare(other.account)
+	return c.usage.compare(other.usage)
 }

@@ -14,7 +14,7 @@ import (
 func (q *Queue) healthy(e *registry.Entry) bool {
 	s := e.Standing()
 	return slices.Contains(q.healthyMembers, e.Member) && e.EjectedUntil == 0 && !s.Left && !s.Unreachable && !s.Drained &&
-		q.Blocked(e.Stamp) != Gone
+		q.BlockedReason(e.Stamp) != Gone
 }
 
 // noteHealthyMembers records which of the callees' routers are up and not draining.
@@ -44,23 +44,23 @@ func (q *Queue) newCandidates(list *registry.CalleeList) []*registry.Entry {
 
 // keyedCallsCanStay reports whether the calls whose routing keys selected the callee t can keep waiting for it after the
 // callees have changed. If so, it is enough to check whether a key prefers one of the newly eligible callees in candidates.
-func (q *Queue) keepsKeys(t *blockedCallee, candidates []*registry.Entry) bool {
+func (q *Queue) keyedCallsCanStay(t *blockedCallee, candidates []*registry.Entry) bool {
 	return q.boundUntil.IsZero() && t.reason != Paused && q.healthy(t.callee) && !slices.Contains(candidates, t.callee)
 }
 
 // revalidateKeys reroutes the calls whose callee may have changed, for a procedure that selects callees by key.
 func (q *Queue) revalidateKeys(candidates []*registry.Entry) {
-	q.rerouteSet(&q.behind)
+	q.rerouteSet(&q.awaitingEarlierCall)
 	for _, t := range q.blocked {
 		switch {
-		case len(t.lanes) == 0:
-		case !q.keepsKeys(t, candidates):
-			q.rerouteSet(&t.lanes)
+		case len(t.subQueues) == 0:
+		case !q.keyedCallsCanStay(t, candidates):
+			q.rerouteSet(&t.subQueues)
 		case len(candidates) > 0:
 			q.rerouteMovedKeys(t, candidates)
 		}
 	}
-	q.revalidateShared()
+	q.revalidateAnyCalleeWaits()
 }
 
 // rerouteMovedKeys marks a call that waits for the callee t to be routed again, if its selection key prefers one of the
@@ -69,7 +69,7 @@ func (q *Queue) rerouteMovedKeys(t *blockedCallee, candidates []*registry.Entry)
 	moves := func(c *Call) bool {
 		return slices.ContainsFunc(candidates, func(e *registry.Entry) bool { return c.Request.KeyPrefers(e, t.callee) })
 	}
-	for _, l := range slices.Clone(t.lanes) {
+	for _, l := range slices.Clone(t.subQueues) {
 		part := l.split(moves)
 		if part != nil {
 			q.reroute(part)

@@ -19,7 +19,7 @@ func (r *countedRequest) Class(*registry.CalleeList) Class {
 	return Class{}
 }
 
-func (*countedRequest) PayForQueue() {}
+func (*countedRequest) ChargeQueueMemory() {}
 
 // backlog returns a queue whose calls wait for any callee. They are numbered from 0.
 func backlog(calls int) (*Queue, *countedRequest) {
@@ -27,41 +27,41 @@ func backlog(calls int) (*Queue, *countedRequest) {
 	q.m.SetTime(start)
 	request := &countedRequest{}
 	for number := range uint64(calls) {
-		q.put(&Call{Request: request, Position: number, Size: 1}, &q.shared, ForRoom)
+		q.put(&Call{Request: request, Position: number, Size: 1}, &q.awaitingAnyCallee, ForCapacity)
 	}
 	request.visits = 0
 	return q, request
 }
 
 // drain empties a set with one lane, and returns the numbers of its calls in their order.
-func drain(q *Queue, set *laneSet) (numbers []uint64) {
+func drain(q *Queue, set *subQueueSet) (numbers []uint64) {
 	for len(*set) > 0 {
 		c := (*set)[0].first()
 		numbers = append(numbers, c.Position)
-		q.take(c)
+		q.dequeue(c)
 	}
 	return numbers
 }
 
 func TestBacklogIsReroutedInBoundedSteps(t *testing.T) {
-	const calls = 10 * StepSize
+	const calls = 10 * DefaultCallsPerStep
 	q, request := backlog(calls)
-	oldest := q.shared[0].first()
+	oldest := q.awaitingAnyCallee[0].first()
 	q.m.SetTime(start.Add(time.Minute))
 	q.rerouteAll()
-	if request.visits != 0 || q.Len(ForCallee) != calls || q.Len(ForRoom) != 0 {
+	if request.visits != 0 || q.Len(ForCallee) != calls || q.Len(ForCapacity) != 0 {
 		t.Fatalf("%d calls were visited, and the queue counts %v", request.visits, q.calls)
 	}
 
 	q.m.SetTime(start.Add(time.Minute + time.Second))
 	for sorted := false; !sorted; {
-		if absent := oldest.Absent(); absent != time.Second {
+		if absent := oldest.UnroutedTime(); absent != time.Second {
 			t.Fatalf("a call has been without a callee for %v, want the time since it was rerouted", absent)
 		}
 		request.visits = 0
-		q.m.work = StepSize
+		q.m.workLeft = DefaultCallsPerStep
 		sorted = q.sortRerouted()
-		if request.visits > StepSize {
+		if request.visits > DefaultCallsPerStep {
 			t.Fatalf("a step visited %d calls", request.visits)
 		}
 	}
@@ -73,12 +73,12 @@ func TestBacklogIsReroutedInBoundedSteps(t *testing.T) {
 
 func TestSplitLaneKeepsTheOrderOfBothParts(t *testing.T) {
 	q, _ := backlog(7)
-	q.reroute(q.shared[0].split(func(c *Call) bool { return c.Position%3 == 0 }))
-	if err := q.checkLanes(map[*Caller]int32{}); err != nil {
+	q.reroute(q.awaitingAnyCallee[0].split(func(c *Call) bool { return c.Position%3 == 0 }))
+	if err := q.checkSubQueues(map[*Caller]int32{}); err != nil {
 		t.Fatal(err)
 	}
 	moved := drain(q, &q.unsorted)
-	stayed := drain(q, &q.shared)
+	stayed := drain(q, &q.awaitingAnyCallee)
 	if !slices.Equal(moved, []uint64{0, 3, 6}) || !slices.Equal(stayed, []uint64{1, 2, 4, 5}) {
 		t.Errorf("%v moved and %v stayed", moved, stayed)
 	}
@@ -87,7 +87,7 @@ func TestSplitLaneKeepsTheOrderOfBothParts(t *testing.T) {
 func TestHoldEndsWithTheRegistrationThatIsReportedLate(t *testing.T) {
 	q, _ := backlog(1)
 	q.m.queues[q.Key] = q
-	call := q.shared[0].first()
+	call := q.awaitingAnyCallee[0].first()
 	q.rerouteAll()
 	q.members = []*registry.Member{{}}
 	q.members[0].Up.Store(true)
@@ -95,7 +95,7 @@ func TestHoldEndsWithTheRegistrationThatIsReportedLate(t *testing.T) {
 	q.m.SetTime(start.Add(3 * time.Second))
 	q.m.CalleesChanged(q.Key, start.Add(time.Second))
 	q.updateReachable()
-	q.take(call)
+	q.dequeue(call)
 	if used := call.HoldUsed(); used != time.Second {
 		t.Errorf("the call has used %v of its hold, want the second until the registration", used)
 	}

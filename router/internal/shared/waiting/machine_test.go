@@ -86,7 +86,7 @@ func TestScenarios(t *testing.T) {
 			for _, r := range calls {
 				r.place.Release()
 			}
-			p.run(2 * Renewal)
+			p.run(2 * RenewalInterval)
 			if p.m.Find(p.key) != nil {
 				t.Error("the queue stays open without calls")
 			}
@@ -165,12 +165,12 @@ func TestFlowsEndWithTheirCalls(t *testing.T) {
 	p.m.SetTime(start.Add(time.Second))
 	p.add(&request{flow: "last"})
 	p.m.Step()
-	if len(p.events) > StepSize {
+	if len(p.events) > DefaultCallsPerStep {
 		t.Errorf("one step has refused %d calls", len(p.events))
 	}
-	p.m.MaxStep = 100_000
+	p.m.MaxCallsPerStep = 100_000
 	p.run(0)
-	if flows, turns := len(q.policy.flows), len(q.shared[0].rotation.byFlow); flows != 1 || turns != 1 {
+	if flows, turns := len(q.policy.flows), len(q.awaitingAnyCallee[0].rotation.byFlow); flows != 1 || turns != 1 {
 		t.Errorf("one call waits, in %d flows with %d turns", flows, turns)
 	}
 }
@@ -195,7 +195,7 @@ func TestAccountsOfPastFlowsAreForgotten(t *testing.T) {
 		}
 		p.events = nil
 	}
-	if got := len(p.m.Find(p.key).policy.usageTables[usageKey{}].accounts); got > 3*waiting {
+	if got := len(p.m.Find(p.key).policy.usageTables[usageKey{}].byFlow); got > 3*waiting {
 		t.Errorf("%d flows wait, and there are %d accounts", waiting, got)
 	}
 }

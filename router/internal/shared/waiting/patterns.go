@@ -36,7 +36,7 @@ func (m *Machine) ProcedureCreated(key registry.ProcedureKey) {
 		}
 		return
 	}
-	m.gathered = nil
+	m.lastCollectedPattern = nil
 	m.markUnservedDirty(key)
 	if key.Match == registry.Prefix { // a prefix has priority over shorter prefixes and all wildcards
 		shorter := key
@@ -89,8 +89,8 @@ func (m *Machine) markUnservedDirty(key registry.ProcedureKey) (recalling []Path
 	ascendFrom(m.unserved, start, func(q *Queue) bool {
 		if pattern.Matches(key.Match, key.URI, q.Key.URI) {
 			q.markDirty()
-			if q.recall != nil {
-				recalling = append(recalling, q.recall.pending...)
+			if q.probe != nil {
+				recalling = append(recalling, q.probe.pending...)
 			}
 		}
 		return strings.HasPrefix(q.Key.URI, start)

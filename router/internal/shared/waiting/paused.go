@@ -12,7 +12,7 @@ type retries struct {
 	// heldBack holds each pair of caller and paused callee for which a call was exempt from the pause, but could not be
 	// sent. Until the retry, no other call between them is delivered, since it could overtake that call. It is empty if
 	// retryAt is zero.
-	stopped map[pausedCallKey]bool
+	heldBack map[pausedCallKey]bool
 }
 
 // pausedCallKey identifies the calls of one caller to one paused callee. callee is the unique ID of the registration.
@@ -23,13 +23,13 @@ type pausedCallKey struct {
 
 // trySendToPausedCaller delivers c if its caller is itself a callee of the procedure that a handover has paused, and reports
 // whether it did. The parameter only is the single callee that c waits for, or nil if any callee will do.
-func (q *Queue) passPause(c *Call, only *blockedCallee) (sent bool) {
+func (q *Queue) trySendToPausedCaller(c *Call, only *blockedCallee) (sent bool) {
 	for _, t := range q.paused {
-		if only != t && (only != nil || !q.mayTake(c, t)) {
+		if only != t && (only != nil || !q.isEligible(c, t)) {
 			continue
 		}
 		key := pausedCallKey{c.Caller, t.callee.Stamp}
-		if q.stopped[key] {
+		if q.heldBack[key] {
 			continue
 		}
 		own, sent := c.Request.SendToOwnSession(t.callee)
@@ -44,18 +44,18 @@ func (q *Queue) passPause(c *Call, only *blockedCallee) (sent bool) {
 	return false
 }
 
-// passCallback sends c to the callee t, which is finishing its open calls, if one of those calls may have caused c. It
+// trySendAsCallback sends c to the callee t, which is finishing its open calls, if one of those calls may have caused c. It
 // reports whether c was sent.
-func (q *Queue) passCallback(c *Call, t *blockedCallee) (sent bool) {
+func (q *Queue) trySendAsCallback(c *Call, t *blockedCallee) (sent bool) {
 	if t == nil || !q.m.router.TakesCallbacks(q.callees, t.callee) {
 		return false
 	}
 	key := pausedCallKey{c.Caller, t.callee.Stamp}
-	if q.stopped[key] {
+	if q.heldBack[key] {
 		return false
 	}
-	backoffOver := q.m.now.Sub(c.Since) >= time.Duration(c.returns)*PollInterval // back off: a full callee returns the call
-	if backoffOver && c.Request.Serving() && c.Request.Send(t.callee).Reason == 0 {
+	backoffOver := q.m.now.Sub(c.Since) >= time.Duration(c.refusalCount)*PollInterval // back off: a full callee returns the call
+	if backoffOver && c.Request.CallerHasInvocation() && c.Request.Send(t.callee).Reason == 0 {
 		q.m.Remove(c)
 		return true
 	}
@@ -67,11 +67,11 @@ func (q *Queue) passCallback(c *Call, t *blockedCallee) (sent bool) {
 // PollInterval. Polling is needed because a paused callee's router does not announce free capacity.
 func (q *Queue) retryLater(key pausedCallKey) {
 	if q.retryAt.IsZero() {
-		q.stopped = map[pausedCallKey]bool{}
+		q.heldBack = map[pausedCallKey]bool{}
 		q.retryAt = q.m.now.Add(PollInterval)
 		q.wakeWithin(PollInterval)
 	}
-	q.stopped[key] = true
+	q.heldBack[key] = true
 }
 
 // retryPaused routes all calls again once it is time to retry a failed delivery to a paused callee.

@@ -18,8 +18,8 @@ type policy struct {
 type policyState struct {
 	wait   queueTimeout
 	member flowMember
-	// place tracks the running time of the call's last delivery, if queue.share is Time. It may be nil.
-	place *Place
+	// running tracks the running time of the call's last delivery, if queue.share is Time. It may be nil.
+	running *RunningCall
 }
 
 // noPolicy are the settings that neither refuse nor reorder a call.
@@ -54,7 +54,7 @@ func (q *Queue) adoptPolicy(settings callsettings.Queue) {
 // applyPolicy adds a newly queued or moved call to its fairness group, and starts its queue timeout.
 func (q *Queue) applyPolicy(c *Call) {
 	if c.policy != nil {
-		c.policy.place.Release() // the call may have been sent and returned
+		c.policy.running.Release() // the call may have been sent and returned
 	}
 	if !q.HasPolicy() {
 		return
@@ -65,7 +65,7 @@ func (q *Queue) applyPolicy(c *Call) {
 	if q.isFair() {
 		q.policy.join(&c.policy.member, c.Request.Flow(q.policy.Fairness))
 	}
-	if c.lane.state == ForRoom && !c.lane.class.Lost {
+	if c.subQueue.state == ForCapacity && !c.subQueue.class.Lost {
 		q.beginWait(&c.policy.wait, q.policy.MaxWait(c.Request.Timeout()))
 	}
 }

@@ -92,7 +92,7 @@ func (p *pool) run(d time.Duration) {
 
 // report lets the arbiter of a callee react to a change.
 func (p *pool) report(index int) {
-	p.m.Credit(p.key, uint64(index+1), p.workers[index].grant(p.m.now))
+	p.m.ApplyCredit(p.key, uint64(index+1), p.workers[index].grant(p.m.now))
 }
 
 func (w *worker) grant(now time.Time) Credit {
@@ -107,20 +107,20 @@ func (w *worker) grant(now time.Time) Credit {
 	return grants[0].Credit
 }
 
-func (p *pool) Ask(_ wamp.ID, _ *registry.Member, stamp uint64, t CreditRequest) Credit {
+func (p *pool) RequestCredit(_ wamp.ID, _ *registry.Member, stamp uint64, t CreditRequest) Credit {
 	w := p.workers[stamp-1]
 	if w.old {
 		t.Flows = 0
 		t.Occupancy = 0
 	}
-	w.Ask("a", t, p.m.now)
+	w.SetRequest("a", t, p.m.now)
 	return w.grant(p.m.now)
 }
 
-func (p *pool) Opened(q *Queue) wamp.ID                                 { return p.m.table.Hold(q.Key) }
-func (p *pool) Closed(q *Queue)                                         { p.m.table.Release(q.ID) }
+func (p *pool) QueueOpened(q *Queue) wamp.ID                            { return p.m.table.Hold(q.Key) }
+func (p *pool) QueueClosed(q *Queue)                                    { p.m.table.Release(q.ID) }
 func (*pool) HoldBegan()                                                {}
-func (*pool) Calling(*registry.Entry) bool                              { return false }
+func (*pool) HasOutgoingCalls(*registry.Entry) bool                     { return false }
 func (*pool) TakeFormerOwner(*registry.Procedure) *registry.Member      { return nil }
 func (*pool) TakesCallbacks(*registry.CalleeList, *registry.Entry) bool { return false }
 
@@ -135,15 +135,15 @@ type request struct {
 	// only is the stamp of the callee of its key, or 0.
 	only uint64
 	// place is set once it was sent with share: Time.
-	place *Place
+	place *RunningCall
 }
 
-func (r *request) Send(creditFrom *registry.Entry) Verdict {
+func (r *request) Send(creditFrom *registry.Entry) SendResult {
 	switch {
 	case len(r.pool.workers) == 0:
-		return Verdict{Reason: NoCallee}
+		return SendResult{Reason: NoCallee}
 	case creditFrom == nil:
-		return Verdict{Reason: Limit, Callee: r.SoleCallee(r.call.queue.callees)}
+		return SendResult{Reason: Limit, Callee: r.SoleCallee(r.call.queue.callees)}
 	}
 	w := r.pool.workers[creditFrom.Stamp-1]
 	if why := w.Admit("a", true, w.room); why != 0 {
@@ -151,25 +151,27 @@ func (r *request) Send(creditFrom *registry.Entry) Verdict {
 	}
 	w.room--
 	r.pool.events = append(r.pool.events, r.name)
-	return Verdict{}
+	return SendResult{}
 }
 
 func (r *request) SoleCallee(list *registry.CalleeList) *registry.Entry {
 	return list.FindAt(r.pool.member, r.only)
 }
 
-func (r *request) ReleaseAtEnd(p *Place) { r.place = p }
+func (r *request) ReleaseAtEnd(p *RunningCall) { r.place = p }
 
 func (r *request) Refuse(time.Duration) { r.pool.events = append(r.pool.events, "!"+r.name) }
 
-func (r *request) Flow(v1alpha1.QueueFairness) contract.Flow { return contract.Flow{Value: r.flow} }
-func (r *request) Timeout() time.Duration                    { return r.timeout }
-func (r *request) Resolve() registry.ProcedureKey            { return r.pool.key }
-func (r *request) Class(*registry.CalleeList) Class          { return Class{Lost: r.lost} }
-func (r *request) Keyed(*registry.CalleeList) bool           { return r.only != 0 }
-func (*request) DealtByOwner(*registry.CalleeList) bool      { return false }
-func (*request) Hold() time.Duration                         { return time.Hour }
-func (*request) PayForQueue()                                {}
-func (*request) Dequeued()                                   {}
+func (r *request) Flow(v1alpha1.QueueFairness) contract.FairnessGroup {
+	return contract.FairnessGroup{Value: r.flow}
+}
+func (r *request) Timeout() time.Duration                     { return r.timeout }
+func (r *request) Resolve() registry.ProcedureKey             { return r.pool.key }
+func (r *request) Class(*registry.CalleeList) Class           { return Class{Lost: r.lost} }
+func (r *request) Keyed(*registry.CalleeList) bool            { return r.only != 0 }
+func (*request) OwnerChoosesCallee(*registry.CalleeList) bool { return false }
+func (*request) MaxHoldTime() time.Duration                   { return time.Hour }
+func (*request) ChargeQueueMemory()                           {}
+func (*request) Dequeued()                                    {}
 
-func (*request) MayTake(*registry.CalleeList, Class, *registry.Entry) bool { return true }
+func (*request) IsEligible(*registry.CalleeList, Class, *registry.Entry) bool { return true }

@@ -23,28 +23,28 @@ type Queue struct {
 	deadline time.Time
 	dirty    bool
 
-	// Each waiting call is in exactly one sub-queue, either in one of the following sets or in blockedCallee.lanes.
-	unrouted laneSet // calls that wait to be routed, or for a reachable callee
-	behind   laneSet // calls that wait for their caller's earlier call to another procedure
+	// Each waiting call is in exactly one sub-queue, either in one of the following sets or in blockedCallee.subQueues.
+	unrouted            subQueueSet // calls that wait to be routed, or for a reachable callee
+	awaitingEarlierCall subQueueSet // calls that wait for their caller's earlier call to another procedure
 	// unsorted holds sub-queues that were marked as a whole to be routed again, and whose calls have yet to be regrouped. No
 	// call is routed until it is empty, since it may contain an earlier call. It is empty unless rerouted is true.
-	unsorted laneSet
-	// shared holds the calls that wait for capacity at any of several callees. The queue is already requesting capacity from
+	unsorted subQueueSet
+	// awaitingAnyCallee holds the calls that wait for capacity at any of several callees. The queue is already requesting capacity from
 	// every callee eligible for them, so a new call of the same Class can join without checking the callees.
-	shared laneSet
+	awaitingAnyCallee subQueueSet
 	// calls is the number of calls in each state.
-	calls [states]int
+	calls [stateCount]int
 	// chargedCall is the call whose session is charged for the memory of the queue, or nil. Only queues without callees are
 	// charged for, since a client can open such a queue by calling any URI.
 	chargedCall *Call
 	// routingPass is the unique number of the current iteration over the unrouted calls, which can span several runs of
 	// Machine.Step. It is 0 between iterations.
-	pass uint64
+	routingPass uint64
 	// rerouted is true if calls were marked to be routed again since the last routing pass ended. The queue is then
 	// scheduled for Machine.Step.
 	rerouted bool
-	// usesHold is true once a call in the queue has been held because the procedure had no callee.
-	usesHold bool
+	// hasHeldCalls is true once a call in the queue has been held because the procedure had no callee.
+	hasHeldCalls bool
 	// policy holds the state for queue timeouts and fairness. It is nil until the procedure has spec.queue.
 	policy *policy
 
@@ -57,10 +57,10 @@ type Queue struct {
 // Len returns the number of calls in a state.
 func (q *Queue) Len(s State) int { return q.calls[s] }
 
-// UsesHold reports whether any call in the queue has been held because the procedure had no callee.
-func (q *Queue) UsesHold() bool { return q.usesHold }
+// HasHeldCalls reports whether any call in the queue has been held because the procedure had no callee.
+func (q *Queue) HasHeldCalls() bool { return q.hasHeldCalls }
 
-func (q *Queue) empty() bool { return q.calls == [states]int{} }
+func (q *Queue) empty() bool { return q.calls == [stateCount]int{} }
 
 // markDirty schedules the queue to be processed by Machine.Step.
 func (q *Queue) markDirty() {
@@ -84,21 +84,21 @@ func (q *Queue) wakeWithin(d time.Duration) {
 // call may have to go first.
 func (q *Queue) advance() bool {
 	q.refresh()
-	q.recallFormerPath()
-	if !q.refuseOverdue(answerWait) { // done first, so that calls time out even if the code below returns early
+	q.probeFormerPath()
+	if !q.refuseOverdue(limitConfirmationWait) { // done first, so that calls time out even if the code below returns early
 		return false
 	}
-	if q.recalling() {
+	if q.checkPendingProbe() {
 		q.wakeWithin(PollInterval)
 		return true
 	}
-	if q.gather() {
+	if q.collectPatternCalls() {
 		return true
 	}
 	if !q.routeAll() {
 		return false
 	}
-	if q.recall != nil {
+	if q.probe != nil {
 		q.markDirty()
 		return true
 	}
@@ -111,30 +111,30 @@ func (q *Queue) advance() bool {
 	}
 	switch {
 	case q.dirty:
-	case q.empty() && len(q.blocked) == 0 && !q.hasAccounts():
+	case q.empty() && len(q.blocked) == 0 && !q.tracksUsage():
 		q.m.close(q)
-	case len(q.blocked) > 0 || q.calls[Behind] > 0 || q.deadline.IsZero():
+	case len(q.blocked) > 0 || q.calls[ForEarlierCall] > 0 || q.deadline.IsZero():
 		q.wakeWithin(PollInterval)
 	}
 	return true
 }
 
-// gather collects the calls for a pattern that has just got its first callee. These calls are still in the queues of their
+// collectPatternCalls collects the calls for a pattern that has just got its first callee. These calls are still in the queues of their
 // URIs, and must all move to q before any is sent. So it schedules those queues ahead of q, and reports whether q must wait
 // for them.
-func (q *Queue) gather() bool {
+func (q *Queue) collectPatternCalls() bool {
 	m := q.m
-	done := q.gathered == q.procedure || m.gathered == q.procedure
-	q.gathered = q.procedure
-	if done || q.procedure == nil || q.Key.Match == registry.Exact || flaw.Is(flaw.NoGathering) {
+	done := q.collectedPattern == q.procedure || m.lastCollectedPattern == q.procedure
+	q.collectedPattern = q.procedure
+	if done || q.procedure == nil || q.Key.Match == registry.Exact || flaw.Is(flaw.NoPatternQueueMerge) {
 		return false
 	}
-	m.gathered = q.procedure
+	m.lastCollectedPattern = q.procedure
 	recalling := m.markUnservedDirty(q.Key)
 	if len(recalling) > 0 {
 		// The URIs' queues move their calls only after the probes that they sent behind their calls in flight are answered.
 		// A new probe on the same paths is answered later, so it makes this queue wait long enough.
-		q.recallOn(recalling)
+		q.probePaths(recalling)
 	}
 	q.markDirty()
 	return true
@@ -147,26 +147,26 @@ func (q *Queue) routeAll() bool {
 		if !q.sortRerouted() {
 			return false
 		}
-		if q.pass == 0 {
-			q.m.passes++
-			q.pass = q.m.passes
+		if q.routingPass == 0 {
+			q.m.routingPasses++
+			q.routingPass = q.m.routingPasses
 		}
 		c, bytes := q.firstUnrouted()
 		if c == nil {
-			q.pass = 0
+			q.routingPass = 0
 			q.rerouted = false
 			return true
 		}
-		if q.m.work <= 0 {
+		if q.m.workLeft <= 0 {
 			return false
 		}
-		q.m.work--
-		if q.usesHold && bytes > CreditBytes {
+		q.m.workLeft--
+		if q.hasHeldCalls && bytes > CreditBytes {
 			c.needsCredit = true
 		}
 		q.route(c)
-		if q.recall != nil { // wait until the calls in flight are delivered or returned
-			q.pass = 0
+		if q.probe != nil { // wait until the calls in flight are delivered or returned
+			q.routingPass = 0
 			return true
 		}
 	}
@@ -177,7 +177,7 @@ func (q *Queue) routeAll() bool {
 func (q *Queue) firstUnrouted() (first *Call, bytes int) {
 	for _, l := range q.unrouted {
 		c := l.first()
-		if c.stalledIn == q.pass {
+		if c.stalledInPass == q.routingPass {
 			continue
 		}
 		bytes += l.bytes
@@ -197,22 +197,22 @@ func (q *Queue) route(c *Call) {
 		to.markDirty()
 		return
 	}
-	if q.staysBehind(c, q.chainedCallee(c)) {
+	if q.deferIfOvertaking(c, q.calleeForOrdering(c)) {
 		return
 	}
 	callee := q.boundCallee(c)
 	if callee != nil {
-		q.awaitRoom(c, Verdict{Busy, callee})
+		q.awaitCapacity(c, SendResult{Busy, callee})
 		return
 	}
 	verdict := c.Request.Send(nil)
 	switch {
 	case verdict.Reason == 0 || verdict.Reason == NoMemory:
 		q.m.Remove(c)
-	case verdict.Reason == Changed:
+	case verdict.Reason == CalleesChanged:
 		q.refresh()
-	case verdict.Reason.LacksRoom():
-		q.awaitRoom(c, verdict)
+	case verdict.Reason.LacksCapacity():
+		q.awaitCapacity(c, verdict)
 	default:
 		q.awaitCallee(c, verdict.Reason)
 	}
@@ -221,15 +221,15 @@ func (q *Queue) route(c *Call) {
 // awaitCallee keeps c waiting because no callee is available, or no router that could choose one. It fails c if they have
 // been unreachable for too long. Only the first call of a sub-queue is checked, since it has waited longest.
 func (q *Queue) awaitCallee(c *Call, why Reason) {
-	absent := c.Absent()
-	hold := c.Request.Hold()
+	absent := c.UnroutedTime()
+	hold := c.Request.MaxHoldTime()
 	switch {
 	case why == NoCallee:
-		if !q.usesHold {
-			q.usesHold = true
+		if !q.hasHeldCalls {
+			q.hasHeldCalls = true
 			q.m.router.HoldBegan()
 		}
-		q.wakeWithin(min(hold-c.HoldUsed(), Renewal))
+		q.wakeWithin(min(hold-c.HoldUsed(), RenewalInterval))
 	case absent >= max(hold, RouteWait):
 		c.Request.GiveUp()
 		q.m.Remove(c)
@@ -237,30 +237,30 @@ func (q *Queue) awaitCallee(c *Call, why Reason) {
 	default:
 		q.wakeWithin(min(max(time.Millisecond, absent/16), PollInterval))
 	}
-	c.stalledIn = q.pass
+	c.stalledInPass = q.routingPass
 }
 
-// awaitRoom makes c wait for the full or paused callees that could receive it, and requests capacity from their routers.
-func (q *Queue) awaitRoom(c *Call, verdict Verdict) {
+// awaitCapacity makes c wait for the full or paused callees that could receive it, and requests capacity from their routers.
+func (q *Queue) awaitCapacity(c *Call, verdict SendResult) {
 	var t *blockedCallee
-	set := &q.shared
-	if verdict.Callee != nil && (!flaw.Is(flaw.SharedLane) || !c.Request.Keyed(q.callees)) {
+	set := &q.awaitingAnyCallee
+	if verdict.Callee != nil && (!flaw.Is(flaw.RoutingKeyIgnored) || !c.Request.Keyed(q.callees)) {
 		t = q.block(verdict.Callee, verdict.Reason)
-		set = &t.lanes
+		set = &t.subQueues
 	} else if !q.Saturated(c) && !q.blockEligible(c, verdict.Reason) {
 		q.awaitCallee(c, Unreachable)
 		return
 	}
-	if q.passPause(c, t) || q.passCallback(c, t) {
+	if q.trySendToPausedCaller(c, t) || q.trySendAsCallback(c, t) {
 		return
 	}
-	q.put(c, set, ForRoom)
-	q.assignLane(c.lane, t)
+	q.put(c, set, ForCapacity)
+	q.assignSubQueue(c.subQueue, t)
 	c.needsCredit = true
-	q.recallThroughOwner(c)
+	q.probeThroughOwner(c)
 	if verdict.Reason == Busy {
-		q.m.chain(c, q.chainedCallee(c))
+		q.m.trackOrder(c, q.calleeForOrdering(c))
 	} else {
-		q.m.chain(c, nil)
+		q.m.trackOrder(c, nil)
 	}
 }

@@ -22,12 +22,12 @@ const (
 
 // The reasons that stay within a router.
 const (
-	NoMemory Reason = 254 // there is no memory for a copy of the call
-	Changed  Reason = 255 // the callee list has changed during the attempt
+	NoMemory       Reason = 254 // there is no memory for a copy of the call
+	CalleesChanged Reason = 255 // the callee list has changed during the attempt
 )
 
-// LacksRoom reports whether r means that a callee exists but is full or paused, so that the call has to wait for capacity.
-func (r Reason) LacksRoom() bool { return r == Busy || r == Limit || r == Paused }
+// LacksCapacity reports whether r means that a callee exists but is full or paused, so that the call has to wait for capacity.
+func (r Reason) LacksCapacity() bool { return r == Busy || r == Limit || r == Paused }
 
 // ErrPaused is the error of a delivery to a callee that is Paused.
 var ErrPaused = errors.New("the callee takes no calls for now")

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// minOwnerPause and maxOwnerPause bound the backoff between attempts to send calls to the router that chooses a
+	// minOwnerBackoff and maxOwnerBackoff bound the backoff between attempts to send calls to the router that chooses a
 	// procedure's callees.
-	minOwnerPause = 5 * time.Millisecond
-	maxOwnerPause = 250 * time.Millisecond
+	minOwnerBackoff = 5 * time.Millisecond
+	maxOwnerBackoff = 250 * time.Millisecond
 )
 
 // Path is the route of calls to the router To. Through is the router that chooses the callee and forwards the calls, or
@@ -26,68 +26,68 @@ type Refusal struct {
 	// callee.
 	Callee uint64
 	Reason Reason
-	// Followed is true if the caller has sent further calls after the refused call.
-	Followed bool
+	// HasLaterCalls is true if the caller has sent further calls after the refused call.
+	HasLaterCalls bool
 }
 
 // refusalState is the state that a queue keeps after other routers have refused and returned its calls.
 type refusalState struct {
 	// probe tracks the wait for calls in flight that may still be refused and sent back. No call is sent until it is nil.
-	recall *recall
+	probe *pendingProbe
 	// needsProbe is true if a callee was found unable to accept calls since the queue last checked whether its calls in
 	// flight have been delivered or sent back.
-	needsRecall bool
+	needsProbe bool
 	// notOwner is the last router that refused a call because it is not responsible for choosing the procedure's callees, or
 	// nil.
 	notOwner *registry.Member
-	// ownerPause is the end of the backoff after a refusal by the router that chooses the procedure's callees. No call is
+	// ownerBackoffUntil is the end of the backoff after a refusal by the router that chooses the procedure's callees. No call is
 	// sent to that router before then.
-	ownerPause time.Time
+	ownerBackoffUntil time.Time
 	// boundUntil is when the calls that were restricted to one callee, to keep their order, may go to other callees again.
 	// It is zero if no call is restricted.
 	boundUntil time.Time
 }
 
-type recall struct {
-	last    uint64 // the number of the last call in flight
-	pending []Path
-	until   time.Time
+type pendingProbe struct {
+	lastCall uint64 // the number of the last call in flight
+	pending  []Path
+	until    time.Time
 }
 
-// Return queues a call that a router has refused. That router also refuses the calls in flight behind it, so the queue sends
+// Requeue queues a call that a router has refused. That router also refuses the calls in flight behind it, so the queue sends
 // nothing until those are delivered or back.
-func (m *Machine) Return(c *Call, called registry.ProcedureKey, refusal Refusal) {
+func (m *Machine) Requeue(c *Call, called registry.ProcedureKey, refusal Refusal) {
 	m.Add(c, called)
 	q := c.queue
 	q.refresh()
-	c.returns++
+	c.refusalCount++
 	q.noteRefusal(c, refusal)
-	q.recallFrom(refusal.From)
-	if refusal.Reason == Busy && c.Caller != nil && (c.boundTo != 0 || refusal.Followed) {
+	q.probeAfterRefusal(refusal.From)
+	if refusal.Reason == Busy && c.Caller != nil && (c.boundTo != 0 || refusal.HasLaterCalls) {
 		q.bind(c, refusal.Callee)
 	}
 }
 
 // RecordRefusal records that another router has refused a call that has ended meanwhile. That router refuses later calls
 // too, to keep their order, so it must still be sent the probe that ends the refusals.
-func (m *Machine) Barred(key registry.ProcedureKey, from *registry.Member) {
-	m.queue(key).recallFrom(from)
+func (m *Machine) RecordRefusal(key registry.ProcedureKey, from *registry.Member) {
+	m.queue(key).probeAfterRefusal(from)
 }
 
 // ApplyProbeAck applies the confirmation that the calls with numbers up to last, on one path between routers, were delivered
 // or sent back. The parameters through and to are the hashes of the path's routers. owns is true if the destination router
 // is now responsible for choosing the procedure's callees.
-func (m *Machine) Recalled(key registry.ProcedureKey, through, to, last uint64, owns bool) {
+func (m *Machine) ApplyProbeAck(key registry.ProcedureKey, through, to, last uint64, owns bool) {
 	q := m.queues[key]
 	if q == nil {
 		return
 	}
 	if owns && q.notOwner != nil && q.notOwner.Hash == to {
 		q.notOwner = nil
-		q.ownerPause = time.Time{}
+		q.ownerBackoffUntil = time.Time{}
 	}
-	r := q.recall
-	if r != nil && r.last == last {
+	r := q.probe
+	if r != nil && r.lastCall == last {
 		r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return p.Through.Hash == through && p.To.Hash == to })
 	}
 	q.markDirty()
@@ -101,44 +101,44 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 	switch {
 	case why == Gone && callee != nil:
 		q.setReason(q.block(callee, why), why)
-	case why == Gone && c.returns == 1: // no backoff: the choosing router has probably learned that the callee left
+	case why == Gone && c.refusalCount == 1: // no backoff: the choosing router has probably learned that the callee left
 	case why == NotOwner:
 		q.notOwner = refusal.From
-	case why.LacksRoom() && callee != nil:
+	case why.LacksCapacity() && callee != nil:
 		q.block(callee, why)
-		if c.returns > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
+		if c.refusalCount > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
 			q.blockEligible(c, why) // so that the payload is not sent to every callee and back
 		}
-	case why.LacksRoom() && refusal.Callee == 0 && q.blockEligible(c, why): // the choosing router found all callees full
+	case why.LacksCapacity() && refusal.Callee == 0 && q.blockEligible(c, why): // the choosing router found all callees full
 	default:
-		q.ownerPause = q.m.now.Add(ownerPauseAfter(c, why))
+		q.ownerBackoffUntil = q.m.now.Add(ownerBackoffAfter(c, why))
 	}
 }
 
-// ownerPauseAfter returns the backoff after the router that chooses the callees has sent c back. It is usually short,
+// ownerBackoffAfter returns the backoff after the router that chooses the callees has sent c back. It is usually short,
 // because differing callee lists converge within milliseconds. For Unreachable it doubles with each attempt, because that
 // state lasts much longer, and each attempt sends all payloads there and back.
-func ownerPauseAfter(c *Call, why Reason) time.Duration {
-	pause := max(minOwnerPause, c.Absent()/4)
+func ownerBackoffAfter(c *Call, why Reason) time.Duration {
+	pause := max(minOwnerBackoff, c.UnroutedTime()/4)
 	if why == Unreachable {
-		const doublings = 6 // enough for maxOwnerPause
-		pause = max(pause, minOwnerPause<<min(c.returns, doublings))
+		const doublings = 6 // enough for maxOwnerBackoff
+		pause = max(pause, minOwnerBackoff<<min(c.refusalCount, doublings))
 	}
-	return min(pause, maxOwnerPause)
+	return min(pause, maxOwnerBackoff)
 }
 
 // CheckOwnerBackoff reports whether calls must not be sent yet to owner, the router that chooses the callees, because it has
 // refused a call. If that router has denied having the role, it is polled with messages without payload until it accepts it.
-func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
+func (q *Queue) CheckOwnerBackoff(owner *registry.Member) bool {
 	m := q.m
-	if m.now.Before(q.ownerPause) {
+	if m.now.Before(q.ownerBackoffUntil) {
 		return true
 	}
 	if q.notOwner != owner {
 		return false
 	}
-	q.ownerPause = m.now.Add(minOwnerPause)
-	m.router.Recall(q.ID, Path{owner, owner}, m.router.LastSent())
+	q.ownerBackoffUntil = m.now.Add(minOwnerBackoff)
+	m.router.SendProbe(q.ID, Path{owner, owner}, m.router.LastSent())
 	return true
 }
 
@@ -146,7 +146,7 @@ func (q *Queue) AwaitsOwner(owner *registry.Member) bool {
 // another callee, c could arrive behind later calls of its caller. The callee may never read again, so all of a queue's
 // restrictions end OrderWait after the last bind.
 func (q *Queue) bind(c *Call, stamp uint64) {
-	if flaw.Is(flaw.NoBind) {
+	if flaw.Is(flaw.ReroutesOnFullConnection) {
 		return
 	}
 	t := q.byStamp[stamp]
@@ -177,7 +177,7 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 	case t.reason == Busy:
 		callee = t.callee
 	}
-	if callee != nil && !q.boundUntil.IsZero() && c.Request.MayTake(q.callees, c.class(q.callees), callee) {
+	if callee != nil && !q.boundUntil.IsZero() && c.Request.IsEligible(q.callees, c.class(q.callees), callee) {
 		return callee
 	}
 	c.boundTo = 0
@@ -186,23 +186,23 @@ func (q *Queue) boundCallee(c *Call) *registry.Entry {
 
 // probeAfterRefusal sends probes behind the calls in flight, after the given router has refused a call. The queue then sends
 // nothing until the answers show that those calls were delivered or sent back.
-func (q *Queue) recallFrom(from *registry.Member) {
-	q.needsRecall = false
+func (q *Queue) probeAfterRefusal(from *registry.Member) {
+	q.needsProbe = false
 	q.markDirty()
 	var paths []Path
-	if q.recall != nil {
-		paths = q.recall.pending
+	if q.probe != nil {
+		paths = q.probe.pending
 	}
 	if slices.ContainsFunc(paths, func(p Path) bool { return p.To == from }) {
 		// A probe to that router is under way. Its answer arrives after every call that the router sends back.
 		return
 	}
-	q.recallOn(q.appendPaths(paths, from))
+	q.probePaths(q.appendPaths(paths, from))
 }
 
-// recallFormerPath makes the queue wait for calls that may still be in flight through the router that used to choose their
+// probeFormerPath makes the queue wait for calls that may still be in flight through the router that used to choose their
 // callees. New calls bypass that router, and could otherwise overtake them.
-func (q *Queue) recallFormerPath() {
+func (q *Queue) probeFormerPath() {
 	if q.procedure == nil {
 		return
 	}
@@ -211,33 +211,33 @@ func (q *Queue) recallFormerPath() {
 		return
 	}
 	paths := []Path{{owner, owner}}
-	if q.recall != nil {
-		paths = append(paths, q.recall.pending...)
+	if q.probe != nil {
+		paths = append(paths, q.probe.pending...)
 	}
 	for _, member := range q.members {
 		paths = append(paths, Path{member, member}, Path{owner, member})
 	}
-	q.recallOn(paths)
+	q.probePaths(paths)
 }
 
 // probePaths sends a probe on each of the given paths between routers. Its answer shows that the calls before it were
 // delivered or sent back. The queue then waits for these probes instead of any earlier ones.
-func (q *Queue) recallOn(paths []Path) {
+func (q *Queue) probePaths(paths []Path) {
 	m := q.m
-	r := &recall{last: m.router.LastSent(), until: m.now.Add(OrderWait)}
-	q.recall = r
+	r := &pendingProbe{lastCall: m.router.LastSent(), until: m.now.Add(OrderWait)}
+	q.probe = r
 	for _, path := range paths {
 		if path.Through == nil || path.Through == m.self || slices.Contains(r.pending, path) {
 			continue
 		}
-		if m.router.Recall(q.ID, path, r.last) {
+		if m.router.SendProbe(q.ID, path, r.lastCall) {
 			r.pending = append(r.pending, path)
 		}
 	}
 }
 
 // appendPaths appends the paths that calls in flight may be on. If no intermediate router forwards the calls, some of the
-// paths have a nil Through; recallOn skips them.
+// paths have a nil Through; probePaths skips them.
 func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 	paths = append(paths, Path{from, from})
 	if !q.callees.Open() {
@@ -254,33 +254,33 @@ func (q *Queue) appendPaths(paths []Path, from *registry.Member) []Path {
 	return paths
 }
 
-// recallThroughOwner makes the queue wait for the calls in flight through the router that chooses the callees, before
+// probeThroughOwner makes the queue wait for the calls in flight through the router that chooses the callees, before
 // capacity is reserved for c. Otherwise c, which then goes directly to the callee, could take the capacity and cause an
 // earlier call to be refused. Usually a refusal has started this wait already. But a call with a selection key, or one that
 // has waited before, can wait for capacity without any refusal.
-func (q *Queue) recallThroughOwner(c *Call) {
-	if !q.needsRecall || !c.Request.DealtByOwner(q.callees) {
+func (q *Queue) probeThroughOwner(c *Call) {
+	if !q.needsProbe || !c.Request.OwnerChoosesCallee(q.callees) {
 		return
 	}
 	// If this router chooses the callees itself, its round-robin calls use the same link as c will, so c cannot overtake
 	// them.
 	if q.callees.Selection == registry.ByKey || q.procedure.Slot.Owner.Load() != q.m.self {
-		q.recallFrom(q.m.self)
+		q.probeAfterRefusal(q.m.self)
 	}
 }
 
-// recalling reports whether the queue must still wait for calls in flight that may be refused and sent back. If not, it ends
+// checkPendingProbe reports whether the queue must still wait for calls in flight that may be refused and sent back. If not, it ends
 // that wait.
-func (q *Queue) recalling() bool {
-	r := q.recall
+func (q *Queue) checkPendingProbe() bool {
+	r := q.probe
 	if r == nil {
 		return false
 	}
 	r.pending = slices.DeleteFunc(r.pending, func(p Path) bool { return !p.Through.Up.Load() || !p.To.Up.Load() })
-	if len(r.pending) > 0 && q.m.now.Before(r.until) && !flaw.Is(flaw.NoRecall) {
+	if len(r.pending) > 0 && q.m.now.Before(r.until) && !flaw.Is(flaw.ResendsWithCallsInFlight) {
 		return true
 	}
-	q.m.router.LiftBars(q.ID, r.last)
-	q.recall = nil
+	q.m.router.AcceptCallsAfter(q.ID, r.lastCall)
+	q.probe = nil
 	return false
 }

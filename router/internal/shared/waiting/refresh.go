@@ -19,9 +19,9 @@ type routingState struct {
 	members []*registry.Member
 	// healthyMembers are the callees' routers that were up and not draining at the last refresh.
 	healthyMembers []*registry.Member
-	rules          rules
-	// availability is a hash of the routing inputs that can change without a new callee list, such as which routers are up.
-	availability uint64
+	rules          routingSettings
+	// availabilityHash is a hash of the routing inputs that can change without a new callee list, such as which routers are up.
+	availabilityHash uint64
 	// invalid is true if the next refresh must route all calls again.
 	invalid bool
 	// changedAt is the time of the first Machine.CalleesChanged since the last refresh, or zero. It forces a refresh,
@@ -31,20 +31,20 @@ type routingState struct {
 	reachableSince time.Time
 	// collectedPattern is the pattern registration for which the queue last took over the waiting calls from the queues of
 	// matching URIs.
-	gathered *registry.Procedure
+	collectedPattern *registry.Procedure
 }
 
-// rules holds the settings that affect the routing of waiting calls, apart from the callees. When they change, all calls are
+// routingSettings holds the settings that affect the routing of waiting calls, apart from the callees. When they change, all calls are
 // routed again.
-type rules struct {
-	procedure *registry.Procedure
-	invoke    registry.Policy
-	selection registry.Selection
-	keyWaits  bool
-	exclusive bool
-	minority  bool
-	traffic   registry.TrafficState
-	queue     callsettings.Queue
+type routingSettings struct {
+	procedure          *registry.Procedure
+	invoke             registry.Policy
+	selection          registry.Selection
+	waitForKeyedCallee bool
+	exclusive          bool
+	minority           bool
+	traffic            registry.TrafficState
+	queue              callsettings.Queue
 }
 
 // Procedure returns the procedure of the queue, or nil if it has no callees.
@@ -83,10 +83,10 @@ func (q *Queue) refresh() {
 		q.invalid = true
 	}
 	reach := q.hashAvailability(p, list)
-	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.availability {
+	if !q.invalid && q.changedAt.IsZero() && list == q.callees && reach == q.availabilityHash {
 		return
 	}
-	now := rules{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState(), settingsOf(list.Pool)}
+	now := routingSettings{p, list.Invoke, list.Selection, list.KeyWaits, list.Exclusive, m.table.InMinority.Load(), list.TrafficState(), settingsOf(list.Pool)}
 	all := q.invalid || now != q.rules
 	var candidates []*registry.Entry
 	byKey := list.Selection == registry.ByKey
@@ -95,17 +95,17 @@ func (q *Queue) refresh() {
 	}
 	q.procedure = p
 	q.callees = list
-	q.availability = reach
+	q.availabilityHash = reach
 	q.rules = now
 	q.adoptPolicy(now.queue)
 	q.invalid = false
-	q.pass = 0
+	q.routingPass = 0
 	q.setIndex(m.indexFor(q))
 	q.updateReachable()
 	q.changedAt = time.Time{}
 	q.noteHealthyMembers()
 	if !all {
-		q.followActive()
+		q.moveToActiveCallee()
 	}
 	q.refreshBlocked()
 	switch {
@@ -116,7 +116,7 @@ func (q *Queue) refresh() {
 	default:
 		q.revalidate()
 	}
-	q.refreshChains()
+	q.refreshOrderedCalls()
 }
 
 func (q *Queue) hashAvailability(p *registry.Procedure, list *registry.CalleeList) uint64 {
@@ -146,22 +146,22 @@ func (q *Queue) hashAvailability(p *registry.Procedure, list *registry.CalleeLis
 // revalidate reroutes the calls whose eligible callees may have changed. It leaves calls alone if any callee may receive
 // them, or if their only callee is still the same.
 func (q *Queue) revalidate() {
-	q.rerouteSet(&q.behind)
+	q.rerouteSet(&q.awaitingEarlierCall)
 	for _, t := range q.blocked {
-		for _, l := range slices.Clone(t.lanes) {
+		for _, l := range slices.Clone(t.subQueues) {
 			if !q.stillWaitsFor(l, t) {
 				q.reroute(l)
 			}
 		}
 	}
-	q.revalidateShared()
+	q.revalidateAnyCalleeWaits()
 }
 
 // revalidateAnyCalleeWaits checks the calls that wait for capacity at any of several callees. It routes them again if the
 // current callees no longer allow that.
-func (q *Queue) revalidateShared() {
-	for _, l := range slices.Clone(q.shared) {
-		if !q.stillShared(l) {
+func (q *Queue) revalidateAnyCalleeWaits() {
+	for _, l := range slices.Clone(q.awaitingAnyCallee) {
+		if !q.keepAwaitingAnyCallee(l) {
 			q.reroute(l)
 		}
 	}
@@ -170,21 +170,21 @@ func (q *Queue) revalidateShared() {
 // stillWaitsFor reports whether t is still the only callee that may receive the calls of the sub-queue l. It returns false
 // for random and roundrobin. There each call is tied to its callee separately, for example by its key, so checking the first
 // call is not enough.
-func (q *Queue) stillWaitsFor(l *lane, t *blockedCallee) bool {
+func (q *Queue) stillWaitsFor(l *subQueue, t *blockedCallee) bool {
 	if q.callees.Open() || l.first().Request.SoleCallee(q.callees) != t.callee {
 		return false
 	}
-	return t.backlog || t.reason != Paused && !q.m.router.Paused(q.procedure, q.callees, t.callee)
+	return t.atLimitBeforePause || t.reason != Paused && !q.m.router.Paused(q.procedure, q.callees, t.callee)
 }
 
-// stillShared reports whether the calls in l can keep waiting for the first eligible callee to have capacity. It requests
+// keepAwaitingAnyCallee reports whether the calls in l can keep waiting for the first eligible callee to have capacity. It requests
 // capacity from new callees.
-func (q *Queue) stillShared(l *lane) bool {
+func (q *Queue) keepAwaitingAnyCallee(l *subQueue) bool {
 	c := l.first()
-	if c.chain != (chainKey{}) {
+	if c.orderedKey != (callerCalleeKey{}) {
 		return false // the call's order was tied to a single callee
 	}
-	if len(q.callees.Entries) == 1 && q.Blocked(q.callees.Entries[0].Stamp) != Limit {
+	if len(q.callees.Entries) == 1 && q.BlockedReason(q.callees.Entries[0].Stamp) != Limit {
 		return false // with a single callee, the call may need ordering across procedures
 	}
 	return q.blockEligibleForClass(c, l.class, Limit)
@@ -200,7 +200,7 @@ func (q *Queue) updateReachable() {
 	case !served && !q.reachableSince.IsZero():
 		for _, l := range slices.Concat(q.unrouted, q.unsorted) {
 			for _, c := range l.calls {
-				c.absent -= q.reachableFor(c)
+				c.unroutedTime -= q.reachableFor(c)
 			}
 		}
 		q.reachableSince = time.Time{}

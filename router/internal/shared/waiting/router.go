@@ -12,11 +12,11 @@ import (
 // Router is the interface through which a Machine uses the rest of the router. Its methods must not block, and must not call
 // the Machine's input methods.
 type Router interface {
-	// Opened is called for each new queue, and returns the ID of its procedure. Until QueueClosed, new calls of that
+	// QueueOpened is called for each new queue, and returns the ID of its procedure. Until QueueClosed, new calls of that
 	// procedure must be added to the machine, or they would overtake the waiting calls.
-	Opened(q *Queue) wamp.ID
-	// Closed is called after a queue has been removed from the machine.
-	Closed(q *Queue)
+	QueueOpened(q *Queue) wamp.ID
+	// QueueClosed is called after a queue has been removed from the machine.
+	QueueClosed(q *Queue)
 	// HoldBegan is called when a queue first holds a call because its procedure has no callee.
 	HoldBegan()
 	// Paused reports whether calls for callee must wait although it is registered, as during a handover.
@@ -24,23 +24,23 @@ type Router interface {
 	// TakesCallbacks reports whether callee is finishing its open calls, and still receives new calls that these may have
 	// caused.
 	TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool
-	// Calling reports whether callee is connected to this router and has open calls as a caller.
-	Calling(callee *registry.Entry) bool
+	// HasOutgoingCalls reports whether callee is connected to this router and has open calls as a caller.
+	HasOutgoingCalls(callee *registry.Entry) bool
 	// RequestCredit asks the callee's router (at) for permission to send waiting calls. If that is this router, it may
 	// answer at once. Otherwise the result is the zero Credit, and the answer is passed to Machine.ApplyCredit later.
-	Ask(procedure wamp.ID, at *registry.Member, stamp uint64, t CreditRequest) Credit
+	RequestCredit(procedure wamp.ID, at *registry.Member, stamp uint64, t CreditRequest) Credit
 	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
 	// of every call that is sent from now on.
 	LastSent() uint64
 	// SendProbe sends a probe along path, behind the calls with numbers up to last. Its answer, which is passed to
 	// Machine.ApplyProbeAck, shows that those calls were delivered or sent back. It returns false if there is no link.
-	Recall(procedure wamp.ID, path Path, last uint64) bool
+	SendProbe(procedure wamp.ID, path Path, last uint64) bool
 	// TakeFormerOwner returns and forgets a router that used to choose the callees of p, and may still be forwarding calls
 	// although new calls bypass it. It returns nil if there is none.
 	TakeFormerOwner(p *registry.Procedure) *registry.Member
-	// LiftBars makes this router accept its own calls of procedure again, if their numbers are greater than last. It has
+	// AcceptCallsAfter makes this router accept its own calls of procedure again, if their numbers are greater than last. It has
 	// been refusing them so that they do not overtake a refused call.
-	LiftBars(procedure wamp.ID, last uint64)
+	AcceptCallsAfter(procedure wamp.ID, last uint64)
 }
 
 // Request is the interface through which a Machine inspects, sends and fails a waiting call. Its methods must not block, and
@@ -48,27 +48,27 @@ type Router interface {
 type Request interface {
 	Selector
 	// Send makes one attempt to send the call. creditFrom is the callee that has reserved room for it, or nil.
-	Send(creditFrom *registry.Entry) Verdict
+	Send(creditFrom *registry.Entry) SendResult
 	// SendToOwnSession delivers the call to a paused callee if the callee is the caller's own session. own is true in that
 	// case, and sent is true if the call was delivered.
 	SendToOwnSession(callee *registry.Entry) (own, sent bool)
-	// Serving reports whether the caller has an open invocation, which may have caused the call.
-	Serving() bool
-	// Hold returns how long the call may wait while its procedure has no callee.
-	Hold() time.Duration
+	// CallerHasInvocation reports whether the caller has an open invocation, which may have caused the call.
+	CallerHasInvocation() bool
+	// MaxHoldTime returns how long the call may wait while its procedure has no callee.
+	MaxHoldTime() time.Duration
 	// GiveUp answers the call with an error, because no callee could be reached in time.
 	GiveUp()
 	// Timeout returns the timeout that the call had when it first waited, or 0.
 	Timeout() time.Duration
 	// Flow returns the group to which queue.fairness assigns the call. It is the same for all calls of a Caller.
-	Flow(fairness v1alpha1.QueueFairness) contract.Flow
+	Flow(fairness v1alpha1.QueueFairness) contract.FairnessGroup
 	// Refuse answers the call with an error, because it has waited as long as spec.queue allows.
 	Refuse(waited time.Duration)
 	// ReleaseAtEnd arranges for p.Release to be called when the call, which was just sent, has ended. That stops the
 	// measurement of its running time for fair sharing.
-	ReleaseAtEnd(p *Place)
-	// PayForQueue adds the size of a Queue to the memory that is charged for the call.
-	PayForQueue()
+	ReleaseAtEnd(p *RunningCall)
+	// ChargeQueueMemory adds the size of a Queue to the memory that is charged for the call.
+	ChargeQueueMemory()
 	// Dequeued is called after the call has been removed from the machine.
 	Dequeued()
 }
@@ -85,19 +85,19 @@ type Selector interface {
 	// KeyPrefers reports whether the call's routing key ranks the first callee at least as high as the second, by their hash
 	// weights for that key.
 	KeyPrefers(callee, other *registry.Entry) bool
-	// DealtByOwner reports whether the call's callee is chosen by the one router that owns the procedure, instead of by each
+	// OwnerChoosesCallee reports whether the call's callee is chosen by the one router that owns the procedure, instead of by each
 	// caller's router.
-	DealtByOwner(list *registry.CalleeList) bool
+	OwnerChoosesCallee(list *registry.CalleeList) bool
 	// SoleCallee returns the only callee that may receive the call, or nil if the invocation policy allows several.
 	SoleCallee(list *registry.CalleeList) *registry.Entry
-	// MayTake reports whether callee may receive the calls of class, which is this call's class. It applies if the
+	// IsEligible reports whether callee may receive the calls of class, which is this call's class. It applies if the
 	// invocation policy allows several callees.
-	MayTake(list *registry.CalleeList, class Class, callee *registry.Entry) bool
+	IsEligible(list *registry.CalleeList, class Class, callee *registry.Entry) bool
 }
 
-// Verdict is the result of an attempt to send a call. The zero value means that the call is on its way, or
+// SendResult is the result of an attempt to send a call. The zero value means that the call is on its way, or
 // was answered.
-type Verdict struct {
+type SendResult struct {
 	Reason Reason
 	// Callee is the only callee that the call may wait for, or nil if any will do.
 	Callee *registry.Entry

@@ -16,65 +16,65 @@ import (
 // callee, have calls running there, or have used more than their share of its time.
 type routerUsageTable[R comparable] struct {
 	usageTable
-	accounts []*routerAccount[R]
+	routers []*routerUsage[R]
 }
 
-type routerAccount[R comparable] struct {
-	account
+type routerUsage[R comparable] struct {
+	usageRecord
 	from R
-	// phase is a random fraction of one call's duration, by which a router that begins to wait is set back, so that the
+	// startJitter is a random fraction of one call's duration, by which a router that begins to wait is set back, so that the
 	// callees of a pool do not all serve the same router at once. It is applied, and reset to 0, once the duration of a call
 	// is known.
-	phase float64
+	startJitter float64
 }
 
 // ShareByCallCount makes the waiting routers share the callee by number of calls, instead of by running time. That is the
 // default.
-func (a *Arbiter[R]) CountCalls() { a.usage = nil }
+func (a *Arbiter[R]) ShareByCallCount() { a.usage = nil }
 
 // ShareByTime makes the waiting routers share the callee by running time, and updates how long each router's calls have run.
 // It must be called after each SetRequest and after the end of each call, before Grant.
-func (a *Arbiter[R]) ShareTime(usageOf func(R) contract.Usage, now time.Time) {
+func (a *Arbiter[R]) ShareByTime(usageOf func(R) contract.Usage, now time.Time) {
 	if a.usage == nil {
 		a.usage = &routerUsageTable[R]{}
 	}
 	l := a.usage
-	for _, c := range a.claims {
-		c.account = l.accountOf(c.from)
-		if !c.account.waits && a.Random != nil {
-			c.account.phase = float64(a.Random(phases)) / phases
+	for _, c := range a.requests {
+		c.usage = l.recordFor(c.from)
+		if !c.usage.waits && a.Random != nil {
+			c.usage.startJitter = float64(a.Random(jitterSteps)) / jitterSteps
 		}
 	}
-	for _, router := range l.accounts {
+	for _, router := range l.routers {
 		usage := usageOf(router.from)
-		next := currentUsage{places: usage.Open, weight: router.weight}
-		at := slices.IndexFunc(a.claims, func(c *claim[R]) bool { return c.account == router })
+		next := currentUsage{openCalls: usage.Open, weight: router.weight}
+		at := slices.IndexFunc(a.requests, func(c *routerRequest[R]) bool { return c.usage == router })
 		if at >= 0 {
-			next = currentUsage{places: usage.Open + a.claims[at].reserved, weight: max(1, a.claims[at].Flows), waits: true}
+			next = currentUsage{openCalls: usage.Open + a.requests[at].reserved, weight: max(1, a.requests[at].Flows), waits: true}
 		}
-		l.update(&router.account, next, now)
-		if router.waits && router.phase > 0 && usage.Last > 0 {
-			router.used = max(router.used, l.startLevel+router.phase*usage.Last.Seconds()/float64(router.weight))
-			router.phase = 0
+		l.update(&router.usageRecord, next, now)
+		if router.waits && router.startJitter > 0 && usage.Last > 0 {
+			router.used = max(router.used, l.minUsedAtStart+router.startJitter*usage.Last.Seconds()/float64(router.weight))
+			router.startJitter = 0
 		}
 	}
-	l.accounts = slices.DeleteFunc(l.accounts, func(router *routerAccount[R]) bool {
-		return l.weight == 0 || l.isSettled(&router.account)
+	l.routers = slices.DeleteFunc(l.routers, func(router *routerUsage[R]) bool {
+		return l.weight == 0 || l.canForget(&router.usageRecord)
 	})
 }
 
 // TracksUsage reports whether the callee is shared by running time, and some router had waiting or running calls at the last
 // update. The arbiter should be kept while this is true, because discarding it loses the record of each router's usage.
-func (a *Arbiter[R]) Charges() bool { return a.usage != nil && a.usage.weight > 0 }
+func (a *Arbiter[R]) TracksUsage() bool { return a.usage != nil && a.usage.weight > 0 }
 
-func (l *routerUsageTable[R]) accountOf(from R) *routerAccount[R] {
-	for _, router := range l.accounts {
+func (l *routerUsageTable[R]) recordFor(from R) *routerUsage[R] {
+	for _, router := range l.routers {
 		if router.from == from {
 			return router
 		}
 	}
-	added := &routerAccount[R]{from: from}
-	l.accounts = append(l.accounts, added)
+	added := &routerUsage[R]{from: from}
+	l.routers = append(l.routers, added)
 	return added
 }
 
@@ -87,13 +87,13 @@ func (l *routerUsageTable[R]) accountOf(from R) *routerAccount[R] {
 func (a *Arbiter[R]) precedesByTime(i, j, free int, parts []int) bool {
 	places := free
 	weight := 0
-	for _, c := range a.claims {
-		places += c.account.places
-		weight += c.account.weight
+	for _, c := range a.requests {
+		places += c.usage.openCalls
+		weight += c.usage.weight
 	}
 	rank := func(at int) (class int, level float64) {
-		router := a.claims[at].account
-		held := router.places + parts[at]
+		router := a.requests[at].usage
+		held := router.openCalls + parts[at]
 		quota := float64(places) * float64(router.weight) / float64(weight)
 		switch {
 		case float64(held+1) <= quota:
@@ -110,7 +110,7 @@ func (a *Arbiter[R]) precedesByTime(i, j, free int, parts []int) bool {
 
 // chargeTime counts the calls that the router of c was just allowed to send as running. So they add to the router's used
 // time from now on, although they have yet to arrive.
-func (a *Arbiter[R]) chargeTime(c *claim[R]) {
-	c.account.places += c.reserved
-	a.usage.serve(&c.account.account)
+func (a *Arbiter[R]) chargeTime(c *routerRequest[R]) {
+	c.usage.openCalls += c.reserved
+	a.usage.recordServed(&c.usage.usageRecord)
 }

@@ -14,9 +14,9 @@ import (
 // A queue may only have guessed why a callee accepts no calls, and no call should be refused while a callee is idle. So the
 // queue asks the callee's router whether the callee is at its limit, and refusals wait for the answer.
 
-// answerWait is how long a queue timeout is postponed at most, until the callee's router confirms that the callee is full. A
+// limitConfirmationWait is how long a queue timeout is postponed at most, until the callee's router confirms that the callee is full. A
 // router of version 0.7.0 never confirms that, so the queue's own assumption decides after this time.
-const answerWait = 250 * time.Millisecond
+const limitConfirmationWait = 250 * time.Millisecond
 
 // Occupancy says whether calls wait because of a callee's concurrency limit. It is 0 in a message that neither asks for it
 // nor reports it. The values are part of the protocol between routers.
@@ -38,15 +38,15 @@ type queueTimeout struct {
 	allowed, used time.Duration
 	// stopwatch times this wait, and lists it at stopwatch.waits[index]. It is nil while the timeout is suspended. The call
 	// is refused when the stopwatch's reading reaches expiresAt.
-	watch *stopwatch
-	ends  time.Duration
-	index int
+	stopwatch *stopwatch
+	expiresAt time.Duration
+	index     int
 }
 
 func (w *queueTimeout) position() *int { return &w.index }
 
 func (w *queueTimeout) before(other *queueTimeout) bool {
-	return w.ends < other.ends || w.ends == other.ends && w.call.Position < other.call.Position
+	return w.expiresAt < other.expiresAt || w.expiresAt == other.expiresAt && w.call.Position < other.call.Position
 }
 
 // stopwatch measures how long the calls of one sub-queue have waited at a concurrency limit.
@@ -108,26 +108,26 @@ func (q *Queue) beginWait(w *queueTimeout, allowed time.Duration) {
 	if allowed == callsettings.Unbounded {
 		return
 	}
-	l := w.call.lane
-	if l.watch == nil {
-		l.watch = &stopwatch{}
+	l := w.call.subQueue
+	if l.stopwatch == nil {
+		l.stopwatch = &stopwatch{}
 	}
 	w.allowed = allowed
-	w.watch = l.watch
-	w.ends = l.watch.read(q.m.now) + allowed - w.used
-	l.watch.waits.add(w)
-	q.retime(l)
+	w.stopwatch = l.stopwatch
+	w.expiresAt = l.stopwatch.read(q.m.now) + allowed - w.used
+	l.stopwatch.waits.add(w)
+	q.updateStopwatch(l)
 }
 
 // endWait suspends the queue timeout of a call that is about to leave its sub-queue.
 func (q *Queue) endWait(w *queueTimeout) {
-	if w.watch == nil {
+	if w.stopwatch == nil {
 		return
 	}
-	w.used = w.allowed - (w.ends - w.watch.read(q.m.now))
-	w.watch.waits.remove(w)
-	w.watch = nil
-	q.retime(w.call.lane)
+	w.used = w.allowed - (w.expiresAt - w.stopwatch.read(q.m.now))
+	w.stopwatch.waits.remove(w)
+	w.stopwatch = nil
+	q.updateStopwatch(w.call.subQueue)
 }
 
 // Deadline returns when a waiting call is refused if its callees stay at their limit. It reports false if spec.queue does
@@ -137,18 +137,18 @@ func (c *Call) Deadline() (time.Time, bool) {
 		return time.Time{}, false
 	}
 	w := &c.policy.wait
-	if w.watch == nil || w.watch.started.IsZero() {
+	if w.stopwatch == nil || w.stopwatch.started.IsZero() {
 		return time.Time{}, false
 	}
-	return w.watch.started.Add(w.ends - w.watch.elapsed), true
+	return w.stopwatch.started.Add(w.expiresAt - w.stopwatch.elapsed), true
 }
 
 // limitsOf counts the callees that the calls in l wait for: those that seem to be at their concurrency limit, and those
 // whose routers have not confirmed whether they are.
-func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
+func (q *Queue) limitsOf(l *subQueue) (limits limitCounts) {
 	switch {
-	case l.state != ForRoom:
-	case l.set == &q.shared:
+	case l.state != ForCapacity:
+	case l.set == &q.awaitingAnyCallee:
 		limits = q.policy.limitCounts
 	case l.waitsFor != nil:
 		limits.count(l.waitsFor, 1)
@@ -156,9 +156,9 @@ func (q *Queue) limitsOf(l *lane) (limits limitCounts) {
 	return limits
 }
 
-// retime starts or stops the clock for the queue timeouts of the calls in l, and updates the earliest deadline.
-func (q *Queue) retime(l *lane) {
-	s := l.watch
+// updateStopwatch starts or stops the clock for the queue timeouts of the calls in l, and updates the earliest deadline.
+func (q *Queue) updateStopwatch(l *subQueue) {
+	s := l.stopwatch
 	if s == nil {
 		return
 	}
@@ -174,18 +174,18 @@ func (q *Queue) retime(l *lane) {
 		return
 	}
 	s.started = now
-	s.deadline = now.Add(s.waits[0].ends - s.elapsed)
+	s.deadline = now.Add(s.waits[0].expiresAt - s.elapsed)
 	if limits.unconfirmed > 0 {
-		s.deadline = s.deadline.Add(answerWait)
+		s.deadline = s.deadline.Add(limitConfirmationWait)
 	}
 	running.add(s)
 }
 
-// assignLane records that l waits for the callee t, or for any callee if t is nil.
-func (q *Queue) assignLane(l *lane, t *blockedCallee) {
+// assignSubQueue records that l waits for the callee t, or for any callee if t is nil.
+func (q *Queue) assignSubQueue(l *subQueue, t *blockedCallee) {
 	if l.waitsFor != t {
 		l.waitsFor = t
-		q.retime(l)
+		q.updateStopwatch(l)
 	}
 }
 
@@ -201,11 +201,11 @@ func (q *Queue) updateBlocked(t *blockedCallee, why Reason, occupancy Occupancy)
 		return
 	}
 	q.policy.count(t, 1)
-	for _, l := range t.lanes {
-		q.retime(l)
+	for _, l := range t.subQueues {
+		q.updateStopwatch(l)
 	}
-	for _, l := range q.shared {
-		q.retime(l)
+	for _, l := range q.awaitingAnyCallee {
+		q.updateStopwatch(l)
 	}
 }
 
@@ -228,14 +228,14 @@ func (q *Queue) refuseOverdue(grace time.Duration) bool {
 	for q.policy != nil && len(q.policy.running) > 0 {
 		s := q.policy.running[0]
 		deadline := s.deadline.Add(grace)
-		if deadline.After(m.now) && deadline.After(m.woken) {
+		if deadline.After(m.now) && deadline.After(m.firedDeadline) {
 			q.wakeWithin(deadline.Sub(m.now))
 			break
 		}
-		if m.work <= 0 {
+		if m.workLeft <= 0 {
 			return false
 		}
-		m.work--
+		m.workLeft--
 		w := s.waits[0]
 		w.call.Request.Refuse(w.allowed)
 		m.Remove(w.call)

@@ -26,11 +26,11 @@ import (
 type usageTable struct {
 	// minUsedAtStart keeps an idle group of callers, router or procedure from saving up priority. Less used callee time
 	// means earlier service, so its used time is raised to at least this value when it begins to wait.
-	startLevel float64
+	minUsedAtStart float64
 	// minUsedWhenServed keeps a waiting group of callers, router or procedure from saving up priority while it cannot use
 	// its share, for example at its own concurrency limit. Less used callee time means earlier service, so its used time is
 	// raised to at least this value when it is served. The value lags one call behind the used time of those served.
-	floor float64
+	minUsedWhenServed float64
 	// weight is the sum of the relative shares of callee time, over all groups of callers, routers or procedures that have
 	// waiting or running calls.
 	weight int
@@ -39,17 +39,17 @@ type usageTable struct {
 // currentUsage says how many running or reserved calls a group of callers, a router or a procedure has, and whether further
 // calls wait.
 type currentUsage struct {
-	places int
+	openCalls int
 	// weight is the relative share of the callees' time. It is at least 1 while there are waiting, reserved or running
 	// calls.
 	weight int
 	waits  bool
 }
 
-func (s currentUsage) active() bool { return s.waits || s.places > 0 }
+func (s currentUsage) active() bool { return s.waits || s.openCalls > 0 }
 
-// account records how long the calls of one group of callers, one router or one procedure have occupied the callees.
-type account struct {
+// usageRecord records how long the calls of one group of callers, one router or one procedure have occupied the callees.
+type usageRecord struct {
 	currentUsage
 	// used is the total number of seconds for which the calls have occupied callees until the time at, divided by weight. It
 	// can also be raised to the lower bounds in usageTable, so that unused time is not saved up.
@@ -58,25 +58,25 @@ type account struct {
 	// usedWhenServed is how long the calls had occupied the callees (the field used) when a call was last allowed to be
 	// sent.
 	usedWhenServed float64
-	// served is how many times this group of callers, router or procedure has been allowed to send calls.
-	served int
+	// timesServed is how many times this group of callers, router or procedure has been allowed to send calls.
+	timesServed int
 }
 
 // usedAt extrapolates the used callee time to now, assuming that the number of running calls and the weight have not
 // changed.
-func (a *account) usedAt(now time.Time) float64 {
-	if a.places == 0 {
+func (a *usageRecord) usedAt(now time.Time) float64 {
+	if a.openCalls == 0 {
 		return a.used
 	}
-	return a.used + now.Sub(a.at).Seconds()*float64(a.places)/float64(a.weight)
+	return a.used + now.Sub(a.at).Seconds()*float64(a.openCalls)/float64(a.weight)
 }
 
 // compare decides which of two equally weighted groups of callers or procedures is served first: the one with fewer running
 // or reserved calls, and then the one that has occupied the callees for less time. The passing of time does not change the
 // result.
-func (a *account) compare(other *account) int {
-	if a.places != other.places {
-		return cmp.Compare(a.places, other.places)
+func (a *usageRecord) compare(other *usageRecord) int {
+	if a.openCalls != other.openCalls {
+		return cmp.Compare(a.openCalls, other.openCalls)
 	}
 	// Use the same time for a.compare(other) and other.compare(a), so that rounding cannot put each before the other.
 	latest := a.at
@@ -88,17 +88,17 @@ func (a *account) compare(other *account) int {
 
 // update adds to the record a the time that its calls have run since the last update. It then stores next as the record's
 // number of running calls, weight and waiting state.
-func (l *usageTable) update(a *account, next currentUsage, now time.Time) {
+func (l *usageTable) update(a *usageRecord, next currentUsage, now time.Time) {
 	used := a.usedAt(now)
-	if a.served == 1 && used > a.used {
+	if a.timesServed == 1 && used > a.used {
 		// A newcomer's first call raises the used time with which later newcomers begin. Otherwise competitors that make one
 		// call each would all begin with the same used time, and overtake the others forever.
-		l.startLevel += (used - a.used) * float64(a.weight) / float64(l.weight)
+		l.minUsedAtStart += (used - a.used) * float64(a.weight) / float64(l.weight)
 	}
 	a.used = used
 	a.at = now
 	if next.waits && !a.waits {
-		a.used = max(a.used, l.startLevel)
+		a.used = max(a.used, l.minUsedAtStart)
 	}
 	if a.active() {
 		l.weight -= a.weight
@@ -112,14 +112,14 @@ func (l *usageTable) update(a *account, next currentUsage, now time.Time) {
 // recordServed records that a group of callers, router or procedure was allowed to send a call. It also raises the minimum
 // callee time that the others are deemed to have used, so that they cannot save up priority. update must have been called
 // for the record a just before.
-func (l *usageTable) serve(a *account) {
-	a.used = max(a.used, l.floor)
-	l.floor = max(l.floor, a.usedWhenServed)
-	l.startLevel = max(l.startLevel, a.used)
+func (l *usageTable) recordServed(a *usageRecord) {
+	a.used = max(a.used, l.minUsedWhenServed)
+	l.minUsedWhenServed = max(l.minUsedWhenServed, a.usedWhenServed)
+	l.minUsedAtStart = max(l.minUsedAtStart, a.used)
 	a.usedWhenServed = a.used
-	a.served++
+	a.timesServed++
 }
 
 // canForget reports whether a record of used callee time can be deleted without affecting fair sharing. That requires that
 // it has no waiting or running calls, and no more used time than every newcomer is assigned anyway.
-func (l *usageTable) isSettled(a *account) bool { return !a.active() && a.used <= l.startLevel }
+func (l *usageTable) canForget(a *usageRecord) bool { return !a.active() && a.used <= l.minUsedAtStart }

@@ -17,17 +17,17 @@ func wantCredits(t *testing.T, got []Grant[string], want ...Grant[string]) {
 
 func TestArbiterReservesRoomForTheOldestCall(t *testing.T) {
 	var g Arbiter[string]
-	g.Ask("young", CreditRequest{Calls: 5, Reason: Limit}, start)
-	g.Ask("old", CreditRequest{Calls: 5, Reason: Limit, Waited: time.Second}, start)
+	g.SetRequest("young", CreditRequest{Calls: 5, Reason: Limit}, start)
+	g.SetRequest("old", CreditRequest{Calls: 5, Reason: Limit, Waited: time.Second}, start)
 	wantCredits(t, g.Grant(0, Limit, start))
 	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"old", Credit{Calls: 1}})
-	g.Ask("old", CreditRequest{Calls: 5, Reason: Limit}, start) // a renewal crosses the credit
+	g.SetRequest("old", CreditRequest{Calls: 5, Reason: Limit}, start) // a renewal crosses the credit
 	wantCredits(t, g.Grant(1, 0, start))
 	got := []Reason{g.Admit("other", false, 1), g.Admit("old", false, 1), g.Admit("old", true, 1), g.Admit("old", true, 0)}
 	if want := []Reason{Limit, Limit, 0, Limit}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	g.Ask("old", CreditRequest{Settles: true}, start)
+	g.SetRequest("old", CreditRequest{ReleasesCredit: true}, start)
 	wantCredits(t, g.Grant(0, Paused, start), Grant[string]{"young", Credit{Reason: Paused}})
 	wantCredits(t, g.Grant(0, Paused, start))
 }
@@ -35,13 +35,13 @@ func TestArbiterReservesRoomForTheOldestCall(t *testing.T) {
 // A call ends at the callee before the ticket that follows the call has arrived.
 func TestArbiterKeepsTheTurnUntilACreditIsSettled(t *testing.T) {
 	var g Arbiter[string]
-	g.Ask("young", CreditRequest{Calls: 5, Reason: Limit}, start)
-	g.Ask("old", CreditRequest{Calls: 2, Reason: Limit, Waited: time.Second}, start)
+	g.SetRequest("young", CreditRequest{Calls: 5, Reason: Limit}, start)
+	g.SetRequest("old", CreditRequest{Calls: 2, Reason: Limit, Waited: time.Second}, start)
 	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"old", Credit{Calls: 1}})
 	g.Admit("old", true, 1)
 	wantCredits(t, g.Grant(1, 0, start))
 
-	g.Ask("old", CreditRequest{Calls: 1, Reason: Limit, Waited: time.Second, Settles: true}, start)
+	g.SetRequest("old", CreditRequest{Calls: 1, Reason: Limit, Waited: time.Second, ReleasesCredit: true}, start)
 	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"old", Credit{Calls: 1}})
 	g.Admit("old", true, 1) // the last call of this router
 	wantCredits(t, g.Grant(1, 0, start), Grant[string]{"young", Credit{Calls: 1}})
@@ -50,28 +50,28 @@ func TestArbiterKeepsTheTurnUntilACreditIsSettled(t *testing.T) {
 func TestArbiterTakesBackACreditThatWasLost(t *testing.T) {
 	var g Arbiter[string]
 	for _, from := range []string{"silent", "lost", "next"} {
-		g.Ask(from, CreditRequest{Calls: 1, Bytes: CreditBytes, Reason: Busy}, start)
+		g.SetRequest(from, CreditRequest{Calls: 1, Bytes: CreditBytes, Reason: Busy}, start)
 	}
-	wantCredits(t, g.Grant(Unlimited, 0, start), Grant[string]{"silent", Credit{Calls: 2 + spareCalls}})
+	wantCredits(t, g.Grant(Unlimited, 0, start), Grant[string]{"silent", Credit{Calls: 2 + extraCreditCalls}})
 	later := start.Add(creditTTL + 1)
 	g.Expire(later, func(r string) bool { return r == "lost" })
 	wantCredits(t, g.Grant(1, 0, later), Grant[string]{"next", Credit{Calls: 1}})
 }
 
 func TestBarReturnsCallsUpToTheRecall(t *testing.T) {
-	var b Bars
+	var b OrderGuard
 	way := OrderKey{Origin: 1, Procedure: 2, Callee: 3}
-	b.Raise(way, 2, 10, Busy, start)
-	b.Recall(9, 2, 11) // of another origin
-	b.Recall(1, 2, 20)
-	b.Raise(way, 2, 15, Busy, start) // it took a longer path than the recall
+	b.StartRefusing(way, 2, 10, Busy, start)
+	b.AcceptAfter(9, 2, 11) // of another origin
+	b.AcceptAfter(1, 2, 20)
+	b.StartRefusing(way, 2, 15, Busy, start) // it took a longer path than the recall
 	if b.Check(way, 20) != Busy || b.Check(way, 21) != 0 || b.Check(OrderKey{Origin: 9, Procedure: 2, Callee: 3}, 12) != 0 {
-		t.Errorf("after the recall: %v", b.bars)
+		t.Errorf("after the recall: %v", b.rules)
 	}
-	if b.Raise(way, 2, 21, Limit, start); b.Check(way, 99) != Limit {
-		t.Errorf("after another refusal: %v", b.bars)
+	if b.StartRefusing(way, 2, 21, Limit, start); b.Check(way, 99) != Limit {
+		t.Errorf("after another refusal: %v", b.rules)
 	}
-	if b.Expire(start.Add(BarLife)) || b.Check(way, 99) != 0 {
+	if b.Expire(start.Add(RefusalTTL)) || b.Check(way, 99) != 0 {
 		t.Error("a bar without a recall stays")
 	}
 }

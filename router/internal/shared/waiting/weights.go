@@ -12,30 +12,30 @@ import (
 // A router that begins to wait starts at a random point of its stride. Otherwise all callees of a large pool would serve the
 // same router at the same time, and a router with few groups would get nothing for the duration of many calls.
 
-// phases is the number of distinct random offsets at which a newly waiting router can begin in stride scheduling.
-const phases = 1 << 16
+// jitterSteps is the number of distinct random offsets at which a newly waiting router can begin in stride scheduling.
+const jitterSteps = 1 << 16
 
 // stride returns the virtual time by which one call postpones the router's next turn: 1 divided by its number of waiting
 // groups of callers. A router of version 0.7.0 reports no groups, and is treated as having one.
-func (c *claim[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
+func (c *routerRequest[R]) stride() float64 { return 1 / float64(max(1, c.Flows)) }
 
 // sharesByFlows reports whether routers are served in proportion to their number of waiting fairness groups, and not by the
 // age of their calls.
 func (a *Arbiter[R]) sharesByFlows() bool {
-	return slices.ContainsFunc(a.claims, func(c *claim[R]) bool { return c.Flows > 0 })
+	return slices.ContainsFunc(a.requests, func(c *routerRequest[R]) bool { return c.Flows > 0 })
 }
 
 // setDue sets the virtual time at which a router's next call is due in stride scheduling. c is the router's new request to
 // send calls, and previous is the request that c replaces, or nil.
-func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
+func (a *Arbiter[R]) setDue(c, previous *routerRequest[R]) {
 	strides := 0.0
 	switch {
 	case previous != nil:
-		strides = (previous.due - a.round) / previous.stride()
+		strides = (previous.due - a.virtualTime) / previous.stride()
 	case c.Flows > 0 && a.Random != nil:
-		strides = float64(a.Random(phases)) / phases
+		strides = float64(a.Random(jitterSteps)) / jitterSteps
 	}
-	c.due = a.round + strides*c.stride()
+	c.due = a.virtualTime + strides*c.stride()
 }
 
 // divideCapacity distributes the callee's free capacity, counted in calls, among the waiting routers. It returns each
@@ -43,18 +43,18 @@ func (a *Arbiter[R]) setDue(c, previous *claim[R]) {
 //
 // A router that has not yet reported back after its last permission to send gets a part too, which stays free until it does.
 // Otherwise short calls would go to the nearest router, whatever its weight.
-func (a *Arbiter[R]) share(free int, now time.Time) []int {
-	parts := make([]int, len(a.claims))
-	due := func(i int) float64 { return a.claims[i].due + float64(parts[i])*a.claims[i].stride() }
+func (a *Arbiter[R]) divideCapacity(free int, now time.Time) []int {
+	parts := make([]int, len(a.requests))
+	due := func(i int) float64 { return a.requests[i].due + float64(parts[i])*a.requests[i].stride() }
 	precedes := func(i, j int) bool {
 		if a.usage != nil {
 			return a.precedesByTime(i, j, free, parts)
 		}
 		return due(i) < due(j)
 	}
-	for range min(free, StepSize) {
+	for range min(free, DefaultCallsPerStep) {
 		next := -1
-		for i, c := range a.claims {
+		for i, c := range a.requests {
 			if parts[i] < c.demand(now) && (next < 0 || precedes(i, next)) {
 				next = i
 			}
@@ -69,21 +69,21 @@ func (a *Arbiter[R]) share(free int, now time.Time) []int {
 
 // demand returns for how many more calls the router can use capacity at the callee. It returns 0 for a router that is slow
 // to report back after its last permission to send.
-func (c *claim[R]) demand(now time.Time) int {
+func (c *routerRequest[R]) demand(now time.Time) int {
 	if !c.credited {
-		return 2*c.Calls + spareCalls
+		return 2*c.Calls + extraCreditCalls
 	}
 	creditedAt := c.expires.Add(-creditTTL)
 	if now.Sub(creditedAt) >= PollInterval {
 		return 0
 	}
-	return c.Calls - c.held()
+	return c.Calls - c.reservedCapacity()
 }
 
 // advanceDue moves a router back in the weighted round-robin order for the callee, in proportion to the number of calls that
 // it was just allowed to send.
-func (a *Arbiter[R]) charge(c *claim[R]) {
+func (a *Arbiter[R]) advanceDue(c *routerRequest[R]) {
 	calls := min(c.reserved, c.Calls)
-	a.round = max(a.round, c.due+float64(calls-1)*c.stride())
+	a.virtualTime = max(a.virtualTime, c.due+float64(calls-1)*c.stride())
 	c.due += float64(calls) * c.stride()
 }

@@ -25,7 +25,7 @@ func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
 				a := Arbiter[int]{Random: random.IntN}
 				for range 1200 / test.arbiters / test.room {
 					for router, flows := range test.flows {
-						a.Ask(router, CreditRequest{Calls: 1000, Flows: flows, Settles: true}, start)
+						a.SetRequest(router, CreditRequest{Calls: 1000, Flows: flows, ReleasesCredit: true}, start)
 					}
 					for _, g := range a.Grant(test.room, 0, start) {
 						got[g.To] += g.Calls
@@ -41,16 +41,16 @@ func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
 
 func TestArbiterKeepsTheShareOfARouterWhoseCreditIsInTransit(t *testing.T) {
 	var a Arbiter[string]
-	a.Ask("far", CreditRequest{Calls: 100, Flows: 10}, start)
-	a.Ask("near", CreditRequest{Calls: 100, Flows: 1}, start)
+	a.SetRequest("far", CreditRequest{Calls: 100, Flows: 10}, start)
+	a.SetRequest("near", CreditRequest{Calls: 100, Flows: 1}, start)
 	wantCredits(t, a.Grant(2, 0, start), Grant[string]{"far", Credit{Calls: 1}}, Grant[string]{"near", Credit{Calls: 1}})
-	a.Ask("near", CreditRequest{Calls: 99, Flows: 1, Settles: true}, start)
+	a.SetRequest("near", CreditRequest{Calls: 99, Flows: 1, ReleasesCredit: true}, start)
 	wantCredits(t, a.Grant(3, 0, start))
 	wantCredits(t, a.Grant(3, 0, start.Add(PollInterval)), Grant[string]{"near", Credit{Calls: 2}})
 }
 
 func TestInstanceArbiterDealsPlacesAlongTheLine(t *testing.T) {
-	wants := Demand{Waits: true, Wants: true}
+	wants := Demand{HasRequests: true, WantsMore: true}
 	for name, test := range map[string]struct {
 		room    int
 		demands []Demand
@@ -61,21 +61,21 @@ func TestInstanceArbiterDealsPlacesAlongTheLine(t *testing.T) {
 		"one place":                {room: 1, demands: []Demand{wants, wants}, want: []int{1, 0, 0}},
 		"the next turn":            {room: 1, demands: []Demand{wants, wants}, served: []int{0}, want: []int{0, 1, 0}},
 		"several places":           {room: 5, demands: []Demand{wants, wants}, want: []int{3, 2, 1}},
-		"a reserved place":         {room: 1, demands: []Demand{wants, {Waits: true, Held: 1}}, want: []int{0, 1, 0}},
-		"at its own concurrency":   {room: 1, demands: []Demand{{Waits: true}, wants}, want: []int{0, 1, 0}},
+		"a reserved place":         {room: 1, demands: []Demand{wants, {HasRequests: true, Reserved: 1}}, want: []int{0, 1, 0}},
+		"at its own concurrency":   {room: 1, demands: []Demand{{HasRequests: true}, wants}, want: []int{0, 1, 0}},
 		"a limit that was lowered": {room: -2, demands: []Demand{wants}, want: []int{0, 0}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var a InstanceArbiter[int]
-			a.SetRoom(test.room)
+			a.SetCapacity(test.room)
 			for procedure, demand := range test.demands {
 				a.Update(procedure, demand)
 			}
 			for _, procedure := range test.served {
-				a.Served(procedure)
+				a.RecordDelivery(procedure)
 			}
 			for procedure, want := range test.want {
-				if got := a.Room(procedure); got != want {
+				if got := a.CapacityFor(procedure); got != want {
 					t.Errorf("procedure %d has room for %d, want %d", procedure, got, want)
 				}
 			}

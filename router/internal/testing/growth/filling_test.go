@@ -140,7 +140,7 @@ func fillingsOf(t *testing.T, kind string) (all []*filling) {
 // findFilling tries the elements of the examples, and then one from the schema, until the result is valid.
 func findFilling(examples []schematest.Document, field schematest.Field, variant string) *filling {
 	s := field.Schema()
-	for _, example := range schematest.Nearest(examples, field) {
+	for _, example := range schematest.SortByPathDepth(examples, field) {
 		var elements []any
 		switch have := example.Get(field).(type) {
 		case []any:

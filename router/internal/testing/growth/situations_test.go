@@ -75,7 +75,7 @@ var (
 		reason:   "the list is immutable, so a callee that changes or leaves copies it; an election reads all candidates",
 		packages: []string{"registry", "control", "election", "succession", "standing"},
 		butNot: []string{
-			"election.Machine.processElection", "election.Machine.derive",
+			"election.Machine.processElection", "election.Machine.evaluate",
 			"registry.CalleeList.Holder", "registry.CalleeList.bySession",
 		},
 	}

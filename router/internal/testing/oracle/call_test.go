@@ -179,7 +179,7 @@ func (c *call) receive(m *wamp.Message, args []any) {
 		c.outcome, c.message = strings.Clone(m.URI), fmt.Sprintf("%.1000s", fmt.Sprint(args))
 		c.outcome = c.standardOutcome()
 	}
-	if c.outcome == wamp.ErrTimeout && refusals.IsMarked(m.Payload) {
+	if c.outcome == wamp.ErrTimeout && refusals.IsNotExecuted(m.Payload) {
 		c.checkRefusal()
 	}
 	r.rules.Answered(c.record, c.outcome, r.now())

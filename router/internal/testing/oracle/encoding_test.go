@@ -21,7 +21,7 @@ import (
 // addEncodingWork makes some programs use compression, and some messages so large that a link's reader leaves them to their
 // receivers. They are too few to fill a connection, which would change the outcomes of the workloads.
 func (p *plan) addEncodingWork() {
-	const size = backlog.LinkWork + 1000
+	const size = backlog.MaxLinkEncodeBytes + 1000
 	g := &generator{rng: rand.New(rand.NewPCG(p.seed, 7))}
 	for _, program := range p.programs {
 		program.compresses = g.oneIn(3)

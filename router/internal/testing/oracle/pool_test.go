@@ -129,7 +129,7 @@ func (r *poolRun) noteAnswer(c *poolCall, m *wamptest.Message) {
 	case m == nil:
 	case m.Type == wamp.Result:
 		c.outcome = succeeded
-	case m.URI == wamp.ErrTimeout && m.Kwargs[refusals.Mark] == true:
+	case m.URI == wamp.ErrTimeout && m.Kwargs[refusals.NotExecutedKey] == true:
 		c.outcome = refusedByQueue
 	default:
 		c.outcome = m.URI

@@ -73,12 +73,12 @@ var cborHeads = func() (t [256]head) {
 }()
 
 // MessagePack validates the value that begins at b[at], and returns the offset after it, or Unsure.
-func MessagePack(b []byte, at int) int { return withHeads(&msgpackHeads, b, uint(at)) }
+func MessagePack(b []byte, at int) int { return scanWithTable(&msgpackHeads, b, uint(at)) }
 
 // CBOR validates the value that begins at b[at], and returns the offset after it, or Unsure.
-func CBOR(b []byte, at int) int { return withHeads(&cborHeads, b, uint(at)) }
+func CBOR(b []byte, at int) int { return scanWithTable(&cborHeads, b, uint(at)) }
 
-func withHeads(heads *[256]head, b []byte, i uint) int {
+func scanWithTable(heads *[256]head, b []byte, i uint) int {
 	var outer [MaxDepth]uint // values that are left in the enclosing containers
 	n, depth, left := uint(len(b)), 0, uint(1)
 	for i < n {

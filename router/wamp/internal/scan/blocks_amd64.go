@@ -144,7 +144,7 @@ func restOfAtom(b []byte, i uint, start bool) bool {
 		if b[i] == '-' {
 			i++
 		}
-		end := digits(b, i)
+		end := skipDigits(b, i)
 		if end == i || end > i+1 && b[i] == '0' {
 			return false
 		}

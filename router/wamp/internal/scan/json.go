@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// plain marks the bytes of a string that need no further check.
-var plain = func() (t [256]bool) {
+// plainStringByte marks the bytes of a string that need no further check.
+var plainStringByte = func() (t [256]bool) {
 	for c := ' '; c < utf8.RuneSelf; c++ {
 		t[c] = c != '"' && c != '\\'
 	}
@@ -32,7 +32,7 @@ value:
 	switch {
 	case c == '"':
 		for i+8 <= n {
-			if marks := special(word(b, i)); marks != 0 {
+			if marks := specialByteMask(word(b, i)); marks != 0 {
 				i += uint(bits.TrailingZeros64(marks)) / 8
 				break
 			}
@@ -44,14 +44,14 @@ value:
 			i = restOfString(b, i)
 		}
 	case c-'1' < 9:
-		i = digits(b, i)
+		i = skipDigits(b, i)
 		goto fraction
 	case c == '{':
 		if open >= 1<<MaxDepth {
 			return Unsure
 		}
 		open = open<<1 | 1
-		if i = space(b, i); i < n && b[i] == '}' {
+		if i = skipSpace(b, i); i < n && b[i] == '}' {
 			goto next
 		}
 		goto key
@@ -60,7 +60,7 @@ value:
 			return Unsure
 		}
 		open <<= 1
-		if i = space(b, i); i < n && b[i] == ']' {
+		if i = skipSpace(b, i); i < n && b[i] == ']' {
 			goto next
 		}
 		goto value
@@ -100,18 +100,18 @@ next:
 
 key:
 	if i >= n || b[i] != '"' {
-		if i = space(b, i); i >= n || b[i] != '"' {
+		if i = skipSpace(b, i); i >= n || b[i] != '"' {
 			return Unsure
 		}
 	}
-	for i++; i < n && plain[b[i]]; {
+	for i++; i < n && plainStringByte[b[i]]; {
 		i++
 	}
 	if i < n && i+1 < n && b[i] == '"' && b[i+1] == ':' {
 		i += 2
 		goto value
 	}
-	if i = space(b, restOfString(b, i)); i >= n || b[i] != ':' {
+	if i = skipSpace(b, restOfString(b, i)); i >= n || b[i] != ':' {
 		return Unsure
 	}
 	i++
@@ -131,7 +131,7 @@ func restOfNumber(b []byte, i uint) uint {
 		if i++; i >= n || b[i]-'0' > 9 {
 			return n
 		}
-		i = digits(b, i+1)
+		i = skipDigits(b, i+1)
 	}
 	if i < n && b[i]|0x20 == 'e' {
 		if i++; i < n && (b[i] == '+' || b[i] == '-') {
@@ -140,29 +140,29 @@ func restOfNumber(b []byte, i uint) uint {
 		if i >= n || b[i]-'0' > 9 {
 			return n
 		}
-		i = digits(b, i+1)
+		i = skipDigits(b, i+1)
 	}
 	return i
 }
 
 func word(b []byte, i uint) uint64 { return binary.LittleEndian.Uint64(b[i : i+8]) }
 
-// special returns a mask with the top bit set in the first byte of x that is a quote, a backslash, a control character or
+// specialByteMask returns a mask with the top bit set in the first byte of x that is a quote, a backslash, a control character or
 // not ASCII. Bits of later bytes may be wrong.
-func special(x uint64) uint64 {
+func specialByteMask(x uint64) uint64 {
 	return ((x ^ 2*ones - '!'*ones) | (x ^ '\\'*ones - ones) | x) & highs // the first term maps a quote to 0x20
 }
 
 func isSpace(c byte) bool { return c <= ' ' && (c == ' ' || c == '\n' || c == '\t' || c == '\r') }
 
-func space(b []byte, i uint) uint {
+func skipSpace(b []byte, i uint) uint {
 	for i < uint(len(b)) && isSpace(b[i]) {
 		i++
 	}
 	return i
 }
 
-func digits(b []byte, i uint) uint {
+func skipDigits(b []byte, i uint) uint {
 	for i < uint(len(b)) && b[i]-'0' < 10 {
 		i++
 	}
@@ -191,7 +191,7 @@ func restOfString(b []byte, i uint) uint {
 			}
 			i += uint(size)
 		case i+8 <= n:
-			i += uint(bits.TrailingZeros64(special(word(b, i)))) / 8
+			i += uint(bits.TrailingZeros64(specialByteMask(word(b, i)))) / 8
 		default:
 			i++
 		}

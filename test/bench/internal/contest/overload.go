@@ -108,7 +108,7 @@ func (p *pool) offer(load float64) float64 {
 	}
 	var g loadgen.Generator
 	defer g.Stop()
-	g.Offer(load*capacity, p.call)
+	g.CallAtRate(load*capacity, p.call)
 	time.Sleep(overloadWarmup)
 	before := g.Latencies().Count
 	began := time.Now()

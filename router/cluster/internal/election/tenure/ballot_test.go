@@ -18,7 +18,7 @@ func TestClaimAsksEachRouterOnceAndWaitsForAll(t *testing.T) {
 	b.count(Pending)
 	expect(t, "votes before the win", len(b.Votes(ours)), 0)
 	b.answer(b.r1, true, true)
-	progress, _ := b.Count(ours, true)
+	progress, _ := b.CountVotes(ours, true)
 	expect(t, "the progress of a patient claim", progress, Pending)
 	b.count(Won)
 	expect(t, "votes", len(b.Votes(ours)), 2)
@@ -40,7 +40,7 @@ func TestSilentRouterDelaysAClaimForVoteWait(t *testing.T) {
 }
 
 func TestVotesLastForVoteLife(t *testing.T) {
-	for age, want := range map[time.Duration]Progress{VoteLife - 1: Won, VoteLife: Restarted} {
+	for age, want := range map[time.Duration]Progress{VoteTTL - 1: Won, VoteTTL: Restarted} {
 		b := newBench(t)
 		linkDown(b.r2)
 		b.claim()
@@ -97,7 +97,7 @@ func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
 		b.count(Pending)
 		b.answer(b.r1, granted, !granted)
 		b.sent = nil
-		b.pass(minAskPause - 1)
+		b.pass(minVoteRetryDelay - 1)
 		b.count(Pending)
 		expect(t, "early requests", len(b.sent), 0)
 		expect(t, "the time of the next count", b.wakesAt[0], b.now.Add(1))
@@ -123,9 +123,9 @@ func TestPauseGrowsWithTheAgeOfAPhase(t *testing.T) {
 	b.Observe(ours.Election, record)
 	expect(t, "the pause", pause(), 100*time.Millisecond)
 	b.pass(time.Minute)
-	expect(t, "the longest pause", pause(), maxAskPause)
+	expect(t, "the longest pause", pause(), maxVoteRetryDelay)
 	b.list(ours, b.self, standing.Finishing, b.term())
-	expect(t, "the pause in the next phase", pause(), minAskPause)
+	expect(t, "the pause in the next phase", pause(), minVoteRetryDelay)
 }
 
 func TestVoteThatIsNotBindingEndsTheWaitForItsRouter(t *testing.T) {
@@ -209,7 +209,7 @@ func TestLargestTermIsThatOfAHolder(t *testing.T) {
 
 func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
 	b := justStarted(t)
-	b.pass(VoteLife - 1)
+	b.pass(VoteTTL - 1)
 	b.claim()
 	b.answer(b.r1, true, true)
 	b.answer(b.r2, true, true)
@@ -229,7 +229,7 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 	for name, deviate := range map[string]func(b *bench){
 		"another term":  func(b *bench) { b.list(ours, b.self, standing.Active, b.term()+1) },
 		"another scope": func(b *bench) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
-		"a new claim":   func(b *bench) { b.Claim(ours, scopeA) },
+		"a new claim":   func(b *bench) { b.BeginVoting(ours, scopeA) },
 		"no win": func(b *bench) {
 			b.claim()
 			b.answer(b.r1, true, true)
@@ -266,7 +266,7 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 
 func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
 	b := newBench(t)
-	b.Claim(ours, scopeA)
+	b.BeginVoting(ours, scopeA)
 	b.count(Blocked)
 	expect(t, "it keeps its majority", b.KeepsMajority(ours), false)
 	b.list(ours, b.self, standing.Claiming, 0)
@@ -274,7 +274,7 @@ func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
 	b.count(Restarted)
 	b.answer(b.r1, true, true)
 	b.answer(b.r2, true, true)
-	b.Claim(ours, scopeA)
+	b.BeginVoting(ours, scopeA)
 	b.count(Restarted)
 	b.win()
 	b.count(Blocked)

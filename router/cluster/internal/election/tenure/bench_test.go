@@ -12,9 +12,9 @@ import (
 
 var (
 	// ours is a seat at the router under test. theirs and third are seats in the same election at its two peers.
-	ours   = Seat{serviceOne, 100}
-	theirs = Seat{serviceOne, 200}
-	third  = Seat{serviceOne, 300}
+	ours   = CandidateID{serviceOne, 100}
+	theirs = CandidateID{serviceOne, 200}
+	third  = CandidateID{serviceOne, 300}
 )
 
 // bench is one of three routers in a strict election. The test plays the other two, r1 and r2.
@@ -61,11 +61,11 @@ func (b *bench) pass(d time.Duration) {
 }
 
 // list sets a record with the scope svc.a.
-func (b *bench) list(seat Seat, at *registry.Member, phase standing.Phase, term uint64) {
+func (b *bench) list(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64) {
 	b.listWith(seat, at, phase, term, scopeA)
 }
 
-func (b *bench) listWith(seat Seat, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) {
+func (b *bench) listWith(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) {
 	b.Observe(seat.Election, recordOf(seat, at, phase, term, scope))
 }
 
@@ -74,12 +74,12 @@ func (b *bench) term() uint64 {
 	return record.Term
 }
 
-func (b *bench) claim() { b.list(ours, b.self, standing.Claiming, b.Claim(ours, scopeA)) }
+func (b *bench) claim() { b.list(ours, b.self, standing.Claiming, b.BeginVoting(ours, scopeA)) }
 
 // count counts the claim of ours, checks the result, and publishes a new term.
 func (b *bench) count(want Progress) {
 	b.t.Helper()
-	got, term := b.Count(ours, false)
+	got, term := b.CountVotes(ours, false)
 	expect(b.t, "the progress", got, want)
 	if got == Restarted {
 		b.list(ours, b.self, standing.Claiming, term)
@@ -104,7 +104,7 @@ func (b *bench) win() {
 }
 
 // ask returns the answer to a request for a vote. The messages ahead of it stay in sent.
-func (b *bench) ask(seat Seat, from *registry.Member, term uint64) *Vote {
+func (b *bench) ask(seat CandidateID, from *registry.Member, term uint64) *Vote {
 	b.OnVoteRequest(from, &VoteRequest{Election: seat.Election, Stamp: uint64(seat.Session), Term: term})
 	last := b.sent[len(b.sent)-1]
 	b.sent = b.sent[:len(b.sent)-1]
@@ -124,6 +124,6 @@ func take[T any](b *bench) (messages []T) {
 }
 
 // leaseNews returns a lease of a seat with the scope svc.a.
-func leaseNews(seat Seat, term, serial uint64, remaining time.Duration) *LeaseNews {
-	return &LeaseNews{Seat: seat, Term: term, Serial: serial, Remaining: remaining, Scope: ScopeOf(procedureA)}
+func leaseNews(seat CandidateID, term, serial uint64, remaining time.Duration) *LeaseUpdate {
+	return &LeaseUpdate{CandidateID: seat, Term: term, Serial: serial, Remaining: remaining, Scope: ScopeOf(procedureA)}
 }

@@ -43,7 +43,7 @@
 // # Why guarantee P8 of docs/guarantees.md holds
 //
 // Consider one procedure whose elections need a majority. All tenures and leases whose scope contains the procedure overlap,
-// even if the routers have different declarations. Any two majorities intersect, also during scaling; see majority.Side.
+// even if the routers have different declarations. Any two majorities intersect, also during scaling; see majority.Supporters.
 //
 // One holder: by rule 3, two sessions that get calls at once are both backed by a majority, so some router backs both. By
 // rules 2 and 5, it voted for the later tenure only after the earlier one had ended, or its link had been broken for 1 s.

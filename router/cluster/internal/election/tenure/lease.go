@@ -20,8 +20,8 @@ import (
 const (
 	// maxLeaseMargin caps the margin of 10 % that routers add to a lease in case the callee's clock is slow.
 	maxLeaseMargin = 500 * time.Millisecond
-	// releaseMemory is how long a released lease is remembered, since older renewals may still arrive from other routers.
-	releaseMemory = 5 * time.Second
+	// releasedLeaseTTL is how long a released lease is remembered, since older renewals may still arrive from other routers.
+	releasedLeaseTTL = 5 * time.Second
 )
 
 // lease is this router's latest information on which session may run the background job of a service or procedure, and until
@@ -74,9 +74,9 @@ func (l *Ledger) LeaseCovering(procedure Key) *ScopeState {
 
 // Leases returns the current and the recently released leases. They must be sent to each newly connected router, ahead of
 // this router's registrations.
-func (l *Ledger) Leases() (all []*LeaseNews) {
+func (l *Ledger) Leases() (all []*LeaseUpdate) {
 	for _, election := range slices.SortedFunc(maps.Keys(l.leases), CompareKeys) {
-		all = append(all, l.newsOf(election, l.leases[election], true))
+		all = append(all, l.leaseUpdateOf(election, l.leases[election], true))
 	}
 	return all
 }
@@ -124,16 +124,16 @@ func (l *Ledger) publish(election Key, next *lease, confirm bool) {
 		if !peer.Connected.Load() {
 			continue
 		}
-		hasScope := renews && peer.Protocol.Load() >= protocol.Scopes && slices.Contains(old.sentTo, linkTo(peer))
-		news := l.newsOf(election, next, !hasScope)
+		hasScope := renews && peer.Protocol.Load() >= protocol.VersionWithScopes && slices.Contains(old.sentTo, linkTo(peer))
+		news := l.leaseUpdateOf(election, next, !hasScope)
 		news.Confirm = confirm
 		next.sentTo = append(next.sentTo, linkTo(peer))
 		l.host.Send(peer, news)
 	}
 }
 
-func (l *Ledger) newsOf(election Key, of *lease, withScope bool) *LeaseNews {
-	news := &LeaseNews{Seat: Seat{election, of.session}, Term: of.term, Serial: of.serial}
+func (l *Ledger) leaseUpdateOf(election Key, of *lease, withScope bool) *LeaseUpdate {
+	news := &LeaseUpdate{CandidateID: CandidateID{election, of.session}, Term: of.term, Serial: of.serial}
 	if !of.isHeld() {
 		return news
 	}
@@ -156,27 +156,27 @@ func (l *Ledger) forwardLease(to *registry.Member, t *ScopeState) {
 		return
 	}
 	held.sentTo = append(held.sentTo, linkTo(to))
-	l.host.Send(to, l.newsOf(t.election, held, true))
+	l.host.Send(to, l.leaseUpdateOf(t.election, held, true))
 }
 
-// OnLeaseNews stores a lease change from another router, unless a later change is known. If the sender asks for an
+// OnLeaseUpdate stores a lease change from another router, unless a later change is known. If the sender asks for an
 // acknowledgement, it gets one unless another session competes with the lease's holder.
-func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
+func (l *Ledger) OnLeaseUpdate(from *registry.Member, news *LeaseUpdate) {
 	l.maxTerm = max(l.maxTerm, news.Term)
-	holder := l.find(news.Seat, from)
+	holder := l.find(news.CandidateID, from)
 	if holder != nil && holder.Term != news.Term {
 		holder = nil
 	}
 	old := l.leases[news.Election]
 	if old == nil || cmp.Or(cmp.Compare(news.Term, old.term), cmp.Compare(news.Serial, old.serial)) > 0 {
-		next := &lease{session: news.Session, term: news.Term, serial: news.Serial, until: l.now.Add(releaseMemory)}
+		next := &lease{session: news.Session, term: news.Term, serial: news.Serial, until: l.now.Add(releasedLeaseTTL)}
 		if news.Remaining > 0 {
 			next.until = l.now.Add(news.Remaining)
-			next.scopeState = l.scopeStateOfNews(news, old, holder)
+			next.scopeState = l.scopeStateOfUpdate(news, old, holder)
 		}
 		l.store(news.Election, next)
 	}
-	if news.Confirm && holder != nil && !l.hasRival(holder, l.isStrict(news.Election)) {
+	if news.Confirm && holder != nil && !l.hasRival(holder, l.needsMajority(news.Election)) {
 		l.host.Send(from, &LeaseAck{Election: news.Election, Session: news.Session, Serial: news.Serial})
 	}
 }
@@ -184,7 +184,7 @@ func (l *Ledger) OnLeaseNews(from *registry.Member, news *LeaseNews) {
 // scopeStateOfUpdate returns the set of procedures covered by a lease that another router has granted or renewed. If the
 // message omits the set, it is taken from the previous lease (old), from the elected session (holder), or from this router's
 // configuration. old and holder may be nil.
-func (l *Ledger) scopeStateOfNews(news *LeaseNews, old *lease, holder *tenure) *ScopeState {
+func (l *Ledger) scopeStateOfUpdate(news *LeaseUpdate, old *lease, holder *tenure) *ScopeState {
 	switch {
 	case !news.Election.IsService():
 		return l.scopes.acquire(news.Election, "")
@@ -198,14 +198,16 @@ func (l *Ledger) scopeStateOfNews(news *LeaseNews, old *lease, holder *tenure) *
 	return l.scopes.acquire(news.Election, l.host.DeclaredScope(news.Election))
 }
 
-// NoteList must be called when another router's full list of registrations and leases has arrived. It tracks whether this
+// NoteRegistrationsReceived must be called when another router's full list of registrations and leases has arrived. It tracks whether this
 // router has received the leases of all routers since it started.
-func (l *Ledger) NoteList() { l.receivedAllLeases = l.receivedAllLeases || l.host.HasAllLists() }
+func (l *Ledger) NoteRegistrationsReceived() {
+	l.receivedAllLeases = l.receivedAllLeases || l.host.HasAllRegistrations()
+}
 
 // mayHaveForgottenLease reports whether a lease that this router acknowledged before its restart may still be valid without
 // its knowledge. That usually ends within milliseconds, when all other routers have sent their leases.
 func (l *Ledger) mayHaveForgottenLease(election Key) bool {
-	l.NoteList()
+	l.NoteRegistrationsReceived()
 	duration := l.host.LeaseDuration(election)
 	return !l.receivedAllLeases && l.now.Sub(l.started) < duration+leaseMargin(duration) && !l.table.Flaw.Is(flaw.ForgottenLease)
 }

@@ -27,7 +27,7 @@ func TestRenewalIsConfirmedByAMajority(t *testing.T) {
 	b.win()
 	first := b.Renew(ours, procedureA, testLease)
 	second := b.Renew(ours, procedureA, testLease)
-	expect(t, "the news asks for an acknowledgement", take[*LeaseNews](b)[0].Confirm, true)
+	expect(t, "the news asks for an acknowledgement", take[*LeaseUpdate](b)[0].Confirm, true)
 	expect(t, "confirmed at once", b.Confirmed(ours, first), false)
 	b.acknowledge(b.r1, first)
 	b.acknowledge(b.r2, Renewal{})
@@ -78,12 +78,12 @@ func TestWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
 func TestHolderWaitsForTheLeaseOfAnotherSession(t *testing.T) {
 	b := newBench(t)
 	b.win()
-	other := Seat{serviceTwo, theirs.Session}
-	b.OnLeaseNews(b.r1, leaseNews(other, 1, 1, time.Second))
+	other := CandidateID{serviceTwo, theirs.Session}
+	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 1, time.Second))
 	expect(t, "it may renew", b.MayRenew(ours), false)
-	b.OnLeaseNews(b.r1, leaseNews(other, 1, 2, time.Second))
+	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 2, time.Second))
 	expect(t, "seats that a renewal wakes", len(b.woken), 0)
-	b.OnLeaseNews(b.r1, leaseNews(other, 1, 3, 0))
+	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 3, 0))
 	expect(t, "the seat that the release wakes", b.woken[0], ours)
 	expect(t, "it may renew afterwards", b.MayRenew(ours), true)
 }
@@ -141,7 +141,7 @@ func TestScopeIsSentOnceOnEachLink(t *testing.T) {
 	withScope := func() (count int) {
 		b.sent = nil
 		b.Renew(ours, procedureA, testLease)
-		for _, news := range take[*LeaseNews](b) {
+		for _, news := range take[*LeaseUpdate](b) {
 			count += len(news.Scope.Procedures)
 		}
 		return count
@@ -151,10 +151,10 @@ func TestScopeIsSentOnceOnEachLink(t *testing.T) {
 	b.r2.Connected.Store(true)
 	expect(t, "scopes with a further link", withScope(), 1)
 	expect(t, "scopes in a renewal", withScope(), 0)
-	b.r1.Protocol.Store(protocol.Scopes - 1)
+	b.r1.Protocol.Store(protocol.VersionWithScopes - 1)
 	expect(t, "scopes beside an older router", withScope(), 1)
-	b.r1.Protocol.Store(protocol.Scopes)
-	b.OnLeaseNews(b.r1, leaseNews(ours, b.term()+1, 1, time.Second))
+	b.r1.Protocol.Store(protocol.VersionWithScopes)
+	b.OnLeaseUpdate(b.r1, leaseNews(ours, b.term()+1, 1, time.Second))
 	b.leases[serviceOne].sentTo = []registry.Vote{linkTo(b.r1), linkTo(b.r2)}
 	expect(t, "scopes after a lease of another term", withScope(), 2)
 }
@@ -164,29 +164,29 @@ func TestVoterForwardsEachRenewalOnceWhileItLasts(t *testing.T) {
 	b.list(theirs, b.r1, standing.Claiming, 2)
 	forwarded := func() int {
 		b.ask(theirs, b.r1, 2)
-		return len(take[*LeaseNews](b))
+		return len(take[*LeaseUpdate](b))
 	}
-	b.OnLeaseNews(b.r2, leaseNews(third, 1, 1, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseNews(third, 1, 1, time.Second))
 	b.pass(time.Second - 1)
 	expect(t, "forwarded", forwarded(), 1)
 	expect(t, "forwarded again", forwarded(), 0)
-	b.OnLeaseNews(b.r2, leaseNews(third, 1, 2, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseNews(third, 1, 2, time.Second))
 	b.pass(time.Second)
 	expect(t, "forwarded at its end", forwarded(), 0)
 }
 
 func TestOnlyLaterNewsChangesALease(t *testing.T) {
 	b := newBench(t)
-	b.OnLeaseNews(b.r1, leaseNews(theirs, 5, 2, time.Second))
-	b.OnLeaseNews(b.r2, leaseNews(theirs, 5, 2, time.Hour))
-	b.OnLeaseNews(b.r2, leaseNews(third, 4, 9, time.Hour))
+	b.OnLeaseUpdate(b.r1, leaseNews(theirs, 5, 2, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseNews(theirs, 5, 2, time.Hour))
+	b.OnLeaseUpdate(b.r2, leaseNews(third, 4, 9, time.Hour))
 	expect(t, "the remaining time", b.Leases()[0].Remaining, time.Second)
-	b.OnLeaseNews(b.r1, leaseNews(theirs, 5, 3, 0))
-	b.pass(releaseMemory - 1)
+	b.OnLeaseUpdate(b.r1, leaseNews(theirs, 5, 3, 0))
+	b.pass(releasedLeaseTTL - 1)
 	b.Expire(serviceOne)
-	b.OnLeaseNews(b.r2, leaseNews(theirs, 5, 2, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseNews(theirs, 5, 2, time.Second))
 	expect(t, "the lessee after a release", b.lessee(), 0)
-	b.OnLeaseNews(b.r2, leaseNews(third, 6, 1, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseNews(third, 6, 1, time.Second))
 	expect(t, "the next lessee", b.lessee(), third.Session)
 }
 
@@ -195,7 +195,7 @@ func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
 	acks := func(term uint64, confirm bool) int {
 		news := leaseNews(theirs, term, 1, time.Second)
 		news.Confirm = confirm
-		b.OnLeaseNews(b.r1, news)
+		b.OnLeaseUpdate(b.r1, news)
 		return len(take[*LeaseAck](b))
 	}
 	expect(t, "without a tenure", acks(2, true), 0)
@@ -211,9 +211,9 @@ func TestNewsWithoutAScopeGetsTheBestKnown(t *testing.T) {
 	b := newBench(t)
 	b.declared = scopePrefix
 	serial := uint64(0)
-	scopeAfter := func(seat Seat, term uint64, scope Scope) Scope {
+	scopeAfter := func(seat CandidateID, term uint64, scope Scope) Scope {
 		serial++
-		b.OnLeaseNews(b.r1, &LeaseNews{Seat: seat, Term: term, Serial: serial, Remaining: time.Second, Scope: scope})
+		b.OnLeaseUpdate(b.r1, &LeaseUpdate{CandidateID: seat, Term: term, Serial: serial, Remaining: time.Second, Scope: scope})
 		_, territory := b.LeaseOf(seat.Election)
 		return territory.Scope()
 	}
@@ -224,7 +224,7 @@ func TestNewsWithoutAScopeGetsTheBestKnown(t *testing.T) {
 	expect(t, "the scope of the tenure", scopeAfter(theirs, 2, Scope{}).Encode(), scopeA)
 
 	b.registered = scopeB
-	b.listWith(Seat{procedureB, 200}, b.r1, standing.Active, 3, "")
-	scopeAfter(Seat{procedureB, 200}, 3, ScopeOf(procedureB))
+	b.listWith(CandidateID{procedureB, 200}, b.r1, standing.Active, 3, "")
+	scopeAfter(CandidateID{procedureB, 200}, 3, ScopeOf(procedureB))
 	expect(t, "territories of a procedure", len(b.Overlapping(procedureB, "")), 1)
 }

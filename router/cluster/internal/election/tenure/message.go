@@ -22,10 +22,10 @@ type Vote struct {
 	Ended            uint64
 }
 
-// LeaseNews announces to another router that a lease was taken, renewed or released. Term and Serial order these changes
+// LeaseUpdate announces to another router that a lease was taken, renewed or released. Term and Serial order these changes
 // within an election.
-type LeaseNews struct {
-	Seat
+type LeaseUpdate struct {
+	CandidateID
 	Term, Serial uint64
 	// Remaining is the time until the lease expires, or 0 if it was released. Scope holds the procedures that the lease
 	// covers. It is omitted from a renewal if the receiver already knows them.

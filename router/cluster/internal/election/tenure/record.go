@@ -17,15 +17,15 @@ import (
 type Record struct {
 	Member  *registry.Member
 	Session wamp.ID
-	// Stamp is the sequence number of the session's registration, by which a VoteRequest identifies it. Position is the
+	// RegistrationSeq is the sequence number of the session's registration, by which a VoteRequest identifies it. Position is the
 	// session's position in the order in which standbys take over; it is only stored for callers of [ScopeState.AnyRecord].
-	Stamp, Position uint64
+	RegistrationSeq, Position uint64
 	// Of the embedded election state, this package uses only the fields Phase, Term and Scope.
 	standing.Tenure
 	// HadElectedRival applies to a callee that became active by its invocation policy, without a vote. It is true if another
 	// callee had already been elected for the procedure when this router learned of the unelected one. This router then
 	// refuses to vote for the unelected callee.
-	FollowsTerm bool
+	HadElectedRival bool
 }
 
 // IsRelevant reports whether an election must take r's session into account. Unless the election needs a majority (strict),
@@ -42,19 +42,19 @@ type tenure struct {
 }
 
 type tenureKey struct {
-	Seat
+	CandidateID
 	member member.ID
 }
 
 // Observe stores a session's changed election state r. It must be called for each change of that state in a local or remote
 // session, unless the session is and remains a standby. A removed session is passed with phase Standby.
 func (l *Ledger) Observe(election Key, r Record) {
-	key := tenureKey{Seat{election, r.Session}, r.Member.ID}
+	key := tenureKey{CandidateID{election, r.Session}, r.Member.ID}
 	t := l.scopes.tenures[key]
 	if t == nil {
-		t = &tenure{Record: Record{Member: r.Member, Session: r.Session, FollowsTerm: r.FollowsTerm}}
+		t = &tenure{Record: Record{Member: r.Member, Session: r.Session, HadElectedRival: r.HadElectedRival}}
 	}
-	t.Stamp = r.Stamp
+	t.RegistrationSeq = r.RegistrationSeq
 	if t.Tenure == r.Tenure {
 		return
 	}
@@ -67,7 +67,7 @@ func (l *Ledger) Observe(election Key, r Record) {
 		l.NoteLargestTerm(election, r.Term)
 	}
 	if r.Member == l.self {
-		l.updateBallot(key.Seat, t.Tenure, r.Tenure)
+		l.updateBallot(key.CandidateID, t.Tenure, r.Tenure)
 	}
 	t.Position = r.Position
 	t.Tenure = r.Tenure
@@ -77,7 +77,7 @@ func (l *Ledger) Observe(election Key, r Record) {
 		return
 	}
 	l.scopes.tenures[key] = t
-	l.move(t, l.scopes.acquire(election, l.scopeOf(key.Seat, t)))
+	l.move(t, l.scopes.acquire(election, l.scopeOf(key.CandidateID, t)))
 }
 
 // move changes the set of procedures under which the session state t is indexed, and wakes the sessions that wait on the old
@@ -102,29 +102,29 @@ func (l *Ledger) move(t *tenure, to *ScopeState) {
 func (l *Ledger) noteChange(t *ScopeState) {
 	waiting := t.Waiting()
 	t.waiting = nil
-	for _, seat := range waiting {
-		l.host.Wake(seat)
+	for _, candidateID := range waiting {
+		l.host.Wake(candidateID)
 	}
 	l.scopes.release(t)
 }
 
 // scopeOf returns the encoded set of procedures for which the session t is, or wants to become, the active callee. Older
 // routers do not send that set for a service, so the procedures that the session has registered are used instead.
-func (l *Ledger) scopeOf(seat Seat, t *tenure) cbor.ByteString {
-	if !seat.Election.IsService() || t.Scope != "" {
+func (l *Ledger) scopeOf(candidateID CandidateID, t *tenure) cbor.ByteString {
+	if !candidateID.Election.IsService() || t.Scope != "" {
 		return t.Scope
 	}
-	return l.host.RegisteredScope(seat)
+	return l.host.RegisteredScope(candidateID)
 }
 
 // NoteRegistered must be called when a session at the given router may have registered or unregistered procedures of a
 // service. Older routers do not say which procedures a session is elected for, so these are then inferred again from the
 // registrations.
-func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
-	key := tenureKey{seat, at.ID}
+func (l *Ledger) NoteRegistered(candidateID CandidateID, at *registry.Member) {
+	key := tenureKey{candidateID, at.ID}
 	t := l.scopes.tenures[key]
 	if t != nil && t.Scope == "" {
-		l.scopes.unscoped[key] = struct{}{}
+		l.scopes.staleScopes[key] = struct{}{}
 	}
 }
 
@@ -132,30 +132,30 @@ func (l *Ledger) NoteRegistered(seat Seat, at *registry.Member) {
 // send them. This is done lazily, before a read, since a session may register thousands of procedures at once.
 func (l *Ledger) updateScopes() {
 	all := &l.scopes
-	if len(all.unscoped) == 0 {
+	if len(all.staleScopes) == 0 {
 		return
 	}
-	keys := slices.SortedFunc(maps.Keys(all.unscoped), func(a, b tenureKey) int { return compareSeats(a.Seat, b.Seat) })
-	clear(all.unscoped)
+	keys := slices.SortedFunc(maps.Keys(all.staleScopes), func(a, b tenureKey) int { return compareCandidates(a.CandidateID, b.CandidateID) })
+	clear(all.staleScopes)
 	for _, key := range keys {
 		t := all.tenures[key]
 		if t != nil {
-			l.move(t, all.acquire(key.Election, l.scopeOf(key.Seat, t)))
+			l.move(t, all.acquire(key.Election, l.scopeOf(key.CandidateID, t)))
 		}
 	}
 }
 
 // find returns the election state that the given router has published for one of its sessions, or nil if the session is a
 // standby or unknown.
-func (l *Ledger) find(seat Seat, at *registry.Member) *tenure {
+func (l *Ledger) find(candidateID CandidateID, at *registry.Member) *tenure {
 	l.updateScopes()
-	return l.scopes.tenures[tenureKey{seat, at.ID}]
+	return l.scopes.tenures[tenureKey{candidateID, at.ID}]
 }
 
 // TenureOf returns the election state of a session at the given router, and the set of procedures for which the session is,
 // or wants to become, the active callee. The set is nil if the session is a standby or unknown.
-func (l *Ledger) TenureOf(seat Seat, at *registry.Member) (Record, *ScopeState) {
-	t := l.find(seat, at)
+func (l *Ledger) TenureOf(candidateID CandidateID, at *registry.Member) (Record, *ScopeState) {
+	t := l.find(candidateID, at)
 	if t == nil {
 		return Record{}, nil
 	}

@@ -41,7 +41,7 @@ type router struct {
 	declared, registered   cbor.ByteString
 
 	sent         []envelope
-	woken        []Seat
+	woken        []CandidateID
 	wakesAt      []time.Time
 	expiresAt    []time.Time
 	leaseChanges int
@@ -55,7 +55,7 @@ type envelope struct {
 // newMember returns a run of a router. Its link is down.
 func newMember(index, run int) *registry.Member {
 	m := registry.NewMember(member.ID(fmt.Sprintf("r%d.%d", index, run)), fmt.Sprint("r", index))
-	m.Protocol.Store(protocol.Scopes)
+	m.Protocol.Store(protocol.VersionWithScopes)
 	return m
 }
 
@@ -81,24 +81,24 @@ func linkDown(m *registry.Member) {
 }
 
 // recordOf returns the record of a seat. Its stamp is the number of its session.
-func recordOf(seat Seat, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) Record {
-	r := Record{Member: at, Session: seat.Session, Stamp: uint64(seat.Session)}
+func recordOf(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) Record {
+	r := Record{Member: at, Session: seat.Session, RegistrationSeq: uint64(seat.Session)}
 	if phase != standing.Standby {
 		r.Tenure = standing.Tenure{Phase: phase, Term: term, Scope: scope}
 	}
 	return r
 }
 
-func (r *router) Peers() []*registry.Member            { return r.peers }
-func (r *router) HasAllLists() bool                    { return r.hasAllLists }
-func (r *router) Exclusive(Key) bool                   { return r.exclusive }
-func (r *router) LeaseDuration(Key) time.Duration      { return testLease }
-func (r *router) DeclaredScope(Key) cbor.ByteString    { return r.declared }
-func (r *router) RegisteredScope(Seat) cbor.ByteString { return r.registered }
+func (r *router) Peers() []*registry.Member                   { return r.peers }
+func (r *router) HasAllRegistrations() bool                   { return r.hasAllLists }
+func (r *router) Exclusive(Key) bool                          { return r.exclusive }
+func (r *router) LeaseDuration(Key) time.Duration             { return testLease }
+func (r *router) DeclaredScope(Key) cbor.ByteString           { return r.declared }
+func (r *router) RegisteredScope(CandidateID) cbor.ByteString { return r.registered }
 func (r *router) Send(to *registry.Member, message any) {
 	r.sent = append(r.sent, envelope{to, message})
 }
-func (r *router) Wake(seat Seat)               { r.woken = append(r.woken, seat) }
-func (r *router) WakeAt(_ Seat, at time.Time)  { r.wakesAt = append(r.wakesAt, at) }
-func (r *router) ExpireAt(_ Key, at time.Time) { r.expiresAt = append(r.expiresAt, at) }
-func (r *router) LeaseChanged(Key)             { r.leaseChanges++ }
+func (r *router) Wake(seat CandidateID)              { r.woken = append(r.woken, seat) }
+func (r *router) WakeAt(_ CandidateID, at time.Time) { r.wakesAt = append(r.wakesAt, at) }
+func (r *router) ExpireAt(_ Key, at time.Time)       { r.expiresAt = append(r.expiresAt, at) }
+func (r *router) LeaseChanged(Key)                   { r.leaseChanges++ }

@@ -55,14 +55,14 @@ func asEntry(key Key) *v1alpha1.ServiceProcedure {
 
 // Selects reports whether the procedure key matches pattern, a prefix or wildcard entry of a WampService.
 func Selects(pattern, key Key) bool {
-	if pattern.Realm != key.Realm || !strings.HasPrefix(key.URI, head(pattern)) {
+	if pattern.Realm != key.Realm || !strings.HasPrefix(key.URI, literalPrefix(pattern)) {
 		return false
 	}
 	return services.Selects(asEntry(pattern), v1alpha1.MatchPolicy(key.Match.String()), key.URI)
 }
 
-// head returns the literal prefix that all URIs matching pattern share.
-func head(pattern Key) string {
+// literalPrefix returns the literal prefix that all URIs matching pattern share.
+func literalPrefix(pattern Key) string {
 	if pattern.Match == registry.Wildcard {
 		return v1alpha1.LiteralHead(pattern.URI)
 	}

@@ -27,7 +27,7 @@ type ScopeState struct {
 	lease    *lease
 	// waiting holds the sessions to wake when the election state of these procedures changes or their lease ends; see
 	// WakeOnChange.
-	waiting map[Seat]struct{}
+	waiting map[CandidateID]struct{}
 }
 
 // Election returns the key of the election that this set of procedures belongs to.
@@ -39,59 +39,61 @@ func (t *ScopeState) Scope() Scope { return t.scope }
 // Leased reports whether a session holds a lease that covers this set of procedures.
 func (t *ScopeState) Leased() bool { return t.lease != nil }
 
-// Has reports whether the predicate is true for any session that is collecting votes for this set of procedures, serving it
+// AnyRecord reports whether the predicate is true for any session that is collecting votes for this set of procedures, serving it
 // or handing it over.
-func (t *ScopeState) Has(which func(Record) bool) bool {
+func (t *ScopeState) AnyRecord(which func(Record) bool) bool {
 	return slices.ContainsFunc(t.tenures, func(other *tenure) bool { return which(other.Record) })
 }
 
 // Overlaps reports whether t and other belong to the same election, or share a procedure.
 func (t *ScopeState) Overlaps(other *ScopeState) bool { return slices.Contains(t.overlaps, other) }
 
-// Await subscribes a session to one call of Host.Wake, which is made when the election state of these procedures changes or
+// WakeOnChange subscribes a session to one call of Host.Wake, which is made when the election state of these procedures changes or
 // their lease ends. It does not block.
-func (t *ScopeState) Await(seat Seat) {
+func (t *ScopeState) WakeOnChange(candidateID CandidateID) {
 	if t.waiting == nil {
-		t.waiting = map[Seat]struct{}{}
+		t.waiting = map[CandidateID]struct{}{}
 	}
-	t.waiting[seat] = struct{}{}
+	t.waiting[candidateID] = struct{}{}
 }
 
 // Waiting returns the sessions that wait for a change in the election state or lease of these procedures, sorted.
-func (t *ScopeState) Waiting() []Seat { return slices.SortedFunc(maps.Keys(t.waiting), compareSeats) }
+func (t *ScopeState) Waiting() []CandidateID {
+	return slices.SortedFunc(maps.Keys(t.waiting), compareCandidates)
+}
 
 // scopeIndex finds elections that compete for the same procedures. It indexes, by election and by URI, each set of
 // procedures that is being voted on, has an elected callee or is covered by a lease.
 type scopeIndex struct {
 	byElection map[Key][]*ScopeState
 	tenures    map[tenureKey]*tenure
-	// unscoped holds the sessions whose set of procedures must be inferred again, because their registrations have changed
+	// staleScopes holds the sessions whose set of procedures must be inferred again, because their registrations have changed
 	// and their routers are too old to send the set.
-	unscoped map[tenureKey]struct{}
+	staleScopes map[tenureKey]struct{}
 	// parts holds every procedure and pattern of every indexed set. headLengths maps a length to the number of patterns
 	// whose literal prefix has that length.
-	parts       *btree.BTreeG[part]
+	parts       *btree.BTreeG[indexEntry]
 	headLengths map[int]int
 }
 
 // indexEntry represents one procedure or pattern of a set of procedures in the B-tree that finds overlapping sets. Entries
 // are sorted by realm and by uriPrefix, the literal prefix of their URIs.
-type part struct {
+type indexEntry struct {
 	key        Key
-	head       string
+	uriPrefix  string
 	pattern    bool
 	scopeState *ScopeState // nil if the entry is only a search key
 }
 
 func newScopeIndex() scopeIndex {
 	return scopeIndex{
-		byElection: map[Key][]*ScopeState{}, tenures: map[tenureKey]*tenure{}, unscoped: map[tenureKey]struct{}{},
+		byElection: map[Key][]*ScopeState{}, tenures: map[tenureKey]*tenure{}, staleScopes: map[tenureKey]struct{}{},
 		parts: btree.NewG(16, isBefore), headLengths: map[int]int{},
 	}
 }
 
-func isBefore(a, b part) bool {
-	order := cmp.Or(cmp.Compare(a.key.Realm, b.key.Realm), cmp.Compare(a.head, b.head))
+func isBefore(a, b indexEntry) bool {
+	order := cmp.Or(cmp.Compare(a.key.Realm, b.key.Realm), cmp.Compare(a.uriPrefix, b.uriPrefix))
 	switch {
 	case order != 0:
 		return order < 0
@@ -102,17 +104,17 @@ func isBefore(a, b part) bool {
 	return cmp.Or(order, cmp.Compare(a.scopeState.encoded, b.scopeState.encoded)) < 0
 }
 
-func (s Scope) parts(owner *ScopeState) (parts []part) {
+func (s Scope) indexEntries(owner *ScopeState) (parts []indexEntry) {
 	for _, key := range s.Procedures {
-		parts = append(parts, part{key: key, head: key.URI, scopeState: owner})
+		parts = append(parts, indexEntry{key: key, uriPrefix: key.URI, scopeState: owner})
 	}
 	for _, key := range s.Patterns {
-		parts = append(parts, part{key: key, head: head(key), pattern: true, scopeState: owner})
+		parts = append(parts, indexEntry{key: key, uriPrefix: literalPrefix(key), pattern: true, scopeState: owner})
 	}
 	return parts
 }
 
-func (a part) overlaps(b part) bool {
+func (a indexEntry) overlaps(b indexEntry) bool {
 	switch {
 	case a.pattern && b.pattern:
 		return services.Overlap(asEntry(a.key), asEntry(b.key))
@@ -138,10 +140,10 @@ func (all *scopeIndex) find(election Key, encoded cbor.ByteString) *ScopeState {
 func (all *scopeIndex) search(election Key, scope Scope) []*ScopeState {
 	found := slices.Clone(all.byElection[election])
 	seen := map[*ScopeState]bool{}
-	for _, own := range scope.parts(nil) {
+	for _, own := range scope.indexEntries(nil) {
 		visit := func(head string, matches func(other string) bool) {
-			all.parts.AscendGreaterOrEqual(part{key: own.key, head: head}, func(other part) bool {
-				if other.key.Realm != own.key.Realm || !matches(other.head) {
+			all.parts.AscendGreaterOrEqual(indexEntry{key: own.key, uriPrefix: head}, func(other indexEntry) bool {
+				if other.key.Realm != own.key.Realm || !matches(other.uriPrefix) {
 					return false
 				}
 				if other.scopeState.election != election && !seen[other.scopeState] && own.overlaps(other) {
@@ -151,13 +153,13 @@ func (all *scopeIndex) search(election Key, scope Scope) []*ScopeState {
 				return true
 			})
 		}
-		for length := range len(own.head) {
+		for length := range len(own.uriPrefix) {
 			if all.headLengths[length] > 0 {
-				visit(own.head[:length], func(other string) bool { return other == own.head[:length] })
+				visit(own.uriPrefix[:length], func(other string) bool { return other == own.uriPrefix[:length] })
 			}
 		}
-		visit(own.head, func(other string) bool {
-			return other == own.head || (own.pattern && strings.HasPrefix(other, own.head))
+		visit(own.uriPrefix, func(other string) bool {
+			return other == own.uriPrefix || (own.pattern && strings.HasPrefix(other, own.uriPrefix))
 		})
 	}
 	return found
@@ -176,10 +178,10 @@ func (all *scopeIndex) acquire(election Key, encoded cbor.ByteString) *ScopeStat
 	}
 	t.overlaps = append(t.overlaps, t)
 	all.byElection[election] = append(all.byElection[election], t)
-	for _, p := range t.scope.parts(t) {
+	for _, p := range t.scope.indexEntries(t) {
 		all.parts.ReplaceOrInsert(p)
 		if p.pattern {
-			all.headLengths[len(p.head)]++
+			all.headLengths[len(p.uriPrefix)]++
 		}
 	}
 	return t
@@ -206,10 +208,10 @@ func (all *scopeIndex) release(t *ScopeState) {
 	if len(all.byElection[t.election]) == 0 {
 		delete(all.byElection, t.election)
 	}
-	for _, p := range t.scope.parts(t) {
+	for _, p := range t.scope.indexEntries(t) {
 		all.parts.Delete(p)
 		if p.pattern {
-			all.headLengths[len(p.head)]--
+			all.headLengths[len(p.uriPrefix)]--
 		}
 	}
 }
@@ -225,7 +227,7 @@ func without[T comparable](list []T, value T) []T {
 func (l *Ledger) Overlapping(election Key, encoded cbor.ByteString) []*ScopeState {
 	l.updateScopes()
 	all := &l.scopes
-	if l.table.Flaw.Is(flaw.NoOverlap) || len(all.byElection) == 0 {
+	if l.table.Flaw.Is(flaw.NoElectionOverlapCheck) || len(all.byElection) == 0 {
 		return all.byElection[election]
 	}
 	t := all.find(election, encoded)

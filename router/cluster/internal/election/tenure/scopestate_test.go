@@ -71,13 +71,13 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 	held := map[wamp.ID]area{}
 	for range 1500 {
 		session := wamp.ID(1 + random.IntN(8))
-		b.list(Seat{held[session].election, session}, b.r1, standing.Standby, 0)
+		b.list(CandidateID{held[session].election, session}, b.r1, standing.Standby, 0)
 		delete(held, session)
 		a := randomArea(random)
 		found := b.Overlapping(a.election, a.scope.Encode())
 		want := map[*ScopeState]bool{}
 		for other, its := range held {
-			_, territory := b.TenureOf(Seat{its.election, other}, b.r1)
+			_, territory := b.TenureOf(CandidateID{its.election, other}, b.r1)
 			if a.overlaps(its) {
 				want[territory] = true
 			}
@@ -89,11 +89,11 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 			expect(t, "it contains a procedure of another realm", a.scope.Contains(Key{Realm: "t", URI: uri}), false)
 		}
 		held[session] = a
-		b.listWith(Seat{a.election, session}, b.r1, standing.Claiming, 1, a.scope.Encode())
+		b.listWith(CandidateID{a.election, session}, b.r1, standing.Claiming, 1, a.scope.Encode())
 		expect(t, "the result of Check", b.Check(), nil)
 	}
 	for session, a := range held {
-		b.list(Seat{a.election, session}, b.r1, standing.Standby, 0)
+		b.list(CandidateID{a.election, session}, b.r1, standing.Standby, 0)
 	}
 	expect(t, "what is left in the index", b.scopes.parts.Len()+len(b.scopes.byElection)+len(b.scopes.tenures), 0)
 	for _, count := range b.scopes.headLengths {
@@ -102,8 +102,8 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 }
 
 func TestLookUpInTheIndexBeginsAheadOfAllEqualParts(t *testing.T) {
-	listed := ScopeOf(procedureA).parts(&ScopeState{})[0]
-	wanted := ScopeOf(procedureA).parts(nil)[0]
+	listed := ScopeOf(procedureA).indexEntries(&ScopeState{})[0]
+	wanted := ScopeOf(procedureA).indexEntries(nil)[0]
 	expect(t, "the wanted part is first", isBefore(wanted, listed), true)
 	expect(t, "the listed part is first", isBefore(listed, wanted), false)
 }
@@ -139,14 +139,14 @@ func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
 	b := newBench(t)
 	b.list(theirs, b.r1, standing.Active, 1)
 	_, territory := b.TenureOf(theirs, b.r1)
-	territory.Await(third)
-	territory.Await(ours)
+	territory.WakeOnChange(third)
+	territory.WakeOnChange(ours)
 	b.list(theirs, b.r1, standing.Active, 1)
 	b.NoteRegistered(theirs, b.r1)
 	expect(t, "the territory", b.Overlapping(procedureA, "")[0], territory)
 	expect(t, "woken without a change", len(b.woken), 0)
 	b.list(theirs, b.r1, standing.Finishing, 1)
-	expect(t, "woken in order", slices.Equal(b.woken, []Seat{ours, third}), true)
+	expect(t, "woken in order", slices.Equal(b.woken, []CandidateID{ours, third}), true)
 	expect(t, "still waiting", len(territory.Waiting()), 0)
 	b.list(theirs, b.r1, standing.Standby, 0)
 	expect(t, "territories after its end", len(b.Overlapping(procedureA, "")), 0)

@@ -150,7 +150,7 @@ func (w *world) replaceUnnoticed(random *rand.Rand, relinks bool) {
 // randomWait returns how long a router waits for a silent one: the default, which release 0.8.0 has too, or up to 5 s.
 func randomWait(random *rand.Rand) time.Duration {
 	if random.IntN(3) == 0 {
-		return backingLife
+		return voteValidAfterHeartbeat
 	}
 	return time.Duration(8+random.IntN(43)) * 100 * time.Millisecond
 }
@@ -224,13 +224,13 @@ func TestSearchWithArbitraryClaims(t *testing.T) {
 }
 
 func TestSearchFindsFlaws(t *testing.T) {
-	if !flaw.BlindVote.Is(flaw.BlindVote) {
+	if !flaw.VoteDespiteActiveCallee.Is(flaw.VoteDespiteActiveCallee) {
 		t.Skip("needs -tags flaws")
 	}
 	const maxSeeds = 100_000
 	for name, planted := range map[string]flaw.Flaw{
-		"BlindVote": flaw.BlindVote, "EndlessTerm": flaw.EndlessTerm, "IgnoredLease": flaw.IgnoredLease,
-		"NoOverlap": flaw.NoOverlap, "NoLeaseForwarding": flaw.NoLeaseForwarding, "UnconfirmedLease": flaw.UnconfirmedLease,
+		"BlindVote": flaw.VoteDespiteActiveCallee, "EndlessTerm": flaw.EndlessTerm, "IgnoredLease": flaw.IgnoredLease,
+		"NoOverlap": flaw.NoElectionOverlapCheck, "NoLeaseForwarding": flaw.NoLeaseForwarding, "UnconfirmedLease": flaw.UnconfirmedLease,
 		"OldTerm": flaw.OldTerm, "ForgottenLease": flaw.ForgottenLease, "HalfIsMajority": flaw.HalfIsMajority,
 		"VoteWhileSuspended": flaw.VoteWhileSuspended, "ShrinkWhileSuspended": flaw.ShrinkWhileSuspended,
 	} {

@@ -13,7 +13,7 @@ import (
 )
 
 // A world has some ledgers, and stands in for package control. Each link keeps its order, but links are independent and a
-// packet may take any time. Each side of a broken link notices that when it likes, and drops the other's records VoteLife
+// packet may take any time. Each side of a broken link notices that when it likes, and drops the other's records VoteTTL
 // later. A slow router keeps its links, but their confirmations are late. A link in an outage carries nothing, and goes on
 // afterwards unless a side has given it up. The judge knows nothing of the ledger but what a callee is told.
 
@@ -93,7 +93,7 @@ type wholeList []listed
 // candidate is a session in an election.
 type candidate struct {
 	node *node
-	seat Seat
+	seat CandidateID
 	ground
 	phase standing.Phase
 	term  uint64
@@ -109,7 +109,7 @@ type candidate struct {
 }
 
 type job struct {
-	seat Seat
+	seat CandidateID
 	ground
 	until time.Time
 }
@@ -134,7 +134,7 @@ func newWorld(table *registry.Table, routers int, skewed bool) *world {
 			w.deliver(b, a)
 		}
 	}
-	w.pass(VoteLife)
+	w.pass(VoteTTL)
 	return w
 }
 
@@ -161,7 +161,7 @@ func (w *world) start(n *node) {
 // add adds a candidate. Sessions with the same number at one router are the same.
 func (w *world) add(n *node, number int, g ground) *candidate {
 	session := wamp.ID(1000*(n.index+1) + 10*n.run + number)
-	c := &candidate{node: n, seat: Seat{g.election, session}, ground: g}
+	c := &candidate{node: n, seat: CandidateID{g.election, session}, ground: g}
 	w.seats = append(w.seats, c)
 	return c
 }
@@ -176,7 +176,7 @@ func (w *world) restart(n *node) {
 	w.start(n)
 	for _, c := range w.seats {
 		if c.node == n {
-			*c = candidate{node: n, seat: Seat{c.election, c.seat.Session + 10}, ground: c.ground}
+			*c = candidate{node: n, seat: CandidateID{c.election, c.seat.Session + 10}, ground: c.ground}
 		}
 	}
 }
@@ -216,7 +216,7 @@ func (w *world) notice(n, other *node) {
 	n.hasAllLists = false
 	for i := range n.foreign {
 		if n.foreign[i].record.Member == l.peer && n.foreign[i].dropAt.IsZero() {
-			n.foreign[i].dropAt = w.now.Add(VoteLife)
+			n.foreign[i].dropAt = w.now.Add(VoteTTL)
 		}
 	}
 }
@@ -289,8 +289,8 @@ func (w *world) deliver(from, to *node) bool {
 		to.OnVoteRequest(peer, p)
 	case *Vote:
 		to.OnVote(peer, p)
-	case *LeaseNews:
-		to.OnLeaseNews(peer, p)
+	case *LeaseUpdate:
+		to.OnLeaseUpdate(peer, p)
 	case *LeaseAck:
 		to.OnLeaseAck(peer, p)
 	}
@@ -317,7 +317,7 @@ func (n *node) noteList(from *node) {
 		}
 	}
 	n.hasAllLists = synced == len(n.links)-1
-	n.NoteList()
+	n.NoteRegistrationsReceived()
 }
 
 func (n *node) apply(from *registry.Member, next listed) {
@@ -353,7 +353,7 @@ func (w *world) pass(d time.Duration) {
 			}
 			sent := n.now
 			if n.slow || w.nodes[i].slow {
-				sent = sent.Add(-2 * backingLife)
+				sent = sent.Add(-2 * voteValidAfterHeartbeat)
 			}
 			if !l.outageSince.IsZero() && w.now.Sub(l.outageSince) > n.wait {
 				w.cut(n, w.nodes[i])
@@ -394,11 +394,11 @@ func (w *world) publish(c *candidate, phase standing.Phase, term uint64) {
 
 func (w *world) claim(c *candidate) {
 	c.won = false
-	w.publish(c, standing.Claiming, c.node.Claim(c.seat, c.scope))
+	w.publish(c, standing.Claiming, c.node.BeginVoting(c.seat, c.scope))
 }
 
 func (w *world) count(c *candidate) {
-	progress, term := c.node.Count(c.seat, false)
+	progress, term := c.node.CountVotes(c.seat, false)
 	c.won = progress == Won
 	if progress == Restarted {
 		w.publish(c, standing.Claiming, term)
@@ -465,7 +465,7 @@ func (w *world) judgeHolder(c *candidate) {
 		c.suspendedIn = 0
 		w.resumed++
 	}
-	excludes := func(seat Seat, g ground) bool { return seat.Session != c.seat.Session && g.overlaps(c.ground) }
+	excludes := func(seat CandidateID, g ground) bool { return seat.Session != c.seat.Session && g.overlaps(c.ground) }
 	if c.replacedIn == c.term {
 		w.fail("session %d gets calls again in term %d, in which it was replaced", c.seat.Session, c.term)
 	}

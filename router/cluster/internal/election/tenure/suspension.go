@@ -25,13 +25,13 @@ type deferredVote struct {
 
 // isSuspended reports whether the elected session with the votes b has had a majority and lacks one now. Another session may
 // have been elected meanwhile.
-func (l *Ledger) isSuspended(b *ballot) bool { return b.hadMajority && !l.isBacked(b) }
+func (l *Ledger) isSuspended(b *ballot) bool { return b.hadMajority && !l.hasValidMajority(b) }
 
 // Suspended reports whether an elected local session has lost its majority, and is waiting for voters that are still
 // connected to answer a heartbeat again. Their answers arrive concurrently, so between two calls of SetTime the result can
 // change from true to false, but not the reverse.
-func (l *Ledger) Suspended(seat Seat) bool {
-	_, b := l.holder(seat)
+func (l *Ledger) Suspended(candidateID CandidateID) bool {
+	_, b := l.findElected(candidateID)
 	return b != nil && l.isSuspended(b) && l.table.VotesStandAmong(&b.electorate, b.binding)
 }
 
@@ -56,17 +56,17 @@ func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 // awaitsVoters reports whether an elected session that has lost its majority keeps its term and waits for the routers that
 // voted for it. Such a router may stay connected and never answer again, so the wait is bounded if the routers that do
 // answer could elect the session in a new term.
-func (l *Ledger) awaitsVoters(seat Seat, b *ballot) bool {
+func (l *Ledger) awaitsVoters(candidateID CandidateID, b *ballot) bool {
 	if !l.table.VotesStandAmong(&b.electorate, b.binding) || l.table.Flaw.Is(flaw.NoSuspension) {
 		return false
 	}
 	if b.givesUpAt.IsZero() {
 		// Check the majority again, because a router's answer to a heartbeat may have arrived since the caller checked.
-		if !l.table.Backed(b.granted, l.now) || l.isBacked(b) {
+		if !l.table.Backed(b.granted, l.now) || l.hasValidMajority(b) {
 			return true
 		}
 		b.givesUpAt = l.now.Add(lateVoterWait)
 	}
-	l.host.WakeAt(seat, b.givesUpAt)
+	l.host.WakeAt(candidateID, b.givesUpAt)
 	return l.now.Before(b.givesUpAt)
 }

@@ -67,7 +67,7 @@ func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
 	expect(t, "it keeps its term for too long", b.KeepsMajority(ours), false)
 }
 
-// Routers that take turns on a processor never answer within backingLife, so their holder is never backed at present.
+// Routers that take turns on a processor never answer within voteValidAfterHeartbeat, so their holder is never backed at present.
 func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
 	for _, relinks := range []bool{false, true} {
 		b := suspendedBench(t)

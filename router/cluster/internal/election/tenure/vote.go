@@ -14,7 +14,7 @@ func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	answer := &Vote{Request: *r, Ended: l.endedTerm}
 	t := l.findRequested(from, r)
 	if t != nil {
-		answer.Granted = l.vote(t, l.isStrict(r.Election))
+		answer.Granted = l.vote(t, l.needsMajority(r.Election))
 		// Leases forgotten in a restart do not matter if t is already active: no other session can have got a lease while t
 		// kept its majority.
 		knowsLeases := t.Phase.Holds() || !l.mayHaveForgottenLease(r.Election)
@@ -34,7 +34,7 @@ func (l *Ledger) findRequested(at *registry.Member, r *VoteRequest) *tenure {
 	l.updateScopes()
 	for _, state := range l.scopes.byElection[r.Election] {
 		for _, t := range state.tenures {
-			if t.Member.ID == at.ID && t.Stamp == r.Stamp && t.Term == r.Term {
+			if t.Member.ID == at.ID && t.RegistrationSeq == r.Stamp && t.Term == r.Term {
 				return t
 			}
 		}
@@ -59,9 +59,9 @@ func (l *Ledger) vote(t *tenure, strict bool) bool {
 // elected first, as on the other side of a network partition.
 func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 {
-		return subject.FollowsTerm
+		return subject.HadElectedRival
 	}
-	if l.table.Flaw.Is(flaw.BlindVote) {
+	if l.table.Flaw.Is(flaw.VoteDespiteActiveCallee) {
 		return false
 	}
 	isRival := func(t *tenure) bool {
@@ -80,14 +80,14 @@ func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 
 // HasRival reports whether this router would refuse to vote for a local session, because another session is active for some
 // of the same procedures or already has this router's vote for them.
-func (l *Ledger) HasRival(seat Seat) bool {
-	t := l.find(seat, l.self)
-	return t != nil && l.hasRival(t, l.isStrict(seat.Election))
+func (l *Ledger) HasRival(candidateID CandidateID) bool {
+	t := l.find(candidateID, l.self)
+	return t != nil && l.hasRival(t, l.needsMajority(candidateID.Election))
 }
 
 // mayHaveVoted reports whether this router started so recently that a vote from before its restart may still be valid.
 func (l *Ledger) mayHaveVoted() bool {
-	return l.now.Sub(l.started) < VoteLife && !l.table.Flaw.Is(flaw.EarlyVote)
+	return l.now.Sub(l.started) < VoteTTL && !l.table.Flaw.Is(flaw.EarlyVote)
 }
 
 // handedOverTerm returns the largest term among the sessions that have handed these procedures over and wait for their

@@ -22,13 +22,13 @@ func Enabled() bool { return eventloop.Supported && os.Getenv("ROUTER_TEST_EVENT
 // checkEvery is how often the event loops are checked for blocked goroutines. Shorter blocking is missed.
 const checkEvery = 20 * time.Millisecond
 
-// waiting matches the stack of a goroutine that waits for something other than a lock or a processor.
-var waiting = regexp.MustCompile(`^goroutine \d+ \[(select|chan |sleep|IO wait|sync\.Cond|sync\.WaitGroup)`)
+// blockedStackPattern matches the stack of a goroutine that waits for something other than a lock or a processor.
+var blockedStackPattern = regexp.MustCompile(`^goroutine \d+ \[(select|chan |sleep|IO wait|sync\.Cond|sync\.WaitGroup)`)
 
 var (
-	runners sync.Map // a set with keys of type *runner
-	mu      sync.Mutex
-	found   []string
+	runners       sync.Map // a set with keys of type *runner
+	mu            sync.Mutex
+	blockedStacks []string
 )
 
 type runner struct {
@@ -42,7 +42,7 @@ type Main struct{ M *testing.M }
 
 // Run runs the tests while it watches the event loops, and returns the exit code.
 func (m Main) Run() int {
-	eventloop.Observe = observe
+	eventloop.ObserveRunner = observe
 	stop := make(chan struct{})
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -72,8 +72,8 @@ func (m Main) Run() int {
 func TakeWaits() []string {
 	mu.Lock()
 	defer mu.Unlock()
-	stacks := found
-	found = nil
+	stacks := blockedStacks
+	blockedStacks = nil
 	return stacks
 }
 
@@ -95,10 +95,10 @@ func check() {
 			r.last = work
 			continue
 		}
-		if stack := stackOf(r.name); waiting.Match(stack) && r.work.Load() == work {
+		if stack := stackOf(r.name); blockedStackPattern.Match(stack) && r.work.Load() == work {
 			runners.Delete(r)
 			mu.Lock()
-			found = append(found, string(stack))
+			blockedStacks = append(blockedStacks, string(stack))
 			mu.Unlock()
 		}
 	}

@@ -106,8 +106,8 @@ func (p *pool) refusedAtOnce(answer <-chan *wamptest.Message, uri, text string) 
 	p.t.Helper()
 	began := time.Now()
 	m := wamptest.Receive(p.t, answer)
-	marked := m.Kwargs[refusals.Mark] == true
-	if m.URI != uri || marked != refusals.HasURI(uri) || !strings.Contains(fmt.Sprint(m.Args), text) || time.Since(began) > time.Second {
+	marked := m.Kwargs[refusals.NotExecutedKey] == true
+	if m.URI != uri || marked != refusals.IsRefusalURI(uri) || !strings.Contains(fmt.Sprint(m.Args), text) || time.Since(began) > time.Second {
 		p.t.Errorf("after %v: %q %v %v; want %s with %q", time.Since(began), m.URI, m.Args, m.Kwargs, uri, text)
 	}
 }

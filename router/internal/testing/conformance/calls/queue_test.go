@@ -54,7 +54,7 @@ func TestQueueRefusesEachKindOfCaller(t *testing.T) {
 				began := time.Now()
 				refusal := wamptest.Receive(t, caller.StartCall(queuedURI))
 				took := time.Since(began).Truncate(50 * time.Millisecond)
-				if refusal.URI != uri || refusal.Kwargs[refusals.Mark] != true || took != 200*time.Millisecond {
+				if refusal.URI != uri || refusal.Kwargs[refusals.NotExecutedKey] != true || took != 200*time.Millisecond {
 					t.Errorf("got %s %v %v after %v", refusal.URI, refusal.Args, refusal.Kwargs, took)
 				}
 				response, err := c.HTTP().Post("http://"+c.Address(0)+"/realm1/call/"+queuedURI, "application/json", strings.NewReader("{}"))
@@ -68,7 +68,7 @@ func TestQueueRefusesEachKindOfCaller(t *testing.T) {
 
 				payload := wamp.MustPayload(wamp.MessagePack, refusal.Args, refusal.Kwargs)
 				_ = worker.Send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: invocation.Request, URI: uri, Payload: payload})
-				if passedOn := wamptest.Receive(t, running); passedOn.Kwargs[refusals.Mark] != nil {
+				if passedOn := wamptest.Receive(t, running); passedOn.Kwargs[refusals.NotExecutedKey] != nil {
 					t.Error("a refusal that a callee passes on claims that its call did not run")
 				}
 				wantPending(t, invocations, 0, "invocations of refused calls")

@@ -321,7 +321,7 @@ func (w *workday) wasEnded(reply <-chan *wamptest.Message, text string) {
 		return
 	}
 	m := <-reply
-	if m.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(m.Args), text) || m.Kwargs[refusals.Mark] != nil {
+	if m.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(m.Args), text) || m.Kwargs[refusals.NotExecutedKey] != nil {
 		w.t.Errorf("the call ended with %s %v %v", m.URI, m.Args, m.Kwargs)
 	}
 }

@@ -137,7 +137,7 @@ func registerHanging(t *testing.T, callee *wamptest.Client, uri string) wamp.ID 
 func isRefused(answer <-chan *wamptest.Message) bool {
 	select {
 	case m := <-answer:
-		return m.URI == wamp.ErrUnavailable && m.Kwargs[refusals.Mark] == true
+		return m.URI == wamp.ErrUnavailable && m.Kwargs[refusals.NotExecutedKey] == true
 	default:
 		return false
 	}

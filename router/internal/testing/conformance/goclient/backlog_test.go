@@ -78,7 +78,7 @@ func (w *backlogWorld) expect(pattern string) {
 	merged := view.MergeProblems(map[string]*view.Problems{"0": &reported})
 	var lines []string
 	for _, p := range merged.Problems {
-		if !p.Reason.IsOfCallees() {
+		if !p.Reason.IsAboutCallees() {
 			lines = append(lines, fmt.Sprintf("problem %s: %s", p.Reason, p.Text))
 		}
 	}

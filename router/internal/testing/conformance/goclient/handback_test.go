@@ -179,7 +179,7 @@ func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "", time.Second, func(s *batchStage) {
-		caller := s.JoinWith(0, map[string]any{"authextra": map[string]any{move.AbleKey: true}})
+		caller := s.JoinWith(0, map[string]any{"authextra": map[string]any{move.SupportsMovesKey: true}})
 		caller.Expect(move.NoticeSubscription, func(*wamptest.Message) {})
 		const calls = 8
 		var answers []<-chan *wamptest.Message

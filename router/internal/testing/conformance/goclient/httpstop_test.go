@@ -57,7 +57,7 @@ func TestHTTPCallThatStillWaitsAtTheDeadlineIsMarkedAsNotExecuted(t *testing.T) 
 		time.Sleep(time.Second)
 		stopped := s.Drain(0)
 		err := postWork(s.HTTP(), s.Address(0), "1")
-		if err == nil || !strings.Contains(err.Error(), "status 503") || !strings.Contains(err.Error(), refusals.Mark) {
+		if err == nil || !strings.Contains(err.Error(), "status 503") || !strings.Contains(err.Error(), refusals.NotExecutedKey) {
 			s.t.Errorf("got %v, want a refusal", err)
 		}
 		<-stopped

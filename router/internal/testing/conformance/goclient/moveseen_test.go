@@ -49,9 +49,9 @@ func (s *moveStage) must(_ any, err error) {
 // tryJoin opens a session that is able to move. It is anonymous if authID is empty. predecessor may be nil.
 func (s *moveStage) tryJoin(router int, authID string, predecessor *wamptest.Client) (*wamptest.Client, error) {
 	defer time.Sleep(200 * time.Millisecond)
-	extra := map[string]any{move.AbleKey: true}
+	extra := map[string]any{move.SupportsMovesKey: true}
 	if predecessor != nil {
-		extra[move.SucceedsKey] = uint64(predecessor.ID)
+		extra[move.ReplacedSessionKey] = uint64(predecessor.ID)
 	}
 	conn := s.Dial(router, wamp.JSON)
 	if authID == "" {
@@ -270,7 +270,7 @@ func TestAuthenticatorDoesNotSeeThatAClientMoves(t *testing.T) {
 	runMoveStage(t, "", func(s *moveStage) {
 		for value, want := range map[any]string{true: "map[instance:a]", "e2-e4": "map[instance:a moves:e2-e4]"} {
 			login := wamptest.WithTicket("ann", "secret")
-			login.Extra = map[string]any{"instance": "a", move.AbleKey: value}
+			login.Extra = map[string]any{"instance": "a", move.SupportsMovesKey: value}
 			s.must(wamptest.LogIn(s.t, s.Dial(0, wamp.JSON), routertest.Realm, login))
 			if got := fmt.Sprint(<-s.extras); got != want {
 				s.t.Errorf("got %s, want %s", got, want)

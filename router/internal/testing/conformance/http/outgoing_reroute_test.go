@@ -38,7 +38,7 @@ func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 			}
 		}
 		m := wamptest.Receive(t, answer)
-		if _, marked := m.Kwargs[refusals.Mark]; m.Type != c.want || marked != c.marked {
+		if _, marked := m.Kwargs[refusals.NotExecutedKey]; m.Type != c.want || marked != c.marked {
 			t.Errorf("%v: got %v %s %v", c.statuses, m.Type, m.URI, m.Kwargs)
 		}
 	}

@@ -58,14 +58,14 @@ func TestStatusOfAnAuthenticator(t *testing.T) {
 		expect("")
 		logIn(0, "refuse")
 		expect("")
-		time.Sleep(view.AnsweringFor)
+		time.Sleep(view.RecentAnswerWindow)
 		logIn(0, "hang")
 		expect(silent)
 		s.expect("notices", describeAll(view.Notices(s.ended(), time.Now())), `(?s:.*)The router said: authenticator auth.login in realm realm1.* option concurrency(?s:.*)`)
 
 		logIn(1, "admit")
 		expect("")
-		time.Sleep(view.AnsweringFor)
+		time.Sleep(view.RecentAnswerWindow)
 		expect(silent)
 
 		stop(callee)

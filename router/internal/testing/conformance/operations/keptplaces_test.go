@@ -13,7 +13,7 @@ func TestUnansweredCallsThatKeepPlacesAreANotice(t *testing.T) {
 		expectNotices := func(pattern string) {
 			s.t.Helper()
 			merged := view.MergeProblems(askAll[view.Problems](s, "/v1/problems"))
-			s.expect("notices", describeAll(view.KeptPlaceNotices(merged.KeptPlaces)), pattern)
+			s.expect("notices", describeAll(view.AbandonedCallNotices(merged.AbandonedCalls)), pattern)
 		}
 		abandon := func() {
 			request, _ := s.caller.StartOptions("orders.get", nil, nil)

@@ -86,7 +86,7 @@ func askAll[T any](s *shop, path string) map[string]*T {
 
 func (s *shop) ended() *view.EndedCalls {
 	ended := view.MergeEndedCalls(askAll[view.EndedCalls](s, "/v1/ended"))
-	view.NameCallees(ended.Groups, askAll[view.Deliveries](s, "/v1/deliveries?"+view.DeliveriesQuery(ended.Groups).Encode()))
+	view.FillInCallees(ended.Groups, askAll[view.Deliveries](s, "/v1/deliveries?"+view.DeliveriesQuery(ended.Groups).Encode()))
 	return ended
 }
 
@@ -626,7 +626,7 @@ func TestFullRouter(t *testing.T) {
 		time.Sleep(6 * time.Second)
 		s.expectProblems(`RouterFull: \S+ is full\. The router has refused 1 connection because of limits.connections\..*`)
 		s.expectIncidents(began, `failure: \S+ is full \(limits.connections\)`)
-		time.Sleep(2 * view.RecentFor)
+		time.Sleep(2 * view.ProblemShownFor)
 		s.expectProblems("")
 	})
 }
@@ -687,7 +687,7 @@ func TestStateLeavesUndeclaredProceduresOut(t *testing.T) {
 		listed, _ = read(view.Selection{URI: "device.d07"})
 		s.expect("one URI", listed, "orders.get device.d07")
 		var pages []string
-		for next := &view.Beginning; next != nil; next = totals.Next {
+		for next := &view.FirstPageCursor; next != nil; next = totals.Next {
 			listed, totals = read(view.Selection{Text: "D1 dev", Limit: 4, After: *next})
 			pages = append(pages, fmt.Sprint(totals.Matching, ": ", strings.ReplaceAll(listed, "device.d", "")))
 		}

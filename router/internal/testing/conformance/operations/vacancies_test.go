@@ -14,7 +14,7 @@ func TestDeadServiceWithoutStandbysIsANotice(t *testing.T) {
 			s.t.Helper()
 			time.Sleep(2 * time.Second)
 			merged := view.MergeProblems(askAll[view.Problems](s, "/v1/problems"))
-			s.expect("notices", describeAll(view.VacancyNotices(merged.Vacancies)), pattern)
+			s.expect("notices", describeAll(view.MissingCalleeNotices(merged.MissingCallees)), pattern)
 			s.expectProblems("")
 			if got := s.Metrics(1).Sum("callee_missing", `invoke="first"`); got != series {
 				s.t.Errorf("the metric has %v series, want %v", got, series)

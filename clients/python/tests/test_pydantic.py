@@ -3,6 +3,7 @@
 import datetime
 import importlib.util
 import itertools
+import sys
 import unittest
 from collections import deque
 from collections.abc import AsyncIterator, Iterable, Iterator
@@ -317,6 +318,21 @@ class DescribeTest(unittest.TestCase):
 
         with self.assertRaisesRegex(TypeError, "handler of com.p"):
             self.describe(handler)
+
+
+class FirstVersionTest(unittest.TestCase):
+    @unittest.skipIf(sys.version_info >= (3, 14), "pydantic 1 needs an older Python")
+    def test_model_with_its_own_model_dump_is_sent(self) -> None:
+        from pydantic import v1
+
+        class User(v1.BaseModel):
+            name: str
+
+            def model_dump(self, mode: str = "python", by_alias: bool = False) -> Any:
+                return self.dict(by_alias=by_alias)
+
+        with mock.patch.dict(sys.modules, pydantic=v1):
+            self.assertEqual(_json.dumps(User(name="a")), b'{"name":"a"}')
 
 
 class IterablesTest(unittest.TestCase):

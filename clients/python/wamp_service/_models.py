@@ -85,7 +85,8 @@ def _warn_of_bytes_as_text(kind: type[Any]) -> None:
     It inspects types and not values, because an iterator can be read only once.
     """
     _checked.add(kind)
-    parts = list(_schemas_in(kind.__pydantic_core_schema__, {}))
+    schema = getattr(kind, "__pydantic_core_schema__", None)  # pydantic 1 has none, but libraries add model_dump to it
+    parts = list(_schemas_in(schema, {}))
     definitions = {part["ref"]: part for part in parts if "ref" in part}
     for part in parts:
         if part["type"] not in ("generator", "set", "frozenset"):

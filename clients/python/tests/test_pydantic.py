@@ -5,6 +5,7 @@ import importlib.util
 import itertools
 import sys
 import unittest
+import weakref
 from collections import deque
 from collections.abc import AsyncIterator, Iterable, Iterator
 from typing import Annotated, Any
@@ -346,6 +347,30 @@ class IterablesTest(unittest.TestCase):
             _json.dumps([page, object()])
         page.rows = iter([3])
         self.assertEqual(_json.dumps(page), b'{"rows":[3]}')
+
+    def test_nested_and_untyped_items_survive_too(self) -> None:
+        for annotation, extra in itertools.product([Any, dict[str, list[Iterable[int]]]], ["a", b"a"]):
+            kind = pydantic.create_model("Holder", data=(annotation, ...), extra=(type(extra), ...))
+            holder = kind(data={"rows": [(row for row in [1, 2])]}, extra=extra)
+            with self.subTest(annotation=annotation, extra=extra):
+                self.assertIn(b'{"rows":[[1,2]]}', _json.dumps([holder, {datetime.date(2026, 1, 2): 0}]))
+
+    def test_dumps_without_iterators_do_not_pile_up(self) -> None:
+        class Dump(dict[str, Any]):
+            """Unlike a dict, a subclass can have weak references."""
+
+        dumps: list[weakref.ref[Dump]] = []
+        alive: list[int] = []
+
+        class Row(BaseModel):
+            def model_dump(self, **_: Any) -> Dump:
+                alive.append(sum(each() is not None for each in dumps))
+                dump = Dump(number=1)
+                dumps.append(weakref.ref(dump))
+                return dump
+
+        _json.dumps([Row() for _ in range(20)])
+        self.assertLessEqual(max(alive), 2)
 
     def test_bytes_that_arrive_as_text_are_logged_once(self) -> None:
         class Node(BaseModel):

@@ -51,8 +51,8 @@ class _Encoding(threading.local):
     """The per-thread state of one call of the function fields."""
 
     def __init__(self) -> None:
-        # Maps the id of each pydantic model to the model and its dump. A second dump would find its iterators
-        # exhausted.
+        # Maps the id of each pydantic model with an iterator to the model and its dump. A second dump would find the
+        # iterator exhausted. Other dumps are not kept, because they are many times larger than their JSON.
         self.dumps: dict[int, tuple[Any, Any]] = {}
 
 
@@ -61,10 +61,12 @@ _encoding = _Encoding()
 
 def _dump_once(model: Any) -> Any:
     known = _encoding.dumps.get(id(model))
-    if not known:
-        known = (model, dump(model))  # the reference keeps the id from being reused
-        _encoding.dumps[id(model)] = known
-    return known[1]
+    if known:
+        return known[1]
+    written, consumed = dump(model)
+    if consumed:
+        _encoding.dumps[id(model)] = (model, written)  # the reference keeps the id from being reused
+    return written
 
 
 def _to_json(value: Any) -> Any:

@@ -56,8 +56,8 @@ def _writer(model: Any) -> Any:
     return getattr(model, "model_dump", None) or functools.partial(type(model).__pydantic_serializer__.to_python, model)
 
 
-def dump(model: Any) -> Any:
-    """Returns a model as JSON's types and bytes."""
+def dump(model: Any) -> tuple[Any, bool]:
+    """Returns a model as JSON's types and bytes, and whether that may have consumed an iterator of the model."""
     kind: type[Any] = type(model)
     try:
         objects = as_objects(model)
@@ -65,14 +65,22 @@ def dump(model: Any) -> Any:
         written = _writer(model)(mode="json", by_alias=True)
         if written != _dump_with_base64(model):  # binary data would arrive as text
             raise
-        return written
+        return written, False
     if kind not in _checked:
         _warn_of_bytes_as_text(kind)
-    if not _has_bytes(objects):
-        return _writer(model)(mode="json", by_alias=True)
+    found: set[type] = set()
+    _collect_types(objects, found)
+    consumes = any(issubclass(each, Iterator | deque) for each in found)  # a deque is not searched
+    if any(issubclass(each, BINARY) for each in found):
+        return _dump_with_bytes(model, objects), consumes
+    return _writer(model)(mode="json", by_alias=True), consumes
+
+
+def _dump_with_bytes(model: Any, objects: Any) -> Any:
+    """Dumps a model that has binary data. objects is the result of as_objects."""
     written = _dump_with_base64(model)
     plain_dump = sys.modules["pydantic"].BaseModel.model_dump
-    if getattr(kind, "model_dump", plain_dump) is plain_dump:
+    if getattr(type(model), "model_dump", plain_dump) is plain_dump:
         return _with_bytes(written, objects)
     # A model_dump of the program's own may add, change or remove fields, which the serializer does not know.
     plain = plain_dump(model, by_alias=True)
@@ -147,14 +155,16 @@ def _as_json(value: Any) -> Any:
     return value if isinstance(value, BINARY) else to_jsonable_python(value)
 
 
-def _has_bytes(value: Any) -> bool:
-    if type(value) in _SCALARS:
-        return False
+def _collect_types(value: Any, found: set[type]) -> None:
+    """Adds the types inside nested dicts and collections to found. For speed, it skips items of JSON's scalar types."""
     if isinstance(value, dict):
-        return any(map(_has_bytes, value.values()))
-    if isinstance(value, _COLLECTIONS):
-        return any(map(_has_bytes, value))
-    return isinstance(value, BINARY)
+        value = value.values()
+    elif not isinstance(value, _COLLECTIONS):
+        found.add(type(value))
+        return
+    for item in value:
+        if type(item) not in _SCALARS:
+            _collect_types(item, found)
 
 
 def _with_bytes(written: Any, objects: Any) -> Any:
@@ -230,4 +240,4 @@ def _with_models_dumped(value: Any) -> Any:
         return {key: _with_models_dumped(item) for key, item in value.items()}
     if isinstance(value, list | tuple):
         return [_with_models_dumped(item) for item in value]
-    return dump(value) if is_model(value) else value
+    return dump(value)[0] if is_model(value) else value

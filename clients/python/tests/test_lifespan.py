@@ -64,8 +64,33 @@ async def main():
 service.run(main, lifespan=lifespan)
 """
 
+# The placeholder is the address.
+EXITS_WITH_AN_OUTGOING_CALL = """
+import asyncio, contextlib, sys
+from wamp_service import Service
+
+service = Service("%s", redial_after=60)
+
+async def main():
+    calls = [asyncio.ensure_future(service.call("com.q", timeout=None)) for _ in range(2)]
+    await asyncio.wait(calls, return_when=asyncio.FIRST_COMPLETED)
+    sys.exit(3)
+
+service.run(main, lifespan=contextlib.AsyncExitStack)
+"""
+
 
 class LifespanTest(RouterTest):
+    async def test_exit_of_main_does_not_wait_for_an_outgoing_call(self) -> None:
+        running = start_python(EXITS_WITH_AN_OUTGOING_CALL % self.address)
+        peer = await self.welcome()
+        await peer.expect_call("com.q")
+        second = await peer.expect_call("com.q")
+        peer.send(RESULT, second[1], {})
+        program = await running
+        self.assertEqual(program.returncode, 3)
+        self.assertNotIn("sys.exit cancels the handlers", program.stderr)
+
     async def test_exit_of_main_waits_for_the_handlers(self) -> None:
         running = start_python(EXITS_DURING_A_CALL % self.address)
         peer = await self.welcome()

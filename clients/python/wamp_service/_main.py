@@ -13,13 +13,14 @@ from typing import Any, Protocol
 
 from ._interrupts import run_resuming
 from ._program import Program
+from ._run import Run
 from ._tasks import cancel, log, wait_any
 from ._threads import threads_blocking_exit
 
 Main = Callable[[], Awaitable[Any]]
 Lifespan = Callable[[], AbstractAsyncContextManager[Any]]
-# Returns the events that are set when the started services begin to stop.
-Stopping = Callable[[], list[asyncio.Event]]
+# Returns the current Run of each service.
+Runs = Callable[[], list[Run]]
 
 # Threads that still run this long after the end of the main thread are logged.
 _EXIT_WARNING_DELAY = 2.0
@@ -94,9 +95,7 @@ class _Signals:
             raise self._interrupt
 
 
-def run_until_signal(
-    services: Sequence[Startable], stopping: Stopping, main: Main | None, lifespan: Lifespan | None
-) -> None:
+def run_until_signal(services: Sequence[Startable], runs: Runs, main: Main | None, lifespan: Lifespan | None) -> None:
     if isinstance(lifespan, AbstractAsyncContextManager):
         raise TypeError("lifespan is a context manager; pass the function that returns it")
     if not log.hasHandlers():
@@ -104,7 +103,7 @@ def run_until_signal(
         log.setLevel(logging.INFO)
     signals = _Signals()
     try:
-        run_resuming(_run(services, stopping, main, lifespan, signals), signals.on_interrupt)
+        run_resuming(_run(services, runs, main, lifespan, signals), signals.on_interrupt)
     except Exception:
         signals.raise_own_interrupt()  # the interrupt came first, and has probably caused the error
         raise
@@ -145,7 +144,7 @@ def _name_of(thread: threading.Thread) -> str:
 
 
 async def _run(
-    services: Sequence[Startable], stopping: Stopping, main: Main | None, lifespan: Lifespan | None, signals: _Signals
+    services: Sequence[Startable], runs: Runs, main: Main | None, lifespan: Lifespan | None, signals: _Signals
 ) -> None:
     if threading.current_thread() is threading.main_thread():  # no other thread gets signals
         signals.install()
@@ -153,7 +152,7 @@ async def _run(
         if lifespan is not None:
             await _unless_stopped(stack.enter_async_context(lifespan()), signals.stop)
         if not signals.stop.is_set():
-            await _serve(services, stopping, main, signals, lifespan is not None)
+            await _serve(services, runs, main, signals, lifespan is not None)
 
 
 async def _unless_stopped(start: Awaitable[Any], stop: asyncio.Event) -> None:
@@ -178,11 +177,18 @@ async def _unless_stopped(start: Awaitable[Any], stop: asyncio.Event) -> None:
         watching.cancel()
 
 
+async def _wait_before_exit(runs: list[Run]) -> None:
+    """Waits up to _EXIT_WAIT for the handlers and jobs of stopping services."""
+    with suppress(asyncio.CancelledError):  # _serve cancels main when the services have stopped
+        await asyncio.gather(*(wait_any(run.may_exit, timeout=_EXIT_WAIT) for run in runs))
+    if not all(run.may_exit.is_set() for run in runs):
+        log.warning("sys.exit cancels the handlers and jobs that are still running")
+
+
 async def _serve(
-    services: Sequence[Startable], stopping: Stopping, main: Main | None, signals: _Signals, has_lifespan: bool
+    services: Sequence[Startable], runs: Runs, main: Main | None, signals: _Signals, has_lifespan: bool
 ) -> None:
     stop = signals.stop
-    stopped = asyncio.Event()
 
     async def run_main(running: Awaitable[Any]) -> None:
         try:
@@ -190,10 +196,7 @@ async def _serve(
         except SystemExit:
             if has_lifespan:  # SystemExit cancels all tasks at once, so the lifespan would end before the handlers
                 stop.set()
-                with suppress(asyncio.CancelledError):
-                    await wait_any(stopped, timeout=_EXIT_WAIT)
-                if not stopped.is_set():
-                    log.warning("sys.exit cancels the handlers and jobs that are still running")
+                await _wait_before_exit(runs())
             raise
 
     def on_main_done(task: "asyncio.Task[None]") -> None:
@@ -209,16 +212,13 @@ async def _serve(
         if main:
             program = asyncio.create_task(run_main(main()))
             program.add_done_callback(on_main_done)
-        await wait_any(stop, *stopping())
+        await wait_any(stop, *(run.stopping for run in runs()))
         if program and program.done():
             log.info("stopping: main has ended")
         elif not stop.is_set():
             log.info("stopping: the program has called stop")
     finally:
-        try:
-            await asyncio.gather(*(service.stop() for service in services))
-        finally:
-            stopped.set()
+        await asyncio.gather(*(service.stop() for service in services))
     if program:
         await cancel(program)
         if not program.cancelled():

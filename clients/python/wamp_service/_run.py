@@ -87,6 +87,8 @@ class Run:
         self.task: asyncio.Task[None] | None = None  # set by start, and done when the service has stopped
         self.ready = asyncio.Event()
         self.stopping = asyncio.Event()
+        # Set when a stop has ended, or waits only for outgoing requests, which sys.exit does not wait for.
+        self.may_exit = asyncio.Event()
         self.readers: dict[asyncio.Task[None], Reader] = {}
         # The tasks that run the on_session functions, one for each session. A stop does not wait for them.
         self.callback_tasks: set[asyncio.Task[None]] = set()
@@ -213,6 +215,7 @@ class Run:
             self._closed = True
             self.connection.shorten_waits()
             if self._requests:
+                self.may_exit.set()
                 await self._requests_ended.wait()
             await asyncio.gather(self.connection.leave(), *self.readers)
         finally:
@@ -224,6 +227,7 @@ class Run:
         await asyncio.sleep(0)  # lets async listeners start, which may call stop
         if self.status.running:
             await asyncio.wait(self.status.running)
+        self.may_exit.set()
 
     async def _explain_slow_stop(self) -> None:
         """Logs the jobs or handlers that delay a stop, at each change.

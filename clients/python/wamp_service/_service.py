@@ -593,4 +593,4 @@ def run(
     """
     if main is None or any(service._wamp_service.declared.has_handlers for service in services):
         refuse_import_by_child()
-    run_until_signal(services, lambda: [service._wamp_service.run.stopping for service in services], main, lifespan)
+    run_until_signal(services, lambda: [service._wamp_service.run for service in services], main, lifespan)

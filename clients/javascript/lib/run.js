@@ -156,7 +156,15 @@ class Run {
     const quiet = { info() {}, warn: logger.warn.bind(logger), error: logger.error.bind(logger) };
     const declared = noDeclarations();
     declared.subscriptions.add(declaration);
-    const reader = new Run({ ...this.#settings, instance: `${instance}-events`, logger: quiet }, declared, () => {});
+    /** @type {string | undefined} */
+    let lastRefusal;
+    // A refused log-in does not fail the job: the refusal may pass, and a restarted job may have lost its position.
+    const reader = new Run({ ...this.#settings, instance: `${instance}-events`, logger: quiet }, declared, (_, refusal) => {
+      if (refusal && refusal !== lastRefusal) {
+        logger.warn(`the session for reading ${declaration.uri} was refused: ${refusal}; the job gets no events until a log-in succeeds`);
+      }
+      lastRefusal = refusal;
+    });
     this.requests.add();
     reader.start();
     void reader.running?.finally(() => this.requests.done());

@@ -1,7 +1,7 @@
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { CALL, ERROR, EVENT, GOODBYE, RESULT, SUBSCRIBE, UNSUBSCRIBE, setUp, until } = require('./router');
+const { ABORT, CALL, ERROR, EVENT, GOODBYE, RESULT, SUBSCRIBE, UNSUBSCRIBE, setUp, until } = require('./router');
 
 const GRANT = { held: true, term: 1, release: false, duration: 600_000 };
 
@@ -66,6 +66,21 @@ test('a refused subscription fails the job', async (t) => {
   reader.send(ERROR, SUBSCRIBE, (await reader.expect(SUBSCRIBE))[1], {}, 'wamp.error.invalid_argument');
   await until(() => /job .* failed.*invalid_argument/.test(log.join()));
   await reader.expect(GOODBYE);
+});
+
+test('a refused log-in is logged once with the topic, and the reading then resumes', async (t) => {
+  const { accept, welcome, reader, got, log } = await read(t, null);
+  await reader.acceptSubscription(5, [{ _position: 'b' }, 1]);
+  reader.send(GOODBYE, {}, 'wamp.close.drained');
+  for (let i = 0; i < 2; i++) {
+    const refused = await accept();
+    refused.send(ABORT, {}, 'wamp.error.authentication_denied');
+  }
+  const next = await welcome();
+  assert.equal((await next.acceptSubscription(5, [{ _position: 'c' }, 2]))._position, 'b');
+  await until(() => got.length === 2);
+  assert.deepEqual(got, ['1 b in term 1', '2 c in term 1']);
+  assert.equal(log.filter((line) => line.includes('reading com.t was refused: wamp.error.authentication_denied')).length, 1);
 });
 
 test('events is refused outside a job', async (t) => {

@@ -37,7 +37,7 @@ type instanceProcedures struct {
 	// ejected maps each procedure for which routers skip the session, because it failed several calls in a row, to the time
 	// when that ends.
 	ejected map[Key]uint32
-	// registeredAt is when the session last registered a new procedure of the service. grewAt is the later of that time and
+	// registeredAt is when the session last registered a new procedure of the service. lastAddedAt is the later of that time and
 	// the last configuration change, which rebuilds this set of procedures.
 	lastAddedAt, registeredAt time.Time
 }

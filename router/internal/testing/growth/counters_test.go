@@ -159,7 +159,7 @@ func visitCounters(file []byte, visit func(b block, runs uint64) uint64) ([]byte
 
 // location is where a block is in the source.
 type location struct {
-	// function is the name with that of its package, such as registry.CalleeList.with.
+	// function is the name with that of its package, such as registry.CalleeList.withChanges.
 	function string
 	position string
 }

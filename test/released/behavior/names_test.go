@@ -11,10 +11,31 @@ import (
 // renamedIdentifiers maps the private Go names that tests of a release use to their present names.
 var renamedIdentifiers = map[string]string{
 	// internal/view
-	"JudgeService":   "EvaluateService",
-	"Reading":        "JobProgress",
-	"ReadingNotices": "JobProgressNotices",
-	"Readings":       "Jobs",
+	"AnsweringFor":     "RecentAnswerWindow",
+	"Beginning":        "FirstPageCursor",
+	"HistoryShare":     "HistoryFraction",
+	"IsOfCallees":      "IsAboutCallees",
+	"JudgeService":     "EvaluateService",
+	"KeptPlaceNotices": "AbandonedCallNotices",
+	"KeptPlaces":       "AbandonedCalls",
+	"LastGap":          "LastPossibleLoss",
+	"NameCallees":      "FillInCallees",
+	"Reading":          "JobProgress",
+	"ReadingNotices":   "JobProgressNotices",
+	"Readings":         "Jobs",
+	"RecentFor":        "ProblemShownFor",
+	"Uncovered":        "BacklogExceedsHistory",
+	"Vacancies":        "MissingCallees",
+	"VacancyNotices":   "MissingCalleeNotices",
+
+	// router/internal/base
+	"AbleKey":     "SupportsMovesKey",
+	"HasURI":      "IsRefusalURI",
+	"Mark":        "NotExecutedKey",
+	"SucceedsKey": "ReplacedSessionKey",
+
+	// cmd/wamp
+	"pageSource": "webUISource",
 
 	// cmd/internal
 	"Place": "Target",
@@ -32,8 +53,10 @@ var renamedIdentifiers = map[string]string{
 	"session":    "kubeSession",
 
 	// cmd/wamp-router
+	"awaitBlock":      "awaitDeadlock",
 	"blockCheck":      "watchdogInterval",
 	"hangingCalls":    "hangingCallNotes",
+	"logWait":         "maxLogBlockTime",
 	"promptWrite":     "fastWriteLimit",
 	"sayQueueIdle":    "noteQueueUnused",
 	"sayQueueMissing": "noteQueueMissing",

@@ -102,6 +102,10 @@ var renamedPackages = strings.NewReplacer(
 	"/router/internal/handover.", "/router/internal/contract.",
 	"/router/internal/contract.LongCall", "/router/internal/longcalls.Call",
 	"/router/internal/contract.Procedure", "/router/internal/longcalls.Procedure",
+	"/router/internal/budget.Room", "/router/internal/budget.Shortfall",
+	"/router/internal/contract.Reading", "/router/internal/contract.TopicProgress",
+	"/router/internal/contract.Reunion", "/router/internal/contract.RouterReconnection",
+	"/router/internal/liveness.Doubt", "/router/internal/liveness.SuspicionLevel",
 	"/router/internal/lines.", "/router/internal/loglimit.",
 	"/router/internal/oversize.", "/router/internal/sizelimit.",
 )

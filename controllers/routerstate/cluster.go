@@ -124,14 +124,14 @@ func (c *cluster) applyLine(r *router, line *v1alpha1.RouterState) (connected bo
 		if next == nil || !r.connected {
 			next = &report{}
 			if r.report != nil && line.Complete {
-				// Start from the previous stream's report, so that ApplyLine returns only real changes.
+				// Start from the previous stream's report, so that Fold returns only real changes.
 				next.Procedures = r.report.Procedures
 				next.Services = r.report.Services
 			}
 		}
 		before := *cmp.Or(next.Router, &v1alpha1.RouterReplicaState{})
 		var folded view.Changes
-		folded, connected = next.ApplyLine(line)
+		folded, connected = next.Fold(line)
 		if !connected {
 			return
 		}

@@ -52,7 +52,7 @@ func TestFold(t *testing.T) {
 		{"complete again, without x and with z", v1alpha1.RouterState{Complete: true,
 			Procedures: []v1alpha1.RouterProcedureState{procedure("z", b)}}, true, []string{"x", "z"}},
 	} {
-		changed, heard := r.ApplyLine(&step.line)
+		changed, heard := r.Fold(&step.line)
 		if heard != step.heard || !slices.Equal(names(changed.Procedures), step.changed) {
 			t.Errorf("%s: heard %v, changed %v, want %v, %v", step.name, heard, names(changed.Procedures), step.heard, step.changed)
 		}
@@ -64,7 +64,7 @@ func TestFold(t *testing.T) {
 
 func reportOf(procedures ...v1alpha1.RouterProcedureState) *report {
 	r := &report{}
-	r.ApplyLine(&v1alpha1.RouterState{Complete: true, Procedures: procedures})
+	r.Fold(&v1alpha1.RouterState{Complete: true, Procedures: procedures})
 	return r
 }
 

@@ -18,9 +18,9 @@ func KeyOf(p *v1alpha1.RouterProcedureState) ProcedureKey {
 	return ProcedureKey{Realm: p.Realm, URI: p.URI, Match: p.Match}
 }
 
-// ApplyLine merges a line of a router's state stream into the report. A line with the full state (line.Complete) replaces the
+// Fold merges a line of a router's state stream into the report. A line with the full state (line.Complete) replaces the
 // report's maps, and any other line updates them. Lines before the first full state are ignored; applied is then false.
-func (r *Report) ApplyLine(line *v1alpha1.RouterState) (changes Changes, applied bool) {
+func (r *Report) Fold(line *v1alpha1.RouterState) (changes Changes, applied bool) {
 	if r.Procedures == nil && !line.Complete {
 		return changes, false
 	}

@@ -71,7 +71,7 @@ func ServiceReports(states map[string]*v1alpha1.RouterState) (reports []Report) 
 		state := *states[name]
 		state.Procedures = nil
 		report := Report{Name: name}
-		_, applied := report.ApplyLine(&state)
+		_, applied := report.Fold(&state)
 		if applied {
 			reports = append(reports, report)
 		}

@@ -140,7 +140,7 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 	}
 	members := p.members()
 	p.report.Name = p.Name
-	changes, _ := p.report.ApplyLine(&line.RouterState)
+	changes, _ := p.report.Fold(&line.RouterState)
 	if line.Router != nil {
 		p.totals = line.Totals
 		h.notifyPages(func(page *page) { page.clusterChanged = true })

@@ -98,6 +98,8 @@ var (
 // renamedPackages lists the internal packages and types that released signatures mention under an earlier name. No program
 // outside the module can name such a package, so none can notice the change.
 var renamedPackages = strings.NewReplacer(
+	"/internal/majority.Side", "/internal/majority.Supporters",
+	"/internal/view.KeptPlaces", "/internal/view.AbandonedCalls",
 	"/internal/merged.", "/internal/view.",
 	"/router/internal/handover.", "/router/internal/contract.",
 	"/router/internal/contract.LongCall", "/router/internal/longcalls.Call",

@@ -24,6 +24,9 @@ import (
 type contexts struct {
 	Current  string                       `yaml:"current,omitempty"`
 	Contexts map[string]connection.Target `yaml:"contexts"`
+	// EarlierSecrets names the contexts that used the file at their managedSecretPath before their log-in changed. Without an
+	// entry, an unused file at that path may belong to the user, or to another contexts file in the same directory.
+	EarlierSecrets map[string]bool `yaml:"earlierSecrets,omitempty"`
 
 	// unknown holds a warning for each unknown key in the file. Such keys are not an error, because a later release may
 	// write them.
@@ -204,6 +207,9 @@ file that only you may read.`,
 			if _, err := target.Login(p.secretPrompt(cmd, target.AuthID)); err != nil {
 				return err
 			}
+			if err := saved.recordEarlierSecret(name, target); err != nil {
+				return err
+			}
 			if saved.Contexts == nil {
 				saved.Contexts = map[string]connection.Target{}
 			}
@@ -294,6 +300,22 @@ func managedSecretPath(name string) (string, error) {
 	return filepath.Abs(filepath.Join(filepath.Dir(contexts), "secrets", name))
 }
 
+// recordEarlierSecret adds a context to c.EarlierSecrets if its new target no longer uses the saved secret.
+func (c *contexts) recordEarlierSecret(name string, target connection.Target) error {
+	path, err := managedSecretPath(name)
+	if err != nil {
+		return err
+	}
+	if c.Contexts[name].SecretFile != path || target.SecretFile == path {
+		return nil
+	}
+	if c.EarlierSecrets == nil {
+		c.EarlierSecrets = map[string]bool{}
+	}
+	c.EarlierSecrets[name] = true
+	return nil
+}
+
 func useCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "use NAME", Short: "Make a context the current one", Args: cobra.ExactArgs(1), ValidArgsFunction: clientcmd.FirstArgument(completeContexts),
@@ -329,6 +351,8 @@ func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connect
 	if err != nil {
 		return err
 	}
+	usedEarlier := c.EarlierSecrets[name]
+	delete(c.EarlierSecrets, name)
 	// Keep anything that the user must have put there: a directory, a link, or a file that the context refers to by another
 	// path or field.
 	leftOver := validName.MatchString(name) && isRegular(path) && !usesFile(removed, path)
@@ -340,6 +364,10 @@ func (c *contexts) removeSecret(cmd *cobra.Command, name string, removed connect
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s stays, because another context uses it\n", path)
 			return nil
 		}
+	}
+	if leftOver && !usedEarlier {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s stays, because it is not known to belong to this context\n", path)
+		return nil
 	}
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err

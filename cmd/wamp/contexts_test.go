@@ -159,3 +159,25 @@ func TestUnknownKeyOfAContextGetsOneWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestContextRemoveKeepsASecretThatTheContextNeverUsed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv("WAMP_CONFIG", "guest.yaml")
+	// A removed context with the same name leaves no claim to the file.
+	expect(t, "", "ticket\n", "context", "set", "shop", "--method", "ticket")
+	exits(t, 0, "context set shop --method anonymous")
+	exits(t, 0, "context remove shop")
+
+	t.Setenv("WAMP_CONFIG", "admin.yaml")
+	expect(t, "", "ticket\n", "context", "set", "shop", "--method", "ticket")
+
+	t.Setenv("WAMP_CONFIG", "guest.yaml")
+	exits(t, 0, "context set shop")
+	code, _, stderr := execute(t, "", "context", "remove", "shop")
+	if code != 0 || !strings.Contains(stderr, filepath.Join("secrets", "shop")+" stays") {
+		t.Errorf("code %d: %q", code, stderr)
+	}
+	if _, err := os.Stat("secrets/shop"); err != nil {
+		t.Errorf("the secret of the other contexts file: %v", err)
+	}
+}

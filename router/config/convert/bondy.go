@@ -274,6 +274,7 @@ func saltedCredential(r *realm, user, password string) *v1alpha1.CRACredential {
 		r.warn("spec.principals", "%s cannot log in with wampcra: %v.", user, err)
 		return nil
 	}
+	r.out.hint("the salts for wampcra are new in each run of convert: apply the WampRealms and the Secret of the same run")
 	return &v1alpha1.CRACredential{SecretRef: r.out.secrets.add(user, "wampcra", key), Salted: &salt}
 }
 

@@ -256,3 +256,13 @@ func TestBondyUsersGetSalts(t *testing.T) {
 		t.Errorf("two users have the salts %v", salts)
 	}
 }
+
+func TestRandomSaltsAreReported(t *testing.T) {
+	for method, want := range map[string]bool{"wampcra": true, "password": false} {
+		result, _ := converted(t, `[{"uri": "shop", "authmethods": ["`+method+`"], "users": [{"username": "ann", "password": "sesame"}],
+			"sources": [{"usernames": "all", "authmethod": "`+method+`", "cidr": "0.0.0.0/0"}]}]`)
+		if got := strings.Contains(strings.Join(result.Hints, "\n"), "of the same run"); got != want {
+			t.Errorf("%s: the hints are %q", method, result.Hints)
+		}
+	}
+}

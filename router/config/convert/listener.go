@@ -117,6 +117,9 @@ func (l *listener) finish(o *output, certificate, key string) {
 	}
 	if !l.anySize && l.maxSizeLimit > 0 {
 		spec.Limits.MessageSize = clampedSize(l.maxSizeLimit, 1<<10, 16<<20)
+		if l.maxSizeLimit < 1<<10 {
+			o.hint("max_message_size is raised to 1Ki, the minimum of spec.limits.messageSize")
+		}
 	}
 	if l.minSizeLimit > 0 && (l.anySize || l.minSizeLimit < l.maxSizeLimit) || l.maxSizeLimit > 16<<20 {
 		o.hint("one limit of at most 16Mi applies to the messages of all clients: decide on spec.limits.messageSize")

@@ -76,3 +76,16 @@ func TestResultIsTheStricterOne(t *testing.T) {
 		t.Errorf("match: Prefix: %v", err)
 	}
 }
+
+func TestChangedMessageSizeIsReported(t *testing.T) {
+	for size, want := range map[string]bool{"0": false, "1": true, "1023": true, "1024": false, "16777216": false, "16777217": true} {
+		result, _ := converted(t, `---
+workers:
+- type: router
+  realms: [{name: shop}]
+  transports: [{type: websocket, endpoint: {port: 8080}, options: {max_message_size: `+size+`}}]`)
+		if got := strings.Contains(strings.Join(result.Hints, "\n"), "spec.limits.messageSize"); got != want {
+			t.Errorf("%s bytes: the hints are %q", size, result.Hints)
+		}
+	}
+}

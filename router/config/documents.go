@@ -180,7 +180,7 @@ func (p *parser) document(f file, doc *yaml.Node) {
 		}
 	case v1alpha1.KindWampProcedure:
 		procedure := &v1alpha1.WampProcedure{}
-		if p.object(path, doc, procedure, p.unknown.recorderFor(f, doc)) {
+		if p.object(path, doc, procedure, p.unknown.recorderFor(f, doc, "procedure")) {
 			p.checkUnique(path, doc, fmt.Sprintf("procedure %s (match %s) of realm %s",
 				procedure.Spec.URI, procedure.Spec.Match, procedure.Spec.Realm))
 			p.docs.Procedures = append(p.docs.Procedures, procedure)

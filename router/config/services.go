@@ -12,7 +12,7 @@ import (
 // service decodes and validates a WampService manifest, and adds it to p.docs.
 func (p *parser) service(f file, doc *yaml.Node) {
 	service := &v1alpha1.WampService{}
-	if !p.object(f.path, doc, service, p.unknown.recorderFor(f, doc)) {
+	if !p.object(f.path, doc, service, p.unknown.recorderFor(f, doc, "service")) {
 		return
 	}
 	p.checkUnique(f.path, doc, "service "+service.ID())

@@ -16,14 +16,14 @@ type unknownFields struct {
 }
 
 type unknownField struct {
-	path       string
-	first      string // first procedure with the field
-	procedures int
+	path      string
+	first     string // first resource with the field, such as "service shop/orders"
+	resources int
 }
 
 // recorderFor returns a callback that records the unknown fields of doc. It returns nil for a user's manifest, in which
-// unknown fields are errors.
-func (u *unknownFields) recorderFor(f file, doc *yaml.Node) func(path string) {
+// unknown fields are errors. noun is the word for doc's kind in warnings.
+func (u *unknownFields) recorderFor(f file, doc *yaml.Node, noun string) func(path string) {
 	if !f.fromOperator {
 		return nil
 	}
@@ -33,11 +33,11 @@ func (u *unknownFields) recorderFor(f file, doc *yaml.Node) func(path string) {
 			if u.byPath == nil {
 				u.byPath = map[string]*unknownField{}
 			}
-			known = &unknownField{path: path, first: nameOf(doc)}
+			known = &unknownField{path: path, first: noun + " " + nameOf(doc)}
 			u.byPath[path] = known
 			u.fields = append(u.fields, known)
 		}
-		known.procedures++
+		known.resources++
 	}
 }
 
@@ -45,12 +45,12 @@ func (u *unknownFields) recorderFor(f file, doc *yaml.Node) func(path string) {
 func (u *unknownFields) warnings() []string {
 	var all []string
 	for _, f := range u.fields {
-		who := "procedure " + f.first
+		who := f.first
 		switch {
-		case f.procedures == 2:
+		case f.resources == 2:
 			who += " and one more"
-		case f.procedures > 2:
-			who += fmt.Sprintf(" and %d more", f.procedures-1)
+		case f.resources > 2:
+			who += fmt.Sprintf(" and %d more", f.resources-1)
 		}
 		all = append(all, fmt.Sprintf("%s of %s is not known to this version of the router and has no effect: upgrade the router", f.path, who))
 	}

@@ -54,3 +54,25 @@ func TestUnknownFieldsThatAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownFieldOfAServiceNamesItsKind(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "snapshot.yaml", v1alpha1.SnapshotHeader+"\n---\n"+goodRealm+`---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: orders}
+spec:
+  clusterRef: {name: demo}
+  realm: realm1
+  invoke: first
+  procedures: [{uri: com.orders.add}]
+  retries: {most: 3}
+`)
+	docs, err := LoadDocuments([]string{dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(docs.Unknown) != 1 || !strings.HasPrefix(docs.Unknown[0], "spec.retries of service orders is not known") {
+		t.Errorf("the warnings are %q", docs.Unknown)
+	}
+}

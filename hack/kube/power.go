@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -81,7 +82,11 @@ func workerNode(l layout, name string) (node, []string, error) {
 	}
 	for _, n := range list[1:] {
 		if n.Name() == name {
-			return n, []string{n.component("containerd"), n.component("kubelet"), n.component("kube-proxy")}, nil
+			programs := []string{n.component("containerd"), n.component("kubelet"), n.component("kube-proxy")}
+			if c.DNS == dnsNodeLocal {
+				programs = slices.Insert(programs, 0, n.component("node-cache")) // pods need DNS as soon as they start
+			}
+			return n, programs, nil
 		}
 	}
 	return node{}, nil, fmt.Errorf("no node %q: the cluster has %d", name, c.Nodes)

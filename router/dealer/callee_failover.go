@@ -18,7 +18,13 @@ var (
 	_ contract.WorkReporter        = (*Client)(nil)
 	_ contract.ServiceWorkReporter = (*Client)(nil)
 	_ contract.Pingable            = (*Client)(nil)
+	_ contract.DisconnectingCallee = (*Client)(nil)
 )
+
+// Disconnected implements contract.DisconnectingCallee.
+func (cl *calleeSide) Disconnected() bool {
+	return !cl.session.Open() && !cl.session.SaidGoodbye()
+}
 
 // Unfinished returns the unanswered invocations of a registration. It omits those whose caller stopped waiting before the
 // given time. It implements contract.WorkReporter.

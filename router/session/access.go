@@ -72,6 +72,5 @@ func (s *Session) Transport() map[string]any {
 	return out
 }
 
-// SaidGoodbye reports whether the client itself has ended the session with GOODBYE. Only for the goroutine that reads
-// the connection.
-func (s *Session) SaidGoodbye() bool { return s.saidGoodbye }
+// SaidGoodbye reports whether the client itself has ended the session with GOODBYE. It may be called from any goroutine.
+func (s *Session) SaidGoodbye() bool { return s.saidGoodbye.Load() }

@@ -22,7 +22,8 @@ type failureCount struct {
 	// all counts how often in a row the instance has left, become unreachable or been ejected soon after it became active. A
 	// higher count delays the failback to it further.
 	all int
-	// unplanned counts the instance's failures since its last orderly handover, such as in a rolling release.
+	// unplanned counts the instance's failures since it last left without a crash, as it does in a rolling release. See
+	// standing.Standing.Crashed.
 	unplanned int
 }
 
@@ -44,11 +45,19 @@ func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause
 	count := o.failures[o.lastPreferredInstance]
 	count.all++
 	count.unplanned++
-	stillRegistered := func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp && !e.Left() }
-	if cause == standing.CalleeLeft && v.Find(stillRegistered) != nil {
+	if cause == standing.CalleeLeft && !o.hasLastCrashed(v) {
 		count.unplanned = 0
 	}
 	o.failures[o.lastPreferredInstance] = count
+}
+
+// hasLastCrashed reports whether the last active callee has crashed. Its registration may have left v already.
+func (o *activeHistory) hasLastCrashed(v *registry.CalleeList) bool {
+	last := v.Find(func(e *registry.Entry) bool { return e.Stamp == o.last.Stamp })
+	if last == nil {
+		return o.lastCrashed
+	}
+	return last.Standing().Crashed
 }
 
 // noteFailureAtHandover counts a failure of the last active callee as soon as it has handed over, instead of when its successor

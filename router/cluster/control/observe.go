@@ -36,6 +36,8 @@ type activeHistory struct {
 	last             Activation
 	lastPosition     uint64
 	lastRemovalCause standing.Cause
+	// lastCrashed is Standing.Crashed of the most recent active callee. It is valid once its registration has been removed.
+	lastCrashed bool
 	// lastLostWhileIsolated is true if the most recent active callee was lost while this router was cut off from the others. The callee
 	// may still be active elsewhere.
 	lastLostWhileIsolated bool
@@ -68,6 +70,7 @@ func (o *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
 func (w *activeCalleeTracker) noteRemoval(e *registry.Entry) {
 	if e.Stamp == w.last.Stamp {
 		w.lastRemovalCause = election.CauseOfLeaving(e)
+		w.lastCrashed = e.Standing().Crashed
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -285,6 +286,9 @@ func (m *Machine) advance(c *candidate) {
 // stays in the list too, and keeps its position in the take-over order.
 func (m *Machine) Withdraw(p *registry.Procedure, e *registry.Entry, away bool) {
 	s := *e.Standing()
+	if !s.Left && s.Rank > 0 && s.Phase.Holds() {
+		s.Crashed = !away && m.hasCrashed(m.candidate(p, e))
+	}
 	s.Left = true
 	s.Away = away && s.Returns && !s.Unreachable
 	s.Broken = !away && m.proceduresByInstance[p.Key][e.Session].isRegistered()
@@ -295,6 +299,17 @@ func (m *Machine) Withdraw(p *registry.Procedure, e *registry.Entry, away bool) 
 	}
 	record.Detail = s.Encode()
 	m.host.Put(record, e.Handle)
+}
+
+// hasCrashed reports whether the active instance c has disconnected in the middle of a call or of its job. A missing GOODBYE
+// alone proves no crash: Autobahn|JS and the components of Autobahn|Python send none at SIGTERM.
+func (m *Machine) hasCrashed(c *candidate) bool {
+	callee, ok := c.entry.Handle.(contract.DisconnectingCallee)
+	if !ok || !callee.Disconnected() {
+		return false
+	}
+	work := m.openCallsOf(c)
+	return !work.Done() || len(work.Ending) > 0 || len(work.Overlapping) > 0 || m.ownLease(c) != nil
 }
 
 // Reregister reactivates e, an ended registration that is still in the callee list, when the same session registers again.

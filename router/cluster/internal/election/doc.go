@@ -75,7 +75,7 @@
 //     failures (history.go).
 //   - A hung holder stays unless it is ejected. A holder whose job fails stays unless it belongs to a pool (pooljob.go).
 //     With the policy last, and when instances race to register with single, an instance that keeps crashing can take over
-//     after each restart.
+//     after each restart. So can preferred instances whose ends look like a rolling release (see hasCrashed).
 //   - A role that may not register a listed procedure is barred, unless the router has seen it as the latest holder's role.
 //     A bar caused by another role's registration outlasts that registration. A session whose registration was revoked for
 //     lack of permission gets no lease (permission.go).

@@ -6,27 +6,75 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // A preferred instance that keeps failing comes last among equal standbys. These tests check the limits of that rule.
 
-func TestRollingReleasesStayWithThePreferredInstances(t *testing.T) {
-	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
-		withFenced(t, "first", cluster+routertest.Service("svc", "failover: {prefer: ['east-*']}"), func(_ *testing.T, f *fenced) {
-			east := []*instance{f.start(0, "east-0"), f.start(1, "east-1")}
-			f.start(2, "west")
-			for step := range 12 {
-				time.Sleep(2 * time.Second)
-				i := step % 2
-				_, err := east[i].Call(leaveURI)
-				f.must(err)
-				east[i].Kill()
-				time.Sleep(time.Second)
-				f.servedBy(east[1-i].name, "svc.a")
-				east[i] = f.start(step%3, east[i].name)
-			}
-		})
-	})
+// duringCall runs stop while the active instance works on a call of svc.a.
+func (f *fenced) duringCall(stop func()) {
+	f.startCall("svc.a", 100*time.Millisecond)
+	time.Sleep(50 * time.Millisecond)
+	stop()
+	time.Sleep(100 * time.Millisecond)
+}
+
+func (i *instance) sayGoodbye() {
+	i.f.must(i.Send(&wamp.Message{Type: wamp.Goodbye, URI: "wamp.close.normal"}))
+	i.End()
+}
+
+func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
+	t.Parallel()
+	const failover = "failover: {prefer: ['east-*'], leaseDuration: 1s}"
+	declarations := map[string]string{
+		"service":   majorityOfThree + routertest.Service("svc", failover),
+		"procedure": routertest.Procedure("svc.a", "invoke: first, "+failover),
+	}
+	endings := []struct {
+		name    string
+		end     func(*instance)
+		demotes bool
+	}{
+		{name: "leave", end: func(i *instance) {
+			_, err := i.Call(leaveURI)
+			i.f.must(err)
+		}},
+		{name: "GOODBYE", end: (*instance).sayGoodbye},
+		{name: "GOODBYE in a call", end: func(i *instance) { i.f.duringCall(i.sayGoodbye) }},
+		{name: "UNREGISTER in a call", end: func(i *instance) { i.f.duringCall(i.unregisterAll) }},
+		{name: "exit between calls", end: (*instance).Kill},
+		{name: "exit in a call", demotes: true, end: func(i *instance) { i.f.duringCall(i.Kill) }},
+		{name: "exit with the lease", demotes: true, end: func(i *instance) {
+			_, err := i.Call("wamp.service.lease", "svc.a")
+			i.f.must(err)
+		}},
+	}
+	for kind, documents := range declarations {
+		for _, ending := range endings {
+			t.Run(kind+"/"+ending.name, func(t *testing.T) {
+				withFenced(t, "first", documents, func(_ *testing.T, f *fenced) {
+					// With a subscriber of on_leave, a router removes a session in two steps.
+					f.caller.Listen("wamp.session.on_leave", nil)
+					east := []*instance{f.start(0, "east-0"), f.start(1, "east-1")}
+					f.start(2, "west")
+					for step := range 6 {
+						time.Sleep(2 * time.Second)
+						i := step % 2
+						ending.end(east[i])
+						east[i].Kill()
+						time.Sleep(2 * time.Second)
+						if ending.demotes && step == 3 { // each has ended twice
+							f.servedBy("west", "svc.a")
+							return
+						}
+						f.servedBy(east[1-i].name, "svc.a")
+						east[i] = f.start(step%3, east[i].name)
+					}
+				})
+			})
+		}
+	}
 }
 
 func TestInstanceThatCrashedTwiceBringsItsProcedureBack(t *testing.T) {
@@ -36,7 +84,7 @@ func TestInstanceThatCrashedTwiceBringsItsProcedureBack(t *testing.T) {
 		f.start(1, "west", "svc.a")
 		for range 2 {
 			time.Sleep(2 * time.Second)
-			east.Kill()
+			f.duringCall(east.Kill)
 			time.Sleep(time.Second)
 			f.servedBy("west", "svc.a")
 			east = f.start(0, "east", "svc.a", "svc.b")
@@ -60,6 +108,8 @@ func TestInstanceThatCrashedTwiceKeepsItsPreferredName(t *testing.T) {
 		for range 2 {
 			time.Sleep(5 * time.Second)
 			s.answers(2, "a")
+			a.StartCall("svc.a", 100)
+			time.Sleep(50 * time.Millisecond)
 			a.Kill()
 			time.Sleep(time.Second)
 			a = register(s.logIn(0, "a", time.Hour), "a")

@@ -29,7 +29,7 @@ func TestCrashingPreferredInstancesYieldToAHealthyStandby(t *testing.T) {
 					if east[name] == nil {
 						break
 					}
-					east[name].Kill()
+					f.duringCall(east[name].Kill)
 					time.Sleep(200 * time.Millisecond)
 					east[name] = f.start(0, name)
 					time.Sleep(2 * time.Second)

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// reasons returns the condition types, and the reasons of conditions and events, each with the package that
-// declares it: these are constants with names that begin with Condition and Reason.
+// reasons returns the condition types, and the reasons of conditions and events. These are the string constants,
+// exported or not, whose names begin with "condition" or "reason".
 func reasons(t *testing.T) (all []string) {
 	for _, file := range sources(t, "./cmd/wamp-operator") {
 		parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
@@ -25,11 +25,11 @@ func reasons(t *testing.T) (all []string) {
 			for _, spec := range constants.Specs {
 				spec := spec.(*ast.ValueSpec)
 				for i, name := range spec.Names {
-					for prefix, kind := range map[string]string{"Condition": "condition", "Reason": "reason"} {
-						if !strings.HasPrefix(name.Name, prefix) || i >= len(spec.Values) {
+					for _, kind := range []string{"condition", "reason"} {
+						if !strings.HasPrefix(strings.ToLower(name.Name), kind) || i >= len(spec.Values) {
 							continue
 						}
-						if literal, is := spec.Values[i].(*ast.BasicLit); is {
+						if literal, is := spec.Values[i].(*ast.BasicLit); is && literal.Kind == token.STRING {
 							value, err := strconv.Unquote(literal.Value)
 							if err != nil {
 								t.Fatal(err)

@@ -28,6 +28,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 	"github.com/wamp-operator/wamp-operator/controllers/secrets"
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
+	"github.com/wamp-operator/wamp-operator/internal/grants"
 )
 
 // SetupWithManager registers the WampCluster controller and its watches with mgr.
@@ -56,7 +57,8 @@ func (r *Reconciler) SetupWithManager(mgr ctrl.Manager, options controller.Optio
 		Owns(&networkingv1.NetworkPolicy{}).
 		Watches(&corev1.ConfigMap{}, handler.EnqueueRequestsFromMapFunc(requestsForConflictWinners)).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(requestsForPod)).
-		Watches(&v1alpha1.WampRealm{}, handler.EnqueueRequestsFromMapFunc(r.requestsForRealm), attached).
+		Watches(&v1alpha1.WampRealm{}, handler.EnqueueRequestsFromMapFunc(r.requestsForRealm),
+			builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, attributesAnnotationChanged))).
 		Watches(&v1alpha1.WampProcedure{}, handler.EnqueueRequestsFromMapFunc(r.requestsForProcedure), attached).
 		WatchesRawSource(r.Services.Source(handler.EnqueueRequestsFromMapFunc(r.requestsForService), predicate.GenerationChangedPredicate{})).
 		WatchesMetadata(&corev1.Namespace{}, handler.EnqueueRequestsFromMapFunc(r.requestsForNamespace),
@@ -76,6 +78,11 @@ var requestAnnotationChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEv
 		return e.ObjectOld.GetAnnotations()[name] != e.ObjectNew.GetAnnotations()[name]
 	}
 	return changed(v1alpha1.AnnotationRotateGossipKey) || changed(v1alpha1.AnnotationForceUpdate)
+}}
+
+// attributesAnnotationChanged accepts updates that change the only annotation that the snapshot copies from a WampRealm.
+var attributesAnnotationChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	return e.ObjectOld.GetAnnotations()[grants.AttributesAnnotation] != e.ObjectNew.GetAnnotations()[grants.AttributesAnnotation]
 }}
 
 // statusWritten accepts updates that change the status, including the reconciler's own writes. A reconcile that saw an

@@ -216,3 +216,19 @@ func owned(w *world, cluster string) []client.Object {
 	}
 	return out
 }
+
+// An annotation changes no generation. If the operator missed this edit, its next restart would change the snapshot.
+func TestSnapshotFollowsTheAttributesAnnotation(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	realm := w.realm("shop", "realm1", "demo")
+	w.create(w.cluster("demo", 0), realm)
+	parts := func() [][]byte { return w.parts("demo") }
+	w.Eventually(parts).Should(ContainElement(ContainSubstring("realm1")))
+	before := parts()
+
+	w.patch(realm, `{"metadata":{"annotations":{"wamp-operator.io/attributes":"tenant"}}}`)
+	w.Eventually(parts).Should(ContainElement(ContainSubstring("wamp-operator.io/attributes: tenant")))
+	w.patch(realm, `{"metadata":{"annotations":null}}`)
+	w.Eventually(parts).Should(Equal(before))
+}

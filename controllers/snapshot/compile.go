@@ -192,9 +192,11 @@ func (c *compilation) newItem(object client.Object, kind, realm string, decision
 	if !decision.IsTrue() {
 		return o
 	}
+	attributes := object.GetAnnotations()[grants.AttributesAnnotation]
 	d, known := c.cached[o.uid]
-	if !known || d.generation != o.generation || !slices.Equal(d.missingGrantMessages, ungranted) {
+	if !known || d.generation != o.generation || d.attributes != attributes || !slices.Equal(d.missingGrantMessages, ungranted) {
 		d = newDocument(object, kind)
+		d.attributes = attributes
 		d.missingGrantMessages = ungranted
 	}
 	c.nextCache[o.uid] = d

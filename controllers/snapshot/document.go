@@ -34,6 +34,9 @@ type document struct {
 	// missingGrantMessages holds a status message for each authenticator or authorizer that was removed from a realm, because the realm
 	// that provides it has not granted its use.
 	missingGrantMessages []string
+	// attributes is the value of the object's grants.AttributesAnnotation. A realm's content includes this annotation, which
+	// can change without a new generation.
+	attributes string
 	// service is a defaulted copy of the object if it is a WampService, and otherwise nil.
 	service *v1alpha1.WampService
 }

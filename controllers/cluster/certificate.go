@@ -38,6 +38,9 @@ func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CertificateName(s.name.Name)}
 	var missing *ssa.KindMissingError
 	if !resource.WantsCertificate(s.cluster) {
+		if s.invalidSetting != nil {
+			return nil // the routers cannot be updated, so their certificate must still be renewed
+		}
 		err := r.thirdPartyApplier.Remove(ctx, s.cluster, resource.CertificateKind, name)
 		if err != nil && !errors.As(err, &missing) {
 			s.failures = append(s.failures, err)

@@ -123,6 +123,9 @@ type scope struct {
 	// rotation is the status message about a rotation of the gossip key, or "" if none is in progress. keyMismatch is the
 	// status message about routers whose gossip keys differ from the Secret's, or "".
 	rotation, keyMismatch string
+	// invalidSetting names a setting in the spec with which no router could start, or is nil. While it is set, neither a pod
+	// template nor a router configuration may be built from the spec.
+	invalidSetting error
 	// configFile is the key in the routers' ConfigMap that holds the configuration for the current spec.
 	configFile string
 	// scalingStep is the scaling step of this reconcile: the StatefulSet's replicas, and the number of routers among which a

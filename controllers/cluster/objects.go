@@ -23,11 +23,15 @@ func (r *Reconciler) applyServiceAccount(ctx context.Context, s *scope) error {
 	return r.applier.Apply(ctx, s.cluster, resource.ServiceAccount(s.cluster), &corev1.ServiceAccount{})
 }
 
-// applyRouterConfig applies the peers Service and the routers' ConfigMap, and sets s.configFile.
+// applyRouterConfig applies the peers Service and the routers' ConfigMap, and sets s.configFile. While the spec has an
+// invalid setting, the ConfigMap keeps its router configurations.
 func (r *Reconciler) applyRouterConfig(ctx context.Context, s *scope) error {
 	peers, err := r.routerPeers(ctx, s)
 	if err != nil {
 		return err
+	}
+	if s.invalidSetting != nil {
+		return r.patchPeersFile(ctx, s, peers)
 	}
 	config, file, err := r.routerConfigMap(ctx, s, peers)
 	if err != nil {
@@ -56,12 +60,15 @@ func (r *Reconciler) imageOf(cluster *v1alpha1.WampCluster) string {
 	return cmp.Or(cluster.Spec.Image, r.Image)
 }
 
-// applyStatefulSet applies the StatefulSet. While the new pod template refers to an unusable certificate or client CA, it
-// applies only the number of replicas.
+// applyStatefulSet applies the StatefulSet. While the new pod template refers to an unusable certificate or client CA, or
+// the spec has an invalid setting, it applies only the number of replicas.
 func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	if s.lacksIssuedCertificate {
 		// New pods would wait for the certificate's Secret, and the kubelet retries the mount with a growing back-off.
 		return nil
+	}
+	if s.invalidSetting != nil {
+		return r.resizeIfRunning(ctx, s)
 	}
 	held, err := r.awaitListenerFiles(ctx, s)
 	if err != nil {
@@ -99,6 +106,16 @@ func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	}
 	s.memory.scale.size = size
 	return nil
+}
+
+// resizeIfRunning scales the existing StatefulSet, unless it has no replicas. Starting a stopped cluster with an outdated pod
+// template could admit clients that the spec excludes.
+func (r *Reconciler) resizeIfRunning(ctx context.Context, s *scope) error {
+	set, err := r.latestStatefulSet(ctx, s)
+	if err != nil || set == nil || sizeOf(set) == 0 || !s.owns(set) {
+		return err
+	}
+	return r.resize(ctx, s, set)
 }
 
 // resize sets spec.replicas of the StatefulSet to s.size(), and leaves its pod template unchanged.
@@ -141,7 +158,11 @@ func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}
 	object := "NetworkPolicy " + name.Name
 	apply := func() error {
-		return r.applier.Apply(ctx, s.cluster, resource.NetworkPolicy(r.withMeshLabel(ctx, s)), &networkingv1.NetworkPolicy{})
+		cluster := r.withMeshLabel(ctx, s)
+		if s.invalidSetting != nil {
+			cluster = withPortOfPods(cluster, s.pods)
+		}
+		return r.applier.Apply(ctx, s.cluster, resource.NetworkPolicy(cluster), &networkingv1.NetworkPolicy{})
 	}
 	shape := s.cluster.Spec.NetworkPolicy
 	wanted := resource.WantsNetworkPolicy(s.cluster)
@@ -153,6 +174,17 @@ func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 		return apply()
 	}
 	return r.applier.Remove(ctx, s.cluster, name, &networkingv1.NetworkPolicy{})
+}
+
+// withPortOfPods returns a copy of cluster with the client port of the first pod, which an update replaces last. While the
+// pods cannot be updated, a NetworkPolicy for a new port would lock their clients out.
+func withPortOfPods(cluster *v1alpha1.WampCluster, pods []corev1.Pod) *v1alpha1.WampCluster {
+	running := cluster.DeepCopy()
+	if len(pods) > 0 {
+		port := configFileUseOf(pods[0].Annotations, &pods[0].Spec).shape.port
+		running.Spec.Listener.Port = cmp.Or(port, cluster.Spec.Listener.Port)
+	}
+	return running
 }
 
 // withMeshLabel returns the WampCluster from which to build the NetworkPolicy. If the routers are in Istio's ambient mesh,

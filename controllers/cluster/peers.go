@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/internal/apierror"
@@ -59,6 +60,31 @@ func (r *Reconciler) routerPeers(ctx context.Context, s *scope) (*v1alpha1.Route
 		s.requeueAfter(settleDelay) // the next reconcile refreshes peers.yaml in the waiting pods
 	}
 	return resource.RouterPeers(s.cluster, replicas, address, m.routerToStartAlone), nil
+}
+
+// patchPeersFile updates only peers.yaml in the routers' ConfigMap. It returns s.invalidSetting if the WampCluster has no
+// such ConfigMap, because none can be built from the spec.
+func (r *Reconciler) patchPeersFile(ctx context.Context, s *scope, peers *v1alpha1.RouterPeers) error {
+	stored := &corev1.ConfigMap{}
+	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.ConfigName(s.name.Name)}
+	err := r.Live.Get(ctx, name, stored) // the cache may not show the previous patch yet
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("reading ConfigMap %s: %w", name, err)
+	}
+	if len(stored.Data) == 0 || !s.owns(stored) {
+		return s.invalidSetting
+	}
+	content, err := yaml.Marshal(peers)
+	if err != nil || stored.Data[v1alpha1.RouterPeersFile] == string(content) {
+		return err
+	}
+	patched := stored.DeepCopy()
+	patched.Data[v1alpha1.RouterPeersFile] = string(content)
+	err = r.Client.Patch(ctx, patched, client.MergeFrom(stored), client.FieldOwner(ssa.FieldOwner))
+	if err != nil {
+		return fmt.Errorf("updating %s in ConfigMap %s: %w", v1alpha1.RouterPeersFile, name, err)
+	}
+	return nil
 }
 
 // peersAddress applies the Service through which routers find each other without DNS, and returns its cluster IP. It returns

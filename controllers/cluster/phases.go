@@ -46,6 +46,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	run(r.completeRestore, paused)
 
 	decoded := run(checkDecoded, writable)
+	validSettings := run(validateSettings, decoded)
 	onDelete := run(r.disableRollingUpdate, decoded)
 	recorded := run(r.recordImages, decoded)
 	families := run(r.replaceServices, decoded)
@@ -66,7 +67,7 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 
 	files := run(r.checkCertificates, !paused)
 	run(r.checkMissingPods, !paused)
-	replaced := run(r.replacePods, applied, files, rotated, rejections)
+	replaced := run(r.replacePods, validSettings, applied, files, rotated, rejections)
 	run(r.repairPlacement, replaced, assessed)
 	run(r.writeConflictWinners, published)
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/url"
@@ -11,7 +12,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/weborigin"
 )
 
-var errInvalidSetting = errors.New("the routers stay as they are until the spec is corrected")
+var errInvalidSetting = errors.New("the routers keep their settings until the spec is corrected")
+
+// validateSettings sets and returns s.invalidSetting. An invalid setting blocks only the update of the routers. Scaling and
+// the other objects still follow the spec.
+func validateSettings(_ context.Context, s *scope) error {
+	s.invalidSetting = checkSettings(&s.cluster.Spec)
+	return s.invalidSetting
+}
 
 // checkSettings returns an error if spec has a setting with which no router could start. The CRD accepts such values and
 // must keep doing so, or backups that contain them could not be restored.

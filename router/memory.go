@@ -19,7 +19,7 @@ func memoryLimit(c *v1alpha1.RouterConfiguration) int64 {
 	if c.Limits.Memory != nil {
 		return c.Limits.Memory.Value()
 	}
-	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 { // wamp-router serve derives it from the container's limit
+	if limit := debug.SetMemoryLimit(-1); limit < math.MaxInt64 { // wamp-router serve derives Go's memory limit from the container's
 		return limit / 2
 	}
 	return machineMemory() / 2

@@ -36,8 +36,9 @@ const capacityCheckTimeout = 15 * time.Second
 // rollout is the state of a rolling update that is kept between reconciles. It is not persisted: a restarted operator
 // reaches the same decisions, only slightly later.
 type rollout struct {
-	// agreedMembers names the router processes that were serving when their callee lists were last seen equal. Lists that
-	// change constantly are rarely seen equal, so the rollout may continue if the same processes have agreed once.
+	// agreedMembers names the router processes that were serving when all of them last reported the same registered callees.
+	// Their reports rarely match while callees keep coming and going, so the rollout may continue if the same processes have
+	// matched once.
 	agreedMembers string
 	// stopped is the set of pods that the operator has evicted or deleted. The cache may not show their deletion yet.
 	stopped map[types.UID]bool

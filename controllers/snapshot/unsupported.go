@@ -20,8 +20,9 @@ type Unsupported struct {
 	path    string // the field's path under spec, without list indexes
 	unknown bool   // true if the router does not support the field at all, whatever its value
 	value   string
-	// loaded maps each object that the router already serves to its document hash. These documents are not refused, because
-	// the value may be invalid only in combination with other fields.
+	// loaded maps each object that the router already serves to the hash of its YAML document. While that hash is unchanged,
+	// the object stays accepted even if it contains the refused value, which may be invalid only in combination with other
+	// fields.
 	loaded map[ObjectKey]string
 }
 

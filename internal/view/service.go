@@ -119,7 +119,8 @@ func MergeService(id string, reports []Report) (Service, bool) {
 	from := best.Services[id]
 	procedure.Invoke = from.Invoke
 	if !from.Invoke.HasActiveCallee() {
-		// Instances that share the calls have no active one, but their background job still has a term and a lease.
+		// A service whose instances share the calls has no active instance, but its background job still has an election
+		// term and a lease.
 		procedure.ActiveStamp = 0
 		procedure.Term = from.Term
 		procedure.Lease = from.Lease

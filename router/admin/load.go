@@ -62,7 +62,8 @@ func (l *loadStream) follow(r *http.Request, held *watcher) {
 			if line := l.difference(); l.hasFirstWaiting(line) && l.write(line) != nil {
 				return
 			}
-			// Calls of many URIs may begin to wait at once. Pause, so that not each call causes a scan of all procedures.
+			// Each call that begins to wait for a callee can wake this loop, which then scans all procedures. Pause, so that
+			// a burst of such calls shares one scan.
 			select {
 			case <-r.Context().Done():
 				return
@@ -94,7 +95,8 @@ func (l *loadStream) difference() v1alpha1.RouterLoad {
 	return now
 }
 
-// hasFirstWaiting reports whether a procedure in the line has waiting calls and had none before.
+// hasFirstWaiting reports whether the load update in line shows waiting calls for a procedure that had none when its load
+// was last sent to the client.
 func (l *loadStream) hasFirstWaiting(line v1alpha1.RouterLoad) bool {
 	for _, p := range line.Procedures {
 		if p.Waiting > 0 && l.lastSent[ProcedureKey{Realm: p.Realm, Match: p.Match, URI: p.URI}].Waiting == 0 {

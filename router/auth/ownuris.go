@@ -25,7 +25,7 @@ func (v *authenticatorResult) verifiesAuthID(a *Attempt, method string) bool {
 		return v.authID != "" && v.authID != a.AuthID && v.authID != a.Guest
 	case v.authID != "":
 		return true
-	case method == Cryptosign: // an authenticator that returns no key has checked only the key, and not a claimed authid
+	case method == Cryptosign: // a claimed authid is verified only if the authenticator returned public keys for it
 		return a.AuthID == "" || v.keys != nil
 	}
 	return a.AuthID != ""

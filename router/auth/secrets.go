@@ -20,8 +20,8 @@ type secrets struct {
 	valuesRead int       // number of secret values that were read
 }
 
-// value returns the value that ref points to, without surrounding white space such as a final line feed. On an error it also
-// returns a random value. Errors name the Secret and key, and never contain a value.
+// value returns the value that ref points to, without surrounding white space such as a final line feed. If that is missing
+// or empty, it returns random bytes together with the error. Errors name the Secret and key, and never contain a value.
 func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get == nil {
 		return randomSecret(), fmt.Errorf("there is no Secret %s", s.qualifiedName(ref))
@@ -44,8 +44,9 @@ func (s *secrets) value(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	return content, nil
 }
 
-// publicValue returns a value of a Secret that is not confidential, such as public keys. It does not add the value to
-// s.valuesHash. The fake principals for unknown names are derived from that hash, and must not change with such a value.
+// publicValue returns a non-confidential value, such as public keys, from a Secret. It does not add the value to
+// s.valuesHash. The fake principals that stand in for unknown authids at log-in are derived from that hash, and must not
+// change when a public value does.
 func (s *secrets) publicValue(ref v1alpha1.SecretKeyReference) ([]byte, error) {
 	if s.get != nil {
 		if data, ok := s.get(s.namespace, ref.Name); ok && len(data[ref.Key]) > 0 {

@@ -76,8 +76,9 @@ type Broker struct {
 	malformedLogLimit loglimit.Limit // rate limit for logging invalid PUBLISH options
 	optionWarnings    loglimit.Once
 
-	// hadPublisher is true once a local session has published or added a testament. Only then can a new history rule lack
-	// earlier events from this router, so that the other routers must be notified; see newrules.go.
+	// hadPublisher is true once a local session has published or added a testament. From then on, this router notifies the
+	// others when it starts to keep an event history for further topics, because it may have published events on them
+	// without recording them; see newrules.go.
 	hadPublisher atomic.Bool
 }
 
@@ -193,8 +194,8 @@ func (b *Broker) Event(e *cluster.Event) cluster.Waiter {
 	o.remote = true
 	var pressure backpressure
 	if !b.unlessSuperseded(e, o.retain, func() { pressure, _ = b.deliverKeepingNewerRetained(e, &o, nil) }) && o.inHistory {
-		// Add the event to the history although a newer session has made it obsolete. Otherwise it would appear to be
-		// missing from its router's sequence of events.
+		// A newer session has made the event obsolete, so it was not delivered. Still add it to the event history, which
+		// would otherwise show a gap in the events from the publisher's router.
 		b.record(e, 0)
 	}
 	if pressure.slow != nil && !pressure.slow.throttle.Exhausted() {

@@ -30,9 +30,9 @@ type subscription struct {
 	// mu is held while anything is sent for the subscription, so that no event precedes SUBSCRIBED
 	// or follows UNSUBSCRIBED.
 	mu sync.Mutex
-	// settingUp is true until the goroutine that reads the connection has handled the SUBSCRIBE and returned from
-	// Realm.Subscribe. confirmed is true once all routers forward the events. Only that goroutine clears settingUp, and it
-	// then sends SUBSCRIBED if confirmed is already set.
+	// settingUp is true until the connection's reader goroutine has handled the SUBSCRIBE and returned from Realm.Subscribe.
+	// confirmed is true once all routers forward the subscription's events. Only the reader clears settingUp, and it then
+	// sends SUBSCRIBED if confirmed is already set.
 	settingUp, confirmed bool
 	subscribedSent       bool        // true once SUBSCRIBED was sent
 	ended                bool        // UNSUBSCRIBED was sent, or the session has ended
@@ -90,7 +90,7 @@ func (c *Client) Subscribe(m *wamp.Message) {
 		return
 	}
 	if o.retained || o.resumable {
-		s.Via().BeforeWait() // there may be many stored events to look through
+		s.Via().BeforeWait() // searching the retained events or the event history may take long
 	}
 	if err := c.subscribe(m.URI, o.match, subscribeRequest{id: m.Request, retained: o.retained, authorizerAnswer: answer, resumable: o.resumable, resumeAfter: o.resumeAfter}); err != nil {
 		if errors.Is(err, budget.ErrFull) {
@@ -334,8 +334,8 @@ func (c *Client) PrepareSubscribe(m *wamp.Message) {
 		return
 	}
 	if o.retained && o.match != wamp.Exact {
-		// The search for retained events may have to wait, and the queue of events before SUBSCRIBED could overflow
-		// meanwhile.
+		// Do not start a pattern subscription with get_retained in advance. Its search for retained events may have to wait,
+		// and the queue that holds live events until SUBSCRIBED could overflow meanwhile.
 		return
 	}
 	d := access.Decide(c.session.Role(), access.Request{Action: auth.Subscribe, Match: o.match, URI: m.URI}, nil)

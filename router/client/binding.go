@@ -211,7 +211,7 @@ func (b *binding) release(ctx context.Context) error {
 // unsubscribes it. The wait is bounded, because that request ends with its session at the latest.
 func (b *binding) lockAndRemove(ended context.Context) {
 	b.requestLock <- struct{}{}
-	_ = b.remove(ended) // release has already returned the context's error
+	_ = b.remove(ended) // the error is dropped because binding.release has already returned to its caller
 	<-b.requestLock
 }
 

@@ -212,7 +212,8 @@ func (s *session) resendCall(ctx context.Context, o requestHead, body *outgoingC
 	body.resend = nil
 	id, err := s.encodeAndSend(ctx, o, body, r)
 	if errors.Is(err, errNotBegun) {
-		// This session has ended too. Queue the call behind those that it has already resent.
+		// The new session has ended before it began the call. Queue the call for the following session, behind the calls
+		// that were resent before it.
 		body.resend = s.queueResend(wamp.MaxID, o.uri, nil)
 	}
 	return id, err

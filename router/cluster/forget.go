@@ -32,8 +32,8 @@ func (n *Node) ForgetMembers() {
 				m.LastLostCallVia.Delete(lost)
 			default:
 				n.goneMembers[lost] = true
-				// This map refers to other routers, and is never read once its own router is gone. Clear it, or repeated
-				// restarts would build a chain of references that keeps all earlier members in memory.
+				// A departed router's LastLostCallVia is never read again, but refers to other routers. Clear it, or
+				// repeated restarts would build a chain of references that keeps all earlier members in memory.
 				lost.LastLostCallVia.Clear()
 			}
 		}

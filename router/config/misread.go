@@ -67,7 +67,8 @@ func gossipHostName(path string, root *yaml.Node) []*Problem {
 	_ = root.Decode(&written) // LoadRouter reports errors
 	host, _, _ := net.SplitHostPort(written.Cluster.Gossip)
 	advertised := net.ParseIP(cmp.Or(written.Cluster.Advertise, "127.0.0.1"))
-	// Gossip does bind to loopback in this case; see bindHost in package membership.
+	// The name "localhost" is no problem if the advertised address is a loopback address, because gossip then binds only to
+	// loopback; see bindHost in package membership.
 	loopback := host == "localhost" && advertised.IsLoopback()
 	if host == "" || loopback || net.ParseIP(host) != nil {
 		return nil

@@ -236,7 +236,7 @@ func (cl *calleeSide) Release(registration wamp.ID, caller cluster.Caller) {
 	}
 	after := cl.afterUnlock.take()
 	cl.mu.Unlock()
-	// If every INVOCATION was written, no call has ended, and the cluster need not be notified.
+	// The cluster must be notified only if a queued call could not be written to the callee. Otherwise no call has ended.
 	if len(after.failedDeliveries) > 0 {
 		// Use a new goroutine: the cluster calls Release with locks held, and needs them to take a call back.
 		go cl.finishDeferred(nil, after)

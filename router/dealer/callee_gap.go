@@ -77,7 +77,8 @@ func (cl *calleeSide) othersBeganSoonAfter(ended *invocation) bool {
 			continue
 		}
 		later := time.Duration(inv.since - ended.since)
-		// A call that began earlier has already run longer than the ended call.
+		// The other call should end soon if it began at about the same time as the ended call, or shortly after. If it began
+		// much earlier, it has already run longer than the ended call, whose duration then predicts nothing.
 		trails := later > -longcalls.MaxQuickDuration && later <= latest
 		if !trails || inv.registration != ended.registration || inv.since < cl.handoverPause.awaitedSince {
 			return false

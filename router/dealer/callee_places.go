@@ -15,8 +15,8 @@ import (
 // This file implements the callee's part of spec.queue: a call that has ended for its caller keeps its place in the callee's
 // concurrency limit while the callee may still be working. Package waiting decides which call is sent or refused.
 
-// minAbandonTimeout is the minimum time for which an unanswered invocation counts against the concurrency limit after its
-// call has ended.
+// minAbandonTimeout is the minimum time for which an unanswered invocation counts against the callee's concurrency limit
+// after its caller has stopped waiting.
 const minAbandonTimeout = 30 * time.Second
 
 // countsInterruptedCalls reports whether an interrupted call counts against the registration's concurrency limits until the callee has
@@ -42,11 +42,12 @@ func (i *invocation) interruptAndKeepOpen(cl *calleeSide, id wamp.ID, reason str
 	i.span = nil
 }
 
-// abandonTimeout returns how long an unanswered invocation counts against the concurrency limit after its call has ended. It
-// returns false if there is no such bound. timeout is the procedure's declared timeout.
+// abandonTimeout returns how long an unanswered invocation counts against the callee's concurrency limit after its caller
+// has stopped waiting. It returns false if there is no such bound. timeout is the procedure's declared timeout.
 //
 // A callee that was not interrupted may still be working, so there is a bound only if a timeout is declared. That bound is
-// at least finishWithin, because the invocation must not end while a handover would still wait for it.
+// at least the procedure's finishWithin setting, because the invocation must not end while a handover to another callee
+// would still wait for it.
 func (cl *calleeSide) abandonTimeout(inv *invocation, timeout time.Duration) (time.Duration, bool) {
 	if inv.killed {
 		return max(minAbandonTimeout, timeout), true

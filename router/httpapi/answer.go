@@ -106,7 +106,7 @@ func (q *request) refuse(status int, uri, text string) {
 // refuseClient writes the response for a failed authentication, and asks for the connection to be closed.
 func (q *request) refuseClient(r *session.Refusal) {
 	status := statusOf(r.URI)
-	if status == http.StatusUnprocessableEntity || r.URI == wamp.ErrNoSuchPrincipal { // the error of an authenticator
+	if status == http.StatusUnprocessableEntity || r.URI == wamp.ErrNoSuchPrincipal { // an error URI that an authenticator chose also means a failed log-in
 		status = http.StatusUnauthorized
 	}
 	h := q.w.Header()

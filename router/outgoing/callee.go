@@ -86,7 +86,7 @@ func (c *callee) run() {
 	c.dealerMu.Lock()
 	c.dealer.Leave()
 	c.dealerMu.Unlock()
-	c.awaitDeferred() // no call may begin during or after Wait
+	c.awaitDeferred() // a late INVOCATION must not start an HTTP request once c.calls.Wait has begun
 	c.calls.Wait()
 }
 
@@ -141,7 +141,7 @@ func (c *callee) invoke(m *wamp.Message) error {
 // reply passes the result or error of an invocation to the dealer.
 func (c *callee) reply(invocation wamp.ID, a answer) {
 	if c.ctx.Err() != nil {
-		return // the end of the session reports the call as lost, so that an idempotent call is retried
+		return // when the callee's session ends, the dealer reports the call as lost, so an idempotent call is retried
 	}
 	c.dealerMu.Lock()
 	defer c.dealerMu.Unlock()

@@ -110,8 +110,8 @@ func (p *Index[V]) Best(uri string) (v V, ok bool) {
 		if v, ok = p.best(uri); ok || p.changes.Load() == before {
 			return v, ok
 		}
-		// Search again. One matching pattern may have been added just after its lookup, and another removed just before its
-		// lookup.
+		// The index changed during a search that found nothing, so search again. Some pattern may have matched at all times:
+		// one may have been added just after the search looked for it, and another removed just before.
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -45,9 +45,9 @@ func (s *Session) release(r *request) {
 	r.bytes = 0
 }
 
-// breakDeadlock refuses the newest waiting CALL if the session's queue of requests is full and makes no progress, since it
-// may depend on a message that is still unread in the connection. It reports whether it refused a call. Other requests need
-// not be refused, since their waits are bounded.
+// breakDeadlock refuses the newest waiting CALL if the session's queue of requests is full and makes no progress. The
+// connection is not read while the queue is full, but the queued calls may depend on an unread message, such as a YIELD.
+// breakDeadlock reports whether it refused a call. Other requests need not be refused, since their waits are bounded.
 func (s *Session) breakDeadlock() bool {
 	in, timeout := s.inbox, stuckAfter
 	if in.handlerNotReady {

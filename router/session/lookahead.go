@@ -54,9 +54,9 @@ func (s *Session) hasStaleAnswer(r *request) bool {
 func (s *Session) prefetchAuthorizations(oldest *request) bool {
 	in := s.inbox
 	if s.hasStaleAnswer(oldest) {
-		in.nextToAuthorize = oldest.element // the answers about later requests are likely to be stale too
+		in.nextToAuthorize = oldest.element // recheck all waiting requests, whose authorizer answers are likely to be stale too
 	}
-	// Check the oldest request each time, since its cached answer may have expired.
+	// Check the oldest request even if it was checked before, since the authorizer's cached answer for it may have expired.
 	if !s.startAuthorizerCall(oldest) {
 		return false
 	}

@@ -49,7 +49,7 @@ func (p *rateLimiter) take(now func() time.Time) (wait time.Duration) {
 		return max(time.Duration((1-earned)*second/float64(p.rate)), minPause)
 	}
 	most := float64(p.burst)
-	if p.paused { // a pause can earn more tokens than a small bucket holds, especially if its timer is late
+	if p.paused { // allow more than a small burst, or the tokens earned during the pause would be lost, especially with a late timer
 		most = max(most, 1+2*minPause.Seconds()*float64(p.rate))
 	}
 	whole, fraction := math.Modf(min(earned, most))

@@ -129,7 +129,7 @@ func (s *Server) handshakeTLS(a *pendingConn) error {
 		return nil
 	}
 	nc := a.nc
-	if len(a.peeked) > 0 || s.loop != nil { // the wrapper also lets the event loop replace the connection below TLS
+	if len(a.peeked) > 0 || s.loop != nil { // prefixedConn replays the peeked bytes, and lets the event loop replace the connection below TLS
 		nc, a.peeked = &prefixedConn{Conn: nc, peeked: a.peeked}, nil
 	}
 	tc := tls.Server(nc, s.tls)
@@ -175,7 +175,7 @@ func (s *Server) handshake(a *pendingConn) error {
 	case first[0] != rawMagic:
 		return fmt.Errorf("unknown protocol: the first octet is 0x%02x", first[0])
 	}
-	if a.trusted { // RawSocket has no header that could name a client
+	if a.trusted { // count the trusted proxy's own address, since RawSocket has no header with the client's
 		if err := s.countAddress(a); err != nil {
 			a.peeked = first // sendRefusal needs the first octet again
 			return err

@@ -115,8 +115,9 @@ func (h *hub) activeQueries() (*peer, map[procedureQuery]*queryResult) {
 // applyQueryResults replaces the hub's undeclared procedures with the procedures in contents, and notifies the pages.
 func (h *hub) applyQueryResults(contents map[procedureQuery]*queryResult) {
 	next := map[Key]v1alpha1.RouterProcedureState{}
-	// watched holds the URIs that the previous fetch has also queried individually. If such a procedure appears or
-	// disappears, its callees have really changed; it has not just entered or left the visible part of a list.
+	// watched holds the procedures that both this fetch and the previous one have queried by URI. If such a procedure
+	// appears or disappears, its callees have really changed. Any other may just have entered or left the visible part of a
+	// list.
 	watched := map[string]bool{}
 	for w, content := range contents {
 		watched[w.URI] = w.URI != "" && h.queryResults[w] != nil

@@ -41,8 +41,8 @@ func gateOf(object *corev1.Pod) corev1.PodCondition {
 }
 
 // openGates updates the ReadinessGate condition of each pod where it is not True yet. The condition stays False while the
-// pod lacks expected procedures, so that a rollout does not remove the only pod that serves a procedure. openGates returns
-// the delay after which a gate may open by the passing of time alone, or 0.
+// pod has not registered the procedures that are expected of it, so that a rollout does not remove the only pod that serves
+// a procedure. openGates returns a requeue delay if a condition may become True just because time passes, and otherwise 0.
 func (r *Reconciler) openGates(ctx context.Context, namespace string, state *namespaceState, pods []*gatedPod, declared declarations) (time.Duration, error) {
 	closed := slices.DeleteFunc(slices.Clone(pods), func(p *gatedPod) bool { return p.gate == corev1.ConditionTrue })
 	if len(closed) == 0 {

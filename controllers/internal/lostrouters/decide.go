@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// plan lists the router pods of one WampCluster whose conditions must change after a probe.
+// plan lists the router pods of one WampCluster whose conditions must change after the operator has probed which routers are
+// reachable.
 type plan struct {
 	// podKeptInService is a ready, reachable pod that stays in the Service. It is set whenever lost is not empty.
 	podKeptInService *corev1.Pod
@@ -22,8 +23,9 @@ type plan struct {
 	clearWasUnreachable []*corev1.Pod
 }
 
-// needsProbe reports whether the routers' state streams suggest that a router is lost or has returned. Only a probe can
-// confirm that, because the stream of a dead router stays open for some seconds with its last state.
+// needsProbe reports whether the routers' state streams suggest that a router has become unreachable, or is reachable again.
+// The operator must probe the routers to confirm that, because the stream of a dead router stays open for some seconds with
+// its last state.
 func needsProbe(pods []*corev1.Pod, view routerstate.View) bool {
 	for _, pod := range pods {
 		if (IsMarkedLost(pod) || isReadyAfterMarkedLost(pod)) && view.Replicas[pod.Name].Connected {
@@ -67,8 +69,8 @@ func decide(pods []*corev1.Pod, answers map[types.UID]probeResult, ownNode strin
 		case mayMark && inService(pod) && got.silent && result.podKeptInService != nil && !listed[pod.Name]:
 			result.lost = append(result.lost, pod)
 		case IsMarkedLost(pod) && got.ready() && readyUnlessMarkedLost(pod) && (listed[pod.Name] || serviceIsEmpty):
-			// Unless the Service is empty, a router in it must list this router as a member. Reaching it is not enough,
-			// because it may be cut off together with this operator.
+			// Add the pod to the Service again only if a router in the Service lists it as a cluster member, or the Service
+			// is empty. That the operator reaches the pod is not enough, because both may be cut off from the other routers.
 			result.returned = append(result.returned, pod)
 		case isReadyAfterMarkedLost(pod) && reachesService:
 			result.clearWasUnreachable = append(result.clearWasUnreachable, pod)

@@ -105,8 +105,9 @@ func (r *router) answer(m *wamp.Message) {
 	c.caller.send(answer, nil)
 }
 
-// errorForCaller converts a handler's error to the error that its caller receives. The handler has run, so if it returns the
-// refusal of a nested call, the caller must not see that error marked as not executed.
+// errorForCaller converts a handler's error to the error that its caller receives. A handler may pass on the error of a call
+// that it made itself, which the router marked as not executed. The caller must not see that mark, because the handler has
+// run.
 func (r *router) errorForCaller(uri string, payload wamp.Payload) (string, wamp.Payload) {
 	if r.realistic {
 		return refusals.ConvertCalleeError(uri, payload)

@@ -101,8 +101,9 @@ func (m *Machine) pingOlderSessions(a *pendingRegistration) (awaited wamp.ID) {
 	return awaited
 }
 
-// pingOlderSession pings the callee e, unless it has answered since about askedAt, the time of a REGISTER by the same instance.
-// It reports whether the REGISTER should keep waiting for the callee's session to end.
+// pingOlderSession pings the callee e, because a newer session of the same instance sent a REGISTER at askedAt. It skips the
+// ping if e has answered one since shortly before then. It reports whether the REGISTER should keep waiting for e's session
+// to end.
 func (m *Machine) pingOlderSession(e *registry.Entry, askedAt time.Time, keepsOut bool) bool {
 	p := m.pingHistoryOf(e.Session)
 	if !p.answeredAt.Before(askedAt.Add(-pongValidity / 5)) {
@@ -114,7 +115,8 @@ func (m *Machine) pingOlderSession(e *registry.Entry, askedAt time.Time, keepsOu
 	if p.unansweredSince.IsZero() {
 		return false
 	}
-	// Thousands of registrations are removed in many batches, which can take longer than a REGISTER normally waits.
+	// Keep the REGISTER waiting while the older session's registrations are being removed. Thousands of them are removed in
+	// many batches, which can take longer than a REGISTER normally waits.
 	beingRemoved := m.Now.Sub(p.unregisteredAt) < minOlderSessionWait
 	return beingRemoved || m.Now.Sub(p.unansweredSince) < olderSessionWait || m.Now.Sub(askedAt) < minOlderSessionWait
 }
@@ -141,8 +143,8 @@ func (p *ping) clearSuspicion() {
 func (m *Machine) suspicionOf(session wamp.ID, blocksNewSession bool) liveness.SuspicionLevel {
 	otherSessions := m.otherSessionsOfInstance(session)
 	leased, holdsCalls := m.election.LeasesOf(session)
-	// Do not avoid a session whose lease keeps calls from going to any other callee. That would help no call, and a callee
-	// that is merely busy would have to stop its background work.
+	// Keep routing calls to the unresponsive session if its lease prevents any other callee from getting them. Avoiding the
+	// session would help no call, and a callee that is merely busy would have to stop its background work.
 	if len(otherSessions) == 0 || holdsCalls {
 		return liveness.Pinged
 	}

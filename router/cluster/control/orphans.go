@@ -21,8 +21,8 @@ type orphanedSlots struct {
 	nextSearch time.Time
 }
 
-// reportOrphanedSlots informs all routers of the hash slots whose owner was gone in two consecutive searches. A router that missed
-// being replaced by that owner then acquires the slots again.
+// reportOrphanedSlots informs all routers of the hash slots of procedures whose owning router was gone in two consecutive
+// searches. An earlier owner that never learned that it had been replaced then acquires the slots again.
 func (m *Machine) reportOrphanedSlots() {
 	if m.Now.Before(m.orphanedSlots.nextSearch) {
 		return

@@ -119,7 +119,8 @@ func (l *Link) monitor(user *Handler, silences chan bool) error {
 			if user.Ping != nil && (large || now.Sub(lastPing) > pingInterval-CheckInterval/2) {
 				user.Ping(&via, large)
 				via.Flush()
-				// Flush directly: another goroutine may have taken on the flush, and be blocked on a lock.
+				// Write the ping from this goroutine. via.Flush may have left the write to another goroutine, which may be
+				// blocked on a lock.
 				l.calls.Flush(true)
 				lastPing = now
 			}
@@ -153,9 +154,11 @@ func (l *Link) silence(now time.Time) time.Duration {
 	if !ok {
 		return quiet
 	}
-	// Heartbeats count when they have reached the kernel: the reader may be waiting for a processor.
+	// Count a heartbeat as received once it has reached the kernel, because the goroutine that reads it may be waiting for
+	// CPU time.
 	quiet = min(quiet, state.SinceData)
-	// On a relayed link the acknowledgements are those of the relay.
+	// TCP acknowledgements show that the other router is alive only on a direct link. On a link through a third router, they
+	// come from that router.
 	if l.peerCPUStarved.Load() && l.Direct() {
 		return max(min(quiet, state.SinceAck), quiet-slowGracePeriod)
 	}

@@ -125,7 +125,7 @@ func (s *stream) Flush(now bool) {
 		return
 	}
 	if now && s.sock.Direct() && !s.closed {
-		s.writerIdle = false // no other goroutine writes meanwhile
+		s.writerIdle = false // keeps other goroutines from writing to the socket while mu is released
 		var few [2]backlog.Piece
 		pieces := s.buf.Take(few[:0])
 		s.mu.Unlock()
@@ -222,7 +222,7 @@ func (s *stream) tcpState() (socket.TCPState, bool) {
 	s.mu.Unlock()
 	for {
 		switch c := conn.(type) {
-		case interface{ NetConn() net.Conn }: // TLS, twice on a relayed link
+		case interface{ NetConn() net.Conn }: // unwrap TLS, of which a link through a third router has two layers
 			conn = c.NetConn()
 		case interface{ TCPState() socket.TCPState }: // the in-memory network of tests
 			return c.TCPState(), true

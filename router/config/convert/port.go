@@ -82,8 +82,8 @@ func (l *listener) isMoreOpenThan(e *endpoint) bool {
 func (l *listener) setPort(o *output, chosen *endpoint) {
 	spec := &o.cluster.Spec
 	spec.Listener.Port = chosen.port
-	// Router pods do not run as root, and reserve the admin, gossip and link ports. Only the Service can keep such a port
-	// number.
+	// A router pod cannot listen for clients on a privileged port, since it does not run as root, nor on its admin, gossip
+	// or link port. If the old router used such a port, only the Service gets that number.
 	if chosen.port < 1024 || slices.Contains([]int32{9090, 7946, 7947}, chosen.port) {
 		spec.Service.Port, spec.Listener.Port = chosen.port, 8080
 		if chosen.tls != nil {

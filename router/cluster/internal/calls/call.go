@@ -30,7 +30,8 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 	if lacks == nil {
 		lacks = x.enqueue(route)
 	}
-	// This is a fallback. The dealer normally ends the wait for memory earlier, with an error that names the limit.
+	// Fail a call that has waited too long for memory. This is a fallback: the dealer normally fails it earlier, with an
+	// error that names the memory limit.
 	if lacks != nil && now.Sub(c.wait.since) > RouteWait+time.Second {
 		route.fail(wamp.ErrUnavailable, "there is no memory for a copy of the call")
 		return nil
@@ -41,8 +42,8 @@ func (x *Router) Call(realm string, c *Call) Waiter {
 // sendAtOnce tries to route a new call without queueing it. It reports whether the call was sent or answered.
 func (x *Router) sendAtOnce(r *routing) bool {
 	if !x.Standalone {
-		// Hold the lock from the check for a queue until the call is sent. Otherwise a new queue that waits for the calls in
-		// flight could miss this call; see lastSent.
+		// Hold the send lock from checking that the call overtakes no queued call until it is sent. A queue that is created
+		// in between may wait for all calls in flight, and could otherwise miss this one; see lastSent.
 		sending := &x.sendLocks[r.writeBatch.Number()%uint32(len(x.sendLocks))]
 		sending.RLock()
 		defer sending.RUnlock()
@@ -126,8 +127,8 @@ func (x *Router) handleNoCallee(r *routing) waiting.Reason {
 	}
 	q := r.queue()
 	if q != nil && q.HasHeldCalls() && r.wait.HoldUsed() >= waiting.OrderWait && !x.table.InMinority.Load() {
-		// Do not ask the router responsible for the procedure. Any registration would have arrived here by now, and the call
-		// could be lost if that router fails.
+		// The call has already waited for a callee, so fail it without asking the router responsible for the procedure. Any
+		// registration would have arrived here by now, and the call could be lost if that router fails.
 		x.failNoProcedure(r)
 		return 0
 	}

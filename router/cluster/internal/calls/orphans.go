@@ -59,7 +59,7 @@ func (x *Router) checkOrphanedInvocations() {
 			return
 		}
 		if !c.callerRouter.Connected.Load() {
-			if c.abandon(callee) { // the error reaches the caller if the links come back
+			if c.abandon(callee) { // also send an error, which reaches the caller if its router reconnects
 				answerLost(c, "the call was lost: the routers of its caller and its callee could not reach each other")
 			}
 			return

@@ -11,12 +11,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An instance that reconnects keeps its position in the order of succession. If its router tells it to reconnect elsewhere,
-// it stays listed for returnWithin, and calls wait if it is the active instance. If its router is lost or returnWithin is
-// over, a standby takes over, and each router only remembers the position.
+// An instance that reconnects keeps its position in the order in which standbys take over. If its router tells it to
+// reconnect elsewhere, it stays in the callee list for failover.returnWithin, and calls wait if it is the active instance.
+// If its router is lost or that time is over, a standby takes over, and each router only remembers the position.
 
 const (
-	// positionTTL is how long a disconnected instance's position in the order of succession is remembered.
+	// positionTTL is how long routers remember a disconnected instance's position in the order in which standbys take over.
 	positionTTL = time.Minute
 	// maxPositions limits for how many disconnected instances one election remembers the position in the take-over order.
 	maxPositions = 256
@@ -40,8 +40,8 @@ type instanceInfo struct {
 	reconnectListVersion uint64
 }
 
-// RememberedPosition is a disconnected instance's position (Place) in the order of succession. The instance regains it if it
-// reconnects in time.
+// RememberedPosition is a disconnected instance's position (Place) in the order in which standbys take over. The instance
+// regains it if it reconnects in time.
 type RememberedPosition struct {
 	Instance, Principal string
 	Identity, Place     uint64
@@ -84,7 +84,8 @@ func (m *Machine) rememberPosition(el *election, p RememberedPosition) {
 	}
 }
 
-// wakeCalleesWithSameName marks for evaluation the local callees that have the same instance name as the changed callee e.
+// wakeCalleesWithSameName is called when the callee e has changed. It makes the election el reevaluate the local callees
+// that have the same instance name.
 func (m *Machine) wakeCalleesWithSameName(el *election, list *registry.CalleeList, e *registry.Entry) {
 	if e.Standing().Instance == "" {
 		return

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxRemembered is how many lines a [Once] remembers.
+// maxRemembered is how many logged pairs of message and name a [Once] remembers.
 const maxRemembered = 256
 
 // Once lets a message be logged only once for each name that clients supply, such as the name of an option. The zero value
@@ -19,9 +19,9 @@ type Once struct {
 
 type line struct{ message, name string }
 
-// First reports whether the message should be logged now, because it has not been logged for name yet. A line that exceeds
-// the rate of a [Limit] is postponed to its next occurrence. The set of logged lines is cleared when it is full, so that a
-// client with ever new names cannot suppress the lines about other names.
+// First reports whether the message should be logged now, because it has not been logged for name yet. If the log rate
+// exceeds a [Limit], it returns false and leaves the message to be logged at its next occurrence. The set of logged messages
+// is cleared when it is full, so that a client that keeps sending new names cannot suppress the messages about other names.
 func (o *Once) First(message, name string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -19,7 +19,8 @@ const endlessStreamText = "the stream was ended because the router ends the sess
 // leavingCallee is a departure.Session that applies the setting duringHandover to the invocations of a closing session.
 // Invocations with duringHandover: End do not delay the close. Long invocations with duringHandover: Overlap make a standby
 // take over, since the client cannot reconnect before they finish. If the session has a background job, streaming calls that
-// seem endless do not delay the close either: the job would be idle meanwhile, and the deadline would end them anyway.
+// seem endless do not delay the close either: the job would be idle meanwhile, and they would be ended anyway when the time
+// for closing the session runs out.
 type leavingCallee struct {
 	departure.Session
 	handler *handler
@@ -79,7 +80,7 @@ func (l *leavingCallee) Open() (calls, invocations int) {
 	if invocations == 0 {
 		return calls, 0
 	}
-	forgotten := l.handler.dealer.ForgetOldCalls() // after Open, so that an invocation that ends in between still counts as open
+	forgotten := l.handler.dealer.ForgetOldCalls() // must follow Session.Open, or an invocation that ends in between would be subtracted twice
 	l.classifyInvocations()
 	return calls, max(invocations-forgotten-len(l.endedByPolicy)-len(l.endlessStreams), 0)
 }

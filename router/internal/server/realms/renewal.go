@@ -38,7 +38,7 @@ func (h *handler) renewToken(m *wamp.Message) {
 		h.answerRenewal(request, h.applyRenewedToken(&renewed))
 		return
 	}
-	h.session.AwaitChanges() // a pending REGISTER stores its authorizer's answer again when it completes
+	h.session.AwaitChanges() // wait for pending REGISTERs, which store their old authorizer answers again when they complete
 	streams, recheckStreams := h.dealer.StreamGrants()
 	h.expiry.renewing.Store(true)
 	go func() {
@@ -92,7 +92,7 @@ func (h *handler) authorizeAgain(streams []access.Grant) bool {
 	round.reauthorize(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 	round.reauthorize(h.session, h.dealer.Grants(), h.dealer.RecheckGrant)
 	round.reauthorize(h.session, streams, func(access.Request) {})
-	if !round.wait() { // finish first, because the open calls that are authorized next may include the same streaming calls
+	if !round.wait() { // await these answers before asking about the open calls, which may include the same streaming calls
 		return false
 	}
 	round.reauthorize(h.session, h.dealer.CallGrants(), func(access.Request) {})
@@ -107,8 +107,8 @@ func (h *handler) applyRenewedToken(renewed *auth.Identity) error {
 	if e.ending {
 		return errSessionEnds
 	}
-	// New realm rules are stored before killUnadmitted takes e.mu. So either this check or killUnadmitted sees both the new
-	// rules and the new token.
+	// The realm's log-in rules may change during the renewal. New rules are stored before killUnadmitted takes e.mu to check
+	// the session against them. So either this check or killUnadmitted sees both the new rules and the new token.
 	if !h.realm.Access.Load().StillAdmits(*renewed) {
 		return &auth.Refusal{URI: wamp.ErrAuthenticationDenied, Message: "the realm no longer accepts this token"}
 	}

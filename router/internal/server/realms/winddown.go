@@ -16,8 +16,8 @@ const (
 	// callsHeld holds back new calls, unless the client is receiving a long stream of results, which keeps the session open
 	// anyway.
 	callsHeld
-	// allCallsHeld holds back new calls even during a long stream. It applies shortly before the deadline closes the
-	// session.
+	// allCallsHeld holds back a closing session's new calls even while it receives a long stream of results. It applies
+	// shortly before the time for closing the session runs out.
 	allCallsHeld
 	callsDropped
 )
@@ -26,8 +26,8 @@ const (
 // (package departure).
 const longStreamAge = 3 * time.Second
 
-// refusalsWait is how long a closing session may take to refuse the calls that it has held back. This time is granted even
-// after the deadline.
+// refusalsWait is how long the router waits for the held-back calls of a closing session to be refused. It waits even if the
+// time for closing the session has run out.
 const refusalsWait = 200 * time.Millisecond
 
 // lastRequestsWait is how long a closing session may take to handle the requests that were queued behind its dropped calls.
@@ -70,7 +70,8 @@ func (h *handler) windDown(ctx context.Context) {
 		h.session.DrainTimedOut.Store(true)
 	}
 	h.newCallMode.Store(callsDropped)
-	// Refuse the queued calls before the newer, held calls, so that the client repeats them in order.
+	// Refuse the calls that wait for a callee first, and then the newer calls that were held back because the session is
+	// closing. The client then repeats them in their original order.
 	h.dealer.RefuseWaitingCalls(droppedText)
 	h.dealer.EndOwnStreams()
 	h.session.Wake()
@@ -130,10 +131,10 @@ type closingSession struct {
 }
 
 func (r closingSession) Open() (calls, invocations int) {
-	waiting := r.handler.session.Waiting() // read first, since a request moves from this queue to the open calls
+	waiting := r.handler.session.Waiting() // must precede OpenCalls, or a request that becomes an open call in between would be missed
 	calls, invocations = r.OpenCalls()
 	if calls > 0 {
-		calls = max(calls-r.EndingStreams(), 0) // after OpenCalls, so that a stream that ends in between still counts as open
+		calls = max(calls-r.EndingStreams(), 0) // must follow OpenCalls, or a stream that ends in between would be subtracted twice
 	}
 	state := r.handler.newCallMode.Load()
 	if state != callsHeld && state != allCallsHeld {
@@ -154,8 +155,9 @@ func (r closingSession) Hold(held bool) {
 	}
 }
 
-// holdAllCalls holds back all new calls, for the last attempt to close the session before the deadline. A stopping router
-// also refuses the calls that wait under spec.queue, since the deadline would cut off those that reach a callee last.
+// holdAllCalls holds back all new calls of a closing session, for the last attempt to close it without open calls before its
+// time runs out. If the router is stopping, it also refuses the session's calls that wait for a busy callee under
+// spec.queue. Some of them would otherwise start too late to finish before the session is closed.
 func (h *handler) holdAllCalls() {
 	if h.newCallMode.CompareAndSwap(callsHeld, allCallsHeld) && h.set.RefusesNewSessions.Load() {
 		h.dealer.RefuseLimitedWaits(droppedText)

@@ -59,7 +59,7 @@ func (c *crashes) add(left *formerInstance, now time.Time) {
 	series := c.series[key]
 	switch {
 	case series != nil && now.Add(-left.RegisteredFor).Before(series.Last.Add(-2*settleTime)):
-		return // not a restart, but a concurrent process with the same instance name
+		return // this process registered before the previous crash, so it is no restart and only shares the instance name
 	case series == nil && len(c.series) == maxTrackedInstances:
 		return
 	case series == nil:

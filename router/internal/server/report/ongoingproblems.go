@@ -28,8 +28,9 @@ type problemKey struct {
 type ongoingProblem struct {
 	// change is the problem's latest entry in the history. Its Kind is empty until the problem is recorded.
 	change incidents.Change
-	// needsNoEntry is true if a lasting problem needs no further history entry: it already has one, or it is older than the
-	// router.
+	// needsNoEntry applies to a problem that is a continuous condition, such as missing procedures, whose start is recorded
+	// once in the history. It is true if that has been done, or if the problem already existed when this router began
+	// recording.
 	needsNoEntry bool
 	// recovered is true if, since the last failure, a sampling interval has had calls but no failure.
 	recovered bool

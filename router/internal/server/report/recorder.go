@@ -72,8 +72,8 @@ type Recorder struct {
 	ongoingProblems map[problemKey]*ongoingProblem
 	// handoverDelays maps each procedure that has recently delayed a handover to its latest history entry.
 	handoverDelays map[view.Subject]*incidents.Change
-	// problemsAtStart is the set of problems that already existed when recording began. Lasting conditions among them get no
-	// history entry.
+	// problemsAtStart is the set of problems that already existed when recording began. Those that are a continuous
+	// condition, such as missing procedures, rather than a series of failures get no history entry.
 	problemsAtStart map[problemKey]bool
 	// newProblems counts the problems that began in the current sampling interval; see maxNewProblems.
 	newProblems int

@@ -82,8 +82,9 @@ func literalPrefix(key registry.ProcedureKey) string {
 	return start
 }
 
-// markUnservedDirty schedules the queues of the URIs that have no callee and match the pattern key. It returns the paths on
-// which these queues wait for calls in flight to be delivered or returned.
+// markUnservedDirty schedules the call queues of the URIs that have no callee and match the pattern key. Some of these
+// queues may be waiting for calls that were sent earlier to be delivered or returned. The result lists the paths that those
+// calls took.
 func (m *Machine) markUnservedDirty(key registry.ProcedureKey) (recalling []Path) {
 	start := literalPrefix(key)
 	ascendFrom(m.unserved, start, func(q *Queue) bool {

@@ -69,7 +69,7 @@ func (r *Router) Drain(ctx context.Context) {
 	r.node.AwaitReturns(ctx)
 	r.recorder.TransferHistory()
 	r.awaitCallsInTransit()
-	r.http.Drain(ctx) // requests may have arrived meanwhile, since load balancers do not move open connections
+	r.http.Drain(ctx) // wait for HTTP requests again: load balancers keep sending them on open connections
 }
 
 // drainHTTP waits for the answers to HTTP requests, including those whose connection was just accepted.

@@ -63,7 +63,7 @@ func (s *scope) listsKeepChanging() bool {
 	}
 	m.hashes = hashes
 	if allChanging {
-		s.requeueAfter(stableAfter) // no event triggers a reconcile when the lists stop changing
+		s.requeueAfter(stableAfter) // no event triggers a reconcile when the routers' callee lists stop changing
 	}
 	return s.hasLasted(&m.changing, allChanging, churnAfter)
 }

@@ -25,8 +25,9 @@ func isOverdue(pod *corev1.Pod, now time.Time) bool {
 	return pod.DeletionTimestamp != nil && len(pod.Finalizers) == 0 && now.Sub(pod.DeletionTimestamp.Time) > deletionOverdue
 }
 
-// isReadyButUnreachable reports whether a pod is Ready in Kubernetes, although neither the operator nor the reporting routers can
-// reach it. Those routers are all in a minority, so the pod may be healthy on the other side of a partition.
+// isReadyButUnreachable reports whether a router pod is Ready in Kubernetes, although neither the operator nor any router
+// that reports to the operator can reach it. It also requires that all those routers are on the minority side of a
+// partition, so the pod may be healthy on the other side.
 func isReadyButUnreachable(pod *corev1.Pod, view routerstate.View) bool {
 	return isReady(pod) && pod.DeletionTimestamp == nil && isCutOff(view, pod.Name)
 }

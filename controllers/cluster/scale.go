@@ -39,8 +39,9 @@ type scaleState struct {
 	// routers. A pod stays in the set when it becomes unreachable, because its router keeps using that number.
 	podsWithConfirmedSize map[types.UID]bool
 	confirmedSize         int32
-	// newestRouterJoinedTimer measures how long the newest router has been connected to the others without being among the routers from
-	// which the majority is computed.
+	// newestRouterJoinedTimer measures how long a router added by a scale-up has been connected to the others while the
+	// cluster size, from which routers compute the majority, has not been raised yet. After voteDelay, that router is
+	// assumed to have voted.
 	newestRouterJoinedTimer conditionTimer
 }
 

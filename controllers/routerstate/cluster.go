@@ -124,7 +124,8 @@ func (c *cluster) applyLine(r *router, line *v1alpha1.RouterState) (connected bo
 		if next == nil || !r.connected {
 			next = &report{}
 			if r.report != nil && line.Complete {
-				// Start from the previous stream's report, so that Fold returns only real changes.
+				// The router's state stream was reopened, and repeats the full state. Start from the router's last report,
+				// so that Fold returns only what has changed since then.
 				next.Procedures = r.report.Procedures
 				next.Services = r.report.Services
 			}

@@ -170,8 +170,9 @@ func lossPhrase(events []*Event) string {
 	return text
 }
 
-// changeClauses returns the clauses of an incident's summary that describe its changes. Condensing can omit the event that
-// makes the incident a failure, such as a crash after a switchover. The first such event then gets its own clause.
+// changeClauses returns the clauses of an incident's summary that describe its changes. One clause sums up several events of
+// a service or procedure, and so may leave out a failure, such as a crash after a switchover. The first failure that is left
+// out gets its own clause.
 func changeClauses(events []*Event, subjects []view.Subject) []string {
 	ofSubjects, namesFailure := subjectClauses(events, subjects)
 	out := slices.Concat(manifestClauses(events), routerClauses(events), ofSubjects, problemClauses(events))
@@ -406,13 +407,13 @@ func (g *eventGroup) callerClauses(uncounted []string) (remarks []string, failed
 	waited := time.Duration(g.callers.WaitedSeconds * float64(time.Second))
 	if waited >= noticeableWait {
 		measured := "calls"
-		if g.callers.TimedOut > 0 { // calls that timed out may have waited longer
+		if g.callers.TimedOut > 0 { // the longest wait covers only answered calls; those that timed out may have waited longer
 			measured = "answered calls"
 		}
 		remarks = append(remarks, measured+" waited up to "+duration(waited))
 	}
 	isRejection := func(e *Event) bool { return e.Kind == ProblemFound && e.ID == CallsRejected }
-	// "no call failed" would contradict the clause about the rejected calls.
+	// Do not say "no call failed" if the incident's summary also reports rejected calls.
 	if g.callers.Failed == 0 && slices.ContainsFunc(g.events, isRejection) {
 		return remarks, ""
 	}

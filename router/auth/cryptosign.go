@@ -37,7 +37,7 @@ func proveCryptosign(a *Attempt, p *principal) (string, error) {
 	}
 	for _, name := range candidates {
 		key, err := hex.DecodeString(name)
-		if err == nil && isValidSignature(key, message, answer) && p.keys[name] { // verify first, so that unknown keys take the same time
+		if err == nil && isValidSignature(key, message, answer) && p.keys[name] { // verify the signature first, so that timing does not reveal whether the key is known
 			return name, nil
 		}
 	}

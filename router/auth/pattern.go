@@ -107,7 +107,7 @@ func (r *Role) overlap(prefix, wildcard string) bool {
 	rest := strings.SplitN(wildcard, ".", strings.Count(whole, ".")+1)
 	last := rest[len(rest)-1]
 	if last == "" || last[0] == '.' || last[len(last)-1] == '.' || strings.Contains(last, "..") {
-		return true // many URIs match
+		return true // a wildcard component follows the prefix, so exact permissions cannot cover all matches
 	}
 	_, decided := r.exact[whole+last]
 	return !decided

@@ -164,8 +164,9 @@ func (h *history) add(e *cluster.Event, storable bool) bool {
 	return true
 }
 
-// dropOldest drops the oldest event of the history, and reports whether it did. If retained is true, stamp is the timestamp
-// of the oldest retained event, and nothing is dropped if that event is older.
+// dropOldest drops the oldest event of the history, and reports whether it did. retained says whether the realm also stores
+// retained events, and stamp is the timestamp of the oldest of those. Nothing is dropped if that retained event is older
+// than all events of the history.
 func (h *history) dropOldest(stamp uint64, retained bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

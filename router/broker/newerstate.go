@@ -74,7 +74,7 @@ func (b *Broker) redeliverRetained(state, late *cluster.Event) *redeliveredRetai
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
 	if err != nil {
-		return nil // stored options are valid
+		return nil // cannot happen: only events with valid options are retained
 	}
 	o.retain = false
 	// Decide now whether the history stores the event. Below, the publisher is excluded by session id, and events with such

@@ -134,8 +134,8 @@ func (b *Broker) areOnlySessions(s recentPublisher, by publisherIdentity) bool {
 }
 
 // recordPublisher records the publisher of e, since it may make earlier sessions' testaments obsolete. It runs before e is
-// stored and delivered. It also removes the topic's retained event if that was published on behalf of the same client's
-// earlier session, as a testament is, because it can have a later timestamp than e.
+// stored and delivered. If retain is true, it also removes the topic's retained event if that is a testament, or a similar
+// event, of an earlier session with the same authid. Such an event can have a later timestamp than e.
 func (b *Broker) recordPublisher(e *cluster.Event, by publisherIdentity, retain bool) {
 	b.recentPublishers.mu.Lock()
 	defer b.recentPublishers.mu.Unlock()

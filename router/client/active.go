@@ -109,7 +109,7 @@ func (w *activeWatch) watchSession(s *session) bool {
 		w.set(state)
 		var retry <-chan time.Time
 		revoked := w.events.Done()
-		if err != nil || w.events.Err() != nil { // without the subscription, fall back to polling
+		if err != nil || w.events.Err() != nil { // poll get_active if it has failed, or the subscription to on_active has ended
 			retry, revoked = time.After(time.Second), nil
 		}
 		select {
@@ -127,7 +127,8 @@ func (w *activeWatch) watchSession(s *session) bool {
 func (w *activeWatch) query(s *session) (Activation, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, activeTimeout)
 	defer cancel()
-	// Use s.ctx, which has no activeTimeout, because a canceled REGISTER would be undone.
+	// Wait until the on_active subscription and the registration exist in this session. Use s.ctx, which has no timeout,
+	// because canceling the wait would undo the REGISTER.
 	for _, b := range []*binding{&w.events.binding, &w.r.binding} {
 		if err := b.ensureEstablished(s.ctx, s); err != nil {
 			return Activation{}, err

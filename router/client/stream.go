@@ -13,8 +13,8 @@ import (
 // In any other session, a stream that gets too far ahead of its Progress function fails.
 
 const (
-	// pauseBacklog is the size in bytes of a call's unprocessed progressive results above which a session without other work
-	// stops reading.
+	// pauseBacklog is the size in bytes of a call's unprocessed progressive results above which the session stops reading
+	// its connection, if that delays no other work (see mayPauseFor).
 	pauseBacklog = 16 << 20
 	// maxBacklog is the size in bytes of a call's unprocessed progressive results above which the call is canceled.
 	maxBacklog = 64 << 20
@@ -74,9 +74,9 @@ func (w *waiter) deliver(ctx context.Context, parts []*Result) bool {
 	return true
 }
 
-// mayPauseFor reports whether the session may stop reading its connection, to slow down the progressive results of the call
-// with the given request id. That call must still be open, and the session must expect nothing but results for calls that
-// already have a backlog.
+// mayPauseFor reports whether the session may stop reading its connection, to slow down the progressive results of the open
+// call with the given request id. It may if it has no registrations, subscriptions or running invocations, and each of its
+// open requests is a call that still has received results to process.
 func (s *session) mayPauseFor(stream wamp.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -35,7 +35,7 @@ func (d *driver) Output(out control.Output) {
 	n := d.node
 	n.callbacks.add(out.Callbacks...)
 	if len(out.Revoked)+len(out.SessionMessages) > 0 {
-		n.callbacks.add(n.flushReplies) // flush first: the following callbacks may block on a session
+		n.callbacks.add(n.flushReplies) // send the clients' buffered replies first, since the callbacks below may block
 	}
 	for _, k := range out.Revoked {
 		n.callbacks.add(func() { n.host.Revoke(k.Realm, k.Session, n.table.IDOf(k.Procedure())) })

@@ -45,8 +45,8 @@ func (cl *callerSide) Ready() bool {
 	}
 	if !cl.awaitsMemory.Swap(true) {
 		go func() {
-			// Wait only briefly. A session that gets an invocation must also proceed, and that does not end this wait for
-			// memory.
+			// Wake the session after memoryPoll even if no memory is free. It must also resume when it gets an invocation,
+			// which WaitRoom does not notice.
 			ctx, cancel := context.WithTimeout(cl.session.Context(), memoryPoll)
 			defer cancel()
 			room := cl.memory.Take(0)
@@ -104,8 +104,8 @@ func (cl *callerSide) waitMemory(ctx context.Context, c *call, room *budget.Shor
 		pollCtx, cancel := context.WithTimeout(ctx, memoryPoll)
 		defer cancel()
 		if room.WaitRoom(pollCtx) != nil && cl.session.PeerClosed() {
-			// Stop waiting, so that the reader reaches the end of the closed connection. That ends the session's other
-			// calls, and frees their memory.
+			// The client has disconnected. Stop waiting for memory, so that this goroutine reads on to the end of the
+			// connection. That ends the session's other calls, and frees their memory.
 			c.Answer(failure(wamp.ErrCanceled, "the client closed its connection while the call waited for memory"))
 			return false
 		}

@@ -58,8 +58,9 @@ func (cl *callerSide) ReadsStream(age time.Duration) bool {
 	return false
 }
 
-// awaitsNestedCall reports whether the handler of inv seems to wait for a call of its own. Such a call began after inv, is
-// no stream, and has been open for at least half of minUnansweredAge.
+// awaitsNestedCall reports whether the callee seems to be waiting for a call that it made while handling inv. It assumes so
+// if the session has an open call that began after inv, has received no progressive result, and is at least
+// minUnansweredAge/2 old.
 func (cl *callerSide) awaitsNestedCall(inv *invocation, now backlog.Moment) bool {
 	for _, c := range cl.calls.All() {
 		streams := c.extras != nil && c.extras.streamed.Load()

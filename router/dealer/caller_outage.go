@@ -50,15 +50,15 @@ func (c *call) retryInOutage() bool {
 		return false
 	}
 	if s.outageSince.IsZero() || !c.deliverable() || !c.callerRetries(s) || c.retryTimeLeft(s) <= outagePause {
-		c.storeCopy(s) // put the copy back; it is released when the call ends
+		c.storeCopy(s) // no retry: keep the call's stored copy, which is freed when the call ends
 		return false
 	}
 	c.sendCopy(c.client.dealer, s, outagePause/2+rand.N(outagePause/2))
 	return true
 }
 
-// callerRetries reports whether the caller would retry the call after a refusal. The project's clients give each such call a
-// transaction hash.
+// callerRetries reports whether the caller's client library would retry the call if a router refused it. This project's
+// client libraries announce that feature, and set a transaction hash on each call that they would retry.
 func (c *call) callerRetries(s *callCopy) bool {
 	_, hasHash := s.call.Details.Get(transactionHash)
 	return hasHash && c.client.session.RepeatsCalls()

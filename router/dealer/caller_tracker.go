@@ -20,7 +20,7 @@ type callTracker struct {
 	invocation atomic.Uint64
 	// clusterCallID is the id that the cluster assigned when it last queued the call or sent it to another router, or 0.
 	clusterCallID atomic.Uint64
-	// copy is set while the call may be sent again after its callee is lost.
+	// copy holds a copy of the call for as long as the call may be resent after the loss of its callee. Otherwise it is nil.
 	copy atomic.Pointer[callCopy]
 }
 

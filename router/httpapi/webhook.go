@@ -54,7 +54,8 @@ func webhookCredentials(r *http.Request, authID string, now time.Time) (c *Crede
 		c = &Credentials{Method: auth.WampCRA, AuthID: authID, scheme: p.scheme}
 		c.verifier, why = p.read(r, value, now)
 		if signature := r.Header.Get("Webhook-Signature"); signature != "" && p.scheme != v1alpha1.SchemeStandardWebhooks {
-			// If this signature is malformed, only the other scheme's header is checked.
+			// The request also has a Standard Webhooks signature, which serves as a fallback. If that is malformed, only
+			// p.header is checked.
 			c.fallbackVerifier, _ = standardWebhooksVerifier(r, signature, now)
 		}
 		return c, why

@@ -89,7 +89,7 @@ func (m *Meta) isInstance(a *arguments, service string) bool {
 
 // startLease begins a call of wamp.service.lease.
 func (m *Meta) startLease(realm serviceRealm, a *arguments, done func(wamp.Payload, error)) {
-	_, isURI, _ := a.str(0, "registration", false) // leaseTarget reports the error
+	_, isURI, _ := a.str(0, "registration", false) // an invalid argument is reported by leaseTarget below
 	if !isURI {
 		// Looking up an id or a service may block while the cluster's routing state is being updated.
 		a.caller.Via().BeforeWait()

@@ -15,7 +15,7 @@ func (s *Session) refuseTooDeep(m *wamp.Message, why string) (Step, *Refusal) {
 	killNoWait := wamp.MustDict(s.format, map[string]any{"mode": "killnowait"})
 	switch m.Type {
 	case wamp.Call:
-		if step == Continue { // the callee has received a part of the call and cannot get the rest
+		if step == Continue { // cancel a progressive call: its callee has the earlier messages, and cannot get this one
 			*m = wamp.Message{Type: wamp.Cancel, Request: m.Request, Dict: killNoWait}
 			return Handle, nil
 		}

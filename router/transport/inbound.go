@@ -175,7 +175,7 @@ func (p *conn) readMessage() ([]byte, error) {
 // noteControl records a ping or a pong.
 func (p *conn) noteControl(kind frameKind) {
 	p.heartbeat.noteControl(kind, p.in.w > p.in.r)
-	if !p.in.inFragmentedMessage { // the read took this control frame for the start of a large message, which would then seem stalled
+	if !p.in.inFragmentedMessage { // reset the stall timer, which fill may have started by mistaking this ping or pong for part of a large message
 		p.progressAt.Store(0)
 	}
 }
@@ -268,8 +268,8 @@ func (p *conn) countFrame(length int) error {
 // is not known yet.
 func (p *conn) fill(total int) error {
 	in := &p.in
-	// Reset the frame count and write postponed output before a read that may block. In the other cases, loopReader.Step or
-	// Socket.BeforeWait does so.
+	// The read below may block, so first write postponed output, and reset the count of frames handled without yielding. In
+	// an event loop, loopReader.Step does that instead; for a client that reads its socket directly, Socket.BeforeWait does.
 	if p.loop == nil && (!in.dialed || !p.sock.Direct()) {
 		in.frames = 0
 		p.writeDeferred()
@@ -299,7 +299,7 @@ func (p *conn) fill(total int) error {
 	}
 	p.readSince.Store(in.waitStartedAt)
 	n, err := p.read(in.buf[in.w:], total)
-	if errors.Is(err, ErrSuspended) { // keep readSince, since the wait for the peer continues
+	if errors.Is(err, ErrSuspended) { // the event loop goes on waiting for input, so keep readSince, the start of that wait
 		p.releaseBuffer()
 		return err
 	}
@@ -355,7 +355,7 @@ func (in *inbound) sizeFor(total int) int {
 		return size
 	case have < len(in.buf) && len(in.buf) <= 2*total:
 		size = max(size, len(in.buf))
-	case have < len(in.buf): // the buffer was sized for a much larger frame
+	case have < len(in.buf): // shrink a buffer that is more than twice as large as this frame
 		size = max(size, total)
 	default:
 		size = max(size, min(total, 2*have))

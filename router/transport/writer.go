@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	writeChunk         = 128 << 10       // the size of one blocking write; completing it is progress
+	writeChunk         = 128 << 10       // the most bytes per blocking write; each completed write shows that the peer still reads
 	linger             = time.Second     // how long a closed connection waits for the peer to close
 	closeReasonTimeout = 3 * time.Second // how long a dropped peer may take to read the reason
 )
@@ -48,7 +48,7 @@ func (p *conn) write() {
 		for i := range pieces {
 			switch b := pieces[i].Bytes(); {
 			case err != nil:
-			case i > 0 && p.failure.Load() != failed: // skip the rest: the connection was just dropped, and a final message is queued
+			case i > 0 && p.failure.Load() != failed: // the connection was just dropped: discard the remaining frames, so that its final message is next
 				p.out.queued.Add(int64(-len(b)))
 			default:
 				err = p.writeAll(b)

@@ -178,7 +178,7 @@ func (h *hub) problems() []problemView {
 		}
 		out = append(out, problemView{Problem: more, Severity: degraded})
 	}
-	slices.SortStableFunc(out, func(a, b problemView) int { return cmp.Compare(a.Severity, b.Severity) }) // "error" sorts first
+	slices.SortStableFunc(out, func(a, b problemView) int { return cmp.Compare(a.Severity, b.Severity) }) // alphabetical order puts "error" before "warning"
 	return append(first, out...)
 }
 

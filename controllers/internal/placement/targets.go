@@ -40,8 +40,9 @@ func (m move) targets(level Level) (targets []*corev1.Node) {
 			rivals = append(rivals, node)
 		}
 	}
-	// The scheduler gives PreferNoSchedule taints more weight than spreading, and preferred node affinity the same weight.
-	// So drop each target that is worse in either respect than a node that would not help.
+	// The scheduler weighs PreferNoSchedule taints more than topology spread, and preferred node affinity as much as
+	// topology spread. So drop each target that scores worse on taints or affinity than some node that would not improve the
+	// spread.
 	fewestTaints, highestAffinity := math.MaxInt, int64(0)
 	affinity := m.affinityScore()
 	for _, rival := range rivals {

@@ -50,7 +50,7 @@ func New(t testing.TB, service *client.Service) *Client {
 	c.driver.Subscribe("", c.record, client.SubscribeOptions{Match: client.MatchPrefix})
 	c.driverInternals = c.run(c.driver, true)
 	c.service = c.run(service, false)
-	// Otherwise the service's stop would wait forever for an endless stream.
+	// Interrupt open calls before the service stops, or it would wait forever for a call that streams results without end.
 	t.Cleanup(c.router.interruptCalls)
 	return c
 }

@@ -39,14 +39,14 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 	case registry.RegistrationRecord:
 		p := m.Table.FindOrAdd(e.Key.Procedure())
 		if m.removeCalleesOfLostMembers(p) {
-			p = m.Table.FindOrAdd(e.Key.Procedure()) // the procedure may have been removed with its last callee
+			p = m.Table.FindOrAdd(e.Key.Procedure()) // removing the callees of lost routers may have deleted the procedure
 		}
 		m.hashSum += e.Hash()
 		m.maxStamp = max(m.maxStamp, e.Stamp)
 		first := len(p.Callees().Entries) == 0
 		if first {
 			m.countMemory(e.Key.Realm, sizeOfName(&e.Key))
-			m.restoreRotation(p) // before any call can be routed to the new callee
+			m.restoreRotation(p) // restore the round-robin position before a call can reach the new callee
 		}
 		entry := registry.Entry{
 			Stamp: e.Stamp, Session: e.Key.Session, Invoke: e.Invoke, Flags: e.Flags, EjectedUntil: e.EjectedUntil, Member: who, Handle: c,
@@ -83,7 +83,7 @@ func (m *Machine) addRecord(who *registry.Member, e *registry.Record, c registry
 			m.logger.Warn("cannot decode a session of another router", "member", who.ID, "error", err)
 			return
 		}
-		if old, ok := m.Table.Sessions.Get(e.Key.Session); ok { // two members used the same session id
+		if old, ok := m.Table.Sessions.Get(e.Key.Session); ok { // two routers have assigned the same session id
 			m.Table.Principals.Remove(old)
 		}
 		info.Remote = who != m.Self

@@ -81,7 +81,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 	}
 	if e, ok := m.OwnRecord(k); ok {
 		if refused := m.checkRepeatedRegister(&e, invoke); refused != nil {
-			m.Confirm(func() { done(0, refused) }) // keep the order: answer only after the session's earlier REGISTER
+			m.Confirm(func() { done(0, refused) }) // refuse a repeated REGISTER only after the first one is answered
 		} else {
 			m.ConfirmRegistration(k, registrationAnswer(id, done))
 		}
@@ -91,7 +91,7 @@ func (m *Machine) registerProcedure(k registry.RecordKey, invoke registry.Policy
 		m.addDependent(a, done, func() { m.Register(k, invoke, flags, c, done) })
 		return
 	}
-	m.flushDelayedRecords() // the approving router must know the session first
+	m.flushDelayedRecords() // send the session's record first: the router that approves the REGISTER must know it
 	m.lastRequestNumber++
 	a := &pendingRegistration{
 		number: m.lastRequestNumber, key: k, slot: &m.Table.Slots[registry.SlotOf(id)], invoke: invoke, flags: flags, callee: c,
@@ -212,14 +212,14 @@ func (m *Machine) sendDueRegisterRequests() {
 		m.requeueRegisterRequests(func(a *pendingRegistration) bool { return a.sentTo != a.slot.Owner.Load() })
 	}
 	if m.Now.Before(m.retryAt) {
-		return // thousands of requests may be queued, so scan only when one is due
+		return // no REGISTER is due yet, so do not scan the queue, which may hold thousands
 	}
 	unsent := m.unsentRegisterRequests
 	m.unsentRegisterRequests, m.retryAt = nil, m.Now.Add(OwnerTimeout)
 	for _, a := range unsent {
 		a.queued = false
 		switch {
-		case m.pendingRegistrations[a.number] != a || a.sentTo != nil: // answered, or sent meanwhile
+		case m.pendingRegistrations[a.number] != a || a.sentTo != nil: // the request was answered or sent after it was queued
 		case m.Now.Before(a.notBefore):
 			m.queueRegisterRequest(a, a.notBefore)
 		case !m.sendRegisterRequest(a):

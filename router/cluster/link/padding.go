@@ -25,9 +25,9 @@ const (
 	fullPadding = 10 << 10
 	// shortPadding is the padding for routers before 0.9.0, which accept handshakes of at most 4 KiB.
 	shortPadding = 3 << 10
-	// listExchangeWindow is how long after a link came up a heartbeat timeout is blamed on dropped large packets. New links
-	// exchange large registration lists. If those are dropped, an otherwise idle link times out before its control
-	// connection is found dead.
+	// listExchangeWindow is the period after a link comes up in which a heartbeat timeout suggests that the network drops
+	// large packets. Routers exchange their large registration lists on a new link. If those are dropped, an otherwise idle
+	// link times out before its control connection is found dead.
 	listExchangeWindow = 10 * time.Second
 )
 

@@ -48,7 +48,7 @@ func (x *Router) cancelRemote(call uint64, i *Interruption) bool {
 	}
 	cancel := x.cancellation(call, c.procedure, c.currentRouter, i)
 	peer.Send(c.forwarder, nil, cancel)
-	peer.Send(c.currentRouter, nil, cancel) // also directly, since the forwarding router may be gone
+	peer.Send(c.currentRouter, nil, cancel) // also tell the callee's router directly, since the forwarding router may be gone
 	return true
 }
 
@@ -102,7 +102,7 @@ func (x *Router) interrupt(call remoteCall, mode CancelMode, reason string) bool
 	if !ok {
 		return false
 	}
-	if mode != Kill { // no answer will follow that would clean up
+	if mode != Kill { // free the call's state now, since only mode kill waits for the callee's answer
 		defer inv.caller.forget()
 	}
 	return inv.callee.Interrupt(&Interruption{Caller: inv.caller, Mode: mode, Reason: reason})

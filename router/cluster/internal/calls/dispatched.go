@@ -37,8 +37,8 @@ func (x *Router) onOwnDispatchedCall(f *wire.Frame, turn *wire.DispatchedCall) {
 	// flight until then.
 	defer c.sentCall.End()
 
-	// Deliver the call as if its caller were remote: its ordering constraints came with the frame, and the link's reader
-	// cannot wait for memory.
+	// Deliver the call as if its caller were on another router. The frame already names the earlier calls that it must wait
+	// for, and this goroutine reads a link between routers, so it must not wait for memory.
 	var r routing
 	r.fromRequest(x, f.Via, &turn.Request, 0)
 	r.callRecord = c.callRecord
@@ -51,8 +51,9 @@ func (x *Router) onOwnDispatchedCall(f *wire.Frame, turn *wire.DispatchedCall) {
 	}
 }
 
-// deliverDispatchedCall delivers a call to the local callee that another router has chosen. It refuses the call if this router has
-// already accepted a successor of that router as the procedure's chooser. It returns 0 or the reason for a refusal.
+// deliverDispatchedCall delivers a call to the local callee that the procedure's owner has chosen. The owner is the router
+// that chooses callees for the whole cluster. The call is refused if this router has since accepted a newer owner. The
+// result is 0, or the reason for a refusal.
 func (x *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	p, ok := turn.Procedure.Find(x.table)
 	if !ok {
@@ -76,8 +77,9 @@ func (x *Router) deliverDispatchedCall(turn *wire.DispatchedCall, r *routing, or
 		rotation.Delivered = t
 	}
 	why := x.deliver(p, t.Stamp, r, origin, caller)
-	// Report the callee's load now if the call was refused, the router that chose the callee is new in that role, or the
-	// callee has no other call whose end would cause a report.
+	// The router that chose the callee normally learns the callee's number of open calls when one of them ends. Report that
+	// number now if this call was refused, that router has just taken over the procedure, or the callee has no other open
+	// call.
 	if turn.WantsLoad && (why != 0 || newOwner || x.isIdle(p, t.Stamp)) {
 		r.lockRotation(p)
 		x.reportLoad(p, t.Stamp, nil)

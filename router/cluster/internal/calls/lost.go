@@ -29,9 +29,10 @@ func (x *Router) LinkDown(m *registry.Member, last uint64) {
 	x.checkOrphanedInvocations()
 }
 
-// askForOpenCalls is called after the links to owner broke, a router that has forwarded local callers' calls. It asks the
-// destination routers whether these calls have arrived. They report that unasked when their own links to owner break. But
-// they may have seen the links break earlier, while owner was still forwarding calls on them.
+// askForOpenCalls is called after the links to the router owner broke. It finds the local callers' calls, up to the number
+// last, that owner has forwarded, and asks the callees' routers which of them have arrived. Those routers also send such a
+// report when their own links to owner break. But that report may be too early, because owner keeps forwarding calls until
+// it notices the break too.
 func (x *Router) askForOpenCalls(owner *registry.Member, last uint64) {
 	at := map[*registry.Member]bool{}
 	x.open.each(func(call uint64, c openCall) {
@@ -137,9 +138,9 @@ func (x *Router) answerLostWhere(m *registry.Member, which func(uint64, *openCal
 	})
 }
 
-// answerLostLookup fails an idempotent call that had no known callee, and was lost at the router that was asked to find one.
-// It first waits for OrderWait, by which time any registration known to that router has arrived here. If there is one, the
-// call is reported as lost, and otherwise as having no callee.
+// answerLostLookup fails an idempotent call for which this router knew no callee, and which was lost after being sent to
+// another router to find one. It first waits for OrderWait, by which time any registration known to that router has arrived
+// here. If the URI is registered then, the call is reported as lost, and otherwise as having no callee.
 func (x *Router) answerLostLookup(c callRecord, text string) {
 	x.clock.AfterFunc(waiting.OrderWait, func() {
 		p := x.ProcedureFor(c.realm, c.name)

@@ -19,8 +19,8 @@ type CalleeHealth struct {
 	mu       sync.Mutex
 	failures int  // consecutive failed calls
 	ejected  bool // true during an ejection
-	// ejections is the exponent of the back-off: the number of ejections, less one for each OutlierDetection.Base for which
-	// the callee has worked since.
+	// ejections is the exponent of the back-off that makes each ejection longer. It grows by one with each ejection, and
+	// shrinks by one for each period of OutlierDetection.Base without an ejection.
 	ejections int
 	// readmittedAt is when the last ejection ended. answered is true if the callee has answered a call since then.
 	readmittedAt time.Time
@@ -181,7 +181,7 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 	unavailable := h.countUnlisted(period, d.Outliers)
 	pause := h.recordFailure(period, d.Outliers, now)
 	if pause == 0 {
-		if unavailable { // the callee is already ejected, for outlierDetection.errors
+		if unavailable { // the callee was ejected for errors in outlierDetection.errors, and is now unavailable too
 			x.clock.AfterFunc(0, func() { h.publishUnavailable(x, e) })
 		}
 		return
@@ -194,9 +194,9 @@ func (x *Router) CallFailed(h *CalleeHealth, period uint32, registration, sessio
 	until := now.Add(pause)
 	x.clock.AfterFunc(0, func() {
 		h.publish(x, e, until)
-		// Set the timer for the end only after publishing the ejection. Two timers that are both due, as after a pause of
-		// the process, run in any order, and the callee could stay ejected. Readmission waits until the callee responds, or
-		// it would only fail more calls.
+		// Start the timer that ends the ejection only after publishing the ejection. Otherwise, after a pause of the
+		// process, the end could be published first, and the callee would stay ejected. The ejection also lasts until the
+		// callee responds, since a silent callee would only fail more calls.
 		x.clock.AfterFunc(max(0, until.Sub(x.clock.Now())), func() { callee.WhenResponsive(readmit) })
 	})
 }

@@ -15,7 +15,7 @@ type remoteCaller struct {
 	x            *Router
 	callerRouter *registry.Member
 	call         uint64
-	progressive  bool // further pieces of the call may arrive
+	progressive  bool // true for a progressive call, of which further CALL messages may arrive
 	ended        atomic.Bool
 	// stream orders and throttles the answers. It is nil unless the caller accepts progressive results.
 	stream     *answerStream

@@ -110,7 +110,7 @@ func (r *routing) convertFor(p *registry.Procedure, e *registry.Entry) bool {
 		return false
 	}
 	if r.writeBatch.TooMuchWork(r.payload.Size()) && r.writeBatch.MayBeLinkReader() {
-		return false // leave a large payload to the callee's session
+		return false // the callee's session converts a large payload, so that the link's reader is not delayed
 	}
 	format, limit := sessionOf(e).Conversion(r.payload.Format)
 	if format == r.payload.Format {

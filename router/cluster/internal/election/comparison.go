@@ -97,11 +97,12 @@ func (m *Machine) compareInstances(el *election, list *registry.CalleeList) {
 	m.comparePermissions(el)
 }
 
-// minComparedRank returns the preference rank that an instance needs in order to win against other instances by having more
-// procedures. In a load-balanced service, that is the highest rank of any healthy instance. Other services have no minimum.
+// minComparedRank returns the preference rank that an instance needs before having more procedures gives it priority over
+// other instances. In a load-balanced service, that is the highest rank of any healthy instance. Other services have no
+// minimum.
 func (m *Machine) minComparedRank(el *election, list *registry.CalleeList) (rank int) {
 	if !m.isPool(el.key) {
-		// Return no minimum instead of 0, since an instance that keeps failing has a negative preference rank.
+		// A minimum of 0 would exclude instances that keep failing, whose preference rank is negative.
 		return math.MinInt
 	}
 	for i := range list.Entries {
@@ -131,8 +132,8 @@ func (m *Machine) bestCoverage(el *election, list *registry.CalleeList, leastRan
 }
 
 // isRestartOfFailedRelease reports whether e has recently registered after an active instance of the same application
-// release failed. A crashing instance can restart before its old lease expires, and must not win each time because it has
-// more procedures.
+// release failed. A crash-looping instance can restart before its old lease expires. Its additional procedures must not get
+// it elected again after every crash.
 func (m *Machine) isRestartOfFailedRelease(el *election, e *registry.Entry) bool {
 	t := &el.history.releaseFailures
 	r := m.proceduresByInstance[el.key][e.Session]
@@ -231,8 +232,8 @@ func (m *Machine) computeTakeoverTime(el *election, holder, standby *registry.En
 	hasMore := m.requiredProcedureCount(el.key, standby) > m.requiredProcedureCount(el.key, holder) && len(lackedBy(own, other)) <= refused
 	listed := succession.CountDifference(needed.inManifest, own.serves, other.serves)
 	earlier := succession.CountDifference(needed.previouslyServed, own.serves, other.serves)
-	// A user chose the active instance by a switchover or drain, although it lacks procedures of its predecessor. A standby
-	// that was already registered then must not undo that choice by having those procedures.
+	// A user may have chosen the active instance, by a switchover or drain, although it lacks procedures of its predecessor.
+	// Ignore those procedures in a standby that was already registered then, so that it does not undo the user's choice.
 	if cause := holder.Standing().Cause; cause == standing.Switchover || cause == standing.InstanceDrained {
 		if standby.Place() <= holder.Standing().Horizon {
 			earlier.Gained = 0

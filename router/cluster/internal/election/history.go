@@ -14,9 +14,9 @@ import (
 // instance.
 
 const (
-	// previousProcedureTTL is how long the procedures of a previously active instance are still expected of the service. It exceeds
-	// the longest back-off of a crashing container. After that, an instance with such a procedure is more likely an outdated
-	// release than a repair.
+	// previousProcedureTTL is how long after an active instance was replaced a standby can take over because it restores
+	// procedures that this instance served. It exceeds the longest back-off of a crashing container. After that, a standby
+	// with such procedures more likely runs an outdated release than a repaired one.
 	previousProcedureTTL = 10 * time.Minute
 	// probationTime is how long a standby must have had more procedures than the active instance before it takes over. It is
 	// less than the default time for which calls wait for a callee (hold), so that a call of a new procedure is still
@@ -136,8 +136,9 @@ func (m *Machine) noteNewActiveInstance(el *election, list *registry.CalleeList,
 	own := m.proceduresByInstance[el.key][holder.Session]
 	cause := holder.Standing().Cause
 	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.lastActive && !e.Left() })
-	// If the previous instance was replaced while healthy, do not expect its procedures of the successor. Otherwise each of
-	// the two could lack a procedure of the other, and they would keep replacing each other.
+	// Remember the previous active instance's procedures, so that a standby that restores them can take over. But not if
+	// that instance was replaced while healthy: it and its successor could each lack a procedure of the other, and would
+	// keep replacing each other.
 	if cause == standing.Registered && replaced != nil {
 		h.trackReleaseFailures(own)
 	} else {
@@ -160,8 +161,9 @@ func (m *Machine) noteNewActiveInstance(el *election, list *registry.CalleeList,
 	}
 }
 
-// migrateHistories is called after an edit may have moved procedures between services. If an active instance of the old
-// service has served such a procedure, the procedure is now expected of the new service's instances instead.
+// migrateHistories is called after a configuration change, which may have moved procedures between services. A service's
+// history lists the procedures that its active instances have served, so that instances that offer them are preferred. The
+// entries of each moved procedure are transferred to the history of its new service.
 func (m *Machine) migrateHistories() {
 	for _, key := range sortedKeys(m.elections) {
 		from := &m.elections[key].history
@@ -199,8 +201,8 @@ func (m *Machine) historyOfNewService(procedure, former Key) (history *serviceHi
 	return &m.election(key).history, m.list(key).Holder() != nil
 }
 
-// addPreviouslyServed records that procedure, which an edit has moved here, was served in its old service until the given
-// time. This service's active instance is now expected to serve it.
+// addPreviouslyServed adds a procedure that a configuration change has moved to this service. at is when its old service
+// last served it. If this service's active instance lacks the procedure, a standby that has it may then take over.
 func (h *serviceHistory) addPreviouslyServed(procedure Key, at time.Time) {
 	if h.previouslyServed == nil {
 		h.previouslyServed = map[Key]time.Time{}
@@ -209,8 +211,8 @@ func (h *serviceHistory) addPreviouslyServed(procedure Key, at time.Time) {
 	h.hasServedAll = false
 }
 
-// rememberServed adds the procedures of the most recently active instance to h.previouslyServed, so that its successors are
-// expected to serve them too.
+// rememberServed adds the procedures of the most recently active instance to h.previouslyServed. If its successor lacks some
+// of them, a standby that has them may then take over.
 func (h *serviceHistory) rememberServed(now time.Time) {
 	h.expirePreviouslyServed(now)
 	if h.previouslyServed == nil {
@@ -221,8 +223,8 @@ func (h *serviceHistory) rememberServed(now time.Time) {
 	}
 }
 
-// expirePreviouslyServed forgets the procedures of instances that were replaced at least previousProcedureTTL ago, so that the active
-// instance is no longer expected to serve them.
+// expirePreviouslyServed forgets the procedures of instances that were replaced at least previousProcedureTTL ago, so that
+// restoring them is no longer a reason for a standby to take over.
 func (h *serviceHistory) expirePreviouslyServed(now time.Time) {
 	maps.DeleteFunc(h.previouslyServed, func(_ Key, at time.Time) bool { return now.Sub(at) >= previousProcedureTTL })
 }

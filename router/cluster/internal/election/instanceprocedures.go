@@ -69,8 +69,8 @@ func (r *instanceProcedures) serves(procedure Key) bool {
 	return r.has(procedure)
 }
 
-// requiredProcedureCount returns how many required procedures of service the candidate e has registered, plus the registrations that were
-// refused under the policy single.
+// requiredProcedureCount returns how many non-optional procedures of service the instance e has registered. It includes the
+// procedures that e was refused because another instance holds them under the invocation policy single.
 func (m *Machine) requiredProcedureCount(service Key, e *registry.Entry) int {
 	r := m.proceduresByInstance[service][e.Session]
 	if r == nil {
@@ -86,8 +86,9 @@ func (r *instanceProcedures) ejectedUntil() (until uint32) {
 	return until
 }
 
-// serviceOfRecord returns the key of the service that the registration e belongs to, or the zero value. The registrations of
-// a load-balanced service do not name it, since their calls depend on no election.
+// serviceOfRecord returns the key of the service that the registration e belongs to, or the zero value. A registration
+// normally stores its service's name. In a load-balanced service it does not, since calls there depend on no election, so
+// the service is looked up in the configuration.
 func (m *Machine) serviceOfRecord(procedure Key, e *registry.Entry) Key {
 	if e.Standing().Service != "" {
 		return serviceKey(procedure, e.Standing().Service)

@@ -141,8 +141,8 @@ func (m *Machine) Lease(r LeaseRequest, done func(LeaseResult)) {
 	}
 }
 
-// serveLeaseNow processes c's lease requests at once if possible. If c's election has queued work, the requests wait for that
-// work, unless c's background job is running or may start.
+// serveLeaseNow processes c's lease requests at once, unless c's election is waiting in the Machine's work queue. In that
+// case only an instance whose background job is running or may start is served at once; any other waits for the queue.
 func (m *Machine) serveLeaseNow(c *candidate) {
 	switch {
 	case !c.election.queued:
@@ -154,8 +154,9 @@ func (m *Machine) serveLeaseNow(c *candidate) {
 	}
 }
 
-// hasLeasePriority reports whether a session's lease requests bypass the work queue, because its job is running or may
-// start. The rest of a handover stays in the queue, since that work would delay the renewals of other services.
+// hasLeasePriority reports whether a session's background job is running or may start, so that its lease requests bypass the
+// Machine's work queue. An outgoing instance that no longer holds the lease gets no priority, since processing its handover
+// would delay the lease renewals of other services.
 func (m *Machine) hasLeasePriority(key Key, session wamp.ID, s *candidateState) bool {
 	return s.phase == Active || (s.phase.isElected() && m.hasLease(key, session))
 }
@@ -185,8 +186,8 @@ func (m *Machine) evaluateActiveNow(key Key, session wamp.ID) {
 func (m *Machine) Release(procedure Key, session wamp.ID) {
 	elections := []Key{m.ElectionOf(procedure, session)}
 	switch {
-	// The key names a whole service. Skip the search for elections with overlapping procedures, which would match the whole
-	// realm for such a key.
+	// procedure names a whole service. Do not pass such a key to ledger.Overlapping, which would return all elections of the
+	// realm.
 	case procedure.IsService():
 		elections = []Key{procedure}
 	case !m.hasLease(elections[0], session):
@@ -340,13 +341,13 @@ func (m *Machine) refuseRequests(s *candidateState, of func(job Key) bool) {
 func (m *Machine) grant(c *candidate, r *leaseRequest) (grant LeaseResult, final bool) {
 	exclusive := c.list.Exclusive && (!m.isPool(c.key) || m.needsMajority(c.list))
 	grant = LeaseResult{Duration: r.duration, Exclusive: exclusive}
-	// The callee measures the lease from its request. A job that started after half of the duration would lose the lease
-	// before its first renewal.
+	// Do not start a job if its request has waited for half of the lease duration. The callee counts the lease from the time
+	// of its request, so the lease would expire before its first renewal.
 	if !c.lastGrants[r.Procedure].Held && m.now.Sub(r.askedAt) >= r.duration/2 {
 		return grant, true
 	}
-	// While c waits to regain a majority of the votes, delay the answer. A refusal would stop the job, although its lease
-	// may last long enough.
+	// While the instance c waits to regain the votes of a majority of routers, leave its lease request unanswered. A refusal
+	// would stop its job, although the votes may return before the current lease expires.
 	if m.ledger.Suspended(c.id()) && m.mayRunJob(c, r.Procedure) {
 		if r.renewal == (tenure.Renewal{}) {
 			c.endsAt = m.now.Add(r.duration) // the callee has asked to renew, so an expiry is no sign that it hangs

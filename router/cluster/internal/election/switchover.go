@@ -124,7 +124,7 @@ func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 	if c.phase == Standby {
 		m.enter(c, Active)
 	}
-	m.stopLongCallWait(c.candidateState, c.key, o.from) // restart the wait for long calls, so that the timeout counts from now
+	m.stopLongCallWait(c.candidateState, c.key, o.from) // restart any wait for long-running calls, so that the switchover's timeout counts from now
 	if next := (handoverPlan{cause: standing.Switchover}); canWaitForLongCalls(c, next) {
 		m.startLongCallWait(c, next)
 	}
@@ -264,7 +264,8 @@ func (m *Machine) isSwitchoverOverdue(o *switchover) bool {
 	case !o.mayPauseCalls, m.now.Sub(o.deadline) >= PingWait:
 		return true
 	}
-	// At its deadline a switchover stops waiting for streams, so only other open calls make it fail.
+	// The switchover's deadline has just passed. It then stops waiting for calls that stream results, so it fails only if
+	// the outgoing instance has other open calls.
 	return slices.ContainsFunc(m.outgoingCandidatesOf(o), func(c *candidate) bool { return !m.callsToFinish(c).Done() })
 }
 
@@ -308,8 +309,8 @@ func (m *Machine) outcomeOf(o *switchover) (outcome SwitchoverResult, over bool)
 		return failedSwitch(wamp.ErrCanceled, "the switchover was canceled"), true
 	case overdue && leased && o.mayStopJobs:
 		return failedSwitch(wamp.ErrTimeout, "%q has not released its lease in time and stays active; allow more time, or use force", o.outcome.From), true
-	// The successor has not answered its ping. Nothing else can time out at this stage, since waiting for calls postpones
-	// the deadline.
+	// The standby that is to take over has not answered its ping. Nothing else can time out before jobs are asked to stop,
+	// because o.deadline is postponed while the switchover waits for long-running calls.
 	case overdue && !o.mayStopJobs && !m.now.Before(o.deadline):
 		return failedSwitch(wamp.ErrTimeout, "the standby %q has not answered a ping in time, so %q stays active", o.outcome.To, o.outcome.From), true
 	case overdue:

@@ -46,8 +46,9 @@ func (m *Machine) startTemporaryTakeovers(c *candidate) {
 	}
 }
 
-// mayBeBlockedOnCall reports whether c's handover is waiting for a job or a call that may itself be blocked on an outgoing call. A
-// session finishes the calls of all its elections together, so all of them are considered.
+// mayBeBlockedOnCall reports whether the handover of the active instance c waits for a background job or an invocation that
+// may itself wait for a call that c has made. It considers the invocations of all services and procedures that c's session
+// hands over, because the session finishes them together.
 func (m *Machine) mayBeBlockedOnCall(c *candidate) bool {
 	if c.phase == Active {
 		return c.next.RunsOut && allOpenCallsOf(c.entry.Handle, noTime).Calling
@@ -55,9 +56,9 @@ func (m *Machine) mayBeBlockedOnCall(c *candidate) bool {
 	return m.awaitsJob(c) || (c.phase == Finishing && m.openCallsOfSession(c).Calling)
 }
 
-// proceduresBlockedByTerm applies after an edit has changed the service of the active instance c. It returns the procedures
-// of c's session that may have no active callee until c's term ends: those in the given services, and those that cannot move
-// to their new service before then.
+// proceduresBlockedByTerm returns the procedures of c's session that may be unable to elect a callee while c stays active,
+// after a configuration change has altered c's service. These are the procedures in the given services, and those that
+// cannot move to their new service until c's term ends.
 func (m *Machine) proceduresBlockedByTerm(c *candidate, services []Key) []Key {
 	var found []Key
 	for _, service := range services {
@@ -78,9 +79,9 @@ func (m *Machine) hasNoElectedCallee(procedure Key) bool {
 	return !slices.ContainsFunc(m.ledger.Overlapping(procedure, ""), func(t *tenure.ScopeState) bool { return t.AnyRecord(holds) })
 }
 
-// candidateInMainElection applies while an edit merges services, and an outgoing active instance temporarily takes over a
-// single procedure. Given its state c for that procedure, it returns its state for the service or procedure in which it was
-// already active. It returns nil if the instance is no longer active there, or the edit was undone.
+// candidateInMainElection returns the state of c's session in the election where the session is already active. c is its
+// state in the election of a single procedure, which it takes over temporarily while a configuration change merges services.
+// The result is nil if the session is no longer active, or the change was undone.
 func (m *Machine) candidateInMainElection(c *candidate) *candidate {
 	holder := m.find(*c.mainElection, c.entry.Session)
 	if holder == nil || !holder.phase.isElected() || !m.hasOutdatedScope(holder) {

@@ -203,7 +203,7 @@ func (f *Frame) Refusal(why waiting.Reason) Frame {
 func (f *Frame) Refused() Refused {
 	r := Refused{Reason: f.reason, Callee: f.stamp}
 	r.read(f)
-	if f.seq == 0 { // only a refused DispatchedCall has a seq, and its f.epoch does not hold the key
+	if f.seq == 0 { // f.epoch holds the key, except in a refused DispatchedCall, which alone sets f.seq
 		r.Key = f.epoch
 	}
 	return r

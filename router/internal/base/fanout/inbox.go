@@ -69,7 +69,7 @@ func (in *Inbox) MustQueue(from Source, header Header) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	q := in.queues[from]
-	return q != nil && q.undelivered > 0 // these events are left from an earlier link
+	return q != nil && q.undelivered > 0 // do not overtake events that are still queued from an earlier link to that router
 }
 
 // Add appends an event to the queue of its source. It never blocks.

@@ -69,7 +69,8 @@ func (a *tcpAckTracker) observe(s socket.TCPState, elapsed time.Duration) {
 // so s may already show retransmission timeouts that followed the answer. They count as new silence. Waiting for further
 // timeouts would take much longer than the router was busy, since the kernel doubles its pause after each.
 func (a *tcpAckTracker) restart(s socket.TCPState) {
-	// The kernel resets its count of timeouts when data is acknowledged in order.
+	// The kernel resets s.Timeouts when data is acknowledged in order. So if s.Acked has changed, all these retransmission
+	// timeouts came after the peer's answer.
 	counted := a.segments == 0 || s.Acked != a.stateAtLastAnswer.Acked
 	*a = tcpAckTracker{stateAtLastAnswer: s}
 	if !counted || s.Timeouts == 0 {
@@ -81,7 +82,8 @@ func (a *tcpAckTracker) restart(s socket.TCPState) {
 
 // attempts returns how often the kernel has tried to reach the peer since its last answer.
 func (a *tcpAckTracker) attempts(s socket.TCPState) int {
-	// Without a route nothing is sent: then only timeouts and probes are counted, and data stays unsent.
+	// Count retransmission timeouts and unsent data as attempts too: without a route to the peer, the kernel sends nothing,
+	// and counts only timeouts and probes.
 	n := int(s.Probes) + max(int(s.Retransmitted-a.stateAtLastAnswer.Retransmitted), int(s.Timeouts)-int(a.stateAtLastAnswer.Timeouts))
 	if s.InFlight || s.Unsent && s.WindowOpen {
 		n++

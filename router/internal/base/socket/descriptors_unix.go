@@ -18,9 +18,9 @@ func DescriptorLimit() int {
 	return int(min(limit.Cur, math.MaxInt32))
 }
 
-// FreeDescriptors returns how many more files the process can open, but no more than the argument most. It duplicates the
-// descriptor of conn to one free number after the other, and so never holds more than one duplicate. If conn has no
-// descriptor, it returns most.
+// FreeDescriptors returns how many more files the process can open, but no more than the argument most. It counts the free
+// descriptor numbers by duplicating the descriptor of conn to each in turn, and closes each duplicate at once. If conn has
+// no descriptor, it returns most.
 func FreeDescriptors(conn net.Conn, most int) int {
 	free := most
 	control(conn, func(fd uintptr) {

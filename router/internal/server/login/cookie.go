@@ -27,8 +27,8 @@ func (g *Gate) admitAgainAfterKill(a *attempt, realm string, admit func() (auth.
 }
 
 // applyLaterKills ends the HTTP request of s if a call such as wamp.session.kill_by_authid has targeted its client during
-// the log-in. The parameter since marks the last kill that is already accounted for. The check runs when the given context
-// ends. By then the realm tracks the request, so later kills reach it directly.
+// the log-in, after the checkpoint since. It checks when the context admission ends. By then the request is in the realm's
+// list of open requests, where later kill calls find it.
 func applyLaterKills(admission context.Context, s *session.Session, in *httpapi.Realm, since *realms.KillCheckpoint) {
 	context.AfterFunc(admission, func() {
 		if _, killed := since.LaterKill(in.Name, &s.Identity); killed {

@@ -12,16 +12,18 @@ const (
 	// minDrainBatch is the smallest batch of sessions that are told to reconnect together, so that a router with few sessions
 	// drains quickly.
 	minDrainBatch = 16
-	// maxBatchesForBusySessions is the most batches over which a drain spreads the sessions with jobs or open calls, which may need the
-	// whole drain timeout.
+	// maxBatchesForBusySessions limits the number of batches in which a stopping router begins to close the sessions that
+	// have background jobs or open calls. These sessions must begin early, because finishing their work may take the whole
+	// drain timeout.
 	maxBatchesForBusySessions = 10
 	// pollEvery is how often the router checks whether a session that it wants to close still has open calls.
 	pollEvery = 5 * time.Millisecond
 )
 
-// DrainSessions closes all sessions in batches, each session when it has no open calls or when ctx ends. Sessions with a job
-// or with open calls begin to wind down in the first batches. Idle sessions are spread over up to half of the time until the
-// deadline, so that they do not all log in at the other routers together, and the last of them still has time for its calls.
+// DrainSessions closes all sessions in batches, each session when it has no open calls or when ctx ends. Sessions with a
+// background job or open calls begin to finish their work in the first batches. Idle sessions are closed gradually, so that
+// they do not all log in at the other routers together. That takes up to half of the time until the deadline of ctx, which
+// leaves the last of them time to finish their calls.
 func (r *Set) DrainSessions(ctx context.Context) {
 	var working, idle []*handler
 	for _, h := range r.all() {
@@ -47,8 +49,8 @@ func (h *handler) drainAndClose(ctx context.Context) {
 	h.session.GoAway()
 }
 
-// closeInBatches calls send for each session in a goroutine of its own, and waits for all of them. It spreads the starts
-// over time; waves is the maximum number of batches.
+// closeInBatches calls send, which closes a session, for each session in a goroutine of its own, and waits for all of them.
+// It starts the goroutines in batches, drainBatchInterval apart. waves is the maximum number of batches.
 func closeInBatches(ctx context.Context, sessions []*handler, waves int, send func(*handler, context.Context)) {
 	var leaving sync.WaitGroup
 	defer leaving.Wait()

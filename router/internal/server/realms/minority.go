@@ -32,8 +32,9 @@ func (r *Set) WatchMinority() {
 	}
 }
 
-// sendToMajority tells the given sessions to reconnect, if the router is still on the minority side of a network partition.
-// It returns the sessions to pass to its next call.
+// sendToMajority tells the sessions in due to reconnect, if the router is still on the minority side of a network partition.
+// It returns the sessions that are due at the next check: the remaining callees of exclusive procedures, and the callers
+// that were refused for lack of a majority.
 func (r *Set) sendToMajority(due map[wamp.ID]bool) (next map[wamp.ID]bool) {
 	var refused []wamp.ID
 	for realm := range r.All {

@@ -13,7 +13,7 @@ import (
 func (h *handler) OnOversizedMessage(message *sizelimit.Error) {
 	format := h.session.Format()
 	request, readable := message.Invocation(format)
-	if !readable { // if only one invocation is open, assume that the message answers it
+	if !readable { // the message's request id is unreadable; if only one invocation is open, use its id
 		open := h.dealer.UnfinishedOf(func(wamp.Match, string) bool { return true }, time.Now())
 		ids := slices.Concat(open.Ending, open.Overlapping)
 		if !open.Done() {

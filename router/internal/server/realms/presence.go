@@ -42,7 +42,7 @@ func (h *handler) removeFromCluster(endCalls func()) {
 	}
 	h.set.Node.UnregisterAll(h.session.ID)
 	endCalls()
-	_, failed := h.dealer.Answered() // a failed call may still be in transit to its callee
+	_, failed := h.dealer.Answered() // even a failed call may still be in transit to its callee, and must arrive before on_leave
 	h.realm.Cluster.AwaitDelivery(onLeave, failed > 0 || h.OpenCalls() > 0)
 	h.set.Node.CloseSession(h.session.ID)
 }

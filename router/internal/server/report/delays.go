@@ -28,7 +28,7 @@ func (r *Recorder) recordDelays(now time.Time) {
 		state := r.subjects[subject]
 		switch {
 		case known != nil && !group.Last.After(known.Until):
-		case known != nil && (state == nil || state.lastDisruption.Before(known.At)): // still the same handover
+		case known != nil && (state == nil || state.lastDisruption.Before(known.At)): // the handover that is already recorded is still delayed
 			known.Until = group.Last
 			r.log.UpdateProblem(*known)
 		default:

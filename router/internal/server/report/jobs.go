@@ -94,7 +94,7 @@ func (j *Jobs) Note(e contract.JobEvent) {
 		}
 		known.noteAnswer(e.Kind == contract.JobHoldsLease, now)
 		delete(j.refused, e.Session)
-	case known == nil: // ignored: any client can report a release or failure, for any URI
+	case known == nil: // ignore a job without a valid lease request: any client can report a release or failure for any URI
 	case e.Kind == contract.JobFailed:
 		known.failures.Add("", now, view.MaxJobPause)
 	case known.waitingSince.IsZero():

@@ -237,7 +237,7 @@ func (q *Queue) setReason(t *blockedCallee, why Reason) {
 	}
 	q.rerouteSet(&q.awaitingEarlierCall)
 	if why == Paused && q.m.router.HasOutgoingCalls(t.callee) || len(q.callees.Entries) == 1 {
-		q.rerouteSet(&q.awaitingAnyCallee) // the calls may now bypass the pause, or need ordering across procedures
+		q.rerouteSet(&q.awaitingAnyCallee) // a paused callee may accept some of these calls, and a sole callee must get them in order across procedures
 	}
 	if why == Gone {
 		q.fullyBlockedClass = nil
@@ -272,7 +272,8 @@ func (q *Queue) nextCallAndRequest(t *blockedCallee) (*Call, CreditRequest) {
 	for l := range q.subQueuesFor(t) {
 		ask.Calls += len(l.calls)
 		ask.Bytes += l.bytes
-		// Take the maximum over all sub-queues, because the call that sorts first may be a redelivery with a short wait.
+		// Report the longest wait in any sub-queue. The next call to send need not be the oldest, because a call that is
+		// delivered a second time goes to the front.
 		ask.Waited = max(ask.Waited, q.m.now.Sub(l.first().Since))
 		if first == nil || compare(l.first(), first) < 0 {
 			first = l.first()
@@ -284,7 +285,7 @@ func (q *Queue) nextCallAndRequest(t *blockedCallee) (*Call, CreditRequest) {
 	if q.isFair() {
 		next, flows := q.nextTurn(t)
 		ask.Flows = flows
-		if !first.Redelivery { // a redelivered call has had its turn already, so it stays first
+		if !first.Redelivery { // a call that is delivered a second time stays first, regardless of fairness among callers
 			first = next
 		}
 	}
@@ -350,15 +351,15 @@ func (q *Queue) exchangeCredit(t *blockedCallee) {
 	t.requestedAt = q.m.now
 	if t.reason == Gone {
 		t.granted = 0
-		if !fresh && !settles { // the callee is still listed, so it is tried again
+		if !fresh && !settles { // the callee was reported gone but is still in the callee list, so try it again
 			q.unblock(t)
 			q.revalidate()
 		}
 		return
 	}
 	if t.granted > 0 {
-		// Never give back two permissions to send in a row unused. Otherwise calls that time out one after the other could
-		// keep the callee idle.
+		// Give the reserved capacity back to the callee's router if the call for which it was requested has ended. But never
+		// do so twice in a row, or calls that time out one after the other could keep the callee idle.
 		t.returnedCredit = !t.returnedCredit && q.isCreditOutdated(t)
 	}
 	if t.returnedCredit {
@@ -388,10 +389,10 @@ func (q *Queue) exchangeCredit(t *blockedCallee) {
 // newer call would use it. Other routers may have older calls, so the callee's router has to decide again.
 func (q *Queue) isCreditOutdated(t *blockedCallee) bool {
 	if q.isFair() {
-		return false // with fairness, routers are not served by the age of their calls
+		return false // with queue fairness, the callee's capacity is not granted by the age of the waiting calls
 	}
 	if len(q.awaitingAnyCallee) > 0 && len(q.blocked) > 1 {
-		return false // the first call is expected to have gone to another callee
+		return false // the call for which capacity was requested has probably just gone to another callee
 	}
 	first, ask := q.nextCallAndRequest(t)
 	return first != nil && q.m.now.Add(-ask.Waited).Sub(t.oldestCallSince) > PollInterval
@@ -407,9 +408,9 @@ func (q *Queue) spendCredit(t *blockedCallee) {
 		if c == nil || bytes > 0 && bytes+c.Size > CreditBytes {
 			return
 		}
-		// Order across procedures matters only if this is the call's only callee. A call that may go to several callees must
-		// not be set aside to wait for another procedure's call, because later calls of its own queue would overtake it. A
-		// call with a selection key may go to several callees too, if it is in q.awaitingAnyCallee.
+		// Make c wait for its caller's earlier calls of other procedures only if t is its only possible callee. Otherwise
+		// later calls of this queue would overtake c while it waits. A routing key ties c to one callee, unless c is in
+		// q.awaitingAnyCallee.
 		keepsToKey := c.Request.Keyed(q.callees) && c.subQueue.set != &q.awaitingAnyCallee
 		hasChoice := q.callees.Open() && len(q.callees.Entries) > 1 && !keepsToKey
 		if !hasChoice && q.deferIfOvertaking(c, t.callee) {

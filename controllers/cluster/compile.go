@@ -42,8 +42,9 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 		return err
 	}
 	if m.compiled == nil {
-		// Routers may have been watched while earlier reconciles failed. Reopen their streams, so that they report their
-		// snapshot hashes again once the store has a snapshot to compare them with.
+		// This is the first compiled snapshot, but the routers' state streams may be open from earlier reconciles that
+		// failed. Reopen them, so that the routers report their snapshot hashes again once there is a snapshot to compare
+		// them with.
 		r.Watcher.Forget(s.name)
 	}
 	m.compiled, m.generation, m.clusterSize = compiled, s.cluster.Generation, routers

@@ -112,7 +112,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, s *scope) error {
 	err := oldcrd.ApplyStatus(ctx, r.Client, desired)
 	switch {
 	case apierror.Classify(err) == apierror.Conflict:
-		s.requeueAfter(settleDelay) // the cache is a moment behind
+		s.requeueAfter(settleDelay) // retry when the cache has the latest WampCluster
 		return nil
 	case apierrors.IsNotFound(err):
 		return nil

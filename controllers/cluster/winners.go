@@ -32,9 +32,9 @@ type conflicts struct {
 	record winners.Record
 }
 
-// readConflictWinners reads the ConfigMap that records which of two duplicate declarations takes precedence. It has the snapshot
-// compiled again if someone else has edited the ConfigMap, or if the time to wait for the listed objects to be restored from
-// a backup has expired.
+// readConflictWinners reads the ConfigMap that records which of two duplicate declarations takes precedence. It triggers a
+// recompilation of the snapshot if someone else has edited the ConfigMap, or if a listed object was not restored from a
+// backup within winners.RestoreWindow.
 func (r *Reconciler) readConflictWinners(ctx context.Context, s *scope) error {
 	m := &s.memory.conflicts
 	current := &corev1.ConfigMap{}
@@ -167,9 +167,9 @@ func (r *Reconciler) writeConflictWinners(ctx context.Context, s *scope) error {
 	})
 }
 
-// releaseConflictWinners has the ConfigMap with the winners of conflicts between declarations garbage collected, by giving it an
-// owner reference to the deleted WampCluster. Otherwise a new WampCluster of the same name would look as if it were restored
-// from a backup. The ConfigMap remains if the operator misses the deletion.
+// releaseConflictWinners lets the garbage collector delete the ConfigMap that records which duplicate declarations take
+// precedence, by giving it an owner reference to the deleted WampCluster. A leftover ConfigMap would make a new WampCluster
+// of the same name look as if it were restored from a backup. The ConfigMap remains if the operator misses the deletion.
 func (r *Reconciler) releaseConflictWinners(ctx context.Context, cluster types.NamespacedName) {
 	uid, known := r.clusterStateStore.uidOf(cluster)
 	current := &corev1.ConfigMap{}

@@ -177,7 +177,7 @@ func deduplicate(histories []*History) []*Event {
 func markIsolated(events []*Event) {
 	type absence struct {
 		loss  *Event
-		until time.Time // zero while the router has not returned
+		until time.Time // when the lost router rejoined, plus lossDetectionLag; zero if it has not
 	}
 	absences := map[string][]absence{} // by the router's member name
 	for _, e := range events {
@@ -411,7 +411,8 @@ func attributeImpact(groups []*eventGroup, impact Impact) {
 		for _, e := range g.events {
 			apart := e.distanceTo(impact.At)
 			concerned := e.Subject == impact.Subject && e.Kind != InstanceJoined && (e.isAboutRouter() || e.Subject != view.Subject{})
-			// A failure may be detected after its first effects on calls. A planned change cannot explain earlier effects.
+			// Calls that were affected before e can be attributed to it only if e is a failure, which may be detected late,
+			// or concerns a router.
 			explains := !impact.At.Before(e.At) || e.isFailure() || e.isAboutRouter()
 			if concerned && explains && apart < distance {
 				nearest = g

@@ -136,7 +136,8 @@ func checkProcedureAgainstService(service *v1alpha1.WampService, procedure *v1al
 // differingFailover returns the name of the first failover setting in which a WampProcedure contradicts its WampService, or
 // "". It ignores maxAttempts, which a procedure may override.
 func differingFailover(procedure, service *v1alpha1.Failover) string {
-	// unset is the value that the field has in a WampProcedure that omits it.
+	// differs reports whether the procedure's value (have) contradicts the service's (want). It ignores the field's default
+	// (unset), which cannot be distinguished from an omitted field.
 	differs := func(have, want *metav1.Duration, unset time.Duration) bool {
 		return have != nil && have.Duration != unset && have.Duration != want.Duration
 	}

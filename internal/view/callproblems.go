@@ -157,7 +157,8 @@ func calledURIs(subject Subject, uris []string) string {
 	return " They include calls of " + strings.Join(uris, ", ") + "."
 }
 
-// SummaryWithCause returns the summary of a problem with its main cause. Unlike Text it stays the same while the problem lasts.
+// SummaryWithCause returns the summary of a problem with its main cause. Unlike p.Text, the result stays the same while the
+// problem lasts.
 func (p *Problem) SummaryWithCause() string {
 	c := p.Calls
 	switch {

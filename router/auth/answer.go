@@ -8,13 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Limits for the key derivation that an authenticator requests of a client. More iterations would
-// exceed the time for authentication.
+// Limits for the WAMP-CRA key derivation that an authenticator may ask a client to perform. With more iterations, the log-in
+// would time out.
 const (
 	maxCRAIterations = 10_000_000
 	maxCRAKeyLength  = 1024
-	// maxPasswordIterations limits the iterations when an authenticator returns a password, from which the router must derive
-	// the key. With more iterations, the authenticator must return the derived key.
+	// maxPasswordIterations is the most iterations with which the router itself derives a WAMP-CRA key from a password that
+	// an authenticator returns. With more iterations, the authenticator must return the derived key.
 	maxPasswordIterations = 100_000
 )
 

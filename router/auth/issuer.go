@@ -118,8 +118,8 @@ func (i *issuer) verify(ctx context.Context, token string) (*verifiedToken, erro
 		i.unknownKeyAt.Store(time.Now().Unix())
 		return nil, i.missingKeysRefusal()
 	}
-	// Check audience and expiry before the signature. An unknown key makes the client retry, which would not help with these
-	// errors.
+	// Check audience and expiry before the signature. A token with an unknown signing key gets a refusal that makes the
+	// client retry, which is pointless if the token is also expired or has the wrong audience.
 	claims, _ := readClaims(token)
 	switch got := i.audiencesOf(claims); {
 	case !slices.Contains(got, i.audience):

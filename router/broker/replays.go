@@ -18,8 +18,8 @@ import (
 const (
 	// maxReplayLag is the number of bytes by which a history replay may fall behind before publishers wait for it.
 	maxReplayLag = 8 << 20
-	// maxBytesOverLimit is the maximum number of bytes that a history rule keeps beyond its limits for replays, even if new
-	// readers still need its oldest event.
+	// maxBytesOverLimit is how many bytes the event history of one rule may exceed its limits by, to keep events that
+	// replaying subscribers have yet to read. Beyond that, the oldest event is dropped even if they need it.
 	maxBytesOverLimit = 4 * maxReplayLag
 )
 
@@ -35,9 +35,9 @@ type historyReplay struct {
 	// replay is not paused, and shrinks by half of the bytes that the replay sends. So a replay with a bounded lag
 	// eventually reaches the end of the history.
 	lagBytes int
-	// bytesKeptWhilePaused is the number of bytes beyond its limits that the history keeps for this reader while the replay is paused. It
-	// grows by the bytes that are stored while the replay is not paused, and becomes 0 when the history drops an event that
-	// the reader needs.
+	// bytesKeptWhilePaused is how far the history may exceed its limits to keep this reader's unread events while the replay
+	// waits for a slow client. It grows by the bytes that are stored while the replay runs, and becomes 0 when the history
+	// drops an event that the reader needs.
 	bytesKeptWhilePaused int
 }
 
@@ -138,7 +138,8 @@ func (x *historyReplays) anyRunning(condition func(*historyReplay) bool) bool {
 
 func (p *historyReplay) fallsBehind() bool { return p.lagBytes > maxReplayLag }
 
-// awaitChange blocks until a replay advances, pauses or ends. It returns at once if no replay is running.
+// awaitChange blocks until a replay of the event history advances, pauses or ends. It returns at once if no replay is
+// running.
 func (x *historyReplays) awaitChange() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -32,7 +32,7 @@ func (p preparedEvents) convertedOrOriginal(e *cluster.Event) *cluster.Event {
 }
 
 // answerWithRetained sends the first SUBSCRIBED of s, followed by the retained events that s asked for. If those are large,
-// it waits for a permit from b.readPermits.
+// it first acquires the semaphore that limits concurrent readers of stored events.
 func (b *Broker) answerWithRetained(s *subscription) {
 	s.mu.Lock()
 	small := !slices.ContainsFunc(s.pendingRequests, func(r subscribeRequest) bool { return !maySendUnderLock(r.events) })
@@ -110,7 +110,7 @@ func (b *Broker) selectRetained(s *subscription, r subscribeRequest) (found []*c
 func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared preparedEvents) {
 	early := publicationsOf(s.queuedEvents.events)
 	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
-		return early[e.Publication] // it was also queued before SUBSCRIBED, and is sent from there
+		return early[e.Publication] // avoid a duplicate: s.queuedEvents will deliver this event
 	})
 	for i, e := range events {
 		if s.client.session.ClientIsSlow() {

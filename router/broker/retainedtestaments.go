@@ -80,7 +80,8 @@ func (all *retainedByTenant) nextToDropAmongTestaments() *list.Element {
 	if len(all.byHash) == 0 {
 		return oldest
 	}
-	// If the testament is accounted to no client or tenant, compare with all such events together.
+	// tolerated is how much a client or tenant may store before its own events are dropped instead of the oldest testament.
+	// If that testament has no owner, it is the total of all retained events without an owner.
 	tolerated := all.unownedWeight
 	if o := all.testamentEntries[oldest].owner; o != nil {
 		tolerated = heavyTenantFactor * o.weight
@@ -89,8 +90,8 @@ func (all *retainedByTenant) nextToDropAmongTestaments() *list.Element {
 	switch {
 	case heaviest.weight <= max(tolerated, all.evictionExemptWeight):
 		return oldest
-	// If the largest holder of retained events has mostly testaments, it is a tenant. The testaments of its departed clients
-	// must not displace its other events.
+	// An owner whose retained events are mostly testaments is a tenant, not a single client. Drop its oldest testament, so
+	// that the testaments of its departed clients do not displace its other events.
 	case 2*heaviest.testaments.Len() > heaviest.events.Len():
 		return firstOf(&heaviest.testaments)
 	}

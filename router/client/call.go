@@ -214,7 +214,7 @@ func (w *waiter) wait(ctx context.Context, s *session, id wamp.ID, msgType wamp.
 
 // cancel abandons the request, and sends CANCEL if it is a call. It returns false if the answer has already arrived.
 func (w *waiter) cancel(s *session, id wamp.ID, msgType wamp.MessageType) bool {
-	if msgType == wamp.Register || msgType == wamp.Subscribe { // keep the request open: undoing it needs the id in the answer
+	if msgType == wamp.Register || msgType == wamp.Subscribe { // keep the request open: UNREGISTER or UNSUBSCRIBE needs the id in its answer
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.abandoned = !w.done
@@ -285,7 +285,7 @@ func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *outgoi
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
-	if s.format != wamp.JSON && !utf8.ValidString(o.uri) { // the router would end the session; JSON replaces such bytes
+	if s.format != wamp.JSON && !utf8.ValidString(o.uri) { // the router would end the session over invalid UTF-8, which only the JSON encoder repairs
 		return 0, &Error{URI: wamp.ErrInvalidURI, Args: []any{"the URI is not valid UTF-8"}}
 	}
 	// Lease and token renewals do not wait for room: a stream may keep the send queue full until the lease or token expires.

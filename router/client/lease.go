@@ -142,7 +142,7 @@ func (r *Registration) leaseOnce(ctx context.Context, s *session, job func(conte
 	if first.Held && !first.Release && time.Now().Before(first.until) {
 		r.runJob(ctx, s, first, job)
 	}
-	if first.Held || ctx.Err() != nil { // a canceled request may have been granted
+	if first.Held || ctx.Err() != nil { // the router may have granted the lease before the request was canceled
 		releasing, cancel := context.WithTimeout(s.ctx, releaseTimeout)
 		defer cancel()
 		_, _ = s.callMeta(releasing, releaseProcedure, r.uri, r.leaseArguments())

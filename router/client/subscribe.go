@@ -210,7 +210,7 @@ func (sub *Subscription) deliver(e *Event) {
 		sub.handleInSpan(e)
 		return
 	}
-	_ = sub.hooks.event(e, sub.handler) // the error is already logged, and there is no span to record it in
+	_ = sub.hooks.event(e, sub.handler) // a handler's error is already logged; only a Tracer would need it
 }
 
 func (sub *Subscription) handleInSpan(e *Event) {

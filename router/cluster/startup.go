@@ -54,7 +54,7 @@ func (n *Node) waitToServe() {
 		}
 		pause := tickInterval
 		if time.Since(start) < time.Second {
-			pause = tickInterval / 4 // usually the others are found within a second
+			pause = tickInterval / 4 // poll faster at first: the other routers are usually found within a second
 		}
 		select {
 		case <-n.ctx.Done():

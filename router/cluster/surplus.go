@@ -38,7 +38,7 @@ func (n *Node) Surplus() string {
 		return facts() + ", so a network split can leave two majorities, each with an active instance"
 	case leftOut > 1:
 		return facts() + fmt.Sprintf(", so %d of them count in no majority", leftOut)
-	case leftOut == 1 && counted+leftOut == size: // for example if the ordinals begin at 1
+	case leftOut == 1 && counted+leftOut == size: // the pod ordinals have a gap, or begin at 1
 		return fmt.Sprintf("one router counts in no majority, because its number is not below %d, and a router with a lower number is missing", size)
 	}
 	return ""

@@ -21,9 +21,10 @@ func (cl *callerSide) callMeta(m *wamp.Message) {
 		cl.refuseCall(m.Request, wamp.ErrNoSuchProcedure, fmt.Sprintf("the router has no procedure %q", m.URI))
 		return
 	}
-	// A lease request does not block if it is the session's only one, since it is merely queued.
+	// A meta procedure may block this goroutine. The exception is a session's only pending lease request, which is merely
+	// queued.
 	if m.URI != contract.LeaseProcedure || cl.leaseRequests.Load() > 0 {
-		cl.session.Via().BeforeWait() // a meta procedure may block
+		cl.session.Via().BeforeWait()
 	}
 	c := &call{client: cl, request: m.Request}
 	if contract.IsLeaseProcedure(m.URI) {

@@ -123,7 +123,8 @@ func (m *Meta) publishWithSessionSpecificIDs(topic string, e *cluster.MetaEvent)
 	for receiver := range m.broker.SubscribersWithOwnIDs(topic) {
 		own := *e
 		switch {
-		// Compute the id: the session that caused the event may not have received its id yet, or may have released it.
+		// The session that caused the event may not have its session-specific id yet, or may have released it. So compute
+		// that id instead of looking it up.
 		case receiver == e.Session:
 			own.ID = session.ExchangeID(e.ID, receiver)
 		case e.Kind >= cluster.SubscriptionCreated && e.Kind <= cluster.SubscriptionDeleted:

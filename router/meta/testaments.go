@@ -28,7 +28,7 @@ func (m *Meta) addTestament(a *arguments) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	// The arguments' format may differ from the caller's serialization; see wamp.Decode.
+	// Use the format of the decoded arguments, which may differ from the caller's serialization; see wamp.Decode.
 	payload := wamp.Payload{Format: a.dict.Format}
 	if v, ok := a.get(1, "args"); ok {
 		if _, ok := v.Elements(); !ok {

@@ -120,7 +120,7 @@ func (p *Protocol) inSession(m *wamp.Message) (Step, error) {
 // progressive_call_invocations, since some clients use that without announcing it.
 func (p *Protocol) call(m *wamp.Message) Step {
 	more := false
-	// Skip the lookup if the options are too short to contain the key, as in nearly every call.
+	// Skip parsing the options if they are too short to contain "progress", as in nearly every call.
 	if len(m.Dict.Raw) > len("progress") {
 		more, _ = m.Dict.Bool("progress")
 	}

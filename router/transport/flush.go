@@ -15,7 +15,7 @@ func (p *conn) Flush(now bool) {
 		p.wakeAndUnlock(nil, 0)
 		return
 	}
-	p.out.writer = writerBusy // this goroutine acts as the writer until the state is restored
+	p.out.writer = writerBusy // keep other goroutines from writing while this one does
 	var few [2]backlog.Piece
 	rest := p.writeSome(p.takeAndUnlock(few[:0]))
 	p.out.mu.Lock()

@@ -219,9 +219,9 @@ func (p *conn) Full() bool {
 	return queued > int64(p.cfg.SoftLimit) || queued > guaranteedBacklog && budgetExhausted(p.cfg.Memory)
 }
 
-// FarBehind reports whether the outbound queue is so long that even senders that are throttled only as a last resort must
-// slow down. That is the case if the queue is Full, and either exceeds (HardLimit-MaxMessage)/4 or more than half of the
-// router's memory is in use.
+// FarBehind reports whether the peer has so much unread output that senders must slow down even if they ignore Full, as the
+// callees of progressive results do. That is the case if the outbound queue is Full, and either exceeds
+// (HardLimit-MaxMessage)/4 or more than half of the router's memory is in use.
 func (p *conn) FarBehind() bool {
 	if !p.Full() {
 		return false

@@ -85,7 +85,7 @@ func readProxyHeader(r io.Reader) (client net.Addr, early []byte, err error) {
 	n := 1
 	switch b[0] {
 	case proxySignature[0]:
-	case proxyV1[0]: // or POST, PUT or PATCH; reading on is safe, since every request is longer than proxyV1
+	case proxyV1[0]: // "P" also begins POST, PUT and PATCH; reading on is safe, since every HTTP request is longer than proxyV1
 		n = len(proxyV1)
 		if err := fill(1, n); err != nil {
 			return nil, nil, err
@@ -96,7 +96,7 @@ func readProxyHeader(r io.Reader) (client net.Addr, early []byte, err error) {
 	default:
 		return nil, bytes.Clone(b[:n]), nil
 	}
-	// Headers of both versions are at least this long.
+	// A PROXY header of either version is at least as long as proxySignature, so this reads nothing beyond the header.
 	start := len(proxySignature)
 	if err := fill(n, start); err != nil {
 		return nil, nil, err

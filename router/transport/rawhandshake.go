@@ -23,8 +23,8 @@ var rawErrors = [...]string{
 	rawErrConnections: "maximum connection count reached",
 }
 
-// rawMinPeerLength is the smallest usable length code: WELCOME does not fit into the 512 bytes of
-// code 0.
+// rawMinPeerLength is the smallest code for the maximum message length that a client's RawSocket handshake may announce.
+// Code 0 means 512 bytes, which is too small for WELCOME.
 const rawMinPeerLength = 1
 
 // rawAccept answers a client's handshake, of which the first octet has been read. The serializer
@@ -52,7 +52,8 @@ func rawAccept(nc net.Conn, cfg *Config) (wamp.Format, *rawFraming, error) {
 	return format, newRawFraming(own, length), nil
 }
 
-// rawCheck refuses an invalid handshake. Octets that have not arrived yet are zero, which is valid.
+// rawCheck sends an error reply and returns an error if b, the last three octets of a RawSocket handshake, is invalid. The
+// two reserved octets need not have arrived: they are then zero, which is valid.
 func rawCheck(nc net.Conn, b [3]byte) error {
 	refusal := byte(0)
 	format, length := wamp.Format(b[0]&0x0f), b[0]>>4

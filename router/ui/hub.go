@@ -22,8 +22,8 @@ const (
 	// fullStreams is the number of routers whose state stream includes procedures and services. One is enough; the others
 	// are spares in case its stream breaks.
 	fullStreams = 3
-	// firstListTimeout limits a delay at startup. Several routers stream the procedure list, for redundancy. To load a new
-	// page faster, only one is asked at first; the others are asked when its list has arrived, or after this timeout.
+	// firstListTimeout is how long the hub waits for the procedure list from the first router before it asks other routers
+	// too. Several routers stream that list for redundancy, but a new page loads faster if only one does at first.
 	firstListTimeout = time.Second
 )
 

@@ -66,7 +66,8 @@ func sumSeries(answers map[string]*view.Series) *seriesView {
 	recent := map[view.Subject]view.RecentCalls{}
 	for _, series := range answers {
 		first = min(first, series.First)
-		// This router has not finished the newest step. Omit that step, whose partial sum would look like a drop.
+		// If a router has not reported the newest time step yet, omit that step. Its partial sum would look like a drop in
+		// calls.
 		if series.Latest == newest-step {
 			last = series.Latest
 		}

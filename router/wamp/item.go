@@ -129,7 +129,7 @@ func (it *item) secondsToDate() {
 		it.date(int64(it.n), 0)
 	case itemFloat:
 		if math.IsNaN(it.f) || math.IsInf(it.f, 0) {
-			it.null() // an invalid date
+			it.null() // NaN and infinity are not valid dates
 			return
 		}
 		whole := math.Floor(it.f)

@@ -23,16 +23,19 @@ import (
 )
 
 const (
-	// File is the ConfigMap key under which the Record of conflict winners is stored.
+	// File is the ConfigMap key for the Record, which lists the objects that take precedence over a duplicate declaration of
+	// the same realm or procedure.
 	File = "winners.json"
-	// RestoreWindow is how long after the creation of a restored WampCluster the operator waits for the recorded winners of
-	// conflicts to be restored too.
+	// RestoreWindow is how long after a WampCluster is restored from a backup its WampRealms, WampProcedures and
+	// WampServices may take to be restored too. An object that appears in time keeps its precedence over duplicate
+	// declarations of the same realm or procedure.
 	RestoreWindow = time.Hour
-	// maxEntries keeps the list of conflict winners within the size of a ConfigMap, even with the longest names.
+	// maxEntries limits the length of a Record, so that it fits in a ConfigMap even with the longest object names.
 	maxEntries = 1200
 )
 
-// ConfigMapName returns the name of the ConfigMap that stores a WampCluster's Record of conflict winners.
+// ConfigMapName returns the name of the ConfigMap that lists which of a WampCluster's objects take precedence over duplicate
+// declarations.
 func ConfigMapName(cluster string) string { return cluster + "-winners" }
 
 // Key identifies an object by kind, namespace and name. Unlike its UID, these survive a restore from a backup.
@@ -60,7 +63,7 @@ type Entry struct {
 	ClusterUID types.UID `json:"clusterUID"`
 }
 
-// Record lists the objects that have won conflicts in one WampCluster.
+// Record lists the objects of one WampCluster that take precedence over another declaration of the same realm or procedure.
 type Record []Entry
 
 // Parse decodes a Record from JSON. It returns nil if text is invalid.
@@ -79,8 +82,8 @@ func (r Record) Encode() (string, error) {
 	return string(text), err
 }
 
-// Restore sets the creationTimestamp of each recorded conflict winner in objects to its original value. It returns the
-// entries whose objects exist or may still be restored.
+// Restore resets the creationTimestamp of each object that r lists to the recorded value, so that it still precedes its
+// duplicates after a restore from a backup. It returns the entries whose objects exist or may still be restored.
 func (r Record) Restore(cluster *v1alpha1.WampCluster, objects map[Key]Object, now time.Time) (kept Record) {
 	for _, entry := range r {
 		object, exists := objects[entry.Key]

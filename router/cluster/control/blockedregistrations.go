@@ -7,8 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxBlockedRegistrations is how many registration requests may wait for an unresponsive older session of their instance without counting
-// in Machine.Pending, where they would hold up other requests. It is limited because each tick visits all requests.
+// maxBlockedRegistrations limits the registration requests that are set aside while they wait for an unresponsive older
+// session of the same instance. These do not count in Machine.Pending, so they hold up no other requests. A limit is needed
+// because each tick visits all requests.
 const maxBlockedRegistrations = 16 << 10
 
 // blockedRegistrations holds the registration requests that wait for an unresponsive older session of the same instance.

@@ -17,9 +17,9 @@ const RivalRetry = time.Second
 type registrationConflicts map[wamp.ID]*registrationConflict
 
 type registrationConflict struct {
-	// winnerStamp identifies the callee that keeps its registration, by its sort key (stamp). Its router must answer a probe
-	// message first, so that all of that router's earlier changes have arrived. Otherwise a callee that has already left
-	// could displace another.
+	// winnerStamp is the sort key (stamp) of the callee that keeps its registration. The other callees are revoked only
+	// after the winner's router has answered a probe message, which shows that its earlier changes have arrived. Otherwise a
+	// callee that has already left could displace another.
 	winnerStamp uint64
 	probe       uint64
 	// confirmed is true if the callee that keeps its registration is local, or its router's registrations are known to be

@@ -33,7 +33,7 @@ func (m *Machine) sizeOfRecord(who *registry.Member, e *registry.Record) int {
 	case registry.TestamentRecord:
 		size = len(e.Detail)
 	}
-	if who == m.Self { // the local session has already accounted for the URI
+	if who == m.Self { // omit the URI, which is already charged to the local session
 		return recordSize + ownRecordSize + size
 	}
 	return recordSize + len(e.Key.URI) + size

@@ -55,8 +55,8 @@ func (m *Machine) noteListRemoved(p *Peer) {
 }
 
 // noteGreeting detects whether the reconnected router p had declared this router gone. have is the version of this router's
-// registry records that p still holds, which is then 0. It also forgets the disconnections of p's earlier processes, which
-// cannot come back.
+// registry records that p still holds; it is 0 if p has removed them. noteGreeting also forgets the disconnections of p's
+// earlier processes, which cannot come back.
 func (m *Machine) noteGreeting(p *Peer, have uint64) {
 	maps.DeleteFunc(m.disconnections, func(id member.ID, outage *disconnection) bool { return outage.replica == p.Replica && id != p.ID })
 	if outage := m.disconnections[p.ID]; outage != nil && outage.peerHadRecords && have == 0 {

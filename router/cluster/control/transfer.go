@@ -15,7 +15,7 @@ type ListTransfer struct {
 	to        *Peer
 	linkCount uint64
 	list      *WholeList
-	queued    []Message // messages that must arrive behind the list
+	queued    []Message // messages to send after the transferred records
 }
 
 // sendWholeList starts sending a full copy of this router's registry records to p. The copy is completed in the background.
@@ -133,10 +133,11 @@ func (m *Machine) onWholeList(p *Peer, f *WholeList, limit int) int {
 	return 1 + len(removed) + len(added)
 }
 
-// applied reports whether every part of a received list has been applied.
+// applied reports whether all of the registry records that another router sent in f have been stored, and its outdated
+// records removed.
 func (f *WholeList) applied() bool { return len(f.Records)+len(f.diff.stale) == 0 }
 
-// Removal removes the registrations of a member that is gone.
+// Removal holds the registrations of a lost router while they are removed in batches.
 type Removal struct {
 	member *registry.Member
 	keys   []registry.RecordKey
@@ -171,7 +172,7 @@ func (m *Machine) removeList(p *Peer) {
 // simulations reproducible. Sorting more would take a large part of the removal's time.
 const maxSortedRemoval = 4096
 
-// FindKeys finds the registrations to remove. It may be called without the lock of the machine.
+// FindKeys collects the keys of the lost router's registrations from t. It may be called without the Machine's lock.
 func (d *Removal) FindKeys(t *registry.Table) {
 	d.keys = t.RegistrationKeys(d.member)
 	if len(d.keys) <= maxSortedRemoval {
@@ -193,7 +194,7 @@ func (m *Machine) ContinueRemoval(d *Removal) (more bool) {
 func (m *Machine) removeBatch(d *Removal) {
 	n := min(m.MaxStepSize, len(d.keys))
 	for batch := d.keys[:n]; len(batch) > 0; {
-		same := 1 // the keys of a procedure are adjacent
+		same := 1 // counts the keys of batch[0]'s procedure, which are adjacent
 		for same < len(batch) && batch[same].Procedure() == batch[0].Procedure() {
 			same++
 		}

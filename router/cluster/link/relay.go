@@ -60,7 +60,7 @@ func (l *Mesh) relay(s *stream, h *Hello, welcome helloReply, refuse func(string
 	var wg sync.WaitGroup
 	for i := range r.sides {
 		wg.Go(func() {
-			_, _ = io.Copy(r.sides[1-i], r.sides[i]) // the two members detect a failure themselves
+			_, _ = io.Copy(r.sides[1-i], r.sides[i]) // ignore the error: the routers at both ends detect a broken connection themselves
 			r.close()
 		})
 	}

@@ -29,9 +29,9 @@ func (which ejectionFilter) include(e *Entry) bool {
 // effectiveEjections returns which ejected callees calls avoid, given a list's summary s and its number of callees. d may be
 // nil.
 //
-// At least one callee must remain. Ejections for outlierDetection.errors are ignored once more than half of the callees are
-// ejected, because one caller's bad arguments can cause these errors at every callee. Keeping half of the callees ejected
-// would then halve the pool.
+// At least one callee must still get calls. Ejections for outlierDetection.errors are all ignored once more than half of the
+// callees are ejected. One caller's bad arguments can cause these errors at every callee, so merely capping the ejections at
+// half would let that caller halve the pool.
 func (d *Declaration) effectiveEjections(s *calleeSummary, callees int) ejectionFilter {
 	switch {
 	case d == nil || d.Outliers == nil || s.ejected == 0:

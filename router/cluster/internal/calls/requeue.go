@@ -27,9 +27,9 @@ func (queues *realmQueues) requeue(r *routing, refusal waiting.Refusal) {
 	// Believe another router's answer that there is no callee only if this router knows none either. Just after a network
 	// partition has healed, that router may lack some registrations.
 	noCallee := refusal.Reason == waiting.NoCallee && x.resolve(r) == nil
-	// The call was sent to the router responsible for the procedure because no callee was known here. Now there is a callee
-	// or a different responsible router, which later calls of the session may have reached. Unless the call may still wait
-	// for a callee to register, it fails instead of arriving out of order.
+	// overtaken is true if later calls of the session may have reached a callee before this one. That can happen if no
+	// callee was known when this call was sent, and the procedure has since gained a callee or a different responsible
+	// router. The call then fails instead of arriving out of order, unless it may still wait for a callee to register.
 	overtaken := r.calleeUnknown && refusal.HasLaterCalls && (x.resolve(r) != nil || x.ownerDiffers(r.procedure, refusal.From))
 	switch {
 	case (noCallee || overtaken) && !x.mayHold(r):
@@ -92,8 +92,8 @@ func (x *Router) requeueRefused(via *backlog.Via, from *registry.Member, refused
 		refusal.HasLaterCalls = c.hasLaterCalls()
 	}
 	if c.killed {
-		// The cancellation crossed the refusal. Answer the caller, but still requeue: the queue drops the call, and must
-		// learn of the refusal.
+		// The caller canceled the call while it was being sent back. Answer the caller, but still requeue the call: the
+		// queue drops it, but must learn that it was refused.
 		answerError(c.caller, wamp.ErrCanceled, refusals.CanceledWhileWaitingText)
 	}
 	queues := x.queuesOf(r.realm)
@@ -144,7 +144,7 @@ func (x *Router) returnToOrigin(realm string, d *Delivery, why waiting.Reason) {
 		payload:    d.Payload,
 		skip:       registry.Skip{Random: x.Random, Tried: slices.Clone(d.Tried), Key: d.key},
 	}
-	route.caller = d.Caller // d.record is empty if the callee constructed d
+	route.caller = d.Caller // d.record lacks the caller if the callee constructed d itself
 	route.realm = realm
 	if why == waiting.Unavailable {
 		route.skip.Tried = append(route.skip.Tried, d.Stamp)

@@ -17,7 +17,7 @@ import (
 // many.
 type answerStream struct {
 	mu        sync.Mutex
-	buffering bool // an answer could not be sent at once
+	buffering bool // true while answers are queued in unsent, after a send has failed
 	unsent    []*wire.Frame
 	// dropped is true once buffered answers have been discarded. All later answers are discarded too, since the caller must
 	// see no gap.

@@ -79,8 +79,8 @@ func (m *Machine) advanceActiveInstance(c *candidate) {
 	case c.phase == Stopping:
 		m.setAcceptsCallbacks(c, m.pausedProceduresNeedCallbacks(c))
 		if m.mayPauseCalls(c, next) {
-			// Count the open calls only in the next evaluation. By then the new phase is in effect, and keeps new calls from
-			// being delivered.
+			// Do not count c's open calls yet. Phase Finishing stops the delivery of new calls, but is in effect only when c
+			// is next evaluated.
 			m.enter(c, Finishing)
 		}
 	case !m.mayComplete(c, next):
@@ -142,8 +142,8 @@ func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 // dueHandover returns the handover that is due for the active instance c, and reports whether there is one.
 func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 	s := &c.next
-	// After a configuration change, c only ends its term. No successor is chosen, since the standbys are leaving this
-	// election.
+	// A configuration change has made c's term obsolete, so c ends it. It names no successor, since the same change removes
+	// the standbys from this election.
 	if m.hasOutdatedScope(c) || c.holdsObsoleteTerm() {
 		c.switchover = nil
 		return handoverPlan{reelects: !s.Left && c.list.Held}, true
@@ -163,17 +163,17 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 	case s.Term == 0:
 		return handoverPlan{reelects: true}, !s.Switching && !c.ineligible.drained
 	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.RegistrationsPending:
-		// Another callee was active in a larger term on the other side of a network partition, so fencing would reject c's
-		// term for ever. c seeks a new term, but not while a router has yet to send its registrations: they may show that
-		// the other callee is still active, and it would then stay so.
+		// Another callee was active in a larger term on the other side of a network partition, so c's term would be rejected
+		// for ever as a fencing token. c therefore seeks a new term. It first waits for all routers' registrations: if they
+		// show that the other callee is still active, that callee stays active instead.
 		return handoverPlan{reelects: true, cause: standing.Recovered}, true
 	}
 	return handoverPlan{reelects: true}, c.declared == nil && m.ownLease(c) != nil
 }
 
-// areAllInstancesDrained reports whether spec.traffic, as this router knows it, drains all standbys as well as the active instance c. If
-// it does not, a standby can be marked as drained only because its router has another version of the spec, and c serves
-// until the routers agree.
+// areAllInstancesDrained reports whether this router's version of spec.traffic drains all standbys of the drained active
+// instance c. It ignores the standbys' own drained flags, which their routers may have set from another version of the spec.
+// So c keeps serving until the routers agree.
 func (m *Machine) areAllInstancesDrained(c *candidate) bool {
 	return c.list.Find(func(e *registry.Entry) bool {
 		if e == c.entry || e.Left() || e.Standing().Barred || !e.Member.Up.Load() {
@@ -235,7 +235,8 @@ func (m *Machine) chooseSuccessor(c *candidate, except []*registry.Entry) (*regi
 			}
 			standby := instanceOf(e, i)
 			standby.SwitchoverRequested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
-			// Without failover settings, this router cannot tell whether c is preferred too, so it allows no failback.
+			// Allow no failback if this router has no failover settings for the election: it cannot tell whether
+			// failover.prefer lists the active instance too.
 			standby.FailbackDelayPassed = standby.FailbackDelayPassed && c.declared != nil
 			standby.SupersedesActive = m.supersedes(c, e)
 			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
@@ -411,7 +412,7 @@ func (m *Machine) needsSuccessor(c *candidate, next handoverPlan, work contract.
 	if c.next.Left {
 		return !c.next.Away && slices.ContainsFunc(work.Waiting, func(uri string) bool {
 			list := m.list(Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri})
-			return len(list.Entries) == 0 || !list.Open() // load-balanced callees answer without being elected
+			return len(list.Entries) == 0 || !list.Open() // a load-balanced (Open) procedure with callees needs no successor
 		})
 	}
 	if next.to == nil {
@@ -542,7 +543,8 @@ func (m *Machine) needsCallbacks(c *candidate) bool {
 	if r != nil {
 		opensAt = min(limit, longcalls.MaxFullPause) / 8
 	}
-	// The handover lifts its pause of all calls after longcalls.MaxFullPause anyway.
+	// Stop accepting callbacks after longcalls.MaxFullPause at the latest, when the handover lets calls through to c again
+	// anyway.
 	if r != nil && !r.pausesAll {
 		closesAt = min(closesAt, longcalls.MaxFullPause)
 	}

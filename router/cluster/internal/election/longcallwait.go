@@ -24,8 +24,8 @@ import (
 // streams.go.
 
 const (
-	// mergeTimeoutFactor, multiplied by finishWithin, is how long an active instance waits for the long calls of other
-	// active instances when an edit merges their procedures into one service.
+	// An edit can merge the procedures of several active instances into one service. Each instance then waits for the
+	// others' long-running calls for at most mergeTimeoutFactor times failover.finishWithin.
 	mergeTimeoutFactor = 3
 	// lateCallTimeout is how long a switchover waits for a call that the active instance received after the switchover was
 	// ordered. The instance got that call only because it kept serving while older calls finished, so the usual timeout,
@@ -85,16 +85,16 @@ type longCallWait struct {
 	// when the set last grew.
 	paused      longcalls.Pauses
 	pausedSince time.Time
-	// pausesAll is true if the handover pauses all calls although long-running calls are still open. These may need calls
-	// back into the instance, which older routers deliver only during such a full pause. It is cleared when no procedure is
-	// paused, or the session goes back to serving.
+	// pausesAll is true if the handover holds back new calls of all procedures although long-running calls are still open.
+	// Those calls may depend on callbacks into the instance, which routers of older releases deliver only while all
+	// procedures are paused. It is cleared when no procedure is paused, or the session goes back to serving.
 	pausesAll bool
 	// pausedSlowProcedures is true once a forced switchover, or the handover of a stopping session, has also held back new
 	// calls of the procedures that are known to be slow but have no open call.
 	pausedSlowProcedures bool
-	// failbackOverdue is true if an open call has delayed a failback beyond its time limit. Normally the dealer holds back
-	// new calls briefly after each long call, so that the handover finds the callee idle. It stops doing so then, since that
-	// would only slow down other calls.
+	// failbackOverdue is true if an open call has delayed a failback beyond its time limit. The dealer then stops holding
+	// back new calls briefly after each long call. That normally lets a handover find the callee idle, but would now only
+	// slow down other calls.
 	failbackOverdue bool
 	// urgent is true if, at the last tick, the session had a handover that cannot be put off: any handover but a failback,
 	// or any at all if the session is about to stop.

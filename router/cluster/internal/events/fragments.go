@@ -69,7 +69,8 @@ type reassemblyBuffers struct {
 	byRealm map[string][]byte
 }
 
-// add appends a fragment to the payload of its realm. It drops a fragment that does not fit.
+// add appends a fragment to its realm's reassembly buffer. It drops a fragment that would exceed the payload's announced
+// size, or maxPayload.
 func (a *reassemblyBuffers) add(fragment *wire.Fragment, memory *budget.Budget) {
 	buffer, begun := a.byRealm[fragment.Realm]
 	if !begun {
@@ -104,7 +105,7 @@ func (a *reassemblyBuffers) take(event *wire.Event) (wamp.Payload, bool) {
 	return payload, true
 }
 
-// drop removes all payloads, when the link has broken.
+// drop discards all partly reassembled payloads. It is called when the link has broken.
 func (a *reassemblyBuffers) drop() {
 	for _, buffer := range a.byRealm {
 		a.memory.Give(cap(buffer))

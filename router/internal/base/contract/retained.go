@@ -2,12 +2,13 @@ package contract
 
 import "time"
 
-// RetainedLoss counts the retained events of one kind that a broker has dropped for lack of room.
+// RetainedLoss counts the retained events that a broker has dropped for lack of room. Testaments are counted separately from
+// other events.
 type RetainedLoss struct {
 	// Testaments is true if the dropped events were testaments.
 	Testaments bool
 	Events     uint64
-	// Last, Topic and Cause describe the latest loss.
+	// Last, Topic and Cause say when the latest retained event was dropped, on which topic, and why.
 	Last         time.Time
 	Topic, Cause string
 }

@@ -28,8 +28,8 @@ const (
 	maxAttemptDuration = 2 * time.Second
 	// minRetryDelay is the minimum time between two attempts to make the session idle.
 	minRetryDelay = 1500 * time.Millisecond
-	// FinalAttemptLead is how long before the drain deadline a session stops getting new invocations. Possible callbacks, on
-	// which its open invocations may depend, are exempt.
+	// FinalAttemptLead is how long before a stopping router's drain deadline a session stops getting new invocations. Idle
+	// registrations with short calls keep serving longer if an open invocation may depend on a call to them.
 	FinalAttemptLead = 2500 * time.Millisecond
 )
 
@@ -60,8 +60,8 @@ type SessionDrainer struct {
 	session        Session
 	deadline       time.Time
 	finalAttemptAt time.Time
-	// retriesEnd is when the ordinary attempts to make the session idle end at the latest, so that waiting calls are served
-	// before the final attempt begins.
+	// retriesEnd is the time after which only the final attempt to make the session idle remains. It is earlier than
+	// finalAttemptAt, so that the calls that earlier attempts held back are served in between.
 	retriesEnd         time.Time
 	clientRepeatsCalls bool
 
@@ -119,7 +119,8 @@ func (d *SessionDrainer) observe(now time.Time) (anyLong bool) {
 		r.observe(w, now, d.finalAttemptAt)
 		r.streams = w.Streams
 		r.recentCallsShort = w.Latest.areShort()
-		// Subtract a margin, because resumeServing decides only once per longInvocationAge which registrations to pause.
+		// Subtract longInvocationAge from the time until the drain deadline, because resumeServing may take that long to
+		// pause the registration.
 		r.recentCallsTooLong = w.Latest.likelyExceed(d.deadline.Sub(now) - longInvocationAge)
 		d.registrations[id], anyLong = r, anyLong || r.oldestAge >= longInvocationAge
 	}

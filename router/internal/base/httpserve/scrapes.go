@@ -59,7 +59,8 @@ func (h *scrapeHandler) ServeHTTP(w http.ResponseWriter, request *http.Request) 
 		return
 	}
 	defer h.release(r)
-	// The server clears the deadline after the response. Not every writer has deadlines.
+	// The error is ignored, because not every ResponseWriter supports a write deadline. http.Server clears the deadline
+	// after the response.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(responseReadTimeout))
 	maps.Copy(w.Header(), r.header.Clone())
 	w.WriteHeader(r.status)

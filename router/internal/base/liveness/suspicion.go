@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// SuspicionLevel is the level of suspicion against a callee that was pinged because its instance has another session. It determines
-// the consequence if the callee stays silent. The instance may have reconnected while a proxy keeps its old connection open,
-// or it may have several busy processes.
+// SuspicionLevel determines what happens to a callee that does not answer a ping. The ping is sent when the callee's
+// instance has a second session: the instance may have reconnected while a proxy keeps its dead connection open. Silence
+// does not prove that, since the instance may instead have several busy processes.
 type SuspicionLevel uint32
 
 const (
@@ -35,7 +35,8 @@ func (w *Watch) SetDoubt(d SuspicionLevel) {
 	}
 }
 
-// suspectState tracks the silence of a callee that was pinged because its instance has another session.
+// suspectState tracks how long a callee has left a ping unanswered. It was pinged because its instance has a second session,
+// so the instance may have reconnected and left this connection dead.
 type suspectState struct {
 	level SuspicionLevel
 	// silence is how long the callee has not answered. It excludes the time in which the router was not reading the
@@ -43,8 +44,8 @@ type suspectState struct {
 	silence time.Duration
 }
 
-// updateSuspicion measures the silence of a callee that was pinged because its instance has another session. It adds
-// elapsed, or resets the silence if the callee has answered.
+// updateSuspicion measures the silence of a callee whose connection may be dead, because its instance seems to have
+// reconnected. It adds elapsed, or resets the silence if the callee has answered its ping.
 func (c *calleeChecker) updateSuspicion(answered bool, elapsed time.Duration) {
 	d := &c.suspicion
 	d.level = SuspicionLevel(c.suspicionLevel.Load())

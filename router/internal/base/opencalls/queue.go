@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxSubjects is the size of each half of a subjectSet, which remembers the clients or requests whose last call got no
-	// answer. So at least that many can be remembered, and at most twice as many.
+	// maxSubjects is the size limit of each of the two maps in a subjectSet. The set remembers the clients or requests for
+	// which the last call to an authenticator or authorizer got no answer.
 	maxSubjects = 1 << 14
 	// compactionThreshold is the number of removed requests below which a queue is not compacted.
 	compactionThreshold = 64
@@ -36,8 +36,8 @@ type request struct {
 	// inArrivals and inBacklog are the request's elements in queue.arrivals and procedure.backlog, or nil.
 	inArrivals, inBacklog *list.Element
 
-	// began is when the call was admitted. position is how many calls, including this one, may then have been queued inside
-	// the procedure. limit is the most that were allowed at that time.
+	// began is when the call was allowed to proceed. position was then the length of procedure.backlog: the calls, including
+	// this one, that may be queued at the callee. limit was the adaptive limit on that length.
 	began           time.Time
 	position, limit int
 }

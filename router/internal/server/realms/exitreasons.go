@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// maxExitReasons is the size of each of the two maps, newer and older, that record how the sessions of callees have ended. It
-// can be small, because report.Recorder looks up each entry within seconds.
+// maxExitReasons is the size limit of each map in calleeExitReasons, which records how the sessions of callees have ended.
+// It can be small, because report.Recorder looks up each entry within seconds.
 const maxExitReasons = 4096
 
 // calleeExitReasons maps the session IDs of this router's recently ended callees to the way they ended. It holds only callees that

@@ -40,7 +40,7 @@ func (h host) Event(name string, e *cluster.Event) cluster.Waiter {
 func (h host) Meta(e *cluster.MetaEvent) { h.withRealm(e.Realm, func(r *Realm) { r.meta.Event(e) }) }
 
 // WantsMeta reports whether this router needs a realm's meta events of the given kind. It returns true for a realm that this
-// router does not serve, because calls may be waiting for some of those events.
+// router does not serve, because calls to a newly active callee may be waiting until its meta event is published.
 func (h host) WantsMeta(name string, kind cluster.MetaKind) bool {
 	realm := h.Get(name)
 	return realm == nil || realm.meta.NeedsMetaEvents(kind)

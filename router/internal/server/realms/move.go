@@ -87,7 +87,7 @@ func (m *sessionMover) Open() (calls, invocations int) {
 	if calls+invocations == 0 || now.Before(m.notifyAt) || !now.Before(m.latestMoveStart) {
 		return calls, invocations
 	}
-	overlapping := len(m.overlappingInvocations()) // after Open, so that an invocation that ends in between still counts as open
+	overlapping := len(m.overlappingInvocations()) // count these last, so that one that ends between the two counts is not subtracted
 	if calls+overlapping == 0 {
 		return calls, invocations
 	}
@@ -107,10 +107,9 @@ func (m *sessionMover) Open() (calls, invocations int) {
 // canMove reports whether the client has opened its new session at another router, and only invocations can still delay the
 // move.
 //
-// A queued call delays the client's move to another router, unless the client repeats refused calls in order. Otherwise the
-// call might be refused at the drain deadline, and be repeated after the new session's calls. A call does not delay the move
-// if spec.queue will time it out while there is still time to move. The caller of an overloaded service always has such
-// calls; see flushQueuedCalls.
+// A call that is still queued for a callee delays the move, unless the client repeats refused calls in order. Otherwise it
+// might be refused at the drain deadline, and be repeated after the new session's calls. Calls that spec.queue will time out
+// before m.latestMoveStart are exempt, because the caller of an overloaded service always has some; see flushQueuedCalls.
 func (m *sessionMover) canMove() bool {
 	if m.state == nil || m.state.prepareRequestID.Load() == 0 || !time.Now().Before(m.latestMoveStart) {
 		return false
@@ -138,7 +137,8 @@ func (m *sessionMover) overlappingInvocations() []wamp.ID {
 }
 
 // Workloads returns the open invocations of each registration, except those that may continue after the client has moved to
-// another router. While such a long invocation was counted, the drain would not pause the registrations with short calls.
+// another router. They are omitted because a long invocation keeps the drain from pausing the registrations with short
+// calls.
 func (m *sessionMover) Workloads() map[wamp.ID]departure.Workload {
 	all := m.Session.Workloads()
 	if !m.canMove() {
@@ -156,8 +156,8 @@ func (m *sessionMover) Workloads() map[wamp.ID]departure.Workload {
 	return all
 }
 
-// Hold sets whether the session's new calls are held back. Shortly after a client with open calls was asked to move to
-// another router, they are let through, because its reply is a call too.
+// Hold sets whether the session's new calls are held back. They are not held for newSessionWait after a client with open
+// calls was asked to move to another router, because the client replies with a call of wamp.session.prepare_move.
 func (m *sessionMover) Hold(held bool) {
 	if held && time.Since(m.notifiedAt) < newSessionWait && m.state.prepareRequestID.Load() == 0 {
 		calls, _ := m.Session.Open()
@@ -168,7 +168,7 @@ func (m *sessionMover) Hold(held bool) {
 
 func (m *sessionMover) notify(now time.Time) {
 	m.state = &moveState{done: make(chan struct{})}
-	if !m.handler.move.CompareAndSwap(nil, m.state) { // the token's expiry is closing the session concurrently
+	if !m.handler.move.CompareAndSwap(nil, m.state) { // another goroutine is already closing the session, because its token expires
 		return
 	}
 	m.notifiedAt = now
@@ -236,9 +236,10 @@ func (h *handler) handleMoveCall(state *moveState, m *wamp.Message) {
 	}
 }
 
-// moveOut removes the session from the realm, but leaves its open calls and invocations running. It returns when no request
-// of the client's new session can overtake a request of this session. endOffer waits until the new session's router has read
-// the waiting times of the calls that the client will repeat, and then withdraws those times.
+// moveOut removes the session of a client that moves to another router from the realm, but leaves its open calls and
+// invocations running. It returns when no request of the client's new session can overtake a request of this session. It
+// also publishes how long the calls that the client will repeat have already waited. The result endOffer withdraws those
+// times, after waiting for the new router to read them.
 func (h *handler) moveOut() (endOffer func()) {
 	h.session.Via().BeforeWait()
 	var handedBack []ages.Call

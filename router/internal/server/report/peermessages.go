@@ -21,9 +21,10 @@ const (
 	// maxPeerMessageBytes limits the messages that the Recorders of different routers exchange: both the total size of the
 	// queued incoming messages, and the size of each outgoing message.
 	maxPeerMessageBytes = 8 << 20
-	// historyCopies is the number of routers to which a stopping router sends its history.
+	// historyCopies is the number of routers to which a stopping router sends its incident history.
 	historyCopies = 2
-	// historyTransferTimeout is the longest time that a stopping router waits for its Recorder to send the history to other routers.
+	// historyTransferTimeout is the longest time that a stopping router waits for its incident history to be sent to other
+	// routers.
 	historyTransferTimeout = 500 * time.Millisecond
 )
 
@@ -35,7 +36,7 @@ type peerMessage struct {
 	InstanceExits []formerInstance `json:"departures,omitempty"`
 	// ReleasedLeases lists the services and procedures whose job has released its lease at the sending router.
 	ReleasedLeases []view.Subject `json:"ran,omitempty"`
-	// History is the sending router's history, if that router is stopping.
+	// History is the sending router's incident history, if that router is stopping.
 	History *incidents.History `json:"history,omitempty"`
 }
 
@@ -132,8 +133,8 @@ func (r *Recorder) broadcastReleasedLeases() {
 	}
 }
 
-// TransferHistory records the last calls of this stopping router, and sends its history to other routers. It waits at most
-// historyTransferTimeout.
+// TransferHistory takes a last sample of this stopping router's call counts, and sends its incident history to other
+// routers. It waits at most historyTransferTimeout.
 func (r *Recorder) TransferHistory() {
 	r.mu.Lock()
 	recording := !r.since.IsZero()
@@ -154,8 +155,8 @@ func (r *Recorder) TransferHistory() {
 	}
 }
 
-// transferHistory records the last calls of this stopping router, and sends its history to other routers. It prefers routers whose
-// release is known to accept the history. It runs in the goroutine of Run.
+// transferHistory takes a last sample of this stopping router's call counts, and sends its incident history to other
+// routers. It prefers routers whose release is known to accept the history. It runs in the goroutine of Run.
 func (r *Recorder) transferHistory() {
 	r.recordChanges()
 	r.sample(time.Now())

@@ -51,7 +51,7 @@ func explainAttribute(role *auth.Role, authID string, attributes ownuris.Attribu
 	}
 	helps := func(other string) bool { return allows(role.ForClient(authID, ownuris.ConstantAttributes(other)), r) }
 	helped := slices.ContainsFunc(others, helps)
-	if !helped && strings.Contains(value, ".") { // such a value spans several components of the URI
+	if !helped && strings.Contains(value, ".") { // a value with dots spans several URI components, so try again with one that has none
 		r.URI = strings.ReplaceAll(r.URI, value, ownuris.DummyValue)
 		helped = helps(ownuris.DummyValue)
 	}

@@ -54,7 +54,7 @@ func (q *Queue) adoptPolicy(settings callsettings.Queue) {
 // applyPolicy adds a newly queued or moved call to its fairness group, and starts its queue timeout.
 func (q *Queue) applyPolicy(c *Call) {
 	if c.policy != nil {
-		c.policy.running.Release() // the call may have been sent and returned
+		c.policy.running.Release() // if the call was sent and came back, it no longer counts as running
 	}
 	if !q.HasPolicy() {
 		return

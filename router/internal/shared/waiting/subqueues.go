@@ -111,8 +111,8 @@ func (q *Queue) dequeue(c *Call) {
 	q.chargedCall = nil
 	if len(q.unrouted) > 0 {
 		calls := q.unrouted[0].calls
-		// Charge the queue's memory to the last call of the heap. It tends to leave late, so the charge rarely has to move
-		// again.
+		// The queue's own memory was charged to the caller of c, so charge it to another. The last call of the heap tends to
+		// leave late, so the charge rarely has to move again.
 		q.chargeQueueMemory(calls[len(calls)-1])
 	}
 }

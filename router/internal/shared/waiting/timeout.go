@@ -14,8 +14,9 @@ import (
 // A queue may only have guessed why a callee accepts no calls, and no call should be refused while a callee is idle. So the
 // queue asks the callee's router whether the callee is at its limit, and refusals wait for the answer.
 
-// limitConfirmationWait is how long a queue timeout is postponed at most, until the callee's router confirms that the callee is full. A
-// router of version 0.7.0 never confirms that, so the queue's own assumption decides after this time.
+// limitConfirmationWait is the longest time that the refusal of a timed-out queued call is postponed, for the callee's
+// router to confirm that the callee is at its concurrency limit. Routers of version 0.7.0 never confirm that, so after this
+// time the queue relies on its own guess.
 const limitConfirmationWait = 250 * time.Millisecond
 
 // Occupancy says whether calls wait because of a callee's concurrency limit. It is 0 in a message that neither asks for it
@@ -78,7 +79,7 @@ type limitCounts struct {
 	atLimit, unconfirmed int
 }
 
-// count adds t to the counts if n is 1, and removes it if n is -1.
+// count adds the callee t to the counts that apply to it if n is 1, and subtracts it if n is -1.
 func (c *limitCounts) count(t *blockedCallee, n int) {
 	if t.atLimit() {
 		c.atLimit += n
@@ -222,7 +223,7 @@ func (t *blockedCallee) occupancyAfter(why Reason) Occupancy {
 }
 
 // refuseOverdue refuses the calls whose queue timeout expired at least grace ago, and schedules the next refusal. It returns
-// false if the step's work budget runs out first.
+// false if it reaches the limit on the calls that one Machine.Step may process.
 func (q *Queue) refuseOverdue(grace time.Duration) bool {
 	m := q.m
 	for q.policy != nil && len(q.policy.running) > 0 {

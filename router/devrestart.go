@@ -70,7 +70,7 @@ func (d *Dev) runRouter(ctx context.Context, i int) error {
 			r.Close()
 		}
 		stop()
-		if err := <-ended; err != nil { // expected after Close has closed the listeners
+		if err := <-ended; err != nil { // an error is expected if r.Close above has closed the listeners
 			r.log.Debug("router ended with an error", "error", err)
 		}
 		r.log.Warn("router stopped on request", "down", request.downtime)

@@ -49,7 +49,7 @@ func (r *Router) drainOutgoing(ctx context.Context) {
 
 // closeOutgoing aborts all outgoing HTTP requests.
 func (r *Router) closeOutgoing() {
-	if r.egress == nil { // Start failed
+	if r.egress == nil { // Start failed before it set up outgoing HTTP requests
 		return
 	}
 	r.realms.Services.Close()

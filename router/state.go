@@ -203,8 +203,9 @@ func (r *Router) reportCPUShortage(before string) string {
 	return shortage
 }
 
-// excessRoutersWarning returns a warning if the running routers do not fit the WampCluster's number of replicas (see
-// cluster.Node.Surplus). It returns "" while the router is still joining, because it then knows only some of the others.
+// excessRoutersWarning returns a warning if, with partitionPolicy Majority, the connected routers are too many or have too
+// high pod ordinals for the WampCluster's replicas. It returns "" while the router is still joining, because it then knows
+// only some of the others.
 func (r *Router) excessRoutersWarning() string {
 	if !r.joined.Load() {
 		return ""

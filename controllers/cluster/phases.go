@@ -51,15 +51,15 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	recorded := run(r.recordImages, decoded)
 	families := run(r.replaceServices, decoded)
 	account := run(r.applyServiceAccount, decoded)
-	// The ConfigMap is applied before the StatefulSet. The number of routers in it must rise before the StatefulSet grows,
-	// and fall only after it has shrunk.
+	// Apply the routers' ConfigMap before the StatefulSet. The number of routers that the ConfigMap states must rise before
+	// the StatefulSet grows, and fall only after the StatefulSet has shrunk.
 	configured := run(r.applyRouterConfig, decoded, planned, watched)
 	headless := run(r.applyHeadlessService, families)
 	podsCanStart := gossipKey && adminToken && published && account && configured && headless
 	run(r.applyClientService, families)
 	budget := run(r.applyDisruptionBudget, decoded)
-	// These two phases wait until new pods can start. Otherwise a new port in the NetworkPolicy, or the deletion of the
-	// Certificate, would break old routers that cannot be replaced.
+	// Apply the NetworkPolicy and the Certificate only if new pods can start. A new port in the NetworkPolicy, or the
+	// deletion of the Certificate, breaks the running routers, so it must be possible to replace them.
 	policy := run(r.applyNetworkPolicy, podsCanStart)
 	certificate := run(r.applyCertificate, podsCanStart)
 	applied := run(r.applyStatefulSet, podsCanStart, onDelete, recorded, budget, policy, certificate)
@@ -102,7 +102,7 @@ func (s *scope) reportFailures() error {
 		switch {
 		case errors.As(err, &taken), errors.Is(err, errAdoptionForbidden):
 			permanent = cmp.Or(permanent, new(conditions.False(ReasonNameTaken, capitalized(err.Error())+".")))
-			s.requeueAfter(5 * time.Second) // no watch reports the deletion of the conflicting object
+			s.requeueAfter(5 * time.Second) // poll, since no watch reports when the object that occupies the name is deleted
 		case errors.Is(err, errUndecodable), errors.Is(err, errInvalidSetting):
 			permanent = cmp.Or(permanent, new(conditions.False(ReasonRefused, err.Error()+".")))
 		case ssa.Refused(err) != nil:

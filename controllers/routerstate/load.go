@@ -160,7 +160,7 @@ func (l *Loads) sum(cluster types.NamespacedName, part func(*loadStream) Load) (
 	onlyMinority := true
 	for _, name := range slices.Sorted(maps.Keys(view.Replicas)) {
 		if !view.Replicas[name].Connected {
-			continue // a lost router's calls have ended
+			continue // a disconnected router is assumed to have no open calls
 		}
 		connected = true
 		onlyMinority = onlyMinority && view.Replicas[name].State.Minority
@@ -206,7 +206,7 @@ func (l *Loads) run(c *clusterLoad, name types.NamespacedName) {
 	for {
 		select {
 		case <-l.watcher.ctx.Done():
-			return // ends the streams, too
+			return // the routers' load streams also end when the Watcher stops
 		case <-ticker.C:
 		}
 		l.mu.Lock()

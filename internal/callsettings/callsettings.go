@@ -198,8 +198,8 @@ func (r *Realm) resolve(uri string, registration Name, own, exact *Declaration) 
 	return folded.applyTo(member.Base)
 }
 
-// selects reports whether the service entry d makes registration part of its service. It assumes that both match the same
-// URI.
+// selects reports whether d, an entry of a WampService's spec.procedures, makes registration part of that service. It
+// assumes that d and registration both match the same called URI.
 func (d *Declaration) selects(registration Name) bool {
 	return registration.Match == wamp.Exact || d.Match == wamp.Prefix && strings.HasPrefix(registration.URI, d.URI)
 }

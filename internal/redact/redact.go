@@ -27,15 +27,16 @@ func Address(address string) string {
 		if start == 0 || !strings.Contains(address[start:], ":") {
 			return address
 		}
-		end = len(address) // a list of addresses was split at a comma in the password
+		end = len(address) // no @ follows, as when a list of addresses was split at a comma in the password
 	}
 	// Without a colon, mask the whole user part: it is a token, or the tail of a password that was split at a comma.
 	start += strings.Index(address[start:end], ":") + 1
 	return address[:start] + mask + address[end:]
 }
 
-// portMayBeginPassword reports whether an @ follows the port of a URL, as it does with the unescaped password 12/34.
-// An @ in the value of a query parameter does not count.
+// portMayBeginPassword reports whether the apparent port of u may be the start of an unescaped password, because an @
+// follows it. For example, ws://user:12/34@host parses as host "user" and port 12. An @ in the value of a query parameter
+// does not count.
 func portMayBeginPassword(u *url.URL) bool {
 	parameter, _, _ := strings.Cut(u.RawQuery, "=")
 	return u.Port() != "" && strings.Contains(u.Path+parameter+u.Fragment, "@")

@@ -139,9 +139,9 @@ func withoutCookie(request http.Header, name string) string {
 	return strings.ToValidUTF8(strings.Join(others, "; "), "?")
 }
 
-// evadesCookieRules applies when an authenticator assigns the client to another realm than it requested. It reports whether
-// the authenticator may have relied on a session cookie that the assigned realm would not accept. The arguments are the
-// authenticator's declarations in the requested and in the assigned realm.
+// evadesCookieRules reports whether an authenticator that has moved the client to another realm may have relied on a session
+// cookie that this other realm would not accept. asked is the authenticator's declaration in the realm that the client
+// requested, and selected is its declaration in the other realm.
 func (a *Attempt) evadesCookieRules(asked, selected *authenticator) bool {
 	return asked.cookie != selected.cookie && (a.byCookie || a.cookie(selected.cookie) != "" && !a.trustsSessionCookies())
 }

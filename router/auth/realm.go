@@ -19,8 +19,8 @@ type Realm struct {
 	roles         map[string]*Role
 	anonymous     *Role // nil when anonymous clients are not admitted
 	principals    map[string]*principal
-	// orderedPrincipals lists the principals in the order of their declaration. The fake principal for an unknown name imitates one of
-	// them. byKey maps cryptosign public keys to principals.
+	// orderedPrincipals lists the principals in the order of their declaration. To hide which authids exist, an unknown
+	// authid is challenged as a fake principal that imitates one of them. byKey maps cryptosign public keys to principals.
 	orderedPrincipals []*principal
 	byKey             map[string]*principal
 	// inTenantNamespace is true if the WampRealm is in another namespace than its WampCluster.
@@ -41,7 +41,7 @@ type Realm struct {
 	tokens        tokens
 	// attributeNames is the set of client attributes that the realm declares for any method of log-in.
 	attributeNames map[string]bool
-	// key is the secret from which fake principals for unknown names are derived.
+	// key is the secret from which the fake log-in challenges for unknown authids are derived.
 	key      []byte
 	problems []Problem
 }

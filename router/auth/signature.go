@@ -14,8 +14,8 @@ type SignedRequest struct {
 	// Action and URI are the requested action and its procedure or topic.
 	Action Action
 	URI    string
-	// Ambiguous is true if the signed text could have been signed for another purpose. The principal's general WAMP-CRA
-	// secret is then not accepted.
+	// Ambiguous is true if the request's body may be other signed text, such as a WAMP-CRA challenge, that is being replayed
+	// as a webhook. A signature made with the principal's WAMP-CRA secret is then not accepted.
 	Ambiguous bool
 	// Proves reports whether the request was signed with the given secret. It is called for unknown names too.
 	Proves func(secret []byte) bool

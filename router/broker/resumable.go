@@ -25,7 +25,8 @@ type resumeState struct {
 	live         bool
 	missedEvents bool               // true if events were missed before SUBSCRIBED, so a gap notice is due
 	stop         context.CancelFunc // cancels the replay of the history
-	// coveredByOneRule is true if one history rule covered all topics of the subscription when it last read the history.
+	// coveredByOneRule is true if a single entry of the realm's eventHistory matched all topics of the subscription when the
+	// subscription last read the history.
 	coveredByOneRule bool
 	// caughtUpAt is the time at which the replay of the history ended, in Unix microseconds. It is 0 if the subscriber did not
 	// resume from an earlier position.
@@ -52,8 +53,9 @@ func (b *Broker) makeResumable(s *subscription, r *subscribeRequest) {
 	r.inHistory = func(e *cluster.Event) bool {
 		origin, sequenced := e.Options.Uint(originOption)
 		at := e.Stamp
-		// An event without the id of a publishing router is ordered by its arrival time. sequenceOf does the same, but reads
-		// the fields Origin and Previous, which a retained event may carry only in its options.
+		// An event without the id of a publishing router is ordered by its arrival time. sequenceOf applies the same rule,
+		// but cannot be used here: it reads e.Origin and e.Previous, and a retained event may have these values only in
+		// e.Options.
 		if sequenced && origin == 0 {
 			at, _ = e.Options.Uint(previousOption)
 		}
@@ -214,8 +216,9 @@ func (b *Broker) reportGap(s *subscription) {
 	}
 }
 
-// SendPosition sends the current history position to the client's subscription, if that is resumable and has caught up.
-// Otherwise the position of a quiet topic would expire from a history that it shares with busy topics.
+// SendPosition sends the current position in the event history to the client's subscription, if that is resumable and has
+// caught up. Positions normally arrive with events. So without this call, the subscriber of a quiet topic would keep an old
+// position, which expires as busy topics fill the same history.
 func (c *Client) SendPosition(match wamp.Match, uri string) {
 	s := c.subscriptionTo(match, uri)
 	if s == nil {

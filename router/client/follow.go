@@ -56,7 +56,8 @@ func (c *Client) conflicts(b *binding) bool {
 			if b.hasTypedPattern() == other.hasTypedPattern() {
 				return true
 			}
-			// For compatibility, allow the pair if one sets "match" as a string and the other as a Match.
+			// For compatibility, only warn about the two subscriptions to the same pattern if one passes the option "match"
+			// as a string and the other as a Match.
 			slog.Warn("WAMP client has another subscription to a topic that it follows; events may be repeated or missed", "topic", b.uri)
 		}
 	}

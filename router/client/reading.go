@@ -73,7 +73,8 @@ func (r *eventReader) read(parent context.Context) (again bool) {
 	c.running.Go(c.connectAndRun)
 	defer c.Close()
 
-	// offer blocks until the loop has processed the event, so that any backlog stays in the subscription's bounded queue.
+	// offer passes an event to the program's range loop and blocks until it is processed, so that any backlog stays in the
+	// subscription's bounded queue.
 	arrived := make(chan *Event)
 	processed := make(chan struct{}, 1)
 	offer := func(e *Event) {

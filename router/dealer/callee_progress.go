@@ -23,7 +23,7 @@ func (cl *calleeSide) progress(id wamp.ID) {
 	inv.hasRecentProgress = true
 	cl.recordAnswer(inv, "")
 	if inv.copy != nil {
-		inv.copy.reroute = false // the caller has received a part of the result
+		inv.copy.reroute = false // no other callee may get the call once the caller has a partial result
 	}
 	caller := inv.caller
 	ahead := int(inv.bytesSinceCallerLagged)
@@ -42,7 +42,7 @@ func (cl *calleeSide) Continue(d *cluster.Delivery) error {
 // the call is not at this callee.
 func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) {
 	if !cl.session.Open() {
-		return true, nil // the call ends with the session
+		return true, nil // the callee's session is closing, which also ends the call
 	}
 	if cl.session.FullFor(d.Payload.Size()) {
 		return true, cluster.ErrBusy

@@ -142,7 +142,7 @@ func (c *callTracker) sendCopy(d *Dealer, s *callCopy, delay time.Duration) {
 		call.Flags |= cluster.LastAttempt
 	}
 	c.storeCopy(s)
-	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // the goroutine that delivers the answer must not block
+	time.AfterFunc(delay, func() { d.realm.Retry(&call) }) // on a new goroutine, since the one that reported the lost callee must not block
 }
 
 // countSuspectedCrash records that the call may have ended its callee's session, unless the given cause is empty. It returns

@@ -76,7 +76,8 @@ func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
 	if memory.Limit() == 0 {
 		return 0, nil
 	}
-	// 3*size is acquired below, and must not exceed half of the budget.
+	// Three times the answer's size is acquired below: two parts for encoding, and one for the send queue. Cap that total at
+	// half of the budget.
 	size = min(size, int(memory.Limit()/6))
 	ctx, cancel := context.WithTimeout(ctx, historyMemoryTimeout)
 	defer cancel()
@@ -85,7 +86,7 @@ func (m *Meta) reserve(ctx context.Context, size int) (int, error) {
 		return 0, &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 			"the router had no memory for this history within %v (limits.memory): try again, or ask for fewer events with limit", historyMemoryTimeout)}
 	}
-	// The send queue charges the answer to the budget itself, so release that share.
+	// Release the third that was acquired for the send queue, which reserves its own memory when the answer is queued.
 	memory.Give(size)
 	return 2 * size, nil
 }

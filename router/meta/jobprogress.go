@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// A job reports its progress in a topic with each lease call. maxWaiting limits the reported number of unprocessed
-	// events, and maxAge limits the reported durations.
+	// Whenever a background job requests or renews its lease, it reports how far it has read the topics that it consumes.
+	// maxWaiting limits the reported number of unprocessed events, and maxAge limits the reported durations.
 	maxWaiting = 1 << 30
 	maxAge     = 24 * time.Hour
 )
@@ -75,8 +75,8 @@ func (m *Meta) parseTopicProgress(caller *session.Session, entry wamp.Value) (co
 		caller.Via().BeforeWait() // counting a long backlog can block for milliseconds
 		reading.Unread = m.broker.Unread(caller, match, topic, position)
 	}
-	// Use the larger count. The client's count lacks the events that are not sent yet, and the history's count lacks the
-	// events that it has dropped.
+	// Both the client and the event history count the job's unprocessed events; use the larger number. The client misses the
+	// events that are not sent yet, and the history misses the events that it has dropped.
 	reading.Events = max(reading.Events, int(min(waiting, maxWaiting)))
 	return reading, true
 }

@@ -260,7 +260,8 @@ func (s *Session) AllowedPattern(action auth.Action, match wamp.Match, uri strin
 }
 
 func (s *Session) actions(r access.Request) auth.Action {
-	// The authorizer's answer about the current request also covers disclosure, so do not ask again.
+	// The authorizer's answer about the current request also says whether the client's identity may be disclosed, so do not
+	// ask again.
 	if r.Action == auth.Disclose {
 		return access.Decide(s.Role(), r, s.lastAnswer).May
 	}

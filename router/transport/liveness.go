@@ -12,8 +12,9 @@ const (
 	// The TCP keep-alive settings that package net applies to accepted connections.
 	defaultProbeInterval = 15 * time.Second
 	defaultProbes        = 9
-	// maxProbes is the largest count of TCP keep-alive probes that Linux accepts. The kernel must not give up before the
-	// router does: it would not repeat its reset, so a client whose network recovers would never reconnect.
+	// maxProbes is the largest count of TCP keep-alive probes that Linux accepts. It is used so that the router drops a
+	// silent connection before the kernel does. The kernel would send its TCP reset only once, so a client whose network
+	// recovers later would miss it and never reconnect.
 	maxProbes = 127
 )
 

@@ -111,7 +111,8 @@ func (p *conn) addToBatch(n int) (start int) {
 	p.reserve(n + len(zeros))
 	if !k.batchOpen {
 		k.batchOpen, k.start = true, len(o.buf.Last)
-		// Reserve a frame header with a 16-bit length, which most batches need. Otherwise finishBatch moves the payload.
+		// Reserve a frame header with a 16-bit length, which most batches need. If the finished batch needs a header of
+		// another size, finishBatch moves the payload.
 		k.head = p.framing.headerSize(max(n+batchPrefix, wsMaxControl+1))
 		o.buf.Last = append(o.buf.Last, zeros[:k.head]...)
 	}

@@ -61,9 +61,9 @@ type BodyError struct {
 
 func (e *BodyError) Error() string { return e.Reason }
 
-// body reads the body of a request, which must arrive within the handshake timeout. When it returns
-// nil it has answered the request; tooLong is then the size of a body that is too long. The caller
-// must release the body.
+// body reads the body of a request, which must arrive within the handshake timeout. The caller must release b. On failure,
+// or if the body is empty, it writes an error response and returns a nil b. tooLong is the body's size if that exceeds the
+// limit most, and otherwise 0.
 func (s *Server) body(w http.ResponseWriter, r *http.Request, most *sizeLimit) (b *requestBody, tooLong int) {
 	b, failed := s.readBody(w, r, most)
 	switch {
@@ -92,10 +92,10 @@ func (s *Server) readBody(w http.ResponseWriter, r *http.Request, most *sizeLimi
 		err = b.read(ctx, r.Body, most.bytes)
 	}
 	tooLong := r.ContentLength > int64(most.bytes) || len(b.bytes) > most.bytes
-	if err == nil && !tooLong { // otherwise keep the deadline, or net/http would wait for the rest of the body
+	if err == nil && !tooLong { // a failure keeps the read deadline, or net/http would wait for the rest of the body
 		_ = control.SetReadDeadline(time.Time{})
 	}
-	_ = control.SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout)) // the request's own deadline may be over
+	_ = control.SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout)) // the earlier write deadline may have passed during the read
 	var failed *BodyError
 	switch {
 	case errors.Is(err, ErrNoMemory):

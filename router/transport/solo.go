@@ -63,7 +63,7 @@ func (l *loopReader) switchToNetpoll() {
 // event loop.
 func (l *loopReader) readWithNetpoll(b []byte) (int, error) {
 	l.via.BeforeWait()
-	l.largeBuffer.Store(true) // makes the watcher interrupt this read once the connection is idle
+	l.largeBuffer.Store(true) // makes the periodic check of connections interrupt this read once it is idle
 	r := l.netpoll
 	r.buf, l.in.frames = b, 0
 	if !l.stream.raw.ReadDetached(r.call) {

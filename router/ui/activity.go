@@ -108,7 +108,7 @@ func (h *hub) nextPoll(p *peer) (pause time.Duration, registrations []uint64) {
 		}) {
 			pause = fastRotationPollInterval
 			if len(registrations) > 1 {
-				pause *= 2 // the browser redraws every rotation on each update
+				pause *= 2 // poll less often, since each update makes the browser redraw all round-robin animations
 			}
 		}
 		pause *= time.Duration((len(h.peers) + 3) / 4)
@@ -151,7 +151,7 @@ func (p *peer) readActivity(ctx context.Context, registrations []uint64) {
 	for _, page := range h.pages {
 		if page.activityChanged = true; turned {
 			page.wake()
-		} // otherwise the counters are sent with the page's next message
+		} // if no rotation has advanced, the counters wait for the page's next message
 	}
 }
 

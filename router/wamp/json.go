@@ -146,8 +146,8 @@ const (
 )
 
 // plainBytes returns how many leading bytes of x, which holds eight bytes of a JSON string, are ASCII other than a quote, a
-// backslash or a control character. marks has the top bit set in each byte that is not plain. A borrow can set a wrong bit
-// only after such a byte.
+// backslash or a control character. It tests all bytes at once, with subtractions that set the top bit of each other byte. A
+// borrow can wrongly mark a plain byte, but only after a correctly marked one, so the result is exact.
 func plainBytes(x uint64) int {
 	quote := x ^ '"'*lowBits
 	slash := x ^ '\\'*lowBits

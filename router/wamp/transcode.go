@@ -25,7 +25,7 @@ func transcodeWithin(to, from Format, raw []byte, limit int) ([]byte, error) {
 		return nil, fmt.Errorf("%w: no serialization %d or %d", ErrUnrepresentable, from, to)
 	}
 	if from == JSON && to != JSON && len(raw) > 0 && (raw[0] == '[' || raw[0] == '{') && scan.JSON(raw, 0) == len(raw) {
-		c.fromCheckedJSON() // the result is at most 2.25 times as large
+		c.fromCheckedJSON() // the limit can be checked afterwards: the output is at most 2.25 times the input
 		if len(c.dst) > limit {
 			return nil, ErrTooLarge
 		}

@@ -18,9 +18,9 @@ import (
 // pod of its release is left to show how many procedures to expect.
 const rollbackPause = 3 * time.Second
 
-// maxLookupWait is how long after a pod's last registration its readiness gate may wait for the rate-limited pod lookups of
-// other callees. The wait needs a limit, because some lookups are always pending if sessions come and go faster than the
-// rate limits allow.
+// maxLookupWait is how long after a pod's last registration its readiness gate may stay closed while the operator finds out
+// which pods the other callees run in. These lookups are rate-limited, so without maxLookupWait the gate would never open
+// while sessions come and go faster than that rate.
 const maxLookupWait = 30 * time.Second
 
 // missingProcedures describes the procedures of one WampService that a callee has not registered. A count of 0 means none.
@@ -113,9 +113,9 @@ func gateObstacle(p *gatedPod, all []*gatedPod, declared declarations, now time.
 	return "", 0
 }
 
-// mayServeLessThanUnidentifiedPod reports whether p may be replacing a pod that serves more than p and has not been identified yet.
-// It checks the callees whose pod lookup is pending. It reports true if one of them shares a WampProcedure or WampService
-// with p, and also serves a required one for which p has not registered.
+// mayServeLessThanUnidentifiedPod reports whether p may lack procedures of a pod that it replaces, judging by the callees
+// whose pods the operator has not looked up yet. It reports true if such a callee shares a WampProcedure or WampService with
+// p, and also serves a required one for which p has not registered.
 func (p *gatedPod) mayServeLessThanUnidentifiedPod(declared declarations) bool {
 	shared := func(key snapshot.ObjectKey) bool { return p.declarations[key] }
 	lacked := func(key snapshot.ObjectKey) bool { return !p.declarations[key] && !declared.optional[key] }

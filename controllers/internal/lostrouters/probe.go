@@ -41,9 +41,9 @@ type prober struct {
 	token  string
 }
 
-// probe probes all routers, and returns their answers by pod UID. If only some routers answer, they are probed again,
-// because their member lists have aged by probeTimeout during the wait. If they are not a majority, the silent routers are
-// probed again too.
+// probe reads the state of all routers, and returns the results by pod UID. If some routers stay silent, the others are read
+// a second time, because the member lists in their first answers are probeTimeout old by then. If the answering routers are
+// not a majority, all routers are read a second time.
 func (p prober) probe(ctx context.Context, pods []*corev1.Pod) map[types.UID]probeResult {
 	answers := p.probeOnce(ctx, pods)
 	reached := slices.DeleteFunc(slices.Clone(pods), func(pod *corev1.Pod) bool { return answers[pod.UID].silent })

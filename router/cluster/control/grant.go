@@ -112,8 +112,9 @@ func (m *Machine) decideGrant(from *Peer, a *registerRequest) *registrationGrant
 	case declared != nil && declared.Override:
 		invoke = declared.Invoke
 	case declared != nil && taken && existing != declared.Invoke:
-		// The declared policy differs from the callees' policy, so no REGISTER can match both. The edited declaration may be
-		// a mistake, and must not by itself send calls to standbys.
+		// The manifest declares another invocation policy than the existing callees use, so no REGISTER can match both. The
+		// callees are not switched to the declared policy: the edit may be a mistake, and must not by itself send calls to
+		// standbys.
 		return &registrationGrant{Error: wamp.ErrInvocationPolicyMismatch, Text: fmt.Sprintf(
 			"%q is declared with invoke %q, but its callees have registered with %q; declare enforcement: Override to change the policy while they run",
 			key.URI, declared.Invoke, existing)}
@@ -129,7 +130,7 @@ func (m *Machine) decideGrant(from *Peer, a *registerRequest) *registrationGrant
 		invoke = registry.First
 	}
 	stamp := uint64(m.Now.UnixMicro())
-	if stamp <= m.maxStamp { // jitter keeps the two sides of a partition from picking equal sort keys
+	if stamp <= m.maxStamp { // stamps order the callees; jitter keeps the sides of a network partition from picking equal ones
 		stamp = m.maxStamp + 1 + uint64(m.random(256))
 	}
 	switch {

@@ -202,8 +202,8 @@ type SessionMessage struct {
 	Content []byte
 }
 
-// KeptEventsRequest requests the receiver's retained events and event history of a realm. They are sent on the connection
-// for calls.
+// KeptEventsRequest requests the receiver's retained events and event history of a realm. The receiver sends these events on
+// the connection that carries calls between the two routers, not on the control connection.
 type KeptEventsRequest struct {
 	_     struct{} `cbor:",toarray"`
 	Realm string
@@ -278,7 +278,8 @@ func (*revokeRequest) kind() MessageKind { return kindRevoke }
 
 func (*ownerReplaced) kind() MessageKind { return kindOwnerReplaced }
 
-// Append encodes a message: its kind, then CBOR, or for lists the format in encoding.go.
+// Append appends the encoding of m to dst: one byte for its kind, and then its body. RecordsChange and WholeList use the
+// format in encoding.go, and all other messages use CBOR.
 func Append(dst []byte, m Message) ([]byte, error) {
 	switch m := m.(type) {
 	case *RecordsChange:

@@ -39,7 +39,8 @@ type Link struct {
 	peerCPUStarved    atomic.Bool         // true if the other side has announced a lack of CPU
 	starvationNotice  starvationNotice    // whether the other router knows that this one is short of CPU
 	starvation        *starvationDetector // detects a lack of CPU here; shared by the links of a Mesh
-	// paddings records the members whose network path is tested for large packets. The links of a Mesh share it.
+	// paddings records the routers whose handshakes are padded, to test whether the network path to them drops large
+	// packets. The links of a Mesh share it.
 	paddings        *handshakePaddings
 	largePingDue    atomic.Bool   // true if a ping should test the path for large packets
 	movedStreams    atomic.Int32  // how many relayed connections were replaced by direct ones
@@ -213,9 +214,9 @@ func (l *Link) Run(user Handler) error {
 				}
 				continue
 			}
-			// Received frames are deliberately not counted toward the reader's limit for direct writes, so that this
-			// goroutine itself writes the messages that they cause. These go to many client connections, and waking a writer
-			// goroutine for each costs more than the writes.
+			// A goroutine that reads many messages at once normally leaves the resulting writes to the writer goroutines.
+			// This reader deliberately omits via.Received, so that it does these writes itself. They go to many client
+			// connections, and waking a writer goroutine for each costs more than the writes.
 			if err := user.Frame(b, via); err != nil {
 				return err
 			}
@@ -231,7 +232,7 @@ func (l *Link) Run(user Handler) error {
 	wg.Go(func() {
 		defer close(silences)
 		err := l.monitor(&user, silences)
-		l.paddings.noteLinkError(l, err) // enable the large-packet test before the other side redials
+		l.paddings.noteLinkError(l, err) // before Close, so that the next handshake can already test for dropped large packets
 		l.Close(err)
 	})
 	wg.Wait()

@@ -69,8 +69,9 @@ func (c *crossbar) convertTransport(worker workerScope, from *value) {
 	c.transports = append(c.transports, point)
 }
 
-// finishListener configures the WampCluster's listener from the transports' options. It ignores the options of transports
-// that were more restricted than the new listener.
+// finishListener configures the WampCluster's listener from the options of the Crossbar.io transports. It ignores the
+// options of a transport that fewer clients could reach than the new listener, because it was less exposed or required other
+// client certificates.
 func (c *crossbar) finishListener() {
 	for _, point := range c.accessPoints {
 		if options := point.config.object("options"); point.config == nil || c.listener.isMoreOpenThan(point.endpoint) {

@@ -71,8 +71,8 @@ func (x *Router) choose(p *registry.Procedure, v *registry.CalleeList, r *routin
 			return waiting.SendResult{}
 		}
 		if why.LacksCapacity() && r.skippedKeyedCallee(v) {
-			// Do not wait for this substitute callee alone, or later calls with the same key would overtake r at the key's
-			// usual callee.
+			// r's routing key selects another callee, which is at its concurrency limit, and the substitute e is full too.
+			// Do not wait for e alone, or later calls with the same key would overtake r at the key's usual callee.
 			why = waiting.Limit
 		}
 		if !r.skipCallee(v, e.Stamp, why) {
@@ -97,8 +97,9 @@ func (x *Router) skipReason(p *registry.Procedure, v *registry.CalleeList, e *re
 	case v.Open() && !r.Keyed(v) && len(v.Entries) > 1:
 		return waiting.Limit
 	}
-	// The call needs permission from the callee's router, which has not answered yet; its answer will correct the reason.
-	// Busy is the safe guess: it moves no key to another callee, and keeps the order across procedures.
+	// The callee's router must first reserve capacity for the call, and has not answered yet, so the real reason to wait is
+	// unknown. Until it answers, Busy is the safe guess: it diverts no call with a routing key to another callee, and keeps
+	// the order of calls across procedures.
 	return waiting.Busy
 }
 

@@ -147,15 +147,16 @@ func (x *Router) endSend(r *routing, number uint64, to *registry.Member, sent bo
 		r.order.paths.FinishSend()
 	}
 	if !sent {
-		// If the call is no longer stored, it was answered when the links broke.
+		// If the call is no longer in x.open, its caller was already answered when the links to the other router broke, so
+		// it must not be routed again.
 		_, stored := x.open.take(number)
 		return !stored
 	}
 	if r.caller.Open() {
 		return true
 	}
-	// The call was canceled meanwhile, and the cancellation missed it: it used an earlier call number, or was sent before
-	// the call.
+	// The call was canceled while it was being sent, so cancel it again. The first cancellation had no effect: it named the
+	// number of an earlier attempt to send the call, or went out before the call.
 	i := &Interruption{Mode: KillNoWait, Reason: wamp.ErrCanceled}
 	if !x.cancelRemote(number, i) {
 		peer.Send(to, nil, x.cancellation(number, r.procedure, nil, i))
@@ -210,7 +211,8 @@ func (x *Router) onAnswer(via *backlog.Via, from *registry.Member, answer wire.A
 	a.Served = answer.CalleeDuration
 	a.Details = answer.Details
 	a.Payload = answer.Payload
-	// A callee's error must not look like a refusal by the router. Older routers do not remove that marker, so do it here.
+	// A callee may pass on an error that a router has marked as "not executed", which is false for this call. Older routers
+	// do not remove that mark from their callees' errors, so do it here.
 	if a.Error != "" {
 		a.Error, a.Payload = refusals.ConvertCalleeError(a.Error, a.Payload)
 	}

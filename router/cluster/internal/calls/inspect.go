@@ -5,7 +5,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The methods here let the simulation look into a Router.
+// The methods in this file expose a Router's internal state to the simulation tests.
 
 // SetWaitingHooks sets two callbacks, either of which may be nil. holdBegan is called when the first call of a URI begins to
 // wait for a callee to register. afterStep is called after each waiting.Machine.Step, so that tests can check the queues.
@@ -17,7 +17,7 @@ func (x *Router) SetWaitingHooks(holdBegan func(), afterStep func(*waiting.Machi
 // QueueCount returns the number of queues of waiting calls.
 func (x *Router) QueueCount() int { return int(x.queued.queueCount.Load()) }
 
-// ArbiterCount returns the number of callees here for which calls wait.
+// ArbiterCount returns the number of this router's callees for which calls are waiting.
 func (x *Router) ArbiterCount() int { return int(x.arbiters.count.Load()) }
 
 // Overtakes reports whether delivering call to a local callee would overtake waiting or refused calls. origin is the hash of

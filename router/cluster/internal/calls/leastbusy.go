@@ -91,7 +91,8 @@ func (b *balancer) countSentCall(x *Router, p *registry.Procedure, e *registry.E
 		b.prune(p)
 		l = &remoteLoad{member: e.Member, Load: registry.Load{Limit: int(p.Callees().Concurrency)}}
 		b.loads[e.Stamp] = l
-		// Ask for the callee's load, since it may have long calls whose end would be reported only much later.
+		// Ask the callee's router for the callee's load now. It otherwise reports only when a call ends, which can be much
+		// later if the callee has long calls.
 		peer.Send(e.Member, nil, wire.Load{Procedure: wire.Procedure{ID: p.ID}, Requester: x.self.Hash, Turn: turn})
 	}
 	l.unreportedCalls = append(l.unreportedCalls, turn.Seq)

@@ -56,10 +56,11 @@ func (x *Router) patternSettings(r *routing, p *registry.Procedure, v *registry.
 	return new(settings)
 }
 
-// prepareForUnknownCallee prepares a call without a known callee, before it is sent to the router responsible for the
-// procedure. That router may know a callee that asks for the caller's identity, which only this router can add; the dealer
-// of any other callee removes it. That router looks only for an exact registration, so the settings for an exact match
-// apply. The result is a Waiter if the call cannot be sent yet.
+// prepareForUnknownCallee prepares a call for which this router knows no callee, before the call is sent to the router
+// responsible for the procedure. It adds the caller's identity, because the eventual callee may ask for it and no other
+// router can add it. The callee's dealer removes the identity if it was not asked for. The call gets the settings for an
+// exact match, because the receiving router looks only for an exact registration. The result is a Waiter if the call cannot
+// be sent yet.
 func (x *Router) prepareForUnknownCallee(r *routing) Waiter {
 	flags := registry.DiscloseCaller
 	settings := x.DeclaredSettings(r.realm).Lookup(r.uri, &callsettings.Name{Match: registry.Exact, URI: r.uri})

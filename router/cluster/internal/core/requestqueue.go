@@ -24,8 +24,8 @@ const (
 	// batches would delay calls at all routers. Smaller ones would lower the throughput: each costs several writes on every
 	// link, and a busy router runs only some tens of them in a second.
 	maxRequestsPerStep = 128
-	// minBatch is the minimum number of simultaneous client requests that form a batch, for whose answers later requests
-	// wait. It keeps clients that make one request at a time from waiting for each other.
+	// minBatch is how many client requests, such as REGISTERs, must be handled together before later requests are held back
+	// until these are answered. The minimum keeps clients that make one request at a time from waiting for each other.
 	minBatch = 8
 	// stallTime is how long the limit of pending client requests (MaxPending) must have been reached before they are
 	// considered stuck. They then wait for something other than CPU time, such as a router to approve them. So that they do
@@ -290,9 +290,9 @@ func (c *Core) admit(requests []request) {
 	}
 }
 
-// StepInOrder runs f on the state machine, after all queued requests of session. Thousands of sessions may start and end at
-// once. Only one of them at a time competes with timers and other routers' messages for the Core's mutex, and realms are
-// served round-robin.
+// StepInOrder runs f on the state machine, after all queued requests of session. Concurrent calls first queue for a separate
+// lock, which serves the realms round-robin. So even if thousands of sessions start or end at once, only one of them
+// competes with timers and other routers' messages for the Core's mutex.
 func (c *Core) StepInOrder(realm string, session wamp.ID, f func(*control.Machine)) {
 	c.sessionsLockUsers.Add(1)
 	c.sessionsLock.Lock(realm)

@@ -25,8 +25,9 @@ type permissionState struct {
 // forbiddenProcedures explains why an instance must not become active: it names required procedures of the service that the instance's role
 // may not register. Either field may be zero.
 type forbiddenProcedures struct {
-	// declared is an entry of the WampService that this instance's role may not register: a procedure, or a pattern that the
-	// realm grants to another role. comparePermissions recomputes it each time.
+	// declared is a required procedure or pattern that the WampService lists, and that this instance's role may not
+	// register. A pattern counts only if the realm's permissions show that it is meant for another role (see
+	// patternsOfOtherRoles). Unlike the field registered, it does not depend on its previous value.
 	declared Key
 	// registered is a procedure that this instance's role may not register, but that a more privileged instance of the same
 	// service has registered. It stays set after that registration ends, so that this instance does not take over while the
@@ -135,9 +136,8 @@ func (m *Machine) MissingPermissions(service Key, role string) []Key {
 }
 
 // patternsOfOtherRoles returns the URI patterns of the service s that are evidently meant for another role than the
-// session's. That role must have a permission with exactly that pattern, be allowed to register the whole service, and have
-// been used by an instance. A much broader permission, such as an administrator's, does not show which role the service is
-// meant for.
+// session's. A pattern is meant for a role if the role has a permission with exactly that pattern, may register the whole
+// service, and has been used by an instance. A much broader permission, such as an administrator's, is no such evidence.
 func (m *Machine) patternsOfOtherRoles(s *service, session wamp.ID) []Key {
 	info, ok := m.table.Sessions.Get(session)
 	if !ok {
@@ -237,8 +237,8 @@ func (m *Machine) noteRegistered(procedure Key, session wamp.ID) {
 	}
 }
 
-// mayRunJob reports whether the permissions of the instance c allow it to run the background job that is named by the
-// procedure job.
+// mayRunJob reports whether the permissions of the instance c allow it to run its service's background job. job is the
+// procedure that the instance names when it requests the job's lease.
 func (m *Machine) mayRunJob(c *candidate, job Key) bool {
 	for procedure := range m.sessions[c.entry.Session].revoked {
 		service, _ := m.declaredIn(procedure)

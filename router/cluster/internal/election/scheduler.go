@@ -191,7 +191,8 @@ func (m *Machine) Tick() {
 	m.scheduler.ticked = true
 	m.advanceLongCallWaits()
 	m.runPolls()
-	// Active instances are evaluated after the loop, since they may set a timer that is due at once.
+	// Collect the timers of active instances, and evaluate those instances after the loop below. An evaluation may set a
+	// timer that is due at once, which the loop would fire again.
 	var holders []timer
 	for len(m.scheduler.timers) > 0 && !m.now.Before(m.scheduler.timers[0].at) {
 		t := heap.Pop(&m.scheduler.timers).(timer)

@@ -71,7 +71,7 @@ func (c *Conn) Write(b []byte) (int, error) {
 	}
 	o.pending = append(o.pending, b[n:]...)
 	o.blocked.Store(true)
-	c.writePending() // retry, since notify ignored writable events until blocked was set
+	c.writePending() // retry, since the loop ignored the socket becoming writable until blocked was set
 	return len(b), o.err
 }
 

@@ -134,7 +134,8 @@ func (p *Publisher) WaitForSlow(publication uint64, size int, allowance *Allowan
 		return
 	}
 	wait()
-	// As in a token bucket, time without waiting earns the right to wait, up to a total of SubscriberWait.
+	// Limit the time spent waiting for slow subscribers as a token bucket would: each wait postpones the next by
+	// waitTimeDivisor times its duration, and at most SubscriberWait of unused waiting time can be saved up.
 	if earliest := began.Add(-waitTimeDivisor * SubscriberWait); p.nextWait.Before(earliest) {
 		p.nextWait = earliest
 	}

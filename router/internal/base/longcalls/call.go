@@ -14,8 +14,8 @@ const (
 	// MaxSafePause is how long a handover can keep calls waiting, so that they still end within the client libraries'
 	// default timeout.
 	MaxSafePause = 8 * time.Second
-	// EndlessStreamFactor is the age from which a stream is considered endless, as a multiple of the timeout for finishing open
-	// calls.
+	// EndlessStreamFactor sets the age from which a call with progressive results is assumed never to end. That age is
+	// EndlessStreamFactor times the time allowed for finishing open calls (failover.finishWithin or drainTimeout).
 	EndlessStreamFactor = 3
 )
 

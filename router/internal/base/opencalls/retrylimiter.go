@@ -9,9 +9,9 @@ const (
 	// The router collects the latencies of an authenticator's or authorizer's slow answers, to detect that it queues calls
 	// internally. These statistics are reset after statsResetAfter without a slow answer.
 	statsResetAfter = 5 * time.Second
-	// An overloaded authenticator or authorizer answers the first calls of a burst, and lets the rest time out.
-	// minTrailingTimeouts is how many of these later calls must time out before the router assumes such a queue. Each
-	// timeout of an early call speaks against a queue, and requires that many more.
+	// minTrailingTimeouts is how many of the last calls of a burst must time out before the router assumes that an
+	// authenticator or authorizer queues calls internally. Such a procedure answers the first calls and lets the rest time
+	// out. So each timeout of an early call speaks against a queue, and raises the threshold by another minTrailingTimeouts.
 	minTrailingTimeouts = 8
 	// retryLimitDuration is how long retries to an overloaded authenticator or authorizer stay limited after its internal
 	// queue is estimated to be empty.
@@ -122,7 +122,7 @@ func (q *retryLimiter) recordAnswer(r *request, now time.Time) {
 		return
 	}
 	q.lastAnswer = now
-	if took >= uncachedLatency { // the procedure has finished the calls that had timed out
+	if took >= uncachedLatency { // a computed answer shows that the procedure has worked off the timed-out calls
 		q.limitedUntil = now.Add(retryLimitDuration)
 	}
 	// Allow one more concurrent retry if, at the estimated time per call, all would be answered in time. Also allow it after
@@ -146,8 +146,8 @@ func (q *retryLimiter) recordTimeout(r *request, now time.Time) {
 		}
 		return
 	}
-	// Look for an internal queue only if a later call has been answered. Otherwise the general limit on open calls handles
-	// the timeout.
+	// Check whether the procedure queues calls internally only if it has answered a call that was made after r. Otherwise
+	// adaptiveLimit, which caps all open calls, handles the timeout.
 	if r.inBacklog == nil && q.stats.indicatesQueueing(now) {
 		q.timePerCall = min(q.stats.last.Sub(q.stats.began)/time.Duration(q.stats.answers), targetLatency)
 		q.limit = 1

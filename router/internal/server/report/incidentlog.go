@@ -99,8 +99,8 @@ func (r *Recorder) logIncidents(final bool) {
 	l.ignoreBefore = now.Add(-longWindow)
 }
 
-// lineOf returns the line that was last logged for incident, and reports whether there is one. It tries the key of each
-// event, because an earlier event may since have become the incident's first.
+// lineOf returns the line that was last logged for incident, and reports whether there is one. Lines are stored under an
+// incident's first event. An earlier event may have been added to the incident since, so lineOf tries all of its events.
 func (l *incidentLog) lineOf(incident *incidents.Incident) (loggedLine, bool) {
 	for i := range incident.Events {
 		line, known := l.lines[keyOfEvent(&incident.Events[i])]

@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// rejectionProblems returns a problem for each callee of this router that keeps rejecting most calls. The callee's router
-// evaluates that, because the callers' routers count all procedures that match a service's pattern together. Authenticators
-// are skipped, because their errors are refused log-ins, which any client can cause.
+// rejectionProblems returns a problem for each callee of this router that keeps answering most calls with errors. The
+// callers' routers are not used for this check, because they keep one combined count for all procedures that match a
+// service's pattern. Authenticators are skipped, because their errors are refused log-ins, which any client can cause.
 func (f *ProblemFinder) rejectionProblems(docs *config.Documents) []view.Problem {
 	var found []view.Problem
 	for _, run := range f.reporter.realms.Calls.Runs() {

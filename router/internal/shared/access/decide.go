@@ -66,8 +66,8 @@ func (d Decision) With(answer *Answer) Decision {
 	case d.Ask == nil || answer == nil || answer.By != *d.Ask:
 		return d
 	case answer.Err != nil:
-		// Refuse everything: a pattern subscription that covered only the statically permitted topics would lose events
-		// unnoticed.
+		// The authorizer has failed, so refuse even the actions that static permissions allow. A pattern subscription that
+		// covered only the statically permitted topics would lose events unnoticed.
 		return Decision{}
 	}
 	return Decision{May: d.May | answer.May}
@@ -110,7 +110,7 @@ func CallOfRoleContinues(before, now *auth.Role, procedure string) bool {
 			continue
 		}
 		if now.UnfilledAttribute() != before.UnfilledAttribute() {
-			value = "" // the caller's value of the new attribute is unknown
+			value = "" // the new role uses another client attribute, whose value for this caller is unknown
 		}
 		if continues = CallContinues(earlier, now.ForClient(authID, value), procedure); !continues {
 			return false

@@ -94,9 +94,9 @@ func (m *Machine) initCall(c *Call, q *Queue) {
 	}
 	c.rankOffset = c.Position - m.positions.rank(c.Position, c.Since, m.now)
 	if q.hasHeldCalls && len(q.unrouted) > 0 {
-		// A call that was first made at another router may be sorted before calls that have long waited for a callee, and
-		// only the first of these calls is checked for expiry. So treat it as having waited for a callee too, or the calls
-		// behind it would fail late.
+		// c was first made at another router, so it may be sorted before calls that have long waited for a callee to
+		// register. Only the call at the front is checked for expiry. So give c the waiting time of the current front call,
+		// up to c's own age, or the calls behind c would fail late.
 		c.unroutedTime = max(c.unroutedTime, min(m.now.Sub(c.Since), q.unrouted[0].first().HoldUsed()))
 	}
 }

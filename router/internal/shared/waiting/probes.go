@@ -101,15 +101,15 @@ func (q *Queue) noteRefusal(c *Call, refusal Refusal) {
 	switch {
 	case why == Gone && callee != nil:
 		q.setReason(q.block(callee, why), why)
-	case why == Gone && c.refusalCount == 1: // no backoff: the choosing router has probably learned that the callee left
+	case why == Gone && c.refusalCount == 1: // no backoff: the router that chose the callee probably knows by now that it left
 	case why == NotOwner:
 		q.notOwner = refusal.From
 	case why.LacksCapacity() && callee != nil:
 		q.block(callee, why)
 		if c.refusalCount > 1 && q.callees.Open() && !c.Request.Keyed(q.callees) {
-			q.blockEligible(c, why) // so that the payload is not sent to every callee and back
+			q.blockEligible(c, why) // treat all eligible callees as full, or the payload would go to each and back
 		}
-	case why.LacksCapacity() && refusal.Callee == 0 && q.blockEligible(c, why): // the choosing router found all callees full
+	case why.LacksCapacity() && refusal.Callee == 0 && q.blockEligible(c, why): // the router that chooses the callees found all of them full
 	default:
 		q.ownerBackoffUntil = q.m.now.Add(ownerBackoffAfter(c, why))
 	}
@@ -128,7 +128,8 @@ func ownerBackoffAfter(c *Call, why Reason) time.Duration {
 }
 
 // CheckOwnerBackoff reports whether calls must not be sent yet to owner, the router that chooses the callees, because it has
-// refused a call. If that router has denied having the role, it is polled with messages without payload until it accepts it.
+// refused a call. If owner has answered that it is not responsible for the procedure, CheckOwnerBackoff polls it with
+// probes, which carry no payload, until it confirms that it is.
 func (q *Queue) CheckOwnerBackoff(owner *registry.Member) bool {
 	m := q.m
 	if m.now.Before(q.ownerBackoffUntil) {
@@ -153,10 +154,10 @@ func (q *Queue) bind(c *Call, stamp uint64) {
 	if t == nil || t.reason == Gone || !q.callees.Open() || len(q.callees.Entries) == 1 {
 		return
 	}
-	q.setReason(t, Busy) // the earlier reason may have been a guess
+	q.setReason(t, Busy) // the reason recorded for waiting for this callee may have been only a guess
 	if c.Request.Keyed(q.callees) && c.Request.SoleCallee(q.callees) == t.callee {
-		// The call waits for the callee of its key anyway. If the key moves to another callee, the call must move along with
-		// that key's later calls.
+		// Do not restrict c: its routing key selects this callee anyway. If the key is later assigned to another callee, c
+		// must go there together with the later calls with that key.
 		return
 	}
 	c.boundTo = stamp
@@ -194,7 +195,8 @@ func (q *Queue) probeAfterRefusal(from *registry.Member) {
 		paths = q.probe.pending
 	}
 	if slices.ContainsFunc(paths, func(p Path) bool { return p.To == from }) {
-		// A probe to that router is under way. Its answer arrives after every call that the router sends back.
+		// A probe to the refusing router is already under way. No second one is needed, because its answer arrives after
+		// every call that the router sends back.
 		return
 	}
 	q.probePaths(q.appendPaths(paths, from))

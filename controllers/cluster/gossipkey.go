@@ -47,9 +47,9 @@ func (k keyState) annotations() map[string]string {
 }
 
 // ensureGossipSecret ensures that the gossip key's Secret exists and contains the keys that this process last read or wrote.
-// A deleted or edited Secret is restored, so that new routers can still talk to running routers. After the operator starts,
-// it accepts keys that an operator wrote. Keys that someone else wrote meanwhile are replaced from the backup Secret (see
-// backUpKeys).
+// A deleted or edited Secret is restored, so that new routers can still talk to running routers. A process that has just
+// started knows no keys yet, so it trusts the Secret if an operator wrote the keys last. If another client did, it restores
+// them from the backup Secret (see backUpKeys).
 func (r *Reconciler) ensureGossipSecret(ctx context.Context, s *scope) error {
 	m := &s.memory.gossip
 	known := len(m.state.keys) > 0

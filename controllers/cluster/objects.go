@@ -64,7 +64,8 @@ func (r *Reconciler) imageOf(cluster *v1alpha1.WampCluster) string {
 // the spec has an invalid setting, it applies only the number of replicas.
 func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	if s.lacksIssuedCertificate {
-		// New pods would wait for the certificate's Secret, and the kubelet retries the mount with a growing back-off.
+		// Apply nothing until the certificate has been issued. New pods could not mount its Secret, and the kubelet retries
+		// a failed mount with a growing back-off.
 		return nil
 	}
 	if s.invalidSetting != nil {

@@ -115,8 +115,8 @@ func (r *Reconciler) repairPlacement(ctx context.Context, s *scope) error {
 	view := r.rolloutView(s, set)
 	unsettled := func(p rolloutPod) bool { return p.outdated || p.surplus || p.stopping || !p.ready }
 	settled := !isGenerationUnobserved(set) && len(view.pods) == view.desired && !slices.ContainsFunc(view.pods, unsettled)
-	// Wait a moment after all pods are ready. If nodes are being drained one after another, the next drain then begins
-	// first.
+	// Evict only after all pods have been ready for gracePeriod. If nodes are being drained one after another, that gives
+	// the next drain time to begin before this eviction.
 	if !s.hasLasted(&s.memory.readyToMoveTimer, settled, gracePeriod) {
 		return nil
 	}

@@ -81,8 +81,9 @@ func (r *Reconciler) imageRecord(cluster *v1alpha1.WampCluster, set *appsv1.Stat
 	return record
 }
 
-// recordImages stores in a StatefulSet annotation which images have had a ready router, and which image is being tested as a
-// canary. It runs before the pod template changes, so that the earlier release's image needs no such test after a rollback.
+// recordImages stores in a StatefulSet annotation which images have had a ready router, and which image this WampCluster is
+// testing as a canary. It runs before the pod template changes, so that the outgoing image is recorded as working and needs
+// no canary test after a rollback.
 func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 	set, err := r.statefulSet(ctx, s)
 	if err != nil || set == nil || !metav1.IsControlledBy(set, s.cluster) {
@@ -101,8 +102,8 @@ func (r *Reconciler) recordImages(ctx context.Context, s *scope) error {
 		return nil
 	}
 	err = r.writeRecord(ctx, set, trial.Annotation, &record)
-	// Continue after a refusal. An admission policy may refuse every edit of the StatefulSet except the correction of its
-	// template, which a later phase applies.
+	// Continue if the API server refuses the annotation. An admission policy may refuse every edit of the StatefulSet until
+	// its pod template is corrected, which happens later in this reconcile.
 	if apierror.Classify(err).IsRefusal() {
 		ctrl.LoggerFrom(ctx).Error(err, "recording the images that have served")
 		return nil

@@ -20,9 +20,9 @@ const (
 // maxListedProcedures is the most missing procedures that a condition's message names.
 const maxListedProcedures = 3
 
-// asProcedure converts a WampService to a WampProcedure whose callees are the service's instances, so that both kinds share
-// the status code. The result has failover.exclusive only if the spec sets it explicitly. The default follows the cluster's
-// partitionPolicy, and so can never conflict with it.
+// asProcedure converts a WampService to a WampProcedure whose callees are the service's instances, so that the same code
+// computes the status of both kinds. The result has failover.exclusive only if the spec sets it explicitly, because only an
+// explicit value can conflict with the cluster's partitionPolicy. The default is derived from that policy.
 func asProcedure(service *v1alpha1.WampService) *v1alpha1.WampProcedure {
 	procedure := &v1alpha1.WampProcedure{
 		ObjectMeta: service.ObjectMeta,
@@ -67,7 +67,7 @@ func serviceStatus(o observation, before *v1alpha1.WampServiceStatus, now time.T
 	if !o.service.Invoke.HasActiveCallee() {
 		out.Term = int64(o.service.Term)
 	}
-	common.EjectedCallees = 0 // recount from the listed instances only, to match asProcedure
+	common.EjectedCallees = 0 // count only those in InstanceList, as asProcedure does for the stored status
 	for i, callee := range common.CalleeList {
 		out.InstanceList = append(out.InstanceList, v1alpha1.InstanceStatus{
 			CalleeStatus:     callee,

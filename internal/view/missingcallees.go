@@ -14,22 +14,22 @@ const CalleeMissing Reason = "CalleeMissing"
 // the status.
 const maxMissingCalleeNotices = 5
 
-// MissingCallee is a service or procedure with "standbys: 0" that has no callee, and whose spec.hold is too short for a cold
-// start. Its callee has probably died. It is only a notice, because some autoscaled manifests look the same and must pass
-// `status --check`.
+// MissingCallee is a service or procedure with "standbys: 0" that has no callee, and whose spec.hold is too short for calls
+// to wait until an autoscaler starts one. So its callee has probably died. It is displayed but does not fail `status
+// --check`, because some workloads that scale to zero have the same settings.
 type MissingCallee struct {
 	Subject
 	Invoke v1alpha1.InvocationPolicy `json:"invoke"`
 }
 
-// ProcedureLacksOnlyCallee reports whether a declared procedure outside of services has "standbys: 0" and no callee, and
-// does not look autoscaled. See MissingCallee.
+// ProcedureLacksOnlyCallee reports whether a WampProcedure that belongs to no WampService has "standbys: 0" and no callee,
+// although neither scalesToZero nor a long spec.hold suggests that it is autoscaled. See MissingCallee.
 func ProcedureLacksOnlyCallee(spec *v1alpha1.WampProcedureSpec, state *v1alpha1.RouterProcedureState) bool {
 	return len(state.Callees) == 0 && expectsOneCallee(spec)
 }
 
-// ServiceLacksOnlyInstance reports whether a service has "standbys: 0" and no instance, and does not look autoscaled. See
-// MissingCallee.
+// ServiceLacksOnlyInstance reports whether a WampService has "standbys: 0" and no instance, although neither scalesToZero
+// nor a long hold time for calls suggests that it is autoscaled. See MissingCallee.
 func ServiceLacksOnlyInstance(service *v1alpha1.WampService, state *v1alpha1.RouterServiceState) bool {
 	spec := service.Spec.ProcedureSpec("")
 	startsCold := func(entry v1alpha1.ServiceProcedure) bool {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// coalesceInterval is the shortest time between two lines of a stream.
+	// coalesceInterval is the shortest time between two JSON lines of a streamed response, such as that of /v1/state.
 	coalesceInterval = 50 * time.Millisecond
 	// heartbeat is how often a stream without changes gets an empty line.
 	heartbeat = 5 * time.Second
@@ -34,7 +34,7 @@ func (s *Server) state(w http.ResponseWriter, r *http.Request) {
 		_ = out.write(s.fullState(scope))
 		return
 	}
-	// Register before the first line is written, so that no change is missed.
+	// Subscribe to changes before the initial state is written, so that no change is missed.
 	changes := s.stateWatchers.add(scope.wanted)
 	defer s.stateWatchers.remove(changes)
 	first := s.fullState(scope)

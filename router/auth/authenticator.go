@@ -51,13 +51,14 @@ type authenticator struct {
 	cookie string
 	// attributeFields maps each client attribute to the field of the authenticator's answer that holds its value.
 	attributeFields map[string]string
-	// cra holds the declared parameters of the WAMP-CRA key derivation. Challenges for unknown names use the same
-	// parameters.
+	// cra holds the WAMP-CRA key derivation parameters that are declared for this authenticator. A client with an unknown
+	// authid is challenged with them, so that its challenge looks like that of a known authid.
 	cra    craKey
 	warn   func(message string)
 	warned atomic.Bool
-	// returnsPasswords is true if the authenticator last returned a password and a salt, so that the router had to derive the key. It
-	// then derives a key for unknown names too, so that timing does not reveal them.
+	// returnsPasswords is true if the authenticator's last WAMP-CRA answer had a password and a salt, from which the router
+	// had to derive the key. The router then derives a key for unknown authids too, so that timing does not reveal which
+	// authids exist.
 	returnsPasswords atomic.Bool
 	// waitingClients is how many clients wait for the authenticator to be registered.
 	waitingClients atomic.Int64
@@ -77,7 +78,7 @@ func (by *authenticator) String() string {
 	return fmt.Sprintf("authenticator %s in realm %s", by.procedure, by.realm)
 }
 
-// decoySalt is the template for the fake salts that unknown names are challenged with: 16 bytes in base64.
+// decoySalt is the template for the fake salts in WAMP-CRA challenges for unknown authids: 16 bytes in base64.
 var decoySalt = base64.StdEncoding.EncodeToString(make([]byte, 16))
 
 func newAuthenticator(declared *v1alpha1.Authenticator, realm, method string, warn func(string)) *authenticator {
@@ -266,7 +267,7 @@ func (r *Realm) parseAuthenticatorResult(by *authenticator, method string, a *At
 	if reason := answer["error"]; answer["allow"] == false || reason != nil && reason != "" && reason != false {
 		return nil, denied()
 	}
-	if allow, given := answer["allow"]; given && allow != true { // such as 0 or null from a database
+	if allow, given := answer["allow"]; given && allow != true { // allow is not a boolean, such as 0 or null from a database
 		return nil, fmt.Errorf("its answer has allow %s: write true or false", describeValue(allow))
 	}
 	realm, err := r.joinedRealm(by, a, answer["realm"])
@@ -386,7 +387,7 @@ func (r *Realm) admitDynamic(ctx context.Context, method string, a *Attempt) (Id
 		return Identity{}, err
 	case err == nil:
 		p = &principal{authID: p.authID, role: p.role, cra: v.cra, keys: v.keys}
-		if v.keys == nil && a.publicKey() != "" { // the authenticator has checked the key
+		if v.keys == nil && a.publicKey() != "" { // the authenticator named no key, so it has accepted the one in HELLO
 			p.keys = map[string]bool{a.publicKey(): true}
 		}
 		if method == WampCRA && v.cra == nil {

@@ -22,8 +22,9 @@ func (r *Realm) admitWithoutAuthID(ctx context.Context, method string, a *Attemp
 	return id, err
 }
 
-// authIDArgument returns the authid to pass to an authenticator. Authenticators written for Crossbar.io often echo it, so in
-// that dialect an anonymous client gets the generated name instead of the claimed one.
+// authIDArgument returns the authid to pass to an authenticator. In a realm that imitates Crossbar.io, an anonymous client's
+// claimed authid is replaced by one that the router has generated, because authenticators written for Crossbar.io often
+// assign whichever authid they are passed.
 func (r *Realm) authIDArgument(method string, a *Attempt) any {
 	switch {
 	case !r.crossbar:

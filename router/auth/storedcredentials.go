@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// storedCredentials are the credentials in an authenticator's answer. An authenticator that returns
-// them may only have looked up the name, so the client has to prove one of them.
+// storedCredentials are the credentials in an authenticator's answer. An authenticator that returns them may have looked up
+// the authid without verifying the client, so the router must check that the client holds one of them.
 type storedCredentials struct {
 	ticket string
 	cra    *craKey         // nil without a secret

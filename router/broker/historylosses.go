@@ -17,16 +17,16 @@ const (
 	// length of its topic plus dropEntryOverhead.
 	maxDropLogBytes   = 64 << 10
 	dropEntryOverhead = 64
-	// maxDropEntryOptions is the maximum size of the options that the dropLog stores for an event with selected subscribers.
-	// Each such entry is charged this size in addition.
+	// maxDropEntryOptions is the maximum size, in bytes, of the PUBLISH options that the dropLog stores for an event with
+	// eligible or exclude options. Each such entry counts this much more toward maxDropLogBytes.
 	maxDropEntryOptions = 512
 )
 
 // dropLog records, for each topic, the last event that was dropped from the history.
 //
-// A gap notice only means that events may be missing, since the history may have dropped only events of other topics. An
-// entry beyond a reader's position proves that the reader has missed an event. The log is bounded, so it may lack such a
-// proof, but it never reports a false loss.
+// A subscriber that resumes from an old position in the history is warned that events may be missing, although the history
+// may have dropped only events of other topics. An entry for its topic after that position proves that it has missed an
+// event. The log is bounded, so it may lack such a proof, but it never reports a false loss.
 type dropLog struct {
 	// mu is locked after history.mu.
 	mu      sync.Mutex
@@ -34,8 +34,9 @@ type dropLog struct {
 	bytes   int
 }
 
-// dropKey identifies an entry in the log of events that were dropped from the history. Events for selected subscribers have
-// a separate entry. They prove no loss for other subscribers, so they must not replace the entry of an event for all.
+// dropKey identifies an entry in the log of events that were dropped from the history. A topic's events with eligible or
+// exclude options (hasAudience) have a separate entry. They do not prove that an excluded subscriber has missed anything, so
+// they must not replace the entry of an unrestricted event.
 type dropKey struct {
 	topic       string
 	hasAudience bool
@@ -54,7 +55,7 @@ type dropEntry struct {
 	// hasExactRule is true if a history rule names exactly this topic. Such entries are kept in preference to the many topics of
 	// a pattern.
 	hasExactRule bool
-	// options holds the dropped event's options if it was for selected subscribers.
+	// options holds the dropped event's PUBLISH options if they restrict its receivers with eligible or exclude.
 	options wamp.Dict
 }
 
@@ -72,9 +73,9 @@ func (x *dropLog) note(rule HistoryRule, e *cluster.Event) {
 	x.add(key, next)
 }
 
-// mayHaveAudience reports whether the stored options of an event may select subscribers. False positives are possible. It
-// only searches the bytes, because publishers are blocked meanwhile. That is safe because a router wrote the keys, so they
-// contain no escapes.
+// mayHaveAudience reports whether an event's stored options may restrict its receivers with eligible or exclude. It searches
+// the encoded bytes instead of decoding them, because publishers are blocked while it runs. So false positives are possible.
+// It misses no key, because a router wrote the keys, without escape sequences.
 func mayHaveAudience(stored wamp.Dict) bool {
 	return bytes.Contains(stored.Raw, []byte("eligible")) || bytes.Contains(stored.Raw, []byte("exclude"))
 }
@@ -127,7 +128,7 @@ func (x *dropLog) anyBetween(reader *session.Session, from, until cursor.Positio
 }
 
 // encode returns the log's entries in the form that is sent to other routers with a copy of the history, so that they
-// survive a rolling update. Events for selected subscribers are left out.
+// survive a rolling update. Events with eligible or exclude options are left out.
 func (x *dropLog) encode() map[string]any {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -101,8 +101,9 @@ type retainedByTenant struct {
 	// testamentEntries.
 	testaments       list.List
 	testamentEntries map[*list.Element]testamentEntry
-	// evictionExemptWeight applies when the realm is full and holds mostly testaments. If no client or tenant retains more
-	// than this, the realm's oldest testament is always the event that is dropped.
+	// evictionExemptWeight is a threshold for tenantEvents.weight, the amount that one client or tenant retains. It applies
+	// when the realm must drop a retained event and most of them are testaments: if no client or tenant exceeds it, the
+	// oldest testament is dropped.
 	evictionExemptWeight int
 }
 
@@ -168,8 +169,8 @@ func (all *retainedByTenant) remove(at *list.Element) {
 }
 
 // nextToDrop returns the retained event to drop when the realm is full. That is normally the oldest event of the client or
-// tenant that stores most. If the realm's oldest event is accounted to no client or tenant, it is dropped instead, unless
-// one of them stores more than all such events together.
+// tenant that stores most. The realm's oldest event is dropped instead if it belongs to no client or tenant, and such
+// unowned events together use at least as much as that largest owner.
 func (all *retainedByTenant) nextToDrop(order *list.List) *list.Element {
 	if 2*all.testaments.Len() > order.Len() {
 		return all.nextToDropAmongTestaments()

@@ -163,8 +163,8 @@ func (c *Client) publishTestaments() {
 			if !access.Decide(c.session.Role(), r, t.authorizerAnswer).Allows(auth.Publish) {
 				continue
 			}
-			// After a GOODBYE the client expects its testaments now. Publish them as its own events, so that a newer session
-			// cannot suppress them.
+			// After a GOODBYE the client expects its testaments now. Publish them like ordinary events of the session,
+			// because an event that is marked as a testament can be suppressed when the client has a newer session.
 			if c.session.SaidGoodbye() {
 				t.event.Options = c.publisherIdentityFor(nil).addTo(t.event.Options)
 			}
@@ -188,7 +188,7 @@ func (b *Broker) Testament(content []byte) {
 		return
 	}
 	o, err := parseForDelivery(e.Options, b.rules())
-	if by, named := publisherIdentityOf(e); err != nil || named && b.isSessionOpen(by.session) { // if the session is open again, its router has already rejoined
+	if by, named := publisherIdentityOf(e); err != nil || named && b.isSessionOpen(by.session) { // an open session means that its router has rejoined the cluster
 		return
 	}
 	var repeated *redeliveredRetainedEvent

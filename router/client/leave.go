@@ -24,9 +24,9 @@ func hasDealerFeature(details wamp.Dict, feature string) bool {
 	return has
 }
 
-// handOver asks the router to activate a standby, and waits until the standby has taken over. The client keeps serving
-// meanwhile, so that a long call does not hold up short calls. Errors are ignored, because the routers also replace the
-// instance when it unregisters.
+// handOver asks the router to make a standby the active callee in place of this client, and waits until the standby has
+// taken over. The client keeps accepting calls meanwhile, so that short calls need not wait while it finishes a long one.
+// Errors are ignored, because a standby also takes over when the client unregisters.
 func (c *Client) handOver(ctx context.Context) {
 	s := c.current.Load()
 	if s == nil || !s.supportsLeave {

@@ -70,7 +70,8 @@ func (n *Node) afterSubscribed(done func()) {
 // afterAcknowledgedMetaEvents calls done once this router has published the meta events for all registry changes that it has
 // acknowledged to other routers. It waits only for the realms that the function realms selects.
 func (n *Node) afterAcknowledgedMetaEvents(realms func(string) bool, done func()) {
-	// Lock to wait for the state machine, which may have acknowledged a registry change but not yet queued its meta events.
+	// Take the lock to wait for the current step of control.Machine, which may have acknowledged a registry change but not
+	// yet queued the meta events for it.
 	n.callbacks.add(func() {
 		n.core.Lock()
 		defer n.core.Unlock()

@@ -13,8 +13,8 @@ import (
 // work is read at the caller's speed, and a callee with other work at minReadRate. A caller that is slower than that rate
 // overflows its connection's buffer, and is disconnected.
 //
-// Lease renewals do not count as other work, but they arrive behind the results on the same connection. So the callee is
-// also read at minReadRate while a renewal is overdue.
+// A callee's requests to renew its lease for a background job do not count as other work, but they arrive behind its results
+// on the same connection. So the callee is also read at minReadRate while such a request is overdue.
 
 const (
 	// minReadRate is the rate, in bytes per second, at which results for a slow caller are read from a callee that has other

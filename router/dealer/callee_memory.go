@@ -17,10 +17,10 @@ func (cl *calleeSide) reserve(d *cluster.Delivery, bytes int) (reservation, erro
 	} else {
 		room := s.budget.Take(s.bytes)
 		if room != nil {
-			// Two kinds of copy may exceed the router's budget for calls. One is a tiny copy, such as the details of a
-			// progressive call, since keeping the call waiting would need more memory. The other is a call from another
-			// router that fits into the callee's small allowance beyond the budget, since its caller has no allowance on
-			// this router.
+			// The budget is full, but two kinds of copy may exceed the router's budget for calls. One is a tiny copy, such
+			// as the details of a progressive call, since keeping the call waiting would need more memory. The other is a
+			// call from another router, if the callee's session then holds at most overBudgetAllowance bytes. It uses the
+			// callee's allowance because its caller has none on this router.
 			small := bytes <= copyOverhead || c == nil && s.budget.Used()+int64(s.bytes) <= overBudgetAllowance
 			if !small || room.Of(s.budget) || !s.budget.Spare(s.bytes) {
 				return reservation{}, cluster.NoRoom{Waiter: room}

@@ -54,7 +54,8 @@ type registration struct {
 	// removed is true once the registration has ended. Its open invocations are then counted in Dealer.Finishing.
 	removed bool
 	failing bool // the callee has answered no call since a call timed out
-	// unansweredTime adds up the time that timed-out calls have spent at a failing callee; see timeoutIsFailure.
+	// unansweredTime adds up the time that timed-out calls have spent at the callee while the field failing is true; see
+	// timeoutIsFailure.
 	unansweredTime  time.Duration
 	detectsOutliers bool                  // outlier detection applies; see cluster.Delivery.Watched
 	health          *cluster.CalleeHealth // outlier detection state; nil until a call has failed
@@ -98,7 +99,8 @@ func (cl *calleeSide) Register(m *wamp.Message) {
 	options.authorizerAnswer = answer
 	refuse = func(uri, text string) {
 		cl.noteRefusedRegistration(options.match, m.URI, text)
-		// Do not reveal to a role without the permission whether the procedure is declared with a lease.
+		// The refusal depends on whether the procedure's callees can get a lease for background work. Look that up only if
+		// the role may register the procedure, so that other roles cannot learn it.
 		mayHaveLease := answer != nil && answer.Err != nil
 		if decision.Allows(auth.Register) {
 			mayHaveLease = cl.dealer.realm.HasLease(options.match, m.URI)
@@ -291,8 +293,8 @@ func (cl *calleeSide) answerUnregister(id, request wamp.ID, err error) {
 	_ = send(cl.session, nil, wamp.Message{Type: wamp.Unregistered, Request: request})
 	cl.mu.Unlock()
 	cl.returnCalls(queued)
-	// Cancel the open calls of a procedure with duringHandover: End. This also applies to callees that share the calls,
-	// although they never have a handover.
+	// After UNREGISTER, end the open calls whose duringHandover is End. This also applies with the policies roundrobin and
+	// random, although their callees never have a handover.
 	if busy {
 		cl.EndStreams(cl.Unfinished(id, time.Time{}).Ending, contract.EndedByPolicy)
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// sizeClass returns the bit length of a size. Unlike the size, it fits into the padding of the struct invocation.
+// sizeClass returns the bit length of a size in bytes. The struct invocation stores this instead of a call's size, because
+// one byte fits into its padding.
 func sizeClass(bytes int) uint8 { return uint8(bits.Len(uint(bytes))) }
 
 // findPoisonCall returns the caller of the open invocation that may have crashed or disconnected the callee, and the reason to

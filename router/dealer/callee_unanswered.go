@@ -14,8 +14,8 @@ import (
 // A call is ignored if its handler seems to wait for a nested call: the outage of one service must not eject the services
 // that call it. The methods in this file are called with connection.mu held.
 
-// minUnansweredAge is how long a call must have been at its callee for a caller's giving up to count against the callee.
-// Even a healthy callee may be too slow for a caller that gives up sooner.
+// minUnansweredAge is the minimum time that a call must have spent at its callee when the caller stops waiting, for outlier
+// detection to count it against the callee. Even a healthy callee may be too slow for a less patient caller.
 const minUnansweredAge = 3 * time.Second
 
 // unansweredCalls tracks the calls of a registration that callers have given up since the callee's last answer.

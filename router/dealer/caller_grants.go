@@ -83,12 +83,12 @@ func (c *call) isAtLastCallee() bool {
 }
 
 // StreamGrants returns the session's open progressive calls that an authorizer has allowed. Only the goroutine that reads
-// the connection may call it. The returned function may be called from any goroutine. After that, each call that is no
-// longer allowed ends at its next CALL message or progressive result.
+// the connection may call it. recheck may be called from any goroutine. It makes each of these calls check its permission
+// again at its next CALL message or progressive result, and end if it is no longer allowed.
 func (cl *callerSide) StreamGrants() (grants []access.Grant, recheck func()) {
 	var streams []*callExtras
 	if g := cl.authorizations.Load(); g != nil {
-		for _, grant := range g.all { // only this goroutine changes the list
+		for _, grant := range g.all { // no lock is needed, because only this goroutine changes g.all
 			if c := grant.call; c.Open() && c.extras != nil && c.extras.stream.uri != "" {
 				grants = append(grants, access.Grant{Request: grant.request, Answer: &grant.answer})
 				streams = append(streams, c.extras)

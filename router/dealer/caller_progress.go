@@ -91,7 +91,8 @@ func (cl *callerSide) continueCall(m *wamp.Message) {
 		return // the caller has canceled the call
 	}
 	if c.extras == nil || !c.extras.sentInChunks {
-		// The message continues another call, which was refused because it reused the request id of c.
+		// c is not a progressive call, so drop the message. It belongs to a progressive call that was refused for reusing
+		// c's request id.
 		return
 	}
 	if err := cl.session.URIFits(m.URI); err != nil {

@@ -35,7 +35,7 @@ type connection struct {
 	mu sync.Mutex
 }
 
-// Forget drops all references to the last message.
+// Forget clears the session's scratch buffers, so that they do not keep its last message in memory.
 func (cl *Client) Forget() {
 	cl.call = cluster.Call{}
 	cl.answer = cluster.Answer{}
@@ -86,7 +86,8 @@ func (cl *Client) Leave() {
 	cl.returnCalls(queued)
 	cl.endCallsOnLeave()
 	if cl.callsOpen.Load() > 0 {
-		// Wait for the answers that are still being converted, since they are counted only when they are sent.
+		// Wait for the answers to this session's calls that are still being converted to its serialization, since a call is
+		// counted as ended only when its answer is sent.
 		cl.session.AwaitDeferred()
 	}
 }

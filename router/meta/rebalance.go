@@ -6,9 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// rebalance implements wamp.session.rebalance. It asks up to "limit" sessions to reconnect, at routers with more sessions
-// than the average. It returns each router's previous session count, and the number of sessions asked. Meta.move describes
-// which of these sessions stay connected.
+// rebalance implements wamp.session.rebalance. It asks up to "limit" sessions of the routers with more sessions than the
+// average to reconnect. It returns each router's previous session count, and the number of sessions asked. A session with
+// registrations, open calls or testaments stays connected; see Meta.move.
 func (m *Meta) rebalance(a *arguments) (result, error) {
 	limit, err := a.count(0, "limit")
 	if err != nil {

@@ -49,7 +49,7 @@ func Start(ctx context.Context, c Config) (*Tracer, error) {
 	}
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { c.Logger.Warn("sending spans failed", "error", err) }))
 	about, err := newResource(ctx, c)
-	if err != nil { // the resource still has the valid attributes
+	if err != nil { // continue, because the returned resource has those attributes that were valid
 		c.Logger.Warn("OTEL_RESOURCE_ATTRIBUTES is malformed", "error", err)
 	}
 	provider := trace.NewTracerProvider(

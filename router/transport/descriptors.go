@@ -6,9 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
-// Without a free file descriptor, /healthz and new clients would hang, and no other router could link to this one. A lower
-// limit of connections would have to allow for the largest cluster, and would count long-poll sessions, which have no
-// descriptor. So a server that is near the limit of open files counts the free descriptors for each new connection.
+// Without a free file descriptor, /healthz and new clients would hang, and no other router could link to this one. So a
+// server that is near the limit of open files counts the free descriptors for each new connection. Lowering the limit of
+// connections instead would waste capacity: it would have to leave descriptors for the links of the largest cluster, and it
+// counts long-poll sessions, which have no descriptor.
 
 const (
 	// reservedDescriptors is how many file descriptors must stay free for a new client to be accepted. Connections that are

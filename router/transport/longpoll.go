@@ -111,7 +111,8 @@ func (s *Server) startPoll(w http.ResponseWriter, r *http.Request, f wamp.Format
 		s.refuseOverLimit(w, err)
 		return
 	}
-	// The session has its own pendingConn, since it outlives the connection that opened it.
+	// Give the session its own pendingConn, by which it counts toward the limit of connections per address, since it
+	// outlives the HTTP connection that opened it.
 	a := &pendingConn{remote: opener.remote, local: opener.local}
 	if err := s.countAddress(a); err != nil {
 		s.uncountConn(a.network)
@@ -201,7 +202,8 @@ func (s *Server) pollSend(w http.ResponseWriter, r *http.Request, p *longPollSes
 			messages, b = append(messages, m), rest
 		}
 	}
-	// The session reads at its own speed, which is back-pressure to the client.
+	// Clear the response's write deadline, because p.send blocks until the session has read the messages. That wait is the
+	// back-pressure on the client.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
 	err := p.send(messages)
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(s.cfg.WriteTimeout))

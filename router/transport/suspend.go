@@ -42,8 +42,9 @@ type loopReader struct {
 	canSuspend bool               // true during ReadOrSuspend, when a read may return ErrSuspended instead of blocking
 	next       eventloop.NextStep // when to resume; eventloop.Never unless reading is suspended
 
-	// These fields decide when the connection leaves the loop for Go's poller; see solo.go.
-	streakIsLarge bool // true if streak counts consecutive large messages, not single-message reads
+	// These fields decide when the connection moves from the router's event loop to the Go runtime's network poller; see
+	// solo.go.
+	streakIsLarge bool // true if streak counts large messages in a row, false if it counts reads of one message each
 	streak        uint8
 	streakSince   int64          // watcher.now() when the current series of large messages or single-message reads began
 	netpoll       *netpollReader // non-nil while the connection waits in Go's poller

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// routerConfig holds the realms and WampServices that are loaded by the router that is the pages' data source. They are
-// fetched separately, because the state stream does not include them.
+// routerConfig holds the realms and WampServices of the one router from which the web UI takes its data. They are fetched
+// separately, because the stream /v1/state does not include them.
 type routerConfig struct {
 	// hash identifies the configuration snapshot from which the other fields were read.
 	hash     string
@@ -67,7 +67,8 @@ func (h *hub) servicesChanged() {
 }
 
 // configChanged returns the hash of the configuration snapshot that router p has loaded, and reports whether the hub's copy
-// of its realms and services is stale. It returns "" and false unless p is the pages' data source.
+// of its realms and services is stale. It returns "" and false unless p is the one router from which the web UI takes that
+// configuration.
 func (h *hub) configChanged(p *peer) (hash string, stale bool) {
 	if h.primary != p {
 		return "", false
@@ -76,8 +77,8 @@ func (h *hub) configChanged(p *peer) (hash string, stale bool) {
 	return hash, hash != h.config.hash || h.config.index == nil
 }
 
-// readConfig fetches the realms and declared services, if this router is the pages' data source and its configuration has
-// changed.
+// readConfig fetches the realms and WampServices of router p, if they have changed and p is the one router from which the
+// web UI takes them.
 func (p *peer) readConfig(ctx context.Context) {
 	h := p.hub
 	h.mu.Lock()

@@ -7,9 +7,9 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Pod lookups are rate-limited, because any client that may register can cause one. The lookup of a callee outside of
-// Kubernetes never succeeds and is retried forever. Retries therefore have their own lower limit, so that they cannot starve
-// the lookups of new pods.
+// Looking up a callee's pod in the API server is rate-limited, because any client that may register can cause a lookup. For
+// a callee outside of Kubernetes, the lookup never succeeds and is retried forever. Retries therefore have their own lower
+// limit, so that they cannot starve the lookups of new pods.
 const (
 	// The rates are in requests per second. Each limiter's burst is its rate times burstSeconds.
 	operatorRate  = 50

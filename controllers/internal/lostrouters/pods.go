@@ -20,8 +20,9 @@ import (
 const (
 	// reasonRouterLost is the reason of the Ready condition of a pod that the operator took out of the Service.
 	reasonRouterLost = "RouterLost"
-	// annotationWitness is written to a pod that stays in the Service, before other pods are removed. Its only purpose is to
-	// change the pod's resourceVersion, so that another operator's concurrent attempt to remove that pod fails.
+	// annotationWitness is written to a router pod that stays in the Service, before unreachable pods are taken out of the
+	// Service. Its only purpose is to change the pod's resourceVersion, so that another operator's concurrent attempt to
+	// take that pod out fails with a conflict.
 	annotationWitness = "wamp-operator.io/witness-of"
 	// conditionWasUnreachable is added to a pod when the operator sets its Ready condition to False. It remains when the kubelet
 	// sets Ready to True again.
@@ -56,8 +57,9 @@ func TimeUntilConfirmed(pod *corev1.Pod, now time.Time) time.Duration {
 	return max(0, kubeletRevertTime-now.Sub(condition(pod, corev1.PodReady).LastTransitionTime.Time))
 }
 
-// isReadyAfterMarkedLost reports whether a pod is Ready again after an operator marked it as lost, and no operator has reached all
-// routers in the Service since. The operator that marked it may then be cut off itself.
+// isReadyAfterMarkedLost reports whether a pod is Ready again after an operator set it to not Ready as unreachable, and no
+// operator has since reached all routers in the Service. That suggests that the operator, rather than the router, may be cut
+// off from the network.
 func isReadyAfterMarkedLost(pod *corev1.Pod) bool {
 	return inService(pod) && isTrue(pod, conditionWasUnreachable)
 }

@@ -20,9 +20,9 @@ type activeCalleeTracker struct {
 	activeHistory
 }
 
-// scheduleActiveCheck arranges for p's active callee to be checked for a change after the current input, and returns the
-// state that tracks it. It must be called before the callee list changes. It returns nil for a procedure that has no active
-// callee to report.
+// scheduleActiveCheck makes the Machine check whether p's active callee has changed, once it has handled the current message
+// or request. It must be called before p's callee list changes. It returns p's tracker, or nil for a procedure that has no
+// active callee to report.
 func (m *Machine) scheduleActiveCheck(p *registry.Procedure, e *registry.Record) *activeCalleeTracker {
 	w := m.failover.trackers[p.ID]
 	if w == nil {
@@ -64,7 +64,7 @@ func (m *Machine) reportActiveChanges() {
 		return
 	}
 	ids := slices.Sorted(maps.Keys(f.dirty))
-	f.dirty = map[wamp.ID]struct{}{} // clear would take time proportional to the map's peak size
+	f.dirty = map[wamp.ID]struct{}{} // a new map, because the builtin clear takes time proportional to the map's peak size
 	for _, id := range ids {
 		w := f.trackers[id]
 		switch {

@@ -30,8 +30,8 @@ const (
 type calleePing struct {
 	_       struct{} `cbor:",toarray"`
 	Session wamp.ID
-	// BlocksRegister is true if the session's registration with the policy single blocks another session of the same instance.
-	// Members of release 0.5.0 neither set nor read it.
+	// BlocksRegister is true if the session holds a registration with the policy single, and so keeps another session with
+	// the same instance name from registering. Routers of release 0.5.0 neither set nor read it.
 	BlocksRegister bool
 }
 
@@ -240,7 +240,8 @@ func (m *Machine) expirePings() {
 	var overdue []wamp.ID
 	for session, p := range liveness.pings {
 		m.updateSuspicion(session, p)
-		// After a pause of this process, the answer may be waiting in the socket.
+		// Close no session just after this process has resumed from a pause, because the answer to its ping may still be
+		// unread in the socket.
 		if !p.disconnectAt.IsZero() && !m.Now.Before(p.disconnectAt) && m.Now.Sub(m.failover.resumedAt) >= pongValidity {
 			overdue = append(overdue, session)
 		}
@@ -249,7 +250,7 @@ func (m *Machine) expirePings() {
 	for _, session := range overdue {
 		p := liveness.pings[session]
 		delete(liveness.pings, session)
-		m.setUnreachable(session, true) // other replicas report Unreachable as the cause of the failover
+		m.setUnreachable(session, true) // so that other replicas report Unreachable as the cause of the failover
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { p.callee.Drop(leaseExpiredReason) })
 	}
 }

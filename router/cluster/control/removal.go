@@ -51,8 +51,9 @@ func (m *Machine) removeCallees(who *registry.Member, keys []registry.RecordKey)
 	m.finishCalleeRemoval(p, last)
 }
 
-// noteCalleeRemoval updates the list hash, the ping history and the history of active callees for the removal of entry. It
-// must be called before the callee list changes.
+// noteCalleeRemoval prepares the removal of the callee entry from p. It subtracts the registration e from the registry's
+// checksum, and records the removal in the session's pingHistory and in p's activeCalleeTracker. It must be called before
+// the callee list changes.
 func (m *Machine) noteCalleeRemoval(p *registry.Procedure, entry *registry.Entry, e *registry.Record) {
 	m.hashSum -= e.Hash()
 	if pinged := m.failover.liveness.histories[entry.Session]; pinged != nil {

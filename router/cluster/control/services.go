@@ -43,9 +43,10 @@ func (m *Machine) resign(session wamp.ID, away bool) {
 	}
 }
 
-// Resign withdraws a closed session from its services' elections, and returns the services that a standby is taking over
-// from it. CloseSession must follow. Resign does nothing and returns nil unless the session's number of registrations
-// exceeds the parameter few, since removing so few delays no take-over.
+// Resign withdraws a closed session from the election of its services' active instances, so that standbys can take over
+// before its many registrations are removed. It returns the services that are being taken over. CloseSession must follow.
+// The parameter few is the largest number of registrations whose removal delays no take-over; for a session with no more
+// than that, Resign does nothing and returns nil.
 func (m *Machine) Resign(session wamp.ID, few int) (services []registry.ProcedureKey) {
 	of := m.Own.sessions[session]
 	if of == nil || len(of.registrations) <= few {
@@ -125,10 +126,10 @@ func (m *Machine) registerInSingleService(r *serviceRegistration) {
 	})
 }
 
-// continueServiceRegistration continues a REGISTER for a service with the policy single, after the session was admitted or
-// refused as the service's instance. If another instance was admitted, the session may still register the procedures that
-// this instance lacks, once the instance has stopped registering. The instance with more procedures then becomes active, and
-// the other loses its registrations.
+// continueServiceRegistration continues a REGISTER for a service with the policy single, once it is decided which session is
+// the service's one instance. If another session was chosen, r's session waits until that session has stopped registering,
+// and may then register the procedures that are still free. The session with more procedures becomes active, and the other
+// loses its registrations.
 func (m *Machine) continueServiceRegistration(r *serviceRegistration) {
 	p, registered := m.Table.Find(r.key.Procedure())
 	taken := registered && m.hasExistingCallee(p.Callees(), r.key.Session)

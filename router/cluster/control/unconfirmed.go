@@ -30,7 +30,8 @@ func (m *Machine) isActiveChangeUnconfirmed(w *activeCalleeTracker, v *registry.
 	case !e.Member.Up.Load():
 		return m.lossUnconfirmed(e.Member)
 	}
-	// The procedure is electing its first active callee, and the records of its callees arrive in any order.
+	// Term 0 means that the old callee was active without being elected, so this is the procedure's first election. The
+	// callees' election states arrive in any order, so the lack of an active callee may be only apparent.
 	return w.current.Term == 0 && e.Standing().Phase != standing.HandedOver && m.Table.HasLease(m.Now)
 }
 

@@ -16,9 +16,9 @@ import (
 const (
 	// DialWait is how long a direct connection to a member is tried before a relayed one is.
 	DialWait = time.Second
-	// relayAfter is how long direct connections must have failed before a relayed one is tried. The
-	// links of a replica that was killed break at all others at the same time, and then no relay
-	// can help.
+	// relayAfter is how long direct connections to a router must have failed before a connection through a third router is
+	// tried. The delay avoids useless attempts when the router was killed: all its links then break at once, so no router
+	// can relay.
 	relayAfter = 200 * time.Millisecond
 	// maxRelaysAsked is the largest number of members that are asked to relay in one attempt.
 	maxRelaysAsked = 3
@@ -86,7 +86,8 @@ func (d *connector) relayCandidates() []Neighbor {
 	return members[:min(len(members), maxRelaysAsked)]
 }
 
-// open opens both connections of a link. via is the relay, or nil for a direct link.
+// open opens a link's two connections, one for control messages and one for calls. via is the router that relays them, or
+// nil for a direct link.
 func (d *connector) open(ctx context.Context, via *Neighbor) (*Link, error) {
 	h := d.mesh.self
 	h.To, h.Link = d.id, rand.Uint64()
@@ -150,9 +151,9 @@ func (d *connector) serve(l *Link) {
 	d.mesh.run(l)
 }
 
-// restoreDirect tries direct connections from time to time, and moves the link to them. Calls that
-// are on their way are not affected. The first attempt follows at once: the dial that failed may have begun during a split
-// that has ended, and a relayed link breaks when its relay is lost.
+// restoreDirect tries direct connections with back-off, and moves the relayed link l to them without affecting calls in
+// flight. The first attempt is made at once, for two reasons: the earlier dial may have failed because of a network
+// partition that has since ended, and l would break if the relaying router were lost.
 func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 	h := d.mesh.self
 	h.To, h.Link, h.Move = d.id, l.id, true
@@ -181,8 +182,8 @@ func (d *connector) restoreDirect(ctx context.Context, l *Link) {
 }
 
 // tryDirectPath tests the direct network path with a large throwaway handshake, if the path is suspected of dropping large
-// packets. The real handshake cannot serve as the test: the other side switches connections when it sends its answer, so a
-// dropped answer would break the link.
+// packets. The handshake that moves a relayed link to a direct connection cannot serve as the test: the other router
+// switches connections when it sends its answer, so a dropped answer would break the link.
 func (d *connector) tryDirectPath(ctx context.Context) error {
 	if d.mesh.paddings.of(d.id, d.replica) == nil {
 		return nil

@@ -14,18 +14,20 @@ import (
 // backlog on a slow path causes no false alarm. Neither does a busy reader that lets the TCP window fill up. This needs no
 // TCP state from the kernel, and so works through relays and sidecars.
 //
-// A router before 0.9.0 sends no pings, and its answers to ours are late if ours wait behind a backlog. Only the kernel's
-// TCP state can rule that out, and only on a direct link. Its answers are also late while its reader waits for a lock, so
-// its timeout is extended by slowGracePeriod unless the kernel is retransmitting.
+// A router before 0.9.0 sends no pings, so this router depends on the answers to its own pings. These can be late on a
+// working connection for two reasons. The ping may be queued behind other data, which only the kernel's TCP state can rule
+// out, and only on a direct link. Or the old router's reader may be waiting for a lock, so the timeout is extended by
+// slowGracePeriod unless the kernel is retransmitting.
 
 const (
 	// pingInterval is the interval between pings. A shorter interval would raise an idle replica's traffic above 10 kB/s.
 	pingInterval = 7 * HeartbeatInterval
 	// longestIdle is the longest time without data on a connection that works.
 	longestIdle = pingInterval + HeartbeatInterval
-	// deadAfter is how long one connection of a link may deliver nothing before it is considered dead. TCP has then
-	// transmitted a ping at least four times. A raised link timeout is added to it: TCP doubles its retransmission delay, so
-	// after an outage one connection can resume later than the other by the length of that outage.
+	// deadAfter is how long one of a link's two connections may deliver nothing before it is considered dead. TCP has then
+	// transmitted a ping at least four times. If the link's timeout exceeds member.BreakAfter, the excess is added, because
+	// the link then survives longer outages. TCP doubles its retransmission delay, so one connection can resume later than
+	// the other by the length of the outage.
 	deadAfter = 4 * time.Second
 )
 
@@ -71,7 +73,8 @@ func (w *idleReadDetector) exceeded(s *stream, limit time.Duration, onlyAnswers 
 	if mayBeBusy && w.overdue < limit+slowGracePeriod {
 		return false
 	}
-	// Trust the kernel if it has received data: the reader may only be waiting for a CPU, or for the rest of a TLS record.
+	// The connection is not dead if the kernel has recently received data on it. The reader may only be waiting for a CPU,
+	// or for the rest of a TLS record.
 	return !ok || state.SinceData > longestIdle
 }
 

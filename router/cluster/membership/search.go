@@ -265,7 +265,7 @@ func (g *Gossip) JoinShared(ctx context.Context) {
 						defer func() { <-permits }()
 						g.joinViaLoadBalancer(addr)
 					})
-				default: // all attempts are still waiting for an answer
+				default: // too many earlier attempts are still running, so skip addr this time
 				}
 			}
 		}

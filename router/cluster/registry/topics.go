@@ -16,7 +16,7 @@ type topics struct {
 	byName     Shards[ProcedureKey, *Topic]
 	ByID       Shards[wamp.ID, *Topic] // indexed by Topic.ID and by each of Topic.otherIDs
 	patterns   sync.Map                // maps a realm to its *pattern.Index[*Topic]
-	idAttempts uint64                  // counts the ids that were tried for topics whose own id was taken
+	idAttempts uint64                  // how many substitute ids were tried for topics whose subscription id was in use
 
 	// remoteSubscribers is the number of subscribers at other replicas, and patternCount the number of subscribed patterns.
 	// While a count is 0, events skip the corresponding lookup.

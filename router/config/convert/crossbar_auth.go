@@ -15,8 +15,9 @@ import (
 
 // convertAuth converts the authentication settings of all transports.
 func (c *crossbar) convertAuth() {
-	// If several transports define the same user and method, the first credential wins. So begin with the transports that
-	// were at least as accessible as the new listener, because only their credentials can be kept.
+	// If several Crossbar.io transports define the same user and method, the first credential wins. A transport's
+	// credentials can be kept only if the converted listener accepts no connections that the transport refused, so convert
+	// such transports first.
 	for _, exposed := range []bool{false, true} {
 		for _, point := range c.accessPoints {
 			if c.listener.isMoreOpenThan(point.endpoint) != exposed {

@@ -11,8 +11,8 @@ import (
 
 // An addressed call names the session of its callee (package addressed). The caller's router looks that callee up, and sends
 // the call to it directly. So no other router chooses a callee, the round-robin order does not advance, and the call does
-// not count toward the shares of spec.traffic. In a queue it waits for that callee alone, like a call with a key when
-// whenBusy is Wait.
+// not count toward the shares of spec.traffic. In a queue it waits for that callee alone, as a call with a routing key does
+// if the setting whenBusy is Wait.
 //
 // An addressed call waits only while its callee is busy. It is refused in every case in which an ordinary call would wait
 // for a callee to register, or would go to another callee.
@@ -58,7 +58,7 @@ func (x *Router) addressee(v *registry.CalleeList, r *routing) *registry.Entry {
 		return nil
 	}
 	e := v.FindSession(session.Member, id)
-	if e != nil && e.Left() { // the session may have registered again
+	if e != nil && e.Left() { // this registration has ended, but the session may have a newer one
 		return v.Find(func(e *registry.Entry) bool { return e.Session == id && !e.Left() })
 	}
 	return e

@@ -29,8 +29,8 @@ func (x *Router) routeThroughOwner(p *registry.Procedure, v *registry.CalleeList
 			return verdict
 		}
 	}
-	// If this router is listed as responsible for the procedure, let x.dispatch check that this is still valid, to avoid
-	// reading the clock twice.
+	// If this router is listed as the one that chooses p's callees, skip OwnedEpoch, which reads the clock to check that
+	// this is still valid. x.dispatch reads the clock for such a check anyway.
 	if p.Slot.Owner.Load() != x.self && x.OwnedEpoch(p.Slot) == 0 {
 		return waiting.SendResult{Reason: x.sendToOwner(p.Slot, r)}
 	}
@@ -74,8 +74,8 @@ func (x *Router) dispatchOnce(p *registry.Procedure, r *routing, d *dispatchStat
 	rotation := p.EnsureRotation()
 	next := registry.Turn{Epoch: epoch, Seq: rotation.Dealt.Seq + 1}
 	if rotation.Dealt.Epoch != epoch {
-		// Sequence numbers start at the current time. So they keep growing if the procedure is removed for lack of callees,
-		// and is registered again.
+		// Number the dispatched calls starting from the current time, so that the numbers keep growing even if the procedure
+		// is removed for lack of callees and then registered again.
 		next.Seq = uint64(x.clock.Now().UnixMicro())
 	}
 	balance := x.prepareLeastBusy(p, r)
@@ -115,7 +115,8 @@ func (x *Router) dispatchOnce(p *registry.Procedure, r *routing, d *dispatchStat
 func (x *Router) dispatchLocal(p *registry.Procedure, e *registry.Entry, r *routing, d *dispatchState) waiting.Reason {
 	caller := r.caller
 	if d.origin != x.self {
-		// Keep the order: an earlier call may have been sent directly to this callee after a wait, and been refused.
+		// Refuse the call if it would overtake an earlier one. The caller's router may have sent a queued call directly to
+		// this callee, and this router may have refused that call.
 		barred := x.orderGuard.Check(waiting.OrderKey{Origin: d.origin.Hash, Procedure: uint64(p.ID), Callee: e.Stamp}, d.call)
 		if barred != 0 {
 			return barred
@@ -167,7 +168,8 @@ func (x *Router) sendDispatchedCall(origin, to *registry.Member, r *routing, tur
 		return x.endSend(r, turn.Number, to, peer.SendFrame(to, r.writeBatch, f))
 	}
 	x.guardAttributes(&turn.Request, to)
-	// First tell the caller's router where the call goes, so that it knows before any report that this link broke.
+	// Tell the caller's router where the call goes before sending it. If the link to the callee's router then breaks, the
+	// caller's router knows the destination before it hears of the break.
 	peer.Send(origin, nil, wire.Routed{Number: turn.Number, To: to.Hash, Callee: turn.Turn.Stamp})
 	turn.Fill(f)
 	return peer.SendFrame(to, r.writeBatch, f)
@@ -185,7 +187,7 @@ func (x *Router) refuseInMinority(r *routing) {
 // generation number of that assignment.
 func (x *Router) OwnedEpoch(s *registry.Slot) uint64 {
 	if s.Active.Load() == 0 {
-		return 0 // avoids reading the clock
+		return 0 // this router does not own s, so skip reading the clock
 	}
 	return x.table.ActingEpoch(s, x.clock.Now())
 }
@@ -212,8 +214,8 @@ func (x *Router) onDispatchRequest(from *registry.Member, f *wire.Frame) {
 	case why == 0:
 		why = x.dispatchForPeer(f.Via, from, &deal)
 	case why == waiting.NoCallee && !deal.CalleeKnown:
-		// If the caller's router knows no callee either, the reason NoCallee would fail the call. With Stale it is sent
-		// again.
+		// The call is refused only so that it does not overtake an earlier refused call. The caller's router knows no
+		// callee, so it would fail the call if it got the reason NoCallee. The reason Stale makes it send the call again.
 		why = waiting.Stale
 	}
 	if why == 0 {

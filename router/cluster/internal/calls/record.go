@@ -43,7 +43,8 @@ type Call struct {
 	// Key is the KeyHash of CALL.Options.rkey, for procedures that select the callee by key. If it
 	// is 0, the caller named no key, and the arguments may contain one.
 	Key uint64
-	// Lost is the number of earlier attempts that were lost with their callee. It is used by Realm.Retry.
+	// Lost is the number of earlier attempts of this call whose callee went away without answering. It is used by
+	// Realm.Retry.
 	Lost int
 	// Order preserves the order of the calls of a session. If it is nil, the order does not matter.
 	// Only the goroutine that makes the calls of the session may pass it, except to Realm.Retry.
@@ -102,7 +103,7 @@ type callRecord struct {
 	// key is the hash of the call's routing key, Call.Key. It is kept here because a call that a third router has forwarded
 	// comes back without its key if it is refused.
 	key uint64
-	// lostAttempts is how often the call was lost with a callee.
+	// lostAttempts is the number of earlier attempts of this call whose callee went away without answering.
 	lostAttempts int32
 	// trafficPosition is a number that selects the call's group of callees in the traffic split of spec.traffic; see
 	// registry.Skip.Position. It is assigned once, so a refused call keeps its group.
@@ -180,8 +181,8 @@ func (queues *realmQueues) newWaitState(r *routing) *waitState {
 	s.Redelivery = r.lostAttempts > 0 || len(r.skip.Tried) > 0 && r.number == 0
 	s.Since = r.dealerCall().InheritedStartTime()
 	s.AddUnroutedTime(r.holdUsed)
-	// The retry of a lost call stays ordered behind its session's calls in flight, but must not block the session's queued
-	// calls.
+	// Add the call to its session's ordered list of queued calls, unless it is a retry after the loss of its callee. A retry
+	// stays behind the session's calls in flight, but must not block the session's queued calls.
 	if r.order != nil && r.lostAttempts == 0 {
 		s.Caller = &r.order.queued
 	}

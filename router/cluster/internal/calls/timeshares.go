@@ -8,9 +8,10 @@ import (
 
 // This file tells package waiting how long calls occupy their callees, for procedures whose queue.share is Time.
 
-// ReleaseAtEnd stops charging the call's running time to its group of callers when the call ends, by releasing p. It
-// implements waiting.Request. The dealer answers the call before it reports the callee's free capacity, and the queue
-// applies both in order. So p is released before the queue may use that capacity.
+// ReleaseAtEnd arranges for p.Release to be called when the call ends, so that its running time stops counting against its
+// group of callers. It implements waiting.Request. p is released before the queue can send another call in its place,
+// because the dealer answers a call before it reports the callee's free capacity, and the queue handles these two events in
+// order.
 func (r *routing) ReleaseAtEnd(p *waiting.RunningCall) {
 	queues := r.wait.queues
 	r.dealerCall().WhenEnded(func() { queues.post(p.Release) })

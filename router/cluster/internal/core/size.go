@@ -25,9 +25,10 @@ func (c *Core) SetQuorum(replicas int) {
 // upSince. That router accepts the answer in place of a late reply to its heartbeat. The answer is withheld until that
 // router is sure to know of the last increase of the cluster size.
 //
-// The answer travels on the connection for calls, and could overtake the control message that announces the larger size. The
-// other router could then keep a callee active with a majority of the old size. The announcement has arrived once that
-// router has confirmed a later heartbeat. On a link that came up later, it precedes every election vote.
+// The probe's answer travels on the link's connection for calls, so it could overtake the announcement of the larger size on
+// the control connection. The other router could then keep a callee active with a majority of the old size. It has the
+// announcement once it has confirmed a heartbeat sent after the increase. If the link came up after the increase, the
+// announcement precedes every election vote on that link.
 func (c *Core) MayAnswerLinkCheck(from *registry.Member, upSince time.Time) bool {
 	informedAt := max(from.LastConfirmed.Load(), registry.MonotonicNanos(upSince))
 	return informedAt > c.clusterGrewAt.Load() || c.Table.Flaw.Is(flaw.EarlyLinkCheck)

@@ -39,9 +39,9 @@ type candidateState struct {
 	// wasActiveByPolicy is true if the callee was getting the calls by its invocation policy alone when another router
 	// started an election for the procedure, as after failover was configured. The candidate's next evaluation clears it.
 	wasActiveByPolicy bool
-	// mainElection is nil except while an edit merges services. An outgoing active instance may then temporarily take over a
-	// single procedure that its open calls depend on. In its state for that procedure, mainElection identifies the service
-	// or procedure for which it was already active. See temporarytakeover.go.
+	// mainElection is set only while an edit merges WampServices. An instance that is handing over may then temporarily
+	// become active for one more procedure, which its open calls need to call. If this candidateState is for that procedure,
+	// mainElection identifies the service or procedure that the instance is handing over. See temporarytakeover.go.
 	mainElection *Key
 	// cause is the reason why the candidate becomes active. It is published to the other routers once the candidate has
 	// enough votes.
@@ -89,7 +89,8 @@ func (m *Machine) find(key Key, session wamp.ID) *candidate {
 	hadState := el != nil && el.candidates[session] != nil
 	c := m.lookUp(key, session)
 	if c != nil && !hadState {
-		// lookUp has created local state for the candidate. The evaluation frees that state if it is not needed.
+		// lookUp has just created a candidateState. Schedule Machine.evaluate for it, which frees the state if it is not
+		// needed.
 		m.wakeSession(key, session)
 	}
 	return c
@@ -263,8 +264,8 @@ func (m *Machine) advance(c *candidate) {
 		m.resign(c)
 	case c.phase.isElected(): // two instances are active, as after a network partition, and c must yield
 		m.endCallsOfLostTerm(c)
-		// A router that has dropped its peers does not notice that it was partitioned from them, so restart c's wait for a
-		// failback here.
+		// Restart the time for which c must be healthy before it may take over again (failover.failbackAfter). That is
+		// needed here because a router that has dropped its unreachable peers does not otherwise notice the partition.
 		m.restartFailbackWait(c)
 		m.resign(c)
 	case holder != nil, !m.mayRequestVotes(c):
@@ -281,9 +282,10 @@ func (m *Machine) advance(c *candidate) {
 	}
 }
 
-// Withdraw withdraws the local callee e from the procedure or service p. An active instance stays in the callee list until its
-// handover is over. away is true if the router tells the session to reconnect elsewhere; an instance that may return then
-// stays in the list too, and keeps its position in the take-over order.
+// Withdraw marks the local callee e as having left the procedure or service p, and normally removes it from the callee list.
+// An active instance stays in the list until its handover is over. away is true if the router tells the session to reconnect
+// elsewhere. A named instance with failover.returnWithin then stays in the list too, and keeps its position among the
+// standbys.
 func (m *Machine) Withdraw(p *registry.Procedure, e *registry.Entry, away bool) {
 	s := *e.Standing()
 	if !s.Left && s.Rank > 0 && s.Phase.Holds() {

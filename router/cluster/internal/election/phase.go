@@ -32,8 +32,9 @@ type phaseRule struct {
 	handsOver, namesSuccessor bool
 }
 
-// phases defines the legal transitions between election phases. In every phase but Standby, a callee has a term, unless it
-// was already serving when its procedure got an election.
+// phases defines the legal transitions between election phases. In every phase but Standby, a callee has an election term.
+// The exception is a callee that was already getting the calls by its invocation policy when its procedure began to need an
+// election.
 var phases = [...]phaseRule{
 	Standby:    {name: "Standby", published: standing.Standby, next: []Phase{Claiming, Active}},
 	Claiming:   {name: "Claiming", published: standing.Claiming, next: []Phase{Claiming, Active, Standby}},

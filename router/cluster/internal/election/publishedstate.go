@@ -29,14 +29,16 @@ func (m *Machine) applyConfiguration(c *candidate) {
 	s.Barred = c.ineligible.lacksPermission
 	s.Drained = c.ineligible.applies()
 	if interrupted || (m.isActiveByPolicy(c) && c.list.Holder() == nil && (c.ineligible.drained || c.declared != nil)) {
-		// The callee enters phase Active without a term, so that a handover waits for its open calls.
+		// The callee has been getting the calls without having been elected. Make it Active although it has no election
+		// term, so that a handover waits for its open calls.
 		m.enter(c, Active)
 	}
 	if c.declared == nil || m.defersToUnelectedCallee(c) {
 		m.applyNoFailover(c)
 		s.Deferring = c.declared != nil
-		// Publishing c as drained would switch the procedure from its invocation policy to an election. Only the callee that
-		// now gets the calls may cause that switch, so that its open calls are waited for.
+		// Do not publish c as drained while it waits for the callee that now gets the calls to start the election. A drained
+		// callee switches the procedure from its invocation policy to an election. If c caused that switch, the other
+		// callee's open calls would not be waited for.
 		s.Drained = s.Drained && !s.Deferring
 		return
 	}
@@ -109,10 +111,10 @@ func (m *Machine) wasServingBeforeElection(c *candidate) bool {
 	return c.list.Held && m.hasNoElectedCallee(c.key) && !m.leaseCovers(c.key, nil)
 }
 
-// defersToUnelectedCallee reports whether the standby c must not apply newly configured failover settings yet, because a
-// callee chosen by the invocation policy alone is still active. That callee must start the election, so that it keeps the
-// procedure and no term begins while its calls are open. If the policy chooses c during this wait, c has no calls to finish,
-// and asks for votes.
+// defersToUnelectedCallee reports whether the standby c must not apply newly configured failover settings yet, because
+// another callee is still active by the invocation policy alone. That callee must start the election, so that it stays
+// active and no callee is elected while its calls are open. If the policy makes c active meanwhile, c has no calls to
+// finish, and asks for votes.
 func (m *Machine) defersToUnelectedCallee(c *candidate) bool {
 	if !isChosenByPolicy(c) || c.phase != Standby || c.previousTenure != nil {
 		return false
@@ -195,8 +197,8 @@ func (m *Machine) demoteIfFailing(c *candidate) {
 	if c.phase != Standby || s.Settled || c.pool {
 		return
 	}
-	// Crashes are not counted for an instance that is not preferred, since a crash already costs it its position in the
-	// take-over order.
+	// For an instance that is not preferred, count only how often it was replaced for failing calls. Its crashes need no
+	// penalty, since a crash already costs it its position among the standbys.
 	failures := c.ejections
 	if s.Rank > 0 {
 		failures = m.host.Failures(c.key, c.identity)
@@ -206,9 +208,9 @@ func (m *Machine) demoteIfFailing(c *candidate) {
 	}
 }
 
-// forbidsDemotion reports whether the callee e, which may be nil, is at an older router that misreads the negative
-// preference rank of a repeatedly failing standby. Such a router ignores that standby's procedures, and lets another
-// principal use its preferred instance name.
+// forbidsDemotion reports whether the callee e, which may be nil, is at a router too old to understand negative preference
+// ranks, which mark standbys that have failed repeatedly. Such a router would ignore the procedures of a standby with that
+// rank, and let another principal use the standby's name from failover.prefer.
 func (m *Machine) forbidsDemotion(e *registry.Entry) bool {
 	return e != nil && e.Member != m.self && e.Standing().Declared && e.Standing().Service == "" && !e.Standing().SupportsDemotion
 }

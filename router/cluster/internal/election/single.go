@@ -9,9 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// With the policy single, each procedure has only one callee, so registrations do not show which instance offers more
-// procedures. Therefore a procedure is also credited to an instance that keeps retrying a refused REGISTER. An instance that
-// tries only once would not register the procedure after a take-over.
+// The election of a service's active instance compares how many procedures each instance offers. With the policy single,
+// registrations do not show that, because only one instance can register each procedure. So a procedure also counts for an
+// instance that keeps retrying a refused REGISTER. A single attempt does not count, because that instance would not register
+// the procedure after a take-over.
 
 // refusalTTL is how long a refused REGISTER is remembered. The client libraries retry within 2 s.
 const refusalTTL = 15 * time.Second

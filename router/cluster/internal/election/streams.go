@@ -8,12 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A handover stops waiting for a stream that is old enough to be considered endless. It also stops waiting for all streams
-// of a procedure once one of them has exceeded the handover's timeout. Such a stream continues at the replaced instance
-// until it reaches the age of an endless stream, so that an import can finish. An older stream may be a nearly finished
-// export, so it continues until the handover has been due for finishWithin. With failover.exclusive, an instance must not
-// work at the same time as its successor, so its streams end with its term. A failback waits for all streams, and an
-// instance that is leaving ends its streams itself.
+// A stream is a call with progressive results. A handover does not wait for a stream that is older than
+// longcalls.EndlessStreamFactor times the handover's timeout, and so is considered endless. Once one stream has exceeded
+// that timeout, the handover also stops waiting for all streams of the same procedure. These continue at the replaced
+// instance until they are considered endless, so that long work such as an import can finish. A stream that is already
+// considered endless may still be about to finish, so it continues until the handover has been due for finishWithin. With
+// failover.exclusive, an instance must not work at the same time as its successor, so its streams end with its term. A
+// failback waits for all streams, and an instance that is leaving ends its streams itself.
 
 const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
@@ -22,8 +23,8 @@ func (s *candidateState) streamLimit() time.Duration {
 	return max(s.longCallWait.limit, s.finishWithin())
 }
 
-// streamsNotAwaited returns the ids of the calls with progressive results that a handover no longer waits for. They appear to
-// be endless, or such a call of the same procedure has exceeded the timeout.
+// streamsNotAwaited returns the ids of the streams (calls with progressive results) that a handover no longer waits for:
+// those old enough to seem endless, and all streams of a procedure of which one stream has exceeded streamLimit.
 func (s *candidateState) streamsNotAwaited(now time.Time, calls []longcalls.Call) map[wamp.ID]bool {
 	if !s.longCallWait.endsStreams {
 		return nil
@@ -71,7 +72,8 @@ func (m *Machine) endCalls(c *candidate) {
 }
 
 // endCallsOfLostTerm ends c's calls whose duringHandover is End, when c stops being active without a handover. Their callers
-// would otherwise keep reading from a standby. Other calls run on, so that an import can finish.
+// would otherwise keep receiving results from a standby. Other calls continue, so that long work such as a data import can
+// finish.
 func (m *Machine) endCallsOfLostTerm(c *candidate) {
 	callee, ok := c.entry.Handle.(contract.StreamingCallee)
 	if ok && !c.pool {

@@ -26,7 +26,8 @@ func Sum(kind byte, realm string, match wamp.Match, uri string) wamp.ID {
 }
 
 // Cut truncates all hashes in the process to the given number of bits, so that a test has collisions everywhere. It keeps
-// the lowest bits of the slot number. No router may run while Cut or restore is called.
+// the lowest of the bits that select a procedure's hash slot, and so the router responsible for it. No router may run while
+// Cut or restore is called.
 func Cut(bits int) (restore func()) {
 	const lowestBitOfSlot = 3
 	before := truncatedBits.Swap(^(uint64(1<<bits-1) << lowestBitOfSlot))

@@ -48,7 +48,7 @@ func (f *Frame) UseLocalID(table *registry.Table) {
 	if !p.Named() {
 		return
 	}
-	// Unless two names have the same hash, all routers have the same id for a name.
+	// Try the sender's id first. Ids are hashes of the names, so they are the same at all routers unless two names collide.
 	found, ok := table.Procedures.Get(p.ID)
 	if ok && found.Key == p.Name {
 		p.cached = found

@@ -39,8 +39,8 @@ func (b *Budget) CheckShare(bytes int) *Shortfall {
 	return nil
 }
 
-// hasFree reports whether n bytes are free below the limit. It excludes the reserve for small requests, which another
-// caller's large call could not use.
+// hasFree reports whether n bytes are free below b's limit. The memory that is set aside for small requests does not count
+// as free, because a large call could not use it.
 func (b *Budget) hasFree(n int64) bool { return b.Limit() == 0 || b.Limit()-b.Used() >= n }
 
 // OfFlow reports whether the request for memory was refused because its caller, as queue.fairness groups callers, exceeds a

@@ -11,7 +11,8 @@ type registration struct {
 	paused    bool
 	firstSeen map[wamp.ID]time.Time // when each open invocation was first seen
 	oldestAge time.Duration         // the age of the oldest open invocation
-	// openCallsTooLong is true if the open invocations suggest that new calls would be long too, and miss the drain deadline.
+	// openCallsTooLong is true if the open invocations have run for so long that a new call would probably not finish before
+	// the router's drain ends.
 	openCallsTooLong bool
 	// recentCallsTooLong is true if the last two finished calls suggest that a new call would miss the drain deadline.
 	recentCallsTooLong bool
@@ -25,10 +26,10 @@ type registration struct {
 	// endedBaseline is the number of invocations that had ended or were open when timing began. It is subtracted to count
 	// only the invocations that began later.
 	endedBaseline uint32
-	longest       time.Duration // the duration of the longest invocation that began and ended during the observation
+	longest       time.Duration // the duration of the longest finished invocation that began after r.since
 }
 
-// begin restarts the observation, so that only invocations that begin after now are measured.
+// begin restarts the timing of the registration's invocations, so that only those that begin after now are measured.
 func (r *registration) begin(w Workload, now time.Time) {
 	r.since, r.endedBaseline, r.longest, r.openCallsTooLong = now, w.Ended+uint32(len(w.Open)), 0, false
 }
@@ -63,8 +64,8 @@ func (r *registration) observe(w Workload, now, last time.Time) {
 			r.longest = max(r.longest, now.Sub(at))
 		}
 	}
-	// The open invocations may be outliers that take far longer than the finished ones. They keep the session open anyway,
-	// so resume the registration if there is time for more calls.
+	// New calls were stopped because the open invocations are slow. But these may be outliers that take far longer than the
+	// finished ones, and they keep the session open anyway. So accept calls again if they can finish in time.
 	if r.openCallsTooLong && r.longest > 0 && now.Sub(newest) >= 2*r.longest && now.Add(2*r.longest).Before(last) {
 		r.begin(w, now)
 		return

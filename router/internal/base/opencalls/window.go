@@ -18,8 +18,8 @@ const (
 	nearTimeoutLatency = 3 * time.Second
 	// timedOutAfter is how long a call without an answer must have been open to count as timed out.
 	timedOutAfter = 3 * time.Second
-	// firstProbeAfter is the minimum time without an answer before a call is made beyond the limit, as a probe. probeEvery
-	// is the minimum interval between probes.
+	// firstProbeAfter is how long a procedure must have answered nothing before it gets a probe, a call that exceeds its
+	// limit on open calls. probeEvery is the minimum interval between probes.
 	firstProbeAfter = 500 * time.Millisecond
 	probeEvery      = 125 * time.Millisecond
 )
@@ -38,10 +38,10 @@ type adaptiveLimit struct {
 	limitConfirmedAt time.Time
 	// lastLateAnswerAt is when an answer last took longer than nearTimeoutLatency because of queueing.
 	lastLateAnswerAt time.Time
-	// overloadedAt is when a call last timed out because of queueing. For measurementTTL from then on, the limit on open
-	// calls is adjusted cautiously. Answers near the timeout lower it, and prolong that period. Above half of
-	// maxTimelyBacklog, the most queued calls that the procedure could answer in time, it grows by only one per round trip.
-	// An answer that overtakes many calls still raises it at once.
+	// overloadedAt is when a call last timed out because it was queued inside the procedure. maxTimelyBacklog is the most
+	// queued calls that the procedure could then answer in time. For measurementTTL after overloadedAt, limit is adjusted
+	// cautiously: an answer that nearly times out lowers limit and renews overloadedAt, and above half of maxTimelyBacklog,
+	// limit grows by only one per round trip. An answer that overtakes many calls still raises limit at once.
 	overloadedAt     time.Time
 	maxTimelyBacklog float64
 	// latencyByPosition holds the latest latency, or 0, for each range of queue lengths that a call has met at the
@@ -56,8 +56,8 @@ type adaptiveLimit struct {
 // measurement holds the latency of an answered call, and the call's position in the backlog when it was made.
 type measurement struct {
 	position int
-	// overtaken is the number of earlier, unanswered calls that were assumed to be queued inside the procedure until this
-	// answer.
+	// overtaken is the number of earlier, still unanswered calls that this answer has overtaken. Until then, they were
+	// assumed to be queued inside the procedure.
 	overtaken int
 	took      time.Duration
 }
@@ -76,8 +76,8 @@ func (w *adaptiveLimit) measure(m measurement, now time.Time) {
 	if w.isOverloaded(now) && w.limit >= w.maxTimelyBacklog/2 && m.overtaken < initialLimit {
 		growth = min(growth, 1+1/w.limit)
 	}
-	// Raise the limit by one increment for the answered call, and one for each earlier call that it overtook. The limit thus
-	// grows by the whole factor only after a full round of answers.
+	// Add growth-1 to the limit for the answered call, and for each earlier call that it overtook. So the limit has been
+	// multiplied by growth only when as many calls as it allowed have been answered.
 	raised := w.limit + (growth-1)*float64(1+m.overtaken)
 	w.limit = max(w.limit, min(raised, justified))
 	if 2*justified >= w.limit {
@@ -117,10 +117,10 @@ func (w *adaptiveLimit) indicatesQueueing(m measurement) bool {
 
 // recordTimeout lowers the limit for a call that got no answer.
 //
-// Answers near the timeout alone may be slow refusals, and timeouts alone may be hanging calls. Both together mean overload,
-// and the limit falls to the number of calls that the procedure starts within targetLatency. inBacklog is true if no later
-// call has been answered. The procedure may then have stalled, so the limit also falls to half of its value when the call
-// began.
+// The procedure is considered overloaded only if it has also recently answered a call close to the timeout. Late answers
+// alone may be slow refusals, and timeouts alone may be hanging calls. Under overload, the limit falls to the number of
+// calls that the procedure starts within targetLatency. inBacklog is true if no later call has been answered. The procedure
+// may then have stalled, so the limit also falls to half of limitAtBegin, its value when the call began.
 func (w *adaptiveLimit) recordTimeout(limitAtBegin int, inBacklog bool, now time.Time) {
 	if now.Sub(w.lastLateAnswerAt) <= targetLatency && w.timePerCall > 0 {
 		w.overloadedAt = now
@@ -133,7 +133,8 @@ func (w *adaptiveLimit) recordTimeout(limitAtBegin int, inBacklog bool, now time
 	}
 }
 
-// expire drops a high limit that has not been needed for a while, because the next burst may meet fewer callees.
+// expire resets the limit on open calls to initialLimit if a higher limit has not been needed for measurementTTL. The
+// procedure may have fewer callees when the next burst of calls arrives.
 func (w *adaptiveLimit) expire(now time.Time) {
 	if w.limit > initialLimit && now.Sub(w.limitConfirmedAt) > measurementTTL {
 		*w = adaptiveLimit{limit: initialLimit}
@@ -144,7 +145,7 @@ func (w *adaptiveLimit) expire(now time.Time) {
 // probes. Probes are sent at no more than half the rate at which the procedure is known to start calls.
 func (w *adaptiveLimit) probeDelays(now time.Time) (first, next time.Duration) {
 	first = firstProbeAfter
-	if w.isOverloaded(now) { // the answers of a few slow workers come in batches
+	if w.isOverloaded(now) { // wait longer, because a few slow callees answer in batches with long gaps
 		first = nearTimeoutLatency
 	}
 	return max(first, 2*w.timePerCall), max(probeEvery, 2*w.timePerCall)

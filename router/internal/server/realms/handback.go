@@ -20,8 +20,9 @@ import (
 // and returns how long they have waited. The client must have stopped sending new calls. A call that a callee has declined
 // or lost is not refused, and gets up to waitingCallsWait to reach a callee.
 func (h *handler) handBackCalls() []ages.Call {
-	// Wait twice, because other routers may still return calls to this router's queue: first the calls that were sent
-	// without a credit (permission from the callee's router), and then those sent with the last credit.
+	// Calls in flight may still be sent back to this router's queue, so AwaitDelivery is called up to twice. The first wait
+	// covers the calls that were sent without reserved capacity at the callee. The second covers those that the queue has
+	// sent with its last reservation.
 	h.realm.Cluster.AwaitDelivery(onLeave, true)
 	calls := h.dealer.HandBackWaitingCalls(movedText)
 	if len(calls) > 0 {

@@ -36,7 +36,7 @@ func moveRecordKey(session wamp.ID) string { return strconv.FormatUint(uint64(se
 // move between routers.
 func (r *Set) moveRecordRealm(in *Realm, kind moveRecordKind) *cluster.Realm {
 	name := in.Name + string(kind)
-	r.ChargeRegistryMemory(name, 0) // creates a memory budget, by which Forget later finds this realm
+	r.ChargeRegistryMemory(name, 0) // gives the hidden realm a memory budget, through which Set.Forget later finds it
 	return r.Node.Realm(name)
 }
 

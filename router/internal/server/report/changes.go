@@ -91,8 +91,9 @@ type subjectState struct {
 	outageHasEntry bool
 	// lastDisruption is the time of the last change that can affect callers, which is any change except a joining instance.
 	lastDisruption time.Time
-	// entry and entryAt identify, by service or procedure and by time, the history entry that failed or delayed calls are
-	// attributed to. The entry belongs to another procedure if the same change of many procedures was merged into one entry.
+	// entry and entryAt are the subject and the time of the history entry that explains this service's or procedure's failed
+	// or delayed calls. entry names another procedure if the same change of many procedures was merged into one history
+	// entry.
 	entry   view.Subject
 	entryAt time.Time
 }

@@ -26,7 +26,7 @@ func (r *Reporter) ineligibleRoleMessages(service cluster.ProcedureKey) (limitat
 	for _, role := range r.realms.Node.BarredRoles(service) {
 		text := fmt.Sprintf(ineligibleRoleText, role)
 		missing := r.realms.Node.MissingPermissions(service, role)
-		if len(missing) > 0 { // can be empty if the instance's router serves another snapshot
+		if len(missing) > 0 { // missing can be empty if the instance's router has another version of the role
 			text += fmt.Sprintf(ineligibleRoleAdvice, describePermissions(missing))
 		}
 		limitations = append(limitations, text)

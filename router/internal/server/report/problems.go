@@ -111,9 +111,9 @@ func (f *ProblemFinder) findRecent() ([]view.Problem, []view.MissingCallee) {
 	return f.cachedProblems, f.missingCallees
 }
 
-// findNow returns the current problems without using the cache. ofFailures concerns calls, log-ins, jobs, crashes and
-// limits. ofCallees has problems such as a missing callee, and is computed only if callees is true. ok is false while the
-// router's view of the cluster is incomplete.
+// findNow returns the current problems without using the cache. ofFailures holds the problems with calls, log-ins, jobs,
+// crashes and limits. ofCallees holds problems such as a missing callee, and is computed only if the parameter callees is
+// true. ok is false while the router's view of the cluster is incomplete.
 func (f *ProblemFinder) findNow(callees bool) (ofCallees, ofFailures []view.Problem, ok bool) {
 	docs := f.documents()
 	if docs == nil {
@@ -140,8 +140,8 @@ func (f *ProblemFinder) useDocuments(docs *config.Documents) bool {
 	return true
 }
 
-// failureProblems returns the problems of calls, log-ins, jobs, crashes and limits. It returns each reason only once for a
-// service or procedure, since that pair makes up the labels of a metric.
+// failureProblems returns the problems with calls, log-ins, jobs, crashes and limits. It returns at most one problem for
+// each combination of a reason and a service or procedure, because these are the labels of a metric and must be unique.
 func (f *ProblemFinder) failureProblems(docs *config.Documents) []view.Problem {
 	found := slices.Concat(
 		f.callProblems(), f.rejectionProblems(docs), f.denialProblems(), f.authenticatorProblems(docs),

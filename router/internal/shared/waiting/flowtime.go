@@ -11,8 +11,8 @@ import (
 // is charged for each call that has waited for capacity, from when it is sent until it ends for its caller or is sent back.
 // Choosing the next group costs O(log n) in the number of groups.
 
-// maxPrunedUsageRecords is how many usage records of idle groups of callers one update deletes at most. That is enough, because
-// an update makes at most one group idle.
+// maxPrunedUsageRecords is the most idle groups of callers whose recorded callee time one call of flowUsageTable.prune
+// deletes. That is enough, because at most one group becomes idle between two such calls.
 const maxPrunedUsageRecords = 2
 
 // usageKey identifies a set of callees for which groups of callers compete. Used time is recorded separately for each set,
@@ -64,8 +64,8 @@ func (p *subQueueFlow) before(other *subQueueFlow) bool {
 // queue.share is Time. The queue stays open meanwhile.
 func (q *Queue) tracksUsage() bool { return q.policy != nil && len(q.policy.usageTables) > 0 }
 
-// usageTableFor returns the table of the time used at the callees that c waits for, and creates it if necessary. It returns
-// nil unless queue.share is Time. The caller must add an entry to the table.
+// usageTableFor returns the table of how long each group of callers has occupied the callees that c waits for, and creates
+// it if necessary. It returns nil unless queue.share is Time. The table's method add must be called next.
 func (q *Queue) usageTableFor(c *Call) *flowUsageTable {
 	if !q.policy.SharesTime {
 		return nil
@@ -110,8 +110,9 @@ func (l *flowUsageTable) remove(part *subQueueFlow) {
 	a.adjust(0)
 }
 
-// adjust updates the time used by a group of callers, and the group's rank among the others. places is 1 if one of its calls
-// was sent, -1 if one has ended, and 0 if only its waiting calls have changed.
+// adjust updates how long a group of callers has occupied the callees, and so the order in which the groups are served.
+// places is the change in its number of running calls: 1 if a call was sent, -1 if one has ended, and 0 if only its waiting
+// calls have changed.
 func (a *flowUsage) adjust(places int) {
 	l := a.table
 	l.update(&a.usageRecord, currentUsage{openCalls: a.openCalls + places, weight: 1, waits: len(a.subQueueFlows) > 0}, l.queue.m.now)

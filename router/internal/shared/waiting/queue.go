@@ -19,15 +19,17 @@ type Queue struct {
 	index int
 	// indexedIn is the Machine's index that contains the queue (unserved or wildcards), or nil.
 	indexedIn *queueIndex
-	// deadline is when Step must process the queue even if nothing else happens. It is zero only while the queue is dirty.
+	// deadline is when Machine.Step must process the queue even if nothing else happens. It is zero only while the queue is
+	// already scheduled for processing, which the field dirty shows.
 	deadline time.Time
 	dirty    bool
 
 	// Each waiting call is in exactly one sub-queue, either in one of the following sets or in blockedCallee.subQueues.
 	unrouted            subQueueSet // calls that wait to be routed, or for a reachable callee
 	awaitingEarlierCall subQueueSet // calls that wait for their caller's earlier call to another procedure
-	// unsorted holds sub-queues that were marked as a whole to be routed again, and whose calls have yet to be regrouped. No
-	// call is routed until it is empty, since it may contain an earlier call. It is empty unless rerouted is true.
+	// unsorted holds whole sub-queues whose calls need a new choice of callee, but have yet to be sorted into the field
+	// unrouted. No call is routed until unsorted is empty, since it may contain an earlier call. It is empty unless rerouted
+	// is true.
 	unsorted subQueueSet
 	// awaitingAnyCallee holds the calls that wait for capacity at any of several callees. The queue is already requesting capacity from
 	// every callee eligible for them, so a new call of the same Class can join without checking the callees.
@@ -132,8 +134,9 @@ func (q *Queue) collectPatternCalls() bool {
 	m.lastCollectedPattern = q.procedure
 	recalling := m.markUnservedDirty(q.Key)
 	if len(recalling) > 0 {
-		// The URIs' queues move their calls only after the probes that they sent behind their calls in flight are answered.
-		// A new probe on the same paths is answered later, so it makes this queue wait long enough.
+		// The queues of the URIs that match this pattern may still have calls in flight. They move their calls to q only
+		// when the probes that they sent behind those calls are answered. Make q wait that long, by sending its own probe on
+		// the same paths, which is answered after theirs.
 		q.probePaths(recalling)
 	}
 	q.markDirty()

@@ -21,16 +21,16 @@ type Router interface {
 	HoldBegan()
 	// Paused reports whether calls for callee must wait although it is registered, as during a handover.
 	Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool
-	// TakesCallbacks reports whether callee is finishing its open calls, and still receives new calls that these may have
-	// caused.
+	// TakesCallbacks reports whether callee is finishing its open calls before a handover, but still accepts new calls that
+	// may be nested in those open calls.
 	TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool
 	// HasOutgoingCalls reports whether callee is connected to this router and has open calls as a caller.
 	HasOutgoingCalls(callee *registry.Entry) bool
 	// RequestCredit asks the callee's router (at) for permission to send waiting calls. If that is this router, it may
 	// answer at once. Otherwise the result is the zero Credit, and the answer is passed to Machine.ApplyCredit later.
 	RequestCredit(procedure wamp.ID, at *registry.Member, stamp uint64, t CreditRequest) Credit
-	// LastSent returns a number that is larger than that of every call in flight, and smaller than that
-	// of every call that is sent from now on.
+	// LastSent returns a call sequence number that is larger than that of every call that this router has in flight, and
+	// smaller than that of every call that it sends later.
 	LastSent() uint64
 	// SendProbe sends a probe along path, behind the calls with numbers up to last. Its answer, which is passed to
 	// Machine.ApplyProbeAck, shows that those calls were delivered or sent back. It returns false if there is no link.
@@ -38,8 +38,8 @@ type Router interface {
 	// TakeFormerOwner returns and forgets a router that used to choose the callees of p, and may still be forwarding calls
 	// although new calls bypass it. It returns nil if there is none.
 	TakeFormerOwner(p *registry.Procedure) *registry.Member
-	// AcceptCallsAfter makes this router accept its own calls of procedure again, if their numbers are greater than last. It has
-	// been refusing them so that they do not overtake a refused call.
+	// AcceptCallsAfter makes this router accept its own clients' calls of procedure again, if their sequence numbers are
+	// greater than last. Once a router has refused a call, it also refuses the later ones, so that they do not overtake it.
 	AcceptCallsAfter(procedure wamp.ID, last uint64)
 }
 
@@ -49,10 +49,12 @@ type Request interface {
 	Selector
 	// Send makes one attempt to send the call. creditFrom is the callee that has reserved room for it, or nil.
 	Send(creditFrom *registry.Entry) SendResult
-	// SendToOwnSession delivers the call to a paused callee if the callee is the caller's own session. own is true in that
-	// case, and sent is true if the call was delivered.
+	// SendToOwnSession delivers the call to callee if that is the caller's own session, although other calls for callee must
+	// wait, as during a handover. own is true if caller and callee are the same session, and sent is true if the call was
+	// delivered.
 	SendToOwnSession(callee *registry.Entry) (own, sent bool)
-	// CallerHasInvocation reports whether the caller has an open invocation, which may have caused the call.
+	// CallerHasInvocation reports whether the calling session is itself handling an invocation, so that this call may be
+	// nested in another.
 	CallerHasInvocation() bool
 	// MaxHoldTime returns how long the call may wait while its procedure has no callee.
 	MaxHoldTime() time.Duration
@@ -67,7 +69,8 @@ type Request interface {
 	// ReleaseAtEnd arranges for p.Release to be called when the call, which was just sent, has ended. That stops the
 	// measurement of its running time for fair sharing.
 	ReleaseAtEnd(p *RunningCall)
-	// ChargeQueueMemory adds the size of a Queue to the memory that is charged for the call.
+	// ChargeQueueMemory charges the call's session for the memory of the Queue struct in which the call waits, in addition
+	// to that of the call.
 	ChargeQueueMemory()
 	// Dequeued is called after the call has been removed from the machine.
 	Dequeued()
@@ -80,7 +83,7 @@ type Selector interface {
 	Resolve() registry.ProcedureKey
 	// Class returns the properties by which a queue groups the call with similar calls, apart from its selection key.
 	Class(list *registry.CalleeList) Class
-	// Keyed reports whether the key of the call selects its callee, or the call names its callee.
+	// Keyed reports whether the call's callee is determined by its routing key, or was named by the caller.
 	Keyed(list *registry.CalleeList) bool
 	// KeyPrefers reports whether the call's routing key ranks the first callee at least as high as the second, by their hash
 	// weights for that key.

@@ -22,9 +22,9 @@ type routerUsageTable[R comparable] struct {
 type routerUsage[R comparable] struct {
 	usageRecord
 	from R
-	// startJitter is a random fraction of one call's duration, by which a router that begins to wait is set back, so that the
-	// callees of a pool do not all serve the same router at once. It is applied, and reset to 0, once the duration of a call
-	// is known.
+	// startJitter is a random fraction between 0 and 1. A router that begins to wait is treated as having already used that
+	// fraction of one call's duration, so that the callees of a procedure do not all serve the same router at once. It is
+	// applied, and reset to 0, once the duration of a call is known.
 	startJitter float64
 }
 

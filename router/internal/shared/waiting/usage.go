@@ -16,9 +16,9 @@ import (
 //     or the only place.
 //
 // The second rule is start-time fair queueing (Goyal, Vin and Cheng, 1996). When a competitor begins to wait, its used time
-// is raised to that of the competitor served last, so it saves nothing while it is idle. Used time is never lowered, or a
-// caller with one slow call at a time would never pay. The others catch up with each of their calls, so no competitor
-// starves.
+// is raised to that of the competitor served last, so it gains no priority by being idle. Used time is never lowered, or a
+// caller that makes one slow call at a time would never lose priority for it. No competitor starves, because each call of
+// the others raises their used time toward its own.
 
 // usageTable is the common state of the competitors (groups of callers, routers or procedures) that share callees by running
 // time. A competitor that has used less time is served earlier. The table holds two lower bounds for that used time, which
@@ -27,9 +27,10 @@ type usageTable struct {
 	// minUsedAtStart keeps an idle group of callers, router or procedure from saving up priority. Less used callee time
 	// means earlier service, so its used time is raised to at least this value when it begins to wait.
 	minUsedAtStart float64
-	// minUsedWhenServed keeps a waiting group of callers, router or procedure from saving up priority while it cannot use
-	// its share, for example at its own concurrency limit. Less used callee time means earlier service, so its used time is
-	// raised to at least this value when it is served. The value lags one call behind the used time of those served.
+	// minUsedWhenServed is the value to which the used callee time of a group of callers, router or procedure is raised when
+	// it may send a call. Less used time means earlier service, so this keeps it from saving up priority while it waits but
+	// cannot use its share, as at its own concurrency limit. The value is the highest used time that any of them had when it
+	// was served for the second-to-last time.
 	minUsedWhenServed float64
 	// weight is the sum of the relative shares of callee time, over all groups of callers, routers or procedures that have
 	// waiting or running calls.
@@ -55,8 +56,8 @@ type usageRecord struct {
 	// can also be raised to the lower bounds in usageTable, so that unused time is not saved up.
 	used float64
 	at   time.Time
-	// usedWhenServed is how long the calls had occupied the callees (the field used) when a call was last allowed to be
-	// sent.
+	// usedWhenServed is the value that the field used had when this group of callers, router or procedure was last allowed
+	// to send a call.
 	usedWhenServed float64
 	// timesServed is how many times this group of callers, router or procedure has been allowed to send calls.
 	timesServed int
@@ -91,8 +92,9 @@ func (a *usageRecord) compare(other *usageRecord) int {
 func (l *usageTable) update(a *usageRecord, next currentUsage, now time.Time) {
 	used := a.usedAt(now)
 	if a.timesServed == 1 && used > a.used {
-		// A newcomer's first call raises the used time with which later newcomers begin. Otherwise competitors that make one
-		// call each would all begin with the same used time, and overtake the others forever.
+		// The running time of a record's first call also raises minUsedAtStart, the used time with which new records begin.
+		// Otherwise a series of new callers that make one call each would all begin with the same low value, and always be
+		// served before the others.
 		l.minUsedAtStart += (used - a.used) * float64(a.weight) / float64(l.weight)
 	}
 	a.used = used

@@ -116,7 +116,7 @@ func (l *Ledger) Expire(election Key) {
 // true, they are asked to acknowledge it.
 func (l *Ledger) publish(election Key, next *lease, confirm bool) {
 	old := l.leases[election]
-	renews := old.isHeld() && old.term == next.term // the procedures cannot change within a term
+	renews := old.isHeld() && old.term == next.term // if true, the lease covers the same procedures as before
 	l.serial++
 	next.serial = l.serial
 	l.store(election, next)
@@ -144,8 +144,8 @@ func (l *Ledger) leaseUpdateOf(election Key, of *lease, withScope bool) *LeaseUp
 	return news
 }
 
-// forwardLease sends the lease that covers the procedures t, if any, to a router that has requested a vote. Each renewal is
-// sent once per connection.
+// forwardLease sends the lease that covers the set of procedures t, if any, to a router that has requested a vote. It does
+// nothing if the lease's latest renewal was already sent on the current link to that router.
 func (l *Ledger) forwardLease(to *registry.Member, t *ScopeState) {
 	held := t.lease
 	// An expired lease is not forwarded, or two routers would keep extending it for each other.

@@ -97,8 +97,8 @@ func (l *Ledger) move(t *tenure, to *ScopeState) {
 	l.noteChange(from)
 }
 
-// noteChange wakes the sessions that wait for a change of the set of procedures t. It removes t from the index if no session
-// or lease refers to it.
+// noteChange must be called when the election state or lease for the set of procedures t has changed. It wakes the sessions
+// that wait for such a change, and removes t from the ledger if no session or lease refers to it.
 func (l *Ledger) noteChange(t *ScopeState) {
 	waiting := t.Waiting()
 	t.waiting = nil

@@ -10,9 +10,9 @@ import (
 
 // This file lets an elected session that briefly loses its majority keep its term: rule 6 of the package comment.
 
-// lateVoterWait is how long an elected session that has lost its majority waits for the routers that voted for it to answer
-// again, although other routers could elect it in a new term. A router that is only short of CPU answers within that time,
-// or is disconnected.
+// lateVoterWait is how long an active callee keeps its term while too few of the routers that elected it answer heartbeats.
+// It applies if the routers that do answer could elect the callee in a new term. A router that is only short of CPU answers
+// within that time, or is disconnected.
 const lateVoterWait = 6 * time.Second
 
 // deferredVote is a vote that does not count toward a majority yet, because it arrived while the elected session had lost
@@ -35,9 +35,9 @@ func (l *Ledger) Suspended(candidateID CandidateID) bool {
 	return b != nil && l.isSuspended(b) && l.table.VotesStandAmong(&b.electorate, b.binding)
 }
 
-// deferVote reports whether the given router's vote must not count yet, because the elected session had lost its majority
-// when the vote arrived. If so, it adds the vote to b.deferred. The reason is that a newly connected router may have helped
-// to elect another session meanwhile. The router is asked repeatedly, so its vote is evaluated again.
+// deferVote reports whether the given router's vote for an already elected session must not count yet, and if so adds it to
+// b.deferred. That applies if the session had lost its majority when the vote arrived, because a newly connected voter may
+// have helped to elect another session meanwhile. Vote requests are repeated, so the vote is evaluated again later.
 func (l *Ledger) deferVote(b *ballot, from *registry.Member) bool {
 	vote := deferredVote{Vote: linkTo(from), at: l.now}
 	for _, earlier := range b.deferred {

@@ -18,9 +18,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// The pods of all templates mount the same ConfigMap, and a container reads its configuration at each start. A rollout can
-// be blocked for days. So if the existing pods could not start with a new configuration, it is written to a separate file,
-// router-HASH.yaml. The earlier file is kept while a pod or the StatefulSet's template refers to it.
+// Router pods with an old and a new template mount the same ConfigMap, and a container reads its configuration from it at
+// each start. Old pods can remain for days if a rollout is blocked. So a new configuration with which they could not start
+// is written to a separate file, router-HASH.yaml. The earlier file is kept while a pod or the StatefulSet's template refers
+// to it.
 
 // configArgument matches the container argument with the path of a router's configuration file.
 var configArgument = regexp.MustCompile(`/router(-[0-9a-f]+)?\.yaml$`)
@@ -137,9 +138,9 @@ func (r *Reconciler) routerConfigMap(ctx context.Context, s *scope, peers *v1alp
 	return config, file, nil
 }
 
-// accepts reports whether a pod of this shape can keep using content, a router configuration from the ConfigMap. The content
-// may be missing, may have been restored from another namespace, or may have been written by an older operator for a pod
-// template that was never rolled out.
+// accepts reports whether a pod of this shape can keep using content, a router configuration from the ConfigMap. It cannot
+// if the content is missing, names another cluster (as after a restore from another namespace), or needs TLS volumes that
+// the pod lacks (as when an older operator wrote it for a pod template that was never rolled out).
 func (p podShape) accepts(content string, cluster *v1alpha1.WampCluster) bool {
 	var config v1alpha1.RouterConfiguration
 	err := yaml.Unmarshal([]byte(content), &config)

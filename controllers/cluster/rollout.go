@@ -174,7 +174,7 @@ func decide(v rolloutView) decision {
 	if v.rejected != nil {
 		broken = &rolloutPod{name: v.rejected.name, problem: v.rejected.problem}
 	}
-	// Prefer a pod that has never run, because nothing can block its deletion.
+	// Prefer a pod whose router has never run, because it may be deleted even if its replacement might not start.
 	neverRan := lastUnready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
 	betweenRuns := lastUnready(outdated, func(p rolloutPod) bool { return !p.running })
 	if p := cmp.Or(neverRan, betweenRuns); p != nil && broken == nil {
@@ -210,8 +210,8 @@ func decide(v rolloutView) decision {
 // unlessBlocked returns stop, the decision to stop p. It returns a decision to wait instead if p's replacement might not
 // start.
 func (v rolloutView) unlessBlocked(p rolloutPod, stop decision) decision {
-	// Stopping p although its replacement might not start risks losing a router, so it is allowed only while no other pod is
-	// missing.
+	// A forced update, or a long outage with only an uncertain obstacle, may stop p although its replacement might not
+	// start. That risks losing a router, so it is allowed only while no pod is missing.
 	mayOverride := v.hasAllPods()
 	switch {
 	case !p.ready && !p.hasRun, v.forced && mayOverride:
@@ -306,7 +306,8 @@ func (v rolloutView) waitBeforeDrain(outdated, updated, serving []rolloutPod) *d
 	if v.rotation != "" && !slices.ContainsFunc(outdated, func(p rolloutPod) bool { return p.reportsNoKeys }) {
 		return &decision{action: actionWait, reason: ReasonReplacingKey, message: v.rotation}
 	}
-	// Keep the majority. With fewer than three replicas, stopping any router loses it, so waiting would not help.
+	// Wait if stopping a router would leave no majority of the routers serving. With fewer than three replicas that is
+	// always so, and waiting would not help.
 	if left := len(serving) - 1; v.majority && 2*left <= v.desired && 2*(v.desired-1) > v.desired {
 		return &decision{action: actionWait, reason: ReasonMajorityAtRisk, message: fmt.Sprintf(
 			"%d of %d routers are ready: stopping one would lose the majority.", len(serving), v.desired)}

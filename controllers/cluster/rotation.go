@@ -14,8 +14,8 @@ import (
 type keyState struct {
 	// keys are the gossip keys. Routers send with the first key, and accept all of them.
 	keys [][]byte
-	// request is the value of the WampCluster's annotation that started the current rotation, or "" if none is in progress.
-	// next is the fingerprint of the new key. done is the request of the last completed rotation.
+	// A user requests a key rotation by annotating the WampCluster. request is that annotation's value for the rotation in
+	// progress, or "", and done is its value for the last completed rotation. next is the fingerprint of the new key.
 	request, next, done string
 }
 

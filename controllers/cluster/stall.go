@@ -35,7 +35,8 @@ func findBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
 	case s.cluster.Spec.Paused:
 		return nil
 	case updating && d.needsUser && d.reason == reasonNoRoom:
-		// Wait for a second capacity check to confirm the first, because a ResourceQuota's usage lags behind the pods.
+		// Do not report Stalled until a second check has found no room for the replacement pod either, because a
+		// ResourceQuota's usage lags behind the pods.
 		return &blocker{reason: d.reason, message: d.message, timeout: capacityCheckInterval + time.Second}
 	case updating && d.needsUser:
 		return &blocker{reason: d.reason, message: d.message}

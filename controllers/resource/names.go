@@ -29,9 +29,9 @@ const (
 	AnnotationPeers = "wamp-operator.io/peers"
 	// AnnotationFamilies records on a Service the spec.service.ipFamilies with which it was applied.
 	AnnotationFamilies = "wamp-operator.io/ip-families"
-	// These annotations of the gossip key's Secret store the progress of a key rotation. AnnotationKeyRequest is the request
-	// that started the current rotation, AnnotationKeyNext is the fingerprint of the new key, and AnnotationKeyDone is the
-	// request of the last completed rotation.
+	// These annotations of the gossip key's Secret store the progress of a key rotation, which a user requests by annotating
+	// the WampCluster. AnnotationKeyRequest holds the value of the user's annotation for the current rotation, and
+	// AnnotationKeyDone that for the last completed one. AnnotationKeyNext is the fingerprint of the new key.
 	AnnotationKeyRequest = "wamp-operator.io/key-request"
 	AnnotationKeyNext    = "wamp-operator.io/key-next"
 	AnnotationKeyDone    = "wamp-operator.io/key-done"

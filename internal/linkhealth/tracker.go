@@ -18,8 +18,8 @@ import (
 const (
 	// MaxFailureGap is the longest gap between two link failures that belong to the same series.
 	MaxFailureGap = 15 * time.Minute
-	// SlowRoundTrip is the round-trip time above which a ping is late. It is below the 0.8 s within which a majority of the
-	// routers must answer.
+	// SlowRoundTrip is the round-trip time above which a ping counts as late. It is below the 0.8 s within which a majority
+	// of the routers must confirm a router's heartbeat under partitionPolicy Majority.
 	SlowRoundTrip = 500 * time.Millisecond
 	// SlowAfter is how long pings must have been late, continuously or repeatedly, before a link is reported as slow.
 	SlowAfter = 10 * time.Second

@@ -31,9 +31,9 @@ func (q *eventsBeforeSubscribed) hasRoom(size int) bool {
 	return len(q.events) < maxEventsBeforeSubscribed && q.bytes+size <= maxBytesBeforeSubscribed
 }
 
-// sendSubscribedIfQueueFull sends SUBSCRIBED at once if the event would overflow the queue of events that wait for it, and the cluster
-// has already confirmed s. The event would otherwise be lost only because the retained events for s are still being
-// prepared. Called with s.mu held.
+// sendSubscribedIfQueueFull sends SUBSCRIBED for s early, to avoid dropping d's event. It does so if the queue of events
+// that precede SUBSCRIBED has no room for the event, and the cluster has already confirmed s, so that SUBSCRIBED waits only
+// for the retained events to be prepared. Called with s.mu held.
 func (d *delivery) sendSubscribedIfQueueFull(s *subscription) {
 	if !s.subscribedSent && s.confirmed && !s.settingUp && !s.queuedEvents.hasRoom(eventSize(d.event)) {
 		d.event.Via.BeforeLongWork()
@@ -95,9 +95,9 @@ func (s *subscription) takeQueuedEvents() []*cluster.Event {
 	return events
 }
 
-// writeQueuedEvents sends the events that arrived before SUBSCRIBED, in order. An event that is also among the retained events of
-// an answered request is marked as retained. It is still sent in order, so that it does not overtake an older event. Called
-// with s.mu held.
+// writeQueuedEvents sends the events that arrived before SUBSCRIBED, in order. answered holds the SUBSCRIBE requests that
+// have just been answered, with their retained events. A queued event that is one of those is marked as retained, but keeps
+// its place, so that it does not overtake an older event. Called with s.mu held.
 func (b *Broker) writeQueuedEvents(s *subscription, answered []subscribeRequest, prepared preparedEvents) {
 	early := s.takeQueuedEvents()
 	unmarked := publicationsOf(early)
@@ -119,8 +119,8 @@ func (b *Broker) writeQueuedEvents(s *subscription, answered []subscribeRequest,
 	}
 }
 
-// recordInitialEventLoss counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If s is resumable, it will
-// be warned of the gap. Called with s.mu held.
+// recordInitialEventLoss counts and logs a queued or retained event that could not be sent after SUBSCRIBED. If the
+// subscriber tracks its position in the event history, it will be told that it has missed events. Called with s.mu held.
 func (b *Broker) recordInitialEventLoss(s *subscription, e *cluster.Event, err error) {
 	b.recordUndelivered(reasonOf(err), e.Topic, s.client.session, err)
 	if s.resumeState != nil {

@@ -58,8 +58,8 @@ func (c *Client) Grants() []access.Grant {
 // Recheck revokes the subscriptions that are no longer allowed. It may be called from any goroutine.
 func (c *Client) Recheck() {
 	for _, g := range c.Grants() {
-		// Do not revoke because of an authorizer's outdated refusal. It only withholds events until the authorizer has been
-		// asked again.
+		// Skip a subscription whose cached authorizer answer is outdated. If that answer is a refusal, the subscription is
+		// kept, but gets no events until the authorizer has been asked again.
 		if !c.session.Outdated(g.Request, g.Answer.Load()) {
 			c.RecheckGrant(g.Request)
 		}

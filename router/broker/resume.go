@@ -57,8 +57,8 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	defer h.mu.Unlock()
 	applies := HistoryRule.sharesTopic
 	if !slices.ContainsFunc(h.topics, func(t *topicHistory) bool { return t.rule.sharesTopic(match, uri) }) {
-		// Fall back to the inexact test for overlap. Subscribers to a pattern that shares no topic with any history rule
-		// still rely on getting history positions and warnings of gaps.
+		// No history rule stores a topic of this pattern, but its subscribers still rely on getting history positions and
+		// warnings of gaps. So use the looser test, which assumes that a wildcard pattern overlaps any other pattern.
 		applies = HistoryRule.overlaps
 	}
 	for _, t := range h.topics {
@@ -69,8 +69,9 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	return dropped, since
 }
 
-// awaitHistory waits a few seconds at most if the local history began just now, and later than the given position. A router
-// that has just started may still receive the missing events from the other routers.
+// awaitHistory gives a router that has just started time to receive older events from the other routers. It waits, for at
+// most missingEventWait, while the local event history of a topic or pattern is new and does not reach back to the position
+// from.
 func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from cursor.Position) {
 	ctx, cancel := context.WithTimeout(ctx, missingEventWait)
 	defer cancel()
@@ -101,14 +102,14 @@ type historyPage struct {
 func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) historyPage {
 	j, h := &b.sequencer, b.history.Load()
 	missing, since := h.bounds(match, uri)
-	// Events from before the history began count as missing only if a router issued the position. A position that was
-	// estimated from a time (Issuer 0) may lie just before that beginning.
+	// If from lies before the beginning of the history, report a gap only if it is an exact position that a router gave to
+	// the client. A position that was estimated from a time (Issuer 0) may just be slightly too early.
 	if missing = missing.Union(j.lostUpTo); from.Issuer != 0 {
 		missing = missing.With(0, since)
 	}
 	p := historyPage{gap: !from.Includes(missing), start: from.Union(missing)}
-	// Events without the id of a publishing router are ordered by arrival. If another router issued the position, such an
-	// event may have arrived after the position there and before it here.
+	// Each router orders the events that name no publishing router by their local arrival time. If from was issued by
+	// another router, such an event may lie after from there but before it here, and would be skipped. Report that as a gap.
 	p.gap = p.gap || from.Issuer != j.ownRouterID && from.Issuer != 0 && h.arrivedNear(match, uri, from.Time)
 	after := p.start
 	after.Time = from.Time
@@ -117,8 +118,8 @@ func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) h
 	if dropped, _ := h.bounds(match, uri); !p.start.Includes(dropped) {
 		p.gap, p.start = true, p.start.Union(dropped)
 	}
-	// Move the start up to the beginning of the history. Only an estimated position may precede that without a gap, and the
-	// next page starts at an exact position.
+	// Move p.start up to the beginning of the history, in case from is an estimate that lies before it. The next page's
+	// position is derived from p.start and counts as exact, so it would otherwise cause a report of a gap.
 	p.start = p.start.With(0, since)
 	p.start.Issuer = j.ownRouterID
 	p.events = events

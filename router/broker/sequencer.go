@@ -73,17 +73,19 @@ func (b *Broker) acceptedPosition() cursor.Position {
 	return b.sequencer.acceptedUpTo
 }
 
-// detectVeryLateEvents checks whether the given history position includes newly arrived events that are very old, as after a
-// long network partition. A resuming client could skip them, because its encoded position omits old timestamps. So the next
-// merge of another router's history then reports a possible loss. Called with sequencer.mu held.
+// detectVeryLateEvents sets j.hasVeryLateEvents if the position arrived includes events that are new to this router but were
+// published long ago, as after a long network partition. A resuming client could skip them, because its encoded position
+// omits routers that have long published nothing. The flag makes the next merge of another router's history report a
+// possible loss. Called with sequencer.mu held.
 func (j *sequencer) detectVeryLateEvents(arrived cursor.Position) {
 	if now := time.Now(); now.Sub(j.began) > historyLoadTime && arrived.Beyond(j.acceptedUpTo).HasQuiet(now) {
 		j.hasVeryLateEvents = true
 	}
 }
 
-// record adds e to the history, and delivers it to the resumable subscriptions once its router's earlier events have
-// arrived. A locally published event has no timestamp yet, and gets one that is greater than the second argument.
+// record adds e to the event history. Once the earlier events of e's publishing router have arrived, it delivers e to the
+// subscriptions that track their position in the history. A locally published event has no timestamp yet, and gets an
+// e.Stamp > after.
 func (b *Broker) record(e *cluster.Event, after uint64) {
 	j := &b.sequencer
 	j.mu.Lock()

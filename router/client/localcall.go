@@ -9,9 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A stopping service unregisters while its last handlers are still running, and the routers keep its standby waiting until
-// those handlers have answered. If such a handler called a procedure of its own service, the routers would have to activate
-// the standby too early. So that call runs in this process instead, with the same failover term as the calling handler.
+// A stopping service unregisters while its last handlers are still running, and the routers activate its standby only after
+// those handlers have answered. If such a handler called a procedure of its own service, only the standby could serve the
+// call, and would have to be activated too early. So that call runs in this process instead, with the same failover term as
+// the calling handler.
 
 // invocationKey is the key of the *Invocation in the context of a Service's handler.
 type invocationKey struct{}

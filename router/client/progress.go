@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// gapReportDuration is how long lease requests keep reporting a gap in a topic's events. Routers show a gap for the same
-	// time, and after a reconnect the new router would not know of it otherwise.
+	// gapReportDuration is how long a service keeps telling the router, with each lease request, that it may have missed
+	// events of a topic. It equals the time for which routers show such a gap. The report is repeated so that a new router
+	// learns of the gap after a reconnect.
 	gapReportDuration = 5 * time.Minute
 	// maxProgressEntries limits how many topic positions and gaps a lease request reports, since the request must stay
 	// small. Routers ignore further entries.
@@ -62,7 +63,7 @@ func (p *readingProgress) noteGap(topic topicKey, lost bool) {
 	if p.gaps == nil {
 		p.gaps = map[topicKey]gapTimes{}
 	}
-	// Prune here too, because a service without a job never calls report.
+	// The method report also removes old gaps, but it is never called in a service without a background job.
 	p.forgetOldGaps()
 	times := p.gaps[topic]
 	times.gap = time.Now()

@@ -35,8 +35,8 @@ type retryingCall struct {
 
 	// timeoutAt is the time at which CallOptions.Timeout expires, or zero without a Timeout.
 	timeoutAt time.Time
-	// graceCtx limits the wait for an answer from a router whose timeout errors say whether the call was executed. It ends a
-	// little after timeoutAt, so that this error can arrive. It is nil without a Timeout.
+	// graceCtx ends a little after CallOptions.Timeout. If the router's own timeout error says whether the call was
+	// executed, the client waits until then, so that this error can arrive. graceCtx is nil without a Timeout.
 	graceCtx context.Context
 	// mayHaveRun is true once an attempt has failed in a way that leaves open whether a callee executed it.
 	mayHaveRun bool
@@ -76,7 +76,8 @@ func (c *Client) callWithOptions(ctx context.Context, procedure string, body out
 	if body.progress != nil {
 		a.body.progress = func(part *Result) {
 			if !a.streamed {
-				// The router restarts its timeout with each progressive result, so stop waiting for its timeout error.
+				// The router restarts its timeout with each progressive result, so its timeout error will not come at
+				// CallOptions.Timeout. Do not wait for that error beyond the Timeout.
 				endGrace()
 			}
 			a.streamed = true
@@ -109,7 +110,7 @@ func (a *retryingCall) run(ctx context.Context) (*Result, error) {
 		firstLoss := a.mayHaveRun && !hadRun
 		routerStops := errors.Is(err, errNotBegun) || errors.Is(err, ErrUnavailable) && s.isMoving()
 		if !limited && (firstLoss || routerStops) {
-			// Do not count this attempt against the retry time, so that even a long call can be retried.
+			// Extend the deadline for retries by the duration of this attempt, so that even a long call can be retried.
 			lastRepeat = lastRepeat.Add(time.Since(sent))
 		}
 		if errors.Is(err, errNotBegun) {
@@ -118,7 +119,8 @@ func (a *retryingCall) run(ctx context.Context) (*Result, error) {
 		if err == nil || !a.mayRepeat(s, err) {
 			return result, err
 		}
-		// An attempt right before the deadline would end in a timeout, which leaves open whether it was executed.
+		// Give up if the next attempt would start just before lastRepeat, the deadline for retries. It would time out, and
+		// the caller could not tell whether it was executed.
 		wait := jittered(backoff)
 		if time.Until(lastRepeat) < wait+firstRetryPause {
 			return nil, err

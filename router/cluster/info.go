@@ -27,8 +27,8 @@ func (n *Node) Members() []string {
 	return names
 }
 
-// ListHash returns a hash of all registrations in the cluster. It is equal on all replicas when
-// nothing changes.
+// ListHash returns a hash of all registrations in the cluster. It is equal on all replicas once all changes have been
+// replicated.
 func (n *Node) ListHash() string {
 	n.core.Lock()
 	defer n.core.Unlock()

@@ -6,10 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A callee may never answer an invocation whose call has ended, and the router cannot distinguish that from slow work. So
-// before it closes a session, the router waits for such an invocation only as long as the configured timeouts allow work to
-// take. After that the invocation is "forgotten": it still counts against the callee's concurrency limit, but Unfinished and
-// Workloads leave it out.
+// A callee may never answer an invocation whose caller has stopped waiting, and the router cannot distinguish that from slow
+// work. So before it closes a session, the router waits for such an invocation only for the longest of drainTimeout,
+// finishWithin and the declared call timeout. After that the invocation is "forgotten": it still counts against the callee's
+// concurrency limit, but the methods Unfinished and Workloads leave it out.
 
 // SetDrainTimeout sets how long a stopping router waits for open calls. ForgetOldCalls uses the value. Call it before the
 // dealer is used.
@@ -24,7 +24,7 @@ func (cl *calleeSide) ForgetOldCalls() (forgotten int) {
 	if cl.abandonedInvocations == 0 {
 		return 0
 	}
-	var due []wamp.ID // the ring must not change while it is iterated
+	var due []wamp.ID // collected first, because cl.invocations must not change during the iteration
 	for id, inv := range cl.invocations.All() {
 		if inv.noLongerAwaited {
 			forgotten++

@@ -45,7 +45,7 @@ func (cl *calleeSide) forceRegister(id, request wamp.ID, reg *cluster.Registrati
 		}
 		_, own := cl.olderCallees(id)
 		if own && refusedWith(err, wamp.ErrProcedureAlreadyExists) {
-			err = nil // the session itself is the callee
+			err = nil // the existing registration is this session's own, so there is no conflict
 		}
 		if err != nil && (own || !cl.blockedByCallees(reg, err)) {
 			cl.finishRegister(nil, id, request, reg, options, err)

@@ -42,7 +42,7 @@ func (cl *calleeSide) SilenceLimits(declared map[wamp.ID]liveness.Limits) (limit
 func (cl *calleeSide) GiveUpCalls(canResend func(registration wamp.ID) bool) {
 	var lost []cluster.Caller
 	cl.mu.Lock()
-	var ids []wamp.ID // the ring must not change while it is iterated
+	var ids []wamp.ID // collected first, because cl.invocations must not change during the iteration
 	for id, inv := range cl.invocations.All() {
 		if inv.resendable(canResend) {
 			ids = append(ids, id)

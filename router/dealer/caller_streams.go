@@ -10,8 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// isCancelableStream reports whether c is an open stream whose duringHandover is End. It returns false for a stream younger
-// than longcalls.MaxQuickDuration, which may be about to finish. Called with mu held.
+// isCancelableStream reports whether c is an open call with progressive results whose procedure is declared with
+// duringHandover: End. It returns false for a call younger than longcalls.MaxQuickDuration, which may be about to finish.
+// Called with mu held.
 func (cl *callerSide) isCancelableStream(c *call) bool {
 	if !c.Open() || c.stats == nil || c.extras == nil || !c.extras.progress {
 		return false
@@ -20,8 +21,8 @@ func (cl *callerSide) isCancelableStream(c *call) bool {
 	return !young && cl.dealer.realm.DuringHandover(c.extras.stream.uri, c.stats.Match, c.stats.URI) == callsettings.End
 }
 
-// cancelableStreams returns the session's own streams that the router may cancel: their duringHandover is End, and they have
-// been open for at least longcalls.MaxQuickDuration.
+// cancelableStreams returns the calls with progressive results that the session has made and the router may cancel: their
+// procedure is declared with duringHandover: End, and they have been open for at least longcalls.MaxQuickDuration.
 func (cl *callerSide) cancelableStreams() (streams []*call) {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
@@ -33,8 +34,8 @@ func (cl *callerSide) cancelableStreams() (streams []*call) {
 	return streams
 }
 
-// EndingStreams counts the session's own streams that EndOwnStreams would cancel: their duringHandover is End, and they have
-// been open for at least longcalls.MaxQuickDuration.
+// EndingStreams counts the calls with progressive results that the session has made and EndOwnStreams would cancel: their
+// procedure is declared with duringHandover: End, and they have been open for at least longcalls.MaxQuickDuration.
 func (cl *callerSide) EndingStreams() int { return len(cl.cancelableStreams()) }
 
 // EndOwnStreams cancels the session's own calls that ask for progressive results and whose duringHandover is End. It may be

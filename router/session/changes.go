@@ -58,8 +58,8 @@ func (s *Session) endRoutingChangeWait() {
 	}
 }
 
-// beginRoutingChangeWait starts or joins the wait for the session's pending registrations and subscriptions. It returns nil if none
-// is pending, or if the wait has already timed out.
+// beginRoutingChangeWait returns the shared, time-limited wait for the session's pending registrations and subscriptions to
+// take effect, and starts it if necessary. It returns nil if none is pending, or if waiting for them has already timed out.
 func (s *Session) beginRoutingChangeWait() *routingChangeWait {
 	c := &s.routingChanges
 	c.mu.Lock()

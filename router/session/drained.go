@@ -11,10 +11,10 @@ import (
 // refuse it either: client libraries treat any message after GOODBYE as a protocol violation. So the GOODBYE itself says
 // which of the client's unanswered requests were not executed.
 //
-// If no unanswered request was executed, the GOODBYE's reason is wamp.CloseDrained. The reason carries this because
-// libraries hide the details of GOODBYE. A client has to opt in, since existing programs expect wamp.close.system_shutdown.
-// Otherwise the detail lastRequestKey names the last request that the router has started. Requests start in the order of
-// their arrival.
+// If none of the client's unanswered requests was executed, GOODBYE has the reason wamp.CloseDrained. A reason is used
+// because client libraries hide GOODBYE.Details. A client has to opt in, since existing programs expect
+// wamp.close.system_shutdown. If some may have been executed, the detail lastRequestKey names the last request that the
+// router has started. Requests start in the order of their arrival.
 
 const (
 	// repeatsCallsKey is the entry of HELLO.Details.authextra by which a client states that it reconnects after GOODBYE,
@@ -97,7 +97,8 @@ func (s *Session) buildGoodbye(reason, message string) *wamp.Message {
 	switch {
 	case s.startedRequests == nil:
 	case s.evicted.Load():
-		// With this reason the client would repeat all its open calls, even those that have run.
+		// A killed session must not get the reason wamp.CloseDrained: the client would repeat all its open calls, even those
+		// that have run.
 		if reason == wamp.CloseDrained {
 			reason = wamp.CloseKilled
 		}

@@ -68,8 +68,8 @@ type Conn interface {
 	// connection closes, or the context's error.
 	WaitRoom(ctx context.Context) error
 
-	// PeerClosed reports whether the peer has closed the connection, even while earlier messages
-	// are unread. It takes a system call, and is for a reader that waits for something else.
+	// PeerClosed reports whether the peer has closed the connection, even while earlier messages are unread. It costs a
+	// system call. It lets the reading goroutine notice a disconnect while it waits for something other than ReadMessage.
 	PeerClosed() bool
 
 	// OnEnd sets the function that returns the last message to a peer whose connection this side
@@ -255,7 +255,7 @@ func (p *conn) fail(err error) {
 	_ = p.nc.SetReadDeadline(time.Unix(1, 0)) // wakes the reading goroutine
 	code, reason := closeCode(err)
 	within := closeReasonTimeout
-	if budgetExhausted(p.cfg.Memory) { // hurry, because the partly written frame holds memory
+	if budgetExhausted(p.cfg.Memory) { // close sooner, to free the memory of the partly written frame
 		within = linger
 	}
 	p.close(code, reason, last, within)

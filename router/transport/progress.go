@@ -14,9 +14,10 @@ import (
 // these bytes. So a peer's deadline is extended by the time that the slowest tolerated reader would need for the accepted
 // bytes. Only after that is the peer treated as stalled or silent.
 //
-// Two rules keep the extension of the deadline short for a peer that hangs. A peer with much output gets a ping with a
-// special payload once per KeepAlive, whose pong proves that all earlier output was read. And the extension of a callee with
-// unread invocations is cut short whenever the callee sends something, because callers are waiting.
+// Two rules ensure that a hanging peer is detected soon, despite the time allowed for reading buffered output. First, a peer
+// with much output gets a ping with a special payload once per KeepAlive, whose pong proves that all earlier output was
+// read. Second, the time allowed to a callee with unread invocations is cut short whenever it sends something, because
+// callers are waiting.
 
 const (
 	// minBytesPerTimeout is how many bytes the slowest tolerated peer reads in one WriteTimeout: 8 KiB/s by default.
@@ -102,7 +103,7 @@ func (p *conn) trackProgress(now int64) {
 	}
 	if first {
 		s.progress = &peerReadProgress{pingedAt: now}
-		written += writeChunk // a write that is blocked is not counted yet
+		written += writeChunk // the socket may have accepted part of a blocked write, which written omits
 	}
 	g := s.progress
 	accepted := written
@@ -217,8 +218,8 @@ func (p *conn) notePong(payload []byte) {
 	}
 }
 
-// AwaitDrain waits up to the given time for room in the outbound queue. It reports whether there is room, or the peer has
-// meanwhile read SoftLimit/2 bytes, which would make room in a queue that is just full.
+// AwaitDrain waits up to the given time for room in the outbound queue, and returns true if there is room. It also returns
+// true if the peer has meanwhile read SoftLimit/2 bytes, which would have made room had the queue been only at its limit.
 func (p *conn) AwaitDrain(ctx context.Context, within time.Duration) bool {
 	before := p.peerReadSignals.written.Load()
 	ctx, cancel := context.WithTimeout(ctx, within)

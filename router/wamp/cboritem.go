@@ -181,7 +181,7 @@ func (s cborSyntax) appendItem(dst []byte, it *item) []byte {
 		return s.appendString(appendCBORHead(dst, cborTag, tagDateText), it.rfc3339())
 	case itemBig:
 		return appendCBORBig(dst, it.big)
-	case itemDecimal: // other serializations yield decimals only for dates outside RFC 3339
+	case itemDecimal: // a date beyond the range of RFC 3339, in seconds; other decimals come only from CBOR
 		f, _ := it.double()
 		return binary.BigEndian.AppendUint64(append(dst, 0xfb), math.Float64bits(f))
 	}

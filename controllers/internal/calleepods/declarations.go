@@ -53,8 +53,8 @@ type declarations struct {
 	// older pods have registered. Each of these objects has only optional procedures, allows only one callee, or has more
 	// callees than the routers report.
 	optional map[snapshot.ObjectKey]bool
-	// awaitingPodLookup holds the callees whose first pod lookup was postponed by a rate limit or an error. It is set after the
-	// lookups.
+	// awaitingPodLookup holds the callees whose pod is unknown because a rate limit or an error has postponed the first
+	// attempt to find it. It is filled after lookUpPods has run.
 	awaitingPodLookup map[session]*callee
 }
 
@@ -71,7 +71,8 @@ func (r *Reconciler) readDeclarations(ctx context.Context, namespace string, sta
 		return declarations{}, err
 	}
 
-	// The clusters are recorded before their routers' reports are read, so that no change in between is missed.
+	// Record which WampClusters this namespace uses before reading their routers' reports. A changed report leads to a
+	// reconcile only of the namespaces recorded for its cluster, so a change in between would otherwise be missed.
 	clusters := map[types.NamespacedName]bool{}
 	for i := range procedures.Items {
 		clusters[procedures.Items[i].Spec.ClusterRef.Key(namespace)] = true
@@ -110,10 +111,12 @@ func (r *Reconciler) addProcedure(ctx context.Context, all *declarations, proced
 	entry, _ := r.Resolver.Snapshots.Entry(cluster, key)
 	active := live.Active()
 	if entry.Service != "" {
-		// A pod is labeled as active only if it runs the WampService's active instance, even if that lacks this procedure.
+		// Ignore this procedure's own active callee. The WampService decides which pod is labeled as active: the pod of its
+		// active instance, even if that instance has not registered this procedure.
 		active = nil
 	}
-	// A procedure that belongs to a WampService is checked as a part of that service, so it is optional here.
+	// A procedure of a WampService counts toward a pod's readiness as part of that service, so it is not required on its
+	// own.
 	all.optional[key] = entry.Service != "" || live.Invoke == v1alpha1.InvokeSingle || len(live.Callees) >= v1alpha1.MaxRouterCallees
 	for i := range live.Callees {
 		added := all.add(cluster, key, &live.Callees[i], active)

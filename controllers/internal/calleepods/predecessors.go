@@ -74,7 +74,8 @@ func (s *service) predecessors(p *gatedPod, ready []instance) []instance {
 	return filterOrAll(stable, func(i instance) bool { return i.active })
 }
 
-// hasOlderReleaseThan reports whether instance i runs a newer release than the pod p. The two may belong to different workloads.
+// hasOlderReleaseThan reports whether the ReplicaSet or ControllerRevision of the pod p was created before that of instance
+// i's pod. The two pods may belong to different workloads.
 func (p *gatedPod) hasOlderReleaseThan(i instance) bool {
 	return i.callee.gatedPod != nil && p.release.workload != "" && i.callee.gatedPod.release.created.After(p.release.created)
 }
@@ -93,9 +94,9 @@ func (s *service) shareOf(i instance) int32 {
 
 // compare returns the procedures that the instance other has registered and the instance i has not.
 //
-// Routers before 0.6.0 do not report such pairwise comparisons. Without one, compare returns the procedures that i lacks
-// relative to all instances that receive calls. In that case, if sibling is true (both pods have the same revision), the
-// result is empty unless i lacks more procedures than other does.
+// The result comes from the routers' comparison of the two instances. If there is none, as with routers before 0.6.0,
+// compare returns the procedures that i lacks relative to all instances that receive calls. If sibling is true (both pods
+// have the same revision), that fallback is empty unless i lacks more procedures than other does.
 func (s *service) compare(i, other instance, sibling bool) missingProcedures {
 	if i.ProcedureSet != "" && i.ProcedureSet == other.ProcedureSet {
 		return missingProcedures{}

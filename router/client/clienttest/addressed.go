@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// instanceOption is the REGISTER option that carries the instance name of a stand-in (a fake callee). All stand-ins share
-// one session, so calls to a specific worker identify it by its registration id instead of its session id.
+// instanceOption is the REGISTER option that carries the instance name of a fake callee. All fake callees share one session,
+// so a call that is addressed to one of them names its registration id in place of a session id.
 const instanceOption = "x_instance"
 
 // StandInAs is like [Client.StandIn], but gives the fake callee an instance name, so that a procedure can have several. It

@@ -12,14 +12,15 @@ import (
 // requests that arrive together form a batch. Their records are sent as one update, once all registrations of the batch are
 // approved or refused.
 //
-// Batching delays only new records, and only if no client knows of them and no election of an active callee reads them.
-// Every other change is sent as soon as the current input is handled, after the delayed records. So is the answer to a probe
-// or to a request for the ownership of hash slots. To the other routers, a delayed record looks like a request that arrived
-// a little later.
+// Only additions to the registry are held back for a batch, and only if no client knows of them and no election of an active
+// callee reads them. Everything else is sent at the end of the Machine's current step, behind the held records: other
+// changes, and the answers to another router's probe or request to take over hash slots. To the other routers, a held record
+// looks like a client request that arrived a little later.
 
 const (
-	// maxBatchDelay is how long a batch of requests may delay sending its registry changes to other routers, and keep further
-	// requests waiting. The machine's next input after that time ends the wait, at the latest the next tick.
+	// maxBatchDelay is how long a batch of client requests may hold back its registry changes from other routers, and keep
+	// further requests waiting. It has no timer of its own: the Machine checks it at each step, at the latest in the next
+	// Tick.
 	maxBatchDelay = 10 * time.Millisecond
 	// requestBurstWindow is how long further client requests are expected after a batch of them has begun. During that time, a new
 	// session is announced to other routers only together with the next registry change.
@@ -37,7 +38,7 @@ const (
 	// sendAfterApprovals delays sending a registry change until all REGISTERs that arrived in the current batch are approved or
 	// refused.
 	sendAfterApprovals
-	// sendAtOnce sends a change to the other routers as soon as the machine has handled the current input.
+	// sendAtOnce sends a registry change to the other routers at the end of the Machine's current step.
 	sendAtOnce
 )
 
@@ -118,8 +119,8 @@ func (m *Machine) flushDue() {
 	}
 }
 
-// flushDelayedRecords sends the new registry records that were delayed for batching to the other routers. Changes caused by the
-// current input stay unsent.
+// flushDelayedRecords sends the other routers the new registry records that earlier steps of the Machine held back for
+// batching. Changes made in the current step stay unsent.
 func (m *Machine) flushDelayedRecords() {
 	l := &m.Own
 	if l.delayedAdds == 0 {

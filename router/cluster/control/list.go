@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ownList contains the sessions of this replica with their registrations, subscriptions and
-// testaments. Only this replica changes it, and each change makes a new version. There are no
-// tombstones: a removal is a change like any other, and the whole list disappears with its member.
+// ownList holds this router's part of the replicated registry: its sessions with their registrations, subscriptions and
+// testaments. Only this router changes it, and each change increments Version. There are no tombstones: a removal is
+// replicated like any other change, and the other routers drop their whole copy when this router is gone.
 type ownList struct {
 	Version uint64
 	// records holds the local sessions, subscriptions and testaments. Registrations are stored only in the routing table, to
@@ -29,8 +29,8 @@ type ownList struct {
 	Flushed uint64
 	add     []registry.Record
 	remove  []registry.RecordKey
-	// urgency says how soon the unsent changes must be sent to the other routers. delayedAdds counts the records at the
-	// start of the slice add that were already delayed for batching before the state machine's current input.
+	// urgency says how soon the unsent changes must be sent to the other routers. The records add[:delayedAdds] are left
+	// over from earlier steps of the Machine, which held them back to send them in a batch.
 	urgency     sendUrgency
 	delayedAdds int
 }
@@ -45,8 +45,8 @@ func newOwnList(t *registry.Table) ownList {
 	return ownList{table: t, records: map[registry.RecordKey]registry.Record{}, sessions: map[wamp.ID]*sessionKeys{}}
 }
 
-// insert adds or replaces a registry record. The change is sent to the other routers as soon as the current input is
-// handled.
+// insert adds or replaces a registry record. The change is sent to the other routers at the end of the Machine's current
+// step.
 func (l *ownList) insert(e registry.Record) { l.insertWith(e, sendAtOnce) }
 
 func (l *ownList) insertWith(e registry.Record, u sendUrgency) {
@@ -96,8 +96,8 @@ func (l *ownList) drop(k registry.RecordKey) {
 	}
 }
 
-// registrationOf returns a registration of a member's session. Registrations are stored in the
-// callee lists only, so that 100,000 of them need no more than tens of megabytes.
+// registrationOf returns the record of the registration k at the router who, and reports whether it exists. It reads the
+// procedure's callee list: registrations are stored only there, so that 100,000 of them need no more than tens of megabytes.
 func (m *Machine) registrationOf(who *registry.Member, k registry.RecordKey) (registry.Record, bool) {
 	p, ok := m.Table.Find(k.Procedure())
 	if !ok {
@@ -120,9 +120,9 @@ func (m *Machine) OwnRecord(k registry.RecordKey) (registry.Record, bool) {
 	return e, ok
 }
 
-// maxSortedRegistrations is the maximum number of a session's registrations that are sorted before they are removed in batches of
-// Machine.MaxStepSize. Sorting makes simulations with a small batch size reproducible, but is too slow for more
-// registrations.
+// maxSortedRegistrations is the most registrations of one session that are sorted before being removed in batches of
+// Machine.MaxStepSize. A fixed order makes simulation tests with small batches reproducible, but sorting many registrations
+// would be too slow.
 const maxSortedRegistrations = 16
 
 // ownKeys returns the keys of a local session's registrations, sorted by CompareKeys. If the parameter all is true, it
@@ -217,7 +217,7 @@ func (m *Machine) insertOwn(e registry.Record, c registry.CalleeHandle, u sendUr
 	events := len(m.Out.MetaEvents)
 	m.addRecord(m.Self, &e, c)
 	if len(m.Out.MetaEvents) > events {
-		u = sendAtOnce // a subscriber here learns of the record, and may tell clients of other routers
+		u = sendAtOnce // a local subscriber gets a meta event about e, and may tell clients of other routers
 	}
 	m.Own.insertWith(e, u)
 }
@@ -335,8 +335,9 @@ func (m *Machine) addPeerRecord(p *Peer, e registry.Record) {
 		p.records[e.Key] = e
 	}
 	if mayGetMetaEvents(e.Key) {
-		// Announce the sessions that were delayed for batching before acknowledging this subscription. Otherwise the new
-		// subscriber could get a session's on_join after that session's calls.
+		// The subscription e may receive meta events. Before it is acknowledged, send the other routers the new local
+		// sessions that were held back for batching. Otherwise the subscriber could get a session's on_join after that
+		// session's calls.
 		m.flushDelayedRecords()
 	}
 }
@@ -363,9 +364,9 @@ func (m *Machine) removePeerRecord(p *Peer, e *registry.Record, lost bool) {
 	m.removeRecord(p.Member, e, lost)
 }
 
-// ListHash returns a hash of all registrations in the cluster, as this member knows them. It is
-// equal on all members when nothing changes. It is built from the sum of the hashes of all records,
-// so that an update costs no more than the change itself.
+// ListHash returns a hash of all registrations in the cluster, as this router knows them. It is equal on all routers once
+// all changes have been replicated. It is derived from the sum of the registrations' hashes, so that it can be updated
+// incrementally.
 func (m *Machine) ListHash() uint64 {
 	var b [8]byte
 	binary.BigEndian.PutUint64(b[:], m.hashSum)

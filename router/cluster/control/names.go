@@ -38,8 +38,8 @@ func (r procedureRef) MarshalCBOR() ([]byte, error) {
 func (r *procedureRef) UnmarshalCBOR(b []byte) error {
 	const majorTypeUnsigned = 0
 	if len(b) > 0 && b[0]>>5 == majorTypeUnsigned {
-		// Ignore a hash without a name. It belongs to a round-robin position that the sender saved for a router of release
-		// 0.3.0, and identifies no procedure.
+		// Leave r empty if the sender has encoded a procedure's hash instead of its name. That happens for a round-robin
+		// position that it saved for a router of release 0.3.0. The hash alone does not identify a procedure.
 		return nil
 	}
 	var name encodedName
@@ -90,8 +90,9 @@ func (m *Machine) replaceCallee(p *registry.Procedure, e *registry.Record, chang
 	m.noteListChange(p, e, before)
 }
 
-// noteListChange emits meta events that delete and recreate p if the registration ID that clients see differs from the
-// argument before. So subscribers never see the ID of a registration change.
+// noteListChange is called after the registration e has changed the callees of p. before is the registration ID that clients
+// saw for p until then. If the ID is different now, it emits the meta events on_delete for the old ID and on_create for the
+// new one, so that subscribers never see a registration change its ID.
 func (m *Machine) noteListChange(p *registry.Procedure, e *registry.Record, before wamp.ID) {
 	if before == 0 || before == p.PublicID() || p.Key.IsService() {
 		return

@@ -7,10 +7,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A client notices the crash of its router before the members agree that the router is gone. If it registers again at once,
-// its own earlier registration conflicts with the new one. So a procedure's owner postpones a refusal if the conflicting
-// callee's member is unreachable, or too busy to report which sessions have left. The request waits until that member is
-// gone or back.
+// A client notices the crash of its router before the other routers agree that it is gone. If the client registers again at
+// once, its own earlier registration conflicts with the new one. So the router that approves a procedure's registrations
+// postpones a refusal if the conflicting callee's router is unreachable, or too busy to report which sessions have left. The
+// request waits until that router responds or is declared gone.
 
 // postponedRegisterRequest is a registration request that conflicts with a callee at an unresponsive member. It waits until that member
 // responds or is declared gone.
@@ -45,9 +45,10 @@ func (m *Machine) postponeRefusal(from *Peer, a *registerRequest, probe uint64) 
 	return false
 }
 
-// mayBeLost reports whether the router p is unreachable or has yet to answer the message numbered probe, and has not been
-// declared gone. With partitionPolicy Majority, that state can last as long as other routers reach p. To bound the wait,
-// mayBeLost returns false once the link has been down for a second longer than goneAfterWithoutRelay.
+// mayBeLost reports whether it is still open if the router p has failed: p is unreachable or has not answered the message
+// numbered probe, but has not been declared gone. With partitionPolicy Majority, that can last as long as other routers
+// reach p. So that registration requests do not wait forever, the result is false once the link has been down for
+// goneAfterWithoutRelay plus a second.
 func (m *Machine) mayBeLost(p *Peer, probe uint64) bool {
 	if (p.Up.Load() && p.answeredProbe >= probe) || p.Dropped.Load() {
 		return false
@@ -67,7 +68,7 @@ func (m *Machine) decidePostponedRequests() {
 		return true
 	})
 	for _, d := range due {
-		if d.from == nil || d.from.Linked { // an unlinked member resends its request
+		if d.from == nil || d.from.Linked { // a disconnected router sends its request again when it reconnects
 			m.decideRegisterRequest(d.from, d.request, d.probe)
 		}
 	}

@@ -45,7 +45,7 @@ func (m *Machine) dropExpired() {
 	}
 	m.nextRotationExpiry = m.Now.Add(time.Second)
 	m.election.DropExpired()
-	m.failover.peers = nil // the buffer may keep departed members in memory
+	m.failover.peers = nil // this scratch slice of electionHost.Peers may keep departed routers in memory
 	for id, r := range m.savedRotations {
 		if m.Now.Sub(r.since) > savedRotationTTL {
 			m.forgetRotation(id)

@@ -20,9 +20,9 @@ type Startup struct {
 	successfulConnections int
 }
 
-// TryToServe makes this starting router ready if it may join or form a cluster, by the rules of package founding, and all
-// peers' registry records have arrived. Otherwise it returns the reason for waiting. The decision and its announcement are
-// atomic.
+// TryToServe makes this starting router ready if package founding allows it to join or form a cluster, and all other routers
+// have sent their sessions, registrations and subscriptions. Otherwise it returns the reason for waiting. The router decides
+// and announces that it is ready in one atomic step.
 func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why string) {
 	if m.State != Joining {
 		return ""
@@ -61,7 +61,7 @@ func (m *Machine) TryToServe(start *Startup, findings *founding.Findings) (why s
 	m.readyAllowed = true
 	m.EndStep()
 	if m.State == Joining {
-		m.readyAllowed = false // decide again later: a serving peer may be lost meanwhile
+		m.readyAllowed = false // the next call decides again, since a serving router may be lost before then
 		return m.WaitingFor()
 	}
 	return ""

@@ -15,8 +15,9 @@ type starvationNotice struct {
 	confirmed atomic.Uint64
 }
 
-// noteAnnouncement records whether the next heartbeat announces a lack of CPU, which asks the other side for a longer link
-// timeout. That side grants it only if it sees the TCP acknowledgements of this replica's kernel; see [Link.silence].
+// noteAnnouncement records whether the next heartbeat tells the other router that this one is short of CPU (slow), and so
+// asks for a longer link timeout. The request is recorded only for a direct link whose TCP state can be read, because the
+// other router grants it only while it sees this host's TCP acknowledgements; see [Link.silence].
 func (l *Link) noteAnnouncement(slow bool) {
 	heeded := false
 	if slow && l.Direct() {

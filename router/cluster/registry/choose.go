@@ -5,8 +5,8 @@ import "slices"
 // This file decides which callees may get a call. Among those, the invocation policy picks one (policies.go).
 
 // Choose returns the callee for one call by the list's invocation policy, or nil if there is none. For roundrobin, cursor is
-// the registration sequence number of the callee that got the previous call. Callees on draining replicas are chosen only if
-// there are no others, then callees that were ejected for failing calls, and unreachable callees last. The call may have to
+// the registration sequence number of the callee that got the previous call. The order of preference is: healthy callees,
+// callees on draining routers, callees that were ejected for failing calls, and unreachable callees. The call may have to
 // wait for the chosen callee; see [CalleeList.Paused].
 func (v *CalleeList) Choose(cursor uint64, s *Skip) *Entry {
 	if v.Held {
@@ -107,7 +107,7 @@ func (s *Skip) Exhausted(v *CalleeList) bool {
 	if len(s.Tried) == 0 {
 		return false
 	}
-	if v.Held { // standbys get no calls
+	if v.Held { // only the elected callee matters, since standbys get no calls
 		e := v.Holder()
 		return e != nil && !v.Paused(e) && slices.Contains(s.Tried, e.Stamp)
 	}

@@ -117,8 +117,8 @@ func (e *election) setProcedure(p *Procedure, follows bool) {
 	}
 }
 
-// referencedServices returns the services that the registrations in v belong to. It returns none while a callee is being elected,
-// is active or is handing over for this procedure alone, outside of any service.
+// referencedServices returns the services that the registrations in v, a callee list of p, belong to. It returns nil while p
+// has an election of its own, outside of any service, in which a callee is collecting votes, is active or is handing over.
 func (t *Table) referencedServices(p *Procedure, v *CalleeList) (named []*election) {
 	if !v.Held || v.FindTenured(func(*Entry) bool { return true }) != nil {
 		return nil
@@ -282,8 +282,8 @@ func newServicePatternIndex(declared map[ProcedureKey]*Declaration) servicePatte
 	return all
 }
 
-// find returns the service pattern that matches key, or the zero value. A prefix matches registrations of any kind below it,
-// and a wildcard matches only exact registrations.
+// find returns the WampService's URI pattern that matches the procedure key, or the zero value. A prefix pattern applies to
+// registrations with any match policy, and a wildcard pattern only to exact registrations.
 func (c servicePatternIndex) find(key ProcedureKey) servicePattern {
 	index := c[key.Realm]
 	if index == nil || key.IsService() {

@@ -7,11 +7,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// sessionTable finds the callees of a session in a long list. It is a hash table with linear probing, whose length is a
-// power of two and at least twice the number of callees. An element is 1 plus an index of the entries, or 0.
+// sessionTable indexes the entries of a long CalleeList by session ID. It is a hash table with linear probing, whose length
+// is a power of two and at least twice the number of callees. Each element is an entry's index plus 1, or 0 if it is free.
 //
-// Lists that share a backing array also share the table. Elements are only added, and a list ignores indexes beyond its
-// length. So calls read the table without a lock while package control adds a callee.
+// Successive versions of a CalleeList that share a backing array also share the sessionTable. Elements are only added, and
+// each version ignores indexes beyond its own length. So the table can be read without a lock while a callee is added.
 type sessionTable []uint32
 
 // newSessionTable returns a table that indexes entries, sized for cap(entries) callees.

@@ -11,9 +11,10 @@ import (
 // spec.traffic divides the callees of a roundrobin or random procedure into groups: one for each rule, and
 // one for the rest. Each group is a CalleeList of its own, so policy, selection and ejection apply within it.
 //
-// Each call has a position between 0 and 100 %, and each traffic group covers a range as wide as its share. The position is
-// a hash of the call's key. Without a key, the caller's replica generates it once, and the call keeps it while it waits or
-// is retried. So the shares do not depend on which callees are busy, and replicas need not exchange counts.
+// To choose a spec.traffic group, each call is mapped to a position between 0 and 100 %, and each group covers a range as
+// wide as its share. The position is a hash of the call's routing key. For a call without a key, the caller's router
+// generates a position once, and the call keeps it while it waits or is retried. So the shares do not depend on which
+// callees are busy, and routers need not exchange counts.
 
 const (
 	// trafficResolution is the resolution of the traffic split: each call is mapped to a number below it. onePercent is 1 %
@@ -23,7 +24,7 @@ const (
 	// maxRules is the API's limit on the entries of spec.traffic.
 	maxRules = 64
 
-	// AllCallees is the group of every call and callee if spec.traffic does not split the list.
+	// AllCallees is the number of the only traffic group of a procedure whose callees are not divided by spec.traffic.
 	AllCallees = 0
 	// NoGroup is the spec.traffic group of a call if all callees are drained or out of reach.
 	NoGroup = -1
@@ -40,7 +41,7 @@ type TrafficRule struct {
 // Traffic is spec.traffic. A nil *Traffic has no rules. It must not be modified once it is declared.
 type Traffic struct{ Rules []TrafficRule }
 
-// Match returns the index of the first rule that matches an instance of a principal, or -1.
+// Match returns the index of the first rule that matches a callee with the given instance name and authid, or -1.
 func (t *Traffic) Match(instance, authID string) int {
 	if t == nil {
 		return -1
@@ -48,7 +49,7 @@ func (t *Traffic) Match(instance, authID string) int {
 	return slices.IndexFunc(t.Rules, func(rule TrafficRule) bool { return instances.Match(rule.Instances, instance, authID) })
 }
 
-// Drains reports whether an instance of a principal must get no new calls.
+// Drains reports whether spec.traffic gives 0 percent of the calls to a callee with the given instance name and authid.
 func (t *Traffic) Drains(instance, authID string) bool {
 	i := t.Match(instance, authID)
 	return i >= 0 && t.Rules[i].Percent == 0
@@ -153,8 +154,8 @@ func (t *Table) formGroups(v *CalleeList, traffic *Traffic, unchanged bool) []*C
 	return lists
 }
 
-// extendGroups returns one callee list per traffic group, by reusing the previous list's groups, passed as before. v must
-// have the previous list's callees, plus one at the end.
+// extendGroups returns one callee list per spec.traffic group after a single callee was appended to a procedure's list. v
+// must be the list with that callee at its end. before holds the groups without it, which are reused.
 func (t *Table) extendGroups(v *CalleeList, before *trafficSplit) []*CalleeList {
 	added := &v.Entries[len(v.Entries)-1]
 	if added.group == AllCallees {
@@ -272,8 +273,9 @@ const (
 	groupHealthy
 )
 
-// health returns the state of the healthiest callee that traffic group g offers for a call, busy or not. For a call that is
-// routed by a key, a reconnecting instance counts as present, since calls with its keys wait for it.
+// health returns the state of the healthiest callee in the spec.traffic group g that could get the call described by s, even
+// if that callee is busy. If the call is routed by a key, a reconnecting instance counts as connected, since the calls for
+// that instance's keys wait for its return.
 func (v *CalleeList) health(g *trafficGroup, s *Skip) groupHealth {
 	health := groupEmpty
 	if g.drained {

@@ -154,13 +154,13 @@ func (x *Router) refreshCapacity(a *arbiter) (int, waiting.Reason) {
 func (x *Router) admit(p *registry.Procedure, e *registry.Entry, r *routing, origin *registry.Member, caller Caller) waiting.Reason {
 	v := p.Callees()
 	switch {
-	// A callee in a handover may still get calls on which its open calls depend. These need no reserved capacity, because
-	// none is granted for a paused callee.
+	// A callee that is paused for a handover still gets the calls that its own open calls may be waiting for. Deliver them
+	// without checking that the caller's router was granted capacity, because none is granted during a pause.
 	case v.Guarded && takesCallbacks(v, e):
 		return x.deliverTo(calleeOf(e), p, e.Stamp, r, caller)
 	case x.paused(p, v, e):
 		return waiting.Paused
-	// The router that chose e does not know yet that e is unreachable.
+	// The router that chose e does not know yet that e is unreachable. Refuse the call, so that another callee gets it.
 	case e.Unreachable() && !v.Held && v.HasOther(&r.skip):
 		return waiting.Gone
 	}
@@ -265,7 +265,8 @@ func (x *Router) useCredit(via *backlog.Via, from *registry.Member, key calleeKe
 		return
 	}
 	name, ok := x.table.KeyOf(key.procedure)
-	// A procedure with an unknown ID has no queue, since a queue would keep the ID reserved.
+	// The table keeps a procedure's ID while the procedure has a queue of calls. So no call waits for an unknown ID, and the
+	// request for capacity is withdrawn.
 	if !ok {
 		x.sendCreditRequest(via, from, key, waiting.CreditRequest{})
 		return

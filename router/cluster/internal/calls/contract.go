@@ -107,8 +107,9 @@ const (
 	Disclosed
 	// LastAttempt is set if an idempotent call will not be retried if this attempt is lost.
 	LastAttempt
-	// Addressed is set if the caller has named the one callee session that may get the call (contract.Caller.Addressee). The
-	// flag survives a refusal, because routers of every release return a call with all its flags.
+	// Addressed is set if the caller has named the one callee session that may get the call (contract.Caller.Addressee). It
+	// is still set if another router refuses the call and sends it back, because routers of every release preserve all
+	// flags.
 	Addressed
 )
 
@@ -148,8 +149,8 @@ type Delivery struct {
 	procedure     *registry.Procedure
 	registeredURI string // the registered URI; Procedure returns it if URI is empty
 	key           uint64 // the hash of the call's routing key; see Call.Key
-	// number is the sequence number by which the call is queued if the callee hands it back. It is 0 if no earlier call can
-	// be waiting.
+	// number is the sequence number that determines the call's place in the procedure's queue, in case this callee does not
+	// take it. It is 0 if no earlier call can be waiting.
 	number uint64
 	// record is the state needed to route the call again. It is zero if the caller is on another router.
 	record callRecord

@@ -103,8 +103,8 @@ func (x *Router) deliverTo(to Callee, p *registry.Procedure, stamp uint64, r *ro
 	if r.caller != nil && r.order != nil && r.order.paths.HasRemoteCalls() {
 		behind = x.ordering.RecordLocalCall(&r.order.paths)
 		if len(v.Entries) > 1 {
-			// This callee may hand the call back. A sequence number then queues it behind the session's earlier calls, which
-			// are still in flight and may come back too.
+			// The caller has earlier calls in flight to other routers, which may refuse them. Give this call a sequence
+			// number, so that it is queued behind those calls if this callee does not take it either.
 			d.number = x.lastNumber.Add(1)
 		}
 	}

@@ -85,7 +85,8 @@ func (r *routing) ChargeQueueMemory() {
 	r.chargedForQueue = true
 }
 
-// shareCopy uses the copy that the caller keeps of an idempotent call, and reports whether there is one.
+// shareCopy saves memory by making r use the payload that the dealer keeps for resending an idempotent call. It returns
+// false if the dealer keeps none.
 func (r *routing) shareCopy() bool {
 	payload, ok := r.dealerCall().RetainedPayload()
 	if ok {

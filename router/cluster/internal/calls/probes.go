@@ -15,8 +15,9 @@ import (
 // That keeps the calls in order; see package waiting. This file starts and ends these refusals, and forwards and answers
 // wire.PathProbe frames.
 
-// sendLocks is a striped RWMutex with which a new queue waits for the calls that are being sent without queueing. Such a
-// call holds one stripe for reading, from its check for a queue until it is sent.
+// sendLocks is a striped RWMutex that closes the race between creating a procedure's call queue and sending calls directly.
+// A sender read-locks one stripe from checking that there is no queue until its call is sent. lastSent locks each stripe to
+// wait for these senders.
 type sendLocks [8]struct {
 	sync.RWMutex
 	_ [40]byte // pads each mutex to a cache line
@@ -34,8 +35,9 @@ func (x *Router) lastSent() uint64 {
 	return last
 }
 
-// onPathProbe handles the probe that a caller's router sends behind its calls in flight after a refusal. It stops refusing that
-// router's later calls of the procedure, and forwards the probe to its destination or answers it.
+// onPathProbe handles a wire.PathProbe. When a router has refused a call, it also refuses the calls behind it to keep them
+// in order, and the caller's router sends this probe after the last of them. onPathProbe accepts that router's later calls
+// of the procedure again, and forwards the probe to its destination or answers it.
 func (x *Router) onPathProbe(via *backlog.Via, from *registry.Member, recall wire.PathProbe) {
 	x.orderGuard.AcceptAfter(recall.Origin, uint64(recall.Procedure.ID), recall.LastCall)
 	to := x.table.Member(recall.To)
@@ -57,19 +59,21 @@ func (x *Router) onPathProbe(via *backlog.Via, from *registry.Member, recall wir
 	}
 }
 
-// onPathProbeAck tells a queue that its calls in flight on one path have all been delivered or returned.
+// onPathProbeAck handles the answer to a wire.PathProbe. It tells the procedure's call queue that all calls sent ahead of
+// the probe, through the same routers, have been delivered or sent back.
 func (x *Router) onPathProbeAck(via *backlog.Via, answer wire.PathProbeAck) {
 	key, ok := x.table.KeyOf(answer.Procedure.ID)
 	if !ok {
-		return // the ID is unknown, so the procedure has no queue: a queue would keep the ID reserved
+		return // there is no queue to tell: the table keeps the ID of each procedure that has one
 	}
 	owns := answer.Reason == 0
 	queues := x.queuesOf(key.Realm)
 	queues.runOrPost(via, func() { queues.machine.ApplyProbeAck(key, answer.Through, answer.To, answer.LastCall, owns) })
 }
 
-// refuseLaterCalls makes this router refuse the calls that follow a refused call on the same path, so that they do not
-// overtake it. number identifies the refused call.
+// refuseLaterCalls is called when this router has refused the call with the given number. It makes the router also refuse
+// the following calls that match way (the caller's router, the procedure and the callee), so that they do not overtake that
+// call.
 func (x *Router) refuseLaterCalls(way waiting.OrderKey, procedure wamp.ID, number uint64, why waiting.Reason) {
 	if x.orderGuard.StartRefusing(way, uint64(procedure), number, why, x.clock.Now()) {
 		x.expireRefusals()

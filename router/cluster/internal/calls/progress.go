@@ -10,8 +10,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// progressiveCall is the flow control of a progressive call whose callee is on another router. A piece is sent only after
-// the callee has accepted the previous piece. So the pieces keep their order, and a slow callee slows down its caller.
+// progressiveCall is the flow control of a progressive call whose callee is on another router. Each of its CALL messages, or
+// pieces, is sent only after the callee has accepted the previous one. So the pieces keep their order, and a slow callee
+// slows down its caller.
 type progressiveCall struct{ acked chan struct{} }
 
 func newProgressiveCall() *progressiveCall { return &progressiveCall{acked: make(chan struct{}, 1)} }
@@ -35,7 +36,7 @@ func (p *progressiveCall) WaitRoom(ctx context.Context) error {
 	defer timer.Stop()
 	select {
 	case <-p.acked:
-		p.markAcked() // put the token back for Continue, which will be called again
+		p.markAcked() // refill p.acked, from which Router.Continue receives when it is retried
 	case <-timer.C:
 	case <-ctx.Done():
 		return ctx.Err()
@@ -67,8 +68,9 @@ func (x *Router) Continue(call uint64, c *Call) Waiter {
 	return nil
 }
 
-// waitUntilRouted handles a piece of a progressive call that is not in flight. It returns nil if the call has ended. Otherwise
-// it returns a Waiter, since the call is queued or being routed, and will get a new number.
+// waitUntilRouted handles a further message of a progressive call that is not open at another router. It returns nil if the
+// call has ended. Otherwise the call is queued or being routed, and it returns a Waiter after which the message can be tried
+// again, under the call's new number.
 func (x *Router) waitUntilRouted(call uint64, c *Call) Waiter {
 	if !c.Caller.Open() {
 		return nil
@@ -95,8 +97,8 @@ func (c channelWaiter) WaitRoom(ctx context.Context) error {
 	}
 }
 
-// startProgress notes that a callee here has the first piece of a progressive call from another
-// router. It requests the next piece, unless the callee has already answered.
+// startProgress records that a local callee has received the first message of a progressive call from another router. It
+// asks that router for the next message, unless the callee has already answered.
 func (x *Router) startProgress(c *remoteCaller, callee Callee) {
 	if !c.progressive {
 		return

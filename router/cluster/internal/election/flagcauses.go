@@ -8,8 +8,8 @@ import (
 // releases understand these flags. This file keeps the causes apart. Code that depends on one cause must check that cause,
 // not the flag.
 
-// ineligibility holds the reasons why an instance must not become active. It is recomputed each time that the instance is
-// evaluated.
+// ineligibility holds the reasons why an instance must not become the active callee of a procedure or service. It is not
+// stored: ineligibilityOf computes it from the current state.
 type ineligibility struct {
 	// drained is true if spec.traffic gives the instance no calls.
 	drained bool
@@ -28,8 +28,9 @@ func isMarkedIneligible(e *registry.Entry) bool { return e.Standing().Drained }
 
 func (m *Machine) ineligibilityOf(c *candidate) ineligibility {
 	return ineligibility{
-		// A drain does not keep an outgoing active instance from temporarily taking over a procedure during a merge of
-		// services (c.mainElection), since its open calls may be waiting for that procedure.
+		// Ignore a share of 0 in spec.traffic if c.mainElection is set. An edit is then merging services, and c is an
+		// outgoing active instance that must temporarily serve this procedure, because its own open calls may be waiting for
+		// it.
 		drained:         !c.list.Open() && c.mainElection == nil && m.isDrainedBySpec(c.key, c.instance, c.authID),
 		lacksPermission: m.lacksPermission(c),
 		leaving:         m.isLeavingStandby(c),
@@ -43,12 +44,12 @@ type exclusiveReasons struct {
 	declared bool
 	// pool is true if the election chooses which instance of a load-balanced service runs the background job.
 	pool bool
-	// assumedFromLease is true if a lease is still valid after its failover settings were deleted. A new callee cannot know whether
-	// they had failover.exclusive, and assumes so.
+	// assumedFromLease is true if a procedure's failover settings were deleted while a background job's lease on it is still
+	// valid. It is then unknown whether they had set failover.exclusive, so a new callee is treated as if they had.
 	assumedFromLease bool
-	// keptAfterDeletion is true if the callee was exclusive when its failover settings were deleted. The application still uses its
-	// terms for fencing. The flag is cleared when the callee goes back to being chosen by the invocation policy alone; see
-	// applyNoFailover.
+	// keptAfterDeletion is true if the callee was exclusive when its failover settings were deleted. It stays exclusive
+	// because the application still uses election terms as fencing tokens. That ends when the invocation policy alone
+	// chooses the callee again; see applyNoFailover.
 	keptAfterDeletion bool
 }
 

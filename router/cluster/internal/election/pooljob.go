@@ -37,8 +37,8 @@ func (m *Machine) hasAbandonedJob(c *candidate) bool {
 		job.idleSince = m.now
 	}
 	pause := jobPause
-	// The callee has not had the lease in this term yet. If it polls for the lease, it needs time to learn that the lease is
-	// free.
+	// Wait longer if the callee has not held the job's lease since it was elected. It may be polling for the lease, and need
+	// time to learn that the lease is free.
 	if job.term != c.next.Term {
 		pause = max(pause, leaseDuration(c.settings))
 	}
@@ -49,8 +49,9 @@ func (m *Machine) hasAbandonedJob(c *candidate) bool {
 	return c.list.Best(func(e *registry.Entry) bool { return e != c.entry }) != nil
 }
 
-// joinPoolElection makes callee a candidate to run the background job of its load-balanced service. A callee that has
-// abandoned the job before goes to the end of the line, or two callees in which the job fails would pass it between them.
+// joinPoolElection makes callee a candidate to run the background job of its load-balanced service. If it was elected before
+// and stopped running the job, it is ranked behind all other candidates. Otherwise two callees in which the job fails would
+// be elected in turn forever.
 func (m *Machine) joinPoolElection(key Key, callee *registry.Entry) {
 	var position uint64
 	s := m.session(callee.Session)
@@ -62,7 +63,8 @@ func (m *Machine) joinPoolElection(key Key, callee *registry.Entry) {
 }
 
 // noteJobRunner remembers holder, if it is not nil, as the instance that runs the background job of a load-balanced service.
-// Its group in spec.traffic wins a tie between equal shares; see rankByShare.
+// When rankByShare ranks the candidates for the job, it prefers holder's spec.traffic group to other groups with the same
+// percentage.
 func (m *Machine) noteJobRunner(el *election, holder *registry.Entry) {
 	if holder == nil || holder.Left() {
 		return

@@ -3,8 +3,8 @@ package budget
 // Each realm is guaranteed some memory, from a reserve that all realms share. The guarantees shrink when realms are added,
 // but the older realms keep the memory that they hold. So the reserve may be too full to back a new realm's guarantee. That
 // guarantee then applies only while the usage of all realms is below a threshold. Once the reserve has had room for it, the
-// guarantee becomes unconditional. Realms can hold more than was admitted, because the cluster's records are charged
-// afterwards and cannot be refused.
+// guarantee becomes unconditional. Usage can still exceed these limits, because the router's copy of the cluster's sessions,
+// registrations and subscriptions is charged after it is stored, and cannot be refused.
 
 // guaranteeCondition restricts a realm's guaranteed memory until the router has been able to set that memory aside. Both
 // fields are compared with the used bytes of the budget's parent.
@@ -33,9 +33,10 @@ func (b *Budget) mayUseGuarantee(n int64) bool {
 	return used+n <= c.maxUsed
 }
 
-// confirmGuarantees updates which of the budgets can rely on their guaranteed minimum of memory. If the reserve, given in
-// bytes, can cover all guarantees, they all become unconditional. Otherwise those not yet confirmed apply only while usage
-// is low, so that the confirmed ones can be kept. The budgets must share one parent.
+// confirmGuarantees decides which of the realms' budgets can rely on their guaranteed minimum of memory. The budgets must
+// have one parent, which provides shared bytes for general use and reserve further bytes for guarantees. If its free bytes
+// cover all guarantees, they all become unconditional. Otherwise the conditional ones apply only as far as they leave room
+// for the unconditional ones.
 func confirmGuarantees(budgets []*Budget, shared, reserve int64) {
 	var assured, wanted int64 // guaranteed bytes not yet used, of unconditional and of conditional guarantees
 	var waiting []*Budget

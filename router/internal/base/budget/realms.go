@@ -5,13 +5,14 @@ import (
 	"sync"
 )
 
-// A realm can use all free memory, and that memory cannot be reclaimed. So each realm has a floor: up to that amount, it
-// gets memory even when the router's budget is used up. There is one floor for calls and one for long-lived data. For each
-// of the two kinds, the floors of all realms add up to a quarter of the router's budget, for which the container has room
-// (guarantees.go). A realm's cap is an additional budget to which all its memory is charged.
+// One realm can use up the router's memory budget, and that memory cannot be reclaimed. So each realm is guaranteed a
+// minimum, its floor, which it gets even when the budget is used up. It has one floor for calls, and one for registrations,
+// subscriptions and testaments. For each of the two kinds, the floors of all realms add up to a quarter of the budget; the
+// container's memory has room for that excess (guarantees.go). A realm's cap is an additional budget to which all its memory
+// is charged.
 
-// guaranteedMemoryDivisor sets the guaranteed memory of all realms together to the router's limit divided by guaranteedMemoryDivisor, once for calls
-// and once for long-lived data.
+// guaranteedMemoryDivisor is the ratio of the router's memory budget to the memory that is guaranteed to all realms
+// together. That amount is guaranteed twice: for calls, and for registrations, subscriptions and testaments.
 const guaranteedMemoryDivisor = 4
 
 // Realms divides the memory of a router among realms. It is safe for concurrent use.
@@ -129,10 +130,11 @@ func (r *Realms) resize(realm *Realm) {
 	floor := r.router.Limit() / guaranteedMemoryDivisor / int64(max(len(r.capByRealm), 2))
 	realm.LongLived.bytes.guaranteedBytes.Store(floor)
 	if len(r.capByRealm) < 2 {
-		floor = 0 // no other realm can use up the memory for calls
+		floor = 0 // a single realm needs no guarantee for calls, since no other realm competes with it
 	}
 	realm.Calls.guaranteedBytes.Store(floor)
-	// Calls may use three quarters of the realm's memory limit. The rest is for the callees that they wait for.
+	// Calls may use three quarters of the realm's memory limit. The rest stays free, so that the callees for which queued
+	// calls are waiting can still register.
 	realm.Calls.SetLimit(realm.Cap.Limit() / 4 * 3)
 }
 

@@ -135,8 +135,9 @@ func (c *Conn) Read(b []byte) (int, error) {
 	case n == 0:
 		return 0, io.EOF
 	}
-	// A short read has emptied the socket (epoll(7)), which saves a system call. But the end of the
-	// stream has no event of its own when it arrived with the last bytes.
+	// A short read means that the socket is empty (epoll(7)), so no further read is needed to get EAGAIN. There are two
+	// exceptions: a read stops early at urgent data, and an EOF that arrived with the last bytes gets no epoll event of its
+	// own.
 	c.readable = n == len(b) || c.urgent || c.hungUp.Load()
 	return n, nil
 }

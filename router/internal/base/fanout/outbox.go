@@ -29,14 +29,14 @@ type realmWindow struct {
 	mu        sync.Mutex
 	sent      uint64
 	confirmed uint64 // never above sent
-	// confirmRequested is the flow-control offset of the last event that the receiving router must confirm. It is less than
-	// inlineWindow/4 behind sent.
+	// confirmRequested is the value of sent after the last event whose delivery the receiving router must confirm. It is
+	// less than inlineWindow/4 behind sent.
 	confirmRequested uint64
-	// lastQueued is the flow-control offset of the last event that the receiving router was told to queue. Until that event
-	// is confirmed, all further events are queued too.
+	// lastQueued is the value of sent after the last event that the receiving router was told to queue instead of delivering
+	// it at once. Until its delivery is confirmed, all further events are queued too, to keep the order.
 	lastQueued uint64
-	// lastHeavy is the flow-control offset of the last event that the receiving router was told to queue because of load,
-	// and not merely to keep the order.
+	// lastHeavy is the value of sent after the last event that the receiving router was told to queue because it was
+	// expensive or too much work was unconfirmed, and not merely to keep the order.
 	lastHeavy uint64
 
 	waiting  []*waitingPublisher // in the order of their arrival

@@ -20,9 +20,9 @@ type Limit struct {
 	leftOut int
 }
 
-// Log writes a line unless the limit is reached. It calls attributes only for a line that it writes, so a flood costs
-// little. The first line after a gap has the attribute leftOut, the number of lines that were not written. A nil logger
-// writes nothing.
+// Log writes a line unless the rate limit is reached. It calls attributes only for a line that it writes, so a flood costs
+// little. If lines were suppressed, the next written line gives their number in the attribute leftOut. A nil logger writes
+// nothing.
 func (l *Limit) Log(log *slog.Logger, level slog.Level, message string, attributes func() []any) {
 	ok, leftOut := l.take(time.Now())
 	if !ok || log == nil {

@@ -8,18 +8,20 @@ import (
 
 // This file decides which procedures of a session get no new calls while a handover waits for its long calls to end.
 //
-// Pausing a procedure ensures that its open calls end, but makes its callers wait. So the session keeps serving while only a
-// few calls from before the handover are open. If the procedure also answers calls quickly, it keeps serving for up to twice
-// finishWithin, unless its long calls are likely to end soon (Gap.Trailed). With many overlapping slow calls the procedure
-// never becomes idle, so it must be paused, though an unusually long call is allowed to end first. The procedures with the
-// longest calls are paused first; a procedure with quick calls is paused just after a long call has ended. The others follow
-// later, so that their callers wait less.
+// Pausing a procedure (holding back its new calls) lets its open calls run out, but makes its callers wait. So nothing is
+// paused while only a few calls from before the handover are open. A procedure that also answers some calls quickly keeps
+// serving for up to twice finishWithin, unless its long calls are likely to end soon (Gap.Trailed); it is paused just after
+// a long call has ended. A procedure with many overlapping slow calls never becomes idle, so it must be paused, though an
+// unusually long call may end first. The procedures with the longest calls are paused first, and the others later, so that
+// their callers wait less.
 //
-// After an urgent handover the instance is killed, so each procedure whose next call would end too late is paused at once. A
-// failback is not worth failed calls, so it pauses only procedures whose callers can wait without timing out.
+// An urgent handover ends with the old instance being killed, so a procedure is paused at once if a new call would not
+// finish before that. A failback is optional and must not fail calls, so it pauses only procedures whose callers can wait
+// without timing out.
 
 const (
-	// MaxFullPause is how old an open call may become while a handover keeps all procedures paused for it.
+	// MaxFullPause limits how long a handover holds back all new calls of a session for the sake of one open call: until
+	// that call has reached this age.
 	MaxFullPause = 3 * time.Second
 	// continuousLoadCalls is the number of concurrent long calls which shows that a procedure will not become idle by
 	// itself. Two calls can overlap by chance.
@@ -38,7 +40,8 @@ type HandoverState struct {
 	// Urgent is true if the session is about to stop, or a switchover is forced. Optional is true if all handovers are
 	// failbacks.
 	Urgent, Optional bool
-	// AwaitsJob is true if a job is slow to stop, so that paused calls would have to wait for the job too.
+	// AwaitsJob is true if the session's background job is slow to stop. The handover needs it to stop, so calls that were
+	// held back now would have to wait for the job too.
 	AwaitsJob bool
 	Gap       Gap
 }
@@ -51,7 +54,8 @@ type OpenCalls struct {
 	mayBeEndless bool
 }
 
-// longest returns the longest time that a recent call has taken.
+// longest estimates how long a call of the procedure takes. It returns the maximum of the oldest open call's age and the
+// durations of the last two ended calls.
 func (l *OpenCalls) longest() time.Duration { return max(l.Oldest.Age, l.Oldest.History.Longer) }
 
 // canPauseSafely reports whether pausing the procedure fails no extra calls: a new call can wait for the open calls and still
@@ -77,8 +81,9 @@ func (l *OpenCalls) mayFinishWithoutPause(s HandoverState, pausing bool) bool {
 	return canWait || ((l.Oldest.Age >= s.Waited || (quick && !pausing)) && (l.mayBeEndless || l.count < continuousLoadCalls))
 }
 
-// ByProcedure groups open calls by their procedure. waited is how long the handover has been due. A call that began within
-// that time is left out while it is younger than MaxQuickDuration, unless the last calls of its procedure were slow.
+// ByProcedure groups a session's open calls by their procedure. waited is how long the session's handover has been pending.
+// It omits calls that are likely to be quick: those younger than both waited and MaxQuickDuration, unless the last calls of
+// their procedure were slow.
 func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 	all := map[Procedure]*OpenCalls{}
 	for _, call := range calls {
@@ -103,8 +108,8 @@ func ByProcedure(calls []Call, waited time.Duration) map[Procedure]*OpenCalls {
 // over.
 type Pauses map[Procedure]bool
 
-// Plan updates the set of paused procedures. It reports whether the session keeps serving, to wait for a moment without long
-// calls instead of pausing.
+// Plan updates p, the procedures whose new calls are held back so that a handover can proceed. servesOn is true if the
+// session should instead keep serving, and wait for a moment at which it has no long calls.
 func (p Pauses) Plan(open map[Procedure]*OpenCalls, s HandoverState) (servesOn bool) {
 	var longest time.Duration
 	servesOn = s.Gap.Overdue && len(open) > 0 && (s.Optional || s.Waited < idleWaitFactor*s.Limit)

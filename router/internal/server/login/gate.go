@@ -144,15 +144,16 @@ func (g *Gate) authenticate(ctx context.Context, s *session.Session, hello *sess
 		}
 	}
 	identity, err := g.admitAgainAfterKill(a, hello.Realm, admit)
-	ctx = cmp.Or(s.JoinContext(), ctx) // queueing for the authenticator may have extended the deadline
+	ctx = cmp.Or(s.JoinContext(), ctx) // the log-in's deadline may have been extended while it queued for the authenticator
 	var delay time.Duration
 	var refused *auth.Refusal
 	if counts && errors.As(err, &refused) && refused.Denied && triedMethod(s, hello) != auth.Anonymous {
 		delay = g.failedLogins.add(ctx, who, time.Now())
 	}
 	g.recordLogin(s, hello, hello.Realm != "", identity.Method, delay, err)
-	// A client can infer from the delay that its guess was wrong, and disconnect. So wait on the router's context: the
-	// failure and the connection then count against the limits until the delay is over.
+	// Only failed log-ins are delayed, so a client that guesses passwords could disconnect early and try again. Wait on the
+	// router's context instead of the client's, so that the failure and the connection count against their limits for the
+	// whole delay.
 	g.failedLogins.delay(g.ctx, who, delay)
 	return identity, err
 }

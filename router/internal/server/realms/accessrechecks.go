@@ -17,8 +17,9 @@ const (
 	// accessRecheckInterval is the shortest time between two rechecks of a realm's existing access. A recheck asks the authorizers
 	// again about each subscription or registration whose cached answer is outdated.
 	accessRecheckInterval = 250 * time.Millisecond
-	// accessRecheckDuration is how long the router keeps looking for outdated authorizer answers after a change of access. A request
-	// that was waiting for its authorizer during the change takes effect later, with an outdated answer.
+	// accessRecheckDuration is how long the router keeps looking for outdated authorizer answers after the answers were
+	// invalidated or the realm's rules changed. One pass is not enough: a SUBSCRIBE or REGISTER that was waiting for its
+	// authorizer at that moment takes effect later, with an outdated answer.
 	accessRecheckDuration = 2 * access.Timeout
 	// accessRecheckConcurrency is the most authorizer calls that run at a time while existing subscriptions and registrations are
 	// authorized again.
@@ -40,7 +41,7 @@ func (r *Set) watchAuthorizers(rules map[string]*auth.Realm) {
 		}
 	}
 	for found := range r.All {
-		if !maps.Equal(found.invalidationTopics, topics[found.Name]) { // earlier events on newly watched topics were missed
+		if !maps.Equal(found.invalidationTopics, topics[found.Name]) { // an invalidation on a newly watched topic may have been missed
 			found.invalidationTopics = topics[found.Name]
 			r.Authorizers.Clear(found.Name)
 		}
@@ -99,17 +100,17 @@ func (r *Set) startAccessRechecks(in *Realm) {
 	}()
 }
 
-// noteJob records that the session has requested a lease. Its registrations now need current authorizer answers, so the
-// first call makes the router replace the answers that were invalidated earlier.
+// noteJob records that the session has requested the lease for a background job. A lease must not rest on a registration
+// whose authorizer answer is outdated, so the first request starts a recheck of the realm's outdated answers.
 func (h *handler) noteJob() {
 	if !h.hasJob.Swap(true) && h.session.Role().HasAuthorizer() {
 		h.set.startAccessRechecks(h.realm)
 	}
 }
 
-// registrationsToReauthorize returns the session's registrations that must be authorized again if their authorizer's answer is
-// outdated. Few callees register again after a revocation. So a registration is included only if new realm rules need
-// another answer, or if a job's lease may depend on it.
+// registrationsToReauthorize returns the session's registrations that must be authorized again if their authorizer's answer
+// is outdated: those for which changed realm rules need a new answer, and those on which a background job's lease may
+// depend. The others are left alone, because a revocation would usually be permanent: few callees register again.
 func (h *handler) registrationsToReauthorize() []access.Grant {
 	return slices.DeleteFunc(h.dealer.Grants(), func(g access.Grant) bool {
 		procedure := cluster.ProcedureKey{Realm: h.realm.Name, Match: g.Match, URI: g.URI}

@@ -22,7 +22,7 @@ type electionRules struct {
 // rolePattern identifies the URI pattern of a role's permission in a realm.
 type rolePattern struct{ realm, match, uri string }
 
-// ownersOf returns, for each pattern of a permission to register, the roles that have that permission.
+// ownersOf maps each URI pattern for which a permission allows REGISTER to the names of the roles with that permission.
 func ownersOf(realms []*v1alpha1.WampRealm) map[rolePattern][]string {
 	owners := map[rolePattern][]string{}
 	for _, realm := range realms {

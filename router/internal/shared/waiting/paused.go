@@ -2,12 +2,13 @@ package waiting
 
 import "time"
 
-// A callee is paused until its invocations have ended, and these may depend on calls that wait for that same callee. Such
-// calls are delivered despite the pause, which would otherwise never end.
+// During a handover, a callee is paused: it gets no new calls until its open invocations have ended. But those invocations
+// may have made calls that are queued for the same callee. Such calls are delivered despite the pause, to avoid a deadlock.
 
 // retries schedules another attempt for calls that may be delivered to a paused callee, but could not be sent.
 type retries struct {
-	// retryAt is when all calls are routed again, in their order. It is zero if no call has to be tried again.
+	// retryAt is when the queue routes all its calls again, in order, to retry a failed delivery to a paused callee. It is
+	// zero if no retry is pending.
 	retryAt time.Time
 	// heldBack holds each pair of caller and paused callee for which a call was exempt from the pause, but could not be
 	// sent. Until the retry, no other call between them is delivered, since it could overtake that call. It is empty if
@@ -21,8 +22,9 @@ type pausedCallKey struct {
 	callee uint64
 }
 
-// trySendToPausedCaller delivers c if its caller is itself a callee of the procedure that a handover has paused, and reports
-// whether it did. The parameter only is the single callee that c waits for, or nil if any callee will do.
+// trySendToPausedCaller handles a session that calls its own procedure while a handover has paused it as a callee. If c is
+// such a call, it tries to deliver c to that session, and reports whether it did. The parameter only is the single callee
+// that c waits for, or nil if any callee will do.
 func (q *Queue) trySendToPausedCaller(c *Call, only *blockedCallee) (sent bool) {
 	for _, t := range q.paused {
 		if only != t && (only != nil || !q.isEligible(c, t)) {
@@ -54,7 +56,7 @@ func (q *Queue) trySendAsCallback(c *Call, t *blockedCallee) (sent bool) {
 	if q.heldBack[key] {
 		return false
 	}
-	backoffOver := q.m.now.Sub(c.Since) >= time.Duration(c.refusalCount)*PollInterval // back off: a full callee returns the call
+	backoffOver := q.m.now.Sub(c.Since) >= time.Duration(c.refusalCount)*PollInterval // each refusal by a full callee adds a delay
 	if backoffOver && c.Request.CallerHasInvocation() && c.Request.Send(t.callee).Reason == 0 {
 		q.m.Remove(c)
 		return true

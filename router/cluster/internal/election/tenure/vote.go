@@ -8,15 +8,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// OnVoteRequest answers another router's request to vote for one of its sessions. Leases on any of the procedures being
-// voted on are sent ahead of the answer.
+// OnVoteRequest answers another router's request to elect one of its sessions as the active callee. Before the answer, it
+// tells that router of the background jobs' leases that cover any of the same procedures.
 func (l *Ledger) OnVoteRequest(from *registry.Member, r *VoteRequest) {
 	answer := &Vote{Request: *r, Ended: l.endedTerm}
 	t := l.findRequested(from, r)
 	if t != nil {
 		answer.Granted = l.vote(t, l.needsMajority(r.Election))
-		// Leases forgotten in a restart do not matter if t is already active: no other session can have got a lease while t
-		// kept its majority.
+		// A router that has just restarted may not know of a valid lease, so its vote must not count toward a majority. The
+		// exception is a session t that is already active: no other session can have got a lease while t kept its majority.
 		knowsLeases := t.Phase.Holds() || !l.mayHaveForgottenLease(r.Election)
 		// Decide whether the vote counts toward a majority regardless of this router's own partitionPolicy, since an edit of
 		// that setting may have reached only the requesting router.
@@ -42,7 +42,8 @@ func (l *Ledger) findRequested(at *registry.Member, r *VoteRequest) *tenure {
 	return nil
 }
 
-// vote casts this router's vote for t, unless another session competes with t. It reports whether it voted.
+// vote casts this router's vote for making t's session the active callee, unless another session competes with it (see
+// hasRival). It reports whether it voted. Sessions at unreachable routers compete only if strict is true.
 func (l *Ledger) vote(t *tenure, strict bool) bool {
 	if l.hasRival(t, strict) {
 		return false
@@ -54,9 +55,9 @@ func (l *Ledger) vote(t *tenure, strict bool) bool {
 // hasRival reports whether another session competes with subject: it is the active callee of some of the same procedures, or
 // is collecting votes for them and already has this router's vote.
 //
-// A callee that became active by its invocation policy, without a vote, is only finishing the calls from before its
-// procedure got an election. So it does not compete with another active callee. It has a rival only if another session was
-// elected first, as on the other side of a network partition.
+// A callee with term 0 was chosen by the invocation policy before its procedure had an election, and is only finishing its
+// calls from that time. So it is no rival of another active callee. If subject is such a callee, it has a rival only if
+// another session was elected first, as on the other side of a network partition.
 func (l *Ledger) hasRival(subject *tenure, strict bool) bool {
 	if subject.Term == 0 {
 		return subject.HadElectedRival
@@ -90,8 +91,8 @@ func (l *Ledger) mayHaveVoted() bool {
 	return l.now.Sub(l.started) < VoteTTL && !l.table.Flaw.Is(flaw.EarlyVote)
 }
 
-// handedOverTerm returns the largest term among the sessions that have handed these procedures over and wait for their
-// successor, or 0.
+// handedOverTerm returns the largest election term among the sessions that have stepped down as the active callee of t's
+// procedures and wait for a successor. It returns 0 if there is none.
 func (t *ScopeState) handedOverTerm() (term uint64) {
 	for _, other := range t.tenures {
 		if other.Phase == standing.HandedOver {

@@ -29,7 +29,8 @@ import (
 // ReasonAdopted is the reason of the event about an adopted object.
 const ReasonAdopted = "Adopted"
 
-// errAdopting ends a reconcile without a status update. The next reconcile finds the adopted objects in the cache.
+// errAdopting is returned after a WampCluster has been made the owner of orphaned objects. It ends the reconcile without a
+// status update, and the next reconcile finds the adopted objects in the cache.
 var errAdopting = errors.New("adopting objects")
 
 // errAdoptionForbidden is returned if the API server forbids setting an owner reference. The admission plugin

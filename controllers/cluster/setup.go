@@ -114,7 +114,7 @@ func (r *Reconciler) requestsForService(_ context.Context, o client.Object) []ct
 
 func (r *Reconciler) requestRecompile(cluster types.NamespacedName) []ctrl.Request {
 	if watched := r.Namespaces.Watched; len(watched) > 0 && !slices.Contains(watched, cluster.Namespace) {
-		return nil // the cache fails for an unwatched namespace, so the reconcile would be retried forever
+		return nil // reading an unwatched namespace from the cache fails, so the reconcile would be retried forever
 	}
 	r.clusterStateStore.markDirty(cluster)
 	return []ctrl.Request{{NamespacedName: cluster}}

@@ -41,8 +41,8 @@ const maxRefreshes = 6
 // next returns the pod annotation value that makes the kubelet refresh the volume again, or "" if no refresh is due. It also
 // returns the delay until the next check, or 0 for none, and the updated record.
 //
-// One refresh can miss, because the kubelet may see the pod's change before the ConfigMap's. So while the router is behind,
-// refreshes are repeated at intervals that double from 500 ms.
+// A refresh can deliver the old content, because the kubelet may see the pod's change before the ConfigMap's. So while the
+// router lacks the content with this hash (behind is true), refreshes are repeated at intervals that double from 500 ms.
 func (n volumeRefresh) next(hash string, behind bool, now time.Time) (annotation string, again time.Duration, after volumeRefresh) {
 	if !behind {
 		return "", 0, n
@@ -96,8 +96,8 @@ func (r *Reconciler) refreshVolumes(ctx context.Context, s *scope) error {
 		hash := s.memory.compiled.Hash
 		refresh(&next.snapshot, resource.AnnotationSnapshot, hash, !s.memory.compiled.TooLarge() && behindSnapshot(hash, replica))
 		refresh(&next.keys, resource.AnnotationKeys, strings.Join(keys, "-"), behindKeys(keys, replica))
-		// Routers do not report which certificate they have loaded, so each pod older than the change is refreshed
-		// maxRefreshes times.
+		// Routers do not report which certificate they have loaded. So each pod that was created before the listener's
+		// Secrets last changed is refreshed maxRefreshes times.
 		refresh(&next.listener, resource.AnnotationListener, secrets, secrets != "" && pod.CreationTimestamp.Time.Before(changed))
 		// Only routers that still wait for their peers need a current peers.yaml.
 		peersVersion := s.memory.bootstrap.peersVersion
@@ -128,8 +128,8 @@ func (r *Reconciler) annotate(ctx context.Context, pod *corev1.Pod, annotations 
 		return nil // the pod is gone, and a recreated pod mounts the current content anyway
 	}
 	if kind.IsRefusal() || kind == apierror.WebhookDenied {
-		// Only log the refusal. The kubelet refreshes the volumes later by itself, and the rest of this reconcile may
-		// replace the pod that the policy objects to.
+		// The API server or an admission webhook has refused the annotation. Only log that: the kubelet refreshes the
+		// volumes later by itself, and the rest of this reconcile may replace the offending pod.
 		ctrl.LoggerFrom(ctx).Error(err, "annotating a pod to refresh its volumes", "pod", pod.Name)
 		return nil
 	}

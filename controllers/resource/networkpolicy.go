@@ -81,8 +81,9 @@ func NetworkPolicy(cluster *v1alpha1.WampCluster) *networkingv1ac.NetworkPolicyA
 const portHBONE = 15008
 
 // ambientTunnel returns the ingress rule for the HBONE tunnel port of Istio's ambient mode. A NetworkPolicy cannot see the
-// destination port inside the tunnel. So if spec.networkPolicy.clients is set, the rule admits only the peers passed as an
-// argument and those listed in the spec, although the admin port admits all pods by default.
+// destination port inside the tunnel, so one rule covers all ports. If spec.networkPolicy.clients is set, the rule admits
+// only the operator and the routers (own), and the clients and monitoring peers in the spec. That also restricts the admin
+// port, which otherwise admits all pods by default.
 func ambientTunnel(cluster *v1alpha1.WampCluster, own []*networkingv1ac.NetworkPolicyPeerApplyConfiguration) *networkingv1ac.NetworkPolicyIngressRuleApplyConfiguration {
 	rule := networkingv1ac.NetworkPolicyIngressRule().WithPorts(policyPort(corev1.ProtocolTCP, portHBONE))
 	shape := cluster.Spec.NetworkPolicy

@@ -76,7 +76,7 @@ func (e *Endpoint) withdraw() {
 		{"op": "remove", "path": "/endpoints/0"}]`, e.PodName, e.PodIP)
 	slice := &discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: e.Service.Namespace, Name: e.Service.Name}}
 	err := e.client.Patch(ctx, slice, client.RawPatch(types.JSONPatchType, patch), client.FieldOwner(endpointOwner))
-	if client.IgnoreNotFound(err) != nil && !apierrors.IsInvalid(err) { // Invalid means that a "test" operation failed
+	if client.IgnoreNotFound(err) != nil && !apierrors.IsInvalid(err) { // Invalid: a JSON Patch "test" failed, so this pod is not listed
 		e.log.Info("the Service of the scaler still leads here", "service", e.Service, "reason", err.Error())
 	}
 }

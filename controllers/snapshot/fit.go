@@ -93,9 +93,9 @@ func credentialBytes(o *item, secrets Secrets, counted map[valueRef]bool) (size 
 	return size
 }
 
-// refuseUntilFits removes candidates from the snapshot until the function fits returns true for the remaining objects. Each
-// time it removes the last candidate of the namespace with the highest usage. So a namespace can use the capacity that
-// others leave, and loses nothing while another namespace uses more.
+// refuseUntilFits removes candidates from the snapshot, one by one, until the function fits returns true for the remaining
+// objects. It always removes the last candidate of the namespace whose candidates have the largest total size. So a
+// namespace can use the capacity that others leave, and loses nothing while another namespace uses more.
 func (s *Snapshot) refuseUntilFits(unit string, limit int, candidates []*item, size func(*item) int, fits func(kept []*item) bool) {
 	used := map[string]int{}
 	level := map[*item]int{} // the namespace's cumulative usage up to and including each object

@@ -59,9 +59,9 @@ func rolesWithoutUnsupported(roles []v1alpha1.Role, unknown func(v1alpha1.Permis
 // roleWithoutUnsupported returns role without the permissions that an older router does not support, which the function
 // unknown identifies. The result never allows more than role does.
 //
-// Older routers read a placeholder as literal text, so they cannot enforce such a permission. But it may restrict a broader
-// pattern, or keep the authorizer from being asked. So each pattern that may overlap it keeps only the actions that both
-// allow, and the role loses its authorizer.
+// Older routers read a placeholder such as {authid} as literal text, so they cannot enforce a permission that has one.
+// Simply dropping that permission could allow more: a broader pattern, or the role's authorizer, would then decide on its
+// URIs. So each pattern that may overlap it keeps only the actions that both allow, and the role loses its authorizer.
 func roleWithoutUnsupported(role v1alpha1.Role, unknown func(v1alpha1.Permission) bool) v1alpha1.Role {
 	rest := slices.DeleteFunc(slices.Clone(role.Permissions), unknown)
 	for _, own := range role.Permissions {

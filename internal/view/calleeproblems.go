@@ -98,8 +98,8 @@ func calleeProblems(subject Subject, spec *v1alpha1.WampProcedureSpec, roster *C
 		if fit <= 1 {
 			problem.Summary = "no standby"
 		}
-		// Append to the summary instead of replacing it, because users' scripts look for "no standby" even if the callees
-		// share the calls.
+		// A load-balanced procedure has workers, not standbys. Keep "no standby" in the summary anyway, because users'
+		// scripts look for that text.
 		if fit == 1 && !spec.Invoke.HasActiveCallee() {
 			problem.Summary += " (only one worker)"
 		}

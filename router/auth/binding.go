@@ -2,8 +2,9 @@ package auth
 
 import "errors"
 
-// channelBinding returns the name and the data of the TLS channel binding that the client requests in HELLO.Details.authextra. The
-// name is empty if the client requests none. An unavailable binding is an error, because the connection may be intercepted.
+// channelBinding returns the name and the data of the TLS channel binding that the client requests in
+// HELLO.Details.authextra. The name is empty if the client requests none. If the connection cannot provide the requested
+// binding, it returns an error, because a log-in without the binding would not detect a man in the middle.
 func (a *Attempt) channelBinding() (name string, data []byte, err error) {
 	switch asked := a.Extra["channel_binding"].(type) {
 	case nil:

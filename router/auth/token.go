@@ -81,7 +81,7 @@ func (t *tokens) issuerFor(token string) *issuer {
 		return nil
 	}
 	name := issuerOf(claimed)
-	if name == "" { // must not match the issuer of ServiceAccounts, which has no name until its keys arrive
+	if name == "" { // an empty "iss" would match the ServiceAccount issuer, which has no name until its keys arrive
 		return nil
 	}
 	var found *issuer

@@ -28,8 +28,8 @@ func (b *Broker) catchUp(ctx context.Context, s *subscription) {
 	for state := replayBehind; state != replayLive && b.awaitSendBuffer(ctx, s, pinned); {
 		b.readPermits.acquire()
 		state = b.sendPage(ctx, s, pinned)
-		// Send the last few events without releasing the semaphore for history readers. During another wait for it, too many
-		// events could arrive to send them while publishers are blocked.
+		// Send the last few events without releasing b.readPermits. The final page is sent while publishers are blocked, so
+		// it must be small, and too many new events could arrive during another wait for a permit.
 		if state == replayAtEnd {
 			state = b.sendPage(ctx, s, pinned)
 		}

@@ -98,9 +98,9 @@ func (h *history) newest(e *cluster.Event) (newest, own uint64) {
 	return newest, own
 }
 
-// hasCopy reports whether this history already contains an event that was copied from another router's history. It is for
-// events without the id of a publishing router, to which each router may have given a different timestamp. So it compares
-// publication ids and arrival times.
+// hasCopy reports whether this history already contains kept, an event received from another router's history. It is for
+// events that do not name their publishing router. Each router may have given such an event a different timestamp, so two
+// events count as the same if they have the same topic and publication id, and arrived within clockMargin of each other.
 func (h *history) hasCopy(kept *cluster.Event) bool {
 	arrival, _ := kept.Options.Uint(previousOption)
 	_, copies := h.find(kept)

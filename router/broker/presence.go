@@ -80,9 +80,9 @@ func (c *Client) addTestamentTopic(testament *cluster.Event, answer *access.Answ
 	return t
 }
 
-// announceTestament notifies the other routers that a client with an instance name has added a testament after publishing
-// its retained event. They need the testament's hash to distinguish the instance from others with the same authid. No
-// subscriber is eligible for the event.
+// announceTestament notifies the other routers that a client with an instance name has added a testament on a topic on which
+// it has already published a retained event. They need the testament's hash to distinguish the instance from others with the
+// same authid. The notification is an event on that topic for which no subscriber is eligible.
 func (c *Client) announceTestament(t *testamentTopic) {
 	by := c.publisherIdentityFor(t)
 	if by.instanceHash == 0 {

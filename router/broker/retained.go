@@ -108,8 +108,9 @@ func isRestricted(e *cluster.Event) bool {
 	return o.audience != nil
 }
 
-// dropOldest drops one retained event: the oldest of the realm, of the client that stores most (owners.go), or of the
-// testaments (retainedtestaments.go). r must not be empty. Called with mu held.
+// dropOldest drops one retained event to make room. That is normally the oldest event of the client or tenant that stores
+// most. It can also be the realm's oldest event or, if most events are testaments, the oldest testament; see
+// retainedByTenant.nextToDrop. r must not be empty. Called with mu held.
 func (r *retained) dropOldest(cause string) {
 	at := r.byTenant.nextToDrop(&r.order)
 	r.onDropped(eventAt(at), cause)

@@ -14,8 +14,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Unread returns how many stored events of a topic or pattern lie after the reader's history position, and which share of
-// the history they span. Its cost grows with the number of stored events after that position.
+// Unread returns how many stored events of a topic or pattern lie after the reader's history position, and what fraction of
+// the history's capacity is used from the oldest of them on. Its cost grows with the number of stored events after that
+// position.
 func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, from cursor.Position) contract.Unread {
 	h := b.history.Load()
 	wanted := topicFilter(reader, match, uri, nil)
@@ -38,7 +39,7 @@ func (b *Broker) Unread(reader *session.Session, match wamp.Match, uri string, f
 				size += eventSize(e)
 			}
 		}
-		unread.Events = max(unread.Events, own) // not a sum, because overlapping rules store the same events
+		unread.Events = max(unread.Events, own) // not a sum, because overlapping history rules store the same events
 		unread.Share = max(unread.Share, float64(events)/float64(t.rule.Limit), float64(size)/float64(max(h.maxBytesPerRule, 1)))
 	}
 	if unread.Evicted {

@@ -40,9 +40,9 @@ func fallbackDelayWithin(ctx context.Context) time.Duration {
 }
 
 // dial connects to Config.Addresses[first]. While that attempt hangs, it starts parallel attempts, and returns the first to
-// succeed. With c.redialsNext, they go to the following addresses. Otherwise dial tries the same address again, where a load
-// balancer can choose another router, and tries each following address only after fallbackDelay. No attempt is canceled before
-// dialTimeout, so a slow network connects too.
+// succeed. If c.redialsNextAddress is set, each new attempt goes to the next address. Otherwise dial tries the same address
+// again, where a load balancer can choose another router, and tries each following address only after fallbackDelay. No
+// attempt is canceled before dialTimeout, so dial also succeeds on a slow network.
 func (c *Client) dial(ctx context.Context, first int) dialResult {
 	// Get the headers before the timers start, so that a slow HeaderFunc does not look like a slow address.
 	header, err := c.handshakeHeader(ctx)
@@ -73,7 +73,8 @@ func (c *Client) dial(ctx context.Context, first int) dialResult {
 		})
 	}
 
-	// latest is the index of the address that was added last. fallback fires when it is time to try the next address.
+	// latest is the index of the last address to which dial has advanced. fallback fires when it is time to try the next
+	// address.
 	latest := first
 	var fallback <-chan time.Time
 	advance := func(to int) {

@@ -25,8 +25,8 @@ type Options map[string]any
 
 // Progress receives the progressive results of a call, in order. Pass it in the call's argument list to request such
 // results. It runs in the caller's goroutine. If it is slow and the client has no other work, the client pauses reading,
-// which slows the stream down. In any other client, the call fails with [ErrCanceled] when more than 64 MiB of results are
-// queued.
+// which slows the stream down. If the client has other work, it keeps reading, and the call fails with [ErrCanceled] when
+// more than 64 MiB of results are queued.
 type Progress func(*Result)
 
 // Message holds the arguments and details of a result, an event or an invocation. To forward the arguments unchanged, return
@@ -235,8 +235,9 @@ type outgoingContent struct {
 	// resend is the call's position among the calls to resend. It is set from when a stopping router returns the call
 	// unexecuted until the call is sent again.
 	resend *resendEntry
-	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Calls of OnConnect must not wait for the
-	// session's setup. They are normally recognized by their stack, but these are sent by another goroutine.
+	// fromOnConnect is true if Config.OnConnect made the call with Go or CallAll. Calls made by OnConnect must not wait for
+	// the session's setup. The client normally recognizes them by inspecting the goroutine's stack, but Go and CallAll send
+	// from another goroutine.
 	fromOnConnect bool
 }
 

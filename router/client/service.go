@@ -28,7 +28,8 @@ type Service struct {
 	// configErr is non-nil if the configuration is invalid. Run returns it.
 	configErr error
 	ready     chan struct{}
-	// leaseCandidates lists the procedures that lease requests may name, in the order of their declaration.
+	// leaseCandidates lists the procedures that the service may name when it asks the router for the lease to run its jobs,
+	// in the order of their declaration.
 	leaseCandidates leaseCandidates
 	// jobsStopped is true once the jobs have returned and will not be restarted.
 	jobsStopped atomic.Bool
@@ -148,7 +149,8 @@ func (s *Service) Call(ctx context.Context, procedure string, args ...any) (_ *R
 	if !ok {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
-	// The service has unregistered this procedure, so retries could use up the grace period of the event handlers.
+	// Fail at once if the stopping service calls one of its own procedures, which it has already unregistered. Retries could
+	// use up eventGrace, the time that event handlers have to finish.
 	if !early && s.handlers[procedure] != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotExecuted, ErrClosed)
 	}
@@ -288,12 +290,12 @@ func (s *Service) finish(ctx context.Context) {
 	s.mu.Unlock()
 	s.calls.Wait()
 	left = waitWhile(left, func() bool { return s.callsAfterDrain.Load() > 0 })
-	left = s.finishEvents(left) // events that arrived during the wait for the calls
+	left = s.finishEvents(left) // handle the events that arrived during the wait for outgoing calls
 	if s.callsAfterDrain.Load() > 0 {
 		s.client.abandonRequests()
 	}
 	s.client.Close()
-	s.finishEvents(left) // events that were in transit when GOODBYE was sent
+	s.finishEvents(left) // handle the events that were in transit when GOODBYE was sent
 	if n := s.runningHandlers.Load(); n > 0 {
 		slog.Warn("WAMP service has stopped before its handlers returned", "handlers", n)
 	}
@@ -323,9 +325,9 @@ func waitWhile(limit time.Duration, busy func() bool) time.Duration {
 	return time.Until(deadline)
 }
 
-// endBusySubscriptions ends the subscriptions whose handlers are running, and reports whether there are any. It keeps idle
-// subscriptions, since a handler or an open call may depend on their events. For the same reason it ends none while
-// s.callsBeforeDrain is above zero.
+// endBusySubscriptions ends the subscriptions of a stopping service whose handlers are running, and reports whether there
+// are any. It keeps idle subscriptions, since a handler or an open call may depend on their events. For the same reason it
+// ends none while an outgoing call is open that began before the service answered its last invocation.
 func (s *Service) endBusySubscriptions() (busy bool) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -7,9 +7,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// handleUndecoded handles a message that wamp.Decode has refused, and returns the same results as handle. Arguments that are
-// nested too deeply fail only their call or event; any other cause ends the session. Routers can deliver such arguments,
-// because a big number at their nesting limit needs one more level in CBOR.
+// handleUndecoded handles a message that wamp.Decode has refused. Arguments that are nested too deeply fail only their call
+// or event. Any other cause is returned as an error, which ends the session. Routers can deliver such arguments, because a
+// big number at their nesting limit needs one more level in CBOR. reads is true if this goroutine should keep reading the
+// connection.
 func (s *session) handleUndecoded(m *wamp.Message, cause error) (reads bool, err error) {
 	if fault, ok := errors.AsType[*wamp.DecodeError](cause); !ok || !fault.TooDeep {
 		return false, cause

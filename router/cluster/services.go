@@ -35,7 +35,7 @@ func (n *Node) Resign(session wamp.ID, endCalls func()) {
 	const pause = takeOverHeadStart / 10
 	for waited := time.Duration(0); waited < takeOverHeadStart; waited += pause {
 		wasVacant := slices.ContainsFunc(services, vacant)
-		time.Sleep(pause) // also once after the take-over, so that waiting calls go first
+		time.Sleep(pause) // sleep once more after the take-over, so that waiting calls are sent before the removals
 		if !wasVacant {
 			return
 		}

@@ -5,8 +5,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// afterUnlock is the work that has to wait until mu is released. It must be empty while mu is free. So a function that may
-// have called noteLoadChange, dispatch or endInvocation releases mu with calleeSide.unlock, which does the work.
+// afterUnlock is the work that has to wait until calleeSide.mu is released. No work may be left in it while that mutex is
+// free. So a function that may have added work, through noteLoadChange, dispatch or endInvocation, must release the mutex
+// with calleeSide.unlock, which does the work.
 type afterUnlock struct {
 	loadChanged      []wamp.ID        // registrations whose change of load must be reported to the cluster
 	failedDeliveries []failedDelivery // queued calls whose INVOCATION could not be written
@@ -55,14 +56,15 @@ func (cl *calleeSide) finishDeferred(via *backlog.Via, after afterUnlock) {
 	cl.refuseDeliveries(after.failedDeliveries)
 }
 
-// failedDelivery is a queued call that could not be written.
+// failedDelivery is a queued call whose INVOCATION could not be written to the callee's connection.
 type failedDelivery struct {
 	call *queuedCall
 	err  error
 }
 
-// refuseDeliveries answers failed deliveries. It is called without mu, because the answers go to
-// other sessions. Calls that failed because the connection is closed are returned to the cluster.
+// refuseDeliveries answers the callers of queued calls whose INVOCATION could not be written. It is called without mu,
+// because the answers go to other sessions. Calls that failed because the callee's connection is closed are returned to the
+// cluster instead.
 func (cl *calleeSide) refuseDeliveries(calls []failedDelivery) {
 	for _, u := range calls {
 		if isRefusal(u.err) {

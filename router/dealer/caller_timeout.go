@@ -106,7 +106,7 @@ func (c *call) expire() {
 		return
 	}
 	withdrawn := c.client.dealer.realm.Withdraw(c.clusterCallID.Load())
-	// This locks the callee's mutex, so it must run before the call's mutex is locked.
+	// explainTimeout locks the callee's mutex, so it must run before the call's mutex is locked.
 	explanation := c.explainTimeout(withdrawn)
 	c.extras.mu.Lock()
 	ended := c.end()

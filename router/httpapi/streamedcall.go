@@ -18,7 +18,7 @@ import (
 // event cannot be written, the connection is broken, so that no client mistakes a truncated stream for a complete one.
 //
 // A stopping router lets a streamed call finish if it has reached a callee. It refuses all other streamed calls as not
-// executed, since the drain's deadline might cut them off.
+// executed, since they might still be running when the router's time for stopping runs out.
 
 const (
 	// streamParameter is the query parameter that asks for a streamed call.
@@ -151,7 +151,7 @@ func (c *streamedCall) sendLast(a *answer) bool {
 	}
 	c.begin()
 	event := lastEvent(a)
-	a.payload = wamp.Payload{} // event is a copy, and the memory budget covers only one
+	a.payload = wamp.Payload{} // free the payload: event has a copy, and only one copy is charged to the budget
 	if !c.write(event) {
 		return false
 	}

@@ -36,7 +36,7 @@ type webhook struct {
 	mu      sync.Mutex
 	waiting []*event
 	workers int
-	changed chan struct{} // closed and replaced to end the pauses between attempts
+	changed chan struct{} // closed and replaced to wake the workers that wait to retry a request
 }
 
 // event is a published event that waits in a webhook's queue for delivery.

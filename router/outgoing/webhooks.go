@@ -80,7 +80,7 @@ func (ws *Webhooks) Exporter(realm string) func(*cluster.Event) {
 	}
 }
 
-// Drain shortens the pauses between attempts, and waits until all queues are empty or ctx ends.
+// Drain makes all webhooks retry failed requests sooner, and waits until their queues are empty or ctx ends.
 func (ws *Webhooks) Drain(ctx context.Context) {
 	ws.mu.Lock()
 	for _, w := range ws.all {

@@ -29,8 +29,8 @@ type shapeGroup struct {
 }
 
 // shapes holds the distinct shapes (the positions of the wildcards) of all patterns, grouped and sorted by their number of
-// components. The slice is replaced, and never modified. It is short: n different numbers of components require patterns of
-// n²/2 bytes.
+// components. The slice of groups is replaced, and never modified. It stays short, because it takes patterns of n²/2 bytes
+// in total to create n groups.
 type shapes struct {
 	all atomic.Pointer[[]*shapeGroup]
 }

@@ -60,7 +60,7 @@ func (s *Session) Defer(via *backlog.Via, d contract.Deferred) error {
 		e.finish(nil)
 		return nil
 	}
-	defer s.awaitQueueLimit(via, e.size) // may block, so it must not run while s.gate holds up GOODBYE
+	defer s.awaitQueueLimit(via, e.size) // may block, so it must run after gate.leave, or it would delay GOODBYE
 	defer s.gate.leave()
 	return s.queueMessage(via, e)
 }
@@ -98,7 +98,7 @@ func (s *Session) sendSlowPath(via *backlog.Via, m *wamp.Message) error {
 	}
 	// REGISTERED and SUBSCRIBED must not block, since one goroutine sends them for all sessions.
 	if m.Type != wamp.Registered && m.Type != wamp.Subscribed {
-		defer s.awaitQueueLimit(via, wamp.SizeHint(m)) // may block, so it must not run while s.gate holds up GOODBYE
+		defer s.awaitQueueLimit(via, wamp.SizeHint(m)) // may block, so it must run after gate.leave, or it would delay GOODBYE
 	}
 	defer s.gate.leave()
 	return s.sendInOrder(via, m)
@@ -227,9 +227,10 @@ func (s *Session) ClientIsSlow() bool {
 	return s.conn.Full()
 }
 
-// FullFor reports whether a call with a payload of size bytes has to wait for room. Unlike Full, it counts that call in place
-// of the message that is being converted. Otherwise one large conversion would hold back the small calls behind it, and
-// later events would overtake them. Either way, only one message exceeds the connection's soft limit.
+// FullFor reports whether a call with a payload of size bytes must wait because too much output is queued for the client.
+// Unlike Full, it leaves out the message that is being converted to the client's serialization, and counts the call's size
+// instead. Otherwise one large conversion would hold back the small calls behind it, and later events would overtake them.
+// As with Full, at most one message exceeds the connection's soft limit.
 func (s *Session) FullFor(size int) bool { return s.queue.Load().fullFor(size) || s.conn.Full() }
 
 // Congested reports whether senders of events should wait: the session is Full, or many events are queued for conversion or
@@ -250,8 +251,8 @@ func (s *Session) awaitQueueSpace(ctx context.Context, lacksRoom func(*sendQueue
 }
 
 // awaitQueueLimit blocks while the send queue is at its limit. It does not block for a small message if via is nil. The
-// sender may then be an event loop that serves many connections, and without via these cannot be moved to another goroutine
-// first.
+// sender may be an event loop, and blocking would stall all its connections, since only via can hand them to another
+// goroutine.
 func (s *Session) awaitQueueLimit(via *backlog.Via, size int) {
 	q := s.queue.Load()
 	if q != nil && (via != nil || size > backlog.MaxLinkEncodeBytes) {

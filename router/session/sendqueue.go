@@ -29,7 +29,8 @@ const (
 var beforeEncoding atomic.Pointer[func()]
 
 // sendQueue holds the messages of a session that wait for conversion or compression, and the messages behind them. Its
-// goroutine sends them in order. A session has a sendQueue only while messages wait, or if it has skipped an invocation id.
+// goroutine sends them in order. A session has a sendQueue only while messages wait, or after a queued INVOCATION could not
+// be sent, because later request ids must then be renumbered (see skippedIDs).
 //
 // At the queue's limit a sender waits for the queue's goroutine, possibly with locks held. This cannot deadlock: the
 // goroutine acquires a sender's lock only to report a failed message, and no sender waits during that time.
@@ -232,8 +233,8 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 	return s.conn.SendVia(via, q.withClientID(m))
 }
 
-// refuse handles a failure to send e, the first message of the queue. It notifies the sender, drops the later messages of
-// the same call, and sends the sender's replacement, if any; see contract.Deferred.Done.
+// refuse handles a failure to send e, the first message of the queue. It notifies the sender through contract.Deferred.Done,
+// and drops the later messages of the same call. If Done returns a message, refuse sends that in place of e.
 func (q *sendQueue) refuse(e *queuedMessage, err error) {
 	q.mu.Lock()
 	q.reportingFailure = true
@@ -243,7 +244,7 @@ func (q *sendQueue) refuse(e *queuedMessage, err error) {
 	replacement := e.finish(err)
 	conn := q.session.conn
 	if q.session.sendBufferState().Closed {
-		return // all later messages fail too
+		return // the connection is closed, so all later messages fail too
 	}
 	for _, dropped := range q.dropContinuations(e) {
 		dropped.finish(err)
@@ -288,8 +289,9 @@ func (q *sendQueue) fullFor(size int) bool {
 	})
 }
 
-// farBehind reports whether the queued messages alone exceed the connection's soft limit. Conversion may multiply their
-// size, so they slow streams down sooner than messages in the connection's buffer do. q may be nil.
+// farBehind reports whether the queued messages exceed the connection's soft limit, without counting the connection's
+// buffer. Streams are slowed down sooner for these messages than for buffered ones, because converting them to the client's
+// serialization may multiply their size. q may be nil.
 func (q *sendQueue) farBehind() bool {
 	return q != nil && q.check(func(q *sendQueue) bool { return q.bytes > q.session.sendBufferState().SoftLimit })
 }

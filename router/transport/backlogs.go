@@ -10,9 +10,10 @@ import (
 )
 
 // A backlog is the output that is queued for a slow peer. It is charged to the router's budget, Config.Memory, in pieces of
-// at least 128 KiB, so that small messages cost nothing. When the budget is used up, senders are slowed down earlier, a peer
-// is dropped when its backlog would exceed SoftLimit, and all backlogs together may take a quarter more. Beyond that, the
-// peers with the largest backlogs are dropped, so that there is always room for small backlogs.
+// at least 128 KiB, so that small messages cost nothing. When the budget is used up, senders are slowed down earlier, and a
+// peer is dropped when its backlog would exceed SoftLimit. All backlogs together may then still use a quarter of the
+// budget's size. Beyond that, the peers with the largest backlogs are dropped, so that there is always room for small
+// backlogs.
 
 // guaranteedBacklog is how many bytes may be queued for a peer even when the memory budget is used up.
 const guaranteedBacklog = 32 << 10

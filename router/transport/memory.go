@@ -111,8 +111,8 @@ func (p *conn) awaitMemory(room *budget.Shortfall) error {
 	return nil
 }
 
-// recordInputProgress records the arrival of n more bytes of a large message. A slow trickle is not progress: unless an
-// eighth of the message's memory arrives within HandshakeTimeout, the message is considered stalled.
+// recordInputProgress records the arrival of n more bytes of a large message. A slow trickle is not progress: the message
+// counts as stalled unless the bytes that arrive within HandshakeTimeout amount to an eighth of the memory reserved for it.
 func (p *conn) recordInputProgress(n int) {
 	if p.in.bytesSinceProgress += n; p.progressAt.Load() == 0 || p.in.bytesSinceProgress >= int(p.inputMemory.Load()/8) {
 		p.in.bytesSinceProgress = 0

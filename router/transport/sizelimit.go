@@ -49,7 +49,7 @@ func (p *conn) noteOversized() {
 func (p *conn) beginningOfFrame() (payload []byte, deflated bool) {
 	arrived := p.in.buf[p.in.r:p.in.w]
 	var f frame
-	_, _ = p.framing.parse(arrived, &sizeLimit{bytes: math.MaxInt}, &f) // RawSocket fills f before it checks the length
+	_, _ = p.framing.parse(arrived, &sizeLimit{bytes: math.MaxInt}, &f) // f is filled even if RawSocket refuses the length
 	if f.header == 0 {
 		return nil, false
 	}

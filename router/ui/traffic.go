@@ -15,8 +15,8 @@ type trafficEntryStats struct {
 	callStats
 }
 
-// addTrafficEntryStats adds one router's call statistics for each spec.traffic entry to sums. They are computed from the first sample
-// in r that contains the entry.
+// addTrafficEntryStats adds one router's call statistics for each spec.traffic entry to sums. The statistics cover the time
+// from the first sample in r that contains the entry to the last sample.
 func addTrafficEntryStats(sums []trafficEntryStats, r sampleWindow) []trafficEntryStats {
 	for _, now := range r.Last().trafficEntries {
 		same := func(e v1alpha1.RouterTrafficFigures) bool { return e.Instances == now.Instances }

@@ -30,7 +30,8 @@ import (
 )
 
 const (
-	// resync is how often the admin token and the owner of the namespace are read again.
+	// resync is how often the controller reads the routers' admin token again, and checks whether another operator
+	// installation manages the WampCluster's namespace.
 	resync = time.Minute
 	// probeInterval is the pause between probes while the routers' reports suggest that a router is lost or has returned.
 	probeInterval = 500 * time.Millisecond

@@ -172,8 +172,8 @@ func (t topology) obstacle(replicas int, pod *corev1.Pod, routers []*corev1.Pod)
 	case usable < needed:
 		return t.shortageMessage(replicas, needed, usable)
 	case own == nil || !accepts(own):
-		// If another pod took the target node's room meanwhile, the replacement could not fall back to this node, and would
-		// stay pending.
+		// The pod's current node accepts no new pods. If another pod filled the target node after the eviction, the router's
+		// new pod could not return to the current node, and would stay pending.
 		return fmt.Sprintf("Node %s accepts no new pod, so the operator moves no router away from it: drain or uncordon it.", pod.Spec.NodeName)
 	case dependsOnOtherPods(pod):
 		return fmt.Sprintf("Where a router can run depends on other pods, so the operator moves none: if another %s can take it, delete pod %s.", t.level, pod.Name)

@@ -50,7 +50,7 @@ func (r *router) publish(from *peer, m *wamp.Message) {
 	recorded := e
 	recorded.details, _ = m.Dict.Decode()
 	admitted := r.admitsService(recorded.details)
-	// Only the service reads the history, so omit the events that it may not receive.
+	// Only the service under test reads the event history, so store only the events that it may receive.
 	if admitted {
 		r.history = append(r.history, e)
 	}

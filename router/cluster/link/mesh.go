@@ -33,8 +33,8 @@ type Mesh struct {
 	// given member. It is nil if relays are not used.
 	possibleRelays func(member.ID) []Neighbor
 	relays         relays
-	// starvation detects a lack of CPU. It is kept across links, so that a link that replaces a broken one announces the
-	// lack at once.
+	// starvation detects that this router gets too little CPU time. It outlives the links, so that a link that replaces a
+	// broken one can report the shortage to its peer at once.
 	starvation starvationDetector
 	paddings   handshakePaddings
 
@@ -42,7 +42,7 @@ type Mesh struct {
 	stop      context.CancelFunc
 	wg        sync.WaitGroup
 	mu        sync.Mutex
-	unpaired  map[Hello]*stream // control connections that wait for the connection for calls
+	unpaired  map[Hello]*stream // control connections whose link still lacks its second connection, which carries calls
 	dials     map[member.ID]context.CancelFunc
 	addresses map[member.ID]string // maps each member to the address where it accepts links
 	active    map[*Link]struct{}
@@ -109,7 +109,8 @@ func (l *Mesh) keepLinked(ctx context.Context, id member.ID, replica, addr strin
 	d := connector{mesh: l, id: id, replica: replica, addr: addr}
 	for ctx.Err() == nil {
 		if link := l.LinkTo(id); link != nil {
-			// The link is still up, although gossip has declared the member dead and then alive again.
+			// An earlier link is still up, because it survived while gossip declared the member dead and then alive again.
+			// Wait until it breaks before dialing.
 			select {
 			case <-ctx.Done():
 			case <-link.Done:

@@ -16,10 +16,10 @@ const minDelegateVersion = 3
 
 // announceVersions sets the protocol versions that gossip announces.
 //
-// memberlist has a minimum, a current version and a maximum for each member. It refuses to merge unless the
-// current version of every member is within the range of every other. So a release announces the oldest version
-// that it speaks as its current one, and as its minimum the current version of the release before it, even if it
-// no longer speaks that. NotifyAlive and the handshake of links check the versions that are really spoken.
+// memberlist keeps a minimum, a current and a maximum version for each member, and refuses to merge unless every member's
+// current version is within the range of every other. So a release announces the oldest version that it speaks as its
+// current version. As its minimum it announces the previous release's current version, even if it no longer speaks that.
+// NotifyAlive and the handshake of links check the versions that are really spoken.
 //
 // To drop a version, raise Versions.Least in one release, and minDelegateVersion to the same number in the next one.
 func announceVersions(m *memberlist.Config, speaks member.Versions) {
@@ -56,7 +56,8 @@ func (g *Gossip) parseIncompatible(message string) (text string, ok bool) {
 	}
 	most, err := strconv.Atoi(found[3])
 	if err == nil && most < g.versions.Least {
-		// The message names the member whose version is too new, and not the outdated member.
+		// Some member is too old for this router. Its name is unknown, because memberlist's message names only the newer
+		// member.
 		return g.logIncompatible(olderMember, member.Versions{Least: most, Most: most}), true
 	}
 	return g.logIncompatible(found[1], member.Versions{Least: version, Most: version}), true

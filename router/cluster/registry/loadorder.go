@@ -9,8 +9,8 @@ const maxLinearLoadScan = 16
 // is ready to use.
 //
 // The callees are sorted by cached loads, which must not exceed their current loads. An increase is noticed when the callee
-// is about to be picked. A decrease must be reported with Update. Calls that began before the procedure used LeastBusy end
-// without such a report, so all loads are read again after as many picks as there are callees.
+// is about to be picked. A decrease must be reported with Update. Update is not called at the end of calls that began before
+// the procedure was switched to LeastBusy. So with n callees, all loads are read again after every n picks.
 type LoadOrder struct {
 	// list is the callee list whose loads are cached, or nil.
 	list *CalleeList

@@ -124,8 +124,9 @@ func (in *instanceLimit) lock(a *arbiter, room int, why waiting.Reason) (int, wa
 	return room, 0
 }
 
-// unlock unlocks the shared instanceConcurrency state, and offers its free capacity to the registrations that are next.
-// Their mutexes come before in.mu in the lock order, so that happens on another goroutine.
+// unlock unlocks the state of a session's shared instanceConcurrency limit, and offers its free capacity to the session's
+// registrations whose turn it is. The offers are made on another goroutine, because the registrations' mutexes come before
+// in.mu in the lock order.
 func (in *instanceLimit) unlock(x *Router, a *arbiter, why waiting.Reason) {
 	in.update(a, why)
 	due := in.TakeReady()
@@ -167,7 +168,7 @@ func (in *instanceLimit) update(a *arbiter, why waiting.Reason) int {
 	}
 	demand := a.Demand(own)
 	if a.backingOff || why != 0 && why != waiting.Limit {
-		demand.WantsMore = false // a cannot use capacity now, so reserve none for it
+		demand.WantsMore = false // the registration cannot take calls now, so reserve no capacity for it
 	}
 	in.Update(a, demand)
 	in.updateProcedureUsage(a)

@@ -19,9 +19,10 @@ type Order struct {
 	paths ordering.Session
 }
 
-// deliverInOrder delivers a call that must not overtake its session's earlier calls on other paths between routers. Marker
-// frames are sent after those calls, and the parameter behind lists them. If one has not arrived, the callee holds the call
-// until Callee.Release. number is the call's number at its caller's router, or 0 if the call never left that router.
+// deliverInOrder delivers a call that must not overtake its session's earlier calls, which took other paths between routers.
+// A marker frame follows the earlier calls on each path, and the parameter behind lists these markers. If any marker has not
+// arrived yet, the Callee holds the call until Callee.Release is called. number is the call's number at its caller's router,
+// or 0 if the call never left that router.
 func (x *Router) deliverInOrder(to Callee, d *Delivery, behind wire.OrderMarkers, number uint64) error {
 	origin := x.self
 	c, ok := d.Caller.(*remoteCaller)
@@ -42,8 +43,8 @@ func (x *Router) deliverInOrder(to Callee, d *Delivery, behind wire.OrderMarkers
 // minAwaitPause is the shortest polling interval while waiting for a session's earlier calls to reach their callees.
 const minAwaitPause = 100 * time.Microsecond
 
-// AwaitCalls blocks until a session's earlier calls of registration have reached the local callees or wait for capacity, for
-// at most waiting.OrderWait. See cluster.Realm.AwaitCalls.
+// AwaitCalls blocks until the calls that a session has already made to the given registration have reached this router's
+// callees, or are queued for a full callee. It gives up after waiting.OrderWait. See cluster.Realm.AwaitCalls.
 func (x *Router) AwaitCalls(ctx context.Context, realm string, via *backlog.Via, o *Order, registration wamp.ID) {
 	queues := x.queuesOf(realm)
 	routed := func() bool {

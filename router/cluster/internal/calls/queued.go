@@ -45,8 +45,9 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.SendResult {
 	return verdict
 }
 
-// SendToOwnSession delivers the call despite a handover's pause if the callee is the caller's own session. own is true if
-// delivery was tried, and sent if it succeeded. It implements waiting.Request.
+// SendToOwnSession delivers a call that a session makes to itself, even while new calls are paused so that the session can
+// finish its open calls for a handover. own is true if delivery was tried, and sent if it succeeded. It implements
+// waiting.Request.
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	x := r.wait.queues.x
 	q := r.queue()

@@ -22,7 +22,8 @@ type allQueues struct {
 	// waiting calls without locking the realm. While no call waits, that costs one atomic load.
 	ids        registry.Shards[wamp.ID, struct{}]
 	queueCount atomic.Int64
-	// byNumber maps a call number to its queued call, for Realm.Cancel. A call is added once it has been copied.
+	// byNumber maps a call number to its queued call, for Realm.Cancel. A call is added once its content has been copied out
+	// of the message's buffer.
 	byNumber registry.Shards[uint64, *waitState]
 	// holdBegan is called when the first call of a URI begins to wait for a callee to register; it is
 	// cluster.Config.CallHeld.
@@ -157,7 +158,8 @@ func (x *Router) couldOvertakeQueued(r *routing) bool {
 		return true
 	}
 	x.resolve(r)
-	// An earlier call of a pattern may still be in the queue of its own URI.
+	// The call matches a pattern registration. An earlier call that matches the same pattern may still wait in the queue of
+	// the URI that it called, so any waiting call of the session counts.
 	return r.pattern && (x.hasQueue(r.procedure) || r.order != nil && r.order.queued.Waiting.Load() > 0)
 }
 
@@ -193,7 +195,7 @@ func (queues *realmQueues) prepare(r *routing) *waiting.Call {
 	r.state = stateQueued
 	r.wait.Request = r
 	r.wait.Size = r.size()
-	// Reset the fields left over from an earlier attempt.
+	// Reset the fields left over from an earlier attempt to send the call.
 	r.number = 0
 	r.calleeUnknown = false
 	r.waitFor = ""
@@ -220,7 +222,7 @@ func (queues *realmQueues) sendOrCopy(r *routing) Waiter {
 	r.wait.cancelNumber = queues.x.lastNumber.Add(1)
 	queues.x.queued.byNumber.Set(r.wait.cancelNumber, r.wait)
 	r.caller.Sent(r.wait.cancelNumber)
-	if !r.caller.Open() { // the call was canceled under its previous number
+	if !r.caller.Open() { // the call was canceled before it could be found under cancelNumber
 		queues.machine.Remove(&r.wait.Call)
 	}
 	return nil
@@ -239,7 +241,7 @@ func (x *Router) withQueuedCall(number uint64, f func(*waitState)) {
 	}
 }
 
-// eachQueue calls f for each queue, under the lock.
+// eachQueue calls f for each of the realm's queues, with queues.mu held.
 func (queues *realmQueues) eachQueue(f func(*waiting.Queue)) {
 	queues.mu.Lock()
 	defer queues.mu.Unlock()
@@ -255,8 +257,8 @@ func (x *Router) listChanged(p *registry.Procedure) {
 	if x.queued.queueCount.Load() == 0 {
 		return
 	}
-	// Treat a pattern with an elected callee as new after every change, since a change of its instance or service can make
-	// it start serving.
+	// Treat a pattern registration with an elected callee as newly created after every change. It can begin to accept
+	// waiting calls just because its active instance or its service has changed.
 	created := p.Callees().Created() || p.Key.Match != registry.Exact && p.Callees().Held
 	if !created && !x.hasQueue(p.ID) {
 		return
@@ -303,8 +305,8 @@ func (queues *realmQueues) Paused(p *registry.Procedure, list *registry.CalleeLi
 	return queues.x.paused(p, list, callee)
 }
 
-// TakesCallbacks reports whether callee is finishing its open calls, and still accepts new calls that these may have caused.
-// It implements waiting.Router.
+// TakesCallbacks reports whether callee is finishing its open invocations, and meanwhile still accepts nested calls that
+// their handlers may have caused. It implements waiting.Router.
 func (queues *realmQueues) TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool {
 	return takesCallbacks(list, callee)
 }
@@ -318,7 +320,8 @@ func (queues *realmQueues) HasOutgoingCalls(callee *registry.Entry) bool {
 	return calls > 0
 }
 
-// RequestCredit asks a callee's router, at, for permission to send waiting calls. It implements waiting.Router.
+// RequestCredit asks a callee's router for permission to send waiting calls. The parameter at is that router, and stamp
+// identifies the callee. It implements waiting.Router.
 func (queues *realmQueues) RequestCredit(procedure wamp.ID, at *registry.Member, stamp uint64, t waiting.CreditRequest) waiting.Credit {
 	return queues.x.sendCreditRequest(queues.writeBatch, at, calleeKey{procedure, stamp}, t)
 }

@@ -17,7 +17,7 @@ func (x *Router) ProcedureFor(realm, uri string) *registry.Procedure {
 func (x *Router) resolve(r *routing) *registry.Procedure {
 	p, ok := x.table.Procedures.Get(r.procedure)
 	other := ok && !r.matchesProcedure(p)
-	if other || r.pattern && (!ok || !p.Callees().Served()) { // another procedure has the id, or the matched pattern no longer serves
+	if other || r.pattern && (!ok || !p.Callees().Served()) { // the call's cached procedure id is stale: look up its URI again
 		r.procedure = x.table.IDOf(r.calledKey())
 		r.pattern = false
 		p, ok = x.table.Procedures.Get(r.procedure)

@@ -25,8 +25,9 @@ func (m *Machine) mayRequestVotes(c *candidate) bool {
 	switch {
 	case !c.entry.Eligible(), m.ServiceFor(c.key) != "", c.key.IsService() && c.declared == nil:
 		return false
-	// An edit has removed some of the session's procedures from this service, but their registrations still refer to it. If
-	// the session were elected now, they would get calls although the routers have not voted on these procedures.
+	// An edit of the WampService has removed some of the session's procedures, but their registrations still refer to the
+	// service. If the session were elected now, these procedures would get calls although the routers have not voted on
+	// them.
 	case m.proceduresByInstance[c.key][c.entry.Session].hasProceduresOutsideService():
 		return false
 	case c.previousTenure == nil && m.cachedNextActive(c.list) != c.entry:
@@ -57,9 +58,9 @@ func (m *Machine) mustYieldToCompetitor(c *candidate, resumes bool, except *tenu
 	return false
 }
 
-// precedes reports whether t, a candidate for some of the same procedures in another election, has priority over e. resumes
-// is true if e was active and only needs a new term. e then asks for votes even while t is active, to stay ahead of the
-// standbys.
+// precedes reports whether the candidate t has priority over the callee e, when they compete for some of the same procedures
+// in different elections. resumes is true if e was active and only needs a new term. In that case an already active t has no
+// priority, so that e can ask for votes before any standby does.
 func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
 	if t.Phase != standing.Claiming {
 		return !resumes
@@ -142,7 +143,7 @@ func (m *Machine) onVote(from *registry.Member, v *Vote) {
 // successorWait has passed. The timeout also covers a successor that was active too briefly for this router to see it.
 func (m *Machine) awaitSuccessor(c *candidate) {
 	deadline := c.phaseSince.Add(successorWait)
-	if needsFailback(c) { // the successor's timeout begins only when c's lease has expired
+	if needsFailback(c) { // successorWait is counted from the end of c's lease
 		if m.ownLease(c) != nil {
 			c.lastLeaseSeenAt = m.now
 			m.pollAfter(c, pollInterval)
@@ -159,9 +160,9 @@ func (m *Machine) awaitSuccessor(c *candidate) {
 }
 
 // needsFailback reports whether c is a preferred instance that has left and handed over to a less preferred one. If c
-// restarts, it must wait for failover.failbackAfter before it is active again. Its ended registration therefore keeps naming
-// the successor; otherwise a crashing instance would be elected again after each restart. The result is false at a draining
-// router.
+// restarts, it must wait for failover.failbackAfter before it is active again. To enforce that, the entry of its ended
+// registration keeps naming the successor; otherwise a crashing instance would be elected again after each restart. The
+// result is false if c's router is draining.
 func needsFailback(c *candidate) bool {
 	if !c.next.Left || c.next.Away || c.pool || c.entry.Member.Draining.Load() {
 		return false

@@ -204,9 +204,9 @@ func (m *Machine) hasOutdatedScope(c *candidate) bool {
 	return c.next.Scope != m.declaredScope(c.key)
 }
 
-// serviceElectedFor handles an edit that changes a service from load balancing to active/standby. The session of the
-// registration e may then already be the service's elected instance, while e does not name the service yet. In that case it
-// returns the service's id, and otherwise "".
+// serviceElectedFor returns the id of the service whose election the session of the registration e has won, if e does not
+// name that service yet. Otherwise it returns "". This state occurs after a WampService is changed from load balancing to
+// active/standby.
 func (m *Machine) serviceElectedFor(procedure Key, e *registry.Entry) string {
 	if e.Standing().Service != "" || m.failoverOf(procedure) == nil || procedure.IsService() {
 		return ""
@@ -294,7 +294,7 @@ func (m *Machine) ensureCandidacy(key Key, callee *registry.Entry, position uint
 	c := m.find(key, callee.Session)
 	switch {
 	case c == nil:
-		invoke := registry.First // all policies but last prefer the oldest instance
+		invoke := registry.First // every invocation policy except "last" prefers the oldest instance
 		if m.table.Declaration(key).Invoke == registry.Last {
 			invoke = registry.Last
 		}
@@ -375,14 +375,14 @@ func (m *Machine) beginReelection(c *candidate) {
 	}
 	session := c.entry.Session
 	moves := c.key.IsService() && m.hasOutdatedScope(c)
-	// Record the newest callee's position, so that the next election does not mistake the existing callees for newly
-	// registered ones.
+	// Record the newest callee's position in the take-over order, so that the next election does not mistake the existing
+	// callees for newly registered ones.
 	if m.hasOutdatedScope(c) || former.Term == 0 {
 		former.Horizon = max(former.Horizon, m.latestPosition(c))
 	}
-	// The session may also be active for other procedures that the edit merges into the same service. Evaluate those
-	// elections at once. Until their terms end, registrations cannot move to the merged service, and a standby could take
-	// their procedures.
+	// The session may also be active for other procedures, which a configuration change merges into the same service as c's.
+	// Evaluate the elections of those procedures at once. Until the session's terms there end, its registrations cannot move
+	// to the merged service, and a standby could take over their procedures.
 	for _, t := range m.mergingScopes(c) {
 		if t.AnyRecord(func(partner tenure.Record) bool { return partner.Session == session }) {
 			m.scheduler.evaluateFirst = append(m.scheduler.evaluateFirst, candidateKey{t.Election(), session})
@@ -424,10 +424,10 @@ func (m *Machine) declaredServicesOf(c *candidate) []Key {
 	return sortedKeys(targets)
 }
 
-// mergingScopes returns the other sets of procedures that an edit merges with c's procedures into one service. Their active
-// instances and c must all end their terms before the next term begins. All their jobs stop before any calls are paused, and
-// they finish their calls together. Otherwise one instance's call could wait for another instance's paused procedure, which
-// is waiting for that call to end.
+// mergingScopes returns the other elected sets of procedures that a configuration change merges with c's procedures into one
+// service. Their active instances and c must all end their terms before the merged service's first term begins. They do so
+// in step: all their background jobs stop before any calls are paused, and they finish their open calls together. Otherwise
+// they could deadlock: one instance calls a procedure that another has paused, and the pause lasts until that call ends.
 func (m *Machine) mergingScopes(c *candidate) (found []*tenure.ScopeState) {
 	if !m.hasOutdatedScope(c) {
 		return nil
@@ -498,8 +498,8 @@ func (m *Machine) ElectionOf(procedure Key, session wamp.ID) Key {
 	if e != nil && e.Standing().Service != "" {
 		return m.serviceOfRecord(procedure, e)
 	}
-	// A session can remain elected after it has unregistered, and in a load-balanced service also after a change of the
-	// declarations.
+	// Look for an election that the session has won. It can remain elected after it has unregistered the procedure, and in a
+	// load-balanced service also after the WampService or WampProcedure has changed.
 	held := m.electionWonBy(session, procedure)
 	if held != (Key{}) {
 		return held

@@ -91,8 +91,8 @@ func (m *Machine) scopeStateOf(election Key, e *registry.Entry) *tenure.ScopeSta
 	return t
 }
 
-// wakeOnChange schedules c to be evaluated again when the election state of the procedures t changes, or their lease ends. It
-// does not block.
+// wakeOnChange schedules c to be evaluated again when the set of procedures t changes its election state, or when the lease
+// on that set ends. It does not block.
 func wakeOnChange(t *tenure.ScopeState, c *candidate) { t.WakeOnChange(c.id()) }
 
 // Votes returns the other routers' votes for the elected local callee e, and the number of routers of which it needs a
@@ -106,7 +106,8 @@ func (m *Machine) Votes(election Key, e *registry.Entry) (votes []registry.Vote,
 // arrived too.
 func (m *Machine) NoteRegistrationsReceived() { m.ledger.NoteRegistrationsReceived() }
 
-// hasLease reports whether session holds the lease to run the background job of the service or procedure election.
+// hasLease reports whether session holds the lease to run a background job. election is the key of the job's service or
+// procedure.
 func (m *Machine) hasLease(election Key, session wamp.ID) bool {
 	lessee, t := m.ledger.LeaseOf(election)
 	return t != nil && lessee == session

@@ -1,7 +1,7 @@
 package contract
 
-// The keys in INVOCATION.Details and EVENT.Details for the attributes of a disclosed caller or publisher. They have no
-// leading underscore, because routers of every release forward a caller's options with an underscore to the callee.
+// The keys in INVOCATION.Details and EVENT.Details for the attributes of a disclosed caller or publisher. With a leading
+// underscore a caller could forge them, because routers of every release forward such CALL options to the callee.
 const (
 	CallerAttributes    = "caller_attributes"
 	PublisherAttributes = "publisher_attributes"

@@ -2,8 +2,8 @@ package contract
 
 import "time"
 
-// RouterReconnection describes a reconnection to a router that was unreachable, after at least one of the two routers had declared the
-// other gone. The other router has received this router's sessions again.
+// RouterReconnection describes a reconnection to a router that was unreachable, after at least one of the two routers had
+// declared the other gone. By the time it is reported, the other router has received this router's list of sessions again.
 type RouterReconnection struct {
 	// Heard is when the other router last answered before the break. Parted is when this router noticed that the links had
 	// broken.

@@ -9,9 +9,9 @@ import (
 // as flooding and is read outside the event loop.
 const floodThreshold = 8
 
-// floodReaders reads the connections that keep sending more than the router handles, round-robin, in goroutines outside the event
-// loop. The loop then sleeps between the messages of other clients, and the kernel schedules a thread that has slept sooner
-// than a busy one.
+// floodReaders reads the connections that keep sending more than the router handles, round-robin, in goroutines outside the
+// event loop. That keeps the latency of other clients low: the loop can sleep between their messages, and the kernel
+// schedules a thread that has slept sooner than a busy one.
 type floodReaders struct {
 	mu      sync.Mutex // locked after Conn.mu
 	waiting queue

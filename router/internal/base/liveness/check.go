@@ -9,15 +9,15 @@ const (
 	// pingAfter is how long a callee may send nothing before it is pinged, if it has a ping timeout (Limits.Unresponsive).
 	// That timeout runs from the ping, so a handler may block for its full length. After a new call the ping is sent sooner.
 	pingAfter = interval * 3 / 2
-	// A callee without an open call is pinged less often: after its ping timeout divided by idlePingsPerLimit, but at the
-	// latest after maxIdlePingAfter. No caller waits for such a callee. If it renews a lease at the default rate, it needs
-	// no pings at all.
+	// A callee without an open call keeps no caller waiting, so it is pinged less often: after a silence of its ping timeout
+	// divided by idlePingsPerLimit, but at most maxIdlePingAfter. A callee that renews a lease at the default rate is never
+	// silent for that long.
 	idlePingsPerLimit = 8
 	maxIdlePingAfter  = 1250 * time.Millisecond
-	// probeAfter is how long a callee's connection may be without unacknowledged data before the router probes the host. It
-	// applies if the callee's open calls could go to another callee. The value selects the second periodic check, even if
-	// that check comes a little early. So the failure of a host is noticed within three intervals plus minSilence, and the
-	// take-over ends within 1.5 s.
+	// probeAfter is how long a callee's host may have no TCP data to acknowledge before the router probes it. It applies if
+	// the callee's open calls could go to another callee. With one and a half check intervals, the second periodic check
+	// sends the probe, even if it runs a little early. So the failure of a host is noticed within three intervals plus
+	// minSilence, and the take-over ends within 1.5 s.
 	probeAfter = interval * 3 / 2
 	// limitsRefreshInterval is how often a callee's timeouts for silence are read again.
 	limitsRefreshInterval = 500 * time.Millisecond
@@ -27,9 +27,10 @@ const (
 	// firstProbeAfter is the earliest time at which the kernel sends a keep-alive probe, measured from the check that
 	// noticed the last input.
 	firstProbeAfter = time.Second - interval
-	// These intervals apply to an idle callee that is probed without a limit on its silence (Limits.Probed). It gets a TCP
-	// keep-alive probe every idleProbeEvery, and its TCP state is read every idleSampleEvery. While its host is unreachable
-	// it is probed every unreachableProbeInterval, so that the kernel ends the connection no sooner than with the default keep-alive.
+	// These intervals apply to an idle callee whose host is probed, but which has no timeout after which it is disconnected
+	// (Limits.Probed). It gets a TCP keep-alive probe every idleProbeEvery, and its TCP state is read every idleSampleEvery.
+	// While its host is unreachable it is probed every unreachableProbeInterval, so that the kernel ends the connection no
+	// sooner than with the default keep-alive.
 	idleProbeEvery           = time.Second
 	idleSampleEvery          = 500 * time.Millisecond
 	unreachableProbeInterval = 2 * time.Second
@@ -118,9 +119,10 @@ func (c *calleeChecker) setUnreachable(unreachable bool) {
 	}
 }
 
-// needsNoSample reports whether this check can skip reading the TCP state, because the kernel has sent nothing since the
-// last sample and no ping is due. That saves most system calls for a callee that only renews its lease. A callee with only
-// Limits.Probed is sampled less often, since its unanswered probes may be noticed a little later.
+// needsNoSample reports whether this liveness check can skip reading the TCP state, because the kernel has sent nothing
+// since the last reading and no ping is due. That saves most system calls for a callee that only renews its lease. If the
+// callee is probed but has no timeouts (only Limits.Probed is set), the state is read less often, since it does no harm to
+// notice an unanswered probe a little later.
 func (c *calleeChecker) needsNoSample() bool {
 	if !c.nothingUnanswered || c.state.Load() != watchChecked {
 		return false
@@ -146,14 +148,15 @@ func (c *calleeChecker) sendProbe(replaceable bool, elapsed time.Duration) {
 	case c.conn.CanPing(): // unlike a keep-alive probe, a ping is retransmitted quickly
 		c.idle = 0
 		c.conn.Ping()
-		c.ackTracker.waiting = true // the silence begins now, and not with the next sample
+		c.ackTracker.waiting = true // time the wait for the TCP ACK from now, not from the next check
 	default:
 		probes = probeAfter
 	}
 	c.setKeepAliveInterval(probes)
 }
 
-// idleProbeInterval returns the interval of keep-alive probes that the limits ask for, or 0.
+// idleProbeInterval returns the interval of TCP keep-alive probes that c.limits requires for an idle callee, or 0 for the
+// default keep-alive.
 func (c *calleeChecker) idleProbeInterval() time.Duration {
 	switch {
 	case c.limits.Unreachable != 0 || !c.limits.Probed:

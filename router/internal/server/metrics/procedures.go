@@ -91,9 +91,9 @@ type unseenOutcomes struct {
 	outcomes []dealer.Outcome
 }
 
-// collectZeroCounters emits a counter of 0 for each outcome that no call has had, so that Prometheus sees the first such call as
-// an increase. It runs last, and uses only the series that the scrape's limit has left. Counters that do not fit hide no
-// call, so series_omitted excludes them.
+// collectZeroCounters emits a counter of 0 for each outcome that no call has had, so that Prometheus sees the first such
+// call as an increase. It runs last, and emits only as many series as the limit on series per scrape still allows. The
+// metric series_omitted does not count the rest, because omitting a zero loses no data.
 func collectZeroCounters(all []unseenOutcomes) {
 	for _, unseen := range all {
 		for _, how := range unseen.outcomes {

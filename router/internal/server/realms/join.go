@@ -97,8 +97,9 @@ func (r *Set) sessionsElsewhere(in *Realm, authID string, limit int, succeeds *s
 		}
 		return n < limit
 	}
-	// First count the sessions of clients that are moving between routers, and are not in the session list yet. Such a
-	// session enters the list before its temporary record is removed, so this order cannot miss it.
+	// Count the sessions of clients that are moving between routers first, and then the realm's session list. A moving
+	// session has a temporary record, which is removed only after the session has entered that list, so this order cannot
+	// miss it.
 	r.moveRecordRealm(in, unlistedSessionRecords).SessionsOf(authID, count)
 	in.Cluster.SessionsOf(authID, count)
 	return n

@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	// reconnectWithin applies to the sessions that must reconnect after a split, because other routers have published their
-	// testaments. Their closing is spread over this time, and each gets the same time for its open calls.
+	// reconnectWithin is the period over which a router closes the sessions whose testaments other routers have published
+	// during a network partition, so that their clients reconnect. It is also how long each session may take to finish its
+	// open calls.
 	reconnectWithin = 10 * time.Second
 
 	testamentsPublishedText = "other routers have published the testaments of this session while its router was out of reach: connect again"

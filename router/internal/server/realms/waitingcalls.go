@@ -10,7 +10,7 @@ import (
 
 // The session calls the methods in this file for the requests in its inbound queue: see router/session/inbox.go.
 
-// CallReady reports whether a new CALL can be handled now.
+// CallReady reports whether a new CALL can be handled now, instead of waiting in the session's inbound queue.
 func (h *handler) CallReady(*wamp.Message) bool {
 	return !h.holdsCalls() && h.dealer.Ready()
 }

@@ -25,13 +25,13 @@ type callBatch struct {
 	rejected bool
 	// lost is true if a router has ended at least one of the calls, or has lost its callee.
 	lost bool
-	// recordedAsUnexplained is true if the history lists the calls as unexplained failures.
+	// recordedAsUnexplained is true if the incident history lists the calls as failures without a known cause.
 	recordedAsUnexplained bool
 }
 
-// addBatches stores the call counts of one sampling interval until they can be attributed to a cause in the history, such as
-// a take-over. Calls that raised an exception, or were refused or denied, are counted separately. lastRejection is the time
-// of the last such call, and may be zero.
+// addBatches stores the call counts of one sampling interval until they can be attributed to a cause in the incident
+// history, such as a take-over. Calls that raised an exception, or were refused or denied, are counted separately.
+// lastRejection is the time of the last such call, and may be zero.
 func (s *subjectSeries) addBatches(subject view.Subject, step *intervalCalls, lastRejection, now time.Time) {
 	rest := step.effect
 	if n := step.runtimeErrors + step.refused + step.denied; n > 0 {
@@ -61,8 +61,8 @@ func (r *Recorder) lastRejections() map[view.Subject]time.Time {
 	return last
 }
 
-// firstFailure returns the time of the earliest failed calls that are not yet attributed to a history entry, or last if that
-// is earlier.
+// firstFailure returns the time of the earliest failed calls that are not yet attributed to an incident. If there are none
+// before the time last, it returns last.
 func (s *subjectSeries) firstFailure(last time.Time) time.Time {
 	for _, b := range s.unattributed {
 		if b.Failed > 0 && b.At.Before(last) {
@@ -72,9 +72,9 @@ func (s *subjectSeries) firstFailure(last time.Time) time.Time {
 	return last
 }
 
-// attributeCalls adds the latest call counts of a service or procedure to the history entry of their probable cause: its
-// last change of instances, its ongoing problem, or the last router that left. Other failures are recorded as unexplained,
-// because an entry in another router's history may explain them.
+// attributeCalls adds the latest call counts of a service or procedure to the incident that probably affected the calls: its
+// last change of instances, its ongoing problem, or the last departure of a router. Failures without such an incident are
+// recorded as unexplained, so that they can still be matched with an incident that another router has recorded.
 func (r *Recorder) attributeCalls(subject view.Subject, series *subjectSeries, now time.Time) {
 	problem := incidents.Impact{At: r.failingSince(subject, now), Subject: subject}
 	change := problem
@@ -116,9 +116,10 @@ func (r *Recorder) attributeCalls(subject view.Subject, series *subjectSeries, n
 	}
 }
 
-// recordLoss adds a history entry for calls that were lost in an earlier sampling interval without any change of instances.
-// It returns their time, or the zero time if there are none. Such losses occur because a handover ends long streams even if
-// the same instance stays active. No client can cause that, so one call is enough for an entry.
+// recordLoss records an incident for open calls that routers ended or lost in an earlier sampling interval, although no
+// instance changed. It returns the time of those calls, or the zero time if there are none. This happens because a handover
+// ends long streams even if the same instance stays active. Clients cannot provoke it, so a single call is enough for an
+// incident.
 func (r *Recorder) recordLoss(series *subjectSeries, now time.Time) time.Time {
 	for _, b := range series.unattributed {
 		if b.lost && b.At.Before(now) && r.newProblems < maxNewProblems {

@@ -14,8 +14,9 @@ import (
 // bounds the size of RouterServiceState.Comparisons.
 const maxComparedSets = 8
 
-// procedureSets groups the instances of a service by the procedures that they have registered. Only the operator knows which
-// instances a new pod replaces, so the router compares each group with all others.
+// procedureSets groups the instances of a service by the procedures that they have registered, so that a new pod can be
+// compared with the instances that it replaces. Only the operator knows which instances those are, so the router compares
+// each group with all others.
 type procedureSets struct {
 	coverage
 	// fingerprints maps each session to the sum of its registration IDs. The IDs are hashes of the procedures' names, so the sum is

@@ -94,9 +94,9 @@ type routerRequest[R comparable] struct {
 	usage *routerUsage[R]
 }
 
-// reservedCapacity returns for how many calls the callee's capacity is reserved, after the router was allowed to send. While
-// the router has further calls, that is at least 1. Otherwise the router would be passed over whenever a call ends before
-// its next request arrives.
+// reservedCapacity returns for how many calls the callee's capacity is reserved for a router that was allowed to send. While
+// the router has more waiting calls, that is at least 1. Otherwise the router would lose its turn whenever the callee
+// finishes a call before the router's next request arrives.
 func (c *routerRequest[R]) reservedCapacity() int {
 	if c.Calls > 0 {
 		return max(c.reserved, 1)
@@ -227,7 +227,7 @@ func (a *Arbiter[R]) Admit(from R, credited bool, room int) Reason {
 	switch {
 	case passes || a.Empty():
 		return 0
-	case a.requests[0].Reason == Limit && room != Unlimited: // the request's Reason may be its sender's guess
+	case a.requests[0].Reason == Limit && room != Unlimited: // the requesting router may only have guessed Limit
 		return Limit
 	}
 	return Busy

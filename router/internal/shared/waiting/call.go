@@ -84,8 +84,8 @@ type Call struct {
 	// refusalCount is how many times a router has refused the call and sent it back.
 	refusalCount int
 	// needsCredit is true if the call may be sent only with permission from the callee's router. It is set once the call has
-	// waited for a full or paused callee, or for any callee among more than CreditBytes of calls. Otherwise a whole backlog
-	// would travel to each new callee and back.
+	// waited for a full or paused callee, or has waited for any callee in a backlog of more than CreditBytes. Otherwise the
+	// whole backlog would be sent to each new callee, only to be refused and sent back.
 	needsCredit bool
 	// initialized is true once the call has been passed to Machine.Add.
 	initialized bool
@@ -167,9 +167,10 @@ func (c *Call) AddUnroutedTime(d time.Duration) { c.unroutedTime += d }
 // Class holds the properties by which a queue divides its calls into sub-queues. Calls of one class may go to the same
 // callees, may wait equally long for a callee, and are sorted by age.
 //
-// Only the first call of a sub-queue is examined, so the input of any new rule must be added here. Set it in Request.Class
-// for a selection rule, and in Call.class for an ordering rule. Classes that differ only in ordering repeat the search for
-// callees in Queue.blockEligibleForClass, which is harmless.
+// A queue examines only the first call of each sub-queue. So if a new routing rule depends on a property of the call, that
+// property must become a field of Class. Set it in Request.Class if it affects the choice of a callee, and in Call.class if
+// it affects the order of calls. In the latter case Queue.blockEligibleForClass searches the same callees once for each
+// class, which is harmless.
 type Class struct {
 	// Declined identifies the callees that answered the call with wamp.error.unavailable.
 	Declined string

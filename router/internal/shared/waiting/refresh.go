@@ -182,16 +182,17 @@ func (q *Queue) stillWaitsFor(l *subQueue, t *blockedCallee) bool {
 func (q *Queue) keepAwaitingAnyCallee(l *subQueue) bool {
 	c := l.first()
 	if c.orderedKey != (callerCalleeKey{}) {
-		return false // the call's order was tied to a single callee
+		return false // the call is ordered with its caller's other calls to one particular callee
 	}
 	if len(q.callees.Entries) == 1 && q.BlockedReason(q.callees.Entries[0].Stamp) != Limit {
-		return false // with a single callee, the call may need ordering across procedures
+		return false // the call may have to stay in order with calls to the only callee's other procedures
 	}
 	return q.blockEligibleForClass(c, l.class, Limit)
 }
 
-// updateReachable records whether any callee is reachable. A call may wait only for a limited time while there is none. So
-// when the last callee is gone, the time that calls have waited until then, for other reasons, is excluded from that limit.
+// updateReachable records whether any callee is reachable. While none is, a call may wait only for its hold time. When the
+// last callee goes, the time that calls have already waited for other reasons is marked as not counting toward their hold
+// time.
 func (q *Queue) updateReachable() {
 	served := slices.ContainsFunc(q.members, func(m *registry.Member) bool { return m.Up.Load() })
 	switch {

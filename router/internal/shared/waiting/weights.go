@@ -41,8 +41,9 @@ func (a *Arbiter[R]) setDue(c, previous *routerRequest[R]) {
 // divideCapacity distributes the callee's free capacity, counted in calls, among the waiting routers. It returns each
 // router's part, in the order of a.requests.
 //
-// A router that has not yet reported back after its last permission to send gets a part too, which stays free until it does.
-// Otherwise short calls would go to the nearest router, whatever its weight.
+// A router that was allowed to send calls, and has not yet asked again, gets a part too. That part stays unused until the
+// router asks. Otherwise, if calls are short, the router with the lowest latency would get the capacity, whatever its
+// weight.
 func (a *Arbiter[R]) divideCapacity(free int, now time.Time) []int {
 	parts := make([]int, len(a.requests))
 	due := func(i int) float64 { return a.requests[i].due + float64(parts[i])*a.requests[i].stride() }
@@ -67,8 +68,8 @@ func (a *Arbiter[R]) divideCapacity(free int, now time.Time) []int {
 	return parts
 }
 
-// demand returns for how many more calls the router can use capacity at the callee. It returns 0 for a router that is slow
-// to report back after its last permission to send.
+// demand returns how many more calls the router could send if the callee had capacity. It returns 0 if the router was
+// allowed to send calls at least PollInterval ago, and has not asked again since.
 func (c *routerRequest[R]) demand(now time.Time) int {
 	if !c.credited {
 		return 2*c.Calls + extraCreditCalls

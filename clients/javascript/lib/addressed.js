@@ -16,7 +16,8 @@ const { abortReason, throwIfAborted } = require('./signals');
 // The key of the method of Service and TestClient that implements callAll. It is a symbol, so that it cannot collide with a method of a
 // subclass.
 const CALL_ALL = Symbol('callAll');
-// Routers drop a transaction hash of more than 256 bytes, and callAll appends a dot and a session id of up to 16 digits.
+// The longest transaction hash for a call to all callees. Routers drop a transaction hash of more than 256 bytes, and callAll appends a dot
+// and a session id of up to 16 digits.
 const MAX_CALL_ALL_HASH = 256 - 17;
 
 /**

@@ -83,7 +83,8 @@ function warnOfIgnoredAudience(topic, options, warnings) {
 }
 
 /**
- * Throws if the fourth argument of publish, where Autobahn has its options, would keep the event from any subscriber.
+ * Throws if the fourth argument of publish restricts who gets the event. Autobahn takes its options there, but this package ignores them,
+ * so the event would reach unintended subscribers.
  * @param {unknown} misplaced
  */
 function refuseMisplacedAudience(misplaced) {

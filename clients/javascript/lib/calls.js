@@ -46,8 +46,8 @@ const MAX_BACKOFF = 500;
 // A call is retried only if at least this many milliseconds remain. Otherwise the retry would time out, and hide the more informative error
 // of the previous attempt.
 const MIN_RETRY_TIME = 100;
-// The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a quarter of the
-// timeout, but at most by this many milliseconds.
+// The router's timeout error says whether a call was executed. To let that error arrive, the client waits beyond the call's timeout: by a
+// quarter of the timeout, but at most by this many milliseconds.
 const MAX_GRACE = 1000;
 
 /** One call with all its attempts. */
@@ -137,7 +137,8 @@ class Call {
   }
 
   /**
-   * Returns a copy of a call that was never sent, for one callee, with a transaction hash of its own and without the signal.
+   * Returns a copy of this unsent call, addressed to the callee with the given session id. The copy has its own transaction hash and no
+   * abort signal.
    * @param {number} session
    * @param {Warnings} warnings
    */
@@ -204,7 +205,8 @@ class Call {
           if (retryUntil === Infinity) retryUntil = performance.now() + DEFAULT_TIMEOUT;
           else if (ending && this.#deadline === Infinity) retryUntil += performance.now() - sent;
           if (!retry || performance.now() + MIN_RETRY_TIME >= retryUntil) {
-            if (ending) await platform.yieldToLoop(); // a loop of calls must let a closing connection end
+            // Yield, or a program that calls in a loop would keep the closing connection from ending.
+            if (ending) await platform.yieldToLoop();
             throw error;
           }
         } finally {
@@ -335,7 +337,7 @@ function toValue(result) {
 }
 
 /**
- * Returns the option timeout in the router's unit. It is never 0, which means no timeout.
+ * Converts milliseconds to the unit in which the router reads the CALL option timeout. It never returns 0, which means no timeout.
  * @param {number} milliseconds
  * @param {string | undefined} unit
  */

@@ -1,11 +1,14 @@
 // Keeps a session open with one of the routers.
 //
-// One session is current: it gets all new requests, and has all registrations and subscriptions. A stopping router invites a session with
-// open calls to move. That is a reconnect in which the old session stays open for the answers to its calls. The successor joins first. The
-// router answers prepare_move when the old session has no lease and only Overlap invocations, and move when its calls and events have
-// reached their receivers. New requests wait for that answer, and so keep their order. The router returns, unexecuted, the calls that still
-// wait for a callee. Their lower sequence numbers put them before the new requests. They then wait until the successor is set up: see
-// hold.js.
+// One session is current: it gets all new requests, and has all registrations and subscriptions.
+//
+// A stopping router asks a client with open calls to move to another router. The client joins there first, and then calls two meta
+// procedures in the old session. wamp.session.prepare_move returns when that session holds no lease and runs only invocations with the
+// handover policy Overlap. wamp.session.move returns when its calls and events have reached their receivers. New requests wait for move to
+// return, so that they cannot overtake earlier ones.
+//
+// The old session stays open for the answers to its calls. Its router returns, unexecuted, the calls that still wait for a callee. These
+// keep their sequence numbers, so they are retried before new requests, but wait until the new session is set up: see hold.js.
 'use strict';
 const { text } = require('./errors');
 const { Flag, waitAny } = require('./flag');
@@ -24,7 +27,7 @@ const { renewToken } = require('./tokens');
 const MAX_CONNECT_TIMEOUT = 10_000;
 const JOIN_TIMEOUT = 15_000;
 const LEAVE_TIMEOUT = 2000;
-// The last requests of a stopping service wait this long for a session: enough to change to another router.
+// The milliseconds for which a stopping service's remaining requests wait for a session: enough to reconnect to another router.
 const FINISHING_TIMEOUT = 2000;
 // Matches the ABORT reasons that mean a temporary problem of the router, and not a rejection of the client's credentials.
 const TEMPORARY_ABORT = /^wamp\.(close\.|error\.(authentication_failed|unavailable|system_shutdown)$)/;
@@ -64,7 +67,8 @@ class Connection {
     this.#serve = serve;
     this.#onOffline = onOffline;
     this.#rotation = new AddressRotation(settings.addresses, settings.spread);
-    // Without spread, addresses are in order of preference. A long timeout keeps a slow address from being skipped.
+    // With the option spread off, the addresses are in order of preference. Use a long connect timeout then, so that a preferred but slow
+    // address is not skipped.
     const anyOrder = settings.spread || settings.addresses.length === 1;
     this.#firstTimeout = anyOrder ? settings.redialAfter : Math.max(settings.redialAfter, MAX_CONNECT_TIMEOUT);
     this.#connectTimeout = this.#firstTimeout;
@@ -116,14 +120,16 @@ class Connection {
     const suitable = () => (this.usable === ending ? undefined : this.usable);
     const woken = this.waitQueue.enter(sequence);
     let deadline = performance.now() + timeout;
-    if (suitable()) woken.set(); // a session is available, so only let the requests that were woken earlier go first
+    // A session is available, so wait only until the requests that were woken earlier have resumed.
+    if (suitable()) woken.set();
     do {
       if (this.#finishing.isSet) deadline = Math.min(deadline, performance.now() + FINISHING_TIMEOUT);
       await waitAny([woken, this.#leaving, canceled], deadline - performance.now());
       woken.clear();
     } while (!suitable() && performance.now() < deadline && !this.#leaving.isSet && !canceled.isSet);
     this.waitQueue.leave(sequence);
-    if (this.#leaving.isSet && !suitable()) await platform.yieldToLoop(); // a loop of requests must not block the event loop
+    // Yield, or a program that makes requests in a loop would block the event loop.
+    if (this.#leaving.isSet && !suitable()) await platform.yieldToLoop();
     return suitable();
   }
 
@@ -190,7 +196,8 @@ class Connection {
       return undefined;
     }
     const silence = this.#settings.silenceTimeout ?? platform.silenceTimeout(session.abilities);
-    session.watch(silence + connecting, () => this.waitQueue.wake()); // adding the time to connect allows for a slow network
+    // Extend the silence timeout by the time that connecting took, to allow for a slow network.
+    session.watch(silence + connecting, () => this.waitQueue.wake());
     void renewToken(session);
     return session;
   }

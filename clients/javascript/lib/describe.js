@@ -13,7 +13,7 @@ const ERROR = {
 };
 
 /**
- * Returns zod's options for a conversion. By default zod refuses to describe a Date, which is a string in JSON.
+ * Returns zod's options for converting a schema to JSON Schema. By default zod refuses to describe a Date, which is a string in JSON.
  * @param {any[]} parts collects the definition of each part of the schema
  */
 function zodOptions(parts) {
@@ -27,11 +27,12 @@ function zodOptions(parts) {
 }
 
 /**
- * Reports whether the parts of a zod schema demand a Date, which no caller can send.
+ * Reports whether a zod schema, given as the definitions of its subschemas, requires a Date object, which JSON cannot carry.
  * @param {any[]} parts
  */
 function demandsDate(parts) {
-  if (parts.some((part) => part.type === 'pipe' && part.in._zod.def.type === 'transform')) return false; // z.preprocess may convert it
+  // The schema uses z.preprocess, which may convert the caller's value to a Date.
+  if (parts.some((part) => part.type === 'pipe' && part.in._zod.def.type === 'transform')) return false;
   const alternatives = parts.flatMap((part) => (part.type === 'union' ? part.options : [])).map((option) => option._zod.def);
   return parts.some((part) => part.type === 'date' && !part.coerce && !alternatives.includes(part));
 }

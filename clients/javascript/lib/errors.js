@@ -123,7 +123,7 @@ function text(value) {
 }
 
 /**
- * Returns the chain of errors and texts that have caused an error. Of an AggregateError it follows the first.
+ * Returns an error's chain of causes, which are errors or strings. For an AggregateError it follows the first of its errors.
  * @param {unknown} error
  */
 function causesOf(error) {

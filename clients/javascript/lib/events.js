@@ -138,7 +138,8 @@ class Subscription {
     this.#delivering = true;
     handlers.add(declaration.uri);
     while (this.#queue.length > 0) {
-      await platform.yieldToLoop(); // a backlog must not block renewals of the lease
+      // Yield, so that a long queue of events does not delay the renewal of the jobs' lease.
+      await platform.yieldToLoop();
       if (this.#queue.length === 0) break; // end() has cleared the queue meanwhile
       const { note, message } = this.#queue.pop();
       if (!this.#queue.halfFull) this.#resumeQueueing();

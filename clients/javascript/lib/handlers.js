@@ -10,7 +10,7 @@ const { Topic } = require('./topics');
 /** @import { Jobs } from './jobs' */
 /** @import { Declarations, Run, SessionCallback } from './run' */
 /** @import { Session } from './session' */
-/** @typedef {WeakMap<object, string>} Refusals the URI of each handler's last refusal in a session */
+/** @typedef {WeakMap<object, string>} Refusals maps a procedure or topic to the error URI of its last refusal in a session */
 
 const FIRST_BACKOFF = 100;
 const MAX_BACKOFF = 2000;
@@ -32,11 +32,14 @@ class Handlers {
   #checkedSession;
   /** @type {Map<SubscriptionDeclaration, {topic: Topic, subscription: Subscription}>} */
   #subscriptions = new Map();
-  /** True between the calls of begin and close. */
+  /** Whether the procedures and topics are being served: true from begin() until close(). */
   #serving = false;
   /** Set when a topic may need a SUBSCRIBE. */
   #changed = new Flag();
-  /** The latest session in which each registration and subscription has had an answer. @type {Session | undefined} */
+  /**
+   * The latest session whose initial REGISTER and SUBSCRIBE requests the router has all accepted or refused.
+   * @type {Session | undefined}
+   */
   #answeredSession;
   /** The procedure whose refused registration keeps the background jobs from requesting their lease. @type {Procedure | undefined} */
   #procedureBlockingJobs;
@@ -44,7 +47,7 @@ class Handlers {
   /**
    * @param {Declarations} declared
    * @param {Run} run
-   * @param {() => void} onAnswered is called once in each session, when each registration and subscription has had an answer
+   * @param {() => void} onAnswered is called once in each session, when the router has answered all initial REGISTERs and SUBSCRIBEs
    */
   constructor(declared, run, onAnswered) {
     this.#declared = declared;
@@ -147,7 +150,8 @@ class Handlers {
     // After a change of router, retried calls wait until the new session is set up. With nothing to set up, lift that delay at once.
     if (this.#declared.sessionCallbacks.size + this.procedures.size + this.#topics.size === 0) session.hold.end();
     while (!stopping.isSet && !session.retired.isSet) {
-      const missing = this.#missing(session); // reads session.revoked, so it must precede the clear
+      // This reads session.revoked, so it must run before that flag is cleared.
+      const missing = this.#missing(session);
       session.revoked.clear();
       this.#changed.clear();
       await Promise.all(missing.map((handler) => this.#open(handler, session, refusals)));

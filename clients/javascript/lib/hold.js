@@ -1,11 +1,11 @@
 // Delays the calls that are retried after a move to another router, until the new session is set up.
 //
-// A callee may rely on the session's setup: its registrations, its subscriptions and the steps of onSession. So retries wait for the setup.
-// Later calls of the same procedures queue behind the retries, unless a step makes them. No other request is delayed, since a step may
-// depend on it. A call that cannot wait any longer releases itself and all earlier calls, which keeps their order.
+// A callee may rely on the session's setup: its registrations, its subscriptions and its onSession callbacks. So retries wait for the
+// setup. Later calls of the same procedures queue behind the retries, unless such a callback makes them. No other request is delayed, since
+// a callback may depend on it. When a call cannot wait any longer, it is sent together with all earlier calls, which keeps their order.
 //
 // Routers before 0.10.0 do not say which pattern registration a returned call has matched, so a later call of any URI may match the same
-// one. Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
+// one. Such a call ends the wait of the retries and is sent after them, so it neither waits for a callback nor overtakes them.
 'use strict';
 const { Flag, waitAny } = require('./flag');
 const { platform } = require('./node/index');
@@ -19,9 +19,9 @@ class SetupGate {
   #until = -Infinity;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
-  /** One flag for each unreleased call, oldest first. @type {Set<Flag>} */
+  /** One flag for each call that waits for the session's setup, oldest first. Setting it lets the call be sent. @type {Set<Flag>} */
   #waiters = new Set();
-  /** Maps each URI to the number of its calls inside wait(). @type {Map<string, number>} */
+  /** Maps each procedure URI to the number of its calls that wait for the session's setup. @type {Map<string, number>} */
   #uris = new Map();
   /** The URI prefixes of the pattern registrations that the retried calls matched. @type {Set<string>} */
   #prefixes = new Set();
@@ -34,7 +34,8 @@ class SetupGate {
 
   begin() {
     this.#until = performance.now() + MAX_SETUP_WAIT;
-    this.#timer = setTimeout(() => this.end(), MAX_SETUP_WAIT); // an onSession callback may never return
+    // Limit how long calls wait for the session's setup, because an onSession callback may never return.
+    this.#timer = setTimeout(() => this.end(), MAX_SETUP_WAIT);
   }
 
   /** Lets all waiting calls proceed, and stops delaying new ones. */
@@ -47,8 +48,8 @@ class SetupGate {
   }
 
   /**
-   * Runs an onSession callback whose calls bypass the queue. It uses #inSessionCallback only while calls are delayed, because
-   * an enabled AsyncLocalStorage slows down all promises.
+   * Runs an onSession callback so that its calls do not wait for the session's setup. It uses #inSessionCallback only while calls are
+   * delayed, because an enabled AsyncLocalStorage slows down all promises.
    * @param {() => unknown} step
    */
   runExempt(step) {
@@ -86,7 +87,7 @@ class SetupGate {
     await waitAny([waiter, canceled]);
     clearTimeout(timer);
     this.#waiters.delete(waiter);
-    // Decrement one microtask later, just before the caller resumes, so that no new call overtakes this one.
+    // Stop counting this call as waiting one microtask later, just before the caller resumes, so that no new call overtakes this one.
     void Promise.resolve().then(() => this.#count(uri, -1));
   }
 

@@ -9,8 +9,9 @@ const { abortReason, throwIfAborted } = require('./signals');
  * It is also one value if it has fields with data. It may be a page from a paginating library, whose iterator would fetch all further
  * pages. Such an object can also be a stream with public state, so it causes a warning.
  *
- * Methods such as pause return their Node.js stream, so a handler may by accident return one that the program uses. To read it
- * would take items from the program, and destroy it. So it stays a value, unless the caller has asked for partial results.
+ * A handler may by accident return a Node.js stream that the program is using, because methods such as pause() return their stream. Reading
+ * it would take items from the program and destroy the stream. So a stream in use is sent as one value, unless the caller has asked for
+ * partial results.
  * @param {any} result
  * @param {boolean} hasSchema whether the procedure has the option returns
  * @param {boolean} takesProgress whether the caller has asked for partial results
@@ -26,7 +27,8 @@ function isStream(result, hasSchema, takesProgress, warn) {
 }
 
 /**
- * Reports whether a Node.js stream has a reader, or was destroyed without an error. pipe and for await add such listeners.
+ * Reports whether a Node.js stream has a reader, or was destroyed without an error. A listener for 'data' or 'readable', as added by `pipe`
+ * and `for await`, counts as a reader.
  * @param {any} stream
  */
 function isUsed(stream) {
@@ -78,7 +80,10 @@ function itemsOf(source, signal) {
  */
 async function* readUntilAborted(source, signal) {
   const { next, release } = open(source);
-  /** Fails the wait for the next item. Promise.race would keep each item until the abort. @type {(reason: unknown) => void} */
+  /**
+   * Rejects the pending wait for the next item. Racing each wait against the abort with Promise.race would keep all items in memory.
+   * @type {(reason: unknown) => void}
+   */
   let interrupt = () => {};
   signal.addEventListener('abort', () => interrupt(abortReason(signal)));
   let ended = false;
@@ -87,7 +92,8 @@ async function* readUntilAborted(source, signal) {
       const { done, value } = await new Promise((resolve, reject) => {
         interrupt = reject;
         next().then(resolve, reject);
-        throwIfAborted(signal); // after next, because an iterator that has not begun may skip its cleanup
+        // Check only after calling next(), because an iterator that has not started may skip its cleanup.
+        throwIfAborted(signal);
       });
       ended = done;
       if (!done) yield value;

@@ -1,7 +1,7 @@
 // Runs background jobs under the lease of their service.
 //
-// All jobs of a Service share one lease. It is requested when a job is due, renewed while any job runs, and released when
-// the last one has returned. No request follows the release, because it would take the lease again.
+// All jobs of a Service share one lease. It is requested when a job is due, renewed while any job runs, and released when the last one has
+// returned. No renewal is sent after the release, because it would take the lease again.
 'use strict';
 const { CallError, INVALID_ARGUMENT, SessionLostError, trace } = require('./errors');
 const { Flag, settled, waitAny } = require('./flag');
@@ -55,7 +55,8 @@ class HeldLease {
       },
       async sleep(milliseconds) {
         await waitAny([heldLease.finish], milliseconds);
-        await platform.yieldToLoop(); // waitAny does not yield to the event loop once the flag is set
+        // If the job has to return, waitAny resolves at once, so yield to the event loop explicitly.
+        await platform.yieldToLoop();
       },
     };
   }
@@ -294,7 +295,8 @@ class Jobs {
    * @param {Procedure} procedure
    */
   async #release(session, procedure) {
-    await this.#call(session, procedure, 'wamp.service.release', {}).catch(() => {}); // a lease that is not released expires
+    // A failed release is harmless, because the lease then expires.
+    await this.#call(session, procedure, 'wamp.service.release', {}).catch(() => {});
   }
 
   /**

@@ -1,7 +1,7 @@
 // WAMP's JSON, in which binary data is a string: the character \0 and base64.
 //
-// Arguments are encoded on entry, and each message that carries them is put together from text. So a call sends the data
-// that it was given, whatever the program does with it afterwards.
+// Arguments are encoded as soon as the program passes them, and each message that carries them is put together from text. So a call sends
+// the data that it was given, whatever the program does with it afterwards.
 'use strict';
 const { INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError, text: describe } = require('./errors');
 const { ERROR, INVOCATION } = require('./messages');
@@ -124,7 +124,8 @@ function unwrap(first, key) {
   let value = first;
   for (let i = 0; i < MAX_DEPTH; i++) {
     if (typeof value !== 'object' || typeof value?.toJSON !== 'function') return value;
-    if (value instanceof Uint8Array || value instanceof Date) return value; // toJson has rules for these
+    // Skip the toJSON method of binary data and dates, which this module's toJson converts itself.
+    if (value instanceof Uint8Array || value instanceof Date) return value;
     const inner = value.toJSON(String(key));
     if (inner === value) return value;
     value = inner;

@@ -1,8 +1,8 @@
 // Calls of a stopping service to its own procedures.
 //
-// A service that stops has unregistered while its last handlers run, and the routers keep its standby waiting until they
-// have answered. If such a handler called a procedure of its own service, the routers would have to activate the standby
-// beside it. So that call runs in this process instead, in the term of the handler.
+// A stopping service unregisters its procedures while its last handlers still run, and the routers activate its standby only when those
+// have answered. If such a handler called its own service through a router, the standby would have to become active too early. So that call
+// runs in this process instead, with the calling handler's term (fencing token).
 'use strict';
 const { CallError, PayloadError } = require('./errors');
 const { decode, encode } = require('./json');
@@ -15,7 +15,10 @@ const { Request } = require('./session');
 
 /** Replaces Session for both caller and callee of an in-process call. Messages are encoded as for a router. */
 class LocalSession {
-  /** With x_marks_refusals, an error of the handler is never mistaken for a router's refusal. @type {Kwargs} */
+  /**
+   * Simulated WELCOME details. x_marks_refusals keeps a handler's error from being mistaken for a router's refusal of the call.
+   * @type {Kwargs}
+   */
   abilities = { x_marks_refusals: true, x_addressed_calls: true };
   /** @type {Map<number, () => void>} */
   invocations = new Map();
@@ -73,7 +76,7 @@ class LocalSession {
     const message = decode(data);
     if (type === ERROR) this.#request.reject(new CallError(message[4], message[5], message[6]));
     else if (message[2].progress) this.#request.onAnswer?.(message, data);
-    else this.#request.resolve(message); // YIELD has the fields of RESULT
+    else this.#request.resolve(message); // a YIELD has the same fields as a RESULT, so the caller gets it unchanged
     return true;
   }
 

@@ -54,14 +54,15 @@ async function watchLateFailure(program, logger, signaled) {
 }
 
 /**
- * Reports an error of main that comes after the stop.
+ * Logs an error that the program's main function throws after the services have stopped.
  * @param {any} error
  * @param {import('..').Logger} logger
  * @param {boolean} setsStatus
  */
 function reportLateFailure(error, logger, setsStatus) {
   if (isFromStop(error)) return;
-  if (error?.name === 'AbortError') { // that is how a program ends its main on purpose
+  // An AbortError is not a failure: programs use it to end their main function on purpose.
+  if (error?.name === 'AbortError') {
     logger.warn(`main was aborted: ${trace(error)}`);
     return;
   }

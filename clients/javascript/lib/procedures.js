@@ -87,7 +87,8 @@ class Procedure {
   async close(session) {
     await Promise.allSettled([this.#registerRequest?.answer]);
     if (!this.isOpen(session)) return;
-    await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {}); // after an error, the registration is gone too
+    // Ignore an error: the registration is gone in that case too.
+    await session.request(UNREGISTER, fields(this.#registration)).answer.catch(() => {});
   }
 
   /**
@@ -281,12 +282,14 @@ async function stream(session, request, items, { details, signal }, onLoss) {
       collected.push(item);
       size += itemSize(item);
     }
-    if (size > session.maxMessageSize) { // encode throws PayloadError, unless items have shrunk
+    // The estimate exceeds the limit, so measure exactly. encode throws PayloadError if the items are really too large.
+    if (size > session.maxMessageSize) {
       size = byteLength(encode(YIELD, request, toPayload(collected, onLoss), session.maxMessageSize));
     }
     while (session.backlog > MAX_BACKLOG && !signal.aborted) await waitAny([], BACKLOG_POLL);
     if ('throttleForLease' in session) await session.throttleForLease();
-    await platform.yieldToLoop(); // a generator that never waits must not block renewals of the lease
+    // Yield, so that a generator that never waits does not block the renewal of the jobs' lease.
+    await platform.yieldToLoop();
     throwIfAborted(signal);
   }
   return details.receive_progress ? new platform.Result() : collected;

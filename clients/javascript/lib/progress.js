@@ -1,4 +1,4 @@
-// How far the jobs have read their topics. Requests for the lease report it, for the routers' status and metrics.
+// Tracks how far background jobs have read their topics. Lease requests report this progress to the routers, for their status and metrics.
 'use strict';
 
 /**

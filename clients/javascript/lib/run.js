@@ -97,7 +97,8 @@ class Run {
   }
 
   /**
-   * The run that performs the Service's requests: this run, or an earlier one whose handlers or jobs may need calls to finish.
+   * The Run that performs the Service's requests. After a restart, that is an earlier Run that is still stopping, if its handlers or jobs
+   * may need to make calls in order to finish. Otherwise it is this Run.
    * @returns {Run}
    */
   get current() {
@@ -158,7 +159,8 @@ class Run {
     declared.subscriptions.add(declaration);
     /** @type {string | undefined} */
     let lastRefusal;
-    // A refused log-in does not fail the job: the refusal may pass, and a restarted job may have lost its position.
+    // A refused log-in does not fail the job: the refusal may be temporary, and a restarted job may have lost its position in the topic's
+    // history.
     const reader = new Run({ ...this.#settings, instance: `${instance}-events`, logger: quiet }, declared, (_, refusal) => {
       if (refusal && refusal !== lastRefusal) {
         logger.warn(`the session for reading ${declaration.uri} was refused: ${refusal}; the job gets no events until a log-in succeeds`);
@@ -237,7 +239,7 @@ class Run {
     this.#served.begin();
     const connecting = this.connection.run();
     void explainSlowStop(this.stopping, this.#closed, () => this.#describeStopBlockers(), this.logger);
-    // Calls are served until the jobs have returned, because no standby takes over before then.
+    // A stopping service keeps answering calls until its jobs have returned, because no standby takes over before then.
     await (this.#jobs?.run() ?? waitAny([this.stopping]));
     this.#jobsReturned = true;
     await this.#handOver();

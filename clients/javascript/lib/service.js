@@ -39,7 +39,7 @@ class Service {
   /** The declared subscriptions by match and URI. @type {Map<string, Set<SubscriptionDeclaration>>} */
   #byTopic = new Map();
   #state;
-  /** The state of the Service's latest start, or of its first one if that is still to come. */
+  /** The Run of the Service's latest start. Before the first start, it is the Run that this start will use. */
   #run;
   #publishErrorLog = new Throttle((line) => this.#settings.logger.error(line));
 

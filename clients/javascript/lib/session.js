@@ -102,7 +102,10 @@ class Session {
   id = 0;
   /** Why the session has ended. */
   cause = '';
-  /** The reason of the router's ABORT, or the one that it would give for a missing token. @type {string | undefined} */
+  /**
+   * The reason URI of the router's ABORT, or wamp.error.authentication_denied if the program's token function returned no token.
+   * @type {string | undefined}
+   */
   aborted;
   /** The answer to the router's challenge, which with the method ticket is the ticket. @type {string | undefined} */
   signature;
@@ -174,7 +177,8 @@ class Session {
    */
   unsubscribe(key, subscription) {
     if (this.subscribers.has(subscription) || this.autobahnSubscribes(subscription) || this.openSubscribes.defer(key, subscription)) return;
-    this.request(messages.UNSUBSCRIBE, `,${subscription}`).answer.catch(() => {}); // after an error, the subscription is gone too
+    // Ignore an error: the subscription is gone in that case too.
+    this.request(messages.UNSUBSCRIBE, `,${subscription}`).answer.catch(() => {});
   }
 
   /** The number of bytes that wait to be sent. */
@@ -427,7 +431,7 @@ class Session {
     if (type === ERROR) {
       request.errorDetails = message[3];
       const refused = this.#isRefusal(message[4], message[6]);
-      // Routers before 0.9.0 do not send x_handed_back.
+      // The ERROR detail x_handed_back marks a call that the router returns unexecuted. Routers before 0.9.0 do not send it.
       request.returnedUnexecuted = refused && message[4] === UNAVAILABLE && (this.moving || message[3].x_handed_back === true);
       const args = message[5] ?? []; // with the detail enc_algo, the arguments are bytes and not an array
       request.reject(new CallError(message[4], Array.isArray(args) ? args : [args], message[6], refused));

@@ -67,7 +67,7 @@ function addresses(given, variable) {
   if (found.length === 0) throw new TypeError(`${source} has no address`);
   for (const address of found) {
     if (!/^wss?:\/\/[^/#][^#]*$/.test(address) || !isUrl(address)) {
-      // A comma or space in a password may have split its address, so only the whole value shows where the password is.
+      // The list was split at commas and spaces, which a password may contain. So redact the whole list, and not just this part.
       const shown = redactInvalid(typeof value === 'string' && value.includes('@') ? value : String(address));
       throw new TypeError(`${source}: "${shown}" is not a URL such as ws://host:8080/ws or wss://host/ws`);
     }
@@ -76,7 +76,7 @@ function addresses(given, variable) {
 }
 
 /**
- * URL.canParse is missing in older browsers.
+ * Reports whether address parses as a URL. It avoids URL.canParse, which older browsers lack.
  * @param {string} address
  */
 function isUrl(address) {

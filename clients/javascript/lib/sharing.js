@@ -11,7 +11,10 @@ class OpenSubscribes {
    */
   #topics = new Map();
 
-  /** @param {(key: string, subscription: number) => void} release gets each deferred id after the last answer for its topic */
+  /**
+   * @param {(key: string, subscription: number) => void} release is called for each subscription whose UNSUBSCRIBE was deferred, once all
+   *   SUBSCRIBEs for its topic are answered
+   */
   constructor(release) {
     this.#release = release;
   }
@@ -45,7 +48,7 @@ class OpenSubscribes {
   }
 
   /**
-   * Defers the end of a subscription if a request for its topic is open, and reports whether it has done so.
+   * Defers a subscription's UNSUBSCRIBE if a SUBSCRIBE for its topic is unanswered, and reports whether it has done so.
    * @param {string} key
    * @param {number} subscription
    */

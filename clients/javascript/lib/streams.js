@@ -10,7 +10,7 @@ const { throwIfAborted } = require('./signals');
 
 /** @import { Call } from './calls' */
 
-// The reason with which a call is canceled when its reader has left.
+// The reason with which a streaming call is canceled when the program stops iterating over its results.
 const READER_CLOSED = new CallError(CANCELED, ['the caller has canceled the call']);
 
 /**

@@ -357,7 +357,8 @@ function disclose(role, identity) {
 }
 
 /**
- * Sorts procedures as routers prefer them. Of two wildcards, the one that names the earlier component comes first.
+ * Compares procedures by the routers' precedence for matching a call. Of two wildcard patterns, the one whose wildcard is further right
+ * comes first.
  * @param {Procedure} a
  * @param {Procedure} b
  */

@@ -30,7 +30,7 @@ async function renewToken(session) {
   for (;;) {
     await waitAny([session.retired], Math.max(pause, MIN_PAUSE));
     if (session.retired.isSet || left() <= 0) return;
-    // A source may give the same token until shortly before its expiry, as the kubelet does.
+    // Poll for a new token: its source may return the old one until shortly before it expires, as the kubelet does.
     pause = Math.max(MIN_RETRY_PAUSE, left() / 10);
     let token;
     try {

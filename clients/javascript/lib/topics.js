@@ -62,7 +62,8 @@ class Topic {
       this.#position = position;
     }
     this.subscriptions.add(subscription);
-    this.#paused = false; // one slow handler must not delay another
+    // Resume a topic that was paused for a handler's full queue, so that the new handler does not wait for the slow one.
+    this.#paused = false;
     subscription.confirmed = this.#id !== 0 && !this.#outdated && !this.#session?.retired.isSet;
     if (subscription.declaration.retained) this.#wantRetained.add(subscription);
     if (position === undefined) return;
@@ -151,7 +152,8 @@ class Topic {
   #confirm(fresh, retained) {
     this.#getRetained = retained;
     for (const subscription of this.subscriptions) {
-      if (fresh && subscription.confirmed && subscription.position === '') subscription.reportGap(); // there is nothing to resume from
+      // Without a history position, events missed since the previous subscription cannot be fetched, so report a gap.
+      if (fresh && subscription.confirmed && subscription.position === '') subscription.reportGap();
       if (retained.has(subscription)) this.#wantRetained.delete(subscription);
       subscription.confirmed = true;
       subscription.refusal = undefined;
@@ -174,7 +176,8 @@ class Topic {
     if (details._position !== undefined && this.#pauseIfBehind()) return;
     if (this.#position !== undefined) this.#position = details._position ?? this.#position;
     const alone = this.subscriptions.size === 1 && !this.#session?.autobahnSubscribes(this.#id);
-    const decoded = alone ? message : undefined; // several handlers each decode a copy, because they may change the arguments
+    // If the topic has several handlers, each decodes its own copy of the event, because a handler may modify the arguments.
+    const decoded = alone ? message : undefined;
     for (const subscription of this.subscriptions) {
       if (details.retained !== true || this.#getRetained.has(subscription)) subscription.receive(details, data, decoded);
     }

@@ -6,7 +6,8 @@
 
 // The most URIs to warn about. URIs can contain device ids, so their number is unbounded.
 const MAX_URIS = 1000;
-// The most distinct warnings about options. They quote keywords, which can come from a program's input.
+// The most distinct warnings to log about ignored options. The warnings quote keyword names, which can come from a program's input, so
+// their number is unbounded.
 const MAX_MISTAKES = 1000;
 const THROTTLE_INTERVAL = 10_000;
 

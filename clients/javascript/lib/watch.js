@@ -1,10 +1,10 @@
 // Notices a dead router.
 //
-// A quiet router is pinged. A browser cannot ping, so there the session sends a request that has no effect. The watch
-// counts checks, which unlike a clock stop while the event loop is blocked.
+// A quiet router is pinged. A browser cannot ping, so there the session sends a request that has no effect. Silence is measured by counting
+// periodic checks and not with a clock, so that a blocked event loop does not make the router look dead.
 //
-// A page also sleeps, with its tab or its computer, and wakes with a connection that looks open and may be dead. A call on it would end as
-// perhaps executed. So after a sleep the session is suspected to be dead, and calls wait for the router's answer.
+// A page also sleeps, with its tab or its computer, and wakes with a connection that looks open and may be dead. A call on it would fail
+// without telling whether it was executed. So after a sleep the session is suspected to be dead, and calls wait for the router's answer.
 'use strict';
 const { MAX_DELAY } = require('./flag');
 
@@ -85,7 +85,8 @@ class SilenceWatch {
     const reading = this.#watched.isReading();
     this.#silentChecks = reading && activity === this.#activity ? this.#silentChecks + 1 : 1;
     this.#activity = activity;
-    if (this.#silentChecks === 2 || !reading) this.#ping(); // without reading, only a write reveals a closed connection
+    // Ping a quiet router. Also ping while reading is paused, when only a write can reveal a closed connection.
+    if (this.#silentChecks === 2 || !reading) this.#ping();
     if (this.#silentChecks === CHECKS_PER_TIMEOUT) this.#watched.onSilence();
   }
 

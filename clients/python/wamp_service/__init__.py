@@ -9,7 +9,7 @@ Classes:
 
 try:
     import autobahn.asyncio.wamp  # noqa: F401
-except RuntimeError as error:  # txaio, the layer below Autobahn, serves one framework in a process
+except RuntimeError as error:  # Autobahn's txaio allows either asyncio or Twisted in a process, not both
     raise ImportError(
         "wamp_service needs Autobahn on asyncio, but this process already runs Autobahn on Twisted, as daphne does. "
         "Serve the application with uvicorn or gunicorn, and remove 'daphne' from INSTALLED_APPS."

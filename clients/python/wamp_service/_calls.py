@@ -45,8 +45,8 @@ _MAX_BACKOFF = 0.5
 # A call is retried only if at least this many seconds remain. Otherwise the retry would time out, and hide the more
 # informative error of the previous attempt.
 _MIN_RETRY_TIME = 0.1
-# The router's timeout error says whether the call was executed. To let it arrive, the local timer fires later: by a
-# quarter of the timeout, but at most by this many seconds.
+# The router's timeout error says whether a call was executed. To let that error arrive, the client waits beyond the
+# call's timeout: by a quarter of the timeout, but at most by this many seconds.
 _MAX_GRACE = 1.0
 
 
@@ -115,7 +115,7 @@ class Call:
         self._addressed = True
 
     def copy_for(self, session: int) -> "Call":
-        """Returns a copy of a call that was never sent, for one callee and with a transaction hash of its own."""
+        """Returns a copy of this unsent call, addressed to one callee's session and with its own transaction hash."""
         part = copy.copy(self)
         part.address(session)
         part._transaction_hash = f"{self._transaction_hash}.{session}"

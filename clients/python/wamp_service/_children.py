@@ -6,8 +6,8 @@ handler cannot learn who has sent a signal. So terminate first sets a flag in me
 the child's handler, a _SigtermFilter, ignores SIGTERM until that flag is set.
 
 A handler runs only between two bytecodes, whereas SIGTERM's default action also ends a process in native code. So
-terminate kills a child whose shield has not reacted. A child that has installed its own handler is never killed.
-Nor is one that blocks SIGTERM, which only Linux shows.
+terminate kills a child whose _SigtermFilter has not reacted. A child that has installed its own handler is never
+killed. Nor is one that blocks SIGTERM, though that can be detected only on Linux.
 
 This module can be imported only where processes can fork. It wraps private names of CPython. If those differ, the
 import or shield_children raises ImportError, AttributeError or NotImplementedError, and has changed nothing.
@@ -59,13 +59,15 @@ class _SigtermFilter:
 
     def __init__(self) -> None:
         self.flags = mmap.mmap(-1, 2)
-        self._child = 0  # the pid of the only process that may use the flags, which its own forks inherit too
+        # The child's pid. Processes that the child forks inherit the shared flags, but must not use them.
+        self._child = 0
 
     def install(self) -> None:
         """Installs this object as the process's SIGTERM handler, and tracks whether the process replaces it."""
         self._child = os.getpid()
         signal.signal(signal.SIGTERM, self)
-        set_handler = _signal.signal  # signal.signal calls this function, however the program has imported it
+        # Wrap _signal.signal, which signal.signal calls, so that tracking works however the program has imported that.
+        set_handler = _signal.signal
 
         def set_and_track(number: int, handler: Any) -> Any:
             previous = set_handler(number, handler)
@@ -118,7 +120,9 @@ class _ShieldedPopen(popen_fork.Popen):
             sets = _masks_with_sigterm(self.pid)
             if "SigBlk" in sets:
                 return False
-            if "ShdPnd" not in sets:  # a child in sigwait shows its mask only once it has received the signal
+            # Keep waiting while SIGTERM is pending: /proc shows that a child in sigwait blocks the signal only after
+            # the child has received it.
+            if "ShdPnd" not in sets:
                 break
         return True
 

@@ -28,7 +28,8 @@ from ._transport import Protocol, dial
 _MAX_CONNECT_TIMEOUT = 10.0
 _JOIN_TIMEOUT = 15.0
 _LEAVE_TIMEOUT = 2.0
-# The last requests of a stopping service wait this long for a session: enough to change to another router.
+# The seconds for which a stopping service's remaining requests wait for a session: enough to reconnect to another
+# router.
 _FINISHING_TIMEOUT = 2.0
 _SILENCE_WITH_HEARTBEATS = 2.0
 # The default seconds after which a silent router counts as dead, if it sends no heartbeats. It is long, because such a
@@ -50,7 +51,8 @@ class Connection:
         self._settings = settings
         self._serve = serve
         self._on_down = on_down
-        # Without spread, addresses are in order of preference. A long timeout keeps a slow address from being skipped.
+        # With the option spread off, the addresses are in order of preference. Use a long connect timeout then, so that
+        # a preferred but slow address is not skipped.
         any_order = settings.spread or len(settings.addresses) == 1
         self._first_timeout = settings.redial_after if any_order else max(settings.redial_after, _MAX_CONNECT_TIMEOUT)
         self._connect_timeout = self._first_timeout
@@ -173,7 +175,10 @@ class Connection:
         return next(iter(self._refusals.values()), None)
 
     async def _sleep(self, sequence: int, deadline: float, ending: Session | None) -> None:
-        """Returns after _wake or at the deadline, and not before the requests that were woken earlier."""
+        """Makes a request wait for a session until _wake is called or the deadline passes.
+
+        Requests that were woken earlier resume first.
+        """
         loop = asyncio.get_running_loop()
         woken = loop.create_future()
         self._waiting[sequence] = woken
@@ -233,7 +238,8 @@ class Connection:
                 if refusal:
                     self._refusals[address] = refusal
                 self._report(address, failure)
-            if self._leaving or (old and old.retired.is_set()):  # wait_for can swallow the cancellation
+            # Raise the cancellation explicitly, because asyncio.wait_for can swallow it.
+            if self._leaving or (old and old.retired.is_set()):
                 raise asyncio.CancelledError
             await asyncio.sleep(random.uniform(0, self._backoff))
 
@@ -310,7 +316,7 @@ class Connection:
     async def _watch(self, session: Session) -> None:
         """Ends a session whose router is silent, and closes the socket of one that has ended."""
         default = _SILENCE_WITH_HEARTBEATS if session.abilities.get("x_heartbeats") else _SILENCE_WITHOUT_HEARTBEATS
-        # Adding the time to connect allows for a slow network.
+        # Extend the silence timeout by the time that connecting took, to allow for a slow network.
         timeout = (self._settings.silence_timeout or default) + session.connecting_took
         silence = asyncio.create_task(session.protocol.wait_for_silence(timeout))
         silence.add_done_callback(lambda _: session.end(f"the router sent nothing for {timeout:.1f} s"))

@@ -21,7 +21,7 @@ _ARGUMENTS: Schema = {"args": {"type": "array", "items": {}}, "kwargs": {"type":
 def describe(realm: str, procedures: Iterable[ProcedureDeclaration], title: str, version: str) -> Schema:
     pydantic = require_pydantic("describe")
     described = []
-    # The input of json_schemas: ((URI, parameter), mode, adapter).
+    # The input for pydantic's TypeAdapter.json_schemas: ((procedure URI, parameter name), mode, TypeAdapter).
     adapters: list[tuple[tuple[str, str], str, Any]] = []
     for procedure in procedures:
         if procedure.match != "exact" or is_generator(procedure.handler):
@@ -34,7 +34,8 @@ def describe(realm: str, procedures: Iterable[ProcedureDeclaration], title: str,
         with wrap_annotation_errors(procedure.uri):
             if result is not inspect.Parameter.empty and result is not CallResult:
                 own.append(((procedure.uri, "return"), "serialization", pydantic.TypeAdapter(result)))
-            pydantic.TypeAdapter.json_schemas(own)  # a trial run, so that an error names its procedure
+            # Try this procedure's schemas on their own, so that an error can name the procedure.
+            pydantic.TypeAdapter.json_schemas(own)
         adapters += own
         described.append((procedure, parameters, result is CallResult))
     schemas, shared = pydantic.TypeAdapter.json_schemas(

@@ -113,7 +113,8 @@ class EventHandler(Inbox):
             event = event_of(self.uri, *self.take())
             self.declaration.position = event.position
             await self._process(event)
-            await asyncio.sleep(0)  # a backlog must not block renewals of the lease
+            # Yield, so that a long queue of events does not delay the renewal of the jobs' lease.
+            await asyncio.sleep(0)
             if self.queue and self._has_set_variables(inherited):
                 return  # _on_done starts a new task, so the next event does not see the changed context variables
 

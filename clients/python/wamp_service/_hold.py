@@ -1,12 +1,13 @@
 """Delays the calls that are retried after a move to another router, until the new session is set up.
 
-A callee may rely on the session's setup: its registrations, its subscriptions and the steps of on_session. So retries
-wait for the setup. Later calls of the same procedures queue behind the retries, unless a step makes them. No other
-request is delayed, since a step may depend on it. A call that cannot wait any longer releases itself and all earlier
-calls, which keeps their order.
+A callee may rely on the session's setup: its registrations, its subscriptions and its on_session callbacks. So retries
+wait for the setup. Later calls of the same procedures queue behind the retries, unless such a callback makes them. No
+other request is delayed, since a callback may depend on it. When a call cannot wait any longer, it is sent together
+with all earlier calls, which keeps their order.
 
 Routers before 0.10.0 do not say which pattern registration a returned call has matched, so a later call of any URI may
-match the same one. Such a call releases the retries and follows them: it neither waits for a step nor overtakes them.
+match the same one. Such a call ends the wait of the retries and is sent after them, so it neither waits for a callback
+nor overtakes them.
 """
 
 import asyncio
@@ -29,8 +30,10 @@ class SetupGate:
 
     def __init__(self) -> None:
         self._until = -math.inf  # the monotonic time at which calls stop waiting
-        self._waiters: deque[asyncio.Future[None]] = deque()  # one future for each unreleased call, oldest first
-        self._uris: Counter[str] = Counter()  # maps each URI to the number of its calls inside wait
+        # One future for each call that waits for the session's setup, oldest first. Resolving it lets the call be sent.
+        self._waiters: deque[asyncio.Future[None]] = deque()
+        # Maps each procedure URI to the number of its calls that wait for the session's setup.
+        self._uris: Counter[str] = Counter()
         self._prefixes: set[str] = set()  # the URI prefixes of the pattern registrations that the retried calls matched
 
     def begin(self) -> None:
@@ -43,7 +46,7 @@ class SetupGate:
             self._release_oldest()
 
     def exempt_context(self) -> None:
-        """Lets calls from the current contextvars context bypass the queue."""
+        """Exempts calls from the current contextvars context from waiting for the session's setup."""
         _exempt_from.set(self)
 
     def delays(self, uri: str, handed_back: bool) -> bool:

@@ -46,7 +46,8 @@ def _close(loop: asyncio.AbstractEventLoop) -> None:
         tasks = asyncio.all_tasks(loop)
         for task in tasks:
             task.cancel()
-        if tasks:  # gather is no task, so a cleanup that cancels all tasks does not cancel it
+        # Wait with gather, which is not a task, so that cleanup code that cancels all tasks cannot cancel this wait.
+        if tasks:
             loop.run_until_complete(asyncio.gather(*tasks, return_exceptions=True))
         for task in tasks:
             error = None if task.cancelled() else task.exception()

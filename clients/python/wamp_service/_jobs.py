@@ -1,7 +1,7 @@
 """Runs background jobs under the lease of their service.
 
 All jobs of a Service share one lease. It is requested when a job is due, renewed while any job runs, and released when
-the last one has returned. No request follows the release, because it would take the lease again.
+the last one has returned. No renewal is sent after the release, because it would take the lease again.
 """
 
 import asyncio
@@ -67,7 +67,8 @@ class Lease:
 
     async def _sleep(self, seconds: float | None) -> None:
         await wait_any(self._finishing, timeout=seconds)
-        await asyncio.sleep(0)  # wait_any does not suspend once the event is set
+        # If the job has to return, wait_any does not suspend, so yield to the event loop explicitly.
+        await asyncio.sleep(0)
 
     def _finish(self) -> None:
         self._finishing.set()
@@ -214,7 +215,8 @@ class Jobs:
         if candidates and candidates[0].is_open(session):
             return True
         self._log_refusal(next(iter(self._leaseless.values())))
-        self._leaseless.clear()  # a WampService may be declared later
+        # Try all procedures again next time, because a WampService for one of them may be created later.
+        self._leaseless.clear()
         return False
 
     async def _run_under_lease(self, session: Session, procedure: Procedure, lease: Lease) -> None:
@@ -304,7 +306,8 @@ class Jobs:
             if error.error == INVALID_ARGUMENT:
                 self._leaseless[procedure] = error
                 self._chosen = None
-            elif not session.router_stopping.is_set():  # a stopping router removes the registrations, so it may refuse
+            # A refusal of the lease is expected from a stopping router, which removes the registrations.
+            elif not session.router_stopping.is_set():
                 self._log_refusal(error)
             return None
         self._refusal = ""
@@ -323,7 +326,8 @@ class Jobs:
     async def _release(self, session: Session, procedure: Procedure) -> None:
         if session.retired.is_set():
             return
-        with contextlib.suppress(CallError):  # a lease that is not released expires
+        # A failed release is harmless, because the lease then expires.
+        with contextlib.suppress(CallError):
             await self._call(session, procedure, "wamp.service.release")
 
     def _call(self, session: Session, procedure: Procedure, uri: str, **kwargs: Any) -> Any:

@@ -140,7 +140,8 @@ class Lifecycle:
         if parent.task:
             _inherited_runs.append(parent)
             parent.close_after_fork()
-            if not self.in_thread:  # a helper process of a running instance must not register its handlers again
+            # A helper process forked from a running service must not register the parent's handlers again.
+            if not self.in_thread:
                 self.declared = self.declared.without_handlers()
         self.settings = dataclasses.replace(self.settings, instance=_settings.instance(self._given_instance))
         self.service.instance = self.settings.instance
@@ -160,7 +161,7 @@ def _stop_threads() -> None:
 
 def _after_fork() -> None:
     global _fork_lock
-    _fork_lock = threading.Lock()  # a thread of the parent may have held it
+    _fork_lock = threading.Lock()  # another thread may have held the old lock at the time of the fork
     for lifecycle in list(_lifecycles):
         lifecycle.notice_fork()
 

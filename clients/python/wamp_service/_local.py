@@ -1,8 +1,8 @@
 """Calls of a stopping service to its own procedures.
 
-A service that stops has unregistered while its last handlers run, and the routers keep its standby waiting until they
-have answered. If such a handler called a procedure of its own service, the routers would have to activate the standby
-beside it. So that call runs in this process instead, in the term of the handler.
+A stopping service unregisters its procedures while its last handlers still run, and the routers activate its standby
+only when those have answered. If such a handler called its own service through a router, the standby would have to
+become active too early. So that call runs in this process instead, with the calling handler's term (fencing token).
 """
 
 import asyncio
@@ -21,7 +21,8 @@ class LocalSession:
     """Replaces Session for both caller and callee of an in-process call. Messages are encoded as for a router."""
 
     def __init__(self, begin: Callable[["LocalSession", Message], None], term: int, max_message_size: int) -> None:
-        # With this flag, an error of the handler is never mistaken for a router's refusal.
+        # Simulated WELCOME details. x_marks_refusals keeps a handler's error from being mistaken for a router's refusal
+        # of the call.
         self.abilities: dict[str, Any] = {"x_marks_refusals": True}
         self.interrupts: dict[int, Callable[[bool], object]] = {}
         self._begin = begin
@@ -56,7 +57,8 @@ class LocalSession:
         if kind == _json.ERROR:
             answer.set_exception(CallError(msg[4], *_json.arguments(msg, 5)))
         elif not msg[2].get("progress"):
-            answer.set_result(msg)  # YIELD has the fields of RESULT
+            # A YIELD has the same fields as a RESULT, so the caller gets it unchanged.
+            answer.set_result(msg)
         elif self._request.on_answer:
             self._request.on_answer(msg, data)
         return True

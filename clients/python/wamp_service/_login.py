@@ -24,8 +24,8 @@ _WITH_SECRET = {
     "wamp-scram": ("password", ["argon2", "passlib"]),
     "cryptosign": ("privkey", ["nacl"]),
 }
-# Matches a JWT or a key after a UTF-8 byte order mark, which is then dropped. Other secrets keep the mark, because
-# routers may read the same file.
+# For each log-in method, matches a secret file with a UTF-8 byte order mark before a JWT or key, so that the mark can
+# be dropped. Other secrets keep the mark, because routers may read the same file.
 _WITH_BOM = {
     "ticket": re.compile(rb"\xef\xbb\xbf\s*(eyJ[\w-]*\.[\w-]+\.[\w-]+)\s*"),
     "cryptosign": re.compile(rb"\xef\xbb\xbf\s*(\w+)\s*"),
@@ -62,7 +62,8 @@ class Login:
         if self.method in _WITHOUT_SECRET or not self.secret_file:
             return None
         file = Path(self.secret_file)
-        if self.method == "ticket" and self.authid:  # a principal's secret may look like a JWT
+        # With an authid, the ticket is a principal's secret. It keeps any byte order mark, even if it looks like a JWT.
+        if self.method == "ticket" and self.authid:
             return _read_secret(file)
         marked = _WITH_BOM[self.method].fullmatch(file.read_bytes()) if self.method in _WITH_BOM else None
         return marked[1].decode() if marked else _read_secret(file)

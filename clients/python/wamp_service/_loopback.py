@@ -84,7 +84,8 @@ class Router:
         self.published: list[Published] = []
         self.undelivered = 0  # the number of sent messages that their sessions have not read yet
         self._ids = itertools.count(1)
-        self._callees: dict[_Key, list[_Callee]] = {}  # no list is empty; the latest callee is the last
+        # Maps each registered URI and match policy to its callees, oldest first. No list is empty.
+        self._callees: dict[_Key, list[_Callee]] = {}
         self._subscriptions: dict[tuple[Session, _Key], int] = {}
         # Maps each open invocation's id to its caller, request id and callee.
         self._calls: dict[int, tuple[Session, int, Session]] = {}
@@ -161,7 +162,7 @@ class Router:
         while limit.waiting and len(limit.running) < limit.concurrency:
             invocation = next(iter(limit.waiting))
             msg = limit.waiting.pop(invocation)
-            if invocation in self._calls:  # it was not canceled
+            if invocation in self._calls:  # skip a call that was canceled while it was queued
                 limit.running.add(invocation)
                 self._send(limit.callee, *msg)
 
@@ -238,7 +239,8 @@ class Router:
         start = (
             int(position) if position else len(self._history) if self._start_position is None else self._start_position
         )
-        if start > len(self._history):  # the position is from an earlier test
+        # A position beyond the end of the history is from an earlier test, so report a gap.
+        if start > len(self._history):
             start = len(self._history) if self._start_position is None else self._start_position
             self._send(session, _json.EVENT, subscription, 0, {"_notice": "gap", "_position": str(start)})
         else:
@@ -252,7 +254,8 @@ class Router:
         event = Published(msg[3], *_json.arguments(msg, 4), options)
         if publisher is not self.client:
             self.published.append(event)
-        if self._admits_service(options):  # only the service subscribes
+        # The service under test is the only subscriber, so only its attributes need checking.
+        if self._admits_service(options):
             self._distribute(_Stored(publisher, event, self._disclosed(publisher, "publisher")))
         self._send(publisher, _json.PUBLISHED, msg[1], next(self._ids))
 
@@ -294,7 +297,7 @@ class Router:
 
 
 def _rank(key: _Key) -> tuple[int, list[bool], int]:
-    """Orders patterns as routers do: a longer prefix wins, and so does a later wildcard."""
+    """Returns a sort key for the routers' match precedence: a longer prefix wins, as does a wildcard further right."""
     pattern, match = key
     wildcards = [not part for part in pattern.split(".")] if match == "wildcard" else []
     return _PRECEDENCE.index(match), wildcards, -len(pattern)

@@ -77,7 +77,8 @@ class _Signals:
 
         It should, unless the program handles a signal itself.
 
-        A child's error can arrive before the event loop has seen the signal, so the signal gets a moment to follow.
+        After Ctrl-C, a child process's KeyboardInterrupt can arrive before the event loop has seen this process's
+        SIGINT, so the signal is awaited for _SIGNAL_TIMEOUT.
         """
         if any(signal.getsignal(number) not in self._own_handlers for number in (signal.SIGINT, signal.SIGTERM)):
             return False
@@ -130,7 +131,8 @@ def refuse_import_by_child() -> None:
 
 
 def _log_threads_blocking_exit() -> None:
-    threading.main_thread().join()  # the program may go on after run, and executors end their threads only then
+    # Wait for the main thread to end: the program may go on after run, and executors keep their threads until then.
+    threading.main_thread().join()
     time.sleep(_EXIT_WARNING_DELAY)
     names = ", ".join(map(_name_of, threads_blocking_exit()))
     if names:
@@ -138,7 +140,8 @@ def _log_threads_blocking_exit() -> None:
 
 
 def _name_of(thread: threading.Thread) -> str:
-    if isinstance(thread, threading.Timer):  # its default name is only a number
+    # A Timer's default name is only a number, so add the name of its function.
+    if isinstance(thread, threading.Timer):
         return f"{thread.name} (Timer of {getattr(thread.function, '__name__', 'a function')})"
     return thread.name
 
@@ -146,7 +149,7 @@ def _name_of(thread: threading.Thread) -> str:
 async def _run(
     services: Sequence[Startable], runs: Runs, main: Main | None, lifespan: Lifespan | None, signals: _Signals
 ) -> None:
-    if threading.current_thread() is threading.main_thread():  # no other thread gets signals
+    if threading.current_thread() is threading.main_thread():  # only the main thread gets signals
         signals.install()
     async with AsyncExitStack() as stack:
         if lifespan is not None:
@@ -194,7 +197,9 @@ async def _serve(
         try:
             await Program(lambda: signals.received).run(running)
         except SystemExit:
-            if has_lifespan:  # SystemExit cancels all tasks at once, so the lifespan would end before the handlers
+            # Wait for the handlers first. SystemExit cancels all tasks at once, so the lifespan context would exit
+            # while they still run.
+            if has_lifespan:
                 stop.set()
                 await _wait_before_exit(runs())
             raise

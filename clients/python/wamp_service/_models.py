@@ -63,14 +63,16 @@ def dump(model: Any) -> tuple[Any, bool]:
         objects = as_objects(model)
     except TypeError:  # pydantic can write a set of models only as JSON
         written = _writer(model)(mode="json", by_alias=True)
-        if written != _dump_with_base64(model):  # binary data would arrive as text
+        # If the two dumps differ, the model has binary data, which would arrive as text.
+        if written != _dump_with_base64(model):
             raise
         return written, False
     if kind not in _checked:
         _warn_of_bytes_as_text(kind)
     found: set[type] = set()
     _collect_types(objects, found)
-    consumes = any(issubclass(each, Iterator | deque) for each in found)  # a deque is not searched
+    # _collect_types does not look inside a deque, so assume that a deque holds an iterator.
+    consumes = any(issubclass(each, Iterator | deque) for each in found)
     if any(issubclass(each, BINARY) for each in found):
         return _dump_with_bytes(model, objects), consumes
     return _writer(model)(mode="json", by_alias=True), consumes
@@ -93,7 +95,8 @@ def _warn_of_bytes_as_text(kind: type[Any]) -> None:
     It inspects types and not values, because an iterator can be read only once.
     """
     _checked.add(kind)
-    schema = getattr(kind, "__pydantic_core_schema__", None)  # pydantic 1 has none, but libraries add model_dump to it
+    # A pydantic 1 model has no core schema, but can get here if a library has added model_dump to it.
+    schema = getattr(kind, "__pydantic_core_schema__", None)
     parts = list(_schemas_in(schema, {}))
     definitions = {part["ref"]: part for part in parts if "ref" in part}
     for part in parts:

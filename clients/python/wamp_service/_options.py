@@ -13,7 +13,7 @@ from autobahn.wamp import types
 
 from ._tasks import log
 
-# Keywords can come from a program's input, so the number of warnings needs a bound.
+# The most warnings to log about options. They quote keyword names, which can come from a program's input.
 _MAX_WARNINGS = 1000
 _warned: set[str] = set()
 # The option names that WAMP leaves to implementations (basic profile, "Extensibility").

@@ -95,10 +95,10 @@ class PermitRequest:
 
 
 class StreamLender(PermitRequest):
-    """Lends a reader's thread permit to the callee of its stream, but only while the reader waits for an item.
+    """Lends the thread permit of a function that reads a stream to the stream's callee, while it waits for an item.
 
-    The reader's own request cannot lend it: the reader runs between two items, and a generator makes a new one for each
-    step.
+    The function's own PermitRequest cannot do the lending: the function needs the permit between items, and if it is a
+    generator, it makes a new PermitRequest for each step.
     """
 
     def __init__(self, reader: PermitRequest) -> None:

@@ -160,7 +160,8 @@ class Procedure:
         invocation = Invocation(procedure, details.get("_term", 0), details.get("transaction_hash"), details)
         execution = _Execution(invocation, self._runtime.grace_period)
         task = asyncio.create_task(self._answer(session, msg, execution))
-        self._runtime.running[task] = self.uri  # not Runtime.spawn, which would add a second callback to each call
+        # Track the task directly, because Runtime.spawn would add a second done callback to each call.
+        self._runtime.running[task] = self.uri
         execution.task = task
         session.interrupts[request] = execution.interrupt
 
@@ -175,11 +176,12 @@ class Procedure:
                 if invocation.canceled:
                     session.send(_json.ERROR, request, _error(CANCELED, ["the handler was canceled"]))
                     return
-                # The handler has awaited a canceled task. CANCELED would make a caller repeat an idempotent call.
+                # The call was not canceled: the handler has awaited a canceled task. Send a runtime error, because
+                # CANCELED would make the caller retry an idempotent call.
                 log.error("the handler of %s failed", procedure, exc_info=error)
                 text = "the handler has awaited something that was canceled"
                 session.send(_json.ERROR, request, _error(_RUNTIME_ERROR, [text]))
-            except BaseException as error:  # the handler's error could not be described
+            except BaseException as error:  # converting the handler's error to an ERROR message has failed
                 log.error("the handler of %s failed", procedure, exc_info=error)
                 session.send(_json.ERROR, request, _error(_RUNTIME_ERROR, ["the handler failed"]))
 
@@ -229,7 +231,8 @@ class Procedure:
             result = _in_thread(worker, result)
         if inspect.isasyncgen(result):
             execution.streaming = True
-            worker.release_permit()  # a slow reader must not keep other handlers waiting
+            # Free the thread permit, so that a caller that reads the stream slowly does not block other handlers.
+            worker.release_permit()
             return await _stream(session, msg[1], execution.invocation, result)
         if self._convert_result:
             result = self._convert_result(result)
@@ -269,7 +272,9 @@ class Procedure:
 
     def _is_mismatch(self, msg: Message, error: TypeError) -> bool:
         """Reports whether an error means that the arguments of a call do not fit the handler's parameters."""
-        if self._parameters:  # Parameters.convert handles aliases, and raises MismatchError instead
+        # With validation on, Parameters.convert has checked the arguments, including aliases, and would have raised
+        # MismatchError.
+        if self._parameters:
             return False
         args, kwargs = _json.arguments(msg, 4)
         try:
@@ -278,8 +283,9 @@ class Procedure:
             inner = inspect.unwrap(self._handler)
             if inner is self._handler or not inspect.isroutine(inner):
                 return True
-            # A decorator may supply arguments, so the signature proves nothing. Python's own error names the function,
-            # and a decorator that binds the arguments raises the error of bind.
+            # A decorator may supply arguments, so the failed bind proves nothing. Look at the error instead: Python's
+            # TypeError for wrong arguments starts with the function's name, and a decorator that calls bind itself
+            # raises the same error as the bind above.
             return str(error).startswith(f"{inner.__qualname__}() ") or error.args == mismatch.args
         except ValueError:  # the handler has no signature
             pass
@@ -307,10 +313,13 @@ async def _stream(
             else:
                 collected.append(item)
                 size += _json.estimate_size(item)
-                if size > session.max_message_size:  # encode raises PayloadError, unless items have shrunk
+                # The estimate exceeds the limit, so measure exactly. encode raises PayloadError if the items are really
+                # too large.
+                if size > session.max_message_size:
                     size = len(_json.encode(_json.YIELD, request, _payload(collected), session.max_message_size))
             await session.wait_until_writable()
-            await asyncio.sleep(0)  # a generator that never waits must not block renewals of the lease
+            # Yield, so that a generator that never waits does not block the renewal of the jobs' lease.
+            await asyncio.sleep(0)
     return b",{}" if progressive else b",{}" + _payload(collected)
 
 

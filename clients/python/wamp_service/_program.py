@@ -1,8 +1,9 @@
 """Reports the error of a main function whose cleanup is canceled.
 
-If main stops its service in a finally block and then awaits something else, run cancels it. Its error survives only as
-the context of the cancellation. So does an error that main has caught in an except block, and that one is no failure.
-The two look alike, so the error is logged, and only a SystemExit sets the exit status.
+If main stops its service in a finally block and then awaits something else, Service.run cancels main. An error that
+main was raising then survives only as the __context__ of the CancelledError. So does an error that main was handling in
+an except block, which is not a failure. The two cases look alike, so the error is logged, and only a SystemExit sets
+the exit status.
 """
 
 import asyncio
@@ -26,7 +27,8 @@ class Program:
 
     async def run(self, main: Awaitable[Any]) -> None:
         _current.set(self)
-        outer = sys.exc_info()[1]  # the event loop itself may run in an except block
+        # If the event loop was started in an except block, that exception must not be taken for an error of main.
+        outer = sys.exc_info()[1]
         try:
             await main
         except asyncio.CancelledError as canceled:

@@ -51,7 +51,8 @@ class PublishOptions(Options):
     if not TYPE_CHECKING:  # type checkers should see the signature of __init__
 
         def __new__(cls, *_: Any, **given: Any) -> "PublishOptions":
-            _warn_of_none(given)  # __post_init__ cannot tell a given None from the default
+            # Warn here, because __post_init__ cannot tell an explicit None from the default.
+            _warn_of_none(given)
             return super().__new__(cls)
 
     def __post_init__(self) -> None:
@@ -104,7 +105,8 @@ def _given(options: PublishOptions) -> dict[str, Any]:
 
 
 def _warn_of_none(given: Mapping[str, Any]) -> None:
-    if given.keys() >= _FIELDS:  # dataclasses.replace passes the defaults too
+    # Do not warn if all fields are given: dataclasses.replace passes them all, including those left at None.
+    if given.keys() >= _FIELDS:
         return
     for name, value in given.items():
         if value is None and name in _FIELDS and name not in _FLAGS:

@@ -93,7 +93,8 @@ class Reader(Inbox):
         if self._current_event:
             self._handled = self._current_event.position or ""
             self._current_event = None
-        await asyncio.sleep(0)  # a backlog must not block renewals of the lease
+        # Yield, so that a long queue of events does not delay the renewal of the jobs' lease.
+        await asyncio.sleep(0)
         while not self._lease.finishing:
             if self.queue:
                 self._current_event = event_of(self.uri, *self.take())

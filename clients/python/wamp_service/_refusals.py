@@ -9,7 +9,10 @@ _INTERVAL = 10.0
 
 
 class RefusalLog:
-    """Writes at most one line in _INTERVAL seconds. Each line counts the refusals that were left out before it."""
+    """Logs calls or events that were refused for their arguments, at most once in _INTERVAL seconds.
+
+    Each line says how many refusals were not logged since the previous line.
+    """
 
     def __init__(self, level: int) -> None:
         self._level = level

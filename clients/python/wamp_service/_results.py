@@ -44,7 +44,8 @@ def result_converter(uri: str, handler: Callable[..., Any]) -> Callable[[Any], A
         if annotation in (inspect.Parameter.empty, Any, CallResult) or is_stream(annotation):
             return None
         adapter = pydantic.TypeAdapter(annotation)
-        # pydantic writes a model's field by its declared type, and so leaves out what a subclass adds.
+        # Wrap the result in a model: pydantic serializes a model's field by its declared type, and so omits the fields
+        # that a subclass adds.
         holder = pydantic.create_model("Result", __base__=pydantic.RootModel, root=(annotation, ...))
 
     def convert(value: Any) -> Any:

@@ -87,7 +87,7 @@ class Run:
         self.task: asyncio.Task[None] | None = None  # set by start, and done when the service has stopped
         self.ready = asyncio.Event()
         self.stopping = asyncio.Event()
-        # Set when a stop has ended, or waits only for outgoing requests, which sys.exit does not wait for.
+        # Set when sys.exit may proceed: the service has stopped, or its stop waits only for outgoing requests.
         self.may_exit = asyncio.Event()
         self.readers: dict[asyncio.Task[None], Reader] = {}
         # The tasks that run the on_session functions, one for each session. A stop does not wait for them.
@@ -130,8 +130,10 @@ class Run:
     async def stop(self) -> None:
         self.stopping.set()
         asking = {asyncio.current_task()}
-        self.status.running -= asking  # a listener that calls stop waits for the run, so the run must not wait for it
-        self.callback_tasks -= asking  # a callback that calls stop must not be canceled with its session
+        # A state listener that calls stop waits for this Run to end, so the Run must not wait for that listener.
+        self.status.running -= asking
+        # An on_session callback that calls stop must not be canceled when its session ends.
+        self.callback_tasks -= asking
         if self.task and self.active:
             await asyncio.shield(self.task)
 
@@ -207,7 +209,8 @@ class Run:
         connecting = asyncio.create_task(self.connection.run())
         explaining = asyncio.create_task(self._explain_slow_stop())
         try:
-            # Calls are served until the jobs have returned, because no standby takes over before then.
+            # A stopping service keeps answering calls until its jobs have returned, because no standby takes over
+            # before then.
             await (self._jobs.run() if self._jobs else self.stopping.wait())
             self._jobs_returned = True
             await self._hand_over()
@@ -237,7 +240,8 @@ class Run:
         await self.stopping.wait()
         logged = ""
         while True:
-            await wait_any(asyncio.Event(), timeout=_STOP_CHECK)  # a program's tests may have replaced asyncio.sleep
+            # Sleep without asyncio.sleep, which a program's tests may have mocked.
+            await wait_any(asyncio.Event(), timeout=_STOP_CHECK)
             awaited = self._describe_stop_blockers()
             if awaited and awaited != logged:
                 log.warning("still stopping: waiting for %s", awaited)
@@ -254,7 +258,8 @@ class Run:
         """Asks the router for a handover, and waits until a standby is active. Without one, it returns at once."""
         session = self.connection.session
         if session and session.callees and session.has_dealer_feature("service_leave"):
-            with contextlib.suppress(CallError):  # on failure, UNREGISTER also activates a standby, but later
+            # If the handover fails, the UNREGISTER that follows also activates a standby, only later.
+            with contextlib.suppress(CallError):
                 await session.ask("wamp.service.leave")
 
     def _local_session(self, uri: str) -> LocalSession | None:
@@ -282,7 +287,8 @@ class Run:
     async def _serve(self, session: Session) -> None:
         """Registers all procedures and subscribes to all topics, and retries any that the router refuses or revokes."""
         backoff = _FIRST_BACKOFF
-        refusals: dict[Procedure | Topic, str] = {}  # the URI of each handler's last refusal
+        # Maps a procedure or topic to the error URI of its last refused REGISTER or SUBSCRIBE.
+        refusals: dict[Procedure | Topic, str] = {}
         stepping = None
         announced = False
         prepares = self._declarations.session_callbacks or self._procedures or self.subscriptions.topic_count
@@ -290,7 +296,8 @@ class Run:
             session.hold.end()
         try:
             while not self.stopping.is_set():
-                missing = self._missing(session)  # reads session.revoked, so it must precede the clear
+                # This reads session.revoked, so it must run before that flag is cleared.
+                missing = self._missing(session)
                 session.revoked.clear()
                 self._changed.clear()
                 refusals = {handler: refusals[handler] for handler in missing if handler in refusals}
@@ -322,7 +329,8 @@ class Run:
         finally:
             self._set_unready()
             if stepping and stepping in self.callback_tasks:
-                stepping.cancel()  # not awaited: a step in a thread must not delay the next session
+                # Do not await the task: an on_session callback in a thread must not delay the next session.
+                stepping.cancel()
 
     async def _run_session_callbacks(self, session: Session) -> None:
         """Runs the on_session callbacks in order, and retries any that fails."""
@@ -339,7 +347,9 @@ class Run:
             with contextlib.closing(Worker(self.runtime.threads, step)) as worker:
                 await worker.invoke(step, (), {})
         except asyncio.CancelledError:
-            if is_foreign_cancellation():  # not repeated, because the program may end its step in this way
+            # The callback has awaited something that was canceled. Do not retry it: the program may end it this way on
+            # purpose.
+            if is_foreign_cancellation():
                 log.warning("on_session has awaited something that was canceled; no later step runs", exc_info=True)
             raise
         except Exception as error:

@@ -166,7 +166,8 @@ class Service:
             authextra=_settings.authextra(authextra),
             headers=_settings.headers(headers),
         )
-        if _settings.has_tls_files(ca_file, cert_file, key_file):  # loading the system's authorities is slow
+        # Build the TLS context early only if there are files to check: loading the system's CA certificates is slow.
+        if _settings.has_tls_files(ca_file, cert_file, key_file):
             settings.tls()  # reports bad files now
         self.instance = settings.instance
         """The name of this instance in the status of its WampService."""

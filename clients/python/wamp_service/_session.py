@@ -37,7 +37,8 @@ REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", UN
 DRAINED = "wamp.close.drained"
 
 _ANSWERS = (_json.RESULT, _json.PUBLISHED, _json.REGISTERED, _json.UNREGISTERED, _json.SUBSCRIBED, _json.UNSUBSCRIBED)
-_NOTICES = 1 << 53  # the subscription id under which the router sends its own notices
+# The reserved subscription id of events that the router itself sends, such as wamp.session.on_stop.
+_NOTICES = 1 << 53
 
 # A Receiver is called with a decoded message and its raw bytes.
 Receiver = Callable[[Message, bytes], None]
@@ -112,7 +113,8 @@ class Session(ApplicationSession):
 
     def returned_unexecuted(self, request: Request, error: CallError) -> bool:
         """Reports whether the router returned a call unexecuted, because the session is ending or being replaced."""
-        # Routers send this detail from 0.9.0 on.
+        # The ERROR detail x_handed_back marks a call that the router returns unexecuted. Routers before 0.9.0 do not
+        # send it.
         marked = (request.error_details or {}).get("x_handed_back") is True
         refused = error.error == UNAVAILABLE and (marked or self.moving)
         return error.not_executed and (refused or isinstance(error, SessionLostError))
@@ -179,11 +181,13 @@ class Session(ApplicationSession):
 
     def onMessage(self, msg: Any) -> None:
         if isinstance(msg, message.Goodbye) and self.session_id is None:
-            self.end(msg.reason)  # GOODBYE has arrived together with WELCOME, which Autobahn handles later
+            # GOODBYE has arrived right behind WELCOME, before Autobahn has finished joining, so end the session here.
+            self.end(msg.reason)
         elif isinstance(msg, message.Abort):
             if not self.abilities and _is_permanent(msg.reason):
                 self.refusal = msg.reason
-            self.end(_cause(msg))  # Autobahn expects ABORT only before WELCOME
+            # End the session here, because Autobahn can handle ABORT only before WELCOME.
+            self.end(_cause(msg))
         elif not self.ended.is_set():
             with contextlib.suppress(Disconnected):
                 self._pass_to_autobahn(msg)
@@ -191,7 +195,7 @@ class Session(ApplicationSession):
     def _pass_to_autobahn(self, msg: Any) -> None:
         try:
             super().onMessage(deliverable(msg))
-        except TypeError as error:  # a keyword argument has the name of a parameter on the way to the handler
+        except TypeError as error:  # a keyword argument's name collides with a parameter inside Autobahn
             if not getattr(msg, "kwargs", None):
                 raise
             text = describe_keywords(error)
@@ -310,7 +314,8 @@ class Session(ApplicationSession):
             self.callees[msg[2]](msg, data)
         elif kind == _json.EVENT and msg[1] in self.subscribers:
             self.subscribers[msg[1]](msg, data)
-            return msg[1] not in self._subscriptions  # the user may have subscribed through Autobahn too
+            # Let Autobahn handle the event too, if the program has subscribed to the topic through it.
+            return msg[1] not in self._subscriptions
         elif kind == _json.EVENT and msg[1] == _NOTICES:
             if msg[3].get("topic") == "wamp.session.on_stop":
                 self.router_stopping.set()

@@ -36,11 +36,12 @@ async def connect(host: str, port: int) -> socket.socket:
         for attempt in attempts:
             attempt.cancel()
             attempt.add_done_callback(_discard)
-    raise OSError(", ".join(sorted(failures)))  # in a fixed order, since a repeated failure is logged only once
+    # Sort the failures, so that a repeated error has the same text and is logged only once.
+    raise OSError(", ".join(sorted(failures)))
 
 
 async def _look_up(host: str, port: int) -> Sequence[tuple[Any, ...]]:
-    """Returns tuples that begin with a family and end with an address."""
+    """Resolves host to tuples that begin with the address family and end with the socket address."""
     if _is_plain_address(host):
         return [(socket.AF_INET6 if ":" in host else socket.AF_INET, (host, port))]
     return await in_daemon_thread(lambda: socket.getaddrinfo(host, port, 0, socket.SOCK_STREAM), "wamp-lookup")

@@ -44,8 +44,8 @@ class Stream:
             self._changed.clear()
             await self._changed.wait()
             self._yield_at = time.monotonic() + _YIELD_INTERVAL
-        # Each pass of the event loop reads more items. So do not yield while the backlog is half full, which slows the
-        # stream down.
+        # Yield to the event loop now and then, but not while the queue is half full: each pass of the loop reads more
+        # items, so not yielding slows the sender down.
         if time.monotonic() > self._yield_at and (self._calling.done() or not self._items.half_full):
             await self._yield_to_loop()
         if self._items:

@@ -172,7 +172,8 @@ def _isolate_from_greenlets(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
 
     def select(timeout: float | None = None) -> Any:
         ready = plain_select(timeout)
-        if os.getpid() != process:  # unlike a thread, a greenlet survives a fork
+        # Unlike a thread, a greenlet survives a fork. Block it forever in the child, which must not run this loop.
+        if os.getpid() != process:
             threading.Event().wait()
         return ready
 

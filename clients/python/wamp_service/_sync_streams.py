@@ -48,8 +48,8 @@ class _StreamReader:
             self._step = asyncio.ensure_future(self._items.aclose())
 
 
-# The open streams that are read outside handlers and jobs. They are canceled at exit, whereas handlers and jobs still
-# finish.
+# The open streams that are read outside handlers and jobs. Only these are canceled at exit, because handlers and jobs
+# are allowed to finish.
 _outside_handlers: set[_StreamReader] = set()
 
 

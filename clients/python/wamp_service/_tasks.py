@@ -33,7 +33,10 @@ async def cancel(*tasks: "asyncio.Future[Any]") -> None:
 
 
 def is_foreign_cancellation() -> bool:
-    """Reports whether a CancelledError comes from something that the task has awaited. Python 3.10 cannot tell."""
+    """Reports whether a CancelledError comes from something that the task awaited, and not from canceling the task.
+
+    Python 3.10 cannot tell the two apart.
+    """
     task = asyncio.current_task()
     return sys.version_info >= (3, 11) and task is not None and not task.cancelling()
 
@@ -61,7 +64,7 @@ async def in_daemon_thread(function: Callable[[], Result], name: str) -> Result:
             return
         try:
             result.set_result(function())
-        except StopIteration as error:  # a future of asyncio cannot carry it
+        except StopIteration as error:  # an asyncio future cannot hold StopIteration
             result.set_exception(RuntimeError(f"function raised {error!r}"))
         except Exception as error:
             result.set_exception(error)

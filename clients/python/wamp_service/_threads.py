@@ -34,7 +34,7 @@ class _Thread(threading.Thread):
         self._serving = True
         while work := self.inbox.get():
             work()
-            del work  # an idle thread keeps no arguments alive
+            del work  # so that an idle thread does not keep the last function's arguments alive
 
 
 def in_handler_thread() -> bool:
@@ -110,7 +110,8 @@ class Worker:
     async def reserve(self) -> None:
         """Acquires one permit for all following calls of run, and keeps the thread until close.
 
-        If a hook and its handler queued separately, each waiting call would occupy a thread in between.
+        If a hook and its handler each queued for a permit, a call would occupy the hook's thread while its handler
+        waits.
         """
         if not self._reserved:
             self._reserved = self._threads.permits.request(self._owner, self._outer)

@@ -28,7 +28,8 @@ async def renew_token(session: Session, login: Login) -> None:
         token = None
         try:
             token = await login.token_for_renewal()
-            if not token or token == presented:  # the kubelet replaces the file late in the token's life
+            # There may be no new token yet: the kubelet replaces the token file only late in the token's life.
+            if not token or token == presented:
                 continue
             result = await session.ask("wamp.session.renew_token", token)
         except SessionLostError:

@@ -172,7 +172,9 @@ class Topic:
                 inbox.refusal = None
             self._get_retained = [inbox for inbox in asking if inbox.topic]
             self._lack_retained = [inbox for inbox in self._lack_retained if inbox not in asking]
-            if missed and self.position == "":  # no router has named a position to resume from
+            # Without a history position, events missed since the previous subscription cannot be fetched, so report a
+            # gap.
+            if missed and self.position == "":
                 for inbox in self.inboxes:
                     inbox.put_gap("")
 
@@ -205,7 +207,7 @@ class Topic:
         for inbox in self._get_retained if details.get("retained") else self.inboxes:
             if notice is None:
                 inbox.put_event(self.position, data, decoded)
-                decoded = None  # each handler gets its own arguments
+                decoded = None  # further handlers decode their own copy of the arguments
             elif notice == "gap":
                 if details.get("_lost"):
                     inbox.note_loss()

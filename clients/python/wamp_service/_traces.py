@@ -53,7 +53,10 @@ def set_status(span: Any, code: str) -> None:
 
 
 def _tracer() -> Any:
-    """Returns the program's tracer, or None. A program that has set a provider has imported the API."""
+    """Returns the program's OpenTelemetry tracer, or None if it has set no provider.
+
+    A program that has not imported OpenTelemetry cannot have set one, so the import is skipped then.
+    """
     if "opentelemetry.trace" not in sys.modules:
         return None
     from opentelemetry import trace

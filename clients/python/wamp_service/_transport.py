@@ -20,9 +20,9 @@ _CHECKS_PER_TIMEOUT = 8
 # A warning is logged if the event loop is blocked for this many seconds. From 2.5 s on, a job can lose a lease of the
 # default duration.
 _STALL = 2.0
-# After _MAX_UNREAD bytes, a streaming handler pings and waits: TCP buffers hold megabytes, which a router reads only as
-# fast as the stream's caller. The pong shows that the router has read all earlier data. A router may leave a ping
-# unanswered, so the wait is limited.
+# After sending this many bytes, a streaming handler pings the router and waits for the pong, which shows that the
+# router has read them. Otherwise megabytes could pile up in TCP buffers, since a router reads only as fast as the
+# stream's caller. The wait is limited, because a router may leave a ping unanswered.
 _MAX_UNREAD = 1 << 20
 _READ_PING = b"read"
 _READ_WAIT = 1.0
@@ -131,7 +131,8 @@ class Protocol(WampWebSocketClientProtocol):
         while self._quiet < _CHECKS_PER_TIMEOUT:
             await _sleep_and_report_stall(timeout / _CHECKS_PER_TIMEOUT)
             self._quiet = self._quiet + 1 if self._reading else 0
-            if self._quiet == 2 or not self._reading:  # without reading, only a write reveals a closed connection
+            # Ping a quiet router. Also ping while reading is paused, when only a write can reveal a closed connection.
+            if self._quiet == 2 or not self._reading:
                 self.sendPing()
 
 
@@ -153,7 +154,7 @@ async def _sleep_and_report_stall(seconds: float) -> None:
     due = time.monotonic() + seconds
     try:
         await asyncio.sleep(seconds)
-    finally:  # a stall can end the session, which cancels the sleep
+    finally:  # also check after a cancellation: a blocked loop can end the session, which cancels this sleep
         late = time.monotonic() - due
         if late > _STALL:
             log.warning(

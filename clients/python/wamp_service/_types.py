@@ -74,10 +74,10 @@ def _cached_adapter(annotation: Any, _spelling: str) -> Any:
 @dataclass(frozen=True)
 class Parameter:
     declared: inspect.Parameter
-    keyword: str  # its name in a call, which is its alias if it has one
+    keyword: str  # the keyword under which callers pass the parameter: its alias, or else its name
     adapter: Any  # pydantic's TypeAdapter, or None if the parameter accepts any value
     field: Any  # pydantic's FieldInfo, if that decides whether the parameter has a default
-    choices: tuple[str, ...] = ()  # the names in its AliasChoices
+    choices: tuple[str, ...] = ()  # the parameter's alternative keywords, from pydantic's AliasChoices
 
     @property
     def required(self) -> bool:
@@ -123,7 +123,8 @@ class Parameters:
                 bound.arguments[name] = _converted(parameter, default) if parameter.field.validate_default else default
                 filled = True
         if filled:
-            bound.apply_defaults()  # a positional argument cannot follow an omitted one
+            # Fill in the other defaults too, because a positional argument cannot follow an omitted one.
+            bound.apply_defaults()
         return list(bound.args), bound.kwargs
 
 
@@ -132,7 +133,8 @@ def annotations_of(handler: Callable[..., Any]) -> dict[str, Any]:
     signature = inspect.signature(handler, eval_str=True)
     annotations = {name: parameter.annotation for name, parameter in signature.parameters.items()}
     annotations["return"] = signature.return_annotation
-    if inspect.isroutine(handler):  # also resolves list["Order"]
+    # Unlike inspect.signature, get_type_hints also resolves nested forward references, as in list["Order"].
+    if inspect.isroutine(handler):
         annotations.update(typing.get_type_hints(handler, include_extras=True))
         if sys.version_info < (3, 11):
             namespace = getattr(inspect.unwrap(handler), "__globals__", {})
@@ -148,7 +150,8 @@ def _with_names_resolved(hint: Any, namespace: dict[str, Any]) -> Any:
     args = []
     for arg in hint.__args__:
         if isinstance(arg, str) and isinstance(hint, GenericAlias):
-            with contextlib.suppress(Exception):  # pydantic reports the string if it needs the type
+            # Leave a name that cannot be resolved as a string. pydantic reports it if it needs the type.
+            with contextlib.suppress(Exception):
                 arg = eval(arg, namespace)
         else:
             arg = _with_names_resolved(arg, namespace)
@@ -227,12 +230,13 @@ def _validate_python_or_json(adapter: Any, value: Any) -> Any:
 
     Only Python mode accepts bytes, and only JSON mode lets a strict model accept a string for a UUID.
     """
-    # A validator's changes to the value must not reach the second attempt.
+    # Copy the value first: a validator may modify it in Python mode, and JSON mode must get the original.
     saved = _save(value) if isinstance(value, (dict, list)) and _may_change_values(adapter) else None
     try:
         return adapter.validate_python(value)
     except ValueError:
-        with contextlib.suppress(TypeError):  # the value has bytes
+        # json.dumps raises TypeError if the value contains bytes. The error of Python mode is then re-raised.
+        with contextlib.suppress(TypeError):
             return adapter.validate_json(_saved_as_json(saved) or json.dumps(value))
         raise
 
@@ -252,7 +256,8 @@ def _save(value: Any) -> bytes | str | None:
 def _saved_as_json(saved: bytes | str | None) -> str | None:
     """Converts the result of _save to JSON, or returns None if JSON cannot express it.
 
-    The validated value may still be convertible, for example if a validator has replaced bytes with text.
+    After None, the caller can still try the value as the validators have left it, in which for example a validator has
+    replaced bytes with text.
     """
     try:
         return json.dumps(marshal.loads(saved)) if isinstance(saved, bytes) else saved

@@ -86,7 +86,8 @@ class TestClient:
 
     async def deliver(self, topic: str, /, *args: Any, **kwargs: Any) -> None:
         """Publishes an event, and waits until handlers and reading jobs have processed it. It raises their errors."""
-        await self._service.ready()  # the test may just have subscribed
+        # Wait for any subscription that the test has just added.
+        await self._service.ready()
         await self._client.publish(topic, *args, **kwargs)
         await self._settle()
 
@@ -153,7 +154,8 @@ class TestClient:
             await asyncio.sleep(0)
 
     async def _stop(self) -> None:
-        self._router.cancel_calls_of_client()  # the service would wait for an endless stream
+        # Cancel the test's open calls, or the stopping service would wait forever for an endless stream.
+        self._router.cancel_calls_of_client()
         await self._lifecycle.run.stop()
         await self._client.stop()
         self._router.client = None

@@ -22,11 +22,17 @@ const ARGS_AT = { [YIELD]: 1, [ERROR]: 2 };
 class AutobahnAdapter {
   #host;
   #transport;
-  /** The topicKey of each of Autobahn's subscriptions, by id. The package has the same id if it has subscribed to the same topic. */
+  /**
+   * Maps the id of each subscription made through Autobahn to its topicKey. This package's own subscription to that topic, if any, has the
+   * same id.
+   */
   #subscriptions = new Map();
   /** The topicKey of each open SUBSCRIBE, by request. */
   #subscribing = new Map();
-  /** The ids of the calls that Autobahn awaits. It forgets a canceled one, and would end the session at the router's answer. */
+  /**
+   * The request ids of the calls that Autobahn awaits. Autobahn forgets a canceled call, and would end the session if it got the router's
+   * answer to that call.
+   */
   #calls = new Set();
 
   /** @param {Session} host */
@@ -35,7 +41,7 @@ class AutobahnAdapter {
     this.#transport = {
       send: (/** @type {any[]} */ message) => this.#send(message),
       close: (/** @type {number} */ _, reason = 'Autobahn has closed the connection') => host.end(reason),
-      onmessage: (/** @type {any[]} */ _) => {}, // Autobahn replaces it
+      onmessage: (/** @type {any[]} */ _) => {}, // a placeholder, which Autobahn replaces with its message handler
     };
     const onError = (/** @type {unknown} */ error, where = 'Autobahn failed:') => {
       if (!(error instanceof autobahn.Error)) host.settings.logger.error(`${where} ${trace(error)}`);
@@ -61,7 +67,8 @@ class AutobahnAdapter {
     if (type === SUBSCRIBED) this.#endSubscribe(message[1], message[2]);
     if (type === ERROR && message[1] === SUBSCRIBE) this.#endSubscribe(message[2]);
     if (type === UNSUBSCRIBED && message[1] === 0 && !this.#subscriptions.delete(message[2].subscription)) return;
-    if (type === INVOCATION) this.#host.invocations.set(message[1], () => {}); // a stopping service waits for the answer
+    // Record the invocation as open, so that a stopping service waits until Autobahn has answered it.
+    if (type === INVOCATION) this.#host.invocations.set(message[1], () => {});
     this.#transport.onmessage(message);
   }
 
@@ -112,7 +119,8 @@ class AutobahnAdapter {
   }
 
   /**
-   * Removes a subscription of Autobahn, and reports whether UNSUBSCRIBE must be withheld because the id is in use or about to be.
+   * Removes a subscription of Autobahn, and reports whether UNSUBSCRIBE must be withheld because this package uses the same subscription
+   * id, or a pending SUBSCRIBE is about to get it.
    * @param {number} subscription
    */
   #dropSubscription(subscription) {
@@ -122,7 +130,7 @@ class AutobahnAdapter {
   }
 
   /**
-   * Sends the final answer to an invocation. It must not throw: Autobahn would leave that unhandled, and Node.js exit.
+   * Sends the final answer to an invocation. It must not throw: Autobahn would leave the error unhandled, and Node.js would exit.
    * @param {number} type
    * @param {number} request
    * @param {any[]} rest

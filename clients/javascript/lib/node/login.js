@@ -42,11 +42,11 @@ class Login {
     this.method = method;
     this.authid = authid;
     this.#secretFile = secretFile;
-    this.authenticator(); // reports a bad secret now
+    this.authenticator(); // fail now, and not at the first log-in, if the secret is bad
   }
 
   /**
-   * Reads the secret each time, because tokens are rotated.
+   * Returns the authenticator for one log-in. It rereads the secret file on every call, because tokens are rotated.
    * @returns {Authenticator}
    */
   authenticator() {

@@ -9,8 +9,9 @@ const { Tunnel, readProxy } = require('./proxy');
 /** @import { Platform, Socket, SocketListener } from '../platform' */
 /** @typedef {{ca?: string, cert?: string, key?: string}} TlsFiles */
 
-// After MAX_UNREAD bytes, a streaming handler pings and waits: TCP buffers hold megabytes, which a router reads only as fast as the
-// stream's caller. The pong shows that the router has read all earlier data. A router may leave a ping unanswered, so the wait is limited.
+// After sending this many bytes, a streaming handler pings the router and waits for the pong, which shows that the router has read them.
+// Otherwise megabytes could pile up in TCP buffers, since a router reads only as fast as the stream's caller. The wait is limited, because
+// a router may leave a ping unanswered.
 const MAX_UNREAD = 1 << 20;
 const READ_PING = 'read';
 const READ_WAIT = 1000;

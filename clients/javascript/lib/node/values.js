@@ -4,7 +4,7 @@ const { randomBytes } = require('node:crypto');
 const { inspect } = require('node:util');
 
 const HASH_SIZE = 16;
-// Random bytes are fetched for many hashes at once.
+// Random bytes for transaction hashes, fetched for many hashes at once.
 let pool = Buffer.alloc(0);
 let used = 0;
 

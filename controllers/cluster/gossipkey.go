@@ -43,7 +43,7 @@ func readGossipKey(secret *corev1.Secret) (keyState, error) {
 }
 
 func (k keyState) annotations() map[string]string {
-	return map[string]string{resource.AnnotationKeyRequest: k.request, resource.AnnotationKeyNext: k.next, resource.AnnotationKeyDone: k.done}
+	return map[string]string{resource.AnnotationKeyRequest: k.request, resource.AnnotationKeyNext: k.next, resource.AnnotationKeyDone: k.completedRequest}
 }
 
 // ensureGossipSecret ensures that the gossip key's Secret exists and contains the keys that this process last read or wrote.

@@ -15,12 +15,12 @@ type keyState struct {
 	// keys are the gossip keys. Routers send with the first key, and accept all of them.
 	keys [][]byte
 	// A user requests a key rotation by annotating the WampCluster. request is that annotation's value for the rotation in
-	// progress, or "", and done is its value for the last completed rotation. next is the fingerprint of the new key.
-	request, next, done string
+	// progress, or "", and completedRequest is its value for the last completed rotation. next is the fingerprint of the new key.
+	request, next, completedRequest string
 }
 
 func (k keyState) equal(other keyState) bool {
-	return k.request == other.request && k.next == other.next && k.done == other.done &&
+	return k.request == other.request && k.next == other.next && k.completedRequest == other.completedRequest &&
 		slices.EqualFunc(k.keys, other.keys, bytes.Equal)
 }
 
@@ -84,7 +84,7 @@ func nextKeys(have keyState, request string, routers []keyReport, newKey func() 
 	fingerprints := v1alpha1.KeyFingerprints(have.keys)
 	position := slices.Index(fingerprints, have.next)
 	switch {
-	case have.request == "" && (request == "" || request == have.done):
+	case have.request == "" && (request == "" || request == have.completedRequest):
 		return have, ""
 	case have.request == "" || position < 0: // a rotation starts, or the new key was removed from the Secret
 		if have.request == "" {
@@ -101,7 +101,7 @@ func nextKeys(have keyState, request string, routers []keyReport, newKey func() 
 		next.keys = have.keys[:1]
 		aim = "to use the new key"
 	default:
-		next.request, next.next, next.done = "", "", have.request
+		next.request, next.next, next.completedRequest = "", "", have.request
 		ready = func(r keyReport) bool { return r.stateKnown && slices.Equal(r.keys, fingerprints) }
 		aim = "to drop the old key"
 	}

@@ -39,10 +39,10 @@ func TestNextKeys(t *testing.T) {
 		return keyReport{name: "demo-0", stateKnown: true, keys: prints(keys...)}
 	}
 	under := func(keys ...string) keyState {
-		return keyState{keys: holds(keys...), request: "2", next: prints("new")[0], done: "1"}
+		return keyState{keys: holds(keys...), request: "2", next: prints("new")[0], completedRequest: "1"}
 	}
-	settled := keyState{keys: holds("old"), done: "1"}
-	finished := keyState{keys: holds("new"), done: "2"}
+	settled := keyState{keys: holds("old"), completedRequest: "1"}
+	finished := keyState{keys: holds("new"), completedRequest: "2"}
 	for name, c := range map[string]struct {
 		have    keyState
 		request string
@@ -67,9 +67,9 @@ func TestNextKeys(t *testing.T) {
 		"the request is taken back":      {under("old", "new"), "", []keyReport{router("old", "new")}, under("new", "old"), ""},
 		"another request meanwhile":      {under("old", "new"), "3", []keyReport{router("old", "new")}, under("new", "old"), ""},
 		"another request at the end":     {under("new"), "3", []keyReport{router("new")}, finished, ""},
-		"somebody took the new key away": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], done: "1"}, "2", []keyReport{router("old", "lost")}, under("old", "new"), ""},
-		"somebody took it away too late": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], done: "1"}, "2", []keyReport{router("lost", "old")},
-			keyState{keys: holds("old"), request: "2", next: prints("lost")[0], done: "1"}, "waits for routers"},
+		"somebody took the new key away": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("old", "lost")}, under("old", "new"), ""},
+		"somebody took it away too late": {keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "2", []keyReport{router("lost", "old")},
+			keyState{keys: holds("old"), request: "2", next: prints("lost")[0], completedRequest: "1"}, "waits for routers"},
 		"somebody added a key": {under("old", "theirs", "new"), "2", []keyReport{router("old", "theirs", "new")}, under("new", "old", "theirs"), ""},
 	} {
 		got, waits := nextKeys(c.have, c.request, c.routers, newTestKey)
@@ -142,7 +142,7 @@ func TestRotationNeverSplits(t *testing.T) {
 			}
 			pass(func() bool { return true })
 		}
-		if secret.request != "" || len(secret.keys) != 1 || (request != "" && secret.done != request) {
+		if secret.request != "" || len(secret.keys) != 1 || (request != "" && secret.completedRequest != request) {
 			t.Fatalf("seed %d: the request %q ended in %+v", seed, request, secret)
 		}
 	}

@@ -45,7 +45,7 @@ func status(cluster *v1alpha1.WampCluster, s *scope, o observation) v1alpha1.Wam
 	if len(s.memory.gossip.state.keys) == 0 { // the gossip key has not been read yet, for example because of spec.paused
 		out.GossipKey = cluster.Status.GossipKey
 	}
-	if done := s.memory.gossip.state.done; done != "" {
+	if done := s.memory.gossip.state.completedRequest; done != "" {
 		out.GossipKey = &v1alpha1.GossipKeyStatus{Rotated: done}
 	}
 	for _, hash := range o.view.ServingHashes() {

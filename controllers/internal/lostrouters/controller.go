@@ -135,7 +135,7 @@ func (r *Reconciler) updatePods(ctx context.Context, name types.NamespacedName, 
 	for _, pod := range changes.lost {
 		log.Info("took an unreachable router out of the Service", "pod", pod.Name, "node", pod.Spec.NodeName)
 	}
-	for _, pod := range changes.returned {
+	for _, pod := range changes.toReadmit {
 		err := markReady(ctx, r.Client, pod)
 		if err != nil {
 			return err

@@ -15,9 +15,9 @@ import (
 type plan struct {
 	// podKeptInService is a ready, reachable pod that stays in the Service. It is set whenever lost is not empty.
 	podKeptInService *corev1.Pod
-	// lost are the pods to remove from the Service, and returned are the pods to add again.
-	lost     []*corev1.Pod
-	returned []*corev1.Pod
+	// lost are the pods to remove from the Service, and toReadmit are the pods to add again.
+	lost      []*corev1.Pod
+	toReadmit []*corev1.Pod
 	// clearWasUnreachable are the pods from which to remove the condition that records their earlier unreachability, because all routers
 	// in the Service are reachable again.
 	clearWasUnreachable []*corev1.Pod
@@ -71,7 +71,7 @@ func decide(pods []*corev1.Pod, answers map[types.UID]probeResult, ownNode strin
 		case IsMarkedLost(pod) && got.ready() && readyUnlessMarkedLost(pod) && (listed[pod.Name] || serviceIsEmpty):
 			// Add the pod to the Service again only if a router in the Service lists it as a cluster member, or the Service
 			// is empty. That the operator reaches the pod is not enough, because both may be cut off from the other routers.
-			result.returned = append(result.returned, pod)
+			result.toReadmit = append(result.toReadmit, pod)
 		case isReadyAfterMarkedLost(pod) && reachesService:
 			result.clearWasUnreachable = append(result.clearWasUnreachable, pod)
 		}

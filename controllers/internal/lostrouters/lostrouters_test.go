@@ -80,8 +80,8 @@ func TestDecide(t *testing.T) {
 			answers[types.UID(name)] = c.answers[i]
 		}
 		got := decide(pods, answers, "")
-		if names(got.lost) != c.lost || names(got.returned) != c.returned {
-			t.Errorf("%s: lost %q and returned %q, want %q and %q", c.name, names(got.lost), names(got.returned), c.lost, c.returned)
+		if names(got.lost) != c.lost || names(got.toReadmit) != c.returned {
+			t.Errorf("%s: lost %q and returned %q, want %q and %q", c.name, names(got.lost), names(got.toReadmit), c.lost, c.returned)
 		}
 		if len(got.lost) > 0 && (got.podKeptInService == nil || slices.Contains(got.lost, got.podKeptInService)) {
 			t.Errorf("%s: no witness stays in the Service", c.name)
@@ -93,7 +93,7 @@ func TestClosedReadinessGateKeepsARouterOut(t *testing.T) {
 	gated := newPod("b", marked)
 	gated.Spec.ReadinessGates = []corev1.PodReadinessGate{{ConditionType: "example.com/load-balancer"}}
 	got := decide([]*corev1.Pod{newPod("a", ready), gated}, map[types.UID]probeResult{"a": lists("a b"), "b": lists("a b")}, "")
-	if len(got.returned) > 0 {
+	if len(got.toReadmit) > 0 {
 		t.Error("a pod with a closed readiness gate is put back")
 	}
 }

@@ -83,3 +83,35 @@ func TestBurstKeepsFrequentCollectionsNearTheMemoryLimit(t *testing.T) {
 		want("after the routers of the process have stopped", usual)
 	})
 }
+
+// endsWithFrequentGC is a context that has ended as soon as the GC percentage is lowered.
+type endsWithFrequentGC struct{ context.Context }
+
+func (endsWithFrequentGC) Err() error {
+	if readMetric("/gc/gogc:percent") == frequentGCPercent {
+		return context.Canceled
+	}
+	return nil
+}
+
+func (c endsWithFrequentGC) Done() <-chan struct{} {
+	done := make(chan struct{})
+	if c.Err() != nil {
+		close(done)
+	}
+	return done
+}
+
+// This test changes settings of the process, so it does not run in parallel.
+func TestStopRightAfterASampleRestoresTheGCPercentage(t *testing.T) {
+	const usual = 150
+	t.Setenv("GOGC", "") // to restore it
+	_ = os.Unsetenv("GOGC")
+	defer debug.SetGCPercent(debug.SetGCPercent(usual))
+	synctest.Test(t, func(t *testing.T) {
+		paceGC(endsWithFrequentGC{t.Context()}, func() int64 { return manyProcedures })
+		if got := readMetric("/gc/gogc:percent"); got != usual {
+			t.Errorf("GOGC is %d, want %d", got, usual)
+		}
+	})
+}

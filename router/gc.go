@@ -92,14 +92,18 @@ func paceGC(ctx context.Context, procedures func() int64) {
 	defer ticker.Stop()
 	var pace gcPacer
 	requested := false
-	for ctx.Err() == nil {
+	for {
 		select {
 		case <-ctx.Done():
+			if requested {
+				requestFrequentGC(false)
+			}
+			return
 		case <-ticker.C:
 		}
 		n := procedures()
 		short := n >= manyProcedures/2 && memoryShort() // with few procedures, skip reading the memory metrics
-		frequent := pace.sample(n, short) && ctx.Err() == nil
+		frequent := pace.sample(n, short)
 		if frequent != requested {
 			requestFrequentGC(frequent)
 			requested = frequent

@@ -165,8 +165,10 @@ func (p *peer) applyLine(ctx context.Context, line *view.State) {
 
 // markDisconnected records that p's state stream has ended for the given reason, and notifies the pages.
 func (h *hub) markDisconnected(p *peer, why string) {
+	p.hasFullStream = false // also if the stream never opened, so that another router can send the procedures
 	if p.connected {
-		p.connected, p.hasFullStream, p.lostAt = false, false, time.Now()
+		p.connected = false
+		p.lostAt = time.Now()
 		p.activity, p.statsSamples = activity{}, nil
 		p.reportedProblems = nil
 		p.failedCalls = nil

@@ -96,3 +96,27 @@ func TestListsGoOnWithoutTheFirstFullStreams(t *testing.T) {
 		}
 	})
 }
+
+func TestUnreachableRoutersLeaveTheFullStreamsToOthers(t *testing.T) {
+	for healthy := range 5 {
+		synctest.Test(t, func(t *testing.T) {
+			source := &fiveRouters{session: 1, down: []string{"r0", "r1", "r2", "r3", "r4"}, streams: map[string]*io.PipeWriter{}}
+			h := newHub(source)
+			defer h.close()
+			h.addPage(newPage("1"))
+			time.Sleep(time.Minute)
+			source.mu.Lock()
+			source.down = slices.Delete(source.down, healthy, healthy+1)
+			source.mu.Unlock()
+			time.Sleep(time.Minute + time.Millisecond) // between two attempts to connect
+
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			for name, p := range h.peers {
+				if want := name == fmt.Sprint("r", healthy); p.hasFullStream != want {
+					t.Errorf("only r%d answers, and hasFullStream is %v for %s", healthy, p.hasFullStream, name)
+				}
+			}
+		})
+	}
+}

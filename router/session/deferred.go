@@ -228,9 +228,8 @@ func (s *Session) ClientIsSlow() bool {
 }
 
 // FullFor reports whether a call with a payload of size bytes must wait because too much output is queued for the client.
-// Unlike Full, it leaves out the message that is being converted to the client's serialization, and counts the call's size
-// instead. Otherwise one large conversion would hold back the small calls behind it, and later events would overtake them.
-// As with Full, at most one message exceeds the connection's soft limit.
+// Unlike Full, it admits a burst of calls that wait only for conversion or compression, since the client is not slow then. A
+// call that must wait can be overtaken by events, skips its callee's turn in a rotation, and is dropped if its caller leaves.
 func (s *Session) FullFor(size int) bool { return s.queue.Load().fullFor(size) || s.conn.Full() }
 
 // Congested reports whether senders of events should wait: the session is Full, or many events are queued for conversion or

@@ -417,13 +417,34 @@ func TestDeferredCallsFillTheirCallee(t *testing.T) {
 		}
 		l.expect()
 		l.expectFreeLink()
-		if used := l.Metrics(1).Sum("client_memory_bytes"); used > 1<<20 {
-			t.Errorf("the callee's router holds %v bytes, far above outboundSoft", used)
+		if used := l.Metrics(1).Sum("client_memory_bytes"); used > 1280<<10 {
+			t.Errorf("the callee's router holds %v bytes, far above an eighth of outboundHard", used)
 		}
 		release()
 		time.Sleep(time.Second)
 		l.expect(want...)
 	})
+}
+
+func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
+	for _, kind := range []clientKind{converting, compressing} {
+		runLinked(t, kind, func(t *testing.T, l *linked) {
+			l.register(l.receiver, "echo", nil, l.note)
+			l.receiver.On(wamp.Interrupt, func(*wamptest.Message) {})
+			l.subscribe(l.receiver, "news", nil)
+			release := session.HoldEncoders(t)
+			for range 5 {
+				l.sender.StartCall("echo", "part", strings.Repeat("x", 100<<10)) // together twice outboundSoft
+			}
+			l.must(l.sender.Tell("news", "done"))
+			l.expect()
+			l.expectFreeLink()
+			l.sender.Kill()
+			l.expect()
+			release()
+			l.expect("1:part", "2:part", "3:part", "4:part", "5:part", "done")
+		})
+	}
 }
 
 func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {

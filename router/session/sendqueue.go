@@ -23,6 +23,9 @@ const (
 	// senders block. With limits in bytes alone, small events for many sessions could pile up minutes of work.
 	softEventLimit = 64
 	maxEvents      = 256
+	// Calls may queue up to 1/callBurstDivisor of the connection's hard limit. They stay below that limit even if JSON makes
+	// them six times as large, and below the size at which senders block.
+	callBurstDivisor = 8
 )
 
 // beforeEncoding is a test hook that runs before a queued message is converted or compressed. It is nil in production.
@@ -280,12 +283,12 @@ func (q *sendQueue) isRunning() bool { return q != nil && q.running.Load() }
 // may be nil.
 func (q *sendQueue) full() bool { return q != nil && q.check((*sendQueue).fullLocked) }
 
-// fullFor reports whether the queue is full, and would still be full if a message of size bytes replaced its first one. q may
-// be nil.
+// fullFor reports whether a call of size bytes must wait: the queue is full, and the call does not fit behind the message
+// that is being converted. q may be nil.
 func (q *sendQueue) fullFor(size int) bool {
 	return q != nil && q.check(func(q *sendQueue) bool {
 		out := q.session.sendBufferState()
-		return q.fullLocked() && q.bytes-q.messages[0].cost()+size+out.Unread > out.SoftLimit
+		return q.fullLocked() && q.bytes-q.messages[0].cost()+size+out.Unread > max(out.SoftLimit, out.HardLimit/callBurstDivisor)
 	})
 }
 

@@ -19,13 +19,25 @@ func (cl *calleeSide) Recheck(registration wamp.ID, match wamp.Match, uri string
 		cl.mu.Unlock()
 		return
 	}
-	d := access.Decide(cl.session.Role(), access.Request{Action: auth.Register, Match: match, URI: uri}, reg.authorizerAnswer.Load())
-	reg.hidesCallers = !d.Allows(auth.Disclose)
+	forbidden := cl.applyPermissions(reg)
 	cl.mu.Unlock()
-	if d.Refuses(auth.Register) {
-		cl.dealer.realm.NoteRevoked(cl.session.ID, match, uri)
-		cl.Revoke(registration, wamp.ErrNotAuthorized)
+	if forbidden {
+		cl.revokeForbidden(registration, match, uri)
 	}
+}
+
+// applyPermissions updates whether reg hides its callers, and reports whether the current permissions forbid reg. Called
+// with mu held.
+func (cl *calleeSide) applyPermissions(reg *registration) (forbidden bool) {
+	d := access.Decide(cl.session.Role(), access.Request{Action: auth.Register, Match: reg.match, URI: reg.uri}, reg.authorizerAnswer.Load())
+	reg.hidesCallers = !d.Allows(auth.Disclose)
+	return d.Refuses(auth.Register)
+}
+
+// revokeForbidden revokes a registration whose permission was removed. Its queued calls return to the cluster.
+func (cl *calleeSide) revokeForbidden(registration wamp.ID, match wamp.Match, uri string) {
+	cl.dealer.realm.NoteRevoked(cl.session.ID, match, uri)
+	cl.Revoke(registration, wamp.ErrNotAuthorized)
 }
 
 // RecheckGrant applies the current permissions to the registration that r describes, and revokes it if it is no longer

@@ -9,7 +9,7 @@ import (
 // session gets REGISTERED or ERROR. It blocks like Register.
 func (cl *calleeSide) RegisterInternal(match cluster.Match, uri string, invoke cluster.Policy, concurrency uint64) {
 	const request = 1
-	options := registerOptions{match: match, invoke: invoke, concurrency: concurrency}
+	options := registerOptions{match: match, invoke: invoke, concurrency: concurrency, internal: true}
 	id, err := cl.beginRegister(uri, &options)
 	if err != nil {
 		if refusal := refusalOf(err); refusal != nil {

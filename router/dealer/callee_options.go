@@ -17,6 +17,8 @@ type registerOptions struct {
 	force            bool // force_reregister
 	concurrency      uint64
 	authorizerAnswer *access.Answer // nil unless an authorizer allowed the REGISTER
+	// internal is true for a procedure that the router itself serves, which needs no permission.
+	internal bool
 }
 
 // parseRegister reads REGISTER.Options. Unknown options are ignored, as the WAMP specification

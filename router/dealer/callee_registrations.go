@@ -199,27 +199,27 @@ func (cl *calleeSide) applyOptions(r *registration, o *registerOptions) {
 	r.discloseCaller = o.discloseCaller
 }
 
-// finishRegister answers a REGISTER, and then checks the permission again, since the realm's permissions may have changed
-// meanwhile.
+// finishRegister answers a REGISTER, and revokes the registration if its permission was removed meanwhile.
 func (cl *calleeSide) finishRegister(via *backlog.Via, id, request wamp.ID, reg *cluster.Registration, options *registerOptions, err error) {
 	defer cl.session.EndChange()
-	cl.answerRegister(via, id, request, options, err)
+	forbidden := cl.answerRegister(via, id, request, options, err)
 	switch {
-	case err == nil:
-		cl.Recheck(id, reg.Match, reg.URI)
-	case !errors.Is(err, contract.ErrQuiescing):
+	case forbidden:
+		cl.revokeForbidden(id, reg.Match, reg.URI)
+	case err != nil && !errors.Is(err, contract.ErrQuiescing):
 		cl.noteRefusedRegistration(reg.Match, reg.URI, err.Error())
 	}
 }
 
 // answerRegister sends REGISTERED, or ERROR if err is set. It then writes the calls that were queued for the registration,
 // or returns them to the cluster.
-func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, options *registerOptions, err error) {
+// It reports whether the permissions now forbid the registration. In that case the calls stay queued until the revocation.
+func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, options *registerOptions, err error) (forbidden bool) {
 	cl.mu.Lock()
 	reg := cl.registrations[id]
 	if cl.sessionEnded || reg == nil {
 		cl.mu.Unlock()
-		return
+		return false
 	}
 	reg.pendingRegisters--
 	if err != nil {
@@ -232,7 +232,10 @@ func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, opti
 		cl.applyOptions(reg, options)
 		_ = send(cl.session, via, wamp.Message{Type: wamp.Registered, Request: request, ID: reg.clientVisibleID})
 	}
-	cl.dispatch(reg)
+	forbidden = reg.confirmed && !options.internal && cl.applyPermissions(reg)
+	if !forbidden {
+		cl.dispatch(reg)
+	}
 	var queued []*queuedCall
 	if !reg.confirmed && reg.pendingRegisters == 0 {
 		queued = cl.remove(id)
@@ -240,6 +243,7 @@ func (cl *calleeSide) answerRegister(via *backlog.Via, id, request wamp.ID, opti
 	cl.noteLoadChange(reg)
 	cl.unlock(nil)
 	cl.returnCalls(queued)
+	return forbidden
 }
 
 // remove removes a registration and returns its queued calls, unless another REGISTER for it is in

@@ -45,5 +45,5 @@
 // meanwhile, and then passes the call to the cluster again.
 //
 // A registration is provisional from REGISTER on, since calls can arrive before its confirmation. The permission to register
-// is checked again right after REGISTERED, as it may have changed.
+// is checked again before those calls are written, as it may have changed.
 package dealer

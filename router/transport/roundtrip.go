@@ -12,5 +12,5 @@ func (c livenessConn) BeginRoundTrip() {
 	}
 }
 
-// RoundTripsEnded reports whether the peer has answered all pings of BeginRoundTrip. It implements contract.RoundTripper.
-func (c livenessConn) RoundTripsEnded() bool { return c.p.peerReadSignals.roundTrips.Load() <= 0 }
+// OpenRoundTrips returns how many pings of BeginRoundTrip are unanswered. It implements contract.RoundTripper.
+func (c livenessConn) OpenRoundTrips() int { return max(0, int(c.p.peerReadSignals.roundTrips.Load())) }

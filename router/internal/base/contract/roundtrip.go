@@ -5,6 +5,6 @@ package contract
 type RoundTripper interface {
 	// BeginRoundTrip queues a ping behind all output. If the client cannot be pinged, the round trip never ends.
 	BeginRoundTrip()
-	// RoundTripsEnded reports whether the client has answered all pings of BeginRoundTrip.
-	RoundTripsEnded() bool
+	// OpenRoundTrips returns how many of these pings the client has not answered.
+	OpenRoundTrips() int
 }

@@ -29,8 +29,10 @@ type closeDelay struct {
 	// until is when the router stops waiting for another call. It is at most nextCallWait after the session was last seen
 	// with an open call.
 	until time.Time
-	// pinged is true if a ping was sent since the session was last seen with an open call.
-	pinged bool
+	// pings counts the pings since the session was last seen with an open call.
+	pings int
+	// pingedAt is when the last of these pings was sent. firstPongAt is zero until the first one is answered.
+	pingedAt, firstPongAt time.Time
 }
 
 // observe restarts the wait for the client's next call if the closing session has an open call. Call it before each
@@ -38,7 +40,8 @@ type closeDelay struct {
 func (n *closeDelay) observe(now time.Time) {
 	if calls, _ := n.session.Open(); calls > 0 {
 		n.until = now.Add(nextCallWait)
-		n.pinged = false
+		n.pings = 0
+		n.firstPongAt = time.Time{}
 	}
 }
 
@@ -54,22 +57,25 @@ func (n *closeDelay) expectsAnotherCall(now time.Time) bool {
 	if !hasTime || !now.Before(n.until) || h.session.Waiting() > 0 {
 		return false
 	}
-	n.limitToRoundTrip(now)
-	return true
+	return !n.clientIsIdle(now)
 }
 
-// limitToRoundTrip pings the client. Once the pong has arrived, it shortens the time that the closing session waits for
-// another call.
-func (n *closeDelay) limitToRoundTrip(now time.Time) {
+// clientIsIdle pings the client twice, and reports whether its program has had time to react to the last answer. A library
+// may read the first ping together with that answer, and send the pong before the program runs. The second ping follows
+// after clientReactionTime, and stays unanswered while the program blocks its event loop. The two round trips overlap.
+func (n *closeDelay) clientIsIdle(now time.Time) bool {
 	conn, ok := n.session.handler.session.Liveness().(contract.RoundTripper)
 	if !ok {
-		return
+		return false
 	}
-	if !n.pinged {
-		n.pinged = true
+	if n.pings == 0 || n.pings == 1 && now.Sub(n.pingedAt) >= clientReactionTime {
+		n.pings++
+		n.pingedAt = now
 		conn.BeginRoundTrip()
 	}
-	if conn.RoundTripsEnded() && n.until.Sub(now) > clientReactionTime {
-		n.until = now.Add(clientReactionTime)
+	open := conn.OpenRoundTrips()
+	if open < n.pings && n.firstPongAt.IsZero() {
+		n.firstPongAt = now
 	}
+	return open == 0 && now.Sub(n.firstPongAt) >= clientReactionTime
 }

@@ -12,7 +12,7 @@ import (
 
 // afterAnswerInDrain runs a test when a caller with some details of HELLO has got a result from a router that stops.
 // The caller's messages take delay to reach the router.
-func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duration, test func(*testing.T, *wamptest.Client)) {
+func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duration, test func(*testing.T, *routertest.Cluster, *wamptest.Client)) {
 	t.Helper()
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 		callee, caller := c.Join(1), c.JoinWith(0, details)
@@ -29,7 +29,7 @@ func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duratio
 		if _, err := caller.Await(reply); err != nil {
 			t.Fatal(err)
 		}
-		test(t, caller)
+		test(t, c, caller)
 		<-stopped
 	})
 }
@@ -37,7 +37,7 @@ func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duratio
 func TestStoppingRouterRefusesTheNextCall(t *testing.T) {
 	t.Parallel()
 	for _, delay := range []time.Duration{0, 30 * time.Millisecond, 100 * time.Millisecond, 170 * time.Millisecond} {
-		afterAnswerInDrain(t, nil, delay, func(t *testing.T, caller *wamptest.Client) {
+		afterAnswerInDrain(t, nil, delay, func(t *testing.T, _ *routertest.Cluster, caller *wamptest.Client) {
 			time.Sleep(15 * time.Millisecond) // the pong precedes the call
 			if _, err := caller.Call("app.work"); wamptest.URI(err) != wamp.ErrUnavailable {
 				t.Errorf("with a delay of %v the next call ended with %v, want %s", delay, err, wamp.ErrUnavailable)
@@ -59,11 +59,25 @@ func TestWaitForTheNextCallIsShort(t *testing.T) {
 		{true, 50 * time.Millisecond, 80 * time.Millisecond},
 	} {
 		details := map[string]any{"authextra": map[string]any{"repeats_calls": c.repeats}}
-		afterAnswerInDrain(t, details, c.delay, func(t *testing.T, caller *wamptest.Client) {
+		afterAnswerInDrain(t, details, c.delay, func(t *testing.T, _ *routertest.Cluster, caller *wamptest.Client) {
 			answered := time.Now()
 			caller.End()
 			if took := time.Since(answered); took > c.most {
 				t.Errorf("with repeats_calls: %v and a delay of %v the session ended after %v, want at most %v", c.repeats, c.delay, took, c.most)
+			}
+		})
+	}
+}
+
+// A program that blocks its event loop after the first pong sends nothing meanwhile. A delay on its path has the same effect.
+func TestStoppingRouterRefusesTheNextCallOfABusyProgram(t *testing.T) {
+	t.Parallel()
+	for _, busy := range []time.Duration{40 * time.Millisecond, 160 * time.Millisecond} {
+		afterAnswerInDrain(t, nil, 0, func(t *testing.T, c *routertest.Cluster, caller *wamptest.Client) {
+			time.Sleep(15 * time.Millisecond)
+			c.Net.SetPath(routertest.ClientIP, c.IP(0), memnet.Path{Delay: busy})
+			if _, err := caller.Call("app.work"); wamptest.URI(err) != wamp.ErrUnavailable {
+				t.Errorf("after %v of work the next call ended with %v, want %s", busy, err, wamp.ErrUnavailable)
 			}
 		})
 	}

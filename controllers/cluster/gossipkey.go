@@ -35,10 +35,10 @@ func readGossipKey(secret *corev1.Secret) (keyState, error) {
 		return keyState{}, err
 	}
 	return keyState{
-		keys:    keys,
-		request: secret.Annotations[resource.AnnotationKeyRequest],
-		next:    secret.Annotations[resource.AnnotationKeyNext],
-		done:    secret.Annotations[resource.AnnotationKeyDone],
+		keys:             keys,
+		request:          secret.Annotations[resource.AnnotationKeyRequest],
+		next:             secret.Annotations[resource.AnnotationKeyNext],
+		completedRequest: secret.Annotations[resource.AnnotationKeyDone],
 	}, nil
 }
 
@@ -129,7 +129,7 @@ func (r *Reconciler) recoverGossipKey(ctx context.Context, s *scope, version str
 	if !create {
 		return false, nil
 	}
-	state := keyState{keys: [][]byte{resource.NewGossipKey()}, done: requestedKey(s.cluster)}
+	state := keyState{keys: [][]byte{resource.NewGossipKey()}, completedRequest: requestedKey(s.cluster)}
 	return true, r.writeGossipKey(ctx, s, state, version, "created a Secret")
 }
 

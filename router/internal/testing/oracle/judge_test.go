@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
@@ -50,7 +51,7 @@ func (r *run) newJudge() *judge.Judge {
 			callee := inv.Registration.Callee.Of.(*session)
 			return callee.left || callee.expired || r.broken(callOf(inv.Call).life)
 		},
-		Refused:    func(c *judge.Call) bool { return r.sentAway(callOf(c)) },
+		Refused:    func(c *judge.Call) bool { return r.sentAway(callOf(c)) || r.refusedForMemory(callOf(c)) },
 		NoRoute:    func(c *judge.Call) bool { return r.addresseeLeaves(callOf(c)) },
 		Redirected: func(inv *judge.Invocation, later *judge.Call) bool { return r.crossed(callOf(inv.Call), callOf(later)) },
 		OrderGivenUp: func(inv *judge.Invocation) bool {
@@ -144,6 +145,21 @@ func (r *run) sentAway(c *call) bool {
 	when := span{c.life.from, c.from.life.to}
 	return len(c.invocations) == 0 && !c.from.open() && (r.draining(c.from, when) || c.from.stalls.has(c.life.from)) &&
 		(c.from.floods || !r.late(c.life.from+drainPause, c.from.life.to, c.from))
+}
+
+// refusedForMemory reports whether a busy callee's own call was refused while a flood had used up its router's memory. Other
+// callers wait for memory, but the router has to go on reading a callee's answers.
+func (r *run) refusedForMemory(c *call) bool {
+	if len(c.invocations) > 0 || !strings.Contains(c.message, "(limits.memory) is used up") {
+		return false
+	}
+	flooded := slices.ContainsFunc(r.calls, func(other *call) bool {
+		return other.from.floods && other.from.at == c.from.at && other.life.overlaps(c.life)
+	})
+	busy := slices.ContainsFunc(r.invocations, func(inv *invocation) bool {
+		return inv.callee == c.from && inv.life.overlaps(c.life.widen(transit))
+	})
+	return flooded && busy
 }
 
 // missedGoodbye reports whether the caller did not read for a second of a drain, and its connection was

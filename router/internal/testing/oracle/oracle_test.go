@@ -76,7 +76,7 @@ func (r *run) compare(oracle *run) {
 // determined reports whether the outcome of a call depends on no race.
 func (r *run) determined(c *call) bool {
 	p := c.procedure
-	if !p.stable() || r.ejected[p] || c.from.leaves > 0 || c.mayBeRefused() {
+	if !p.stable() || r.ejected[p] || c.from.leaves > 0 || c.mayBeRefused() || r.refusedForMemory(c) {
 		return false
 	}
 	ends := min(orForever(c.cancel), c.deadline())

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -306,6 +307,9 @@ func (s *session) encodeAndSend(ctx context.Context, o requestHead, body *outgoi
 	}
 	if body.progress != nil {
 		options = merged(Options{"receive_progress": true}, options)
+	}
+	if o.msgType == wamp.Call && body.policy != resendAlways && options["transaction_hash"] != nil && s.abilities.MarksRefusals {
+		options = merged(Options{refusals.NoRetryOption: true}, options)
 	}
 	if !s.abilities.AddressedCalls && o.msgType == wamp.Call && usesAddressing(o.uri, options) {
 		return 0, addressingUnsupportedError(s)

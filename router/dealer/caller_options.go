@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/clientlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -35,6 +36,8 @@ func (cl *callerSide) parseCallOptions(m *wamp.Message, may auth.Action) bool {
 			transparent = !value.IsNull()
 		case transactionHash:
 			custom = true
+		case refusals.NoRetryOption:
+			cl.noRetry, _ = value.Bool()
 		case addressed.Option: // setTargetCallee parses the value
 			cl.call.Flags |= cluster.Addressed
 		case "rkey":

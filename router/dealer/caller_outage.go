@@ -58,8 +58,12 @@ func (c *call) retryInOutage() bool {
 }
 
 // callerRetries reports whether the caller's client library would retry the call if a router refused it. This project's
-// client libraries announce that feature, and set a transaction hash on each call that they would retry.
+// client libraries announce that feature, and set a transaction hash on each call that they would retry. The Go client
+// marks its other calls with a hash by the option no_retry.
 func (c *call) callerRetries(s *callCopy) bool {
+	if c.extras != nil && c.extras.noRetry {
+		return false
+	}
 	_, hasHash := s.call.Details.Get(transactionHash)
 	return hasHash && c.client.session.RepeatsCalls()
 }

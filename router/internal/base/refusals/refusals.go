@@ -20,6 +20,9 @@ import (
 const (
 	// NotExecutedKey is the keyword argument, with the value true, by which the caller's router states that a call was not executed.
 	NotExecutedKey = "refused_by_router"
+	// NoRetryOption is the CALL option, with the value true, by which a client states that it will not retry a refusal of a
+	// call that has a transaction hash. The router then does not retry that call during the outage of an HTTP service.
+	NoRetryOption = "no_retry"
 	// CrossbarOverloaded replaces wamp.error.timeout in the Crossbar dialect, for a call that spec.queue refuses.
 	CrossbarOverloaded = "crossbar.error.max_concurrency_reached"
 	// SessionEndingText is the text for a call that is refused because the router ends the session of its caller.

@@ -1,8 +1,10 @@
 package http_test
 
 import (
+	"errors"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -68,6 +70,47 @@ func TestCallerThatRetriesOutlastsTheRestartOfAnHTTPService(t *testing.T) {
 		}
 		if _, err := caller.Await(answer); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+// The HTTP service is back for the fifth request, which only a retried call makes.
+func TestOnlyGoCallsWithRetryOutlastTheRestartOfAnHTTPService(t *testing.T) {
+	t.Parallel()
+	backend := newHTTPBackend(t)
+	served := suite.Serve(t, suite.RealmYAML("realm1", suite.Everything)+serviceYAML(backend, "retries: 1", "idempotent: true", "reroute: true"))
+	awaitCallees(t, 1, served.Router)
+	caller, err := client.Dial(t.Context(), client.Config{Addresses: []string{suite.WebSocket(served.Router)}, Realm: "realm1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(caller.Close)
+	call := func(options any) error {
+		ended := make(chan error, 1)
+		go func() {
+			_, err := caller.Call(t.Context(), suite.URI, options)
+			ended <- err
+		}()
+		for _, status := range []int{502, 503, 503, 503, 200} {
+			select {
+			case request := <-backend.requests:
+				request.answer(status, "")
+			case err := <-ended:
+				return err
+			}
+		}
+		return <-ended
+	}
+	for _, c := range []struct {
+		options any
+		want    error
+	}{
+		{client.Options{"transaction_hash": "a"}, client.ErrCanceled},
+		{client.CallOptions{TransactionHash: "b"}, client.ErrCanceled},
+		{client.CallOptions{TransactionHash: "c", Retry: true}, nil},
+	} {
+		if err := call(c.options); !errors.Is(err, c.want) {
+			t.Errorf("%+v: got %v, want %v", c.options, err, c.want)
 		}
 	}
 }

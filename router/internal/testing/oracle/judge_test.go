@@ -237,7 +237,7 @@ func (r *run) crossed(earlier, later *call) bool {
 	}
 	waited := span{earlier.life.from, earlier.invocations[0].life.from}
 	leaves := slices.ContainsFunc(r.registrations[p], func(reg *registration) bool {
-		return waited.widen(transit).has(reg.life.to) || r.draining(reg.callee, waited)
+		return waited.widen(transit).has(reg.life.to) || r.draining(reg.callee, waited) || r.routerKilled(reg.callee, waited)
 	})
 	if r.cluster.Size() == 1 || r.late(later.life.from, later.invocations[0].life.from, later.invocations[0].callee) {
 		return false
@@ -246,6 +246,14 @@ func (r *run) crossed(earlier, later *call) bool {
 		return r.followedAtOnce(earlier)
 	}
 	return (p.concurrency > 0 || leaves) && later.life.from-earlier.life.from < transit
+}
+
+// routerKilled reports whether the router of a session was killed within a span. A client that does not read notices the
+// end of its session only later.
+func (r *run) routerKilled(s *session, when span) bool {
+	return slices.ContainsFunc(r.outages, func(o *outage) bool {
+		return o.kind == kill && o.replica == s.at && when.has(o.from) && s.life.has(o.from)
+	})
 }
 
 // otherCalleeStalled reports whether a call may first have been sent to a callee that did not read, and that is not the

@@ -143,8 +143,10 @@ func (r *run) checkRotation(p *procedure) {
 // sentAway reports whether a call was not executed because a drain was about to end its session.
 func (r *run) sentAway(c *call) bool {
 	when := span{c.life.from, c.from.life.to}
+	// A call may wait for busy callees until the drain runs out of time. checkIdleCallees checks that they were busy.
+	queuedUntilTimeout := c.from.expired && c.procedure.concurrency > 0
 	return len(c.invocations) == 0 && !c.from.open() && (r.draining(c.from, when) || c.from.stalls.has(c.life.from)) &&
-		(c.from.floods || !r.late(c.life.from+drainPause, c.from.life.to, c.from))
+		(c.from.floods || queuedUntilTimeout || !r.late(c.life.from+drainPause, c.from.life.to, c.from))
 }
 
 // refusedForMemory reports whether a busy callee's own call was refused while a flood had used up its router's memory. Other

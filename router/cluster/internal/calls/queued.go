@@ -46,7 +46,7 @@ func (r *routing) Send(creditFrom *registry.Entry) waiting.SendResult {
 }
 
 // SendToOwnSession delivers a call that a session makes to itself, even while new calls are paused so that the session can
-// finish its open calls for a handover. own is true if delivery was tried, and sent if it succeeded. It implements
+// finish its open calls for a handover. own is true if callee is the caller, and sent if it got the call. It implements
 // waiting.Request.
 func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	x := r.wait.queues.x
@@ -55,7 +55,8 @@ func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 		return false, false
 	}
 	if x.paused(q.Procedure(), q.Callees(), callee) && !finishing(q.Callees(), callee) {
-		return false, false
+		// The pause can end at any moment, so the queue must hold back the session's later calls.
+		return true, false
 	}
 	return true, x.deliverTo(calleeOf(callee), q.Procedure(), callee.Stamp, r, r.caller) == 0
 }

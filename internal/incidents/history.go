@@ -61,8 +61,8 @@ const CallsRejected = string(view.CallsFail) + " rejected"
 // MaxDelayReportInterval is the longest interval between two reports of a handover that is still delayed.
 const MaxDelayReportInterval = 75 * time.Second
 
-// ExitKind says whether an instance stopped cleanly or crashed. It is empty if that is unknown, or if the router ended the
-// session.
+// ExitKind is the way an instance ended: a clean stop or a crash. It is empty if the cause is unknown, or if the router
+// ended the session.
 type ExitKind string
 
 // The ways in which an instance can end its session.
@@ -92,7 +92,7 @@ type Change struct {
 	ID string `json:"id,omitempty"`
 	// MoreProcedures is true if the same happened to further procedures, which were not recorded.
 	MoreProcedures bool `json:"more,omitempty"`
-	// ExitKind says whether the instance stopped or crashed, if this change was caused by an instance leaving.
+	// ExitKind distinguishes a clean stop from a crash. It is set only if the end of an instance caused this change.
 	ExitKind ExitKind `json:"ending,omitempty"`
 	// Detail states a problem, or names the changed manifests.
 	Detail string `json:"detail,omitempty"`

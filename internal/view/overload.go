@@ -29,7 +29,7 @@ type Overload struct {
 	RecentRefusals uint64 `json:"recentRefusals,omitempty"`
 	// RecentlyGivenUp is the number of calls that their callers have canceled or left in the last minute, before any result.
 	RecentlyGivenUp uint64 `json:"recentlyGivenUp,omitempty"`
-	// Remedy tells the user which settings to change to relieve the overload.
+	// Remedy names the settings that the user can change to relieve the overload.
 	Remedy string `json:"remedy"`
 }
 

@@ -49,7 +49,7 @@ func (p *historyReplay) needs(rule HistoryRule, e *cluster.Event) bool {
 
 // historyReplays holds the positions of all readers that are replaying a realm's history.
 type historyReplays struct {
-	// count is len(all), so that a publication needs no lock while there is no replay.
+	// count is the number of running replays. It is atomic, so that a publication needs no lock while no replay runs.
 	count atomic.Int32
 	// mu is locked after history.mu.
 	mu      sync.Mutex

@@ -69,7 +69,7 @@ func (h *history) bounds(match wamp.Match, uri string) (dropped cursor.Position,
 	return dropped, since
 }
 
-// awaitHistory gives a router that has just started time to receive older events from the other routers. It waits, for at
+// awaitHistory waits until a newly started router has received older events from the other routers. It waits, for at
 // most missingEventWait, while the local event history of a topic or pattern is new and does not reach back to the position
 // from.
 func (b *Broker) awaitHistory(ctx context.Context, match wamp.Match, uri string, from cursor.Position) {

@@ -219,7 +219,7 @@ func (s *session) resendCall(ctx context.Context, o requestHead, body *outgoingC
 	return id, err
 }
 
-// leaveResendQueue gives up the call's position in the resend queue, if it has one, so that later calls can proceed.
+// leaveResendQueue removes the call from the resend queue, if the call is queued, so that later calls can proceed.
 func (c *outgoingContent) leaveResendQueue() {
 	if c.resend != nil {
 		close(c.resend.done)

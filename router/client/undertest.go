@@ -16,7 +16,8 @@ func init() {
 	inside.Attach = func(service any, dial inside.Dial) (inside.Service, error) { return service.(*Service).attach(dial) }
 }
 
-// serviceUnderTest gives package clienttest control of a Service and its jobs. It implements inside.Service.
+// serviceUnderTest is the adapter through which package clienttest controls a Service and its jobs. It implements
+// inside.Service.
 type serviceUnderTest struct {
 	service *Service
 	jobs    []*job

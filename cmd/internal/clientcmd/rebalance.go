@@ -14,7 +14,7 @@ import (
 const (
 	// reconnectTimeout is how long "rebalance" waits for disconnected clients to reconnect.
 	reconnectTimeout = 15 * time.Second
-	// Rebalancing gives up after maxRoundsWithoutProgress rounds without improvement, once those rounds have moved at least
+	// Rebalancing stops after maxRoundsWithoutProgress rounds without improvement, once those rounds have moved at least
 	// maxMovesWithoutProgress clients per router. With fewer moves, all clients could have returned to full routers by chance.
 	maxRoundsWithoutProgress, maxMovesWithoutProgress = 5, 20
 )

@@ -41,7 +41,9 @@ func (c *certificate) load() error {
 	if err != nil {
 		return fmt.Errorf("reading the certificate of the client port: %w", err)
 	}
-	c.current, c.loadedFiles, c.lastCheck = &pair, read, time.Now()
+	c.current = &pair
+	c.loadedFiles = read
+	c.lastCheck = time.Now()
 	return nil
 }
 

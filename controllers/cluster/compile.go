@@ -47,7 +47,9 @@ func (r *Reconciler) compileSnapshot(ctx context.Context, s *scope) error {
 		// them with.
 		r.Watcher.Forget(s.name)
 	}
-	m.compiled, m.generation, m.clusterSize = compiled, s.cluster.Generation, routers
+	m.compiled = compiled
+	m.generation = s.cluster.Generation
+	m.clusterSize = routers
 	// After a failed read of a Secret, do not delay the next compilation. Otherwise the next reconcile would skip the read
 	// and appear to succeed.
 	if len(s.failures) == failures {

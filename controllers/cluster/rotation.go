@@ -101,7 +101,9 @@ func nextKeys(have keyState, request string, routers []keyReport, newKey func() 
 		next.keys = have.keys[:1]
 		aim = "to use the new key"
 	default:
-		next.request, next.next, next.completedRequest = "", "", have.request
+		next.request = ""
+		next.next = ""
+		next.completedRequest = have.request
 		ready = func(r keyReport) bool { return r.stateKnown && slices.Equal(r.keys, fingerprints) }
 		aim = "to drop the old key"
 	}

@@ -87,7 +87,11 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 		defer largeDeliveries.Take(size)()
 	}
 	d := deliveries.Get().(*delivery)
-	d.event, d.audience, d.except, d.publisher, d.broker = e, o.audience, except, o.localPublisher, b
+	d.event = e
+	d.audience = o.audience
+	d.except = except
+	d.publisher = o.localPublisher
+	d.broker = b
 	d.inHistory, d.positionAfter = o.inHistory, o.positionAfter
 	d.large = e.Via.TooMuchWork(e.Payload.Size() + len(e.Details.Raw))
 	d.m.Type = wamp.Event

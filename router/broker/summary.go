@@ -69,7 +69,8 @@ func (b *Broker) applyHistorySummary(summary wamp.Dict) {
 		j.detectVeryLateEvents(t.droppedUpTo)
 	}
 	h.mu.Unlock()
-	if j.detectVeryLateEvents(j.lostUpTo); j.hasVeryLateEvents {
+	j.detectVeryLateEvents(j.lostUpTo)
+	if j.hasVeryLateEvents {
 		j.hasVeryLateEvents = false
 		// Use a goroutine, because the reader of one router link must not block on writing to another.
 		go b.reportLoss("a long split has healed")

@@ -71,7 +71,9 @@ func (m *Machine) decideRegisterRequest(from *Peer, a *registerRequest, probe ui
 	if g.Error != "" && m.postponeRefusal(from, a, probe) {
 		return
 	}
-	g.RequestNumber, g.Epoch, g.Key = a.RequestNumber, epoch, a.Key
+	g.RequestNumber = a.RequestNumber
+	g.Epoch = epoch
+	g.Key = a.Key
 	m.answerRegisterRequest(from, g)
 }
 

@@ -62,7 +62,9 @@ func (o *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
 		if _, follows := v.Follows(); follows {
 			o.current.Term = v.Tenure(e).Term
 		}
-		o.last, o.lastPosition, o.maxFailoverPosition = o.current, e.Place(), e.Place()
+		o.last = o.current
+		o.lastPosition = e.Place()
+		o.maxFailoverPosition = e.Place()
 	}
 }
 
@@ -218,7 +220,10 @@ func (m *Machine) recordChange(w *activeCalleeTracker, v *registry.CalleeList, n
 		w.noteFailure(v, standing.Cause(change.To.Cause), m.Now)
 	}
 	w.lastPreferredInstance = 0
-	w.last, w.lastPosition, w.lastRemovalCause, w.lastLostWhileIsolated = now, position, "", false
+	w.last = now
+	w.lastPosition = position
+	w.lastRemovalCause = ""
+	w.lastLostWhileIsolated = false
 }
 
 // Activation returns the active callee of a procedure.

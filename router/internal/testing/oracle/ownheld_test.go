@@ -1,14 +1,24 @@
 package oracle
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
 
 // A session calls a procedure with failover before registering it. Its election can end while the router is going through
 // the held calls. That is a race between two goroutines, so the test has several rounds.
 func TestHeldCallsToTheirOwnSessionKeepTheirOrder(t *testing.T) {
-	const seedWithSuchASession = 301646
-	for range 6 {
-		p := generate(seedWithSuchASession)
-		if found := execute(t, p, 1, nil).report("one"); found != "" {
+	for seed := range uint64(6) {
+		caller := &program{format: wamp.MessagePack}
+		own := &procedure{uri: "app.own", invoke: "single", concurrency: 10, hold: 5000 * ms, failover: true, callees: []*program{caller}}
+		caller.offers = []offer{{procedure: own, from: 800 * ms}}
+		p := &plan{seed: seed, programs: []*program{caller}, procedures: []*procedure{own}}
+		for number := range 2000 {
+			p.jobs = append(p.jobs, &job{number: number, caller: caller, procedure: own, at: 200 * ms, work: ms})
+		}
+		found := execute(t, p, 1, nil).report("one")
+		if found != "" {
 			t.Fatalf("%s%v", found, p)
 		}
 	}

@@ -54,7 +54,7 @@ func (r *routing) SendToOwnSession(callee *registry.Entry) (own, sent bool) {
 	if !r.dealerCall().IsFromSession(callee.Session) {
 		return false, false
 	}
-	if x.paused(q.Procedure(), q.Callees(), callee) && !finishing(q.Callees(), callee) {
+	if !r.wait.queues.TakesOwnCalls(q.Procedure(), q.Callees(), callee) {
 		// The pause can end at any moment, so the queue must hold back the session's later calls.
 		return true, false
 	}

@@ -305,6 +305,12 @@ func (queues *realmQueues) Paused(p *registry.Procedure, list *registry.CalleeLi
 	return queues.x.paused(p, list, callee)
 }
 
+// TakesOwnCalls reports whether callee may get the calls that its own session makes: it is not paused, or is finishing its
+// open invocations before a handover. It implements waiting.Router.
+func (queues *realmQueues) TakesOwnCalls(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool {
+	return !queues.x.paused(p, list, callee) || finishing(list, callee)
+}
+
 // TakesCallbacks reports whether callee is finishing its open invocations, and meanwhile still accepts nested calls that
 // their handlers may have caused. It implements waiting.Router.
 func (queues *realmQueues) TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool {

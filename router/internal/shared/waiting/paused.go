@@ -78,8 +78,26 @@ func (q *Queue) retryLater(key pausedCallKey) {
 
 // retryPaused routes all calls again once it is time to retry a failed delivery to a paused callee.
 func (q *Queue) retryPaused() {
-	if !q.retryAt.IsZero() && !q.m.now.Before(q.retryAt) {
-		q.retries = retries{}
-		q.invalidate()
+	if q.retryAt.IsZero() || q.m.now.Before(q.retryAt) {
+		return
 	}
+	if q.retryWouldFail() {
+		q.retryAt = q.m.now.Add(PollInterval)
+		q.wakeWithin(PollInterval)
+		return
+	}
+	q.retries = retries{}
+	q.invalidate()
+}
+
+// retryWouldFail reports whether all callees in heldBack still accept no call, not even from their own sessions. That can
+// last for a whole handover, during which each retry would route all calls in vain.
+func (q *Queue) retryWouldFail() bool {
+	for key := range q.heldBack {
+		t := q.byStamp[key.callee]
+		if t == nil || q.m.router.TakesOwnCalls(q.procedure, q.callees, t.callee) {
+			return false
+		}
+	}
+	return true
 }

@@ -21,6 +21,9 @@ type Router interface {
 	HoldBegan()
 	// Paused reports whether calls for callee must wait although it is registered, as during a handover.
 	Paused(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool
+	// TakesOwnCalls reports whether callee may get the calls that its own session makes. It is false, for example, for a
+	// standby that is about to become active.
+	TakesOwnCalls(p *registry.Procedure, list *registry.CalleeList, callee *registry.Entry) bool
 	// TakesCallbacks reports whether callee is finishing its open calls before a handover, but still accepts new calls that
 	// may be nested in those open calls.
 	TakesCallbacks(list *registry.CalleeList, callee *registry.Entry) bool

@@ -53,6 +53,11 @@ spec:
   http: {url: %q}
 `
 
+func (w *world) declareHTTPProcedure(url string) {
+	documents := w.write("next", fmt.Sprintf(openRealm+httpProcedure, "", url))
+	must(w.t, os.Rename(documents, filepath.Join(w.dir, "documents.yaml")))
+}
+
 // A proxy answers the first request with 502, and the next ones with 503 until the backend has restarted.
 func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 	for _, file := range []string{"waiting.py", "waiting.js"} {
@@ -69,12 +74,32 @@ func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 				}
 			}))
 			defer backend.Close()
-			documents := w.write("next", fmt.Sprintf(openRealm+httpProcedure, "", backend.URL))
-			must(w.t, os.Rename(documents, filepath.Join(w.dir, "documents.yaml")))
+			w.declareHTTPProcedure(backend.URL)
 			caller := w.start(file, "caller") // it retries until the procedure exists
 			caller.exitStatus()
 			return caller.output()
 		}}
 		t.Run(file, func(t *testing.T) { compare(t, s) })
 	}
+}
+
+// A script passes an order number as the transaction hash, and has its own fallback for a backend that stays down.
+func TestCommandWithATransactionHashIsNotRetriedThroughAnOutage(t *testing.T) {
+	compare(t, scenario{release: "0.12.0", outcome: "6 requests", play: func(w *world) string {
+		var requests atomic.Int32
+		backend := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
+			if requests.Add(1) == 1 {
+				out.WriteHeader(http.StatusBadGateway)
+				return
+			}
+			out.WriteHeader(http.StatusServiceUnavailable)
+		}))
+		defer backend.Close()
+		w.declareHTTPProcedure(backend.URL)
+		w.await(func() bool { // until the procedure exists
+			w.runWamp(nil, "call", "com.desk.work", "--option", "transaction_hash=order-7", "--address", w.replica.Address)
+			return requests.Load() > 0
+		})
+		return fmt.Sprint(requests.Load(), " requests")
+	}})
 }

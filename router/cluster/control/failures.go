@@ -25,6 +25,9 @@ type failureCount struct {
 	// unplanned counts the instance's failures since it last left without a crash, as it does in a rolling release. See
 	// standing.Standing.Crashed.
 	unplanned int
+	// recovered is true if the instance has been healthy for its whole failback wait since its last failure. It then keeps its
+	// preference when it restarts. Its next failure clears the flag.
+	recovered bool
 }
 
 // noteFailure updates the failure count of the last active callee, if failover.prefer names it. cause is why it was
@@ -45,10 +48,29 @@ func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause
 	count := o.failures[o.lastPreferredInstance]
 	count.all++
 	count.unplanned++
+	count.recovered = false
 	if cause == standing.CalleeLeft && !o.hasLastCrashed(v) {
 		count.unplanned = 0
 	}
 	o.failures[o.lastPreferredInstance] = count
+}
+
+// noteRecoveries marks the failed instances in v whose failback wait is over. A standby's failures are otherwise remembered
+// until it has been active again, and would demote it in a rolling release at any later time.
+func (o *activeHistory) noteRecoveries(v *registry.CalleeList) {
+	if len(o.failures) == 0 {
+		return
+	}
+	for i := range v.Entries {
+		e := &v.Entries[i]
+		s := e.Standing()
+		count, hasFailed := o.failures[s.Identity]
+		handicap, _ := e.Handicap()
+		if hasFailed && s.Settled && !s.Left && handicap == 0 {
+			count.recovered = true
+			o.failures[s.Identity] = count
+		}
+	}
 }
 
 // hasLastCrashed reports whether the last active callee has crashed. Its registration may have left v already.

@@ -133,6 +133,7 @@ func (m *Machine) observeActiveCallee(w *activeCalleeTracker, v *registry.Callee
 		m.Out.ChangedProcedures = append(m.Out.ChangedProcedures, w.key)
 	}
 	w.maxFailoverPosition = max(w.maxFailoverPosition, v.LatestPlace())
+	w.noteRecoveries(v)
 	if e != nil && e.Standing().Rank > 0 {
 		w.lastPreferredInstance = e.Standing().Identity
 	}

@@ -119,3 +119,47 @@ func TestInstanceThatCrashedTwiceKeepsItsPreferredName(t *testing.T) {
 		s.answers(2, "b")
 	})
 }
+
+func TestRecoveredStandbyKeepsItsPreferenceWhenItRestarts(t *testing.T) {
+	t.Parallel()
+	const failover = "failover: {prefer: ['east-*'], failbackAfter: 10s}"
+	declarations := map[string]string{
+		"service":   routertest.Service("svc", failover),
+		"exclusive": majorityOfThree + routertest.Service("svc", failover),
+		"procedure": routertest.Procedure("svc.a", "invoke: first, "+failover),
+	}
+	for kind, documents := range declarations {
+		t.Run(kind, func(t *testing.T) {
+			withFenced(t, "first", documents, func(_ *testing.T, f *fenced) {
+				east := []*instance{f.start(0, "east-0"), f.start(1, "east-1")}
+				f.start(2, "west")
+				time.Sleep(2 * time.Second)
+				restart := func(i int) {
+					time.Sleep(time.Second)
+					east[i] = f.start(2, east[i].name)
+					time.Sleep(2 * time.Second)
+				}
+				for step := range 4 {
+					f.duringCall(east[step%2].Kill)
+					restart(step % 2)
+				}
+				f.servedBy("west", "svc.a")
+				time.Sleep(30 * time.Second)
+				f.servedBy("east-0", "svc.a")
+
+				east[1].sayGoodbye()
+				restart(1)
+				east[0].sayGoodbye()
+				restart(0)
+				f.servedBy("east-1", "svc.a")
+
+				// One more crash demotes the recovered instance again.
+				f.duringCall(east[1].Kill)
+				restart(1)
+				east[0].sayGoodbye()
+				restart(0)
+				f.servedBy("west", "svc.a")
+			})
+		})
+	}
+}

@@ -163,8 +163,7 @@ func (m *Machine) updatePreferenceRank(c *candidate) {
 	s := &c.next
 	s.Rank = m.rank(c)
 	handicap, _ := c.entry.Handicap()
-	lostToOthers := m.members.CutOff && len(m.host.Peers()) > 0
-	if handicap > 0 || lostToOthers {
+	if handicap > 0 || m.mayBeLostToOthers(c) {
 		m.restartFailbackWait(c)
 		return
 	}
@@ -187,6 +186,16 @@ func (m *Machine) updatePreferenceRank(c *candidate) {
 	if !s.Settled {
 		m.wakeAt(c, settlesAt)
 	}
+}
+
+// mayBeLostToOthers reports whether other routers may be electing an instance without c, because this router is cut off. The
+// last running router also counts as cut off, so the result is false while it has the active instance and all standbys.
+func (m *Machine) mayBeLostToOthers(c *candidate) bool {
+	if !m.members.CutOff || len(m.host.Peers()) == 0 {
+		return false
+	}
+	isRemote := func(e *registry.Entry) bool { return e.Member != m.self }
+	return c.list.Holder() == nil || c.list.Find(isRemote) != nil
 }
 
 // demoteIfFailing gives a negative rank (degree of preference) to a standby that has repeatedly failed while active. Two

@@ -220,6 +220,20 @@ func TestLastRouterFailsBack(t *testing.T) {
 	})
 }
 
+func TestLossOfRoutersWithoutInstancesDelaysNoFailback(t *testing.T) {
+	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 30s}"), func(_ *testing.T, f *fenced) {
+		f.start(2, "west")
+		time.Sleep(time.Second)
+		f.start(2, "east")
+		time.Sleep(20 * time.Second)
+		f.c.Kill(0)
+		f.c.Kill(1)
+		time.Sleep(8 * time.Second)
+		f.servedBy("west", "svc.a")
+		f.answersWithin("east", 4*time.Second)
+	})
+}
+
 func TestInstanceThatRegisteredAgainStaysAheadOfANewcomer(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
 		only := f.start(0, "only", "svc.a")

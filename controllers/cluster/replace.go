@@ -315,6 +315,10 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		stateKnown: replica.Believed && replica.State != nil,
 		stateError: strings.TrimRight(replica.Trouble, "."),
 	}
+	image := traitsOf(set).Image
+	p.hasNewImage = slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
+		return c.Name == resource.ContainerName && c.Image == image
+	})
 	if p.stateKnown {
 		p.hasLatestSnapshot = s.memory.compiled.TooLarge() || replica.State.Documents.Hash == s.memory.compiled.Hash
 		p.snapshotError = strings.TrimRight(replica.State.Documents.Error, ".")

@@ -125,6 +125,9 @@ type rolloutPod struct {
 	stopping, ready, running bool
 	// hasRun is true if the router container has been started before, and the kubelet would restart it.
 	hasRun bool
+	// hasNewImage is true if the pod already has the router image of the StatefulSet's template. Keeping such a pod does not
+	// protect it from an image that has failed in another WampCluster.
+	hasNewImage bool
 	// markedLost is true if the pod is unready only because an operator could not reach it, and that operator may itself be
 	// cut off.
 	markedLost bool
@@ -218,7 +221,7 @@ func (v rolloutView) unlessBlocked(p rolloutPod, stop decision) decision {
 		return stop
 	case preventsStart(v.listenerProblem):
 		return decision{action: actionWait, reason: v.listenerProblem.Reason, message: v.listenerProblem.Message}
-	case v.canaryCluster != nil && (p.ready || v.canaryCluster.State == trial.Failed):
+	case v.canaryCluster != nil && (p.ready || v.canaryCluster.State == trial.Failed && !p.hasNewImage):
 		return v.awaitCanary(p)
 	case v.obstacle.Uncertain && v.longOutage && mayOverride:
 		return stop

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -274,6 +275,32 @@ func TestWhenAnUnreadyPodStays(t *testing.T) {
 		got := decide(v)
 		if (got.action == actionWait) != want {
 			t.Fatalf("%+v for %+v", got, v)
+		}
+	}
+}
+
+// A node drain can give a waiting WampCluster the new image. If its router then crashes, a corrected spec must reach it.
+func TestFailedTrialKeepsOnlyCrashingPodsWithAnotherImage(t *testing.T) {
+	set := &appsv1.StatefulSet{}
+	set.Spec.Replicas = new(int32(1))
+	set.Spec.Template.Spec.Containers = []corev1.Container{{Name: resource.ContainerName, Image: "router:2"}}
+	set.Status.UpdateRevision = "corrected"
+	s := &scope{name: types.NamespacedName{Name: "demo"}}
+	for image, want := range map[string]action{"router:1": actionWait, "router:2": actionRemove} {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "demo-0"}}
+		pod.Spec.Containers = []corev1.Container{{Name: resource.ContainerName, Image: image}}
+		pod.Status.Phase = corev1.PodRunning
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
+			Name:  resource.ContainerName,
+			State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}},
+		}}
+		got := decide(rolloutView{
+			desired:       1,
+			pods:          []rolloutPod{rolloutPodOf(s, set, pod, false)},
+			canaryCluster: &trial.Cluster{State: trial.Failed},
+		})
+		if got.action != want {
+			t.Errorf("pod with %s: got %+v, want %s", image, got, want)
 		}
 	}
 }

@@ -219,6 +219,9 @@ func (v rolloutView) unlessBlocked(p rolloutPod, stop decision) decision {
 	switch {
 	case !p.ready && !p.hasRun, v.forced && mayOverride:
 		return stop
+	case v.forced && v.longOutage:
+		// No working router is left to lose, and the crashing pods may fill the quota that the missing pod needs.
+		return stop
 	case preventsStart(v.listenerProblem):
 		return decision{action: actionWait, reason: v.listenerProblem.Reason, message: v.listenerProblem.Message}
 	case v.canaryCluster != nil && (p.ready || v.canaryCluster.State == trial.Failed && !p.hasNewImage):

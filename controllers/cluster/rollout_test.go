@@ -270,7 +270,7 @@ func TestWhenAnUnreadyPodStays(t *testing.T) {
 
 		lastResort := v.obstacle.Uncertain && v.longOutage && !missing
 		held := failedTrial || v.listenerProblem != nil || refused && !lastResort
-		overridden := v.forced && !missing
+		overridden := v.forced && (!missing || v.longOutage)
 		want := broken || v.pods[0].hasRun && held && !overridden
 		got := decide(v)
 		if (got.action == actionWait) != want {

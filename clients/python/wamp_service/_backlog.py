@@ -28,6 +28,10 @@ class Backlog(Generic[Tag]):
         return len(self._items)
 
     @property
+    def size(self) -> int:
+        return self._size
+
+    @property
     def half_full(self) -> bool:
         return 2 * self._size >= self.limit
 

@@ -31,9 +31,10 @@ class Stream:
         self._calling: asyncio.Task[Any] | None = None
         self._ended = False  # the reader has got the final result
         self._yield_at = 0.0  # the monotonic time after which next yields to the event loop
-        # True while next() yields to the event loop. The queue may then exceed its limit by the data that one iteration
-        # of the loop reads.
-        self._yielding = False
+        self._yielding = False  # true while next() yields to the event loop
+        # The bytes that are queued only because next() has yielded. They do not count toward the limit, so yielding
+        # cannot fail a reader. They are at most half of the limit, plus the data that one iteration of the loop reads.
+        self._read_ahead = 0
 
     async def next(self) -> Any:
         """Returns the next partial result, then the result unless that is None, and then END."""
@@ -50,6 +51,7 @@ class Stream:
             await self._yield_to_loop()
         if self._items:
             _, result = self._items.pop()
+            self._read_ahead = min(self._read_ahead, self._items.size)
             self._call.set_reader_lagging(self._items.half_full)
             return value_of(result)
         final = None if self._ended else self._calling.result()
@@ -71,10 +73,13 @@ class Stream:
         self._yield_at = time.monotonic() + _YIELD_INTERVAL
 
     def _receive(self, result: Message, data: bytes) -> None:
-        if self._items.full and not self._yielding:
+        size_before = self._items.size
+        if size_before - self._read_ahead >= self._items.limit:
             self._call.abort(CallError(CANCELED, [f"the reader of {self._call.uri} is {self._items.describe_limit()}"]))
             return
         self._items.push(None, data, result)
+        if self._yielding:
+            self._read_ahead += self._items.size - size_before
         self._changed.set()
         if self._items.half_full:
             self._call.set_reader_lagging(True)

@@ -31,6 +31,8 @@ class ArgumentsTest(RouterTest):
         wrappers: dict[str, tuple[Any, list[int]]] = {  # with the arguments before the last
             "com.passes": (lambda *args: add(*args), [1]),
             "com.binds": (lambda *args: add(*inspect.signature(add).bind(*args).args), [1]),
+            "com.inspects": (lambda *args: add(**inspect.getcallargs(add, *args)), [1]),
+            "com.dispatches": (functools.singledispatch(functools.wraps(add)(lambda right: add(1, right))), []),
             "com.supplies": (lambda *args: add(1, *args), []),
             "com.narrows": (lambda right: add(1, right), []),
         }

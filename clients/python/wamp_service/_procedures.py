@@ -284,9 +284,10 @@ class Procedure:
             if inner is self._handler or not inspect.isroutine(inner):
                 return True
             # A decorator may supply arguments, so the failed bind proves nothing. Look at the error instead: Python's
-            # TypeError for wrong arguments starts with the function's name, and a decorator that calls bind itself
-            # raises the same error as the bind above.
-            return str(error).startswith(f"{inner.__qualname__}() ") or error.args == mismatch.args
+            # TypeError for wrong arguments starts with the function's name, as do those of inspect.getcallargs and
+            # functools.singledispatch. A decorator that calls bind itself raises the same error as the bind above.
+            prefixes = (f"{inner.__qualname__}() ", f"{inner.__name__}() ", f"{inner.__name__} requires ")
+            return str(error).startswith(prefixes) or error.args == mismatch.args
         except ValueError:  # the handler has no signature
             pass
         return False

@@ -30,7 +30,7 @@ from ._hold import SetupGate
 from ._json import Message
 from ._login import TokenFunction, fetch_token
 from ._settings import Settings
-from ._tasks import log
+from ._tasks import log, wait_any
 from ._transport import Protocol
 
 REFUSALS = ("wamp.error.no_such_procedure", "wamp.error.no_available_callee", UNAVAILABLE)
@@ -83,6 +83,11 @@ class Session(ApplicationSession):
         self._requests: dict[int, Request] = {}
         self._lagging_streams: set[int] = set()  # the request ids of open streams whose backlog is at least half full
         self.shared = False  # the program has used this session through Autobahn
+        # Autobahn's SUBSCRIBE and UNSUBSCRIBE messages that have no answer yet, by request id. The package and Autobahn
+        # get the same subscription id for a topic, so an UNSUBSCRIBE of either can end the other's new subscription.
+        self._open_subscribes: dict[int, str] = {}  # the values are topics
+        self._open_unsubscribes: dict[int, int] = {}  # the values are subscription ids
+        self._autobahn_answered = asyncio.Event()
         # The highest request ids of calls and of publications that the router may have executed, according to its
         # GOODBYE.
         self._last_call = math.inf
@@ -122,6 +127,16 @@ class Session(ApplicationSession):
     def autobahn_subscribes(self, subscription: int) -> bool:
         """Reports whether the program has made a subscription through Autobahn too."""
         return bool(self._subscriptions.get(subscription))
+
+    def autobahn_is_unsubscribing(self, subscription: int) -> bool:
+        """Reports whether Autobahn has sent an UNSUBSCRIBE for a subscription, and has no answer yet."""
+        return subscription in self._open_unsubscribes.values()
+
+    async def wait_for_autobahn_subscribe(self, topic: str) -> None:
+        """Waits until each SUBSCRIBE that Autobahn has sent for a topic is answered, or the session has ended."""
+        while topic in self._open_subscribes.values() and not self.ended.is_set():
+            self._autobahn_answered.clear()
+            await wait_any(self._autobahn_answered, self.ended)
 
     def onConnect(self) -> None:
         if self.transport is None:
@@ -193,6 +208,10 @@ class Session(ApplicationSession):
                 self._pass_to_autobahn(msg)
 
     def _pass_to_autobahn(self, msg: Any) -> None:
+        if isinstance(msg, message.Subscribed | message.Unsubscribed | message.Error):
+            self._open_subscribes.pop(msg.request, None)
+            self._open_unsubscribes.pop(msg.request, None)
+            self._autobahn_answered.set()
         try:
             super().onMessage(deliverable(msg))
         except TypeError as error:  # a keyword argument's name collides with a parameter inside Autobahn
@@ -280,6 +299,10 @@ class Session(ApplicationSession):
         if isinstance(msg, message.Unregister) and msg.registration in self.callees:
             self.onMessage(message.Unregistered(msg.request))
             return True
+        if isinstance(msg, message.Subscribe):
+            self._open_subscribes[msg.request] = msg.topic
+        elif isinstance(msg, message.Unsubscribe):
+            self._open_unsubscribes[msg.request] = msg.subscription
         return False
 
     def set_reader_lagging(self, request: Request, behind: bool) -> None:

@@ -160,6 +160,8 @@ class Topic:
         asking = [inbox for inbox in (self._lack_retained if again else self.inboxes) if inbox.retained]
 
         def on_subscribed(subscribed: Message, _: bytes) -> None:
+            if session.autobahn_is_unsubscribing(subscribed[2]):
+                return  # the router is about to end this subscription, so open sends another SUBSCRIBE
             missed = not self._is_subscribed(session) and self._was_subscribed
             self._session = session
             self._subscription = subscribed[2]
@@ -186,6 +188,7 @@ class Topic:
         await session.request(_json.SUBSCRIBE, _json.fields(options, self.uri), on_subscribed).answer
 
     async def _unsubscribe(self, session: Session) -> None:
+        await session.wait_for_autobahn_subscribe(self.uri)
         if not session.autobahn_subscribes(self._subscription):
             with contextlib.suppress(CallError):  # the subscription or its session has ended already
                 await session.request(_json.UNSUBSCRIBE, _json.fields(self._subscription)).answer

@@ -69,15 +69,19 @@ func (c *candidate) isHiddenBy(other *candidate) bool {
 	return other.tagged || !c.tagged
 }
 
-// encodedType returns the field's type, or string (*string for a pointer) if the json option "string" applies. That option
-// affects only plain numbers, strings and bools.
+// encodedType returns the field's type, or string (*string if it can be written as null) if the json option "string" applies.
+// In encoding/json, that option affects only plain numbers, strings and bools. For a type that encodes itself, such as a
+// decimal, the option declares that the encoding is a string.
 func (c *candidate) encodedType() reflect.Type {
 	value := pointee(c.field.Type)
+	options := strings.Split(c.options, ",")
 	scalar := value.Kind() == reflect.String || value.Kind() >= reflect.Bool && value.Kind() <= reflect.Float64
-	if !scalar || encodesItself(value) || !slices.Contains(strings.Split(c.options, ","), "string") {
+	quotable := scalar || encodesItself(value)
+	if !quotable || !slices.Contains(options, "string") {
 		return c.field.Type
 	}
-	if value != c.field.Type {
+	omitsNil := slices.Contains(options, "omitempty") || slices.Contains(options, "omitzero")
+	if value != c.field.Type && !omitsNil {
 		return reflect.TypeFor[*string]()
 	}
 	return reflect.TypeFor[string]()

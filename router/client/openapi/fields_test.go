@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 	"testing"
+	"time"
 )
 
 // grade is a byte that is written as a letter.
@@ -66,4 +68,31 @@ func TestEmbeddedFieldsAreThoseOfEncodingJSON(t *testing.T) {
 		t.Errorf("%s is described by %v", text, described)
 	}
 	expectTrue(t, []Whole{{}})
+}
+
+// serial is a number that writes itself as a string, as types for decimals and large ids do.
+type serial int
+
+func (s serial) MarshalJSON() ([]byte, error) { return json.Marshal(strconv.Itoa(int(s))) }
+
+// A wider schema would change the field's type in generated clients.
+func TestFieldsThatAreAlwaysQuotedArePlainStrings(t *testing.T) {
+	type Quoted struct {
+		Serial         serial    `json:",string"`
+		OptionalSerial *serial   `json:",string,omitempty"`
+		OmitEmpty      *int      `json:",omitempty,string"`
+		OmitZero       *int      `json:",string,omitzero"`
+		Time           time.Time `json:",string"` //nolint:staticcheck // encoding/json ignores the option
+	}
+	service := newService()
+	service.Procedure("com.example.echo", echo[Quoted]())
+	var schemas map[string]struct{ Properties map[string]any }
+	must(t, json.Unmarshal(describe(t, service).Components.Schemas, &schemas))
+	for _, name := range []string{"Serial", "OptionalSerial", "OmitEmpty", "OmitZero", "Time"} {
+		schema, err := json.Marshal(schemas["Quoted"].Properties[name])
+		must(t, err)
+		if string(schema) != `{"type":"string"}` {
+			t.Errorf("%s has the schema %s", name, schema)
+		}
+	}
 }

@@ -145,9 +145,11 @@ type Client struct {
 	// progress records up to which position in the event history the Service.Events loops have read. Lease requests report
 	// it to the router.
 	progress readingProgress
-	// loginMu serializes the calls of the program's ticket and header functions, which a log-in and a token renewal may need
-	// at the same time. A Service shares the mutex with the clients that Service.Events creates.
-	loginMu *sync.Mutex
+	// loginMu serializes the calls of the program's ticket function, which a log-in and a token renewal may need at the same
+	// time. Clients do not share it, because the router's time limit for a log-in also runs while the client waits.
+	loginMu sync.Mutex
+	// headerMu serializes the calls of Config.HeaderFunc. A Service shares it with the clients that Service.Events creates.
+	headerMu *sync.Mutex
 	// onConnectLock is a mutex that is held while Config.OnConnect runs.
 	onConnectLock chan struct{}
 
@@ -203,7 +205,7 @@ func newClient(cfg Config) *Client {
 	}
 	c := &Client{
 		cfg: cfg, redialsNextAddress: redialsNext, changed: make(chan struct{}), sessions: map[*session]struct{}{}, bindingSet: map[*binding]struct{}{},
-		onConnectLock: make(chan struct{}, 1), loginMu: new(sync.Mutex),
+		onConnectLock: make(chan struct{}, 1), headerMu: new(sync.Mutex),
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c

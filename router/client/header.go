@@ -43,8 +43,8 @@ func (c *Client) handshakeHeader(ctx context.Context) (http.Header, error) {
 	if c.cfg.HeaderFunc == nil {
 		return c.cfg.Header, nil
 	}
-	c.loginMu.Lock()
-	defer c.loginMu.Unlock()
+	c.headerMu.Lock()
+	defer c.headerMu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	fresh, err := c.cfg.HeaderFunc(ctx)

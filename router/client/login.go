@@ -73,7 +73,8 @@ func Ticket(authID, ticket string) *Login {
 
 // TicketFunc is like [Ticket] for secrets that change, such as the token of a Kubernetes ServiceAccount: each log-in calls
 // ticket. If the token expires, the client also polls ticket once half of the token's lifetime has passed, and presents a
-// new token without reconnecting. One Client or Service never calls ticket concurrently.
+// new token without reconnecting. Each loop over [Service.Events] logs in separately, so in a service with such loops,
+// ticket must be safe for concurrent use.
 func TicketFunc(authID string, ticket func() (string, error)) *Login {
 	return &Login{method: "ticket", authID: authID, freshTicket: ticket, begin: func() loginAttempt {
 		return loginAttempt{answer: func(map[string]any) (string, map[string]any, error) {

@@ -69,7 +69,7 @@ func (r *eventReader) read(parent context.Context) (again bool) {
 	c := newClient(cfg)
 	c.checksSilenceWhenIdle = true
 	c.logsRetries = r.service.client.logsRetries
-	c.loginMu = r.service.client.loginMu
+	c.headerMu = r.service.client.headerMu
 	c.running.Go(c.connectAndRun)
 	defer c.Close()
 

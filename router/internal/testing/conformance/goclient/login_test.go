@@ -3,6 +3,7 @@ package goclient_test
 import (
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -37,24 +38,54 @@ spec:
 	return []string{web(start(t, 1, path).Routers[0])}
 }
 
+func TestReadersDoNotWaitForEachOthersTickets(t *testing.T) {
+	t.Parallel()
+	const readers = 4
+	ctx := within(t)
+	var asking atomic.Int32
+	allAsking := make(chan struct{})
+	service := client.NewService(func(cfg *client.Config) {
+		cfg.Addresses = startWithPrincipal(t)
+		cfg.Login = client.TicketFunc("ann", func() (string, error) {
+			if asking.Add(1) == readers+1 { // the service logs in too
+				close(allAsking)
+			}
+			select {
+			case <-allAsking:
+				return "sesame", nil
+			case <-ctx.Done():
+				return "", ctx.Err()
+			}
+		})
+	})
+	startWithReaders(t, service, readers)
+}
+
 // This test runs in real time, because virtual time stands still while a goroutine waits for a mutex.
-func TestReadersAskForTicketsInTurn(t *testing.T) {
+func TestReadersAskForHeadersInTurn(t *testing.T) {
 	t.Parallel()
 	var asking atomic.Int32
 	service := client.NewService(func(cfg *client.Config) {
 		cfg.Addresses = startWithPrincipal(t)
-		cfg.Login = client.TicketFunc("ann", func() (string, error) {
+		cfg.Login = client.Ticket("ann", "sesame")
+		cfg.HeaderFunc = func(context.Context) (http.Header, error) {
 			defer asking.Add(-1)
 			if asking.Add(1) > 1 {
 				t.Error("the function is called concurrently")
 			}
 			time.Sleep(30 * time.Millisecond) // the token's issuer is slow
-			return "sesame", nil
-		})
+			return http.Header{"X-Token": {"sesame"}}, nil
+		}
 	})
+	startWithReaders(t, service, 4)
+}
+
+// startWithReaders starts a service and n loops over its Events, and waits for the first entry of each loop.
+func startWithReaders(t *testing.T, service *client.Service, n int) {
+	t.Helper()
 	var readers sync.WaitGroup
 	defer readers.Wait()
-	for range 4 {
+	for range n {
 		readers.Go(func() {
 			ctx, cancel := context.WithCancel(within(t))
 			defer cancel()

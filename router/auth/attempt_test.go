@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -185,6 +186,24 @@ func TestDecoysStayTheSame(t *testing.T) {
 	}
 	if real := ask(one, "alice", SCRAM)["salt"].(string); len(ask(one, "nobody1", SCRAM)["salt"].(string)) != len(real) {
 		t.Error("the salt of a decoy has another length")
+	}
+}
+
+func TestDecoysHaveNameSaltsExactlyIfPrincipalsDo(t *testing.T) {
+	const nameSaltOfAlice = "HTZ7E9ybXwkQkBbxiyQG6g==" // a literal, because stored realms contain such salts
+	for salt, want := range map[string]bool{nameSaltOfAlice: true, "KgfP8z+A8L2gaWqCDw+VMA==": false} {
+		r := people(t, func(realm *v1alpha1.WampRealm) {
+			realm.Spec.Principals = realm.Spec.Principals[:2] // alice, and bob without WAMP-CRA
+			realm.Spec.Principals[0].WampCRA.Salted.Salt = salt
+		})
+		for _, name := range []string{"alice", "Alice", "bob", "nobody", "root"} {
+			var a answers
+			_, err := r.Admit(t.Context(), a.attempt(name, say(""), WampCRA))
+			got := a.asked["salt"] == password.NameSalt(name)
+			if err == nil || got != want {
+				t.Errorf("alice has the salt %s, and %s gets %v: %v", salt, name, a.asked["salt"], err)
+			}
+		}
 	}
 }
 

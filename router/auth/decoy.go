@@ -9,6 +9,8 @@ import (
 	"hash"
 	"maps"
 	"slices"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 )
 
 func newMAC(key []byte) hash.Hash { return hmac.New(sha256.New, key) }
@@ -48,6 +50,9 @@ func (r *Realm) decoy(name, method string) *principal {
 	}
 	if like.cra != nil {
 		d.cra = r.decoyCRA(name, like.cra)
+		if like.cra.salt == password.NameSalt(like.authID) { // clients can compute such salts, so any other would reveal the decoy
+			d.cra.salt = password.NameSalt(name)
+		}
 	}
 	if c := like.scram; c != nil {
 		d.scram = &scramKeys{

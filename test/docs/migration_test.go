@@ -65,9 +65,8 @@ func TestPrincipalsOfMigrationCanLogIn(t *testing.T) {
 
 // The resources beside a configuration are those that the command makes of it.
 func TestMigrationShowsWhatConvertWrites(t *testing.T) {
-	// Tickets, and the salts and keys of Bondy's users, are new in each result.
+	// Tickets are new in each result.
 	ticket := regexp.MustCompile(`: [A-Z2-7]{26}\n`)
-	salted := regexp.MustCompile(`"?[A-Za-z0-9+/]{22,}=+"?`)
 	for _, m := range migrations {
 		result, err := convert.Convert(convert.Input{Name: m.source, Content: []byte(example(t, m.folder, m.source))})
 		if err != nil {
@@ -76,10 +75,6 @@ func TestMigrationShowsWhatConvertWrites(t *testing.T) {
 		documents := strings.Split(string(result.Documents), "---\n")[m.skipped:]
 		got := ticket.ReplaceAllString(strings.Join(documents, "---\n"), ": NEW\n")
 		shown := ticket.ReplaceAllString(example(t, m.folder, "converted.yaml"), ": NEW\n")
-		if m.folder == "bondy" {
-			got = salted.ReplaceAllString(got, "NEW")
-			shown = salted.ReplaceAllString(shown, "NEW")
-		}
 		if got != shown {
 			t.Errorf("%s: the command writes\n%s\nand the example has\n%s", m.folder, got, shown)
 		}

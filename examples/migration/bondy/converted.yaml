@@ -11,13 +11,13 @@ spec:
     role: staff
     wampcra:
       secretRef: {name: shop-people, key: linda}
-      salted: {salt: KgfP8z+A8L2gaWqCDw+VMA==, iterations: 10000, keyLength: 32}
+      salted: {salt: 9FoDUxYvr5vOm14suti0HQ==, iterations: 10000, keyLength: 32}
   - authid: stock
     role: backend
     ticket: {secretRef: {name: shop-people, key: stock}}
     wampcra:
       secretRef: {name: shop-people, key: stock-wampcra}
-      salted: {salt: hHkShDUv4JENeQyX3d3Fqw==, iterations: 10000, keyLength: 32}
+      salted: {salt: mCSV3nG0Em0gp75aW9grnw==, iterations: 10000, keyLength: 32}
   - authid: till-7
     role: tills
     cryptosign: {publicKeys: [545efb0a2192db8d43f118e9bf9aee081466e1ef36c708b96ee6f62dddad9122]}
@@ -43,6 +43,6 @@ apiVersion: v1
 kind: Secret
 metadata: {name: shop-people}
 stringData:
-  linda: b2OyDQ4Wjo6nkuWqp0T4vjpGWlDe0MLr4UlsXXV1sBc=
+  linda: m46rtKq1o+BWfNsEMFPRpkq8DLAHXXw00O345K+Jrks=
   stock: another-long-one
-  stock-wampcra: d3woMZXH47U/PCMDM1T72uFeNU8GbePQru/aKWhtXnQ=
+  stock-wampcra: P/awW/yiEHN8KsulJpb10E/wSbp71URqDCrDHwkpMPc=

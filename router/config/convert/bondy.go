@@ -1,14 +1,13 @@
 package convert
 
 import (
-	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"slices"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 )
 
 // bondyRealm is a realm in a Bondy configuration, merged with the settings that it inherits from its prototype realm.
@@ -242,7 +241,6 @@ func (b *bondyRealm) addUser(out *output, r *realm, from *value, all map[string]
 	if ticket {
 		warnOfTrimmedPassword(r, name, password)
 	}
-	var salted *v1alpha1.CRACredential // derived once, and shared by the user's aliases
 	for _, id := range loginNames(r, from) {
 		p, _ := r.principal(id, role(title, groups))
 		if p == nil {
@@ -253,29 +251,27 @@ func (b *bondyRealm) addUser(out *output, r *realm, from *value, all map[string]
 			p.Ticket = &v1alpha1.TicketCredential{SecretRef: out.secrets.add(name, "password", password)}
 			out.hint("clients that log in by password have to offer the method ticket")
 		}
-		if cra && salted == nil {
-			salted = saltedCredential(r, name, password)
+		if cra {
+			p.WampCRA = saltedCredential(r, id, password)
 		}
-		p.WampCRA = salted
 		if signs {
 			p.Cryptosign = &v1alpha1.CryptosignCredential{PublicKeys: keys}
 		}
 	}
 }
 
-// saltedCredential returns a credential for WAMP-CRA with a new salt and Bondy's default parameters. Bondy salts each
-// challenge, and its clients rely on that. If the key cannot be derived, it warns and returns nil.
-func saltedCredential(r *realm, user, password string) *v1alpha1.CRACredential {
-	random := make([]byte, 16)
-	_, _ = rand.Read(random) // crypto/rand.Read never fails
-	salt := v1alpha1.CRASalt{Salt: base64.StdEncoding.EncodeToString(random), Iterations: 10000, KeyLength: 32}
-	key, err := auth.DeriveCRA(password, salt)
+// saltedCredential returns a salted credential for WAMP-CRA with Bondy's default parameters. Bondy salts each challenge, and
+// its clients rely on that. The salt is not random, because the WampRealm of one run must fit the Secret of another. If the
+// key cannot be derived, saltedCredential warns and returns nil.
+func saltedCredential(r *realm, authID, secret string) *v1alpha1.CRACredential {
+	salt := v1alpha1.CRASalt{Salt: password.NameSalt(authID), Iterations: 10000, KeyLength: 32}
+	key, err := auth.DeriveCRA(secret, salt)
 	if err != nil {
-		r.warn("spec.principals", "%s cannot log in with wampcra: %v.", user, err)
+		r.warn("spec.principals", "%s cannot log in with wampcra: %v.", authID, err)
 		return nil
 	}
-	r.out.hint("the salts for wampcra are new in each run of convert: apply the WampRealms and the Secret of the same run")
-	return &v1alpha1.CRACredential{SecretRef: r.out.secrets.add(user, "wampcra", key), Salted: &salt}
+	r.out.hint("wampcra is salted, as in Bondy: apply the Secret too, which has derived keys in place of those passwords")
+	return &v1alpha1.CRACredential{SecretRef: r.out.secrets.add(authID, "wampcra", key), Salted: &salt}
 }
 
 func warnOfTrimmedPassword(r *realm, user, password string) {

@@ -12,6 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/password"
 )
 
 // bondyPart is a generated realm or prototype. Its names are in lower case, and file spells them in other ways.
@@ -246,22 +247,34 @@ func TestBondyUsersGetSalts(t *testing.T) {
 		if salt == nil || salt.Iterations != 10000 || salt.KeyLength != 32 {
 			t.Fatalf("%s has the salt %+v", p.AuthID, salt)
 		}
+		if salt.Salt != password.NameSalt(p.AuthID) {
+			t.Errorf("the salt of %s differs from that of a decoy with this name", p.AuthID)
+		}
 		salts[salt.Salt] = true
 		key, err := auth.DeriveCRA("sesame", *salt)
 		if err != nil || string(secrets[p.WampCRA.SecretRef.Key]) != key || string(secrets[p.Ticket.SecretRef.Key]) != "sesame" {
 			t.Errorf("%s cannot log in with both methods: %q, %v", p.AuthID, secrets, err)
 		}
 	}
-	if len(salts) != 2 {
-		t.Errorf("two users have the salts %v", salts)
+	if len(salts) != 3 {
+		t.Errorf("Ann, ann and ben have the salts %v", salts)
 	}
 }
 
-func TestRandomSaltsAreReported(t *testing.T) {
+func TestBondyConversionIsReproducible(t *testing.T) {
+	const source = `[{"uri": "shop", "security_enabled": false, "users": [{"username": "ann", "aliases": ["anna"], "password": "sesame"}]}]`
+	first, _ := converted(t, source)
+	second, _ := converted(t, source)
+	if string(first.Documents) != string(second.Documents) {
+		t.Errorf("one run writes\n%s\nand the next\n%s", first.Documents, second.Documents)
+	}
+}
+
+func TestSaltsAreReported(t *testing.T) {
 	for method, want := range map[string]bool{"wampcra": true, "password": false} {
 		result, _ := converted(t, `[{"uri": "shop", "authmethods": ["`+method+`"], "users": [{"username": "ann", "password": "sesame"}],
 			"sources": [{"usernames": "all", "authmethod": "`+method+`", "cidr": "0.0.0.0/0"}]}]`)
-		if got := strings.Contains(strings.Join(result.Hints, "\n"), "of the same run"); got != want {
+		if got := strings.Contains(strings.Join(result.Hints, "\n"), "derived keys"); got != want {
 			t.Errorf("%s: the hints are %q", method, result.Hints)
 		}
 	}

@@ -34,6 +34,14 @@ func CRA(password, salt string, iterations, length int) (string, error) {
 	return base64.StdEncoding.EncodeToString(key), nil
 }
 
+// NameSalt returns a WAMP-CRA salt that depends only on authID, for generated credentials that must be reproducible. It is
+// 16 bytes in base64. Anybody can compute it, so a router with such principals has to give unknown names their NameSalt too.
+// Routers recognize these salts in stored realms, so the result must never change.
+func NameSalt(authID string) string {
+	digest := sha256.Sum256([]byte("wamp-operator wampcra salt\x00" + authID))
+	return base64.StdEncoding.EncodeToString(digest[:16])
+}
+
 // Salted returns the SaltedPassword of RFC 5802, section 3. memory is in KiB, and is used by Argon2.
 func Salted(password, kdf string, salt []byte, iterations, memory uint32) ([]byte, error) {
 	if kdf == Argon2Old {

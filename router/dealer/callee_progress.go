@@ -44,7 +44,7 @@ func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) 
 	if !cl.session.Open() {
 		return true, nil // the callee's session is closing, which also ends the call
 	}
-	if cl.session.FullFor(d.Payload.Size()) {
+	if cl.session.FullFor(nil, d.Payload.Size()) {
 		return true, cluster.ErrBusy
 	}
 	payload, err := cl.convertSmall(nil, d.Payload)

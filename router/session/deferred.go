@@ -230,10 +230,18 @@ func (s *Session) ClientIsSlow() bool {
 // FullFor reports whether a call with a payload of size bytes must wait because too much output is queued for the client.
 // Unlike Full, it admits a burst of calls that wait only for conversion or compression, since the client is not slow then. A
 // call that must wait can be overtaken by events, skips its callee's turn in a rotation, and is dropped if its caller leaves.
-func (s *Session) FullFor(size int) bool { return s.queue.Load().fullFor(size) || s.conn.Full() }
+// So beyond such a burst, FullFor first waits for the conversion or compression, unless via is nil.
+func (s *Session) FullFor(via *backlog.Via, size int) bool {
+	q := s.queue.Load()
+	full := q.fullFor(size)
+	if full && via != nil {
+		full = !q.awaitEncoder(via, size)
+	}
+	return full || s.conn.Full()
+}
 
 // Congested reports whether senders of events should wait: the session is Full, or many events are queued for conversion or
-// compression. Calls use Full instead. If they waited for the queued events, later events would overtake them, although the
+// compression. Calls use FullFor instead. If they waited for the queued events, later events would overtake them, although the
 // client has little to read.
 func (s *Session) Congested() bool { return s.queue.Load().congested() || s.conn.Full() }
 

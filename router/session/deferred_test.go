@@ -447,6 +447,30 @@ func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 	}
 }
 
+func TestCallsBeyondABurstWaitForTheEncoderAndKeepTheirOrder(t *testing.T) {
+	for work, kind := range map[string]clientKind{"conversion": converting, "compression": compressing} {
+		for router := range 2 {
+			t.Run(fmt.Sprintf("%s/caller at router %d", work, router), func(t *testing.T) {
+				runLinked(t, kind, func(t *testing.T, l *linked) {
+					l.register(l.receiver, "echo", nil, l.note)
+					l.subscribe(l.receiver, "news", nil)
+					caller := l.Join(router)
+					// Both kinds of client get this payload in fewer bytes, so their connections never fill up.
+					zeros := make([]float64, 30_000)
+					release := session.HoldEncoders(t)
+					for range 3 { // two of them exceed an eighth of outboundHard
+						caller.StartCall("echo", "part", zeros)
+					}
+					l.must(caller.Tell("news", "done"))
+					l.expect()
+					release()
+					l.expect("1:part", "2:part", "3:part", "done")
+				})
+			})
+		}
+	}
+}
+
 func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
 	runLinked(t, converting, func(t *testing.T, l *linked) {
 		l.register(l.receiver, "echo", nil, l.echo)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
@@ -26,6 +27,9 @@ const (
 	// Calls may queue up to 1/callBurstDivisor of the connection's hard limit. They stay below that limit even if JSON makes
 	// them six times as large, and below the size at which senders block.
 	callBurstDivisor = 8
+	// maxEncoderWait is how long the sender of a call waits for earlier messages to be converted or compressed. The sender
+	// may read a link between routers, which breaks if it stays unread.
+	maxEncoderWait = time.Second
 )
 
 // beforeEncoding is a test hook that runs before a queued message is converted or compressed. It is nil in production.
@@ -47,6 +51,7 @@ type sendQueue struct {
 	bytes            int              // memory of the messages, also charged to Config.Memory
 	events           int              // number of queued events that count against the limits softEventLimit and maxEvents
 	reportingFailure bool             // the first message has failed, and its sender is being notified
+	stalled          bool             // a sender has waited for maxEncoderWait; reset when the first message leaves
 	detached         bool             // the session no longer points to this queue, and nothing is added
 	changed          chan struct{}    // closed when a message leaves the queue or fails; nil while no goroutine waits
 	skipped          skippedIDs
@@ -195,6 +200,7 @@ func (q *sendQueue) next() *queuedMessage {
 	q.messages[0] = nil
 	q.messages = q.messages[1:]
 	q.reportingFailure = false
+	q.stalled = false
 	q.wakeWaiters()
 	if len(q.messages) > 0 {
 		return q.messages[0]
@@ -286,10 +292,31 @@ func (q *sendQueue) full() bool { return q != nil && q.check((*sendQueue).fullLo
 // fullFor reports whether a call of size bytes must wait: the queue is full, and the call does not fit behind the message
 // that is being converted. q may be nil.
 func (q *sendQueue) fullFor(size int) bool {
-	return q != nil && q.check(func(q *sendQueue) bool {
+	return q != nil && q.check(func(q *sendQueue) bool { return q.fullForLocked(size) })
+}
+
+// fullForLocked is like fullFor. Called with mu held.
+func (q *sendQueue) fullForLocked(size int) bool {
+	out := q.session.sendBufferState()
+	return q.fullLocked() && q.bytes-q.messages[0].cost()+size+out.Unread > max(out.SoftLimit, out.HardLimit/callBurstDivisor)
+}
+
+// awaitEncoder waits while only the router's own work keeps a call of size bytes out of the queue, and reports whether the
+// call then fits. After a timeout, no sender waits until the first message has been sent.
+func (q *sendQueue) awaitEncoder(via *backlog.Via, size int) (fits bool) {
+	ctx, cancel := context.WithTimeout(context.Background(), maxEncoderWait)
+	defer cancel()
+	err := q.waitWhile(ctx, via, func() bool {
+		fits = !q.fullForLocked(size)
 		out := q.session.sendBufferState()
-		return q.fullLocked() && q.bytes-q.messages[0].cost()+size+out.Unread > max(out.SoftLimit, out.HardLimit/callBurstDivisor)
+		return !fits && out.Unread <= out.SoftLimit && !q.reportingFailure && !q.stalled
 	})
+	if err != nil {
+		q.mu.Lock()
+		q.stalled = len(q.messages) > 0
+		q.mu.Unlock()
+	}
+	return fits
 }
 
 // farBehind reports whether the queued messages exceed the connection's soft limit, without counting the connection's

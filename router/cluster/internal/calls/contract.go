@@ -18,9 +18,9 @@ type Callee interface {
 	// outbound queue is full, and ErrLimit if the registration has as many open invocations as its
 	// concurrency allows and the delivery does not ask to be queued.
 	//
-	// Deliver never blocks, and must not call the cluster, since Procedure.RotationMu may be held. d and the memory that it
-	// refers to are valid only until Deliver returns, except for d.Caller. If the Caller is no longer open, the call is
-	// dropped and Deliver returns nil.
+	// Deliver never waits for the client, but may wait for the conversion or compression of the session's earlier messages.
+	// It must not call the cluster, since Procedure.RotationMu may be held. d and its memory are valid only until Deliver
+	// returns, except for d.Caller. If the Caller is no longer open, the call is dropped and Deliver returns nil.
 	Deliver(d *Delivery) error
 	// Continue writes a further INVOCATION of a progressive call that was delivered here. SameCall
 	// identifies the call by the Caller of the delivery. Continue returns nil if that call is over,

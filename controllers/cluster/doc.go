@@ -16,6 +16,8 @@
 //  1. One pure function, decide (rollout.go), determines whether a pod may be stopped for an update. Even an unready pod is
 //     kept, if its router has run before and the replacement is known not to start. The evidence for that is a failed trial
 //     of the image, an unusable certificate or client CA, a refused dry run, or a broken pod of the new template.
+//     A failed trial does not keep an unready pod that already has the image. unlessBlocked defines the exceptions for a
+//     forced update and for a long outage.
 //  2. One function, apierror.Classify, interprets the errors of the API server. Call sites only choose how to react to each
 //     kind of error.
 //  3. A failed phase stops only the phases that depend on it (phases.go). Even if no object can be written, the operator

@@ -194,8 +194,8 @@ func (m *Machine) mayBeLostToOthers(c *candidate) bool {
 	if !m.members.CutOff || len(m.host.Peers()) == 0 {
 		return false
 	}
-	isRemote := func(e *registry.Entry) bool { return e.Member != m.self }
-	return c.list.Holder() == nil || c.list.Find(isRemote) != nil
+	isRemote := func(router *registry.Member) bool { return router != m.self }
+	return c.list.Holder() == nil || slices.ContainsFunc(c.list.Members(), isRemote)
 }
 
 // demoteIfFailing gives a negative rank (degree of preference) to a standby that has repeatedly failed while active. Two

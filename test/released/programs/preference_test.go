@@ -5,7 +5,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
@@ -30,7 +29,6 @@ func (s *sites) startInstance(name string, env ...string) *program {
 	s.started++
 	p := s.start("plain.js", fmt.Sprint("process-", s.started), append(env, "NAME="+name)...)
 	p.awaitLog("registered")
-	time.Sleep(1500 * time.Millisecond) // the router treats an instance as starting for a second after its last REGISTER
 	return p
 }
 

@@ -85,3 +85,18 @@ func TestScriptRecognizesAnInvalidFlagValue(t *testing.T) {
 		return fmt.Sprintf("exit status %d, names the flag: %t", status, strings.Contains(output, "--timeout"))
 	}})
 }
+
+// An administrator stores the Secret of one conversion, and a pipeline applies the WampRealm of another.
+func TestTwoConversionsFromBondyFitTogether(t *testing.T) {
+	const configuration = `[{"uri": "shop", "authmethods": ["wampcra"], "users": [{"username": "ann", "password": "sesame"}],
+		"sources": [{"usernames": "all", "authmethod": "wampcra", "cidr": "0.0.0.0/0"}]}]`
+	compare(t, scenario{release: "0.12.0", long: true, outcome: "has a Secret: true, repeatable: true", play: func(w *world) string {
+		convert := func() string {
+			documents, err := w.command(nil, w.router, "convert", w.write("bondy.json", configuration)).Output()
+			must(w.t, err)
+			return string(documents)
+		}
+		first := convert()
+		return fmt.Sprintf("has a Secret: %t, repeatable: %t", strings.Contains(first, "kind: Secret"), first == convert())
+	}})
+}

@@ -1,0 +1,37 @@
+package programs
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+)
+
+// compareDecorated calls a decorated Python handler. The outcome is the URI of the call's error.
+func compareDecorated(t *testing.T, s scenario, procedure string, args ...any) {
+	s.release = "0.12.0"
+	s.long = true
+	s.play = func(w *world) string {
+		w.start("decorated.py", "shop").awaitReady()
+		_, err := w.join("caller").Call(w.ctx, procedure, args...)
+		if failure, ok := errors.AsType[*client.Error](err); ok {
+			return failure.URI
+		}
+		return fmt.Sprint(err)
+	}
+	compare(t, s)
+}
+
+func TestDecoratedHandlerRefusesAMissingArgument(t *testing.T) {
+	for _, procedure := range []string{"com.shop.label", "com.shop.order", "com.shop.total"} {
+		t.Run(procedure, func(t *testing.T) {
+			compareDecorated(t, scenario{outcome: "wamp.error.invalid_argument"}, procedure)
+		})
+	}
+}
+
+func TestDecoratedHandlerReportsItsOwnTypeError(t *testing.T) {
+	s := scenario{outcome: "wamp.error.runtime_error", wrongOutcome: "wamp.error.invalid_argument"}
+	compareDecorated(t, s, "com.shop.total", 5)
+}

@@ -23,6 +23,7 @@ def with_fee(handler):
 
 
 def register_procedures():
+    # The handlers are nested so that their __qualname__ differs from the __name__ that these decorators report.
     @service.procedure("com.shop.label")
     @functools.singledispatch
     def label(item):

@@ -57,10 +57,12 @@ type Attempt struct {
 // Admit returns the identity of a client, or why it is refused: a *Refusal, or the error of
 // Challenge. It uses the first of the client's methods that the realm supports for it.
 func (r *Realm) Admit(ctx context.Context, a *Attempt) (Identity, error) {
-	if id, presented, err := r.admitByRequestToken(ctx, a); presented {
+	methods := a.Methods
+	if own := r.methodsBesideGatewayToken(a); len(own) > 0 {
+		methods = own
+	} else if id, presented, err := r.admitByRequestToken(ctx, a); presented {
 		return id, err
 	}
-	methods := a.Methods
 	if len(methods) == 0 {
 		methods = []string{Anonymous}
 	}

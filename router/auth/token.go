@@ -154,20 +154,51 @@ func refusedToken(format string, args ...any) error {
 	return &Refusal{URI: wamp.ErrAuthenticationDenied, Message: fmt.Sprintf(format, args...), Denied: true, Logged: true}
 }
 
+// headerToken returns the token in the request's Authorization header, and its issuer. The issuer is nil if the header has no
+// token of a declared issuer.
+func (r *Realm) headerToken(a *Attempt) (string, *issuer) {
+	if !r.tokens.enabled() || a.Connection == nil {
+		return "", nil
+	}
+	scheme, token, _ := strings.Cut(a.Connection.Request.Get("Authorization"), " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		return "", nil
+	}
+	token = strings.TrimSpace(token)
+	return token, r.tokens.issuerFor(token)
+}
+
+// methodsBesideGatewayToken returns the methods by which a client may log in although its Authorization header has a declared
+// issuer's token for another audience, such as a gateway. It returns none if there is no such token.
+//
+// Only credentials that the client presents itself count, so Anonymous is left out and cookies are not read. A client that
+// meant the token as its log-in thus learns of the wrong audience, instead of becoming a guest.
+func (r *Realm) methodsBesideGatewayToken(a *Attempt) []string {
+	if a.ignoresCookies { // the header is the only credential of an HTTP request
+		return nil
+	}
+	token, by := r.headerToken(a)
+	if by == nil {
+		return nil
+	}
+	claimed, _ := readClaims(token)
+	if slices.Contains(by.audiencesOf(claimed), by.audience) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(a.Methods), func(method string) bool { return method == Anonymous })
+}
+
 // admitByRequestToken authenticates a client by a token in its HTTP request, in the Authorization header or in a cookie.
 // presented is false if the request has no token of a declared issuer.
 func (r *Realm) admitByRequestToken(ctx context.Context, a *Attempt) (id Identity, presented bool, err error) {
 	if !r.tokens.enabled() || a.Connection == nil || a.Connection.Request == nil {
 		return Identity{}, false, nil
 	}
-	request := a.Connection.Request
-	scheme, token, _ := strings.Cut(request.Get("Authorization"), " ")
-	if strings.EqualFold(scheme, "Bearer") {
-		if by := r.tokens.issuerFor(strings.TrimSpace(token)); by != nil {
-			id, err := r.admitToken(ctx, a, by, strings.TrimSpace(token))
-			return id, true, err
-		}
+	if token, by := r.headerToken(a); by != nil {
+		id, err := r.admitToken(ctx, a, by, token)
+		return id, true, err
 	}
+	request := a.Connection.Request
 	if a.ignoresCookies || !a.trustsOrigin(request) {
 		return Identity{}, false, nil
 	}

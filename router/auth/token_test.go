@@ -204,6 +204,55 @@ func TestTokenOfTheRequest(t *testing.T) {
 	}
 }
 
+// A gateway passes on the header Authorization, whose token is from an issuer of the realm but has the gateway's audience.
+func TestGatewaysTokenLeavesTheOwnLogInAlone(t *testing.T) {
+	r := withTokens(t, func(r *v1alpha1.WampRealm) { r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: "guest"} })
+	forGateway := sign(t, issuerKey, map[string]any{"aud": "gateway"})
+	forRouters := sign(t, issuerKey, nil)
+	forBoth := sign(t, issuerKey, map[string]any{"aud": []string{"gateway", "wamp"}})
+	expired := sign(t, issuerKey, map[string]any{"exp": 1000})
+	const wrongAudience = `request one with the audience "wamp"`
+	for name, c := range map[string]struct {
+		header, cookie, methods, ticket, want string
+	}{
+		"the client's ticket counts":              {forGateway, "", "ticket", aliceSecret, "bob as user"},
+		"a token as the ticket counts":            {forGateway, "", "ticket", forRouters, "alice@example.com as user"},
+		"a wrong ticket is refused":               {forGateway, "", "ticket", "wrong", wamp.ErrAuthenticationDenied},
+		"the gateway's token is no ticket":        {forGateway, "", "ticket", forGateway, wrongAudience},
+		"an anonymous client is refused":          {forGateway, "", "anonymous", "", wrongAudience},
+		"a client without methods is refused":     {forGateway, "", "", "", wrongAudience},
+		"a client with a ticket is no guest":      {forGateway, "", "anonymous ticket", aliceSecret, "bob as user"},
+		"an unknown method makes no guest":        {forGateway, "", "unknown anonymous", "", "wamp.error."},
+		"a cookie does not replace the ticket":    {forGateway, forRouters, "ticket", "wrong", wamp.ErrAuthenticationDenied},
+		"a cookie admits no anonymous client":     {forGateway, forRouters, "anonymous", "", wrongAudience},
+		"a token for the routers comes first":     {forRouters, "", "ticket", aliceSecret, "alice@example.com as user"},
+		"a token for both comes first":            {forBoth, "", "ticket", aliceSecret, "alice@example.com as user"},
+		"an expired token for the routers counts": {expired, "", "ticket", aliceSecret, "the token expired"},
+	} {
+		a := (&answers{}).attempt("bob", say(c.ticket), strings.Fields(c.methods)...)
+		a.Connection = &transport.Info{Request: http.Header{"Authorization": {"Bearer " + c.header}, "Cookie": {"session=" + c.cookie}}}
+		if got := admitted(r.Admit(t.Context(), a)); !strings.Contains(got, c.want) {
+			t.Errorf("%s: the log-in gave %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// An HTTP request has no other credential than its header, so an authenticator must not be asked about the token instead.
+func TestHTTPRequestWithAGatewaysTokenIsRefused(t *testing.T) {
+	r := withTokens(t, func(r *v1alpha1.WampRealm) {
+		r.Spec.Authenticators = []v1alpha1.Authenticator{{Methods: []v1alpha1.AuthMethod{Ticket}, Procedure: "com.example.authenticate"}}
+	})
+	token := sign(t, issuerKey, map[string]any{"aud": "gateway"})
+	const want = `request one with the audience "wamp"`
+	for _, authID := range []string{"", "bob", "carol"} {
+		a := (&answers{}).attempt(authID, say(""))
+		a.Connection = &transport.Info{Request: http.Header{"Authorization": {"Bearer " + token}}}
+		if got := admitted(r.AdmitTicket(t.Context(), a, token)); !strings.Contains(got, want) {
+			t.Errorf("the request with the authid %q gave %q, want %q", authID, got, want)
+		}
+	}
+}
+
 // Browsers add cookies to requests that have another identity in the header Authorization.
 func TestTicketOfARequestComesBeforeItsCookie(t *testing.T) {
 	r := withTokens(t)

@@ -49,6 +49,11 @@ func parseForwarded(entry string) netip.AddrPort {
 		ip, _ := netip.ParseAddr(entry)
 		address = netip.AddrPortFrom(ip, 0)
 	}
+	// nginx writes IPv6 with a port and without brackets for $remote_addr:$remote_port. This form is tried last, because a
+	// port below 10000 can also be the last group of an address.
+	if colon := strings.LastIndexByte(entry, ':'); !address.IsValid() && colon > 0 {
+		address, _ = netip.ParseAddrPort("[" + entry[:colon] + "]" + entry[colon:])
+	}
 	return netip.AddrPortFrom(address.Addr().Unmap().WithZone(""), address.Port())
 }
 
@@ -72,21 +77,39 @@ func (s *Server) endForwarded(a *pendingConn) {
 	}
 }
 
-// warnOfSharedAddress logs a hint about trustedProxies if a request has exceeded a per-address limit and its X-Forwarded-For
-// header was ignored.
+// warnOfSharedAddress logs a hint about trustedProxies if a request has exceeded a per-address limit, and its address may be
+// that of a proxy with many clients.
 func (s *Server) warnOfSharedAddress(a *pendingConn, header http.Header, limit string) {
-	if a.proxy != nil || a.local || len(header.Values(forwardedFor)) == 0 {
-		return
+	if message := sharedAddressWarning(a, header); message != "" {
+		s.proxyWarnings.Warn(s.Log, message, "peer", a.remote.Network()+":"+a.remote.String(), "limit", limit)
 	}
-	message := "request with X-Forwarded-For refused by the limit for the peer's address; " +
-		"if the peer is your proxy, add it to trustedProxies (listener.trustedProxies in a WampCluster)"
-	if a.trusted {
-		message = "request refused by the limit for the proxy's address; its X-Forwarded-For has no usable entry outside trustedProxies"
-	}
-	s.proxyWarnings.Warn(s.Log, message, "peer", a.remote.Network()+":"+a.remote.String(), "limit", limit)
 }
 
-// WarnOfSharedAddress logs a hint about trustedProxies if the request's X-Forwarded-For header was ignored. Call it when a
+// sharedAddressWarning returns the message for warnOfSharedAddress, or "" if the request's address seems to be its client's.
+func sharedAddressWarning(a *pendingConn, header http.Header) string {
+	hasHeader := len(header.Values(forwardedFor)) > 0
+	first, _, _ := strings.Cut(header.Get(forwardedFor), ",")
+	switch {
+	case a.local:
+		return ""
+	case a.proxy != nil && parseForwarded(first).Addr() == addressOf(a.remote):
+		return ""
+	case a.proxy != nil:
+		return "request refused by the limit for the peer's address, which is not the first entry of X-Forwarded-For; " +
+			"if the peer is your load balancer or CDN, add it to trustedProxies (listener.trustedProxies in a WampCluster)"
+	case a.trusted && hasHeader:
+		return "request refused by the limit for the proxy's address; its X-Forwarded-For has no usable entry outside trustedProxies"
+	case a.trusted:
+		return "request without X-Forwarded-For refused by the limit for an address in trustedProxies; " +
+			"if the peer is your proxy, configure it to send that header"
+	case hasHeader:
+		return "request with X-Forwarded-For refused by the limit for the peer's address; " +
+			"if the peer is your proxy, add it to trustedProxies (listener.trustedProxies in a WampCluster)"
+	}
+	return ""
+}
+
+// WarnOfSharedAddress logs a hint about trustedProxies if the request's address may be that of a proxy. Call it when a
 // per-address limit refuses the request, with the name of that limit.
 func (r *Request) WarnOfSharedAddress(limit string) {
 	r.server.warnOfSharedAddress(r.from, r.Header, limit)

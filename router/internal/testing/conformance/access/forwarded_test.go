@@ -131,12 +131,14 @@ func TestRateLimitBehindAProxy(t *testing.T) {
 		refused              bool
 		warning              string
 	}{
-		"many visitors":   {proxy: "127.0.0.1", header: visitors},
-		"one visitor":     {proxy: "127.0.0.1", header: visitors + ", 198.51.100.1", refused: true},
-		"no usable entry": {proxy: "127.0.0.1", header: visitors + ", unknown", refused: true, warning: "no usable entry"},
-		"unlisted proxy":  {proxy: "192.0.2.1", header: visitors, refused: true, warning: "listener.trustedProxies"},
-		"no header":       {proxy: "192.0.2.1", refused: true},
-		"one principal":   {proxy: "192.0.2.1", header: visitors, login: "Authorization: Basic YW5uOnNlY3JldA==", refused: true},
+		"many visitors":           {proxy: "127.0.0.1", header: visitors},
+		"one visitor":             {proxy: "127.0.0.1", header: "X-Forwarded-For: 198.51.100.1:5N, 127.0.0.1", refused: true},
+		"unlisted load balancer":  {proxy: "127.0.0.1", header: visitors + ", 198.51.100.1", refused: true, warning: "peer=tcp:198.51.100.1:0"},
+		"listed proxy, no header": {proxy: "127.0.0.1", refused: true, warning: "without X-Forwarded-For"},
+		"no usable entry":         {proxy: "127.0.0.1", header: visitors + ", unknown", refused: true, warning: "no usable entry"},
+		"unlisted proxy":          {proxy: "192.0.2.1", header: visitors, refused: true, warning: "listener.trustedProxies"},
+		"no header":               {proxy: "192.0.2.1", refused: true},
+		"one principal":           {proxy: "192.0.2.1", header: visitors, login: "Authorization: Basic YW5uOnNlY3JldA==", refused: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log suite.Logbook

@@ -248,14 +248,20 @@ func (b *validator) networks(path *field.Path, texts []string) {
 	}
 }
 
-// parseNetwork parses a CIDR prefix, or a single IP address as a /32 or /128 prefix.
+// parseNetwork parses a CIDR prefix, or a single IP address as a /32 or /128 prefix. It converts the IPv4-mapped form to
+// IPv4, because the addresses of peers are compared in that form.
 func parseNetwork(text string) (netip.Prefix, error) {
 	if ip, err := netip.ParseAddr(text); err == nil {
 		ip = ip.Unmap().WithZone("")
 		return netip.PrefixFrom(ip, ip.BitLen()), nil
 	}
 	prefix, err := netip.ParsePrefix(text)
-	return prefix.Masked(), err
+	prefix = prefix.Masked()
+	if prefix.Addr().Is4In6() {
+		const mappingBits = 96 // the length of ::ffff:0:0/96
+		prefix = netip.PrefixFrom(prefix.Addr().Unmap(), prefix.Bits()-mappingBits)
+	}
+	return prefix, err
 }
 
 func fileMode(text string) (uint32, error) {

@@ -93,6 +93,28 @@ func TestReadKeys(t *testing.T) {
 	}
 }
 
+// Dual-stack programs print IPv4 in the mapped form, which must select the same peers as the plain form.
+func TestMappedNetworksAreIPv4(t *testing.T) {
+	for text, network := range map[string]string{
+		"::ffff:192.0.2.7":     "192.0.2.7/32",
+		"::ffff:192.0.2.7/128": "192.0.2.7/32",
+		"::ffff:192.0.2.7/120": "192.0.2.0/24",
+		"::ffff:0:0/96":        "0.0.0.0/0",
+		"::ffff:0:0/95":        "::fffe:0:0/95",
+	} {
+		list := `["` + text + `"]`
+		cfg, err := LoadRouter(write(t, t.TempDir(), "r.yaml", header+"trustedProxies: "+list+"\nproxyProtocol: {trustedSources: "+list+"}\n"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := Transport(cfg)
+		want := []netip.Prefix{netip.MustParsePrefix(network)}
+		if !reflect.DeepEqual(got.TrustedProxies, want) || !reflect.DeepEqual(got.Proxies, want) {
+			t.Errorf("%s is read as %v in trustedProxies and as %v in trustedSources, want %v", text, got.TrustedProxies, got.Proxies, want)
+		}
+	}
+}
+
 // What a configuration says arrives at the transports, and what it does not say has a default there.
 func TestTransportOfConfiguration(t *testing.T) {
 	cfg, err := LoadRouter(write(t, t.TempDir(), "r.yaml", header+`

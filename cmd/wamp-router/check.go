@@ -65,7 +65,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 					fmt.Fprintf(cmd.OutOrStdout(), "note: realm %s: %s\n", realm.Spec.Realm, narrowed)
 				}
 			}
-			for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs), poolNotes(docs), docs.Ignored) {
+			for _, note := range slices.Concat(fetchedKeys, placeholderNotes(docs), undeclaredNames(docs), hangingCallNotes(docs), queueNotes(docs), poolNotes(docs), proxyNotes(file, docs), docs.Ignored) {
 				fmt.Fprintln(cmd.OutOrStdout(), "note:", note)
 			}
 			if docs.Refused > 0 {

@@ -1,0 +1,31 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/wamp-operator/wamp-operator/router/config"
+)
+
+// proxyNotes returns a note for each network in trustedProxies that contains all addresses of its family. It looks at the
+// WampCluster, and at the configuration file if one is named. They are notes rather than warnings, so that --strict keeps
+// accepting files that routers already run with.
+func proxyNotes(file string, docs *config.Documents) []string {
+	var networks []string
+	if docs.Cluster != nil {
+		networks = append(networks, docs.Cluster.Spec.Listener.TrustedProxies...)
+	}
+	if file != "" {
+		if cfg, err := config.LoadRouter(file); err == nil { // load has reported the error
+			networks = append(networks, cfg.TrustedProxies...)
+		}
+	}
+	var notes []string
+	for _, network := range networks {
+		if strings.HasSuffix(network, "/0") {
+			notes = append(notes, fmt.Sprintf("trustedProxies lists %s, so the clients in it count as proxies and share their proxy's address: "+
+				"list only the networks of your proxies", network))
+		}
+	}
+	return notes
+}

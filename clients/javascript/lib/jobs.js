@@ -210,6 +210,8 @@ class Jobs {
     if (lease.lost) {
       const hint = 'one possible cause is code that blocks the event loop, which belongs in a worker thread';
       this.#logger.warn(`lease of term ${lease.term} lost; ${hint}`);
+    } else {
+      this.#logger.info(`lease of term ${lease.term} released`);
     }
     heldLease.lose();
   }

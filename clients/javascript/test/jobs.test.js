@@ -6,8 +6,8 @@ const { CALL, ERROR, INVOCATION, REGISTER, RESULT, UNREGISTER, YIELD, setUp, unt
 const LEASE = 'wamp.service.lease';
 const RELEASE = 'wamp.service.release';
 
-async function grant(peer, term = 1) {
-  peer.send(RESULT, (await peer.expect(CALL, LEASE))[1], {}, [{ held: true, term, release: false, duration: 600_000 }]);
+async function grant(peer, term = 1, release = false) {
+  peer.send(RESULT, (await peer.expect(CALL, LEASE))[1], {}, [{ held: true, term, release, duration: 600_000 }]);
 }
 
 /** Starts a service with jobs, grants the lease, and waits for the first job. leases has an entry for each start. */
@@ -46,6 +46,14 @@ test('a stream waits until the router has read it', async (t) => {
   peer.send(INVOCATION, 1, 1, { receive_progress: true });
   await until(() => produced === 20 && atPings.length === 10);
   assert.ok(atPings[0] < 10, `parts at each ping: ${atPings}`);
+});
+
+test('the log says when a switchover has taken the lease', async (t) => {
+  const { peer, log } = await hold(t, steady);
+  await grant(peer, 1, true);
+  await peer.expect(CALL, LEASE);
+  await peer.expect(CALL, RELEASE);
+  assert.deepEqual(log.filter((line) => line.startsWith('lease')), ['lease acquired in term 1', 'lease of term 1 released']);
 });
 
 test('the lease is requested when everything is registered', async (t) => {

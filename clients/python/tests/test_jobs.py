@@ -104,6 +104,24 @@ class JobsTest(RouterTest):
         await self.until(lambda: len(self.leases) == 2)
         self.assertEqual(self.leases[1].term, 2)
 
+    async def test_log_says_how_each_lease_ended(self) -> None:
+        @self.service.job
+        async def job(lease: Lease) -> None:
+            self.leases.append(lease)
+            await lease.sleep()
+
+        with self.assertLogs("wamp_service", "INFO") as logs:
+            peer = await self.hold()
+            await grant(peer, release=True)  # as in a switchover
+            await peer.expect_call(LEASE)
+            peer.send(RESULT, (await peer.expect_call(RELEASE))[1], {})
+            await grant(peer, term=2)
+            await grant(peer, term=2, held=False)
+            await peer.expect_call(RELEASE)
+        lines = [record.getMessage() for record in logs.records]
+        endings = [line for line in lines if line.startswith("lease of term")]
+        self.assertEqual(endings, ["lease of term 1 released", "lease of term 2 lost"])
+
     async def test_failed_job_is_retried_while_another_keeps_the_lease(self) -> None:
         async def failing(lease: Lease) -> None:
             self.leases.append(lease)

@@ -245,6 +245,8 @@ class Jobs:
             while not lease.lost and not all(task.done() for task in running.values()):
                 changed.clear()
                 await wait_any(changed, lease._lost)
+            if not lease.lost:
+                log.info("lease of term %d released", lease.term)
         finally:
             if lease.lost:
                 log.warning("lease of term %d lost", lease.term)

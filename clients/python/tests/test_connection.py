@@ -1,4 +1,5 @@
 import asyncio
+import socket
 from unittest import mock
 
 from autobahn.exception import Disconnected
@@ -13,6 +14,18 @@ class ConnectionTest(RouterTest):
         session = Session(mock.Mock(realm="realm1"), "ws://router")
         session.onConnect()  # Autobahn has taken the transport away again
         self.assertFalse(session.connected.is_set())
+
+    async def test_writes_to_a_broken_connection_log_no_warning_each(self) -> None:
+        await self.join()
+        await soon(self.service.ready())
+        session = self.service.session
+        assert isinstance(session, Session)
+        # The next write fails, as after a pause of the process in which the router has closed the connection.
+        session.protocol.transport.get_extra_info("socket").shutdown(socket.SHUT_WR)
+        with self.assertNoLogs("asyncio", "WARNING"):
+            for _ in range(20):
+                session.publish("com.news")
+        await self.welcome()  # the service has noticed the loss, and reconnects
 
     async def test_short_silence_ends_only_a_session_with_heartbeats(self) -> None:
         timeouts: asyncio.Queue[float] = asyncio.Queue()

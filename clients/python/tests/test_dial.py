@@ -1,11 +1,13 @@
 """The way from an address to a connection."""
 
 import asyncio
+import contextlib
 import socket
 from typing import Any
 from unittest import mock
 
 from wamp_service import Service
+from wamp_service._transport import Protocol
 
 from .router import RouterTest, soon
 
@@ -55,3 +57,23 @@ class DialTest(RouterTest):
             async with Service(f"wss://127.0.0.1:{server.sockets[0].getsockname()[1]}", redial_after=60):
                 await self.until(lambda: self.log)
             self.assertIn("does not serve TLS, use ws://", self.log[0])
+
+    async def test_refused_handshakes_are_logged_once(self) -> None:
+        attempts = 0
+
+        async def gateway(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+            nonlocal attempts
+            with contextlib.closing(writer), contextlib.suppress(asyncio.IncompleteReadError):
+                await reader.readuntil(b"\r\n\r\n")
+                attempts += 1
+                writer.write(b"HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n")
+
+        server = await asyncio.start_server(gateway, "127.0.0.1", 0)
+        self.addCleanup(server.close)
+        with mock.patch.object(Protocol, "log") as autobahn_log:
+            async with Service(f"ws://127.0.0.1:{server.sockets[0].getsockname()[1]}", redial_after=60) as service:
+                await self.until(lambda: attempts >= 3)
+                self.assertEqual(service.state, "connecting")
+        self.assertEqual(autobahn_log.warn.mock_calls, [])
+        self.assertEqual(len(self.log), 1, self.log)
+        self.assertIn("401", self.log[0])

@@ -87,6 +87,16 @@ class Protocol(WampWebSocketClientProtocol):
         else:
             self.sendData(_text_frame(payload))
 
+    def sendData(self, data: bytes, *args: Any, **kwargs: Any) -> None:
+        # After a write has failed, asyncio warns of each further one until the event loop reports the loss.
+        if self.transport and not self.transport.is_closing():
+            super().sendData(data, *args, **kwargs)
+
+    def failHandshake(self, reason: str) -> None:
+        """Ends a refused handshake without Autobahn's warning for each attempt. The package logs the reason once."""
+        self.wasNotCleanReason = reason
+        self.drop()
+
     def data_received(self, data: bytes) -> None:
         self._quiet = 0
         super().data_received(data)

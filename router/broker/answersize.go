@@ -16,18 +16,20 @@ const (
 	maxAnswerBytes = 512 << 10
 	// answerOverhead is an upper bound on the bytes of a get_events answer apart from its events and its position.
 	answerOverhead = 128
-	// entryOverhead is an upper bound on the bytes of one event in a get_events answer, apart from its topic, details and
-	// payload.
+	// entryOverhead is an upper bound on the bytes of one event in a get_events answer, apart from its topic, details,
+	// custom options and payload. It also holds for an EVENT.
 	entryOverhead = 192
 )
 
 // fitToAnswer truncates the history page p so that it fits into one message to the session. An event that the session cannot
 // receive even alone is skipped and reported as a gap. It converts payloads, so the caller must hold no lock.
 func (b *Broker) fitToAnswer(to *session.Session, p historyPage) historyPage {
-	room := to.SendLimit() - answerOverhead - len(p.end.String())
+	overhead := answerOverhead + len(p.end.String())
+	room := to.SendLimit() - overhead
 	fitted := historyPage{gap: p.gap, more: true, start: p.start, end: p.start}
 	used := 0
-	for _, e := range p.events {
+	for i := range p.events {
+		e := b.fitHistory(to, p.events[i:i+1], overhead)[0]
 		size, err := entrySize(to, e, room)
 		switch {
 		case err != nil:
@@ -49,6 +51,19 @@ func (b *Broker) fitToAnswer(to *session.Session, p historyPage) historyPage {
 // entrySize returns the encoded size of e in a get_events answer for the given session. It returns an error if e needs more
 // than room bytes, or cannot be converted to the session's serialization.
 func entrySize(to *session.Session, e *cluster.Event, room int) (int, error) {
+	content, err := contentSize(to, e)
+	if err != nil {
+		return 0, err
+	}
+	size := entryOverhead + len(e.Topic) + content + customSizeFor(to, e)
+	if size > room {
+		return 0, transport.ErrTooLarge
+	}
+	return size, nil
+}
+
+// contentSize returns the size of the details and the payload of e in the session's serialization.
+func contentSize(to *session.Session, e *cluster.Event) (int, error) {
 	payload, err := to.Convert(e.Payload)
 	if err != nil {
 		return 0, err
@@ -57,9 +72,5 @@ func entrySize(to *session.Session, e *cluster.Event, room int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	size := entryOverhead + len(e.Topic) + details.Size() + payload.Size()
-	if size > room {
-		return 0, transport.ErrTooLarge
-	}
-	return size, nil
+	return details.Size() + payload.Size(), nil
 }

@@ -73,8 +73,9 @@ type Broker struct {
 	log              *slog.Logger
 	logLimits        [reasons]loglimit.Limit // rate limits for logging dropped events, one per Reason
 
-	malformedLogLimit loglimit.Limit // rate limit for logging invalid PUBLISH options
-	optionWarnings    loglimit.Once
+	malformedLogLimit     loglimit.Limit // rate limit for logging invalid PUBLISH options
+	customOptionsLogLimit loglimit.Limit // rate limit for logging dropped custom options
+	optionWarnings        loglimit.Once
 
 	// hadPublisher is true once a local session has published or added a testament. From then on, this router notifies the
 	// others when it starts to keep an event history for further topics, because it may have published events on them
@@ -133,6 +134,7 @@ type Client struct {
 	// retainedWithoutTestament counts the session's retained events on topics where it has no testament yet. Only the first few
 	// (maxTaggedWithoutTestament) are tagged with the session's identity, in case a testament follows.
 	retainedWithoutTestament uint8
+	isHTTP                   bool   // true for the client of an HTTP request; see JoinHTTP
 	joinedAt                 uint64 // when the session joined, in Unix microseconds
 
 	// mu guards the session's subscriptions. It is held across Realm.Subscribe and Realm.Unsubscribe, so that the cluster

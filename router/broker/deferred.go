@@ -51,7 +51,12 @@ func (d *delivery) writeDeferred(s *subscription) {
 		return nil
 	}
 	m := wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: details}
-	if err := to.Defer(e.Via, contract.Deferred{Message: m, Shared: d.sharedPayloadFor(to), Done: done}); err != nil {
+	deferred := contract.Deferred{Message: m, Shared: d.sharedPayloadFor(to), Done: done}
+	if d.custom.Raw != nil {
+		custom := d.custom.Clone()
+		deferred.Converted = func(m *wamp.Message) { s.addCustomOptions(m, custom, topic) }
+	}
+	if err := to.Defer(e.Via, deferred); err != nil {
 		done(err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -19,6 +20,7 @@ import (
 // subscription id and serialization. Each subscriber then costs one copy of those bytes, and no allocation.
 type delivery struct {
 	event     *cluster.Event
+	custom    wamp.Dict // the event's custom options
 	audience  *audience
 	except    *Client // the publisher, when it is excluded from its own event
 	publisher *Client // nil if the publisher is connected to another router
@@ -88,6 +90,9 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 	}
 	d := deliveries.Get().(*delivery)
 	d.event = e
+	if e.Options.Raw != nil {
+		d.custom = customoptions.Of(e.Options)
+	}
 	d.audience = o.audience
 	d.except = except
 	d.publisher = o.localPublisher
@@ -110,6 +115,7 @@ func (b *Broker) deliver(e *cluster.Event, o *options, except *Client) backpress
 // release resets d and returns it to the pool. Only its buffers are kept.
 func (d *delivery) release() {
 	d.event, d.audience, d.except, d.publisher, d.broker = nil, nil, nil, nil, nil
+	d.custom = wamp.Dict{}
 	d.m.Payload = wamp.Payload{}
 	d.m.Dict = wamp.Dict{}
 	d.role = nil
@@ -144,7 +150,7 @@ func (d *delivery) sendToTopic(t *topic) {
 		d.encoded[f].detailsWithPosition = wamp.Dict{}
 	}
 	subscribers := t.list()
-	d.work += len(subscribers) * (1 + d.event.Payload.Size()>>10)
+	d.work += len(subscribers) * (1 + (d.event.Payload.Size()+len(d.custom.Raw))>>10)
 	if d.work > manySubscribers {
 		d.event.Via.BeforeLongWork()
 	}
@@ -194,6 +200,10 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 		d.recordBackpressure(s)
 		return
 	case err != nil:
+	case d.custom.Raw != nil:
+		d.fillMessage(encoded, pattern)
+		s.addCustomOptions(&d.m, d.custom, d.event.Topic)
+		err = to.SendVia(d.event.Via, &d.m)
 	case several:
 		if len(encoded.frame) == 0 {
 			d.fillMessage(encoded, pattern)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -24,18 +25,21 @@ var errQueueFullBeforeSubscribed = errors.New("too many events arrived before SU
 type eventsBeforeSubscribed struct {
 	events []*cluster.Event
 	bytes  int
+	// customBytes is the part of bytes that the events' custom options take. It does not count against
+	// maxBytesBeforeSubscribed, so that the options displace no event.
+	customBytes int
 }
 
-// hasRoom reports whether an event of size bytes still fits into the queue.
-func (q *eventsBeforeSubscribed) hasRoom(size int) bool {
-	return len(q.events) < maxEventsBeforeSubscribed && q.bytes+size <= maxBytesBeforeSubscribed
+// hasRoom reports whether e still fits into the queue.
+func (q *eventsBeforeSubscribed) hasRoom(e *cluster.Event) bool {
+	return len(q.events) < maxEventsBeforeSubscribed && q.bytes-q.customBytes+sizeWithoutCustomOptions(e) <= maxBytesBeforeSubscribed
 }
 
 // sendSubscribedIfQueueFull sends SUBSCRIBED for s early, to avoid dropping d's event. It does so if the queue of events
 // that precede SUBSCRIBED has no room for the event, and the cluster has already confirmed s, so that SUBSCRIBED waits only
 // for the retained events to be prepared. Called with s.mu held.
 func (d *delivery) sendSubscribedIfQueueFull(s *subscription) {
-	if !s.subscribedSent && s.confirmed && !s.settingUp && !s.queuedEvents.hasRoom(eventSize(d.event)) {
+	if !s.subscribedSent && s.confirmed && !s.settingUp && !s.queuedEvents.hasRoom(d.event) {
 		d.event.Via.BeforeLongWork()
 		d.broker.sendSubscribedLocked(nil, s, preparedEvents{})
 	}
@@ -52,12 +56,26 @@ func (d *delivery) queueUntilSubscribed(s *subscription) bool {
 	if d.clone == nil {
 		d.clone = cloneEvent(d.event)
 	}
-	size := eventSize(d.clone)
-	if !s.queuedEvents.hasRoom(size) || s.client.broker.limits.Lasting.Take(size) != nil {
+	if !s.queueEvent(d.clone) {
 		d.broker.recordUndelivered(Lost, d.event.Topic, s.client.session, errQueueFullBeforeSubscribed)
 		return false
 	}
-	s.queuedEvents.events, s.queuedEvents.bytes = append(s.queuedEvents.events, d.clone), s.queuedEvents.bytes+size
+	return true
+}
+
+// queueEvent adds e to the queue that waits for SUBSCRIBED, and reports whether there was room. Called with s.mu held.
+func (s *subscription) queueEvent(e *cluster.Event) bool {
+	q := &s.queuedEvents
+	if !q.hasRoom(e) {
+		return false
+	}
+	e, err := s.client.takeLasting(e)
+	if err != nil {
+		return false
+	}
+	q.events = append(q.events, e)
+	q.bytes += eventSize(e)
+	q.customBytes += customoptions.Size(e.Options)
 	return true
 }
 
@@ -78,6 +96,7 @@ func (s *subscription) dropQueuedEvents(sent func(*cluster.Event) bool) {
 		if known {
 			size := eventSize(e)
 			s.queuedEvents.bytes -= size
+			s.queuedEvents.customBytes -= customoptions.Size(e.Options)
 			s.client.broker.limits.Lasting.Give(size)
 		}
 		return known
@@ -144,11 +163,14 @@ func (s *subscription) details(e *cluster.Event, add func(*wamp.DictWriter)) wam
 	})
 }
 
-// send converts the payload of e to the subscriber's serialization, and sends the EVENT with dict as its details.
+// send converts the payload of e to the subscriber's serialization, and sends the EVENT with dict and the
+// custom options of e as its details.
 func (s *subscription) send(e *cluster.Event, dict wamp.Dict) error {
 	payload, err := s.client.session.Convert(e.Payload)
 	if err != nil {
 		return err
 	}
-	return s.client.session.SendVia(e.Via, &wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: dict, Payload: payload})
+	m := wamp.Message{Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: dict, Payload: payload}
+	s.addCustomOptions(&m, customoptions.Of(e.Options), e.Topic)
+	return s.client.session.SendVia(e.Via, &m)
 }

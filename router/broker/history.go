@@ -106,8 +106,11 @@ func (h *history) inherit(last *history) {
 
 // addToHistory adds e to the history, if a rule matches its topic.
 func (b *Broker) addToHistory(e *cluster.Event) {
-	for h := b.history.Load(); h.storesTopic(e.Topic) && !h.add(e, b.limits.storable(e)); {
-		h = b.history.Load()
+	for h := b.history.Load(); h.storesTopic(e.Topic); h = b.history.Load() {
+		stored := b.fitToStore(e, h.maxBytesPerRule)
+		if h.add(stored, b.limits.storable(stored)) {
+			return
+		}
 	}
 }
 
@@ -288,10 +291,10 @@ func (b *Broker) History(to *session.Session, match wamp.Match, uri string, f Fi
 		if !f.matches(e) || !mayRead(to, e, f.Answer) {
 			continue
 		}
-		bytes += eventSize(e)
+		bytes += sizeWithoutCustomOptions(e)
 		events = append(events, e)
 	}
-	return events, full
+	return b.fitHistory(to, events, answerOverhead), full
 }
 
 // mayRead reports whether a session may get a stored event.

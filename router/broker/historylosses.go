@@ -8,6 +8,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -62,13 +63,17 @@ type dropEntry struct {
 // note records that e was dropped from the history of the given rule. It skips events without the id of a publishing router.
 // Each router orders those differently, so they cannot be compared with a reader's position.
 func (x *dropLog) note(rule HistoryRule, e *cluster.Event) {
-	key := dropKey{topic: e.Topic, hasAudience: mayHaveAudience(e.Options)}
-	if e.Origin == 0 || key.hasAudience && len(e.Options.Raw) > maxDropEntryOptions {
+	options := e.Options
+	if mayHaveAudience(options) && hasCustomOptions(e) {
+		options = customoptions.Without(options)
+	}
+	key := dropKey{topic: e.Topic, hasAudience: mayHaveAudience(options)}
+	if e.Origin == 0 || key.hasAudience && len(options.Raw) > maxDropEntryOptions {
 		return
 	}
 	next := dropEntry{origin: e.Origin, timestamp: e.Stamp, hasExactRule: rule.Match == wamp.Exact}
 	if key.hasAudience {
-		next.options = wamp.Dict{Format: e.Options.Format, Raw: bytes.Clone(e.Options.Raw)}
+		next.options = options.Clone()
 	}
 	x.add(key, next)
 }

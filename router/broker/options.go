@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/cursor"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/tracecontext"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -65,6 +66,7 @@ type options struct {
 	retain            bool
 	passthru          bool
 	traced            bool
+	hasCustom         bool      // true if isCustomOption holds for an option
 	transparent       bool      // true if enc_algo is set, the older form of payload passthru
 	byAttribute       bool      // true if any option is eligible_NAME or exclude_NAME, even if null
 	hasMisspeltOption bool      // true if an option looks like a misspelt eligible or exclude
@@ -162,6 +164,7 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 			publisher, _ := value.Uint()
 			o.publisher = wamp.ID(publisher)
 		default:
+			o.hasCustom = o.hasCustom || isCustomOption(key)
 			switch {
 			case strings.HasPrefix(key, "exclude"), strings.HasPrefix(key, "eligible"), key == thruwayAuthIDs, key == thruwayAuthRoles:
 				if o.audience == nil {
@@ -192,6 +195,12 @@ func parseOptions(d wamp.Dict) (o options, err error) {
 		}
 	}
 	return o, firstErr
+}
+
+// isCustomOption reports whether key is named as a custom option, and is not one of the publish options with such a name that
+// the broker applies.
+func isCustomOption(key string) bool {
+	return customoptions.IsName(key) && !tracecontext.IsKey(key) && key != thruwayAuthIDs && key != thruwayAuthRoles
 }
 
 func boolean(key string, value wamp.Value) (bool, error) {

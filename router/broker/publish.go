@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/fanout"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
@@ -140,10 +141,17 @@ func (c *Client) setDetailsAndOptions(e *cluster.Event, o *options, given wamp.D
 		e.Details = w.Dict()
 		c.details = e.Details.Raw
 	}
-	if !o.retain && o.audience == nil {
+	var custom wamp.Dict
+	if o.hasCustom && !c.isHTTP {
+		custom = c.selectCustomOptions(e.Topic, given)
+	}
+	if !o.retain && o.audience == nil && custom.Raw == nil {
 		return
 	}
 	w := wamp.StartDict(s.Format(), c.options[:0])
+	if custom.Raw != nil {
+		w.Value(customoptions.Key, wamp.Value(custom))
+	}
 	if o.audience != nil {
 		o.audience.write(&w, given)
 	}
@@ -210,7 +218,7 @@ func (b *Broker) storeAndDeliver(e *cluster.Event, o *options, except *Client) b
 		e.Stamp = b.clock.after(newest)
 	}
 	if o.retain && b.realmExists() {
-		b.retained.put(e)
+		b.retained.put(b.fitToStore(e, b.limits.RetainedBytes))
 	}
 	return b.deliver(e, o, except)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -112,6 +113,7 @@ func (b *Broker) sendRetained(s *subscription, events []*cluster.Event, prepared
 	events = slices.DeleteFunc(events, func(e *cluster.Event) bool {
 		return early[e.Publication] // avoid a duplicate: s.queuedEvents will deliver this event
 	})
+	events = b.fitRetained(s.client.session, events, prepared)
 	for i, e := range events {
 		if s.client.session.ClientIsSlow() {
 			for _, e := range events[i:] {
@@ -133,9 +135,11 @@ func (s *subscription) writeRetained(e *cluster.Event, prepared preparedEvents) 
 	if prepared.retainedPerRequest == nil {
 		return s.write(e, markRetained)
 	}
-	return s.client.session.SendRetained(&wamp.Message{
+	m := wamp.Message{
 		Type: wamp.Event, ID: s.id, Publication: e.Publication, Dict: s.details(e, markRetained), Payload: prepared.convertedOrOriginal(e).Payload,
-	})
+	}
+	s.addCustomOptions(&m, customoptions.Of(e.Options), e.Topic)
+	return s.client.session.SendRetained(&m)
 }
 
 func markRetained(details *wamp.DictWriter) { details.Bool("retained", true) }

@@ -92,7 +92,7 @@ func (b *Broker) Keep(e *cluster.Event) {
 			b.retained.mu.Lock()
 			defer b.retained.mu.Unlock()
 			if b.realmExists() {
-				b.retained.put(e)
+				b.retained.put(b.fitToStore(e, b.limits.RetainedBytes))
 			}
 		})
 	}

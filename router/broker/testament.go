@@ -6,6 +6,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -39,6 +40,16 @@ type testaments struct {
 	lastNumber uint64
 
 	topics testamentTopics
+}
+
+// bytesWithoutCustomOptions returns the size that counts against Limits.TestamentBytes. Custom options do not count, so that
+// they cause no refusal.
+func (t *testaments) bytesWithoutCustomOptions() int {
+	bytes := t.bytes
+	for _, x := range t.list {
+		bytes -= customoptions.Size(x.event.Options)
+	}
+	return bytes
 }
 
 type testament struct {
@@ -82,15 +93,16 @@ func (c *Client) AddTestament(topic string, payload wamp.Payload, given wamp.Dic
 	}
 	t := c.testaments.Load()
 	limits := &c.broker.limits
-	size := eventSize(own)
-	if len(t.list) >= limits.Testaments || t.bytes+size > limits.TestamentBytes {
+	if len(t.list) >= limits.Testaments || t.bytesWithoutCustomOptions()+sizeWithoutCustomOptions(own) > limits.TestamentBytes {
 		return &cluster.Error{URI: wamp.ErrUnavailable, Message: fmt.Sprintf(
 			"a session may have at most %d testaments, of %d bytes in total: flush some first", limits.Testaments, limits.TestamentBytes)}
 	}
-	if err := limits.Lasting.Take(size); err != nil {
+	own, err = c.takeLasting(own)
+	if err != nil {
 		c.broker.counts.refusedForMemory.Add(1)
 		return &cluster.Error{URI: wamp.ErrUnavailable, Message: err.Error()}
 	}
+	size := eventSize(own)
 	by := c.publisherIdentityFor(c.addTestamentTopic(own, o.authorizerAnswer))
 	by.publishedByRouter = true
 	own.Options = by.addTo(own.Options)

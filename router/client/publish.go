@@ -8,6 +8,9 @@ import (
 
 // Publish publishes an event. With [PublishOptions].Acknowledge it waits until the router has accepted the event. Otherwise
 // the event is silently lost if the router refuses it, or if it is in transit when the connection ends.
+//
+// [Options] whose names begin with an underscore and whose values are strings, such as {"_request_id": "r-42"}, are custom
+// options. Subscribers find them in [Message.Details].
 func (c *Client) Publish(ctx context.Context, topic string, args ...any) (err error) {
 	body, err := splitArgs(args)
 	if err != nil {

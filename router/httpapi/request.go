@@ -212,7 +212,7 @@ func (q *request) admit(c *Credentials) bool {
 		return false
 	}
 	if q.stream != nil {
-		q.subscriber = q.realm.Broker.Join(q.session)
+		q.subscriber = q.realm.Broker.JoinHTTP(q.session)
 	}
 	q.realm.admitted.add(q)
 	// If the access rules have just changed, a concurrent Realm.Recheck of the open requests may have missed this request.
@@ -374,7 +374,7 @@ func (q *request) publishOne(in *input) *answer {
 	options := withOptionEnabled(in.options, "acknowledge")
 	m := &wamp.Message{Type: wamp.Publish, Request: 1, URI: in.uri, Dict: withTrace(options, q.r.Header), Payload: in.payload}
 	q.session.Handling(m)
-	q.realm.Broker.Join(q.session).Publish(m)
+	q.realm.Broker.JoinHTTP(q.session).Publish(m)
 	switch a := q.wait(); {
 	case a == nil:
 	case a.error != "":

@@ -7,6 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/broker"
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/access"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -113,6 +114,7 @@ func eventArgument(e *cluster.Event, subscription wamp.ID, match wamp.Match) map
 	for key, value := range e.Details.All() {
 		details.Value(key, value)
 	}
+	customoptions.AddTo(&details, customoptions.Of(e.Options))
 	if match != wamp.Exact {
 		details.Str("topic", e.Topic)
 	}

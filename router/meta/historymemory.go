@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/customoptions"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/semaphore"
 	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -36,7 +37,7 @@ var historyEncodingSemaphore semaphore.Semaphore
 func (a *arguments) withEventSizes(events []*cluster.Event, r result) result {
 	for _, e := range events {
 		size := e.Payload.Size()
-		r.eventBytes += size + len(e.Details.Raw) + eventOverhead
+		r.eventBytes += size + len(e.Details.Raw) + customoptions.Size(e.Options) + eventOverhead
 		r.needsConversion = r.needsConversion || size > 0 && e.Payload.Format != a.caller.Format()
 	}
 	return r

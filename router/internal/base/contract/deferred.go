@@ -33,6 +33,9 @@ type Deferred struct {
 	// OldestInvocation returns a lower bound for the ids of the session's open invocations. It is set only for the first
 	// INVOCATION of a call, and is called only if the message could not be sent.
 	OldestInvocation func() wamp.ID
+	// Converted may be nil. It is called with the message in the client's serialization just before that is sent, and may
+	// add details. It must not acquire a lock that a sender may hold.
+	Converted func(*wamp.Message)
 	// Done is called with the result of sending the message, before any later message is sent.
 	//
 	// If the error is nil, Done must neither send nor acquire a lock that a sender may hold. Otherwise it may send and

@@ -16,9 +16,9 @@ import (
 
 const (
 	// Commit is what upgrades are tested from.
-	Commit = "998c19b4ac5d991cd26b2f84cb2aa0a203bd048f"
+	Commit = "4e8ae9a2e49cf645a139c6280eb5113982851d95"
 	// Tag is the tag of its images: the appVersion of its chart.
-	Tag = "0.12.0"
+	Tag = "0.13.0"
 )
 
 // Image is an image of that version, and the file that has it.

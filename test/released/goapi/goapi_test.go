@@ -52,6 +52,7 @@ func TestInterfaces(t *testing.T) {
 // breaks returns the incompatible changes, sorted.
 func breaks(released, now []*types.Package) []string {
 	moved, found := findMoves(released, now)
+	found = append(found, removedInternalFields(released, now)...)
 	report := apidiff.ModuleChanges(&apidiff.Module{Path: module, Packages: released}, &apidiff.Module{Path: module, Packages: now})
 	for _, change := range report.Changes {
 		if !change.Compatible && !moved.explains(change.Message) {

@@ -23,7 +23,11 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 	}
 	current = strings.TrimSpace(current)
 	d.Step("Deploying to the context " + current)
-	if imageLoader(current) == nil && !c.Local() && d.Images.Repository == "" {
+	loader, err := c.imageLoader(ctx, current)
+	if err != nil {
+		return err
+	}
+	if loader == nil && !c.Local() && d.Images.Repository == "" {
 		return fmt.Errorf("the nodes of %s need a registry: make deploy IMAGE_REGISTRY=registry.example.com/wamp (a cluster of kind, k3d or minikube needs none, if that program is in PATH)", current)
 	}
 	if err := d.chooseArch(ctx); err != nil {
@@ -56,12 +60,21 @@ func (d *Demo) Deploy(ctx context.Context, namespace string, helmArgs ...string)
 	d.Command("helm " + strings.Join(args, " "))
 	if _, err := c.Helm(ctx, args...); err != nil {
 		pods, _ := c.Kubectl(ctx, "get", "pods", "-n", namespace)
-		return fmt.Errorf("%w\n%s", err, pods)
+		err = fmt.Errorf("%w\n%s", err, pods)
+		if loader != nil && d.Images.Repository == "" && pullFailure.MatchString(pods) {
+			// k3d and minikube exit with 0 when they cannot load an image.
+			return fmt.Errorf("%w\nAn image may not have reached the nodes, although %s reported success. Check the free disk space of the nodes, and read the output of:\n  %s %s",
+				err, loader[0], strings.Join(loader, " "), d.Images.archive("wamp-operator"))
+		}
+		return err
 	}
 	d.Good("the operator runs in the namespace %s", namespace)
 	d.Say("No router runs until you create a WampCluster. Go on with README.md, or with docs/first-deployment.md.")
 	return nil
 }
+
+// pullFailure matches the status of a pod whose node lacks the image: ErrImagePull, ImagePullBackOff or ErrImageNeverPull.
+var pullFailure = regexp.MustCompile(`ErrImage|ImagePull`)
 
 var (
 	valuesFileFlag = regexp.MustCompile(`^(-f|--values\b)`)

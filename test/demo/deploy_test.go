@@ -2,6 +2,7 @@ package demo
 
 import (
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,13 +13,21 @@ import (
 // deploy runs Deploy with scripts in place of all programs, and returns their command lines.
 func deploy(t *testing.T, current, architectures, program string, extra ...string) (string, error) {
 	t.Helper()
+	return deployWith(t, nil, current, architectures, program, extra...)
+}
+
+// deployWith is deploy with other scripts for some programs.
+func deployWith(t *testing.T, replaced map[string]string, current, architectures, program string, extra ...string) (string, error) {
+	t.Helper()
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
-	for name, script := range map[string]string{
+	scripts := map[string]string{
 		"kubectl": `case $1 in config) echo ` + current + `;; get) echo ` + architectures + `;; esac`,
 		"go":      `for i in operator router; do echo ` + program + ` >` + dir + `/wamp-$i.tar; done`,
 		"kind":    "", "k3d": "", "minikube": "", "helm": "",
-	} {
+	}
+	maps.Copy(scripts, replaced)
+	for name, script := range scripts {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\necho "+name+` "$@" >>`+log+"\n"+script+"\n"), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -61,6 +70,31 @@ func TestDeployToK3dAndMinikube(t *testing.T) {
 		want := regexp.MustCompile(`\n` + loads + ` \S+operator.tar \S+router.tar\nhelm upgrade`)
 		if err != nil || !want.MatchString(commands) {
 			t.Errorf("%s: error %v after:\n%s", current, err, commands)
+		}
+	}
+}
+
+// minikube names a context after its profile, so only the context's extension shows who has made the cluster.
+func TestDeployToNamedMinikubeProfile(t *testing.T) {
+	for _, profile := range []string{"multinode-demo", "kind-of-lab"} {
+		kubectl := `case "$1 $2" in "config view") echo ` + profile + ` minikube.sigs.k8s.io;; config*) echo renamed;; get*) echo amd64;; esac`
+		commands, err := deployWith(t, map[string]string{"kubectl": kubectl}, "", "", "one")
+		if want := "\nminikube image load --profile " + profile + " "; err != nil || !strings.Contains(commands, want) {
+			t.Errorf("Deploy returned %v, want success and the command %q. It ran:\n%s", err, want, commands)
+		}
+	}
+}
+
+// k3d and minikube exit with 0 when they cannot load an image, so the first sign of that is Helm's timeout.
+func TestDeployNamesAnImageThatDidNotArrive(t *testing.T) {
+	const hint = "may not have reached the nodes, although k3d reported success"
+	for status, wantHint := range map[string]bool{"ImagePullBackOff": true, "ErrImagePull": true, "CrashLoopBackOff": false} {
+		_, err := deployWith(t, map[string]string{
+			"kubectl": `case "$1 $2" in config*) echo k3d-lab;; "get pods") echo operator 0/1 ` + status + `;; get*) echo amd64;; esac`,
+			"helm":    "echo context deadline exceeded; exit 1",
+		}, "", "", "one")
+		if err == nil || strings.Contains(err.Error(), hint) != wantHint {
+			t.Errorf("with a pod in %s, Deploy returned %v; want an error, with the hint: %t", status, err, wantHint)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/google/go-containerregistry/pkg/authn"
@@ -74,12 +75,30 @@ func (d *Demo) provide(ctx context.Context) error {
 	return nil
 }
 
-// imageLoader returns the command that loads image archives, which follow as arguments, into the nodes of the cluster of a
-// context. It is nil unless kind, k3d or minikube has made the cluster, and is in PATH.
-func imageLoader(current string) []string {
+// minikubeProfile returns the profile of the current context, or "" if minikube has not marked that context as its own.
+// The name of such a context is that of the profile, which its user chooses.
+func (c *Cluster) minikubeProfile(ctx context.Context) (string, error) {
+	out, err := c.Kubectl(ctx, "config", "view", "--minify", "-o",
+		"jsonpath={.contexts[0].context.cluster} {.contexts[0].context.extensions[*].extension.provider}")
+	words := strings.Fields(out)
+	if err != nil || len(words) == 0 || !slices.Contains(words[1:], "minikube.sigs.k8s.io") {
+		return "", err
+	}
+	return words[0], nil
+}
+
+// imageLoader returns the command that loads image archives, which follow as arguments, into the nodes of the current context's
+// cluster. It is nil unless kind, k3d or minikube has made the cluster, and is in PATH.
+func (c *Cluster) imageLoader(ctx context.Context, current string) ([]string, error) {
+	profile, err := c.minikubeProfile(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var command []string
 	maker, cluster, _ := strings.Cut(current, "-")
 	switch {
+	case profile != "":
+		command = []string{"minikube", "image", "load", "--profile", profile}
 	case maker == "kind" && cluster != "":
 		command = []string{"kind", "load", "image-archive", "--name", cluster}
 	case maker == "k3d" && cluster != "":
@@ -87,13 +106,12 @@ func imageLoader(current string) []string {
 	case maker == "minikube":
 		command = []string{"minikube", "image", "load", "--profile", current}
 	default:
-		return nil
+		return nil, nil
 	}
-	_, err := exec.LookPath(command[0])
-	if err != nil {
-		return nil
+	if _, err := exec.LookPath(command[0]); err != nil {
+		return nil, nil
 	}
-	return command
+	return command, nil
 }
 
 // loadImages loads the images into the nodes, and reports false if the cluster has no imageLoader.
@@ -103,9 +121,9 @@ func (d *Demo) loadImages(ctx context.Context) (loaded bool, err error) {
 		return false, err
 	}
 	current = strings.TrimSpace(current)
-	command := imageLoader(current)
+	command, err := d.Cluster.imageLoader(ctx, current)
 	if command == nil {
-		return false, nil
+		return false, err
 	}
 	for _, name := range d.Images.names() {
 		command = append(command, d.Images.archive(name))

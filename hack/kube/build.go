@@ -218,7 +218,7 @@ func (g buildGroup) build(l layout, dir string, names []string) error {
 	return nil
 }
 
-// runBuild runs go with args in src, and prints its progress every minute. It counts the package names that `go build -v`
+// runBuild runs go with args in src, and prints its progress every half minute. It counts the package names that `go build -v`
 // prints, and keeps other output for the error message.
 func (g buildGroup) runBuild(src string, args []string) error {
 	start := time.Now()
@@ -251,14 +251,14 @@ func (g buildGroup) runBuild(src string, args []string) error {
 	var packages, downloads atomic.Int64
 	stop := make(chan struct{})
 	go func() {
-		tick := time.NewTicker(time.Minute)
+		tick := time.NewTicker(30 * time.Second)
 		defer tick.Stop()
 		for {
 			select {
 			case <-stop:
 				return
 			case <-tick.C:
-				logProgress("  %s: %d modules fetched, %d packages compiled, %.0f s", g.Dir, downloads.Load(), packages.Load(), time.Since(start).Seconds())
+				logProgress("  compiling %s: %d packages compiled, %d modules fetched", g.Dir, packages.Load(), downloads.Load())
 			}
 		}
 	}()

@@ -73,8 +73,9 @@ func (d *Demo) prepareLocal(ctx context.Context) error {
 
 func (d *Demo) build(ctx context.Context) error {
 	d.Step("Images, built without Docker")
-	d.Say("%s", d.paint(dim, "compiling "+strings.Join(d.Images.names(), ", ")+"; a first run takes several minutes"))
-	if err := d.Images.Build(ctx, d.Cluster, d.lines()); err != nil {
+	work := "compiling " + strings.Join(d.Images.names(), ", ")
+	d.Say("%s", d.paint(dim, work+"; a first run takes several minutes"))
+	if err := d.whileWorking(work, func() error { return d.Images.Build(ctx, d.Cluster, d.lines()) }); err != nil {
 		return err
 	}
 	for _, name := range d.Images.names() {

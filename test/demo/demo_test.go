@@ -1,8 +1,12 @@
 package demo
 
 import (
+	"io"
+	"os"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
@@ -57,5 +61,33 @@ func TestColumnsOfATable(t *testing.T) {
 	got := EmptyCells(table)
 	if want := "only has no CALLEES, only has no READY"; strings.Join(got, ", ") != want {
 		t.Errorf("got %v, want %s", got, want)
+	}
+}
+
+func TestLongWorkPrintsTheElapsedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		s := NewScreen(&out)
+		s.SetBeginning(time.Now().Add(-100 * time.Second))
+		err := s.whileWorking("compiling x", func() error {
+			<-time.After(70 * time.Second)
+			return io.EOF
+		})
+		if want := "130.0 s  compiling x\n160.0 s  compiling x\n"; out.String() != want || err != io.EOF {
+			t.Errorf("printed %q and returned %v, want %q and the work's error", out.String(), err, want)
+		}
+	})
+}
+
+func TestTitleAndEstimateAreThoseOfTheREADME(t *testing.T) {
+	readme, err := os.ReadFile("../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	words := strings.Join(strings.Fields(string(readme)), " ")
+	for _, text := range []string{title, estimate} {
+		if !strings.Contains(words, text) {
+			t.Errorf("the demonstration says %q, which the README lacks", text)
+		}
 	}
 }

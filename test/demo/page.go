@@ -11,16 +11,21 @@ import (
 // ShowPage serves the page of kubectl wamp ui and prints its address. On a terminal it serves until ctx
 // ends. Elsewhere it prints the command only.
 func (d *Demo) ShowPage(ctx context.Context) error {
-	d.Step("Watch it in a browser")
 	if !d.terminal {
-		d.Command("go run ./cmd/kubectl-wamp ui demo -n " + Namespace)
+		d.Command("go run ./cmd/kubectl-wamp ui demo -n " + Namespace + "   # the web UI")
+		d.NextStep()
 		return nil
 	}
-	d.Say("%s", d.paint(dim, "compiling kubectl wamp"))
+	const work = "compiling kubectl wamp, for the web UI"
+	d.Say("%s", d.paint(dim, work))
 	plugin := filepath.Join("bin", "kubectl-wamp") // commands run in the root of the repository
 	build := d.Cluster.Command(ctx, "go", "build", "-trimpath", "-o", plugin, "./cmd/kubectl-wamp")
 	build.Env = append(build.Environ(), "CGO_ENABLED=0") // as the images, so that most of it is compiled already
-	if _, err := d.Cluster.run(build); err != nil {
+	err := d.whileWorking(work, func() error {
+		_, err := d.Cluster.run(build)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	page := d.Cluster.Command(ctx, plugin, "ui", "demo", "-n", Namespace, "--browser=false")
@@ -34,8 +39,8 @@ func (d *Demo) ShowPage(ctx context.Context) error {
 		return err
 	}
 	if address, err := bufio.NewReader(out).ReadString('\n'); err == nil {
-		d.Say("Stop a router or a callee, and see who takes over. Ctrl-C ends the page; the routers stay.")
-		d.Gap()
+		d.NextStep()
+		d.Say("Or stop a router or a callee, and watch the take-over at this address. Ctrl-C ends the web UI; the routers stay.")
 		d.Say("%s", d.paint(bold, strings.TrimSpace(address)))
 	}
 	if err := page.Wait(); err != nil && ctx.Err() == nil {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -19,8 +20,8 @@ type Screen struct {
 	// terminal reports whether out is a terminal.
 	terminal bool
 	step     int
-	// passing reports whether the next line replaces the last one.
-	passing bool
+	// mu keeps the lines of a step and those of whileWorking apart.
+	mu sync.Mutex
 }
 
 // NewScreen prints to out, in colour when it is a terminal and NO_COLOR is not set.
@@ -49,24 +50,32 @@ func (s *Screen) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
+// SetBeginning makes the clock include the time since began, such as the compilation of this program.
+func (s *Screen) SetBeginning(began time.Time) { s.began = began }
+
 // Elapsed is the time since the beginning.
 func (s *Screen) Elapsed() time.Duration { return time.Since(s.began) }
 
 // Step begins a step.
 func (s *Screen) Step(title string) {
 	s.step++
-	s.wipe()
-	at := fmt.Sprintf("%5.1f s", s.Elapsed().Seconds())
-	fmt.Fprintf(s.out, "\n%s  %s\n", s.paint(dim, at), s.paint(bold, fmt.Sprintf("%d. %s", s.step, title)))
+	s.print(fmt.Sprintf("\n%s  %s", s.clock(), s.paint(bold, fmt.Sprintf("%d. %s", s.step, title))))
+}
+
+func (s *Screen) clock() string { return s.paint(dim, fmt.Sprintf("%5.1f s", s.Elapsed().Seconds())) }
+
+func (s *Screen) print(line string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	fmt.Fprintln(s.out, line)
 }
 
 const indent = "         "
 
 // Say prints a paragraph of the step.
 func (s *Screen) Say(format string, args ...any) {
-	s.wipe()
 	for line := range strings.Lines(fmt.Sprintf(format, args...)) {
-		fmt.Fprintln(s.out, indent+strings.TrimRight(line, "\n"))
+		s.print(indent + strings.TrimRight(line, "\n"))
 	}
 }
 
@@ -84,25 +93,27 @@ func (s *Screen) Text(text string) {
 }
 
 // Gap prints an empty line.
-func (s *Screen) Gap() {
-	s.wipe()
-	fmt.Fprintln(s.out)
-}
+func (s *Screen) Gap() { s.print("") }
 
-// pass prints a line that the next one replaces, and nothing where that cannot be done.
-func (s *Screen) pass(line string) {
-	if !s.color {
-		return
-	}
-	s.wipe()
-	fmt.Fprint(s.out, indent+s.paint(dim, line))
-	s.passing = true
-}
+// progress prints the elapsed time, and the work that is going on.
+func (s *Screen) progress(work string) { s.print(s.clock() + "  " + s.paint(dim, work)) }
 
-func (s *Screen) wipe() {
-	if s.passing {
-		fmt.Fprint(s.out, "\r\x1b[K")
-		s.passing = false
+// progressInterval is the time between two lines about long work. hack/kube and hack/progress have the same interval.
+const progressInterval = 30 * time.Second
+
+// whileWorking calls do, and prints the elapsed time and work at each progressInterval until do returns.
+func (s *Screen) whileWorking(work string, do func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- do() }()
+	ticker := time.NewTicker(progressInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case err := <-done:
+			return err
+		case <-ticker.C:
+			s.progress(work)
+		}
 	}
 }
 
@@ -132,7 +143,7 @@ func (w *lineWriter) Write(p []byte) (int, error) {
 			}
 		}
 		if strings.Contains(line, " packages compiled, ") {
-			w.screen.pass(line)
+			w.screen.progress(strings.TrimSpace(line))
 			continue
 		}
 		w.screen.Say("%s", w.screen.paint(dim, line))

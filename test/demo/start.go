@@ -21,11 +21,30 @@ func (d *Demo) bringUp(ctx context.Context) error {
 	}
 	d.Step("Real pods, on a Kubernetes on this machine")
 	d.Say("The first run builds its programs, or with micromamba only some of them. That takes minutes. Or interrupt, and run: %s", elsewhere(exec.LookPath))
-	err := d.Cluster.Up(ctx, d.lines())
+	stopCompiling := precompileImages(ctx, d.Cluster)
+	defer stopCompiling()
+	err := d.whileWorking("setting up Kubernetes", func() error { return d.Cluster.Up(ctx, d.lines()) })
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == unfitHost {
 		return ErrNoKubernetes
 	}
 	return err
+}
+
+// precompileImages fills Go's build cache for the images, at the lowest priority, while downloads and the boot of Kubernetes leave
+// cores idle. stop interrupts the compiler and waits for it. Errors are left to Images.Build, which does the remaining work.
+func precompileImages(ctx context.Context, c *Cluster) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	// With several packages, go build links nothing. The flags and variables are those of hack/images.
+	compile := c.Command(ctx, "nice", "-n", "19", "go", "build", "-trimpath", "./cmd/wamp-operator", "./cmd/wamp-router")
+	compile.Env = append(compile.Env, "CGO_ENABLED=0", "GOGC=400")
+	compile.Cancel = func() error { return compile.Process.Signal(os.Interrupt) }
+	if compile.Start() != nil {
+		return cancel
+	}
+	return func() {
+		cancel()
+		_ = compile.Wait()
+	}
 }
 
 // WithoutPods ends a demonstration that had no Kubernetes.
@@ -36,6 +55,7 @@ func (d *Demo) WithoutPods() {
 		remedy = "remove the cause above (a container has to be privileged, for CAP_SYS_ADMIN and CAP_NET_ADMIN)"
 	}
 	d.Say("For the same on real pods, %s, or: %s", remedy, elsewhere(exec.LookPath))
+	d.NextStep()
 }
 
 // elsewhere returns the command that runs the demonstration on another Kubernetes.

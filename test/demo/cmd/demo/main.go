@@ -1,4 +1,4 @@
-// Command demo shows three router pods that act as one WAMP dealer. `make demo` runs it.
+// Command demo shows three router pods that act as one. `make demo` runs it.
 package main
 
 import (
@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
@@ -24,6 +25,7 @@ func main() {
 	flag.StringVar(&images.Dir, "images", "", "directory for image archives (required)")
 	flag.StringVar(&images.Repository, "image-registry", "", "prefix of the image names, to which the images are pushed; only with -kubeconfig")
 	pods := flag.Bool("pods", true, "go on to pods on a local Kubernetes, as root on Linux")
+	began := flag.Int64("began", time.Now().Unix(), "Unix time at which the clock of the steps starts")
 	flag.Parse()
 	if cluster.Tool == "" || images.Dir == "" {
 		flag.Usage()
@@ -32,6 +34,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	d := &demo.Demo{Screen: demo.NewScreen(os.Stdout), Cluster: &cluster, Images: &images}
+	d.SetBeginning(time.Unix(*began, 0))
 	if err := run(ctx, d, *pods); err != nil && ctx.Err() != nil {
 		fmt.Fprintln(os.Stderr, "\ndemo: "+interrupted(&cluster))
 		os.Exit(130)
@@ -62,6 +65,7 @@ func run(ctx context.Context, d *demo.Demo, pods bool) error {
 			return err
 		}
 		if !pods {
+			d.NextStep()
 			return nil
 		}
 	}

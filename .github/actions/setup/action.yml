@@ -7,6 +7,16 @@ inputs:
 runs:
   using: composite
   steps:
+  # The tests run PostgreSQL without root's privileges, from the cache. Other users cannot enter the runner's home.
+  - name: Open the path to the cache
+    shell: bash
+    run: |
+      mkdir -p ~/.cache
+      chmod o+x "$HOME" ~/.cache
+  # A runner is promised only 14 GB of disk, and the builds of Kubernetes, the tools and the earlier releases can fill that.
+  - name: Remove unused SDKs
+    shell: bash
+    run: sudo rm -rf /usr/local/lib/android /usr/share/dotnet /usr/local/.ghcup
   - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
     id: go
     with:

@@ -75,6 +75,7 @@ include hack/kube/kube.mk
 -include test/test.mk
 include clients/clients.mk
 include hack/packages/packages.mk
+include hack/tests/tests.mk
 include hack/nightly.mk
 include test/bench/bench.mk
 include test/day/day.mk
@@ -133,7 +134,7 @@ test: tool/gotestsum kube-tool ## Run the tests beside the code, and check the m
 	@rm -rf $(RESULTS)
 	@$(MAKE) --no-print-directory --keep-going --assume-old=tool/gotestsum --assume-old=kube-tool -j $(call at,long,1,2) test-packages test-api-server test-interfaces; status=$$?; \
 		printf '\nSummary of make test:\n'; \
-		$(GOTESTSUM) --format none --hide-summary skipped,output --raw-command -- cat $(RESULTS)/*.json; \
+		go run ./hack/tests summary -variables 'LEVEL=$(level)$(if $(filter-out 1,$(FIRST)), FIRST=$(FIRST))$(SEEDS:%= SEEDS=%)' $(RESULTS)/*.json; \
 		[ $$status = 0 ] && echo PASS || { echo FAIL; exit 1; }
 else
 with_kubernetes = $(if $(filter $(NEED_KUBERNETES),$(TESTED_PACKAGES)),$(1))

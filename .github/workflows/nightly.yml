@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [seeds, days, code, suites, released, pods, weekly]
+        part: [seeds, days, code, rounds, suites, released, pods, weekly]
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     steps:

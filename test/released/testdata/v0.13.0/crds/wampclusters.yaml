@@ -333,7 +333,8 @@ spec:
                   connectionsPerAddress:
                     description: |-
                       connectionsPerAddress is the maximum number of connections from one IPv4 address or IPv6 /64 network. Defaults
-                      to 0, no limit. Clients behind a load balancer share its address unless listener.proxyProtocol is set.
+                      to 0, no limit. Clients behind a proxy share its address unless listener.trustedProxies or
+                      listener.proxyProtocol lists it.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
@@ -765,6 +766,21 @@ spec:
                         Require
                       rule: '!has(self.clientAuth) || self.clientAuth == ''None''
                         || has(self.clientCA)'
+                  trustedProxies:
+                    description: |-
+                      trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
+                      them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
+                      claim any address, and so can the clients of a proxy that passes TLS or TCP through. Requires routers of 0.13.0 or
+                      later; older ones do not start with it. See docs/gateway.md.
+                    items:
+                      maxLength: 64
+                      type: string
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                    x-kubernetes-validations:
+                    - message: must list networks or addresses, for example [192.0.2.0/28]
+                      rule: self.all(s, isIP(s) || isCIDR(s))
                   webSocket:
                     description: webSocket configures the WebSocket transport.
                     properties:
@@ -3300,7 +3316,7 @@ spec:
                 type: integer
               programmedReplicas:
                 description: programmedReplicas is the number of routers that serve
-                  that snapshot.
+                  the snapshot identified by snapshotHash.
                 format: int32
                 type: integer
               readyReplicas:

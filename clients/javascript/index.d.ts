@@ -215,6 +215,8 @@ export interface PublishOptions {
   excludeAuthrole?: readonly string[];
   /** Subscribers with one of these values of any attribute do not get the event. */
   excludeAttributes?: Readonly<Record<string, readonly string[]>>;
+  /** Unverified strings that subscribers find in the event's details, such as `{ _request_id: 'r1' }`. */
+  custom?: Readonly<Record<string, string>>;
 }
 
 /** The call that a handler is answering. */

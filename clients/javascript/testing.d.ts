@@ -26,7 +26,7 @@ export interface StandInOptions {
 }
 
 /** The options of `TestClient.deliver`. */
-export interface DeliverOptions extends Pick<PublishOptions, 'eligibleAttributes' | 'excludeAttributes'> {
+export interface DeliverOptions extends Pick<PublishOptions, 'eligibleAttributes' | 'excludeAttributes' | 'custom'> {
   /** The event's keyword arguments. */
   kwargs?: Kwargs;
   /** Who publishes the event. */

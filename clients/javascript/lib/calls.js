@@ -1,6 +1,7 @@
 // Makes calls, and retries them where that is safe.
 'use strict';
-const { checkOptions, checkUri, encodeArguments, isDuration, stringEntries } = require('./checks');
+const { checkOptions, checkUri, encodeArguments, isDuration } = require('./checks');
+const { RESERVED_IN_CALLS, copyCustom } = require('./custom');
 const {
   CANCELED, CallError, FEATURE_NOT_SUPPORTED, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE, PAYLOAD_SIZE_EXCEEDED, SessionLostError, TIMEOUT,
   markStopError, notConnected, text,
@@ -33,9 +34,6 @@ const { abortReason, throwIfAborted } = require('./signals');
  */
 
 const OPTIONS = ['kwargs', 'idempotent', 'timeout', 'transactionHash', 'signal', 'routingKey', 'discloseMe', 'instance', 'custom'];
-// The option names that WAMP leaves to implementations (basic profile, "Extensibility").
-const CUSTOM_NAME = /^_[a-z0-9_]{3,}$/;
-const RESERVED_NAMES = ['_term', '_traceparent', '_tracestate'];
 // The meta procedure that lists the callees of a procedure. See addressed.js.
 const FIND_CALLEES = 'wamp.registration.find_callees';
 // A call to a specific worker is not retried after these errors, since a worker that reconnects has a new session id.
@@ -120,7 +118,7 @@ class Call {
     this.#transactionHash = options.transactionHash || randomHash();
     this.#routingKey = routingKey;
     this.#discloseMe = discloseMe;
-    this.#custom = options.custom === undefined ? undefined : Object.fromEntries(stringEntries('custom', options.custom, checkCustomName));
+    this.#custom = copyCustom(options.custom, RESERVED_IN_CALLS);
   }
 
   get timeout() {
@@ -318,12 +316,6 @@ class Call {
     this.#gotPartialResult = true;
     this.onProgress?.(result, data);
   }
-}
-
-/** @param {string} name */
-function checkCustomName(name) {
-  if (!CUSTOM_NAME.test(name)) throw new TypeError(`custom: "${name}" is not an underscore followed by three or more of a-z, 0-9 and _`);
-  if (RESERVED_NAMES.includes(name)) throw new TypeError(`custom: "${name}" is reserved`);
 }
 
 /**

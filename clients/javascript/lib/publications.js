@@ -3,6 +3,7 @@
 const { ATTRIBUTE_OPTIONS, toAttributeOptions, warnOfIgnoredAudience } = require('./audiences');
 const { DEFAULT_TIMEOUT } = require('./calls');
 const { checkOptions, checkUri, encodeArguments } = require('./checks');
+const { RESERVED_IN_EVENTS, copyCustom } = require('./custom');
 const { SessionLostError, notConnected, text } = require('./errors');
 const { waitAny } = require('./flag');
 const { PUBLISH } = require('./messages');
@@ -39,7 +40,7 @@ const WAMP_OPTIONS = {
   excludeAuthid: list('exclude_authid', 'string'),
   excludeAuthrole: list('exclude_authrole', 'string'),
 };
-const OPTIONS = ['kwargs', ...Object.keys(WAMP_OPTIONS), ...ATTRIBUTE_OPTIONS];
+const OPTIONS = ['kwargs', 'custom', ...Object.keys(WAMP_OPTIONS), ...ATTRIBUTE_OPTIONS];
 
 /**
  * Returns a copy of the options for PUBLISH.
@@ -67,6 +68,23 @@ function toWampOptions(topic, options, warnings) {
   return Object.assign(converted, toAttributeOptions(options));
 }
 
+/**
+ * Returns a copy of the custom options.
+ * @param {string} topic
+ * @param {PublishOptions} options
+ * @param {Warnings} warnings
+ */
+function customOf(topic, options, warnings) {
+  try {
+    return copyCustom(options.custom, RESERVED_IN_EVENTS);
+  } catch (/** @type {any} */ error) {
+    // The options may be an instance of a class, with an unrelated member of this name.
+    if (Object.keys(options).includes('custom')) throw error;
+    warnings.inOptions(topic, `ignoring the inherited option ${error.message}`);
+    return undefined;
+  }
+}
+
 /** An event to publish, with the session and request of the latest attempt to send it. */
 class Publication {
   /** @type {TraceOptions | undefined} */
@@ -87,6 +105,7 @@ class Publication {
     checkOptions(options, OPTIONS);
     this.topic = topic;
     this.options = toWampOptions(topic, options, warnings);
+    this.custom = customOf(topic, options, warnings);
     this.payload = encodeArguments(args, options.kwargs ?? undefined, warnings.inValues(topic));
     warnOfIgnoredAudience(topic, options, warnings);
   }
@@ -99,7 +118,7 @@ class Publication {
   /** @param {Session} session */
   send(session) {
     if (!this.unsent || session === this.session) return;
-    const options = JSON.stringify({ acknowledge: true, ...this.options, ...this.trace });
+    const options = JSON.stringify({ acknowledge: true, ...this.options, ...this.custom, ...this.trace });
     this.session = session;
     this.request = session.request(PUBLISH, `,${options},${JSON.stringify(this.topic)}${this.payload}`);
     this.request.answer.catch(() => {}); // avoids an unhandled rejection before the publishing task awaits the answer

@@ -4,6 +4,7 @@ const { CALL_ALL, callEach, prepareCallAll } = require('./addressed');
 const { ATTRIBUTE_OPTIONS, admitsAttributes, attributeIn, toAttributeOptions } = require('./audiences');
 const { Call, DEFAULT_TIMEOUT } = require('./calls');
 const { checkFunction, checkOptions, checkUri, encodeArguments } = require('./checks');
+const { RESERVED_IN_EVENTS, copyCustom } = require('./custom');
 const { handleEvent } = require('./events');
 const { Flag, settled, waitAny } = require('./flag');
 const { HeldLease } = require('./jobs');
@@ -109,16 +110,17 @@ class TestRun extends Run {
   }
 
   /** @param {Publication} publication */
-  async publish({ topic, options, payload }) {
+  async publish({ topic, options, custom, payload }) {
     try {
-      const [, , , , args = [], kwargs = {}] = decode(encode(PUBLISH, 1, fields(options, topic) + payload, this.settings.maxMessageSize));
-      this.published.push({ topic, args, kwargs, options });
+      const sent = { ...options, ...custom };
+      const [, , , , args = [], kwargs = {}] = decode(encode(PUBLISH, 1, fields(sent, topic) + payload, this.settings.maxMessageSize));
+      this.published.push({ topic, args, kwargs, options: sent });
     } catch (/** @type {any} */ error) {
       throw error.forCaller();
     }
     const addressed = Object.keys(options).some((name) => name !== 'retain' && name !== 'exclude_me' && !attributeIn(name));
     if (!this.realistic || addressed || !admitsAttributes(options, this.serviceAttributes)) return;
-    const event = this.store(topic, {}, payload);
+    const event = this.store(topic, { ...custom }, payload);
     if (options.exclude_me !== false) return;
     this.#ownEvents = this.#ownEvents.then(() => this.passToHandlers(event)).catch((error) => this.failures.push(error));
   }
@@ -126,12 +128,12 @@ class TestRun extends Run {
   /**
    * Adds an event to the history, and passes it to the reading jobs.
    * @param {string} topic
-   * @param {object} publisher the EVENT details that identify the publisher
+   * @param {object} fromPublisher the EVENT details with the publisher's identity and custom options
    * @param {string} payload
    */
-  store(topic, publisher, payload) {
+  store(topic, fromPublisher, payload) {
     const position = String(this.history.length + 1);
-    const details = { topic, _position: position, ...publisher };
+    const details = { topic, _position: position, ...fromPublisher };
     const event = { topic, position, data: encode(EVENT, 1, fields(1, details) + payload, this.settings.maxMessageSize) };
     this.history.push(event);
     for (const reader of this.readers.keys()) this.passToReader(reader, event);
@@ -273,12 +275,13 @@ class TestClient {
    */
   async deliver(topic, args = [], options = {}) {
     checkUri(topic);
-    checkOptions(options, ['kwargs', 'publisher', ...ATTRIBUTE_OPTIONS]);
+    checkOptions(options, ['kwargs', 'publisher', 'custom', ...ATTRIBUTE_OPTIONS]);
+    const custom = copyCustom(options.custom, RESERVED_IN_EVENTS);
     const run = this.#run;
     const payload = encodeArguments(args, options.kwargs, run.warnings.inValues(topic));
     if (run.realistic) await run.runSessionCallbacks();
     if (!admitsAttributes(toAttributeOptions(options), run.serviceAttributes)) return String(run.history.length);
-    const event = run.store(topic, disclose('publisher', options.publisher), payload);
+    const event = run.store(topic, { ...custom, ...disclose('publisher', options.publisher) }, payload);
     await Promise.all([run.passToHandlers(event), ...run.readers.values()]);
     return event.position;
   }

@@ -10,7 +10,7 @@ from ._calls import ADDRESSED_CALLS, CALLEE, FINAL_REFUSAL, FIND_CALLEES
 from ._connection import Connection, OnDown, Serve
 from ._errors import CANCELED, INVALID_ARGUMENT, NO_AVAILABLE_CALLEE, NO_SUCH_PROCEDURE
 from ._json import Message
-from ._publications import attribute_in
+from ._publications import RESERVED_IN_EVENTS, attribute_in
 from ._session import Session
 from ._settings import Settings
 from ._transport import Protocol
@@ -42,7 +42,13 @@ class _Stored:
     @property
     def addressed(self) -> bool:
         """Whether the event selects sessions, authids or roles, which keeps it out of the history."""
-        return any(not attribute_in(option) for option in self.event.options.keys() - {"retain", "exclude_me"})
+        options = self.event.options.keys() - {"retain", "exclude_me", *self.custom}
+        return any(not attribute_in(option) for option in options)
+
+    @property
+    def custom(self) -> dict[str, str]:
+        """The custom options, which subscribers get in the event's details."""
+        return {name: value for name, value in self.event.options.items() if name.startswith("_")}
 
 
 @dataclass(frozen=True)
@@ -250,7 +256,7 @@ class Router:
                 self._send_event(session, subscription, each, {"_position": str(index)})
 
     def _publish(self, publisher: Session, msg: Message) -> None:
-        options = {name: value for name, value in msg[2].items() if name != "acknowledge" and name[0] != "_"}
+        options = {name: value for name, value in msg[2].items() if name not in ("acknowledge", *RESERVED_IN_EVENTS)}
         event = Published(msg[3], *_json.arguments(msg, 4), options)
         if publisher is not self.client:
             self.published.append(event)
@@ -277,7 +283,7 @@ class Router:
     def _send_event(self, session: Session, subscription: int, stored: _Stored, details: dict[str, Any]) -> None:
         event = stored.event
         if session is not stored.publisher or event.options.get("exclude_me") is False:
-            details = {**details, **stored.details, "topic": event.topic}
+            details = {**stored.custom, **details, **stored.details, "topic": event.topic}
             self._send(session, _json.EVENT, subscription, next(self._ids), details, event.args, event.kwargs)
 
     def _disclosed(self, session: Session, role: str) -> dict[str, Any]:

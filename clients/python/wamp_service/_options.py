@@ -18,7 +18,7 @@ _MAX_WARNINGS = 1000
 _warned: set[str] = set()
 # The option names that WAMP leaves to implementations (basic profile, "Extensibility").
 _CUSTOM_NAME = re.compile(r"_[a-z0-9_]{3,}")
-_RESERVED_NAMES = ("_term", "_traceparent", "_tracestate")
+_RESERVED_IN_CALLS = ("_term", "_traceparent", "_tracestate")
 
 
 class Options:
@@ -59,7 +59,7 @@ class CallOptions(Options):
         if not isinstance(self.instance, str | None) or self.instance == "":
             raise TypeError(f"instance: {self.instance!r} is not the name of a worker")
         if self.custom is not None:
-            object.__setattr__(self, "custom", _copy_custom(self.custom))
+            object.__setattr__(self, "custom", copy_custom(self.custom, _RESERVED_IN_CALLS))
 
     def _to_wamp(self) -> dict[str, Any]:
         options = {"rkey": self.routing_key, "disclose_me": self.disclose_me, "instance": self.instance}
@@ -72,14 +72,14 @@ class CallOptions(Options):
         return _CALL_FIELDS.get(keyword)
 
 
-def _copy_custom(given: Mapping[str, str]) -> dict[str, str]:
+def copy_custom(given: Mapping[str, str], reserved: Sequence[str]) -> dict[str, str]:
     """Returns a copy of the option custom, or raises TypeError."""
     if not isinstance(given, Mapping):
         raise TypeError(f"custom: a value of type {type(given).__name__} is not a mapping")
     for name, value in given.items():
         if not isinstance(name, str) or not _CUSTOM_NAME.fullmatch(name):
             raise TypeError(f"custom: {name!r} is not an underscore followed by three or more of a-z, 0-9 and _")
-        if name in _RESERVED_NAMES:
+        if name in reserved:
             raise TypeError(f"custom: {name!r} is reserved")
         if not isinstance(value, str):
             raise TypeError(f"custom: the value of {name!r} is not a string")

@@ -12,10 +12,25 @@ from ._calls import DEFAULT_TIMEOUT
 from ._connection import Connection
 from ._errors import PayloadError, SessionLostError
 from ._json import Message
-from ._options import Options, take_options, warn_once
+from ._options import Options, copy_custom, take_options, warn_once
 from ._session import Session
 from ._tasks import wait_any
 from ._uris import check_uri
+
+# The names that routers read or write themselves, and so never pass on as an event's custom options. A test keeps the
+# list equal to the routers'.
+RESERVED_IN_EVENTS = (
+    "_lost",
+    "_notice",
+    "_outage",
+    "_position",
+    "_suspect",
+    "_term",
+    "_thruway_eligible_authids",
+    "_thruway_eligible_authroles",
+    "_traceparent",
+    "_tracestate",
+)
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -47,6 +62,8 @@ class PublishOptions(Options):
     """
     exclude_attributes: Mapping[str, Sequence[str]] | None = None
     """Subscribers with one of these values of any attribute do not get the event."""
+    custom: Mapping[str, str] | None = dataclasses.field(default=None, hash=False)
+    """Unverified strings that subscribers find in the event's details, such as `{"_request_id": "r1"}`."""
 
     if not TYPE_CHECKING:  # type checkers should see the signature of __init__
 
@@ -60,6 +77,8 @@ class PublishOptions(Options):
             if name in _FLAGS:
                 if not isinstance(value, bool):
                     raise TypeError(f"{name}: {value!r} is not True or False")
+            elif name == "custom":
+                object.__setattr__(self, name, copy_custom(value, RESERVED_IN_EVENTS))
             elif name in _ATTRIBUTE_PREFIXES:
                 object.__setattr__(self, name, _checked_attributes(name, value))
             else:
@@ -68,6 +87,7 @@ class PublishOptions(Options):
 
     def _to_wamp(self) -> dict[str, Any]:
         options = {name: value for name, value in _given(self).items() if name not in _ATTRIBUTE_PREFIXES}
+        options.update(options.pop("custom", {}))
         for field, prefix in _ATTRIBUTE_PREFIXES.items():
             for name, values in (getattr(self, field) or {}).items():
                 options[prefix + name] = values
@@ -109,7 +129,7 @@ def _warn_of_none(given: Mapping[str, Any]) -> None:
     if given.keys() >= _FIELDS:
         return
     for name, value in given.items():
-        if value is None and name in _FIELDS and name not in _FLAGS:
+        if value is None and name in _FIELDS and name not in (*_FLAGS, "custom"):
             warn_once(f"{name}=None", f"PublishOptions({name}=None) does not restrict who gets the event")
 
 

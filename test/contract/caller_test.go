@@ -25,14 +25,15 @@ const forever = 3_600_000
 
 // command is a line that the caller reads.
 type command struct {
-	Do         string         `json:"do"`
-	ID         string         `json:"id"`
-	URI        string         `json:"uri"`
-	Args       []any          `json:"args"`
-	Kwargs     map[string]any `json:"kwargs"`
-	Idempotent bool           `json:"idempotent"`
-	Timeout    float64        `json:"timeout"` // seconds
-	Instance   string         `json:"instance,omitempty"`
+	Do         string            `json:"do"`
+	ID         string            `json:"id"`
+	URI        string            `json:"uri"`
+	Args       []any             `json:"args"`
+	Kwargs     map[string]any    `json:"kwargs"`
+	Idempotent bool              `json:"idempotent"`
+	Timeout    float64           `json:"timeout"` // seconds
+	Instance   string            `json:"instance,omitempty"`
+	Custom     map[string]string `json:"custom,omitempty"` // of a publication
 }
 
 // callOf returns a call whose timeout does not run out before the test's patience.

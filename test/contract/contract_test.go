@@ -28,6 +28,7 @@ var scenarios = []struct {
 	{"AuthExtra", authExtra, true},
 	{"Tenants", tenants, false},
 	{"Resume", resume, false},
+	{"CustomEventOptions", customEventOptions, true},
 	{"ReadingJob", readingJob, false},
 	{"ReadingBacklog", readingBacklog, false},
 	{"Spread", spread, false},

@@ -77,6 +77,7 @@ func newGoProbe(configure ...func(*client.Config)) *goProbe {
 		"passed_on":              func(ctx context.Context) (any, error) { return p.Client().Call(ctx, "com.missing") },
 		"job_reads_own_event":    p.jobReadsOwnEvent,
 		"handler_gets_own_event": p.handlerGetsOwnEvent,
+		"custom_of_own_event":    p.customOfOwnEvent,
 		"events_of_acme":         p.eventsOfAcme,
 	} {
 		p.Procedure("com.billing."+name, func(ctx context.Context, _ *client.Invocation) (any, error) { return scenario(ctx) })
@@ -88,6 +89,7 @@ func newGoProbe(configure ...func(*client.Config)) *goProbe {
 		return next(ctx)
 	})
 	p.Subscribe("com.own", func(e *client.Event) { p.note(e.Args()[0]) })
+	p.Subscribe("com.custom", func(e *client.Event) { p.note(e.Details()["_request_id"]) })
 	p.Job(p.read)
 	p.Procedure("com.limited", client.Func(p.limited), client.RegisterOptions{Concurrency: 2})
 	return p
@@ -180,6 +182,11 @@ func (p *goProbe) handlerGetsOwnEvent(ctx context.Context) (any, error) {
 		return "always", err
 	}
 	return "if asked", err
+}
+
+func (p *goProbe) customOfOwnEvent(ctx context.Context) (any, error) {
+	err := p.Publish(ctx, "com.custom", client.Options{"exclude_me": false, "_request_id": "r-42"})
+	return p.await(ctx, "r-42"), err
 }
 
 func (p *goProbe) eventsOfAcme(ctx context.Context) (any, error) {

@@ -143,6 +143,7 @@ type event struct {
 	Hash        string
 	Lost        bool
 	Args        []int
+	RequestID   string `json:"request_id"` // the custom option _request_id of a received event
 	Result      json.RawMessage
 	Error       string
 	NotExecuted bool `json:"not_executed"`

@@ -24,6 +24,7 @@ var probes = []struct {
 	{name: "session", want: "true", byDefault: map[string]string{"javascript": "false"}, except: "go"},
 	{name: "job_reads_own_event", want: "true", byDefault: map[string]string{"javascript": "false"}},
 	{name: "handler_gets_own_event", want: "if asked", byDefault: map[string]string{"javascript": "never"}},
+	{name: "custom_of_own_event", want: "true", byDefault: map[string]string{"javascript": "false"}},
 	{name: "events_of_acme", want: "eligible acme, exclude globex", byDefault: map[string]string{"javascript": "none"}},
 }
 

@@ -66,6 +66,10 @@ const scenarios = {
     if (!await sees('asked')) return 'never';
     return seen.has('unasked') ? 'always' : 'if asked';
   },
+  async custom_of_own_event() {
+    await service.publish('com.custom', [], { excludeMe: false, custom: { _request_id: 'r-42' } });
+    return sees('r-42');
+  },
   async events_of_acme() {
     const events = ['eligible acme', 'eligible globex', 'exclude acme', 'exclude globex'];
     for (const name of events) {
@@ -81,6 +85,7 @@ for (const [name, handler] of Object.entries(scenarios)) service.procedure(`com.
 service.use(({ uri }, next) => (uri === 'com.billing.hook' ? Promise.reject(new ApplicationError('com.refused')) : next()));
 service.onSession(() => seen.add('session'));
 service.subscribe('com.own', ([name]) => seen.add(name));
+service.subscribe('com.custom', (args, kwargs, { details }) => seen.add(details._request_id));
 service.job(async () => {
   for await (const { args } of service.events('com.news', { onPosition: () => seen.add('reading') })) seen.add(args[0]);
 });

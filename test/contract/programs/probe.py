@@ -41,6 +41,7 @@ async def hook(call: Incoming) -> AsyncIterator[None]:
 service.procedure("com.billing.hook")(lambda: None)
 service.on_session(lambda: seen.add("session"))
 service.subscribe("com.own")(lambda name: seen.add(name))
+service.subscribe("com.custom")(lambda: seen.add(service.event.details["_request_id"]))
 
 
 @service.job
@@ -122,6 +123,12 @@ async def handler_gets_own_event() -> str:
     await service.publish("com.own", "asked", options=PublishOptions(exclude_me=False))
     await sees("asked")
     return "always" if "unasked" in seen else "if asked"
+
+
+@scenario
+async def custom_of_own_event() -> bool:
+    await service.publish("com.custom", options=PublishOptions(exclude_me=False, custom={"_request_id": "r-42"}))
+    return await sees("r-42")
 
 
 @scenario

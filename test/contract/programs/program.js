@@ -168,14 +168,14 @@ function describeOutcome({ instance, result, error }) {
  * @param {Service} service
  * @param {Record<string, any>} command
  */
-async function obey(service, { do: action, id, uri, args, kwargs, idempotent, timeout, instance }) {
+async function obey(service, { do: action, id, uri, args, kwargs, idempotent, timeout, instance, custom }) {
   const options = { kwargs, idempotent, timeout: 1000 * timeout };
   let result = null;
   try {
     if (action === 'call') result = await service.call(uri, args, { ...options, instance });
     else if (action === 'all') result = (await callAll(service, uri, args, options)).map(describeOutcome);
     else if (action === 'identity') result = identityOf(service);
-    else if (action === 'publish') await service.publish(uri, args);
+    else if (action === 'publish') await service.publish(uri, args, { custom });
     else for await (const item of service.stream(uri, args, { ...options, instance })) emit('progress', { id, result: item });
     emit('answer', { id, result });
   } catch (error) {
@@ -187,7 +187,10 @@ async function obey(service, { do: action, id, uri, args, kwargs, idempotent, ti
 async function call() {
   const service = new Service(process.env.AUTHEXTRA ? { authextra: JSON.parse(process.env.AUTHEXTRA) } : {});
   if (process.env.FOLLOW) {
-    service.subscribe(process.env.FOLLOW, (args) => emit('received', { args }), { resume: true, onGap: () => emit('gap') });
+    service.subscribe(process.env.FOLLOW, (args, kwargs, { details }) => emit('received', { args, request_id: details._request_id }), {
+      resume: true,
+      onGap: () => emit('gap'),
+    });
   }
   const running = service.run();
   await service.ready();

@@ -198,7 +198,7 @@ async def obey(service: Service, command: dict[str, Any]) -> None:
         elif command["do"] == "identity":
             result = {name: getattr(service.session, name) for name in ("authid", "authrole", "authextra")}
         elif command["do"] == "publish":
-            await service.publish(uri, *args)
+            await service.publish(uri, *args, options=PublishOptions(custom=command.get("custom")))
         else:
             async for item in service.stream(uri, *args, **options):
                 emit("progress", id=command["id"], result=item)
@@ -214,7 +214,7 @@ def call() -> None:
 
         @service.subscribe(os.environ["FOLLOW"], resume=True, on_gap=lambda: emit("gap"))
         async def on_event(*args: Any) -> None:
-            emit("received", args=args)
+            emit("received", args=args, request_id=service.event.details.get("_request_id"))
 
     async def main() -> None:
         await service.ready()

@@ -22,6 +22,7 @@ type command struct {
 	Idempotent bool
 	Timeout    float64 // seconds
 	Instance   client.Instance
+	Custom     client.Options
 }
 
 func caller() *client.Service {
@@ -33,7 +34,9 @@ func caller() *client.Service {
 		}
 	})
 	if topic := os.Getenv("FOLLOW"); topic != "" {
-		received := func(e *client.Event) { emit("received", fields{"args": e.Args()}) }
+		received := func(e *client.Event) {
+			emit("received", fields{"args": e.Args(), "request_id": e.Details()["_request_id"]})
+		}
 		service.Follow(topic, received, func() { emit("gap", fields{}) })
 	}
 	go readCommands(service)
@@ -95,7 +98,7 @@ func (c *command) run(service *client.Service) (any, error) {
 		args = append(args, value)
 	}
 	if c.Do == "publish" {
-		return nil, service.Publish(context.Background(), c.URI, append(args, client.PublishOptions{Acknowledge: true})...)
+		return nil, service.Publish(context.Background(), c.URI, append(args, c.Custom, client.PublishOptions{Acknowledge: true})...)
 	}
 	kwargs := client.Kwargs{}
 	for name, value := range c.Kwargs {

@@ -1,0 +1,36 @@
+package contract
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// A subscriber at another router finds a publisher's custom options in the details of that event only. Options above the
+// routers' limit of 4 KiB are dropped, and their event still arrives.
+func customEventOptions(t *testing.T, w *world) {
+	w.start(setup{routers: 2})
+	subscriber := w.caller(at(w.address(1)), "FOLLOW=com.news")
+	publisher := w.caller(at(w.address(0)))
+	events := []struct {
+		custom map[string]string
+		want   string
+	}{
+		{map[string]string{"_request_id": "r-42 für €", "_lang": "de"}, "r-42 für €"},
+		{nil, ""},
+		{map[string]string{"_request_id": "r-43", "_padding": strings.Repeat("x", 4096)}, ""},
+		{map[string]string{"_request_id": "r-44"}, "r-44"},
+	}
+	for i, e := range events {
+		publication := callOf(strconv.Itoa(i), "com.news", i).as("publish")
+		publication.Custom = e.custom
+		if answer := publisher.do(publication); answer.Error != "" {
+			t.Fatalf("publishing event %d: %s", i, answer.Error)
+		}
+		got := subscriber.nth(i+1, "received", "")
+		if !slices.Equal(got.Args, []int{i}) || got.RequestID != e.want {
+			t.Errorf("event %d arrived with the arguments %v and the request id %q, want [%d] and %q", i, got.Args, got.RequestID, i, e.want)
+		}
+	}
+}

@@ -21,3 +21,23 @@ func TestEventsGuide(t *testing.T) {
 		}
 	}
 }
+
+// The subscribers of both languages print the request id that the publishers of both attach.
+func TestEventsGuideAttachesARequestID(t *testing.T) {
+	t.Parallel()
+	w := newWalkthrough(t)
+	w.copyExample("examples/guides/events")
+	w.open("docs/events.md")
+	w.startRouters()
+	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
+	subscribers := []*exampleProcess{w.terminal(w.line(".venv/bin/python audit.py")), w.terminal("node audit.js")}
+	for _, subscriber := range subscribers {
+		subscriber.prints("ready (")
+	}
+	for _, publisher := range []string{w.line(".venv/bin/python request_id.py"), "node request_id.js"} {
+		w.shell(publisher)
+		for _, subscriber := range subscribers {
+			subscriber.prints(w.find("(?s)## Attach a request id.*?```text\n(.+?)```"))
+		}
+	}
+}

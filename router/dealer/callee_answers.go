@@ -37,13 +37,12 @@ func (cl *calleeSide) Yield(m *wamp.Message) {
 	if hasEntries(m.Dict) && !cl.parseYieldOptions(m.Dict) {
 		return
 	}
-	id := cl.session.InvocationID(m.Request)
 	if cl.answer.Progress {
-		cl.progress(id)
+		cl.progress(m.Request)
 		return
 	}
 	cl.mu.Lock()
-	inv := cl.endInvocation(id)
+	inv := cl.endInvocation(m.Request)
 	cl.answer.Served = inv.countAnswered(cl.answer.Via, false)
 	if inv.isSlow(cl.answer.Served) {
 		cl.recordDelivery(&inv, "")
@@ -101,7 +100,7 @@ func (cl *calleeSide) FailInvocation(m *wamp.Message, mayHaveRun bool) {
 	}
 	uri, payload := refusals.ConvertCalleeError(m.URI, m.Payload)
 	cl.mu.Lock()
-	inv := cl.endInvocation(cl.session.InvocationID(m.Request))
+	inv := cl.endInvocation(m.Request)
 	served := inv.countAnswered(cl.session.Via(), true)
 	if inv.span != nil {
 		inv.span.End(strings.Clone(m.URI))

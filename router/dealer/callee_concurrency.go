@@ -174,7 +174,7 @@ func (cl *calleeSide) dispatch(reg *registration) {
 // invokeQueued converts a queued call to the callee's serialization, and writes its INVOCATION. Calls are not converted
 // before they are queued, since they could become too large to send back to the caller's router. Called with mu held.
 func (cl *calleeSide) invokeQueued(reg *registration, d *cluster.Delivery) error {
-	payload, err := cl.convertSmall(d.Via, d.Payload)
+	payload, err := cl.session.Convert(d.Payload)
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func (cl *calleeSide) deliverChunk(d *cluster.Delivery) (found bool, err error) 
 	if cl.session.FullFor(nil, d.Payload.Size()) {
 		return true, cluster.ErrBusy
 	}
-	payload, err := cl.convertSmall(nil, d.Payload)
+	payload, err := cl.convertSmallChunk(d.Payload)
 	cl.mu.Lock()
 	reg, at := cl.findQueued(d.Caller)
 	if reg != nil {

@@ -45,9 +45,6 @@ type callee struct {
 	// dealerMu serializes the calls of those dealer.Client methods that normally only a connection's reader goroutine calls.
 	dealerMu sync.Mutex
 	conn     conn
-	// awaitDeferred waits until the session has delivered to this callee all messages that it is still converting in the
-	// background.
-	awaitDeferred func()
 }
 
 func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKey, spec *serviceSpec) *callee {
@@ -57,7 +54,6 @@ func newCallee(ctx context.Context, cfg *ServicesConfig, key cluster.ProcedureKe
 	c.conn.receive = c.receive
 	realm := cfg.Realm(key.Realm)
 	s := session.NewRequest(ctx, cfg.Sessions, &c.conn)
-	c.awaitDeferred = s.AwaitDeferred
 	s.Announce(session.CalleeCanceling | session.CalleeRevocation)
 	s.Admitted(key.Realm, auth.Identity{Role: &auth.Role{}}, realm.Access)
 	c.node, c.session, c.dealer = realm.Node, s.ID, realm.Dealer.Join(s)
@@ -86,7 +82,6 @@ func (c *callee) run() {
 	c.dealerMu.Lock()
 	c.dealer.Leave()
 	c.dealerMu.Unlock()
-	c.awaitDeferred() // a late INVOCATION must not start an HTTP request once c.calls.Wait has begun
 	c.calls.Wait()
 }
 

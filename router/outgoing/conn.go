@@ -5,7 +5,6 @@ import (
 	"io"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
-	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/transport"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -23,9 +22,6 @@ func (c *conn) SendVia(_ *backlog.Via, m *wamp.Message) error { return c.receive
 func (c *conn) Format() wamp.Format                           { return wamp.JSON }
 func (c *conn) Info() *transport.Info                         { return &c.info }
 func (c *conn) Via() *backlog.Via                             { return &c.via }
-
-// Output implements contract.OutputReporter.
-func (c *conn) Output() contract.Output { return contract.UnbufferedOutput() }
 
 // The other methods of session.Conn do nothing: the callee gets no events, and there is no socket or buffer.
 func (c *conn) SendEncoded([]byte) error              { return nil }

@@ -16,7 +16,8 @@ import (
 // queue behind that copy.
 //
 // Send and its variants defer only compression, which cannot fail, so they still return an error if the client cannot accept
-// a message. A sender that can handle such an error asynchronously checks MustDefer, and calls Defer.
+// a message. A sender that can handle such an error asynchronously checks MustDefer, and calls Defer. The first INVOCATION of a
+// call must use Send: if it failed in the queue, it would leave a gap in the request ids, at which strict clients abort.
 
 // DefersConversion reports whether converting details and payload to the client's serialization is too much work for the
 // sending goroutine, which via represents. If so, Defer should queue the message for the session to convert.
@@ -113,7 +114,6 @@ func (s *Session) sendInOrder(via *backlog.Via, m *wamp.Message) error {
 	}
 	size := wamp.SizeHint(m)
 	if !s.mustQueue(via, m.Type, size) {
-		m = s.queue.Load().withClientID(m)
 		if via == nil {
 			return s.conn.Send(m)
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -64,6 +63,7 @@ func runLinked(t *testing.T, kind clientKind, test func(t *testing.T, l *linked)
 			c.Limits.MessageSize = new(resource.MustParse("1Mi"))
 			c.Limits.OutboundSoft = new(resource.MustParse("256Ki"))
 			c.Limits.OutboundHard = new(resource.MustParse("4Mi"))
+			c.Limits.Memory = new(resource.MustParse("32Mi"))
 		},
 	}
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
@@ -257,6 +257,9 @@ var linkLoads = map[string]linkLoad{
 	"follower": eventLoad("stored", map[string]any{"_position": ""}, "gap", "b"),
 }
 
+// largeCalls names the linkLoads whose padding is in the first message of a call.
+var largeCalls = []string{"call", "rotation", "options", "progressive call"}
+
 // While the encoders are held, each message that arrives was converted or compressed by the link's reader.
 func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 	for work, kind := range map[string]clientKind{"conversion": converting, "compression": compressing} {
@@ -268,6 +271,9 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 					l.expect(load.delivered...)
 				})
 			})
+			if work == "conversion" && slices.Contains(largeCalls, name) {
+				continue // see TestCallsDoNotQueueForConversion
+			}
 			t.Run(work+"/large "+name, func(t *testing.T) {
 				runLinked(t, kind, func(t *testing.T, l *linked) {
 					release := session.HoldEncoders(t)
@@ -279,6 +285,32 @@ func TestLinkReaderEncodesOnlySmallMessages(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestCallsDoNotQueueForConversion(t *testing.T) {
+	for _, name := range largeCalls {
+		t.Run(name, func(t *testing.T) {
+			runLinked(t, converting, func(t *testing.T, l *linked) {
+				defer session.HoldEncoders(t)()
+				linkLoads[name].send(l, beyondBound)
+				l.expect(linkLoads[name].delivered...)
+			})
+		})
+	}
+}
+
+func TestSmallCallDoesNotWaitForTheConversionOfOtherCalls(t *testing.T) {
+	for router := range 2 {
+		t.Run(fmt.Sprint("large calls from router ", router), func(t *testing.T) {
+			runLinked(t, converting, func(t *testing.T, l *linked) {
+				l.register(l.receiver, "echo", nil, l.echo)
+				defer session.HoldEncoders(t)()
+				l.Join(router).StartCall("echo", "large", strings.Repeat("x", 300<<10))
+				l.take()
+				l.expectAnswer(l.Join(1).StartCall("echo", "small"), "small")
+			})
+		})
 	}
 }
 
@@ -369,8 +401,10 @@ func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
 		l.register(l.receiver, "fail", nil, func(m *wamptest.Message) { l.receiver.Fail(m, "app.error") })
 		oldest, _ := l.sender.StartOptions("hang", nil, nil, "oldest")
 		l.expect("1:oldest")
+		l.subscribe(l.receiver, "news", nil)
 
 		release := session.HoldEncoders(t)
+		l.must(l.sender.Tell("news", "event", beyondBound)) // the calls queue behind this event
 		refused := l.sender.StartCall("echo", "refused", growing)
 		a := l.sender.StartCall("echo", "a", beyondBound)
 		canceled, _ := l.sender.StartOptions("hang", nil, nil, "canceled", growing)
@@ -379,7 +413,7 @@ func TestDeferredRefusalLeavesNoGapInInvocationIDs(t *testing.T) {
 		l.sender.Cancel(oldest, nil)
 		l.expect()
 		release()
-		l.expect("2:a", "3:b", "1:interrupt")
+		l.expect("event", "2:a", "3:b", "1:interrupt")
 		l.expectAnswer(refused, wamp.ErrPayloadSizeExceeded)
 		l.expectAnswer(a, "a")
 
@@ -407,7 +441,7 @@ func TestTooDeepResultInterruptsItsOwnCallAfterASkippedID(t *testing.T) {
 }
 
 func TestDeferredCallsFillTheirCallee(t *testing.T) {
-	runLinked(t, converting, func(t *testing.T, l *linked) {
+	runLinked(t, compressing, func(t *testing.T, l *linked) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		release := session.HoldEncoders(t)
 		var want []string
@@ -433,6 +467,7 @@ func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 			l.receiver.On(wamp.Interrupt, func(*wamptest.Message) {})
 			l.subscribe(l.receiver, "news", nil)
 			release := session.HoldEncoders(t)
+			l.must(l.sender.Tell("news", "first", beyondBound))
 			for range 5 {
 				l.sender.StartCall("echo", "part", strings.Repeat("x", 100<<10)) // together twice outboundSoft
 			}
@@ -442,32 +477,30 @@ func TestBurstOfDeferredCallsKeepsItsOrderAndOutlivesItsCaller(t *testing.T) {
 			l.sender.Kill()
 			l.expect()
 			release()
-			l.expect("1:part", "2:part", "3:part", "4:part", "5:part", "done")
+			l.expect("first", "1:part", "2:part", "3:part", "4:part", "5:part", "done")
 		})
 	}
 }
 
 func TestCallsBeyondABurstWaitForTheEncoderAndKeepTheirOrder(t *testing.T) {
-	for work, kind := range map[string]clientKind{"conversion": converting, "compression": compressing} {
-		for router := range 2 {
-			t.Run(fmt.Sprintf("%s/caller at router %d", work, router), func(t *testing.T) {
-				runLinked(t, kind, func(t *testing.T, l *linked) {
-					l.register(l.receiver, "echo", nil, l.note)
-					l.subscribe(l.receiver, "news", nil)
-					caller := l.Join(router)
-					// Both kinds of client get this payload in fewer bytes, so their connections never fill up.
-					zeros := make([]float64, 30_000)
-					release := session.HoldEncoders(t)
-					for range 3 { // two of them exceed an eighth of outboundHard
-						caller.StartCall("echo", "part", zeros)
-					}
-					l.must(caller.Tell("news", "done"))
-					l.expect()
-					release()
-					l.expect("1:part", "2:part", "3:part", "done")
-				})
+	for router := range 2 {
+		t.Run(fmt.Sprint("caller at router ", router), func(t *testing.T) {
+			runLinked(t, compressing, func(t *testing.T, l *linked) {
+				l.register(l.receiver, "echo", nil, l.note)
+				l.subscribe(l.receiver, "news", nil)
+				caller := l.Join(router)
+				// The client gets this payload in fewer bytes, so its connection never fills up.
+				zeros := make([]float64, 30_000)
+				release := session.HoldEncoders(t)
+				for range 3 { // two of them exceed an eighth of outboundHard
+					caller.StartCall("echo", "part", zeros)
+				}
+				l.must(caller.Tell("news", "done"))
+				l.expect()
+				release()
+				l.expect("1:part", "2:part", "3:part", "done")
 			})
-		}
+		})
 	}
 }
 
@@ -476,12 +509,16 @@ func TestSmallCallKeepsItsOrderBehindALargeConversion(t *testing.T) {
 		l.register(l.receiver, "echo", nil, l.echo)
 		l.subscribe(l.receiver, "news", nil)
 		release := session.HoldEncoders(t)
-		l.sender.StartCall("echo", "large", strings.Repeat("x", 300<<10)) // above outboundSoft
-		l.sender.StartCall("echo", "small")
-		l.must(l.sender.Tell("news", "event"))
+		l.fetch(func(m *wamptest.Message) {
+			l.sender.YieldOptions(m, map[string]any{"progress": true}, "large", strings.Repeat("x", 300<<10)) // above outboundSoft
+		})
+		l.expect()
+		caller := l.Join(0)
+		caller.StartCall("echo", "small")
+		l.must(caller.Tell("news", "event"))
 		time.Sleep(3 * time.Second)
 		release()
-		l.expect("1:large", "2:small", "event")
+		l.expect("large", "1:small", "event")
 	})
 }
 
@@ -502,7 +539,7 @@ func TestDeferredResultsStopTheReaderAtTheLimit(t *testing.T) {
 		for range 55 {
 			l.sender.YieldOptions(stream, map[string]any{"progress": true}, "late", beyondBound)
 		}
-		l.expect()
+		time.Sleep(50 * time.Millisecond) // beyond the limit, the reader goes on at 1 MiB a second
 		if used := l.Metrics(1).Sum("client_memory_bytes"); used < 1<<20 || used > 1.2*(1<<20) {
 			t.Errorf("the copies take %v bytes, want a quarter of outboundHard", used)
 		}
@@ -615,37 +652,5 @@ func TestDeferredEventsSlowTheirPublisher(t *testing.T) {
 		if waited := time.Since(began); waited < fanout.SubscriberWait {
 			t.Errorf("the publisher waited for %v of virtual time", waited)
 		}
-	})
-}
-
-// A call that began after Close would outlive its router.
-func TestDeferredCallOfAnHTTPProcedureEndsBeforeItsRouter(t *testing.T) {
-	service := httptest.NewServer(http.NotFoundHandler())
-	defer service.Close()
-	documents := routertest.OpenRealm + `---
-apiVersion: wamp-operator.io/v1alpha1
-kind: WampCluster
-metadata: {name: test}
-spec: {egress: {allow: [{host: 127.0.0.1}]}}
----
-apiVersion: wamp-operator.io/v1alpha1
-kind: WampProcedure
-metadata: {name: p}
-spec: {clusterRef: {name: test}, realm: realm1, uri: p, invoke: random, hold: 1m, http: {url: "` + service.URL + `"}}
-`
-	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-		l := &linked{Cluster: c, t: t}
-		release := session.HoldEncoders(t)
-		c.Join(0).StartCall("p", strings.Repeat("x", 300<<10))
-		time.Sleep(time.Second)
-		go func() {
-			c.Router(0).Close()
-			l.record("closed")
-		}()
-		time.Sleep(time.Minute)
-		l.expect()
-		release()
-		time.Sleep(time.Minute)
-		l.expect("closed")
 	})
 }

@@ -3,6 +3,8 @@ package session
 import (
 	"context"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Peer is the former name of Handler.
@@ -24,6 +26,11 @@ func (s *Session) Asked() string { return s.ChallengeMethod() }
 //
 // Deprecated: Use JoinContext.
 func (s *Session) Joining() context.Context { return s.JoinContext() }
+
+// InvocationID returns request.
+//
+// Deprecated: The client and the dealer use the same id for an invocation.
+func (s *Session) InvocationID(request wamp.ID) wamp.ID { return request }
 
 // Patience slows a sender down to the pace of a receiver.
 //

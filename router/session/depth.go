@@ -32,7 +32,7 @@ func (s *Session) refuseTooDeep(m *wamp.Message, why string) (Step, *Refusal) {
 		if m.Type == wamp.Error {
 			uri = m.URI
 		} else if more, _ := m.Dict.Bool("progress"); more && s.Has(CalleeCanceling) { // without INTERRUPT, the callee would keep streaming
-			_ = s.Send(&wamp.Message{Type: wamp.Interrupt, Request: s.InvocationID(m.Request), Dict: killNoWait})
+			_ = s.Send(&wamp.Message{Type: wamp.Interrupt, Request: m.Request, Dict: killNoWait})
 		}
 		*m = wamp.Message{
 			Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: uri,

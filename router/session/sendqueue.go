@@ -36,8 +36,7 @@ const (
 var beforeEncoding atomic.Pointer[func()]
 
 // sendQueue holds the messages of a session that wait for conversion or compression, and the messages behind them. Its
-// goroutine sends them in order. A session has a sendQueue only while messages wait, or after a queued INVOCATION could not
-// be sent, because later request ids must then be renumbered (see skippedIDs).
+// goroutine sends them in order. A session has a sendQueue only while messages wait.
 //
 // At the queue's limit a sender waits for the queue's goroutine, possibly with locks held. This cannot deadlock: the
 // goroutine acquires a sender's lock only to report a failed message, and no sender waits during that time.
@@ -54,7 +53,6 @@ type sendQueue struct {
 	stalled          bool             // a sender has waited for maxEncoderWait; reset when the first message leaves
 	detached         bool             // the session no longer points to this queue, and nothing is added
 	changed          chan struct{}    // closed when a message leaves the queue or fails; nil while no goroutine waits
-	skipped          skippedIDs
 }
 
 // queuedMessage is an entry of a sendQueue.
@@ -107,9 +105,8 @@ func (e *queuedMessage) continues(refused *queuedMessage) bool {
 	switch refused.Type {
 	case wamp.Result:
 		return e.Type == wamp.Result || e.Type == wamp.Error && e.Of == wamp.Call
-	// Keep the INTERRUPT if the callee has received the call's first INVOCATION.
-	case wamp.Invocation:
-		return e.Type == wamp.Invocation || e.Type == wamp.Interrupt && refused.OldestInvocation != nil
+	case wamp.Invocation: // a later message of a progressive call; the callee still needs the INTERRUPT
+		return e.Type == wamp.Invocation
 	}
 	return false
 }
@@ -207,10 +204,8 @@ func (q *sendQueue) next() *queuedMessage {
 	}
 	q.messages = nil
 	q.running.Store(false)
-	if q.skipped.empty() {
-		q.detached = true
-		q.session.queue.Store(nil)
-	}
+	q.detached = true
+	q.session.queue.Store(nil)
 	return nil
 }
 
@@ -242,7 +237,7 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 	if e.Converted != nil {
 		e.Converted(m)
 	}
-	return s.conn.SendVia(via, q.withClientID(m))
+	return s.conn.SendVia(via, m)
 }
 
 // refuse handles a failure to send e, the first message of the queue. It notifies the sender through contract.Deferred.Done,
@@ -260,9 +255,6 @@ func (q *sendQueue) refuse(e *queuedMessage, err error) {
 	}
 	for _, dropped := range q.dropContinuations(e) {
 		dropped.finish(err)
-	}
-	if e.OldestInvocation != nil {
-		q.skipInvocation(e.Request, e.OldestInvocation())
 	}
 	if replacement != nil && errors.Is(conn.Send(replacement), transport.ErrTooLarge) {
 		replacement.Payload = wamp.Payload{} // retry without the error text

@@ -28,9 +28,8 @@
 //
 // # The reader
 //
-// One goroutine calls [Handler.Frame] for the calls, answers and events of all realms. So a link's reader does a small,
-// bounded amount of work for each frame, beside copying and scanning its bytes, and waits for no lock that is held across work
-// whose size a client chooses. Larger work belongs to the receiving connection: see backlog.Via.TooMuchWork, and deferred.go
-// in package session. The reader waits for that work only at a connection's limit, since no client may lose messages or its
-// connection because the router is slow.
+// One goroutine calls [Handler.Frame] for the calls, answers and events of all realms, and the link breaks if that goroutine
+// reads too little for writeWait. So it converts calls itself, but leaves all other large conversions and all large
+// compression to the receiving connection: see backlog.Via.TooMuchWork, and deferred.go in package session. It waits for that
+// work only at a connection's limit, and for a bounded time.
 package link

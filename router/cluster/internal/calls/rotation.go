@@ -14,9 +14,6 @@ import (
 // is moved back before any other call has seen it. The callee's own mutex keeps its invocations in the order of the
 // rotation.
 //
-// A link's reader does not convert large payloads to the callee's serialization. The callee's session does that, after
-// RotationMu is released.
-//
 // A call for a callee at another router is not converted or encoded for that callee by this router; see dispatchRemote.
 //
 // In two cases RotationMu is released before the call has a callee: the payload has to be converted for the chosen callee,
@@ -108,9 +105,6 @@ func (r *routing) takeTurn(p *registry.Procedure, e *registry.Entry, cursor *uin
 func (r *routing) convertFor(p *registry.Procedure, e *registry.Entry) bool {
 	if e.Handle == nil || r.payload.Size() == 0 {
 		return false
-	}
-	if r.writeBatch.TooMuchWork(r.payload.Size()) && r.writeBatch.MayBeLinkReader() {
-		return false // the callee's session converts a large payload, so that the link's reader is not delayed
 	}
 	format, limit := sessionOf(e).Conversion(r.payload.Format)
 	if format == r.payload.Format {

@@ -1,7 +1,8 @@
 package backlog
 
 // Converting or compressing a message takes about a hundred times as long as copying it. These constants bound how many
-// bytes a sender converts or compresses itself. It leaves larger messages to the receiving session.
+// bytes a sender converts or compresses itself. It leaves larger messages to the receiving session. The conversion of
+// a call's first message is exempt: its sender always does that.
 const (
 	// MaxLinkEncodeBytes is the most bytes that the reader of a link between routers converts or compresses itself. It is low because
 	// that goroutine serves the clients of all realms.

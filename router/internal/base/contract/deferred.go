@@ -30,9 +30,6 @@ type Deferred struct {
 	wamp.Message
 	// Shared replaces Message.Payload if it is not nil.
 	Shared *SharedPayload
-	// OldestInvocation returns a lower bound for the ids of the session's open invocations. It is set only for the first
-	// INVOCATION of a call, and is called only if the message could not be sent.
-	OldestInvocation func() wamp.ID
 	// Converted may be nil. It is called with the message in the client's serialization just before that is sent, and may
 	// add details. It must not acquire a lock that a sender may hold.
 	Converted func(*wamp.Message)

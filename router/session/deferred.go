@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
@@ -257,13 +258,29 @@ func (s *Session) awaitQueueSpace(ctx context.Context, lacksRoom func(*sendQueue
 	return q.waitWhile(ctx, nil, func() bool { return lacksRoom(q) })
 }
 
-// awaitQueueLimit blocks while the send queue is at its limit. It does not block for a small message if via is nil. The
-// sender may be an event loop, and blocking would stall all its connections, since only via can hand them to another
-// goroutine.
+// awaitQueueLimit blocks while the send queue is at its limit, after a message of size bytes was sent. It does not block for a
+// small message if via is nil. The sender may be an event loop, and blocking would stall all its connections, since only via
+// can hand them to another goroutine.
+//
+// The queue's goroutine never waits for the client, but it may wait for the conversions of all other sessions. A link breaks
+// if it stays unread for that long, so its reader goes on after linkReaderWait.
 func (s *Session) awaitQueueLimit(via *backlog.Via, size int) {
 	q := s.queue.Load()
-	if q != nil && (via != nil || size > backlog.MaxLinkEncodeBytes) {
-		// This needs no timeout, since the queue's goroutine never waits for the client.
-		_ = q.waitWhile(context.Background(), via, q.atLimit)
+	if q == nil || via == nil && size <= backlog.MaxLinkEncodeBytes {
+		return
 	}
+	// Check the limit again after each timeout, since the queue is not notified when other sessions free memory.
+	for q.check((*sendQueue).atLimit) {
+		if via.MayBeLinkReader() {
+			q.awaitBelowLimit(via, linkReaderWait(size))
+			return
+		}
+		q.awaitBelowLimit(via, maxEncoderWait)
+	}
+}
+
+// linkReaderWait returns how long the reader of a link waits at a queue's limit after a message of size bytes. The time is
+// proportional to the size, because the other router measures the reader's progress in bytes.
+func linkReaderWait(size int) time.Duration {
+	return maxEncoderWait * time.Duration(min(queuedOverhead+size, linkBytesPerWait)) / linkBytesPerWait
 }

@@ -27,9 +27,13 @@ const (
 	// Calls may queue up to 1/callBurstDivisor of the connection's hard limit. They stay below that limit even if JSON makes
 	// them six times as large, and below the size at which senders block.
 	callBurstDivisor = 8
-	// maxEncoderWait is how long the sender of a call waits for earlier messages to be converted or compressed. The sender
-	// may read a link between routers, which breaks if it stays unread.
+	// maxEncoderWait is the longest wait for earlier messages to be converted or compressed. The sender may read a link
+	// between routers, which breaks if it stays unread.
 	maxEncoderWait = time.Second
+	// linkBytesPerWait is how many bytes a link's reader adds to queues at their limit for each maxEncoderWait that it waits,
+	// if its messages are no larger. That is forty times the rate that keeps a link up, because TCP passes a reader's progress
+	// on to the writer in steps of megabytes.
+	linkBytesPerWait = 1 << 20
 )
 
 // beforeEncoding is a test hook that runs before a queued message is converted or compressed. It is nil in production.
@@ -355,6 +359,13 @@ func (q *sendQueue) atLimit() bool {
 	lowOnMemory := memory.Limit() > 0 && memory.Used() > memory.Limit()/2
 	behindFirst := q.bytes - q.messages[0].cost()
 	return lowOnMemory || q.events > maxEvents || behindFirst > out.HardLimit/4 || q.bytes+out.Unread > out.HardLimit
+}
+
+// awaitBelowLimit waits until atLimit is false, but no longer than timeout.
+func (q *sendQueue) awaitBelowLimit(via *backlog.Via, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	_ = q.waitWhile(ctx, via, q.atLimit)
 }
 
 // waitWhile waits until a condition is false or ctx ends. The condition is called with mu held, and must be false for an

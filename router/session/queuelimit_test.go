@@ -1,0 +1,131 @@
+package session_test
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/session"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// The encoders are held for longer than a link may stay unread, as if the conversions of other sessions came first.
+func TestResultsThatWaitForConversionBreakNoLink(t *testing.T) {
+	const longerThanALinkWaits = 13 * time.Second
+	for _, test := range []struct {
+		name string
+		// Each caller makes the given number of calls, whose results have size bytes.
+		callers, calls, size int
+		// leaving is the number of callers that disconnect while their results wait.
+		leaving int
+	}{
+		{name: "many callers fill half of limits.memory", callers: 200, calls: 1, size: 100 << 10},
+		{name: "one caller's small results fill its queue", callers: 1, calls: 150, size: len(beyondBound)},
+		{name: "a caller with a full queue leaves", callers: 2, calls: 120, size: len(beyondBound), leaving: 1},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			runLinked(t, converting, func(t *testing.T, l *linked) {
+				result := strings.Repeat("x", test.size)
+				l.register(l.sender, "fetch", nil, func(m *wamptest.Message) { l.sender.Yield(m, result) })
+				var callers []*wamptest.Client
+				for range test.callers {
+					callers = append(callers, l.join(converting))
+				}
+				release := session.HoldEncoders(t)
+				answers := map[*wamptest.Client][]<-chan *wamptest.Message{}
+				for _, caller := range callers {
+					for range test.calls {
+						answers[caller] = append(answers[caller], caller.StartCall("fetch"))
+					}
+				}
+				l.expect()
+				for _, caller := range callers[:test.leaving] {
+					caller.Kill()
+				}
+				time.Sleep(longerThanALinkWaits)
+				l.expectFreeLink()
+				release()
+				for _, caller := range callers[test.leaving:] {
+					for _, answer := range answers[caller] {
+						if _, err := caller.Await(answer); err != nil {
+							t.Fatalf("a call failed with %v, want its result", err)
+						}
+					}
+				}
+			})
+		})
+	}
+}
+
+// reportingConn is a connection that reports its send buffer, so that its session can queue messages.
+type reportingConn struct{ *wamptest.Conn }
+
+func (reportingConn) Output() contract.Output { return contract.UnbufferedOutput() }
+
+// queueWithLowMemory returns a function that queues a result of the given size for a session whose router is short of
+// memory, and a function that frees that memory. The session converts nothing until the test ends.
+func queueWithLowMemory(t *testing.T) (send func(via *backlog.Via, size int), free func()) {
+	const limit = 100 << 20
+	memory := budget.New(limit, nil)
+	memory.Force(limit)
+	s := session.NewRequest(t.Context(), session.Config{Memory: memory}, reportingConn{wamptest.NewConn(wamp.JSON)})
+	s.Admitted("realm1", auth.Identity{}, nil)
+	t.Cleanup(s.AwaitDeferred)
+	session.HoldEncoders(t)
+	send = func(via *backlog.Via, size int) {
+		payload := wamp.MustPayload(wamp.MessagePack, []any{strings.Repeat("x", size)}, nil)
+		if err := s.Defer(via, contract.Deferred{Message: wamp.Message{Type: wamp.Result, Request: 1, Payload: payload}}); err != nil {
+			t.Errorf("queueing a result: %v", err)
+		}
+	}
+	return send, func() { memory.Give(limit) }
+}
+
+func TestLinkReaderWaitsAtTheLimitInProportionToTheMessage(t *testing.T) {
+	for size, want := range map[int]time.Duration{128 << 10: time.Second / 8, 512 << 10: time.Second / 2, 2 << 20: time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			send, _ := queueWithLowMemory(t)
+			var via backlog.Via
+			via.SetLinkReader()
+			var waited atomic.Int64
+			go func() {
+				began := time.Now()
+				send(&via, size)
+				waited.Store(int64(time.Since(began)))
+			}()
+			time.Sleep(time.Minute)
+			if got := time.Duration(waited.Load()).Round(time.Millisecond); got != want {
+				t.Errorf("the reader went on with a result of %d bytes after %v (0s if never), want %v", size, got, want)
+			}
+		})
+	}
+}
+
+// The sender may hold a lock that a link's reader needs.
+func TestLocalSenderWaitsAtTheLimitUntilMemoryIsFree(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		send, free := queueWithLowMemory(t)
+		var returned atomic.Bool
+		go func() {
+			send(&backlog.Via{}, 300<<10)
+			returned.Store(true)
+		}()
+		time.Sleep(time.Minute)
+		if returned.Load() {
+			t.Fatal("the sender went on although memory is short, want it to wait")
+		}
+		free()
+		time.Sleep(time.Second)
+		synctest.Wait()
+		if !returned.Load() {
+			t.Error("the sender still waits a second after other sessions have freed the memory, want it to go on")
+		}
+	})
+}

@@ -223,7 +223,7 @@ func (q *sendQueue) write(via *backlog.Via, e *queuedMessage) (err error) {
 		if hold := beforeEncoding.Load(); hold != nil {
 			(*hold)()
 		}
-		defer semaphore.AcquireEncoder(e.size, e.fromRouterLink).Unlock()
+		defer semaphore.AcquireEncoder(s.Realm, e.size, e.fromRouterLink).Release()
 	}
 	if e.encoded != nil {
 		return s.writeEncoded(via, e.encoded)

@@ -7,27 +7,40 @@ import (
 
 // encoders holds separate permits for encoding small and large messages, so that no small message waits for a slow
 // conversion.
-type encoders struct{ small, large Permits }
+type encoders struct{ small, large fairPermits }
 
 var (
 	// linkEncoders limits the encoding of messages from other routers to half of the processors. The rest is for the links'
 	// readers and for ordinary messages.
-	linkEncoders   = sync.OnceValue(func() encoders { return newEncoders(max(1, runtime.GOMAXPROCS(0)/2)) })
-	clientEncoders = sync.OnceValue(func() encoders { return newEncoders(runtime.GOMAXPROCS(0)) })
+	linkEncoders   = sync.OnceValue(func() *encoders { return newEncoders(max(1, runtime.GOMAXPROCS(0)/2)) })
+	clientEncoders = sync.OnceValue(func() *encoders { return newEncoders(runtime.GOMAXPROCS(0)) })
 )
 
-func newEncoders(n int) encoders { return encoders{small: make(Permits, n), large: make(Permits, n)} }
+func newEncoders(n int) *encoders {
+	return &encoders{small: fairPermits{free: n}, large: fairPermits{free: n}}
+}
 
-// AcquireEncoder waits for a permit to convert or compress a message of the given size on the receiving session's goroutine.
-// fromLink is true if the message comes from the reader of a link to another router. Unlock the result to release the
-// permit.
-func AcquireEncoder(bytes int, fromLink bool) *sync.Mutex {
+// Encoder is a permit to convert or compress one message.
+type Encoder struct {
+	permits *fairPermits
+	realm   string
+}
+
+// AcquireEncoder waits for a permit to convert or compress a message of the given size on the goroutine of the receiving
+// session, which belongs to realm. Realms take turns. fromLink is true if the message comes from the reader of a link to
+// another router.
+func AcquireEncoder(realm string, bytes int, fromLink bool) Encoder {
 	pool := clientEncoders()
 	if fromLink {
 		pool = linkEncoders()
 	}
+	permits := &pool.large
 	if bytes < LargeMessageSize {
-		return pool.small.Acquire()
+		permits = &pool.small
 	}
-	return pool.large.Acquire()
+	permits.acquire(realm)
+	return Encoder{permits: permits, realm: realm}
 }
+
+// Release returns the permit. Call it once.
+func (e Encoder) Release() { e.permits.release(e.realm) }

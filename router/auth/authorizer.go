@@ -103,22 +103,23 @@ func (r *Role) anyPermissionMatches(match wamp.Match, uri string) bool {
 			return true
 		}
 	}
-	for i := range r.wildcard {
-		w := &r.wildcard[i]
-		switch match {
-		case wamp.Exact:
-			if pattern.Matches(wamp.Wildcard, w.uri, uri) {
-				return true
-			}
-		case wamp.Prefix:
-			if v1alpha1.PrefixMeetsWildcard(uri, w.uri) {
-				return true
-			}
-		default:
-			if meet, _ := wildcardsOverlap(w.components, strings.Split(uri, ".")); meet {
-				return true
-			}
-		}
+	if r.anyWildcardMatches(match, uri) {
+		return true
 	}
 	return r.missingAttribute.forSomeValue(match, uri, func(filled *Role) bool { return filled.anyPermissionMatches(match, uri) })
+}
+
+// anyWildcardMatches is like anyPermissionMatches, for the wildcard permissions alone.
+func (r *Role) anyWildcardMatches(match wamp.Match, uri string) bool {
+	switch match {
+	case wamp.Exact:
+		return r.byWildcard(uri) != nil
+	case wamp.Prefix:
+		return slices.ContainsFunc(r.wildcard, func(w wildcardPermission) bool { return v1alpha1.PrefixMeetsWildcard(uri, w.uri) })
+	}
+	components := strings.Split(uri, ".")
+	return slices.ContainsFunc(r.wildcard, func(w wildcardPermission) bool {
+		meet, _ := wildcardsOverlap(w.components, components)
+		return meet
+	})
 }

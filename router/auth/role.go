@@ -7,8 +7,6 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/internal/ownuris"
-	"github.com/wamp-operator/wamp-operator/router/pattern"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
 // Role is a compiled set of permissions. It does not change.
@@ -23,6 +21,9 @@ type Role struct {
 	exact    map[string]Action
 	prefix   []prefixPermission   // longest first
 	wildcard []wildcardPermission // most specific first
+	// wildcardShapes has the shapes of the wildcard permissions, including those in templated. So the copies that ForClient
+	// makes share it.
+	wildcardShapes wildcardShapes
 	// wildcardFirst is true if a matching wildcard permission overrides prefix permissions, as in Crossbar.io.
 	wildcardFirst bool
 
@@ -80,6 +81,7 @@ func compileRole(r *v1alpha1.Role) *Role {
 		role.wildcard = append(role.wildcard, newWildcard(uri, allow))
 	}
 	slices.SortFunc(role.wildcard, compareWildcards)
+	role.wildcardShapes = shapesOf(r.Permissions)
 	return role.initWithoutMeta(r)
 }
 
@@ -143,15 +145,14 @@ func (r *Role) granted(uri string) Action {
 		return allow
 	}
 	allow, found := r.byPrefix(uri)
-	for i := range r.wildcard {
-		if pattern.Matches(wamp.Wildcard, r.wildcard[i].uri, uri) {
-			if found && !r.wildcardFirst {
-				return allow & r.wildcard[i].allow
-			}
-			return r.wildcard[i].allow
-		}
+	wildcard := r.byWildcard(uri)
+	switch {
+	case wildcard == nil:
+		return allow
+	case found && !r.wildcardFirst:
+		return allow & wildcard.allow
 	}
-	return allow
+	return wildcard.allow
 }
 
 // byPrefix returns the actions of the longest prefix permission that matches uri.

@@ -126,8 +126,8 @@ func (r *Set) reauthorizeOutdated(in *Realm) bool {
 	for s, subscriber := range in.HTTP.Streams() {
 		round.reauthorize(s, subscriber.Grants(), subscriber.RecheckGrant)
 	}
-	for _, h := range r.all() {
-		if h.realm == in && h.session.Role().HasAuthorizer() {
+	for _, h := range r.allIn(in) {
+		if h.session.Role().HasAuthorizer() {
 			round.reauthorize(h.session, h.broker.Grants(), h.broker.RecheckGrant)
 			round.reauthorize(h.session, h.registrationsToReauthorize(), h.dealer.RecheckGrant)
 			round.reauthorize(h.session, h.dealer.CallGrants(), func(access.Request) {})

@@ -70,7 +70,7 @@ func (r *Set) hasSessionLimit(s *session.Session) bool {
 // exempt, because it replaces the client's session at a stopping router. Called with mu held.
 func (r *Set) checkSessionCap(in *Realm, replaces bool) *session.Refusal {
 	most := r.sessionCaps[in.Name]
-	if most == 0 || replaces || in.sessions+r.moveRecordRealm(in, unlistedSessionRecords).SessionsElsewhere()+in.Cluster.SessionsElsewhere() < most {
+	if most == 0 || replaces || in.sessions.count+r.moveRecordRealm(in, unlistedSessionRecords).SessionsElsewhere()+in.Cluster.SessionsElsewhere() < most {
 		return nil
 	}
 	r.refusedSessions++

@@ -49,5 +49,5 @@ func (r *Set) forgetRealm(realm *Realm) {
 func (r *Set) inUse(realm *Realm) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return realm.Access.Load() != nil || realm.sessions > 0
+	return realm.Access.Load() != nil || realm.sessions.count > 0
 }

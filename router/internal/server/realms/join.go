@@ -79,7 +79,7 @@ func (r *Set) admitSession(s *session.Session, in *Realm, identity auth.Identity
 	}
 	h.expiry = newExpiry(&s.Identity)
 	r.handlers[s.ID] = h
-	in.sessions++
+	in.sessions.add(h)
 	if counted {
 		r.perPrincipal[who]++
 	}
@@ -121,7 +121,7 @@ func (r *Set) leave(h *handler) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.handlers, h.session.ID)
-	h.realm.sessions--
+	h.realm.sessions.remove(h)
 	if who := h.session.Identity; who.Method != auth.Anonymous {
 		key := principalKey{h.realm.Name, who.AuthID}
 		if r.perPrincipal[key]--; r.perPrincipal[key] == 0 {

@@ -32,8 +32,8 @@ import (
 // Realm holds the dealer, broker and access rules of one realm at this router. When its WampRealm is deleted, it stays in
 // the Set with a nil Access until Set.Forget, so that a recreated realm keeps its subscriptions.
 type Realm struct {
-	// sessions is the number of the realm's sessions at this router. Set.mu guards it.
-	sessions int
+	// sessions lists the realm's sessions at this router. Set.mu guards it.
+	sessions sessionList
 
 	Name    string
 	Cluster *cluster.Realm
@@ -200,6 +200,13 @@ func (r *Set) all() []*handler {
 		peers = append(peers, h)
 	}
 	return peers
+}
+
+// allIn returns the handlers of a realm's current sessions.
+func (r *Set) allIn(in *Realm) []*handler {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return in.sessions.handlers()
 }
 
 // HTTP returns a realm that HTTP clients can use, or nil.

@@ -33,7 +33,7 @@ func (r *Set) restorePresence(with contract.RouterReconnection) {
 		if !declared && !unseen || !h.session.Open() || h.broker.RestorePresence() {
 			continue
 		}
-		if declared && with.Outnumbered && !h.reconnecting.Swap(true) {
+		if declared && with.Outnumbered && r.markReconnecting(h) {
 			unannounced = append(unannounced, h)
 		}
 	}
@@ -47,4 +47,13 @@ func (r *Set) restorePresence(with contract.RouterReconnection) {
 		h.windDown(ctx)
 		h.session.Expire(testamentsPublishedText)
 	})
+}
+
+// markReconnecting records that the client of h must reconnect. It returns false if that was already recorded.
+func (r *Set) markReconnecting(h *handler) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	first := !h.reconnecting
+	h.reconnecting = true
+	return first
 }

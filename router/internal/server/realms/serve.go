@@ -103,17 +103,15 @@ func (r *Realm) setHistory(rules []broker.HistoryRule) {
 
 // applyDeclared applies the current settings of declared procedures to the existing registrations in a realm.
 func (r *Set) applyDeclared(in *Realm) {
-	for _, h := range r.all() {
-		if h.realm == in {
-			h.dealer.ApplyDeclared()
-		}
+	for _, h := range r.allIn(in) {
+		h.dealer.ApplyDeclared()
 	}
 }
 
 // killUnadmitted ends the sessions that the new rules would not admit.
 func (r *Set) killUnadmitted(from *Realm, rules *auth.Realm) {
-	for _, h := range r.all() {
-		if h.realm == from && !rules.StillAdmits(h.identity()) {
+	for _, h := range r.allIn(from) {
+		if !rules.StillAdmits(h.identity()) {
 			h.session.Kill(wamp.CloseKilled, "the realm no longer admits "+h.session.Identity.AuthID+" with this authentication method or role, or these attributes")
 		}
 	}
@@ -127,10 +125,8 @@ func (r *Set) remove(gone *Realm) {
 	gone.HTTP.Recheck()
 	gone.history = nil
 	gone.Broker.Forget()
-	for _, h := range r.all() {
-		if h.realm == gone {
-			h.session.Goodbye(wamp.CloseRealm)
-		}
+	for _, h := range r.allIn(gone) {
+		h.session.Goodbye(wamp.CloseRealm)
 	}
 }
 
@@ -139,8 +135,8 @@ func (r *Set) remove(gone *Realm) {
 // that rules no longer admits, since they are about to end.
 func (r *Set) recheck(in *Realm, rules *auth.Realm) {
 	stay := map[wamp.ID]*handler{}
-	for _, h := range r.all() {
-		if h.realm == in && rules.StillAdmits(h.identity()) {
+	for _, h := range r.allIn(in) {
+		if rules.StillAdmits(h.identity()) {
 			stay[h.session.ID] = h
 			h.broker.Recheck()
 		}

@@ -18,3 +18,12 @@ func TestSessionStaysSmall(t *testing.T) {
 		t.Errorf("the structs of a session have %d bytes, want at most %d", size, budget)
 	}
 }
+
+// One more word would put each session's handler into the allocator's next size class.
+func TestHandlerStaysSmall(t *testing.T) {
+	t.Parallel()
+	const budget = 96
+	if size := reflect.TypeFor[handler]().Size(); size > budget {
+		t.Errorf("the handler of a session has %d bytes, want at most %d", size, budget)
+	}
+}

@@ -1,0 +1,28 @@
+package realms
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+)
+
+// A session that the list lost would keep its permissions after a reload has revoked them.
+func TestSessionListHoldsTheSessionsThatHaveNotLeft(t *testing.T) {
+	t.Parallel()
+	random := rand.New(rand.NewPCG(1, 1))
+	var list sessionList
+	var want []*handler // the newest first
+	for step := range 2000 {
+		if len(want) == 0 || random.IntN(2) == 0 {
+			want = slices.Insert(want, 0, &handler{})
+			list.add(want[0])
+		} else {
+			at := random.IntN(len(want))
+			list.remove(want[at])
+			want = slices.Delete(want, at, at+1)
+		}
+		if got := list.handlers(); !slices.Equal(got, want) || list.count != len(want) {
+			t.Fatalf("after step %d, the list counts %d sessions and holds %v, want %v", step, list.count, got, want)
+		}
+	}
+}

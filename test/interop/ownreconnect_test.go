@@ -175,3 +175,17 @@ func (p *reconnectProbe) check(when string) {
 		}
 	}
 }
+
+// Autobahn|JS itself never ends a call whose connection closes. docs/wamp.md quotes the remedy from this program.
+func TestAutobahnCallThatIsRacedAgainstTheCloseEnds(t *testing.T) {
+	t.Parallel()
+	router := newRestartedCluster(t, fmt.Sprintf(reconnectRealm, ""))[0]
+	router.start(t)
+	caller := startExample(t, []string{"node", "autobahn/racescall.js", fmt.Sprintf("ws://127.0.0.1:%d/ws", router.port)})
+	caller.prints("answered")
+	caller.prints("the call has arrived")
+	if err := router.running.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	caller.prints("the connection closed; the call may have run")
+}

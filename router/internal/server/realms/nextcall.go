@@ -22,6 +22,10 @@ const (
 // Closing the session is delayed by about one round trip. With a longer delay, the router would also refuse the next call of
 // a program that pauses between calls, although that call could succeed in the next session.
 //
+// No timing removes the risk. A call that crosses the router's last message gets no answer, and such a library ignores an
+// ERROR that follows GOODBYE or the close frame. That window is about one round trip wide, and the delay only chooses its
+// position. So a program has to race each call against the end of its connection, as docs/wamp.md shows.
+//
 // While the close is delayed, the session stays registered, though it gets no new calls. So the delay does not count against
 // the timeouts for a missing callee, spec.hold and failover.returnWithin.
 type closeDelay struct {

@@ -5,15 +5,22 @@ import (
 	"math/big"
 	"math/bits"
 	"strconv"
+	"strings"
 	"sync"
 )
 
-// strconv takes hundreds of times as long for a subnormal number as for others. Below 2^-1021, each double is a multiple
-// of 2^-1074, and its bits are that multiple. So one multiplication converts such a number.
+// strconv takes hundreds of times as long as usual for a number that is subnormal, just out of range, or has a large exponent and
+// lies close to the middle of two doubles. A link's reader converts calls, and one call full of such numbers would break the link.
+//
+// Below 2^-1021, each double is a multiple of 2^-1074, and its bits are that multiple. So one multiplication converts such a number.
 
 const (
-	// An integer of up to 19 digits, divided by 10^scale, can be subnormal only for these scales.
-	minScale, maxScale = 308, 343
+	// An integer of 19 digits, divided by 10^scale, can be subnormal only for these scales. Beyond them it rounds to zero.
+	minScale, maxScale = 326, 343
+	// largestDigits * 10^largestExponent is the largest number of 19 digits that rounds to a finite double.
+	largestDigits, largestExponent = 1797693134862315807, 290
+	// longestExtreme is the length of a number above which strconv is fast enough for each byte.
+	longestExtreme = 1000
 	// unitExponent is the negated exponent of the smallest double.
 	unitExponent = 1074
 )
@@ -38,40 +45,99 @@ var scaleFactors = sync.OnceValue(func() []scaleFactor {
 	return factors
 })
 
-// parseDouble is like strconv.ParseFloat for a valid JSON number, but faster for subnormal numbers.
+// parseDouble is like strconv.ParseFloat for a valid JSON number, but its time is in proportion to the number's length.
 func parseDouble(number string) (float64, error) {
-	if f, ok := parseSubnormal(number); ok {
-		return f, nil
+	f, ok := parseExtreme(number)
+	switch {
+	case !ok:
+		return strconv.ParseFloat(number, 64)
+	case math.IsInf(f, 0):
+		return f, strconv.ErrRange
 	}
-	return strconv.ParseFloat(number, 64)
+	return f, nil
 }
 
-// parseSubnormal parses a valid number of JSON that ends in e-3xx, has at most 19 digits and is below 2^-1021. It reports
-// false for other numbers.
-func parseSubnormal(number string) (float64, bool) {
-	e := len(number) - len("e-300")
-	if e < 1 || number[e+1] != '-' || number[e+2] != '3' {
+// parseExtreme parses a valid JSON number for which strconv could be slow. It reports false for other numbers.
+func parseExtreme(number string) (float64, bool) {
+	n, ok := splitLargeExponent(number)
+	if !ok {
 		return 0, false
 	}
-	scale, _ := strconv.Atoi(number[e+2:])
-	var digits, sign uint64
+	f, ok := n.outsideNormalRange()
+	if n.truncated {
+		above := n
+		above.digits++
+		f, ok = n.nearest(), true
+		if f != above.nearest() { // the digits after the 19th decide
+			exact, _ := new(big.Rat).SetString(number)
+			f, _ = exact.Float64()
+		}
+	}
+	if number[0] == '-' {
+		f = math.Copysign(f, -1)
+	}
+	return f, ok
+}
+
+// scientific is the absolute value of a number, as digits * 10^exponent.
+type scientific struct {
+	digits   uint64 // the first 19 significant digits, filled up with zeros
+	exponent int64
+	// truncated is true if any later digit is not 0.
+	truncated bool
+}
+
+// splitLargeExponent returns the parts of a valid JSON number. It reports false if the number is 0, is longer than
+// longestExtreme, or has no exponent of at least three digits.
+func splitLargeExponent(number string) (n scientific, ok bool) {
+	e := max(strings.IndexByte(number, 'e'), strings.IndexByte(number, 'E'))
+	if e < 0 || len(number) > longestExtreme {
+		return n, false
+	}
+	n.exponent, _ = strconv.ParseInt(number[e+1:], 10, 32) // on overflow, the nearest int32
+	if -100 < n.exponent && n.exponent < 100 {
+		return n, false
+	}
 	for i := range e {
 		switch c := number[i]; {
 		case c == '-':
-			sign = 1 << 63
 		case c == '.':
-			scale += e - i - 1
-		case digits >= 1e18:
-			return 0, false
+			n.exponent -= int64(e - i - 1)
+		case n.digits >= 1e18:
+			n.exponent++
+			n.truncated = n.truncated || c != '0'
 		default:
-			digits = 10*digits + uint64(c-'0')
+			n.digits = 10*n.digits + uint64(c-'0')
 		}
 	}
-	if scale < minScale || scale > maxScale {
+	for n.digits != 0 && n.digits < 1e18 {
+		n.digits *= 10
+		n.exponent--
+	}
+	return n, n.digits != 0
+}
+
+// outsideNormalRange returns the double nearest to n if that is infinite or below 2^-1021. It reports false for other numbers.
+func (n scientific) outsideNormalRange() (float64, bool) {
+	switch {
+	case n.exponent > largestExponent || n.exponent == largestExponent && n.digits > largestDigits:
+		return math.Inf(1), true
+	case n.exponent < -maxScale:
+		return 0, true
+	case n.exponent > -minScale:
 		return 0, false
 	}
-	multiple, ok := scaleFactors()[scale-minScale].times(digits)
-	return math.Float64frombits(sign | multiple), ok && multiple < 1<<53
+	multiple, ok := scaleFactors()[-n.exponent-minScale].times(n.digits)
+	return math.Float64frombits(multiple), ok && multiple < 1<<53
+}
+
+// nearest returns the double nearest to n, without its truncated digits.
+func (n scientific) nearest() float64 {
+	f, ok := n.outsideNormalRange()
+	if !ok {
+		f, _ = strconv.ParseFloat(strconv.FormatUint(n.digits, 10)+"e"+strconv.FormatInt(n.exponent, 10), 64)
+	}
+	return f
 }
 
 // times returns f * digits, rounded to an integer. It returns false if the product is too large, or if the rounding error of

@@ -3,6 +3,7 @@ package wamp
 import (
 	"fmt"
 	"math"
+	"math/big"
 	"math/rand/v2"
 	"strconv"
 	"testing"
@@ -36,9 +37,47 @@ func TestSubnormalNumbersNeedNoStrconv(t *testing.T) {
 		want := math.Float64frombits(max(1, random.Uint64()>>(12+random.IntN(52))))
 		for _, precision := range []int{-1, 16, 18} {
 			text := strconv.FormatFloat(want, 'e', precision, 64)
-			if got, ok := parseSubnormal(text); !ok || got != want {
+			if got, ok := parseExtreme(text); !ok || got != want {
 				t.Fatalf("%s is read as %v, %v", text, got, ok)
 			}
+		}
+	}
+}
+
+// strconv takes 10 to 30 µs for each of these.
+func TestExtremeNumbersNeedNoStrconvInAnySpelling(t *testing.T) {
+	for _, text := range []string{
+		"5e-0324", "-0.00000000001E-299", "4.94065645841246544177e-324", "1000000000000000000e-348", "2e308", "-1E+309",
+		"1.797693134862315808e308", "1.79769313486231580793e308", "1.79769313486231580794e308", "2.4703282292062327208829e-324",
+	} {
+		want, _ := strconv.ParseFloat(text, 64)
+		if got, ok := parseExtreme(text); !ok || math.Float64bits(got) != math.Float64bits(want) {
+			t.Errorf("%s is read as %v, %v; want %v, true", text, got, ok, want)
+		}
+	}
+}
+
+func TestNumbersBetweenTwoDoublesAreRoundedAsByStrconv(t *testing.T) {
+	check := func(text string) {
+		t.Helper()
+		want, wantErr := strconv.ParseFloat(text, 64)
+		if got, err := parseDouble(text); math.Float64bits(got) != math.Float64bits(want) || (err == nil) != (wantErr == nil) {
+			t.Fatalf("%s is read as %v, %v; want %v, %v", text, got, err, want, wantErr)
+		}
+	}
+	for _, text := range []string{"-0e-400", "1e99999999999", "-1.00000000000000000001e-99999999999", "9.99999999999999999999e-325"} {
+		check(text)
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 1000 {
+		// The smallest and the largest binary exponents are as likely as all others together.
+		exponent := []uint64{0, 0, 1, 2046, random.Uint64N(2047), random.Uint64N(2047)}[random.IntN(6)]
+		below := math.Float64frombits(exponent<<52 | random.Uint64()>>(12+random.IntN(53)))
+		middle := new(big.Float).SetPrec(60).Add(big.NewFloat(below), big.NewFloat(math.Nextafter(below, math.MaxFloat64)))
+		middle.SetMantExp(middle, -1)
+		for _, decimals := range []int{random.IntN(19), 19, 20 + random.IntN(20), 800} {
+			check(middle.Text('e', decimals))
+			check("-" + middle.Text('E', decimals))
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/big"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/x448/float16"
 )
@@ -53,8 +54,11 @@ func (cborSyntax) scalar(b []byte, i int, it *item) (next int, why string) {
 			it.bytes(s)
 			return next, ""
 		}
-		it.text(strings.ToValidUTF8(s, "\uFFFD"))
-		it.repaired = len(it.s) != len(s) || it.s != s
+		it.text(s)
+		if !utf8.ValidString(s) { // many times faster than ToValidUTF8
+			it.s = strings.ToValidUTF8(s, "\uFFFD")
+			it.repaired = true
+		}
 		return next, ""
 	case cborSimple:
 		return cborSimpleItem(b, i, next, n, it)

@@ -1,21 +1,50 @@
 package wamp
 
 import (
+	"bytes"
+	"encoding/base64"
 	"encoding/binary"
 	"math"
+	"math/bits"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
 )
 
 // shortForms holds the header bytes, in MessagePack or in CBOR, of the values that both encode in the same way. For a
 // string, list or map with fewer than shortSize elements, the size is added to the header byte.
-type shortForms struct{ text, list, dict, falseValue, trueValue, null, float byte }
+type shortForms struct {
+	text, list, dict, falseValue, trueValue, null, float byte
+
+	smallUints byte // an unsigned integer below this is its own header
+	wideUint   byte // the first of the four headers of unsigned integers of 1, 2, 4 and 8 bytes
+}
 
 const shortSize = 16
 
 var shortFormsOf = [...]shortForms{
-	MessagePack: {text: 0xa0, list: 0x90, dict: 0x80, falseValue: 0xc2, trueValue: 0xc3, null: 0xc0, float: 0xcb},
-	CBOR:        {text: 0x60, list: 0x80, dict: 0xa0, falseValue: 0xf4, trueValue: 0xf5, null: 0xf6, float: 0xfb},
+	MessagePack: {text: 0xa0, list: 0x90, dict: 0x80, falseValue: 0xc2, trueValue: 0xc3, null: 0xc0, float: 0xcb, smallUints: 128, wideUint: 0xcc},
+	CBOR:        {text: 0x60, list: 0x80, dict: 0xa0, falseValue: 0xf4, trueValue: 0xf5, null: 0xf6, float: 0xfb, smallUints: 24, wideUint: 0x18},
+}
+
+// uintSizeClass maps the number of significant bytes of an integer to the binary logarithm of its encoded width.
+var uintSizeClass = [9]uint8{0, 0, 1, 2, 2, 3, 3, 3, 3}
+
+// appendUint is syntax.appendUint without a branch for each width, which the processor could not predict.
+func (f *shortForms) appendUint(dst []byte, v uint64) []byte {
+	class := uintSizeClass[uint(bits.Len64(v)+7)/8]
+	head := uint64(f.wideUint + class)
+	width := 1 << (class & 3)
+	if v < uint64(f.smallUints) {
+		head = v
+		width = 0
+	}
+	dst = binary.BigEndian.AppendUint64(append(dst, byte(head)), v<<((64-8*width)&63))
+	return dst[:len(dst)-8+width]
+}
+
+// appendDouble appends the float64 that has the given bits.
+func (f *shortForms) appendDouble(dst []byte, double uint64) []byte {
+	return binary.BigEndian.AppendUint64(append(dst, f.float), double)
 }
 
 // container is a list or map that is being written.
@@ -34,7 +63,9 @@ type keyFilter struct {
 	mayHaveDuplicate bool // a key may occur twice
 }
 
-func (f *keyFilter) add(hash uint64) {
+// add records a key by its length and its first eight bytes, which are padded with zeros.
+func (f *keyFilter) add(word uint64, size int) {
+	hash := (word + uint64(size)) * 0x9e3779b97f4a7c15
 	a, b := uint64(1)<<(hash>>58), uint64(1)<<(hash>>52&63)
 	f.mayHaveDuplicate = f.mayHaveDuplicate || f.a&a != 0 && f.b&b != 0
 	f.a, f.b = f.a|a, f.b|b
@@ -46,7 +77,7 @@ func (f *keyFilter) add(hash uint64) {
 func (c *converter) fromCheckedJSON() {
 	var outer [scan.MaxDepth]container
 	var in container
-	b, dst, forms := c.b, c.dst, shortFormsOf[c.to]
+	b, dst, forms := c.b, c.dst, c.forms
 	for i, depth := 0, 0; i < len(b); {
 		switch first := b[i]; first {
 		case ',', ':', ' ', '\n', '\t', '\r':
@@ -65,7 +96,7 @@ func (c *converter) fromCheckedJSON() {
 				dst = append(dst, forms.text+byte(size))[:start+1+size]
 				*(*[shortSize]byte)(dst[start+1 : start+1+shortSize]) = [shortSize]byte(b[i+1:])
 				if i += size + len(`""`); key {
-					in.keys.add((word + uint64(size)) * 0x9e3779b97f4a7c15)
+					in.keys.add(word, size)
 				}
 			} else {
 				dst, i = c.checkedString(dst, i, key)
@@ -111,9 +142,9 @@ func shortText(b []byte) (size int, word uint64) {
 }
 
 func (c *converter) endContainer(dst []byte, in *container) []byte {
-	k, n, head := kindArray, in.items, shortFormsOf[c.to].list
+	k, n, head := kindArray, in.items, c.forms.list
 	if in.dict {
-		k, n, head = kindMap, n/2, shortFormsOf[c.to].dict
+		k, n, head = kindMap, n/2, c.forms.dict
 		if in.keys.mayHaveDuplicate {
 			c.dst = dst
 			n -= c.dropRepeated(in.firstEntry)
@@ -130,42 +161,72 @@ func (c *converter) endContainer(dst []byte, in *container) []byte {
 	return c.dst
 }
 
+// maxStringHead is the size of the longest header of a text or of binary data, in MessagePack and in CBOR.
+const maxStringHead = 5
+
+// checkedString appends the JSON string at offset i. It needs no second buffer: the content is decoded into dst, behind room
+// for the longest header, and appendItem moves it up to the actual header.
 func (c *converter) checkedString(dst []byte, i int, key bool) (_ []byte, next int) {
-	next, escaped, _ := jsonString(c.b, i)
-	if !escaped {
-		return c.out.appendString(dst, unsafeString(c.b[i+1:next-1])), next
+	start := len(dst)
+	dst = append(dst, make([]byte, maxStringHead)...)
+	encoded, isBinary := bytes.CutPrefix(c.b[i:], []byte(`"\u0000`))
+	if key || !isBinary {
+		var rest []byte
+		dst, rest = appendUnescaped(dst, c.b[i+1:])
+		c.it.text(unsafeString(dst[start+maxStringHead:]))
+		return c.out.appendItem(dst[:start], &c.it), len(c.b) - len(rest)
 	}
-	if c.dst = dst; key {
-		_, _ = c.key(i, 0)
-	} else {
-		_, _ = c.value(i, 0)
+	encoded, rest, _ := bytes.Cut(encoded, []byte(`"`))
+	dst, err := base64.StdEncoding.AppendDecode(dst, encoded)
+	if err != nil { // a text, or binary data with further escapes
+		dst, next, _ = c.appendValue(dst[:start], i, 0)
+		return dst, next
 	}
-	return c.dst, next
+	c.it.bytes(unsafeString(dst[start+maxStringHead:]))
+	return c.out.appendItem(dst[:start], &c.it), len(c.b) - len(rest)
 }
 
-// exactDigits is the number of decimal digits that a float64 always holds exactly. The power of ten for the decimal point is
-// then exact too, so dividing by it gives a correctly rounded result.
-const exactDigits = 15
-
+// checkedNumber appends the JSON number at offset start.
 func (c *converter) checkedNumber(dst []byte, start int) (_ []byte, next int) {
-	b, digits, point := c.b, uint64(0), 0
-	for next = start; ; next++ {
-		if digit := b[next] - '0'; digit < 10 {
-			digits = 10*digits + uint64(digit)
-		} else if b[next] == '.' {
-			point = next
-		} else {
-			break
-		}
+	b := c.b
+	var sign uint64 // 1 for a minus
+	if b[start] == '-' {
+		sign = 1
+	}
+	first := start + int(sign)
+	digits, next := readDigits(b, first, 0)
+	whole := next - first
+	decimals := 0
+	if b[next] == '.' {
+		fraction := next + 1
+		digits, next = readDigits(b, fraction, digits)
+		decimals = next - fraction
 	}
 	switch {
-	case next == start || next-start > exactDigits || b[next]|0x20 == 'e':
-		c.dst = dst
-		next, _ = c.value(start, 0)
-		return c.dst, next
-	case point == 0:
-		return c.out.appendUint(dst, digits), next
+	case whole+decimals > maxExactDigits, digits > maxDividend, b[next]|0x20 == 'e': // left to converter.value
+	case decimals > 0 && digits < 1<<53: // both operands are exact as float64, so the quotient is rounded correctly
+		size := float64(int64(digits)) / float64(int64(powersOfTen[decimals]))
+		return c.forms.appendDouble(dst, sign<<63|math.Float64bits(size)), next
+	case decimals > 0:
+		return c.forms.appendDouble(dst, sign<<63|decimalBits(digits, decimals)), next
+	case sign == 0:
+		return c.forms.appendUint(dst, digits), next
+	case digits != 0: // -0 is a double
+		return c.appendInt(dst, -int64(digits)), next
 	}
-	f := float64(digits) / math.Pow10(next-point-1)
-	return binary.BigEndian.AppendUint64(append(dst, shortFormsOf[c.to].float), math.Float64bits(f)), next
+	dst, next, _ = c.appendValue(dst, start, 0)
+	return dst, next
+}
+
+// readDigits returns n followed by the decimal digits at b[i], and the offset of the byte that must follow them. The result
+// overflows beyond maxExactDigits.
+func readDigits(b []byte, i int, n uint64) (_ uint64, next int) {
+	for {
+		digit := uint64(b[i]) - '0'
+		if digit > 9 {
+			return n, i
+		}
+		n = 10*n + digit
+		i++
+	}
 }

@@ -2,9 +2,9 @@ package wamp
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"math/bits"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/wamp-operator/wamp-operator/router/wamp/internal/scan"
@@ -126,18 +126,8 @@ func (jsonSyntax) str(b []byte, i int) (s string, next int, why string) {
 	if !escaped {
 		return unsafeString(b[i+1 : next-1]), next, ""
 	}
-	if s, why = jsonUnescape(b[i:next]); why != "" {
-		return "", i, why
-	}
-	return s, next, ""
-}
-
-// jsonUnescape decodes a quoted JSON string. It is a separate function so that only strings with escapes allocate.
-func jsonUnescape(b []byte) (s, why string) {
-	if json.Unmarshal(b, &s) != nil {
-		return "", "a string is not valid"
-	}
-	return s, ""
+	text, _ := appendUnescaped(make([]byte, 0, next-i), b[i+1:next])
+	return unsafeString(text), next, ""
 }
 
 const (
@@ -316,41 +306,12 @@ func (jsonSyntax) appendUint(dst []byte, v uint64) []byte { return strconv.Appen
 
 func (jsonSyntax) appendBool(dst []byte, v bool) []byte { return strconv.AppendBool(dst, v) }
 
+// appendString writes U+FFFD for each byte of invalid UTF-8, so the output is always valid.
 func (jsonSyntax) appendString(dst []byte, s string) []byte {
-	for i := range len(s) {
-		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c >= utf8.RuneSelf {
-			return appendJSONEscaped(dst, s)
-		}
+	if !utf8.ValidString(s) {
+		s = strings.Map(func(r rune) rune { return r }, s) // ToValidUTF8 would replace a run of such bytes only once
 	}
 	dst = append(dst, '"')
-	dst = append(dst, s...)
-	return append(dst, '"')
-}
-
-// appendJSONEscaped writes a string that may need escapes. Invalid UTF-8 becomes U+FFFD, so the output is always valid. It
-// uses the shortest escapes, so that a copy of a client's options still fits into a frame between routers.
-func appendJSONEscaped(dst []byte, s string) []byte {
-	const hex = "0123456789abcdef"
-	dst = append(dst, '"')
-	for _, r := range s {
-		switch {
-		case r == '"' || r == '\\':
-			dst = append(dst, '\\', byte(r))
-		case r == '\b':
-			dst = append(dst, '\\', 'b')
-		case r == '\f':
-			dst = append(dst, '\\', 'f')
-		case r == '\n':
-			dst = append(dst, '\\', 'n')
-		case r == '\r':
-			dst = append(dst, '\\', 'r')
-		case r == '\t':
-			dst = append(dst, '\\', 't')
-		case r < ' ':
-			dst = append(dst, '\\', 'u', '0', '0', hex[r>>4], hex[r&15])
-		default:
-			dst = utf8.AppendRune(dst, r)
-		}
-	}
+	dst = appendEscaped(dst, unsafeBytes(s))
 	return append(dst, '"')
 }

@@ -2,7 +2,6 @@ package wamp
 
 import (
 	"bytes"
-	"encoding/base64"
 	"math"
 	"strconv"
 )
@@ -64,7 +63,7 @@ func (s jsonSyntax) appendItem(dst []byte, it *item) []byte {
 		return s.appendString(dst, it.s)
 	case itemBytes:
 		dst = append(dst, `"\u0000`...)
-		return append(base64.StdEncoding.AppendEncode(dst, unsafeBytes(it.s)), '"')
+		return append(appendBase64(dst, unsafeBytes(it.s)), '"')
 	case itemDate:
 		return s.appendString(dst, it.rfc3339())
 	case itemBig, itemDecimal:

@@ -32,15 +32,26 @@ func transcodeWithin(to, from Format, raw []byte, limit int) ([]byte, error) {
 		return c.dst, nil
 	}
 	c.limit = limit
-	next, why := c.value(jsonStart(from, raw), MaxDepth)
-	if why == "" && c.in.end(raw, next) != len(raw) {
+	var next int
+	var why string
+	if from != JSON && from != to {
+		c.dst, next, why = c.fromBinary(c.dst, 0, 1, MaxDepth)
+	} else {
+		next, why = c.value(jsonStart(from, raw), MaxDepth)
+	}
+	return c.result(next, why)
+}
+
+// result returns the output or the error of a conversion that stopped at the input offset next.
+func (c *converter) result(next int, why string) ([]byte, error) {
+	if why == "" && c.in.end(c.b, next) != len(c.b) {
 		why = whyTrailingData
 	}
-	if why == whyBeyondLimit || len(c.dst) > limit {
+	if why == whyBeyondLimit || len(c.dst) > c.limit {
 		return nil, ErrTooLarge
 	}
 	if why != "" {
-		return nil, fmt.Errorf("%w: %s to %s: at byte %d: %s", ErrUnrepresentable, from, to, next, why)
+		return nil, fmt.Errorf("%w: %s to %s: at byte %d: %s", ErrUnrepresentable, c.from, c.to, next, why)
 	}
 	return c.dst, nil
 }
@@ -52,6 +63,8 @@ const whyTrailingData = "something follows the value"
 type converter struct {
 	in, out      syntax
 	from, to     Format
+	heads        *headTable  // the table of from; newConverter sets it for the fast paths
+	forms        *shortForms // the forms of to; likewise
 	b, dst       []byte
 	limit        int     // the maximum of len(dst)
 	checkAt      int     // the output size at which the limit is checked next
@@ -70,6 +83,8 @@ func newConverter(to, from Format, b []byte) *converter {
 	if c.in == nil || c.out == nil {
 		return nil
 	}
+	c.heads = &headTables[from]
+	c.forms = &shortFormsOf[to]
 	c.entries = c.firstEntries[:0]
 	c.dst = make([]byte, 0, len(b)+len(b)/8+16)
 	return c

@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 	"github.com/wamp-operator/wamp-operator/cmd/internal/connection"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/textinput"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 )
 
@@ -175,7 +176,8 @@ func readPassword(cmd *cobra.Command) (string, error) {
 	if connection.StdinIsTerminal(cmd) {
 		return connection.Prompt(cmd, "Password: ")
 	}
-	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
+	in := bufio.NewReader(textinput.NewReader(cmd.InOrStdin()))
+	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return in.ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the password: %w", err)
 	}

@@ -10,6 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/router/auth"
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
@@ -91,4 +94,20 @@ func TestSignalEndsTheWaitForStandardInput(t *testing.T) {
 			_ = writer.Close()
 		}
 	})
+}
+
+func TestPasswordInUTF16(t *testing.T) {
+	const fromPowerShell = "\xff\xfep\x00w\x00\r\x00\n\x00"
+	secret, principal, err := makeCredential(t, fromPowerShell, "wampcra", "alice", "--iterations", "1000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var principals []v1alpha1.Principal
+	if err := yaml.Unmarshal([]byte(principal), &principals); err != nil {
+		t.Fatal(err)
+	}
+	want, err := auth.DeriveCRA("pw", *principals[0].WampCRA.Salted)
+	if err != nil || !strings.Contains(secret, want) {
+		t.Errorf("the Secret lacks the key %q of the password (%v):\n%s", want, err, secret)
+	}
 }

@@ -9,13 +9,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
+	"github.com/wamp-operator/wamp-operator/cmd/internal/textinput"
 	"github.com/wamp-operator/wamp-operator/internal/bom"
 	"github.com/wamp-operator/wamp-operator/internal/reread"
 )
@@ -25,11 +28,24 @@ func readSecret(file string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("the secret: %w", err)
 	}
+	// The file is not converted, because a router may have the same bytes as its copy of the secret.
+	if textinput.IsUTF16(text) {
+		warnOfUTF16(file)
+	}
 	secret := strings.TrimRight(string(text), "\r\n")
 	if secret == "" {
 		return "", fmt.Errorf("the secret: %s is empty", file)
 	}
 	return secret, nil
+}
+
+// filesInUTF16 is the set of files that warnOfUTF16 has named. A secret is read again at each log-in.
+var filesInUTF16 sync.Map
+
+func warnOfUTF16(file string) {
+	if _, named := filesInUTF16.LoadOrStore(file, true); !named {
+		slog.Warn("the secret looks like UTF-16, and is used as binary data: save it as UTF-8", "file", file)
+	}
 }
 
 // readToken reads a ticket or token from file and trims surrounding white space, as routers and the wamp-service packages
@@ -75,7 +91,8 @@ func Prompt(cmd *cobra.Command, prompt string) (string, error) {
 
 // FirstLine reads a secret from the first line of standard input.
 func FirstLine(cmd *cobra.Command) (string, error) {
-	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return bufio.NewReader(cmd.InOrStdin()).ReadString('\n') })
+	in := bufio.NewReader(textinput.NewReader(cmd.InOrStdin()))
+	line, err := clientcmd.Interruptible(cmd.Context(), func() (string, error) { return in.ReadString('\n') })
 	if err != nil && !errors.Is(err, io.EOF) {
 		return "", fmt.Errorf("reading the secret: %w", err)
 	}

@@ -35,6 +35,9 @@ func TestLookAfterAnIncident(t *testing.T) {
 
 	c.join(0, "one", "com.orders.place", answerNothing)
 	c.join(0, "two", "com.orders.place", answerNothing)
+	for range 4 {
+		c.join(0, "", "", nil)
+	}
 	shows(t, "status -o json", `"needsAttention": false`)
 	shows(t, "status", "Risks: All clients depend on dev-0", "Service orders in realm1: all instances depend on dev-0")
 	exits(t, 0, "status --check")

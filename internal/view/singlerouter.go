@@ -2,13 +2,23 @@ package view
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
+// maxChance is the probability below which it is no coincidence that all clients are connected to one router.
+const maxChance = 0.01
+
+// chanceOfOneRouter returns the probability that sessions which each choose a router at random all choose the same.
+func chanceOfOneRouter(sessions, routers int) float64 {
+	return math.Pow(1/float64(routers), float64(sessions-1))
+}
+
 // SingleRouterRisks returns a warning for each service whose instances are all connected to one router although others are
-// ready, and a warning if that is true of all clients. states maps the name of each responding router to its state.
+// ready, and a warning if that is true of all clients, and they are too many for a coincidence. states maps the name of each
+// responding router to its state.
 //
 // These are risks, not faults: a load balancer causes them by chance, and all calls are served. So they have no Reason,
 // raise no alert, and do not fail `status --check`.
@@ -30,7 +40,7 @@ func SingleRouterRisks(services []v1alpha1.RouterServiceState, states map[string
 	}
 	var found []Problem
 	// A router that did not respond may have clients.
-	if len(occupied) == 1 && len(states) >= members && states[occupied[0]].Sessions > 1 {
+	if len(occupied) == 1 && len(states) >= members && chanceOfOneRouter(states[occupied[0]].Sessions, ready) < maxChance {
 		found = append(found, Problem{
 			Summary: "All clients depend on " + occupied[0],
 			Text: fmt.Sprintf("All %d sessions are connected to that router, and are disconnected together if it is lost. "+

@@ -265,8 +265,18 @@ func (c *Count) add(name string, conditions []metav1.Condition, generation int64
 	}
 }
 
-// Write prints the status as text and tables.
-func (s *Status) Write(w io.Writer) error {
+// headline returns the first line of the status.
+func (s *Status) headline() string {
+	var silent []string
+	for i := range s.Routers {
+		if s.Routers[i].Error != "" {
+			silent = append(silent, s.Routers[i].Pod)
+		}
+	}
+	// The condition Ready stays True until the operator has noticed the loss of a router.
+	if s.Ready && !s.standalone && s.OperatorSeen == nil && len(silent) > 0 {
+		return fmt.Sprintf("WampCluster %s/%s was last reported Ready, but %s did not respond.", s.Namespace, s.Name, joinAtMost(silent, 4))
+	}
 	state := "Ready"
 	if !s.Ready {
 		state = "not Ready"
@@ -281,7 +291,12 @@ func (s *Status) Write(w io.Writer) error {
 	if s.message != "" {
 		head += ": " + s.message
 	}
-	fmt.Fprintln(w, head)
+	return head
+}
+
+// Write prints the status as text and tables.
+func (s *Status) Write(w io.Writer) error {
+	fmt.Fprintln(w, s.headline())
 	for i := range s.Conditions {
 		label := "\nThen: "
 		if i == 0 {

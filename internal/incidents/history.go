@@ -36,6 +36,9 @@ const (
 	// LeaseMoved means that the lease for a service's background job has passed to another instance, in a service whose
 	// instances share the calls.
 	LeaseMoved Kind = "LeaseMoved"
+	// LeaseAwaited means that calls wait for the lease of the previous active instance. Change.ID is that instance's session,
+	// and Change.Until is set when the wait is over.
+	LeaseAwaited Kind = "LeaseAwaited"
 	// OutageBegan means that a service or procedure has lost its last instance.
 	OutageBegan Kind = "OutageBegan"
 	// OutageEnded means that a service or procedure has an instance again.
@@ -189,7 +192,7 @@ func (l *Log) Add(c Change) {
 		l.routers = appendBounded(l.routers, c)
 	case c.isAboutInstance():
 		l.instances = appendBounded(l.instances, c)
-	case c.Kind == ProblemFound || c.Kind == HandoverDelayed:
+	case c.Kind == ProblemFound || c.Kind == HandoverDelayed || c.Kind == LeaseAwaited:
 		l.problems = appendBounded(l.problems, c)
 	case c.Kind == ManifestsChanged:
 		l.manifests = appendBounded(l.manifests, c)
@@ -200,8 +203,8 @@ func (l *Log) Add(c Change) {
 	}
 }
 
-// UpdateProblem updates the end time and the description of a recorded problem that still lasts. It finds the record by the
-// problem's time, subject and reason.
+// UpdateProblem updates the end time and the description of a recorded problem, delay or wait for a lease. It finds the
+// record by its time, subject and reason.
 func (l *Log) UpdateProblem(problem Change) {
 	for i := range slices.Backward(l.problems) {
 		known := &l.problems[i]

@@ -95,6 +95,14 @@ func TestMerge(t *testing.T) {
 			seenBy("r1 r2", router(0, RouterStopped, "r0"), instance(1, InstanceLeft, orders, "o1"), instance(2, InstanceJoined, orders, "o1"), router(40, RouterJoined, "r0")),
 			[]string{"routine: r0 restarted; orders briefly lost o1"},
 		},
+		"a service without an instance comes before a restart": {
+			seenBy("r1 r2", router(0, RouterStopped, "r0"), router(2, RouterJoined, "r0"), instance(8, OutageBegan, orders, "")),
+			[]string{"failure: orders lost all instances; r0 restarted"},
+		},
+		"a lost router comes before the service that it left without an instance": {
+			seenBy("r1 r2", router(0, RouterLost, "r0"), instance(0, OutageBegan, orders, "")),
+			[]string{"failure: r0 lost; orders lost all instances"},
+		},
 		"services that fail at the same time by themselves are two incidents": {
 			seenBy("r1 r2", move(0, orders, "o1", "o2", v1alpha1.CauseCalleeLeft), move(1, billing, "b1", "b2", v1alpha1.CauseSwitchover)),
 			[]string{"failure: orders moved from o1 to o2 (the instance left)", "routine: billing moved from b1 to b2 (switchover)"},

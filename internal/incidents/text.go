@@ -77,6 +77,8 @@ func (c *Change) statement() string {
 		return name + ": " + c.Detail
 	case HandoverDelayed:
 		return fmt.Sprintf("calls of %s delayed a handover (%s)", c.ID, c.Detail)
+	case LeaseAwaited:
+		return leaseWaitText(name)
 	case InstanceLeft:
 		if c.ExitKind == Crashed {
 			return fmt.Sprintf("%s left %s at %s without GOODBYE", c.Instance, name, c.Router)
@@ -175,7 +177,12 @@ func lossPhrase(events []*Event) string {
 // out gets its own clause.
 func changeClauses(events []*Event, subjects []view.Subject) []string {
 	ofSubjects, namesFailure := subjectClauses(events, subjects)
-	out := slices.Concat(manifestClauses(events), routerClauses(events), ofSubjects, problemClauses(events))
+	changes := slices.Concat(routerClauses(events), ofSubjects)
+	// The first clause becomes the title, next to the number of failed calls. An outage explains them; a restart does not.
+	if len(ofKind(events, OutageBegan)) > 0 && len(ofKind(events, RouterLost)) == 0 {
+		changes = slices.Concat(ofSubjects, routerClauses(events))
+	}
+	out := slices.Concat(manifestClauses(events), changes, leaseClauses(events), problemClauses(events))
 	failures := slices.DeleteFunc(slices.Clone(events), func(e *Event) bool { return !e.isFailure() })
 	isNamed := func(e *Event) bool { return namesFailure[e.Subject] || slices.Contains(out, e.statement()) }
 	hidden := slices.IndexFunc(failures, func(e *Event) bool {
@@ -357,6 +364,24 @@ func instancePhrase(events []*Event) summaryPhrase {
 		parts = append(parts, "passed the lease to "+leases[len(leases)-1].Instance)
 	}
 	return summaryPhrase{text: strings.Join(parts, ", "), mentionsFailure: namesCrash}
+}
+
+// leaseClauses returns one summary clause for all services and procedures whose calls waited for a lease, or none.
+func leaseClauses(events []*Event) []string {
+	var names []string
+	for _, e := range ofKind(events, LeaseAwaited) {
+		if name := NameOf(e.Subject); !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{leaseWaitText(enumerate(names))}
+}
+
+func leaseWaitText(name string) string {
+	return "calls of " + name + " waited for the lease of the previous instance"
 }
 
 // manifestClauses returns a summary clause for each change of manifests.

@@ -54,6 +54,9 @@ func (p Procedure) Active() *v1alpha1.RouterCalleeState {
 	return &callees[max(0, slices.IndexFunc(callees, func(c v1alpha1.RouterCalleeState) bool { return IsHealthy(&c) }))]
 }
 
+// AwaitsLease reports whether the calls wait for the lease of the previous active callee.
+func (p Procedure) AwaitsLease() bool { return AwaitsLease(p.Invoke, p.Lease, p.Term) }
+
 // Ejected returns how many callees the routers skip because they have failed several calls in a row.
 func (p Procedure) Ejected() (n int) {
 	for i := range p.Callees {

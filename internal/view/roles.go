@@ -10,6 +10,9 @@ import (
 const (
 	// RoleActive is the instance that gets all calls of its service.
 	RoleActive = "active"
+	// RoleWaiting is the instance that becomes active when the lease of the previous one ends. Only ShownRole returns it,
+	// because JSON output calls that instance active.
+	RoleWaiting = "waiting"
 	// RoleStandby is an instance that gets no calls, but can replace the active one.
 	RoleStandby = "standby"
 	// RoleServing is one of several instances that share the calls of a service.

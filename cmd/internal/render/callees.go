@@ -36,7 +36,9 @@ type Callees struct {
 	Traffic []TrafficEntry `json:"traffic,omitempty"`
 	Notes   []string       `json:"notes,omitempty"`
 
-	now time.Time
+	// awaitsLease is true while calls wait for the lease of the previous active callee.
+	awaitsLease bool
+	now         time.Time
 }
 
 // Callee is one row of the "callees" command's table.
@@ -101,6 +103,7 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 		Realm: key.Realm, URI: key.URI, Match: key.Match, Policy: p.Policy, Registration: live.Registration, Declared: p.Declared,
 		Term: live.Term, Items: []Callee{}, now: now,
 	}
+	out.noteLeaseWait(live)
 	for _, note := range p.Notes {
 		if declared != nil && note != p.ejectedNote() && !c.Standalone() {
 			out.Notes = append(out.Notes, fmt.Sprintf("Note: %s. See kubectl wamp explain %s -n %s.", note, declared.Name, declared.Namespace))
@@ -181,6 +184,14 @@ func NewCallees(c *routers.Cluster, key view.ProcedureKey, details map[string]*v
 	return out
 }
 
+// noteLeaseWait records whether the calls of the listed procedure or service wait for a lease, and adds a note if so.
+func (c *Callees) noteLeaseWait(live view.Procedure) {
+	c.awaitsLease = live.AwaitsLease()
+	if c.awaitsLease {
+		c.Notes = append(c.Notes, view.LeaseAwaitedText)
+	}
+}
+
 // CalleeSessions maps the session ID of each callee in the routers' /v1/callees responses to the details of that session.
 func CalleeSessions(details map[string]*v1alpha1.RouterCallees) map[uint64]v1alpha1.RouterSessionState {
 	sessions := map[uint64]v1alpha1.RouterSessionState{}
@@ -221,8 +232,8 @@ func (c *Callees) Write(w io.Writer) error {
 		var rows [][]string
 		for _, one := range c.Items {
 			rows = append(rows, []string{
-				fmt.Sprint(one.Position), one.Replica, fmt.Sprint(one.Session), one.AuthID, one.AuthRole, ago(c.now, one.Registered), one.Calls,
-				cmp.Or(one.Instance, one.Address),
+				fmt.Sprint(one.Position), one.Replica, fmt.Sprint(one.Session), one.AuthID, one.AuthRole, ago(c.now, one.Registered),
+				view.ShownRole(one.Calls, c.awaitsLease), cmp.Or(one.Instance, one.Address),
 			})
 		}
 		if err := table(w, []string{"PLACE", "ROUTER", "SESSION", "AUTHID", "ROLE", "REGISTERED", "CALLS", "INSTANCE"}, rows); err != nil {

@@ -14,9 +14,8 @@ import (
 // namespace.
 func namesService(id, name string) bool { return id == name || strings.HasSuffix(id, "/"+name) }
 
-// NewInstances lists the instances of the WampService called name, in the same format as NewCallees. It returns nil if there
-// is no such service. An empty realm selects any realm.
-func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Callees, error) {
+// findService returns the WampService called name, or nil if there is none. An empty realm selects any realm.
+func findService(c *routers.Cluster, realm, name string) (*v1alpha1.WampService, error) {
 	var ids []string
 	var declared *v1alpha1.WampService
 	for i := range c.Services {
@@ -29,14 +28,22 @@ func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Calle
 	if len(ids) > 1 {
 		return nil, fmt.Errorf("several WampServices have the name %s: write %s", name, strings.Join(ids, " or "))
 	}
+	return declared, nil
+}
+
+// NewInstances lists the instances of the WampService called name, in the same format as NewCallees. It returns nil if there
+// is no such service. An empty realm selects any realm.
+func NewInstances(c *routers.Cluster, realm, name string, now time.Time) (*Callees, error) {
+	declared, err := findService(c, realm, name)
 	if declared == nil {
-		return nil, nil
+		return nil, err
 	}
 	live := view.MergeAllServices(c.States)[declared.ID()]
 	out := &Callees{
 		Realm: declared.Spec.Realm, Policy: declared.Spec.Invoke, Declared: declared.ID(), Service: declared.Name,
 		Term: live.Term, Items: []Callee{}, now: now,
 	}
+	out.noteLeaseWait(live.Procedure)
 	for i := range live.Instances {
 		instance := &live.Instances[i]
 		out.Items = append(out.Items, Callee{

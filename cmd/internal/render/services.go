@@ -50,6 +50,23 @@ func newServices(c *routers.Cluster) []Service {
 	return out
 }
 
+// leaseNotices returns the notices about the services, and the procedures outside of services, whose calls wait for a lease.
+func leaseNotices(c *routers.Cluster, services []Service) []view.Problem {
+	var waiting []view.Subject
+	for _, s := range services {
+		if view.AwaitsLease(s.Policy, s.Lease, s.Term) {
+			waiting = append(waiting, view.Subject{Realm: s.Realm, Service: s.Service})
+		}
+	}
+	live := c.Registered()
+	for key, declared := range declarations(c) {
+		if declared.Status.Service == "" && live[key].AwaitsLease() {
+			waiting = append(waiting, view.Subject{Realm: key.Realm, URI: key.URI, Match: key.Match})
+		}
+	}
+	return view.LeaseNotices(waiting)
+}
+
 // refusedServices describes the WampServices whose Accepted condition is False. Routers never receive these services, so
 // they cannot report them. The first result covers the services in the cluster's namespace. The others are only notices, so
 // that one tenant's mistake does not make "status --check" fail for everyone.
@@ -82,7 +99,13 @@ func writeServices(w io.Writer, services []Service) error {
 		if s.Term != 0 {
 			term = fmt.Sprint(s.Term)
 		}
-		rows = append(rows, []string{s.Service, s.Realm, string(s.Policy), fmt.Sprint(s.Procedures), fmt.Sprint(s.Instances), s.Active, term, string(s.Lease)})
+		active := s.Active
+		lease := string(s.Lease)
+		if view.AwaitsLease(s.Policy, s.Lease, s.Term) {
+			active = ""
+			lease = "Awaited"
+		}
+		rows = append(rows, []string{s.Service, s.Realm, string(s.Policy), fmt.Sprint(s.Procedures), fmt.Sprint(s.Instances), active, term, lease})
 	}
 	fmt.Fprintln(w)
 	return table(w, []string{"SERVICE", "REALM", "POLICY", "PROCEDURES", "INSTANCES", "ACTIVE", "TERM", "LEASE"}, rows)

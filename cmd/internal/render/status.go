@@ -137,6 +137,7 @@ func NewStatus(c *routers.Cluster, now time.Time) *Status {
 	s.Notices = append(s.Notices, view.JobProgressNotices(reported.Jobs, now)...)
 	s.Notices = append(view.LinkNotices(reported.Links, now), s.Notices...)
 	s.Notices = append(view.MissingCalleeNotices(reported.MissingCallees), s.Notices...)
+	s.Notices = append(leaseNotices(c, s.Services), s.Notices...)
 	s.Notices = append(s.Notices, view.RetainedNotices(reported.RetainedLosses)...)
 	s.Notices = append(s.Notices, refusedElsewhere...)
 	s.Risks = risks(c)

@@ -83,6 +83,8 @@ type subjectState struct {
 	active string
 	// lastTakeOver is the time of the newest take-over that the Recorder has processed, in microseconds since 1970.
 	lastTakeOver int64
+	// leaseWait is the history entry for the lease that calls currently wait for, or nil.
+	leaseWait *incidents.Change
 	// inOutage is true if the service or procedure has lost all its instances.
 	inOutage    bool
 	outageEnded time.Time
@@ -141,6 +143,7 @@ func (r *Recorder) compareSubjects(pending pendingChanges) []incidents.Change {
 			r.AccessHistory.setServed(subject, len(state.instances) > 0)
 		}
 		changes = append(changes, r.compareActive(subject, state)...)
+		changes = append(changes, r.compareLeaseWait(subject, state, pending.since)...)
 	}
 	slices.SortStableFunc(changes, func(a, b incidents.Change) int { return orderSubjects(a.Subject, b.Subject) })
 	return r.limitSimilarChanges(changes)

@@ -80,7 +80,7 @@ func (r *Recorder) attributeCalls(subject view.Subject, series *subjectSeries, n
 	change := problem
 	state := r.subjects[subject]
 	switch {
-	case state != nil && !state.lastDisruption.IsZero() && (state.inOutage || now.Sub(state.lastDisruption) <= attributionWindowAfter):
+	case state != nil && !state.lastDisruption.IsZero() && (state.inOutage || state.leaseWait != nil || now.Sub(state.lastDisruption) <= attributionWindowAfter):
 		change = incidents.Impact{At: state.entryAt, Subject: state.entry}
 	case problem.At.IsZero() && now.Sub(r.routerLeaving) <= attributionWindowAfter:
 		change = incidents.Impact{At: r.routerLeft}

@@ -44,7 +44,7 @@ It connects to a router through the API server. Without --authid it joins anonym
 		case "call":
 			cmd.ValidArgsFunction = p.completeURIs
 		case "switchover":
-			cmd.ValidArgsFunction = p.completeURIs
+			cmd.ValidArgsFunction = p.completeURIsAndServices
 			clientcmd.CompleteFlagWith(cmd, "service", p.completeServices)
 		case "bench":
 			cmd.ValidArgsFunction = p.completeURIs

@@ -69,6 +69,11 @@ kind: WampProcedure
 metadata: {name: resize, namespace: shop}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.resize, invoke: roundrobin}
 ---
+apiVersion: wamp-operator.io/v1alpha1
+kind: WampService
+metadata: {name: mail, namespace: shop}
+spec: {clusterRef: {name: demo}, realm: realm1, procedures: [{uri: com.mail.send}]}
+---
 apiVersion: v1
 kind: Secret
 metadata: {name: people, namespace: shop}
@@ -122,6 +127,8 @@ func newShop(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.Route
 		switch {
 		case strings.Contains(text, "kind: Secret"):
 			object = &corev1.Secret{}
+		case strings.Contains(text, "kind: WampService"):
+			object = &v1alpha1.WampService{}
 		case strings.Contains(text, "kind: WampProcedure"):
 			object = &v1alpha1.WampProcedure{}
 		}

@@ -21,10 +21,11 @@ func topCommand(p *plugin) *cobra.Command {
 	var pattern inspect.Pattern
 	every, refreshes := time.Duration(0), 0
 	cmd := &cobra.Command{
-		Use:   "top CLUSTER [URI]",
+		Use:   "top CLUSTER [URI | SERVICE]",
 		Short: "Watch the calls of declared procedures, or of the callees of one",
 		Long: `Shows the calls of each procedure that a WampProcedure declares, over all routers, in the
 last 30 seconds. With a URI, it also shows each callee of that procedure, the slowest first.
+With the name of a WampService, it shows only the procedures of that service.
 
   CALLS/S     calls that ended, a second
   ERRORS      the share of them that did not end in a result
@@ -35,7 +36,7 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
   kubectl wamp top demo com.example.add             # which callee is slow?
   kubectl wamp top demo --count 1 -o json`,
 		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: p.completeURIs,
+		ValidArgsFunction: p.completeURIsAndServices,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if every < 100*time.Millisecond {
 				return fmt.Errorf("--every %v: write a duration of at least 100ms", every)
@@ -49,15 +50,12 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 				return err
 			}
 			var of *snapshot.ProcedureKey
+			var service string
 			if len(args) == 2 {
-				key, err := render.FindProcedure(c, realm, args[1], match)
+				of, service, err = render.FindTopSubject(c, realm, args[1], match)
 				if err != nil {
 					return err
 				}
-				if !render.Declared(c, key) {
-					return fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", args[1])
-				}
-				of = &key
 			}
 			figures, err := s.NewStatsReader(cmd.Context(), c)
 			if err != nil {
@@ -84,10 +82,12 @@ last 30 seconds. With a URI, it also shows each callee of that procedure, the sl
 				top := window.Add(now, of)
 				if top != nil {
 					clearScreen(cmd.OutOrStdout())
-					if of != nil {
+					switch {
+					case of != nil:
 						top.FillInInstanceNames(figures.Readers().Callees(cmd.Context(), c, *of))
-					}
-					if of == nil && realm != "" {
+					case service != "":
+						top.FilterService(service)
+					case realm != "":
 						top.FilterRealm(realm)
 					}
 					if p.output == "yaml" {

@@ -84,6 +84,10 @@ func TestTopFindsTheSlowCallee(t *testing.T) {
 		}
 		t.Logf("kubectl wamp %s\n%s", strings.Join(args, " "), out)
 	}
+	code, out, said = s.execute(t.Context(), "top", "demo", "mail", "--every", "100ms", "--count", "1")
+	if code != 0 || !strings.Contains(out, "com.mail.send") || strings.Contains(out, "com.example.resize") {
+		t.Errorf("top of a service: got code %d, want 0 and only the service's procedure:\n%s%s", code, out, said)
+	}
 	code, out, said = s.execute(t.Context(), "top", "demo", "--every", "100ms", "--count", "2", "-o", "yaml")
 	if code != 0 || strings.Count("\n"+out, "\n---\n") != 2 {
 		t.Errorf("two refreshes are not two YAML documents: %s%s", out, said)

@@ -15,9 +15,9 @@ func (p *globalOptions) addCompletions(root *cobra.Command) {
 	clientcmd.CompleteFlagWith(root, "realm", p.completeFromRouters(realmNames))
 	for _, cmd := range root.Commands() {
 		switch cmd.Name() {
-		case "callees", "events":
+		case "callees", "events", "top":
 			cmd.ValidArgsFunction = clientcmd.FirstArgument(p.completeFromRouters(procedureNames, serviceNames))
-		case "calls", "top":
+		case "calls":
 			cmd.ValidArgsFunction = clientcmd.FirstArgument(p.completeFromRouters(procedureNames))
 		case "switchover":
 			clientcmd.CompleteFlagWith(cmd, "service", p.completeFromRouters(serviceNames))

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -22,6 +21,7 @@ type callWatch struct {
 	cluster   *routers.Cluster
 	realm     string             // empty for all realms
 	procedure *view.ProcedureKey // nil for all procedures of the realm
+	service   string             // a WampService.ID, or empty for the procedures of all services
 	window    render.TopWindow
 }
 
@@ -56,15 +56,11 @@ func (p *globalOptions) watchCalls(cmd *cobra.Command, uri string) (clientcmd.Ca
 	}
 	if uri != "" {
 		readers.Find(cmd.Context(), c, uri)
-		key, err := render.FindProcedure(c, p.fromFlags.Realm, uri, match)
-		if err == nil && !render.Declared(c, key) {
-			err = fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", uri)
-		}
+		w.procedure, w.service, err = render.FindTopSubject(c, p.fromFlags.Realm, uri, match)
 		if err != nil {
 			readers.Close()
 			return nil, err
 		}
-		w.procedure = &key
 	}
 	w.sample(cmd.Context())
 	return w, nil
@@ -79,9 +75,12 @@ func (w *callWatch) sample(ctx context.Context) *render.Top {
 // Next implements clientcmd.CallWatch.
 func (w *callWatch) Next(ctx context.Context) clientcmd.Table {
 	top := w.sample(ctx)
-	if w.procedure != nil {
+	switch {
+	case w.procedure != nil:
 		top.FillInInstanceNames(w.Callees(ctx, w.cluster, *w.procedure))
-	} else if w.realm != "" {
+	case w.service != "":
+		top.FilterService(w.service)
+	case w.realm != "":
 		top.FilterRealm(w.realm)
 	}
 	return top

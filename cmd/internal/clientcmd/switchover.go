@@ -26,19 +26,20 @@ func switchoverCommand(t *commandEnv, name string) *cobra.Command {
 	var force bool
 	var timeout time.Duration
 	cmd := &cobra.Command{
-		Use:   "switchover [PROCEDURE]",
+		Use:   "switchover [PROCEDURE | SERVICE]",
 		Short: "Make a standby the active callee",
 		Long: `Makes a standby the active callee of a procedure with invoke first or last. The active callee
 finishes its calls while new ones wait, and stays as a standby. The other procedures that it is
 active for switch too, if the new callee has registered them.
 
-A WampService switches as a whole: name it with --service, or name one of its procedures.
+A WampService switches as a whole: name it, or one of its procedures. If a procedure has the same
+name as a service, the argument means the procedure, and --service selects the service.
 Ctrl-C cancels a switchover that still waits, and the active callee stays active.
 
 The role needs permission to call ` + switchoverURI + `.`,
 		Example: `  ` + name + ` switchover com.example.primary
   ` + name + ` switchover com.example.primary --to billing-1
-  ` + name + ` switchover --service billing
+  ` + name + ` switchover billing
   ` + name + ` switchover com.example.primary --timeout 5s --force`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: t.completeProcedures,
@@ -77,6 +78,13 @@ The role needs permission to call ` + switchoverURI + `.`,
 			defer cancel()
 			var result json.RawMessage
 			err = callMeta(ctx, c, &result, switchoverURI, arguments...)
+			if len(args) == 1 && match == "exact" && hasURI(err, wamp.ErrNoSuchRegistration) {
+				request["service"] = args[0]
+				// If the argument names no service either, the first error stands.
+				if ofService := callMeta(ctx, c, &result, switchoverURI, request); !hasURI(ofService, wamp.ErrNoSuchRegistration) {
+					err = ofService
+				}
+			}
 			switch {
 			case err != nil && cmd.Context().Err() != nil:
 				// The client has sent CANCEL, and the end of its session cancels the switchover too.

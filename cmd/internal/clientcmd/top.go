@@ -31,7 +31,7 @@ type topic struct {
 }
 
 // WatchCalls starts to sample call statistics for "top": of the whole realm or, if uri is set, of that procedure and its
-// callees. It returns nil if no admin addresses are configured.
+// callees, or of the service with that name. It returns nil if no admin addresses are configured.
 type WatchCalls func(cmd *cobra.Command, uri string) (CallWatch, error)
 
 // CallWatch samples call statistics from the routers' admin ports.
@@ -85,7 +85,7 @@ type eventCounter struct {
 func topCommand(t *commandEnv, name string) *cobra.Command {
 	every, refreshes := time.Duration(0), 0
 	cmd := &cobra.Command{
-		Use:   "top [PROCEDURE]",
+		Use:   "top [PROCEDURE | SERVICE]",
 		Short: "Watch a realm: its sessions, the busiest topics, procedures and their callees",
 		Long: `Shows the number of sessions, the router's response time, the busiest topics and the procedures with
 the fewest callees. It subscribes to all topics, so every event of the realm is sent to this machine.
@@ -94,7 +94,8 @@ With --admin it also shows the calls of the declared procedures in the last 30 s
 log-in: if top cannot join the realm, it shows only the calls.
 
 With a procedure it shows only the calls of that procedure and of each of its callees, the slowest
-first, and does not join the realm.`,
+first. With the name of a WampService it shows only the calls of that service's procedures. In both
+cases it does not join the realm.`,
 		Example: `  ` + name + ` top
   ` + name + ` top --count 1 -o json`,
 		Args: cobra.MaximumNArgs(1),

@@ -38,6 +38,9 @@ type TopProcedure struct {
 	// Outcomes maps each way in which a call can end to its rate, in calls per second.
 	Outcomes map[string]float64 `json:"outcomesPerSecond"`
 	TopCalls `json:",inline"`
+
+	// service is the WampService.ID of the service that the procedure belongs to, if any.
+	service string
 }
 
 // TopCallee holds the recent call statistics of one callee.
@@ -116,7 +119,7 @@ func NewTop(before, now *TopSample, of *view.ProcedureKey) *Top {
 			p := &now.CallStats[pod].Procedures[i]
 			key := keyOf(p)
 			if all[key] == nil {
-				all[key] = &TopProcedure{Realm: p.Realm, URI: p.URI, Match: p.Match, Outcomes: map[string]float64{}}
+				all[key] = &TopProcedure{Realm: p.Realm, URI: p.URI, Match: p.Match, Outcomes: map[string]float64{}, service: p.Service}
 			}
 			t.add(all[key], pod, last[key], p)
 		}
@@ -206,8 +209,34 @@ func (t *Top) FilterRealm(realm string) {
 	t.Overloads = slices.DeleteFunc(t.Overloads, func(o view.Overload) bool { return o.Realm != realm })
 }
 
-// Declared reports whether a WampProcedure or WampService declares the procedure.
-func Declared(c *routers.Cluster, key view.ProcedureKey) bool { return declarations(c)[key] != nil }
+// FilterService removes the procedures and overloads that do not belong to the WampService with this ID.
+func (t *Top) FilterService(id string) {
+	t.Procedures = slices.DeleteFunc(t.Procedures, func(p TopProcedure) bool { return p.service != id })
+	t.Overloads = slices.DeleteFunc(t.Overloads, func(o view.Overload) bool { return o.Service != id })
+}
+
+// FindTopSubject resolves the argument of "top". It returns the declared procedure whose URI is name or, if no procedure has
+// that URI, the ID of the WampService called name. An empty realm or match selects any.
+func FindTopSubject(c *routers.Cluster, realm, name string, match v1alpha1.MatchPolicy) (procedure *view.ProcedureKey, service string, err error) {
+	hasURI := func(p Procedure) bool { return p.URI == name }
+	if !slices.ContainsFunc(NewProcedures(c, Filter{Realm: realm}).Items, hasURI) {
+		declared, err := findService(c, realm, name)
+		if err != nil {
+			return nil, "", err
+		}
+		if declared != nil {
+			return nil, declared.ID(), nil
+		}
+	}
+	key, err := FindProcedure(c, realm, name, match)
+	if err != nil {
+		return nil, "", err
+	}
+	if declarations(c)[key] == nil {
+		return nil, "", fmt.Errorf("%s is not declared, and routers count only the calls of declared procedures: create a WampProcedure for it", name)
+	}
+	return &key, "", nil
+}
 
 // rankCallees sorts the callees, the slowest first, and adds a note to each one that is slow or has not answered.
 func (t *Top) rankCallees() {

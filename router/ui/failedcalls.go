@@ -49,7 +49,7 @@ func (h *hub) notices() []problemView {
 	ofPlaces := view.AbandonedCallNotices(h.reportedProblems.AbandonedCalls)
 	ofRetained := view.RetainedNotices(h.reportedProblems.RetainedLosses)
 	for _, notice := range slices.Concat(
-		view.MissingCalleeNotices(h.reportedProblems.MissingCallees),
+		h.leaseNotices(), view.MissingCalleeNotices(h.reportedProblems.MissingCallees),
 		ofLinks, ofPlaces, view.OverloadNotices(h.reportedProblems.Overloads), view.JobProgressNotices(h.reportedProblems.Jobs, time.Now()), ofRetained,
 	) {
 		card := newProblemView(&notice)

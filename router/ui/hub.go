@@ -73,7 +73,7 @@ type hub struct {
 func newHub(source Source) *hub {
 	h := &hub{source: source, pages: map[string]*page{}, declared: map[Key]Declaration{}, histories: map[string]*incidents.History{}}
 	h.queryWake = make(chan struct{}, 1)
-	h.journal = journal{calleeLeftAt: map[formerCallee]time.Time{}}
+	h.journal = journal{calleeLeftAt: map[formerCallee]time.Time{}, lessees: map[Key]*v1alpha1.RouterCalleeState{}}
 	h.journal.onEvent = func(e *Event) { h.notifyPages(func(p *page) { p.queueEvent(e) }) }
 	h.reset()
 	return h
@@ -387,8 +387,13 @@ func (h *hub) apply(key Key, next v1alpha1.RouterProcedureState) {
 // true, it adds the differences from the previous state to the journal as events.
 func (h *hub) updateProcedure(key Key, next v1alpha1.RouterProcedureState, record bool) {
 	last := h.registered[key]
-	if last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees) || h.isOutdated(key, last, next) {
+	leaseWaitChanged := procedureAwaitsLease(&last) != procedureAwaitsLease(&next)
+	same := last.Invoke == next.Invoke && last.Active == next.Active && last.Service == next.Service && slices.Equal(last.Callees, next.Callees)
+	if same && !leaseWaitChanged || h.isOutdated(key, last, next) {
 		return
+	}
+	if leaseWaitChanged {
+		h.notifyPages(func(p *page) { p.clusterChanged = true }) // for the notices
 	}
 	for _, c := range last.Callees {
 		h.callees[c.Replica]--

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -48,6 +49,9 @@ type journal struct {
 	onEvent func(*Event)
 	// calleeLeftAt maps a former callee to the time at which its own router stopped listing it.
 	calleeLeftAt map[formerCallee]time.Time
+	// lessees maps each procedure whose calls wait for a lease to its previous active callee, which may be nil. The take-over
+	// is recorded when the lease has ended.
+	lessees map[Key]*v1alpha1.RouterCalleeState
 }
 
 // formerCallee is a callee that has left a procedure.
@@ -108,7 +112,13 @@ func (h *hub) record(key Key, last, next v1alpha1.RouterProcedureState) {
 			h.journal.add(Event{Kind: "joined", Procedure: &key, Replica: c.Replica, Session: c.Session, Callee: &c})
 		}
 	}
-	from, to := activeCallee(last), activeCallee(next)
+	from := cmp.Or(h.journal.lessees[key], activeCallee(last))
+	if procedureAwaitsLease(&next) {
+		h.journal.lessees[key] = from
+		return
+	}
+	delete(h.journal.lessees, key)
+	to := activeCallee(next)
 	if from == nil || to == nil || from.Stamp == to.Stamp || from.Away && from.Instance == to.Instance {
 		return
 	}

@@ -113,6 +113,8 @@ type procedureView struct {
 	Service string `json:"service,omitempty"`
 	// Active identifies the callee that gets all calls, by its RouterCalleeState.Stamp. It is 0 if there is no such callee.
 	Active uint64 `json:"active,omitempty"`
+	// AwaitsLease is true while calls wait for the lease of the previous active callee. Active then identifies its successor.
+	AwaitsLease bool `json:"awaitsLease,omitempty"`
 	// ScaledToZero is true if the procedure has no callee, its declaration allows that, and Note reports no problem.
 	ScaledToZero bool `json:"scaledToZero,omitempty"`
 }
@@ -206,18 +208,22 @@ func (h *hub) procedure(key Key) procedureView {
 	state, declared := h.registered[key], h.declared[key]
 	out := procedureView{
 		Key: key, Invoke: state.Invoke, Registration: state.Registration,
-		Declared: declared.Name, Rule: declared.Rule, Service: h.serviceOf(key),
+		Declared: declared.Name, Rule: declared.Rule, Service: h.serviceOf(key), AwaitsLease: procedureAwaitsLease(&state),
 	}
 	if c := activeCallee(state); c != nil {
 		out.Active = c.Stamp
 	}
 	for i := range state.Callees {
-		out.Callees = append(out.Callees, calleeView{state.Callees[i], view.RoleOfCallee(&state.Callees[i], state.Invoke, out.Active)})
+		role := view.RoleOfCallee(&state.Callees[i], state.Invoke, out.Active)
+		out.Callees = append(out.Callees, calleeView{state.Callees[i], view.ShownRole(role, out.AwaitsLease)})
 	}
 	if len(state.Callees) == 0 {
 		out.Invoke = declared.Invoke
 	}
 	worst := cmp.Or(h.procedureProblems[key], h.serviceProblems[out.Service])
+	if out.AwaitsLease && worst.severity != failing {
+		worst = problemSummary{view.LeaseAwaitedSummary, degraded}
+	}
 	switch {
 	case out.Service != "" && (len(state.Callees) > 0 || declared.Name != ""):
 		out.Declared = "service " + out.Service

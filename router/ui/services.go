@@ -36,6 +36,8 @@ type serviceView struct {
 	Holder string              `json:"holder,omitempty"`
 	Term   uint64              `json:"term,omitempty"`
 	Lease  v1alpha1.LeaseState `json:"lease,omitempty"`
+	// AwaitsLease is true while calls wait for the lease of the previous instance. Holder is then empty.
+	AwaitsLease bool `json:"awaitsLease,omitempty"`
 	// Detail is set only for the service whose detail view is open.
 	Detail *serviceDetail `json:"detail,omitempty"`
 }
@@ -164,6 +166,7 @@ func (h *hub) services(detailed string) []serviceView {
 		row := serviceView{
 			Service: id, Realm: declared.Spec.Realm, Invoke: declared.Spec.Invoke, State: "healthy",
 			Procedures: state.Procedures, Instances: len(state.Instances) + state.Omitted, Term: state.Term, Lease: state.Lease,
+			AwaitsLease: serviceAwaitsLease(&state),
 		}
 		// Evaluate the instances here, because the state stream is more current than the routers' polled problem lists.
 		found := view.NewProblems(append(view.EvaluateService(declared, &state), ofFailures[id]...)).Problems
@@ -176,8 +179,12 @@ func (h *hub) services(detailed string) []serviceView {
 		case row.Instances == 0:
 			row.State = "scaled to zero"
 		}
+		if row.AwaitsLease && row.Severity != failing {
+			row.Severity = degraded
+			row.State = view.LeaseAwaitedSummary
+		}
 		for i := range state.Instances {
-			if state.Instances[i].Stamp == state.Active {
+			if state.Instances[i].Stamp == state.Active && !row.AwaitsLease {
 				row.Holder = state.Instances[i].Name()
 			}
 		}
@@ -198,7 +205,7 @@ func (h *hub) serviceDetail(declared *v1alpha1.WampService, state *v1alpha1.Rout
 		instance := &state.Instances[i]
 		out.Instances = append(out.Instances, instanceView{
 			RouterInstanceState: *instance,
-			Role:                view.RoleOf(instance, declared.Spec.Invoke, state.Active),
+			Role:                view.ShownRole(view.RoleOf(instance, declared.Spec.Invoke, state.Active), serviceAwaitsLease(state)),
 			Holder:              instance.Stamp == state.Active,
 		})
 	}

@@ -100,10 +100,12 @@ interface ServiceView {
   holder?: string;
   term?: number;
   lease?: "Held" | "Recalled";
+  awaitsLease?: boolean;
   detail?: ServiceDetail;
 }
 
 interface ProcedureView extends Key {
+  awaitsLease?: boolean;
   invoke?: string;
   registration?: number;
   callees: CalleeView[];

@@ -56,8 +56,9 @@ export function followSeries(subject, onSeries) {
 /**
  * charts returns a section with a chart for each given metric, such as calls, errors or latency.
  * @param {Measure[]} shown
+ * @param {(series: SeriesView) => void} [onDraw] receives each series as it is drawn, with the length of the current time span
  */
-export function charts(shown) {
+export function charts(shown, onDraw) {
   const all = shown.map(chart);
   const title = el("h2");
   const buttons = spans.map((minutes) => el("button", { type: "button", onclick: () => choose(minutes) }, `${minutes} min`));
@@ -78,7 +79,9 @@ export function charts(shown) {
     const minutes = chosenSpan || fittingSpan(latest.series);
     setText(title, minutes === 1 ? "Last minute" : `Last ${minutes} minutes`);
     buttons.forEach((button, i) => button.setAttribute("aria-pressed", String(spans[i] === minutes)));
-    for (const one of all) one.show(lastMinutes(latest.series, minutes), latest.failures);
+    const series = lastMinutes(latest.series, minutes);
+    for (const one of all) one.show(series, latest.failures);
+    onDraw?.(series);
   }
 
   return {

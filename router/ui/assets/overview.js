@@ -21,6 +21,7 @@ const rank = { error: 0, warning: 1, risk: 2, notice: 3, none: 4 };
  * @property {string} state
  * @property {string} active
  * @property {number} instances
+ * @property {boolean | undefined} awaitsLease
  */
 
 /** @returns {View} */
@@ -54,13 +55,13 @@ export function overview() {
     ],
   });
   const verdict = el("div", { class: "verdict-place", role: "status" });
-  const problems = el("section", { class: "problems", "aria-label": "What needs attention" });
+  const problems = el("section", { class: "problems attention", "aria-label": "What needs attention" });
   const notices = el("section", { class: "problems notices", "aria-label": "Notices" });
   const risks = el("section", { class: "problems risks", "aria-label": "Risks" });
   const undeclared = el("p", { class: "quiet footer" });
   const incidents = latestIncidents(4);
-  const graphs = charts([measures.calls, measures.errors]);
   const routers = routersTable();
+  const graphs = charts([measures.calls, measures.errors], routers.showSeries);
   services.node.append(undeclared);
   const node = el("div", { class: "overview" }, verdict,
     el("div", { class: "columns" }, el("div", null, problems, services.node, notices, risks, graphs.node), el("div", null, incidents.node)),
@@ -72,8 +73,6 @@ export function overview() {
     figures = new Map(series.recent.map((recent) => [subjectKey(recent), { calls: recent.calls / seconds, errors: (recent.errors ?? 0) / seconds, p99: recent.p99 ?? 0 }]));
     services.show(rows);
     graphs.show(series, incidentsOf());
-    routers.setSeries(series);
-    routers.show();
   });
 
   // Throttle the drawing, because thousands of procedures may change in a burst of messages.
@@ -127,13 +126,14 @@ function collectRows() {
     state: service.state,
     active: activeText(service.invoke, service.instances, service.holder),
     instances: service.instances,
+    awaitsLease: service.awaitsLease,
   }));
   /** @type {Row[]} */
   const single = [];
   for (const [key, procedure] of store.procedures) {
     if (!procedure.declared || procedure.service) continue;
     const { realm, match, uri, invoke = "", callees } = procedure;
-    const active = callees.find((callee) => callee.stamp === procedure.active);
+    const active = procedure.awaitsLease ? undefined : callees.find((callee) => callee.stamp === procedure.active);
     const absence = procedure.scaledToZero ? "scaled to zero" : "no callee";
     single.push({
       subject: { realm, match, uri },
@@ -144,6 +144,7 @@ function collectRows() {
       state: procedure.note ?? (callees.length ? "healthy" : absence),
       active: activeText(invoke, callees.length, active && briefNameOf(active)),
       instances: callees.length,
+      awaitsLease: procedure.awaitsLease,
     });
   }
   single.sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -184,6 +185,15 @@ function allServed(rows) {
 }
 
 /**
+ * namesOf returns the names of rows as "a", "a and b", or "a, b and 3 more".
+ * @param {Row[]} rows
+ */
+function namesOf(rows) {
+  const names = rows.slice(0, 2).map((row) => row.name).join(rows.length === 2 ? " and " : ", ");
+  return rows.length > 2 ? `${names} and ${count(rows.length - 2)} more` : names;
+}
+
+/**
  * healthHeadline returns the headline that summarizes the cluster's current health.
  * @param {ClusterView} cluster
  * @param {Row[]} rows
@@ -192,6 +202,7 @@ function healthHeadline(cluster, rows) {
   const ready = cluster.routers.filter((router) => router.state === "ready").length;
   const routers = `${ready} of ${plural(cluster.replicas, "router")} ${ready === 1 ? "is" : "are"} ready.`;
   const failing = rows.filter((row) => row.severity === "error");
+  const waiting = rows.filter((row) => row.awaitsLease);
   const problems = cluster.problems.length;
   const attention = problems ? `${plural(problems, "problem")} ${problems === 1 ? "needs" : "need"} attention.` : "";
   const served = rows.some((row) => row.state === "no callee") ? "" : allServed(rows);
@@ -202,12 +213,9 @@ function healthHeadline(cluster, rows) {
    */
   const line = (kind, headline, ...rest) => el("p", { class: `verdict ${kind}` }, el("strong", null, headline), " ", el("span", null, rest.filter(Boolean).join(" ")));
 
-  if (failing.length) {
-    const names = failing.slice(0, 2).map((row) => row.name).join(failing.length === 2 ? " and " : ", ");
-    const more = failing.length > 2 ? ` and ${count(failing.length - 2)} more` : "";
-    return line("error", `${names}${more} ${failing.length === 1 ? "is" : "are"} failing.`, attention, routers);
-  }
+  if (failing.length) return line("error", `${namesOf(failing)} ${failing.length === 1 ? "is" : "are"} failing.`, attention, routers);
   if (cluster.problems.some((problem) => problem.severity === "error")) return line("error", attention, routers);
+  if (waiting.length) return line("warning", `Calls of ${namesOf(waiting)} wait for the lease of the previous instance.`, attention, routers);
   if (connecting()) return line("idle", "Reading the routers…");
   if (!cluster.loaded || !store.services) return line(problems ? "warning" : "idle", attention || "Reading the routers…", routers);
   if (problems || ready < cluster.replicas || rows.some((row) => row.severity)) {

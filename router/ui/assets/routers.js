@@ -1,5 +1,5 @@
 // The table of routers, with the state, links and load of each.
-import { count, el, rate, svg } from "./dom.js";
+import { count, el, rate, setText, svg } from "./dom.js";
 import { linePath } from "./charts.js";
 import { badge } from "./problems.js";
 import { store } from "./store.js";
@@ -52,24 +52,30 @@ export function routersTable() {
       numberColumn("Calls/s", "calls/s", (router) => store.replicas[router.name]?.calls, rate),
       numberColumn("Errors/s", "errors/s", (router) => store.replicas[router.name]?.errors, rate),
       {
-        title: "Calls, 15 min",
+        title: "Calls",
         class: "wide",
         cell: (router) => svg("svg", { class: "spark", viewBox: `0 0 ${spark.width} ${spark.height}`, "aria-hidden": "true" }, svg("path", { d: sparks.get(router.name) })),
       },
     ],
   });
 
+  const sparkHeading = /** @type {HTMLElement} */ (routers.node.querySelector("thead .wide"));
+  const show = () => routers.show(store.cluster?.routers ?? []);
+
   return {
     node: routers.node,
-    show: () => routers.show(store.cluster?.routers ?? []),
-    /** @param {SeriesView} series */
-    setSeries(series) {
+    show,
+    /** @param {SeriesView} series its length is the time span of the sparklines */
+    showSeries(series) {
       resources = series.routers;
-      const top = Math.max(1, ...Object.values(resources).flatMap((router) => (router.points ?? []).map((point) => point.calls)));
-      sparks = new Map(Object.entries(resources).map(([name, { latest, points = [] }]) => {
+      const lines = Object.entries(resources).map(([name, { latest, points = [] }]) => {
         const samples = points.map((point) => ({ x: spark.width * (1 - (latest - point.at) / series.length), value: point.calls }));
-        return [name, linePath(samples, spark.height, top)];
-      }));
+        return { name, samples: samples.filter((sample) => sample.x >= 0) };
+      });
+      const top = Math.max(1, ...lines.flatMap((line) => line.samples.map((sample) => sample.value)));
+      sparks = new Map(lines.map(({ name, samples }) => [name, linePath(samples, spark.height, top)]));
+      setText(sparkHeading, `Calls, ${series.length / 60} min`);
+      show();
     },
   };
 }

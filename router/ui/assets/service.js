@@ -11,7 +11,7 @@ import { table } from "./table.js";
 const maxEntries = 100; // the traffic table sums the statistics of at most this many entries of spec.procedures
 
 /** @type {Record<string, Parameters<typeof badge>[0]>} */
-const roleSeverities = { active: "good", serving: "good", standby: "idle", drained: "idle", away: "warning", incomplete: "warning", unreachable: "error", ejected: "error" };
+const roleSeverities = { active: "good", serving: "good", standby: "idle", drained: "idle", waiting: "warning", away: "warning", incomplete: "warning", unreachable: "error", ejected: "error" };
 
 /**
  * Share is a row of the traffic table: an entry of spec.traffic, or the instances that match no entry.
@@ -106,7 +106,9 @@ export function serviceView([id]) {
 /** @param {ServiceView} service */
 function factsOf(service) {
   const { holder, lease, term, invoke, detail } = service;
-  const leaseText = { Held: `held by ${holder}`, Recalled: `recalled from ${holder}`, none: "not taken" }[lease ?? "none"];
+  // An instance has no term until it is activated, so a lease without a term is that of its predecessor.
+  const lessee = term ? holder : "the previous instance";
+  const leaseText = { Held: `held by ${lessee}`, Recalled: `recalled from ${lessee}`, none: "not taken" }[lease ?? "none"];
   const shared = sharesCalls(invoke);
   return [
     ["Calls go to", service.instances ? (shared ? plural(service.instances, "instance") : (holder ?? "no instance")) : "no instance"],

@@ -28,7 +28,10 @@ const replicaVariable = "UI_TEST_REPLICA"
 type replica struct {
 	Name, Clients, Admin, Gossip string
 	Join                         []string
-	process                      *os.Process
+	// Version and Documents are as in router.DevConfig.
+	Version   string
+	Documents []string
+	process   *os.Process
 }
 
 // runReplica runs a replica in this process until it is killed.
@@ -38,7 +41,7 @@ func runReplica(text string) error {
 		return err
 	}
 	dev, err := router.StartDev(router.DevConfig{
-		Replicas: 1, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler),
+		Replicas: 1, Listen: "127.0.0.1:0", Version: r.Version, Documents: r.Documents, OpenRealms: true, Logger: slog.New(slog.DiscardHandler),
 		Configure: func(_ int, c *v1alpha1.RouterConfiguration) { c.Cluster.Replica, c.Cluster.Join = r.Name, r.Join },
 	})
 	if err != nil {
@@ -56,11 +59,17 @@ func runReplica(text string) error {
 // replicas are processes that form a cluster. It implements ui.Source.
 type replicas []*replica
 
-func startReplicas(t *testing.T, n int) (all replicas) {
+func startReplicas(t *testing.T, n int) replicas {
+	t.Helper()
+	return startReplicasLike(t, n, replica{Name: "shop"})
+}
+
+// startReplicasLike starts replicas with the version and the documents of model. Their names are model's with a number.
+func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 	t.Helper()
 	var join []string
 	for i := range n {
-		text, err := json.Marshal(replica{Name: fmt.Sprintf("shop-%d", i), Join: join})
+		text, err := json.Marshal(replica{Name: fmt.Sprintf("%s-%d", model.Name, i), Join: join, Version: model.Version, Documents: model.Documents})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"os"
@@ -11,6 +12,10 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+
+	"github.com/wamp-operator/wamp-operator/router/client"
+	"github.com/wamp-operator/wamp-operator/router/config"
+	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
 var pictures = flag.String("pictures", "", "folder to write a picture of each view to")
@@ -34,7 +39,8 @@ func TestTakeoverPicture(t *testing.T) {
 	if *takeover == "" {
 		t.Skip("no file given: make test-ui RUN=TestTakeoverPicture TESTFLAGS=-takeover=$PWD/docs/takeover.png")
 	}
-	manifest, err := os.ReadFile("../../examples/standby/greet.yaml")
+	manifests := []string{"../../examples/standby/greet.yaml"}
+	docs, err := config.LoadDocuments(manifests)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,19 +49,50 @@ func TestTakeoverPicture(t *testing.T) {
 		t.Fatal(err)
 	}
 	version := regexp.MustCompile(`(?m)^appVersion: (.+)$`).FindSubmatch(chart)
-	s := startVersion(t, "v"+string(version[1]), string(manifest))
-	s.realm = "realm1"
-	s.register(s.joinAs(0, "one"), "com.example.greet", "first")
-	s.register(s.joinAs(1, "two"), "com.example.greet", "first")
-	t.Cleanup(s.load(s.joinAs(2, ""), "com.example.greet", 2))
-	time.Sleep(90 * time.Second) // for the charts
-	s.dev.Routers[0].Close()
+	// The routers are processes, because a router that is closed in this process first ends the sessions of its callees.
+	all := startReplicasLike(t, 3, replica{Name: "demo", Version: "v" + string(version[1]), Documents: manifests})
+	s := &site{T: t}
 	b := open(t, 1280, 900)
-	b.do(chromedp.Navigate(s.page()))
-	b.await(time.Now(), "the incident", text(".incident .clause", "com.example.greet moved from one to two")+" && "+text(".incident .what", "no call failed"))
+	b.do(chromedp.Navigate(s.pageOf(readmeCluster{all, ui.NewDeclaration(docs.Procedures[0])})))
+	b.await(time.Now(), "three routers", text(".pill", "3 of 3 routers ready"))
+	join := func(at int, instance string) *client.Client {
+		c, err := client.Dial(t.Context(), client.Config{Addresses: []string{"ws://" + all[at].Clients + "/ws"}, Realm: "realm1", Instance: instance})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(c.Close)
+		return c
+	}
+	s.register(join(0, "greeter-0"), "com.example.greet", "first")
+	s.register(join(1, "greeter-1"), "com.example.greet", "first")
+	t.Cleanup(s.load(join(2, ""), "com.example.greet", 2))
+	time.Sleep(40 * time.Second) // for the charts
+	if err := all[0].process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	b.await(time.Now(), "the incident", text(".incident li", "greeter-1 took over com.example.greet from greeter-0 (its router was lost)")+" && "+text(".incident .what", "no call failed"))
+	time.Sleep(8 * time.Second) // for the charts to go on after the failure
 	b.await(time.Now(), "what is still wrong", text(".problem", "no standby")+" && "+text(".replicas td", "MiB"))
 	b.await(time.Now(), "the calls of the routers", `/^[1-9]/.test(document.querySelector(".replicas tr:last-child [data-label='calls/s']").textContent)`)
 	b.picture(*takeover)
+}
+
+// readmeCluster is a ui.Source for routers with the name and the procedure of the README's cluster.
+type readmeCluster struct {
+	routers replicas
+	greet   ui.Declaration
+}
+
+// Look implements ui.Source.
+func (c readmeCluster) Look(ctx context.Context) (*ui.Cluster, error) {
+	cluster, err := c.routers.Look(ctx)
+	if err != nil {
+		return nil, err
+	}
+	cluster.Name = "demo"
+	cluster.Declared = []ui.Declaration{c.greet}
+	cluster.Known = true
+	return cluster, nil
 }
 
 func (b *browser) scheme(name string) {

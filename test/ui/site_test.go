@@ -26,8 +26,6 @@ const patience = 3 * time.Minute
 type site struct {
 	*testing.T
 	dev *router.Dev
-	// realm is the one that clients join.
-	realm string
 }
 
 // start starts a cluster that also serves these documents.
@@ -66,18 +64,12 @@ spec:
 // startServing starts a cluster that serves only these documents.
 func startServing(t *testing.T, documents string) *site {
 	t.Helper()
-	return startVersion(t, "v0.5.0", documents)
-}
-
-// startVersion is like startServing, with routers that report this version.
-func startVersion(t *testing.T, version, documents string) *site {
-	t.Helper()
 	path := filepath.Join(t.TempDir(), "shop.yaml")
 	if err := os.WriteFile(path, []byte(documents), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	dev, err := router.StartDev(router.DevConfig{
-		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{path}, OpenRealms: true, Version: version, Logger: slog.New(slog.DiscardHandler),
+		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{path}, OpenRealms: true, Version: "v0.5.0", Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +80,7 @@ func startVersion(t *testing.T, version, documents string) *site {
 	if err := dev.Ready(ready); err != nil {
 		t.Fatal(err)
 	}
-	return &site{T: t, dev: dev, realm: "shop"}
+	return &site{T: t, dev: dev}
 }
 
 // page returns the address of the page. The last replica serves it, since the tests stop the first ones.

@@ -39,6 +39,7 @@ type topicHistory struct {
 	rule      HistoryRule
 	events    []*cluster.Event
 	byOrigin  eventsByRouter
+	byTopic   *eventsByTopic
 	lookup    *eventLookup // built on demand to publish testaments; otherwise nil
 	bytes     int
 	truncated bool // true if older events were dropped
@@ -74,7 +75,8 @@ func (b *Broker) SetHistory(rules []HistoryRule) {
 			rule.Limit = defaultHistoryLimit
 		}
 		next.topics = append(next.topics, &topicHistory{
-			rule: rule, byOrigin: eventsByRouter{}, droppedUpTo: b.sequencer.acceptedUpTo, since: b.clock.next(), droppedEvents: &b.droppedEvents, replays: &b.replays,
+			rule: rule, byOrigin: eventsByRouter{}, byTopic: newEventsByTopic(rule, b.memory),
+			droppedUpTo: b.sequencer.acceptedUpTo, since: b.clock.next(), droppedEvents: &b.droppedEvents, replays: &b.replays,
 		})
 	}
 	last := b.history.Swap(next)
@@ -123,6 +125,8 @@ func (h *history) close() (all []*cluster.Event) {
 		all = append(all, t.events...)
 		h.memory.Give(t.bytes)
 		t.events, t.byOrigin, t.bytes = nil, nil, 0
+		t.byTopic.release()
+		t.byTopic = nil
 		t.lookup = nil
 		t.eventsOverLimit = 0
 	}
@@ -194,6 +198,7 @@ func (t *topicHistory) add(e *cluster.Event, limit int) {
 	}
 	t.events = slices.Insert(t.events, at, e)
 	t.byOrigin.add(e)
+	t.byTopic.add(e)
 	t.addToLookup(e)
 	t.bytes += eventSize(e)
 	if at < t.eventsOverLimit {
@@ -215,6 +220,7 @@ func (t *topicHistory) dropFirst(n int) {
 	}
 	for _, e := range t.events[:n] {
 		t.byOrigin.remove(e)
+		t.byTopic.remove(e)
 		t.lookup.remove(e)
 		t.bytes -= eventSize(e)
 		if t.eventsOverLimit > 0 {

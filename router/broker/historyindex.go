@@ -23,17 +23,27 @@ func compareSequence(a, b *cluster.Event) int {
 	return cmp.Or(cmp.Compare(sequenceOf(a), sequenceOf(b)), compareEvents(a, b))
 }
 
-func (x eventsByRouter) add(e *cluster.Event) {
-	at, _ := slices.BinarySearchFunc(x[e.Origin], e, compareSequence)
-	x[e.Origin] = slices.Insert(x[e.Origin], at, e)
-}
+func (x eventsByRouter) add(e *cluster.Event) { x[e.Origin] = insertBySequence(x[e.Origin], e) }
 
 func (x eventsByRouter) remove(e *cluster.Event) {
-	list := x[e.Origin]
-	if len(list) == 1 {
+	if rest := removeBySequence(x[e.Origin], e); len(rest) > 0 {
+		x[e.Origin] = rest
+	} else {
 		delete(x, e.Origin)
-		return
 	}
+}
+
+// insertBySequence adds e to a list that is sorted by compareSequence.
+func insertBySequence(list []*cluster.Event, e *cluster.Event) []*cluster.Event {
+	if len(list) == 0 || compareSequence(list[len(list)-1], e) < 0 { // the usual case
+		return append(list, e)
+	}
+	at, _ := slices.BinarySearchFunc(list, e, compareSequence)
+	return slices.Insert(list, at, e)
+}
+
+// removeBySequence removes e from a list that is sorted by compareSequence and contains it.
+func removeBySequence(list []*cluster.Event, e *cluster.Event) []*cluster.Event {
 	at := 0
 	// Events without the id of a publishing router are sorted by arrival, so the event with the oldest timestamp may not be
 	// first.
@@ -41,7 +51,8 @@ func (x eventsByRouter) remove(e *cluster.Event) {
 		at, _ = slices.BinarySearchFunc(list, e, compareSequence)
 	}
 	copy(list[1:], list[:at])
-	list[0], x[e.Origin] = nil, list[1:]
+	list[0] = nil
+	return list[1:]
 }
 
 // eventsBetween returns the events of list whose history timestamp (sequenceOf) is in the interval (after, until]. list must

@@ -113,14 +113,19 @@ func (b *Broker) pageAfter(match wamp.Match, uri string, from cursor.Position) h
 	p.gap = p.gap || from.Issuer != j.ownRouterID && from.Issuer != 0 && h.arrivedNear(match, uri, from.Time)
 	after := p.start
 	after.Time = from.Time
-	events, examined, more := h.scan(match, uri, after, j.acceptedUpTo.With(0, math.MaxUint64))
+	until := j.acceptedUpTo.With(0, math.MaxUint64)
+	var skipped cursor.Position
+	if match == wamp.Exact {
+		skipped = h.skipOtherTopics(uri, after, until)
+	}
+	events, examined, more := h.scan(match, uri, after.Union(skipped), until)
 	// Check for dropped events again, because a shortage of memory drops events without sequencer.mu.
 	if dropped, _ := h.bounds(match, uri); !p.start.Includes(dropped) {
 		p.gap, p.start = true, p.start.Union(dropped)
 	}
 	// Move p.start up to the beginning of the history, in case from is an estimate that lies before it. The next page's
 	// position is derived from p.start and counts as exact, so it would otherwise cause a report of a gap.
-	p.start = p.start.With(0, since)
+	p.start = p.start.With(0, since).Union(skipped)
 	p.start.Issuer = j.ownRouterID
 	p.events = events
 	p.more = more

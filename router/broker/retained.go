@@ -8,6 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/budget"
 	"github.com/wamp-operator/wamp-operator/router/pattern"
+	"github.com/wamp-operator/wamp-operator/router/session"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -25,6 +26,7 @@ type retained struct {
 	byAudience map[audienceKey]*list.Element        // indexes the events that are for selected subscribers
 	order      list.List                            // all events (*cluster.Event), sorted by compareEvents
 	byTenant   retainedByTenant
+	index      retainedIndex
 	bytes      int
 	memory     *budget.Budget // the budget to which the events are charged
 }
@@ -37,6 +39,7 @@ func (r *retained) init(l Limits, lost func(*cluster.Event, string), memory *bud
 	r.byAudience = map[audienceKey]*list.Element{}
 	r.order.Init()
 	r.byTenant.init(l)
+	r.index = newRetainedIndex(memory)
 }
 
 // maxPerTopic is the maximum number of retained events of one topic. A topic has several if they are for different
@@ -95,6 +98,7 @@ func (r *retained) put(e *cluster.Event) {
 		r.byAudience[key] = at
 	}
 	r.byTenant.add(at)
+	r.index.add(own)
 	r.memory.Force(eventSize(own))
 	for r.bytes += eventSize(own); r.order.Len() > r.limits.Retained || r.bytes > r.limits.RetainedBytes; {
 		r.dropOldest(realmFull)
@@ -140,6 +144,7 @@ func (r *retained) drop(all ...*list.Element) {
 	for _, at := range slices.Clone(all) { // all may alias the r.byTopic slice that this loop modifies
 		r.byTenant.remove(at)
 		e := r.order.Remove(at).(*cluster.Event)
+		r.index.remove(e)
 		if key, restricted := audienceKeyOf(e); restricted {
 			delete(r.byAudience, key)
 		}
@@ -195,6 +200,22 @@ func (r *retained) matching(match wamp.Match, uri string, limit int) (found []*c
 	}
 	slices.Reverse(found)
 	return found
+}
+
+// A search in the index gives way to a scan when it has found more than minSortedEvents, and more than one in sortedShare of
+// the realm's retained events. Sorting them would cost more than the scan.
+const (
+	minSortedEvents = 256
+	sortedShare     = 8
+)
+
+// candidates returns retained events that match a pattern, the oldest first. They include all that are addressed to the
+// session. Called with mu held.
+func (r *retained) candidates(to *session.Session, match wamp.Match, uri string) []*cluster.Event {
+	if found, ok := r.index.search(to, match, uri, max(minSortedEvents, r.order.Len()/sortedShare)); ok {
+		return found
+	}
+	return r.matching(match, uri, r.order.Len())
 }
 
 func (r *retained) all() []*cluster.Event {

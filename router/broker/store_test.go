@@ -20,6 +20,17 @@ func retainedEvent(topic string, stamp uint64) *cluster.Event {
 	}
 }
 
+// indexBytes returns the memory of the indexes of a broker's stored events.
+func indexBytes(b *Broker) int {
+	bytes := b.retained.index.bytes
+	for _, t := range b.history.Load().topics {
+		if t.byTopic != nil {
+			bytes += t.byTopic.bytes
+		}
+	}
+	return bytes
+}
+
 // What the realms keep takes a quarter of the router's memory in all; the realm that keeps most makes room
 // for the others, with its oldest events.
 func TestRealmsShareTheMemoryForEvents(t *testing.T) {
@@ -41,7 +52,7 @@ func TestRealmsShareTheMemoryForEvents(t *testing.T) {
 	if few.Retained != 10 || many.Retained < 30 || many.History < 30 {
 		t.Errorf("the modest realm keeps %d events, the greedy one %d and %d", few.Retained, many.Retained, many.History)
 	}
-	if int(memory.Used()) != many.RetainedBytes+many.HistoryBytes+few.RetainedBytes {
+	if int(memory.Used()) != many.RetainedBytes+many.HistoryBytes+few.RetainedBytes+indexBytes(greedy)+indexBytes(modest) {
 		t.Errorf("%d bytes are taken, and %d, %d and %d are kept", memory.Used(), many.RetainedBytes, many.HistoryBytes, few.RetainedBytes)
 	}
 	if last := retainedEvent("com.example.299", 300); greedy.retained.newest(last.Topic) != 300 || greedy.retained.newest("com.example.0") != 0 {
@@ -104,7 +115,7 @@ func TestRemovedRealmKeepsNothing(t *testing.T) {
 	}
 	for _, rules := range [][]HistoryRule{{all}, nil, {all}} {
 		b.SetHistory(rules)
-		if s := b.Stats(); int(memory.Used()) != s.RetainedBytes+s.HistoryBytes || s.Retained != 5 {
+		if s := b.Stats(); int(memory.Used()) != s.RetainedBytes+s.HistoryBytes+indexBytes(b) || s.Retained != 5 {
 			t.Errorf("%d bytes are taken, and %d and %d are kept", memory.Used(), s.RetainedBytes, s.HistoryBytes)
 		}
 	}

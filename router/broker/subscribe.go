@@ -178,12 +178,12 @@ func (b *Broker) addRequest(s *subscription, r subscribeRequest) {
 	// Only a new pattern subscription gets the full search for retained events below. For a repeated SUBSCRIBE, live events
 	// would overtake the retained events during that search.
 	if !r.retained || s.match == wamp.Exact || !s.settingUp {
-		b.activate(s, &r, b.limits.RetainedReply)
+		b.activate(s, &r, false)
 		return
 	}
 	b.readPermits.acquire()
 	defer b.readPermits.release()
-	b.activate(s, &r, b.limits.Retained)
+	b.activate(s, &r, true)
 	if len(r.events) > b.limits.RetainedReply {
 		selected := b.selectRetained(s, r)
 		s.mu.Lock()
@@ -193,16 +193,19 @@ func (b *Broker) addRequest(s *subscription, r subscribeRequest) {
 }
 
 // activate collects the retained events for r, queues r, and makes s visible to publishers. It holds locks that publishers
-// need. maxRetained limits the number of retained events collected for a pattern.
-func (b *Broker) activate(s *subscription, r *subscribeRequest, maxRetained int) {
+// need. Without fullSearch, it collects only the newest Limits.RetainedReply events that match a pattern.
+func (b *Broker) activate(s *subscription, r *subscribeRequest, fullSearch bool) {
 	// Holding retained.mu ensures that each event is either found as retained or delivered live afterwards.
 	if !b.retained.mu.TryRLock() {
 		s.client.session.Via().BeforeWait() // the lock's holder may be delivering to thousands of subscribers
 		b.retained.mu.RLock()
 	}
 	defer b.retained.mu.RUnlock()
-	if r.retained {
-		r.events = b.retained.matching(s.match, s.uri, maxRetained)
+	switch {
+	case fullSearch:
+		r.events = b.retained.candidates(s.client.session, s.match, s.uri)
+	case r.retained:
+		r.events = b.retained.matching(s.match, s.uri, b.limits.RetainedReply)
 	}
 	if r.resumable {
 		b.sequencer.mu.Lock()

@@ -1,0 +1,110 @@
+package growth
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+)
+
+// storedEventsRow is a subscription whose work must not grow with the events that a realm stores for other subscribers.
+type storedEventsRow struct {
+	name string
+	// store publishes the events of a fleet of the given size. It returns the URI and the options of one device's subscription.
+	store func(w *world, size int) (uri string, options map[string]any)
+	// events is how many events that subscription gets, including notices.
+	events int64
+}
+
+// devices is the smaller size of a fleet. With two events each, they fill more than one page of the history.
+const devices = 200
+
+var storedEventsRows = []storedEventsRow{
+	{"retained events of a device's own prefix", retainedByDevice("device.d7.", "prefix"), 2},
+	{"retained events of a device's own wildcard", retainedByDevice("device.d7..set", "wildcard"), 2},
+	{"retained events for other users", retainedForOthers("eligible_authid"), 1},
+	{"retained events for other tenants", retainedForOthers("eligible_tenant"), 1},
+	{"device resumes its own topic", historyOfDevices, 3},
+}
+
+func (w *world) publishWith(topic string, options map[string]any) {
+	_, err := w.other.Publish(topic, options, 1)
+	w.must(err)
+}
+
+// retainedByDevice retains two events for each device.
+func retainedByDevice(uri, match string) func(*world, int) (string, map[string]any) {
+	return func(w *world, size int) (string, map[string]any) {
+		for i := range 2 * size {
+			w.publishWith(fmt.Sprintf("device.d%d.part%d.set", i/2, i%2), map[string]any{"retain": true})
+		}
+		return uri, map[string]any{"match": match, "get_retained": true}
+	}
+}
+
+// retainedForOthers retains one event for everybody, and below the same prefix many that an option addresses to others.
+func retainedForOthers(option string) func(*world, int) (string, map[string]any) {
+	return func(w *world, size int) (string, map[string]any) {
+		w.publishWith("state.all", map[string]any{"retain": true})
+		for i := range size {
+			w.publishWith(fmt.Sprint("state.u", i), map[string]any{"retain": true, option: []any{fmt.Sprint("u", i)}})
+		}
+		return "state.", map[string]any{"match": "prefix", "get_retained": true}
+	}
+}
+
+// historyOfDevices stores two events of each device under one history rule.
+func historyOfDevices(w *world, size int) (string, map[string]any) {
+	const history = "  eventHistory: [{uri: device., match: prefix, limit: 100000}]\n"
+	w.cluster.Declare(strings.Replace(w.declared, routertest.OpenRealm, routertest.OpenRealm+history, 1))
+	w.settle()
+	start := wamptest.Receive(w.t, w.provider.Listen("device.quiet", map[string]any{"_position": ""}))
+	for i := range 2 * size {
+		w.publishWith(fmt.Sprint("device.d", i%size), nil)
+	}
+	return "device.d7", map[string]any{"_position": wamptest.Details(start)["_position"]}
+}
+
+// measure returns the least work of the row's subscription in several attempts.
+func (row storedEventsRow) measure(t *testing.T, routers, size int) (least work) {
+	runWorld(t, routers, load{fields: roundRobin}, func(w *world) {
+		uri, options := row.store(w, size)
+		subscribe := operation{name: row.name, prepare: func(w *world) func() {
+			return func() {
+				before := w.events.Load()
+				id := w.subscribe(w.provider, uri, options)
+				w.settle()
+				if got := w.events.Load() - before; got != row.events {
+					w.t.Fatalf("the subscription got %d events, want %d", got, row.events)
+				}
+				w.must(w.provider.Unsubscribe(id))
+			}
+		}}
+		least = w.measure(subscribe)
+		for range attempts - 1 {
+			least.keepLeast(w.measure(subscribe))
+		}
+	})
+	return least
+}
+
+func TestGrowthOfStoredEvents(t *testing.T) {
+	if testing.CoverMode() != "atomic" {
+		t.Skip("needs the coverage counters: make test-growth")
+	}
+	for i, row := range storedEventsRows {
+		if i%*parts != *part {
+			continue
+		}
+		for _, routers := range []int{1, 3} {
+			t.Run(fmt.Sprintf("%s/%d routers", row.name, routers), func(t *testing.T) {
+				r := result{size: scale * devices, small: row.measure(t, routers, devices), large: row.measure(t, routers, scale*devices)}
+				if !t.Failed() {
+					r.check(t, situation{n: devices})
+				}
+			})
+		}
+	}
+}

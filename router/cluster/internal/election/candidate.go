@@ -264,9 +264,7 @@ func (m *Machine) advance(c *candidate) {
 		m.resign(c)
 	case c.phase.isElected(): // two instances are active, as after a network partition, and c must yield
 		m.endCallsOfLostTerm(c)
-		// Restart the time for which c must be healthy before it may take over again (failover.failbackAfter). That is
-		// needed here because a router that has dropped its unreachable peers does not otherwise notice the partition.
-		m.restartFailbackWait(c)
+		m.restartFailbackWaitsAfterSplit(c)
 		m.resign(c)
 	case holder != nil, !m.mayRequestVotes(c):
 		m.resign(c)

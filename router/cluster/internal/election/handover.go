@@ -119,6 +119,10 @@ func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 	m.endCalls(c)
 	switch {
 	case next.reelects:
+		// The other side's holder may still be active, at a router that is not linked yet. c then loses its claim to it.
+		if next.cause == standing.Recovered && c.next.CutOff {
+			m.restartFailbackWaitsAfterSplit(c)
+		}
 		c.next.Cause = cmp.Or(next.cause, c.next.Cause)
 		m.beginReelection(c)
 	case next.to == nil:
@@ -162,13 +166,18 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 	// for a switchover or drain.
 	case s.Term == 0:
 		return handoverPlan{reelects: true}, !s.Switching && !c.ineligible.drained
-	case s.Term < m.ledger.LargestTerm(c.key) && !m.ledger.HasRival(c.id()) && !m.members.RegistrationsPending:
+	case s.Term < m.ledger.LargestTerm(c.key) && m.isOnlyHolder(c):
 		// Another callee was active in a larger term on the other side of a network partition, so c's term would be rejected
 		// for ever as a fencing token. c therefore seeks a new term. It first waits for all routers' registrations: if they
 		// show that the other callee is still active, that callee stays active instead.
 		return handoverPlan{reelects: true, cause: standing.Recovered}, true
 	}
 	return handoverPlan{reelects: true}, c.declared == nil && m.ownLease(c) != nil
+}
+
+// isOnlyHolder reports whether all reachable routers have sent their registrations, and these show no other holder than c.
+func (m *Machine) isOnlyHolder(c *candidate) bool {
+	return !m.members.RegistrationsPending && !m.ledger.HasRival(c.id())
 }
 
 // areAllInstancesDrained reports whether this router's version of spec.traffic drains all standbys of the drained active

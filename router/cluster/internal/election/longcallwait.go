@@ -142,10 +142,17 @@ func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 	s.optional = next.cause == standing.Failback && !s.forcedOrStopping
 }
 
-// postponesFailback reports whether a failback from c must wait until a more urgent handover of the same session is over. A
-// failback can wait for long calls without limit, so the two proceed together only if the failback has already begun and no
-// long call is open.
+// postponesFailback reports whether a failback from c must wait, for one of two things.
+//
+// It does not begin while another holder is left from a split. That holder's router restarts the failback wait when its
+// holder yields, so until then its records show a wait that has passed on the wrong side of the split.
+//
+// It also waits until a more urgent handover of the same session is over. A failback can wait for long calls without limit,
+// so the two proceed together only if the failback has already begun and no long call is open.
 func (m *Machine) postponesFailback(c *candidate) bool {
+	if c.phase == Active && !m.isOnlyHolder(c) {
+		return true
+	}
 	r := m.longCallWaits[c.entry.Session]
 	if r == nil || !r.urgent || m.isLeaving(c.entry.Session) {
 		return false

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -233,6 +234,19 @@ func (m *Machine) restartFailbackWait(c *candidate) {
 		m.session(c.entry.Session).failbackAt = noTime
 	}
 	c.healthySince = noTime
+	c.next.Settled = false
+}
+
+// restartFailbackWaitsAfterSplit restarts the failback wait of all instances at this router, when the holder c ends its term
+// because another instance was active in a split. A router that has dropped its unreachable peers notices the split only
+// then. The change is published while c is still a holder, which holds off a failback; see postponesFailback.
+func (m *Machine) restartFailbackWaitsAfterSplit(c *candidate) {
+	for _, session := range slices.Sorted(maps.Keys(c.election.candidates)) {
+		other := m.find(c.key, session)
+		m.restartFailbackWait(other)
+		m.publishIfChanged(other)
+		m.wakeSession(c.key, session)
+	}
 	c.next.Settled = false
 }
 

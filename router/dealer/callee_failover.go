@@ -14,11 +14,10 @@ import (
 )
 
 var (
-	_ contract.QuiescingCallee     = (*Client)(nil)
-	_ contract.WorkReporter        = (*Client)(nil)
-	_ contract.ServiceWorkReporter = (*Client)(nil)
-	_ contract.Pingable            = (*Client)(nil)
-	_ contract.DisconnectingCallee = (*Client)(nil)
+	_ contract.QuiescingCallee = (*Client)(nil)
+	_ contract.WorkReporter    = (*Client)(nil)
+	_ contract.HandoverCallee  = (*Client)(nil)
+	_ contract.Pingable        = (*Client)(nil)
 )
 
 // Disconnected implements contract.DisconnectingCallee.

@@ -82,6 +82,15 @@ type candidate struct {
 	next     standing.Standing
 }
 
+// callee returns the session of c, or a callee without open calls if the session does not report them.
+func (c *candidate) callee() contract.HandoverCallee {
+	callee, ok := c.entry.Handle.(contract.HandoverCallee)
+	if !ok {
+		return contract.IdleCallee{}
+	}
+	return callee
+}
+
 // find returns a local session's state in the election key, or nil if the session is not registered for that procedure or
 // service.
 func (m *Machine) find(key Key, session wamp.ID) *candidate {
@@ -304,8 +313,7 @@ func (m *Machine) Withdraw(p *registry.Procedure, e *registry.Entry, away bool) 
 // hasCrashed reports whether the active instance c has disconnected in the middle of a call or of its job. A missing GOODBYE
 // alone proves no crash: Autobahn|JS and the components of Autobahn|Python send none at SIGTERM.
 func (m *Machine) hasCrashed(c *candidate) bool {
-	callee, ok := c.entry.Handle.(contract.DisconnectingCallee)
-	if !ok || !callee.Disconnected() {
+	if !c.callee().Disconnected() {
 		return false
 	}
 	work := m.openCallsOf(c)

@@ -481,7 +481,7 @@ func (m *Machine) isMergeDeadlocked(c *candidate) bool {
 		return false
 	}
 	partners := m.mergingScopes(c)
-	work := allOpenCallsOf(c.entry.Handle, noTime)
+	work := allOpenCallsOf(c.callee(), noTime)
 	return slices.ContainsFunc(work.Waiting, func(uri string) bool {
 		procedure := Key{Realm: c.key.Realm, Match: registry.Exact, URI: uri}
 		list := m.list(procedure)

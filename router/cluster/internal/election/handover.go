@@ -474,11 +474,11 @@ func (m *Machine) openCallsOf(c *candidate) (work contract.Work) {
 		scope = m.declared[c.key].scope
 	}
 	switch callee := c.entry.Handle.(type) {
-	case contract.ServiceWorkReporter:
+	case contract.HandoverCallee:
 		work = callee.UnfinishedOf(func(match wamp.Match, uri string) bool {
 			return scope.Contains(Key{Realm: c.key.Realm, Match: match, URI: uri})
 		}, ended)
-	case contract.WorkReporter:
+	case contract.WorkReporter: // a callee that reports only the calls of one registration
 		work = callee.Unfinished(c.procedure.ID, ended)
 	}
 	switch {
@@ -511,8 +511,8 @@ func (m *Machine) openCallsOfSession(c *candidate) sessionOpenCalls {
 		return all
 	}
 	all.callbacks = len(m.sessions[session].acceptsCallbacksIn) > 0
-	_, lists := c.entry.Handle.(contract.ServiceWorkReporter)
-	if lists && allOpenCallsOf(c.entry.Handle, noTime).Done() {
+	_, lists := c.entry.Handle.(contract.HandoverCallee)
+	if lists && allOpenCallsOf(c.callee(), noTime).Done() {
 		return all
 	}
 	for key := range m.sessions[session].finishing {

@@ -71,9 +71,9 @@ func (s *candidateState) awaitedLongCalls(now time.Time, calls []longcalls.Call)
 type longCallWait struct {
 	elections map[Key]struct{}
 	since     time.Time
-	// handle is used to inspect the open calls of the session, and realm is the name of its realm. finishWithin is the
+	// callee is used to inspect the open calls of the session, and realm is the name of its realm. finishWithin is the
 	// longest failover.finishWithin among the services and procedures being handed over.
-	handle       registry.CalleeHandle
+	callee       contract.HandoverCallee
 	realm        string
 	finishWithin time.Duration
 
@@ -116,12 +116,12 @@ func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 	session := c.entry.Session
 	r := m.longCallWaits[session]
 	if r == nil {
-		r = &longCallWait{since: m.now, handle: c.entry.Handle, realm: c.key.Realm, paused: longcalls.Pauses{}, reportAt: m.now.Add(longcalls.MaxFullPause)}
+		r = &longCallWait{since: m.now, callee: c.callee(), realm: c.key.Realm, paused: longcalls.Pauses{}, reportAt: m.now.Add(longcalls.MaxFullPause)}
 		m.longCallWaits[session] = r
 		m.setPauseAfterLongCalls(r, true)
 		// If long-running calls are open, the next tick decides how to wait for them. By then the session's other handovers
 		// have begun too.
-		r.noLongCalls = len(allOpenCallsOf(r.handle, noTime).Long) == 0
+		r.noLongCalls = len(allOpenCallsOf(r.callee, noTime).Long) == 0
 	}
 	add(&r.elections, c.key)
 	s := &c.longCallWait
@@ -177,9 +177,7 @@ func (m *Machine) stopLongCallWait(s *candidateState, key Key, session wamp.ID) 
 }
 
 func (m *Machine) setPauseAfterLongCalls(r *longCallWait, awaits bool) {
-	if callee, ok := r.handle.(contract.LongCallTracker); ok {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.AwaitGap(awaits) })
-	}
+	m.Out.Callbacks = append(m.Out.Callbacks, func() { r.callee.AwaitGap(awaits) })
 }
 
 // longCallWaitOf returns the state of the wait for long calls that precedes the handover of c, or nil if c is not waiting.
@@ -246,7 +244,7 @@ func (m *Machine) advanceLongCallWaits() {
 		r := m.longCallWaits[session]
 		s, leased := m.pausePlanningInput(r, session)
 		r.urgent = !s.Optional
-		work := allOpenCallsOf(r.handle, m.now.Add(-r.finishWithin))
+		work := allOpenCallsOf(r.callee, m.now.Add(-r.finishWithin))
 		s.Gap = work.Gap
 		open := longcalls.ByProcedure(m.awaitedCalls(r, session, work.Long), s.Waited)
 		before := maps.Clone(r.paused)
@@ -309,9 +307,8 @@ func (m *Machine) pausePlanningInput(r *longCallWait, session wamp.ID) (s longca
 // planPauses decides which procedures of session get no new calls while a handover waits for its long-running calls, and
 // publishes the decision. It reports whether any procedure still gets new calls although it has long-running calls open.
 func (m *Machine) planPauses(r *longCallWait, session wamp.ID, before longcalls.Pauses, open map[longcalls.Procedure]*longcalls.OpenCalls, s longcalls.HandoverState) bool {
-	callee, ok := r.handle.(contract.LongCallTracker)
-	if ok && s.Urgent && !r.pausedSlowProcedures {
-		for _, procedure := range callee.SlowProcedures(s.Limit / 2) {
+	if s.Urgent && !r.pausedSlowProcedures {
+		for _, procedure := range r.callee.SlowProcedures(s.Limit / 2) {
 			r.paused[procedure] = true
 		}
 	}
@@ -364,22 +361,17 @@ func (m *Machine) outgoingCalleeOf(r *longCallWait, p longcalls.Procedure, sessi
 
 // reportDelays reports the calls that have delayed a handover for longcalls.MaxFullPause, and again every minute.
 func (m *Machine) reportDelays(r *longCallWait, open map[longcalls.Procedure]*longcalls.OpenCalls) {
-	callee, ok := r.handle.(contract.LongCallTracker)
-	if !ok || len(open) == 0 || m.now.Before(r.reportAt) {
+	if len(open) == 0 || m.now.Before(r.reportAt) {
 		return
 	}
 	r.reportAt = m.now.Add(time.Minute)
 	for _, l := range open {
-		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.NoteDelay(l.Oldest) })
+		m.Out.Callbacks = append(m.Out.Callbacks, func() { r.callee.NoteDelay(l.Oldest) })
 	}
 }
 
 // allOpenCallsOf returns a session's unfinished calls of all procedures. The parameter ended is a cutoff: calls that ended
 // for their callers before that time, as by a timeout, are omitted.
-func allOpenCallsOf(handle registry.CalleeHandle, ended time.Time) contract.Work {
-	callee, ok := handle.(contract.ServiceWorkReporter)
-	if !ok {
-		return contract.Work{}
-	}
+func allOpenCallsOf(callee contract.HandoverCallee, ended time.Time) contract.Work {
 	return callee.UnfinishedOf(func(wamp.Match, string) bool { return true }, ended)
 }

@@ -2,6 +2,8 @@ package election
 
 import (
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 // history is what the judge remembers.
@@ -77,11 +79,34 @@ func (w *world) judgeCall(index, procedure int, term uint64) {
 		if open.open && !w.disturbed && (other != index || (term != 0 && open.term != term)) {
 			w.fail("%s gets a call of %s in term %s, while a call in term %s is open", name, uri, termName(term), termName(open.term))
 		}
+		w.judgeStreams(index, other, procedure)
 		running := w.instances[other].job.term
 		// A router without the declaration honors the leases that it knows, and asks no majority for others.
 		if procedure == 0 && running != 0 && running != term && (term != 0 || (!w.split && w.crashes == 0)) {
 			w.fail("%s gets a call of %s in term %s, while a job runs in term %s", name, uri, termName(term), termName(running))
 		}
+	}
+}
+
+// judgeStreams checks that a planned handover has ended the streams of the other instance when an instance gets a call. Only
+// with exclusive does that include the endless stream.
+func (w *world) judgeStreams(index, other, procedure int) {
+	streams := w.instances[other].streams
+	remains := streams[streamWithEnd] || (streams[endlessStream] && w.stage.scenario.majority)
+	if remains && other != index && procedure == 1 && !w.disturbed {
+		w.fail("%c gets a call of %s, while a stream of %c is open", 'A'+index, procedures[procedure].URI, 'A'+other)
+	}
+}
+
+// judgeCrash checks that a preferred, active instance that has lost its connection with the lease counts as crashed. before
+// is its record in the election key until then.
+func (w *world) judgeCrash(r *router, key Key, before *registry.Entry) {
+	s := before.Standing()
+	if s.Rank <= 0 || !s.Phase.Holds() || !r.machine.hasLease(key, before.Session) {
+		return
+	}
+	if !r.machine.list(key).FindSession(r.self(), before.Session).Standing().Crashed {
+		w.fail("%s has lost its connection with the lease, and does not count as crashed", instanceName(before.Session))
 	}
 }
 
@@ -152,6 +177,9 @@ func (w *world) unfinished() string {
 		case a != (want == "A") && (insists || (!w.disturbed && !w.switched)):
 			return "the wrong instance gets the calls of " + procedure.URI
 		}
+	}
+	if _, serves := w.admitted(0, procedures[1]); !serves && w.instances[0].streams[streamWithEnd] {
+		return "A is a standby, and still has a stream with duringHandover: End"
 	}
 	hasLease := w.routers[0].table().Declaration(procedures[0]) != nil && !w.stage.scenario.quickRestart
 	if hasLease == (w.instances[0].job.term == w.instances[1].job.term) {

@@ -14,6 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
@@ -246,6 +247,9 @@ func (r *router) step(input func()) {
 	for _, a := range out.Grants {
 		w.answer(a)
 	}
+	for _, callback := range out.Callbacks {
+		callback()
+	}
 	err := m.Check()
 	if err != nil {
 		w.fail("r%d: %v", r.index, err)
@@ -423,7 +427,7 @@ func (r *router) register(session wamp.ID, stamp uint64) {
 			r.machine.NoteRefused(serviceKey(procedure, d.Service), procedure, session)
 		default:
 			key := registry.RecordKey{Realm: realm, URI: procedure.URI, Session: session}
-			r.Put(registry.Record{Key: key, Stamp: stamp, Invoke: invoke}, callee{r.stage, session})
+			r.Put(registry.Record{Key: key, Stamp: stamp, Invoke: invoke}, callee{stage: r.stage, session: session})
 		}
 	}
 }
@@ -442,22 +446,65 @@ func (*router) Cause(Key, *registry.CalleeList, *registry.Entry) standing.Cause 
 	return standing.Registered
 }
 
-// callee is the handle of a session.
+// callee is the handle of a session. Its calls are never slow, so it needs no pause between them.
 type callee struct {
+	contract.IdleCallee
 	stage   *stage
 	session wamp.ID
 }
 
+var _ contract.HandoverCallee = callee{}
+
+// The ids of the invocations in instance.streams.
+const (
+	endlessStream wamp.ID = iota + 1
+	streamWithEnd
+)
+
 func (callee) WaitRoom(context.Context) error { return nil }
 
-// UnfinishedOf implements contract.ServiceWorkReporter.
-func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time) contract.Work {
+// UnfinishedOf implements contract.HandoverCallee.
+func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time) (work contract.Work) {
+	if c.Disconnected() {
+		return work
+	}
 	own := c.stage.world.instanceOf(c.session)
 	for i, procedure := range procedures {
-		if own.session == c.session && own.calls[i].open && selects(procedure.Match, procedure.URI) {
+		if own.calls[i].open && selects(procedure.Match, procedure.URI) {
 			id := wamp.ID(c.stage.world.now.UnixMicro()) // a call lasts for one tick; see also isCounter
-			return contract.Work{Oldest: id, Newest: id}
+			work = contract.Work{Oldest: id, Newest: id, HasShort: true}
 		}
 	}
-	return contract.Work{}
+	streamed := longcalls.Procedure{Match: procedures[1].Match, URI: procedures[1].URI}
+	if !selects(streamed.Match, streamed.URI) {
+		return work
+	}
+	if own.streams[endlessStream] {
+		work.Add(contract.Work{Oldest: endlessStream, Newest: endlessStream})
+		work.HasShort = work.Newest != endlessStream
+		work.Long = []longcalls.Call{{ID: endlessStream, Age: time.Hour, Procedure: streamed, Stream: true, Streamed: true}}
+	}
+	if own.streams[streamWithEnd] {
+		work.Ending = []wamp.ID{streamWithEnd}
+	}
+	return work
+}
+
+// Disconnected implements contract.HandoverCallee. No instance sends GOODBYE.
+func (c callee) Disconnected() bool { return c.stage.world.instanceOf(c.session).session != c.session }
+
+// EndStreams implements contract.HandoverCallee.
+func (c callee) EndStreams(streams []wamp.ID, _ string) {
+	for _, id := range streams {
+		c.stage.world.note("    stream %d of %s is ended", id, instanceName(c.session))
+		c.stage.world.instanceOf(c.session).streams[id] = false
+	}
+}
+
+// GiveUpStream implements contract.HandoverCallee. The search has no timer for a stream that may run on for a while, so it
+// leaves that stream open.
+func (c callee) GiveUpStream(call longcalls.Call, after time.Duration) {
+	if after <= 0 {
+		c.EndStreams([]wamp.ID{call.ID}, "")
+	}
 }

@@ -60,6 +60,8 @@ type scenario struct {
 	prefersA bool
 	// slowJob makes a recalled job run until the next tick.
 	slowJob bool
+	// streams gives A two streams of svc.b at the start: an endless one, and one whose duringHandover is End.
+	streams bool
 	// starves adds the fault that a router is slow.
 	starves bool
 	// waits has, for each router, how many ticks longer than by default it keeps a silent link.
@@ -152,6 +154,12 @@ func gate() []*scenario {
 		{invoke: registry.Last, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.Single, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.RoundRobin, edit: editNamed("rename a prefix"), routers: 2, bound: bound{faults: 1, window: 1}},
+
+		// Open streams in a drain, in a switchover, and when the active instance loses its term.
+		{invoke: registry.First, majority: true, edit: editNamed("drain"), streams: true},
+		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, bound: bound{faults: 1}, only: []string{"switchover"}},
+		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
+		{invoke: registry.First, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
 
 		// Edits beside a fault or a deviation.
 		{invoke: registry.First, majority: true, edit: editNamed("move"), bound: bound{faults: 1, window: 1}},
@@ -253,6 +261,9 @@ func (s *scenario) String() string {
 	}
 	if s.waits != [maxRouters]int{} {
 		policy += fmt.Sprintf(",waits=%v", s.waits[:s.size()])
+	}
+	if s.streams {
+		policy += ",streams"
 	}
 	return fmt.Sprintf("%s,%v,%s,routers=%d,given=%s,faults=%d,deviations=%d,window=%d",
 		s.edit.name, s.invoke, policy, s.size(), strings.Join(s.given, "+"), s.faults, s.deviations, s.window)

@@ -35,7 +35,7 @@ var notCopied = map[string]bool{"logger": true}
 // notCompared are the fields that follow from others, or only count.
 var notCompared = map[string]bool{
 	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "stage": true,
-	"Evaluations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "handle": true,
+	"Evaluations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "callee": true,
 }
 
 // memory is how far back the election can tell the times in a field apart. Older ones are equal for the search.

@@ -60,6 +60,8 @@ type instance struct {
 	registers bool
 	job       job
 	calls     [len(procedures)]call
+	// streams says, by the id of the invocation, which streams of svc.b are open; see scenario.streams.
+	streams [streamWithEnd + 1]bool
 }
 
 // job runs while its instance believes that it has the lease, even without a session.
@@ -114,6 +116,8 @@ func newWorld(s *stage) *world {
 		w.tick()
 	}
 	w.settle()
+	w.instances[0].streams[endlessStream] = s.scenario.streams
+	w.instances[0].streams[streamWithEnd] = s.scenario.streams
 	return w
 }
 
@@ -429,6 +433,7 @@ func (w *world) disconnect(index int) {
 			e := r.machine.list(key).FindSession(r.self(), session)
 			if e != nil {
 				r.machine.Withdraw(r.procedure(key), e, false)
+				w.judgeCrash(r, key, e)
 			}
 		}
 		r.machine.CloseSession(session)

@@ -47,10 +47,10 @@ func (s *candidateState) streamsNotAwaited(now time.Time, calls []longcalls.Call
 // endCalls ends c's calls whose duringHandover is End, and sets a deadline for the streams that the handover no longer waits
 // for. It runs last in a handover, so that a caller that reopens its stream reaches the next active instance.
 func (m *Machine) endCalls(c *candidate) {
-	callee, ok := c.entry.Handle.(contract.LongCallTracker)
-	if !ok || c.pool {
+	if c.pool {
 		return
 	}
+	callee := c.callee()
 	work := m.openCallsOf(c)
 	m.endStreams(callee, work.Ending, contract.EndedByPolicy)
 	endlessAge := longcalls.EndlessStreamFactor * c.streamLimit()
@@ -75,9 +75,8 @@ func (m *Machine) endCalls(c *candidate) {
 // would otherwise keep receiving results from a standby. Other calls continue, so that long work such as a data import can
 // finish.
 func (m *Machine) endCallsOfLostTerm(c *candidate) {
-	callee, ok := c.entry.Handle.(contract.StreamingCallee)
-	if ok && !c.pool {
-		m.endStreams(callee, m.openCallsOf(c).Ending, contract.EndedByPolicy)
+	if !c.pool {
+		m.endStreams(c.callee(), m.openCallsOf(c).Ending, contract.EndedByPolicy)
 	}
 }
 
@@ -85,9 +84,8 @@ func (m *Machine) endCallsOfLostTerm(c *candidate) {
 // become active while they run, so a hung stream would keep all calls waiting for finishWithin. A callee that cannot be
 // interrupted is still waited for.
 func (m *Machine) endStreamsOfEjected(c *candidate) {
-	callee, ok := c.entry.Handle.(contract.StreamingCallee)
-	if ok && c.list.Exclusive {
-		m.endStreams(callee, m.openCallsOf(c).Streams(), ejectedReason)
+	if c.list.Exclusive {
+		m.endStreams(c.callee(), m.openCallsOf(c).Streams(), ejectedReason)
 	}
 }
 

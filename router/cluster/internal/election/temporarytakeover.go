@@ -51,7 +51,7 @@ func (m *Machine) startTemporaryTakeovers(c *candidate) {
 // hands over, because the session finishes them together.
 func (m *Machine) mayBeBlockedOnCall(c *candidate) bool {
 	if c.phase == Active {
-		return c.next.RunsOut && allOpenCallsOf(c.entry.Handle, noTime).Calling
+		return c.next.RunsOut && allOpenCallsOf(c.callee(), noTime).Calling
 	}
 	return m.awaitsJob(c) || (c.phase == Finishing && m.openCallsOfSession(c).Calling)
 }

@@ -1,8 +1,9 @@
 // Package succession decides which instance of a service is active.
 //
-// Routers use [Choose] for every change: take-over, return, failback, drain and switchover. The status uses it to name the
-// instance that would take over. [Missing] finds the required procedures that an instance has not registered, for these
-// changes and for the readiness gate. Both are pure functions, so all callers with the same instances get the same answer.
+// [Compare] orders the instances. The router of the active instance uses [Handovers] for every change: take-over, return,
+// failback, drain, switchover and new term. One table, in reasons.go, says how each reason for a change is treated.
+// [Missing] finds the required procedures that an instance has not registered, for these changes, for the status and for the
+// readiness gate. All are pure functions, so all callers with the same instances get the same answer.
 package succession
 
 import (
@@ -63,22 +64,9 @@ type Active struct {
 	// MaxPositionAtActivation is the highest registration sequence number (Position) of any instance at the time when this
 	// one became active. Instances with a higher number joined afterwards.
 	MaxPositionAtActivation uint64
+	// Due holds the reasons for a handover that do not depend on a standby.
+	Due Reasons
 }
-
-// Reason is why a standby becomes active.
-type Reason uint8
-
-// The reasons for which a standby replaces the active instance.
-const (
-	NoChange         Reason = iota // no standby becomes active
-	NoActiveInstance               // no instance is active, or the active one has left
-	Requested                      // a switchover names the standby
-	Drained                        // the active instance is drained
-	Healthier                      // the standby has better health
-	MoreComplete                   // the standby has a better set of procedures than the active instance
-	Preferred                      // failover.prefer favors the standby
-	Newer                          // the policy is "last", and the standby has registered later
-)
 
 // Compare orders instances by health, completeness, rank and then Position. The instance that sorts first should be active.
 // last is true for the invocation policy "last", which prefers the later Position.
@@ -99,58 +87,6 @@ func trueFirst(a, b bool) int {
 		return -1
 	}
 	return 1
-}
-
-// Choose returns the standby that should become active and the reason, or NoChange. active is nil if no instance is active.
-// standbys must not include instances that are drained or have left.
-func Choose(active *Active, standbys iter.Seq[Instance], last bool) (Instance, Reason) {
-	var best Instance
-	reason := NoChange
-	for standby := range standbys {
-		why := active.replacementReason(standby, last)
-		if why == NoChange {
-			continue
-		}
-		if reason == NoChange || cmp.Or(trueFirst(why == Requested, reason == Requested), Compare(standby, best, last)) < 0 {
-			best = standby
-			reason = why
-		}
-	}
-	return best, reason
-}
-
-// replacementReason returns the reason why standby may replace the active instance a, or NoChange. a may be nil.
-func (a *Active) replacementReason(standby Instance, last bool) Reason {
-	switch {
-	case a == nil:
-		return NoActiveInstance
-	case standby.SwitchoverRequested && standby.Health == Healthy:
-		return Requested
-	case a.Left:
-		return NoActiveInstance
-	case a.Drained && a.Health == Leaving && standby.Health <= Leaving:
-		return Drained
-	case standby.Health < a.Health:
-		return Healthier
-	case standby.Health != Healthy, a.ForcedDespiteMissingProcedures && standby.Position <= a.MaxPositionAtActivation:
-		return NoChange
-	case standby.SupersedesActive:
-		return MoreComplete
-	case standby.Incomplete && !a.Incomplete, a.ChosenBySwitchover && standby.Position <= a.MaxPositionAtActivation:
-		return NoChange
-	case standby.Rank > a.Rank && standby.FailbackDelayPassed:
-		return Preferred
-	case last && standby.Rank == a.Rank && standby.Position > a.Position && standby.Stamp > a.MaxPositionAtActivation:
-		return Newer
-	}
-	return NoChange
-}
-
-// NeedsAllProcedures reports whether a standby may become active for this reason only if it has registered all required
-// procedures (see [Missing]). The other changes happen regardless, because a user has ordered them, or because restoring
-// service matters more.
-func (r Reason) NeedsAllProcedures() bool {
-	return r == Requested || r == Healthier || r == Preferred || r == Newer
 }
 
 // Missing returns the procedures in wanted that are neither registered nor optional, sorted and without duplicates. For an

@@ -19,6 +19,8 @@ func TestChoose(t *testing.T) {
 		i.FailbackDelayPassed = true
 	}
 	returned := func(i *Instance) { i.Stamp = 9 }
+	const none = reasonCount
+	vacant := &Active{Left: true}
 	drained := &Active{Instance: with(at(1), func(i *Instance) { i.Health = Leaving }), Drained: true}
 	for _, test := range []struct {
 		name     string
@@ -28,25 +30,25 @@ func TestChoose(t *testing.T) {
 		want     int
 		reason   Reason
 	}{
-		{"the first takes a vacancy", false, nil, []Instance{at(2), at(1)}, 1, NoActiveInstance},
-		{"the last takes a vacancy", true, nil, []Instance{at(2), at(1)}, 2, NoActiveInstance},
-		{"completeness precedes rank", false, nil, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, NoActiveInstance},
-		{"an earlier place is no reason", false, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{at(1)}, 0, NoChange},
+		{"the first takes a vacancy", false, vacant, []Instance{at(2), at(1)}, 1, Left},
+		{"the last takes a vacancy", true, vacant, []Instance{at(2), at(1)}, 2, Left},
+		{"completeness precedes rank", false, vacant, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, Left},
+		{"an earlier place is no reason", false, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{at(1)}, 0, none},
 		{"a part does not keep out the whole", false, &Active{Instance: at(1)}, []Instance{with(at(2), supersedes)}, 2, MoreComplete},
-		{"another part is no reason", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 0, NoChange},
+		{"another part is no reason", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 0, none},
 		{"a drain goes to an incomplete standby", false, drained, []Instance{with(at(2), incomplete)}, 2, Drained},
-		{"a drain does not go to an unreachable standby", false, drained, []Instance{with(at(2), func(i *Instance) { i.Health = Unreachable })}, 0, NoChange},
+		{"a drain does not go to an unreachable standby", false, drained, []Instance{with(at(2), func(i *Instance) { i.Health = Unreachable })}, 0, none},
 		{"a newcomer replaces the last", true, &Active{Instance: at(1), MaxPositionAtActivation: 1}, []Instance{at(2)}, 2, Newer},
-		{"an old version that returns stays a standby", true, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{with(at(1), returned)}, 0, NoChange},
+		{"an old version that returns stays a standby", true, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{with(at(1), returned)}, 0, none},
 		{"a new version that returns becomes active", true, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), returned)}, 2, Newer},
-		{"a switchover outlasts a return", true, &Active{Instance: at(1), MaxPositionAtActivation: 2, ChosenBySwitchover: true}, []Instance{with(at(2), returned)}, 0, NoChange},
+		{"a switchover outlasts a return", true, &Active{Instance: at(1), MaxPositionAtActivation: 2, ChosenBySwitchover: true}, []Instance{with(at(2), returned)}, 0, none},
 		{"failback", false, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), preferred)}, 2, Preferred},
 		{"a switchover precedes a failback", false, &Active{Instance: at(1)},
 			[]Instance{with(at(2), preferred), with(at(3), func(i *Instance) { i.SwitchoverRequested = true })}, 3, Requested},
 	} {
-		got, reason := Choose(test.active, slices.Values(test.standbys), test.last)
-		if got.ID != test.want || reason != test.reason {
-			t.Errorf("%s: got instance %d for reason %d, want %d for reason %d", test.name, got.ID, reason, test.want, test.reason)
+		got := append(Handovers(test.active, test.standbys, test.last), Handover{Reason: none})[0]
+		if got.Standby.ID != test.want || got.Reason != test.reason {
+			t.Errorf("%s: got instance %d for reason %d, want %d for reason %d", test.name, got.Standby.ID, got.Reason, test.want, test.reason)
 		}
 	}
 }

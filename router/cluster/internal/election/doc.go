@@ -39,9 +39,10 @@
 // # Rules
 //
 //  1. Choice. Package succession decides which candidate should be the holder: by health, procedures (comparison.go),
-//     preference and position. The holder's router acts on that choice. Without a holder, the router of the chosen candidate
-//     acts; a named successor comes first, then a candidate that resumes. A barred candidate never claims, and a drained one
-//     only as in rule 3.
+//     preference and position. The holder's router computes all reasons for a handover that are due, and acts on the most
+//     urgent one that has a successor (handoverplan.go). The table in package succession says which calls it waits for.
+//     Without a holder, the router of the chosen candidate acts; a named successor comes first, then a candidate that
+//     resumes. A barred candidate never claims, and a drained one only as in rule 3.
 //  2. Claim. The chosen candidate claims (claim.go). Package tenure decides whether it wins, and whether it gets the lease
 //     (lease.go). Package tenure proves P8 of docs/guarantees.md for any choice of candidate. A claim also waits for the
 //     votes of all reachable routers, for at most 2 s. A holder whose voters are only late is suspended, and keeps its term.

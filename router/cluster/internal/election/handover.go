@@ -2,7 +2,6 @@ package election
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -35,22 +34,9 @@ const (
 	// allowCallbacksAfter is how long a handover waits before it assumes that the active instance's open calls are blocked on a
 	// call back into that instance. Most handovers have ended by then.
 	allowCallbacksAfter = 250 * time.Millisecond
-	// maxSuccessors is how many standbys a handover tries at a time.
-	maxSuccessors = 8
 	// pollInterval is the interval for polling conditions that no event signals and that delay no call.
 	pollInterval = 100 * time.Millisecond
 )
-
-// handoverPlan describes a handover that is due: its successor and its cause.
-type handoverPlan struct {
-	// to is the successor, or nil. reelects is true if the active instance is not replaced, but ends its term to be elected
-	// again.
-	to       *registry.Entry
-	reelects bool
-	cause    standing.Cause
-	// planned is true if the active instance could go on serving. The successor must then answer a ping first.
-	planned bool
-}
 
 // advanceActiveInstance ends the term of the active instance c if a majority of the routers no longer votes for it. Otherwise it
 // advances a due handover by at most one phase, or returns c to phase Active if no handover may proceed.
@@ -64,8 +50,11 @@ func (m *Machine) advanceActiveInstance(c *candidate) {
 	}
 	m.noteEjection(c)
 	next, due := m.dueHandover(c)
+	if next.reason != succession.Requested {
+		c.switchover = nil
+	}
 	m.recordHandoverDue(c, next, due)
-	if next.reelects && (c.phase != Active || c.next.RunsOut) {
+	if next.Reelects && (c.phase != Active || c.next.RunsOut) {
 		m.startTemporaryTakeovers(c)
 	}
 	switch {
@@ -84,8 +73,8 @@ func (m *Machine) advanceActiveInstance(c *candidate) {
 			m.enter(c, Finishing)
 		}
 	case !m.mayComplete(c, next):
-		m.setAcceptsCallbacks(c, m.needsCallbacks(c) || (next.reelects && m.mergeAwaitsCalls(c)))
-		c.next.Idle = next.reelects && (m.callsToFinish(c).Done() || m.isMergeDeadlocked(c))
+		m.setAcceptsCallbacks(c, m.needsCallbacks(c) || (next.Reelects && m.mergeAwaitsCalls(c)))
+		c.next.Idle = next.Reelects && (m.callsToFinish(c).Done() || m.isMergeDeadlocked(c))
 		if next.cause == standing.Ejected {
 			m.endStreamsOfEjected(c)
 		}
@@ -99,13 +88,13 @@ func (m *Machine) advanceActiveInstance(c *candidate) {
 // long-running calls accordingly. If no handover is due, it clears the remembered reasons for one, such as an ejection. A
 // session that is shutting down then no longer waits for this handover.
 func (m *Machine) recordHandoverDue(c *candidate, next handoverPlan, due bool) {
-	if due && canWaitForLongCalls(c, next) {
+	if next.Waits == succession.LongCalls {
 		m.startLongCallWait(c, next)
-	} else if c.switchover == nil || due {
+	} else {
 		m.stopLongCallWait(c.candidateState, c.key, c.entry.Session)
 	}
 	c.next.Switching = c.switchover != nil
-	c.next.RunsOut = next.reelects && !m.isLongCallWaitOver(c, next)
+	c.next.RunsOut = next.Reelects && !m.isLongCallWaitOver(c, next)
 	if !due {
 		c.reregistered = false
 		c.ejection = ejection{}
@@ -118,9 +107,9 @@ func (m *Machine) recordHandoverDue(c *candidate, next handoverPlan, due bool) {
 func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 	m.endCalls(c)
 	switch {
-	case next.reelects:
+	case next.Reelects:
 		// The other side's holder may still be active, at a router that is not linked yet. c then loses its claim to it.
-		if next.cause == standing.Recovered && c.next.CutOff {
+		if next.reason == succession.SupersededTerm && c.next.CutOff {
 			m.restartFailbackWaitsAfterSplit(c)
 		}
 		c.next.Cause = cmp.Or(next.cause, c.next.Cause)
@@ -133,7 +122,7 @@ func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 		if next.cause == standing.Ejected {
 			c.ejections++
 		}
-		if next.cause == standing.Switchover {
+		if next.reason == succession.Requested {
 			c.next.Forced = next.to.Standing().Incomplete
 		}
 		if c.switchover != nil {
@@ -143,206 +132,12 @@ func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 	}
 }
 
-// dueHandover returns the handover that is due for the active instance c, and reports whether there is one.
-func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
-	s := &c.next
-	// A configuration change has made c's term obsolete, so c ends it. It names no successor, since the same change removes
-	// the standbys from this election.
-	if m.hasOutdatedScope(c) || c.holdsObsoleteTerm() {
-		c.switchover = nil
-		return handoverPlan{reelects: !s.Left && c.list.Held}, true
-	}
-	next := m.successor(c)
-	switch {
-	case next.cause == standing.Failback && m.postponesFailback(c):
-		return handoverPlan{}, false
-	case next.to != nil:
-		return next, true
-	case s.Left:
-		return handoverPlan{cause: CauseOfLeaving(c.entry)}, true
-	case c.ineligible.lacksPermission, c.ineligible.drained && m.areAllInstancesDrained(c):
-		return handoverPlan{cause: standing.InstanceDrained}, true
-	// A callee that is active without having been elected now stands for election, unless it is only waiting to hand over
-	// for a switchover or drain.
-	case s.Term == 0:
-		return handoverPlan{reelects: true}, !s.Switching && !c.ineligible.drained
-	case s.Term < m.ledger.LargestTerm(c.key) && m.isOnlyHolder(c):
-		// Another callee was active in a larger term on the other side of a network partition, so c's term would be rejected
-		// for ever as a fencing token. c therefore seeks a new term. It first waits for all routers' registrations: if they
-		// show that the other callee is still active, that callee stays active instead.
-		return handoverPlan{reelects: true, cause: standing.Recovered}, true
-	}
-	return handoverPlan{reelects: true}, c.declared == nil && m.ownLease(c) != nil
-}
-
-// isOnlyHolder reports whether all reachable routers have sent their registrations, and these show no other holder than c.
-func (m *Machine) isOnlyHolder(c *candidate) bool {
-	return !m.members.RegistrationsPending && !m.ledger.HasRival(c.id())
-}
-
-// areAllInstancesDrained reports whether this router's version of spec.traffic drains all standbys of the drained active
-// instance c. It ignores the standbys' own drained flags, which their routers may have set from another version of the spec.
-// So c keeps serving until the routers agree.
-func (m *Machine) areAllInstancesDrained(c *candidate) bool {
-	return c.list.Find(func(e *registry.Entry) bool {
-		if e == c.entry || e.Left() || e.Standing().Barred || !e.Member.Up.Load() {
-			return false
-		}
-		instance, authID, _ := m.table.InstanceOf(e.Session)
-		return !m.isDrainedBySpec(c.key, instance, authID)
-	}) == nil
-}
-
-// successor returns a handover to the best standby that should replace the active instance c, skipping standbys known to be
-// unable to take over. It returns the zero value if there is none.
-func (m *Machine) successor(c *candidate) handoverPlan {
-	if c.next.Away && c.switchover == nil && m.hasReturned(c) {
-		return handoverPlan{to: returningEntry(c), cause: standing.Returned}
-	}
-	var unfit []*registry.Entry
-	for len(unfit) < maxSuccessors {
-		to, reason := m.chooseSuccessor(c, unfit)
-		if reason != succession.Requested {
-			c.switchover = nil
-		}
-		if to == nil {
-			break
-		}
-		next := handoverPlan{to: to, cause: m.causeOf(c, to, reason), planned: !c.next.Left && !c.next.Unreachable}
-		if !next.planned {
-			return next
-		}
-		m.pollAfter(c, pollInterval)
-		why := m.whyUnfit(c, to, reason)
-		if why == "" {
-			return next
-		}
-		m.noteUnfitSuccessor(c, next, why, len(unfit) == 0)
-		unfit = append(unfit, to)
-	}
-	return handoverPlan{}
-}
-
-// chooseSuccessor returns the standby that should replace the active instance c, or nil, and the reason; see
-// succession.Choose. The parameter except lists standbys to ignore.
-func (m *Machine) chooseSuccessor(c *candidate, except []*registry.Entry) (*registry.Entry, succession.Reason) {
-	s := &c.next
-	active := &succession.Active{
-		Instance: instanceOf(c.entry, 0), Left: s.Left || c.reregistered, Drained: c.ineligible.applies(),
-		ChosenBySwitchover: s.Pinned, ForcedDespiteMissingProcedures: s.Forced, MaxPositionAtActivation: s.Horizon,
-	}
-	active.Health, _ = c.health()
-	if m.shouldHandOverForShutdown(c) {
-		active.Drained = true
-		active.Health = max(active.Health, succession.Leaving)
-	}
-	standbys := func(yield func(succession.Instance) bool) {
-		for i := range c.list.Entries {
-			e := &c.list.Entries[i]
-			if e == c.entry || !e.Eligible() || e.Standing().Service != "" || slices.Contains(except, e) {
-				continue
-			}
-			standby := instanceOf(e, i)
-			standby.SwitchoverRequested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
-			// Allow no failback if this router has no failover settings for the election: it cannot tell whether
-			// failover.prefer lists the active instance too.
-			standby.FailbackDelayPassed = standby.FailbackDelayPassed && c.declared != nil
-			standby.SupersedesActive = m.supersedes(c, e)
-			if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
-				covered := m.coverageOf(c.election, e)
-				standby.ManifestProcedures = covered.inManifest
-				standby.PredecessorProcedures = covered.sharedWithActive
-			}
-			if !yield(standby) {
-				return
-			}
-		}
-	}
-	best, reason := succession.Choose(active, standbys, c.list.Invoke == registry.Last)
-	if reason == succession.NoChange {
-		return nil, succession.NoChange
-	}
-	return &c.list.Entries[best.ID], reason
-}
-
-func instanceOf(e *registry.Entry, id int) succession.Instance {
-	health, _ := e.Handicap()
-	instance := e.Standing().Succession(e.Stamp, health)
-	instance.ID = id
-	return instance
-}
-
-// causeOf translates the reason for a handover from c into the cause that statuses and events show.
-func (m *Machine) causeOf(c *candidate, to *registry.Entry, reason succession.Reason) standing.Cause {
-	switch reason {
-	case succession.Requested:
-		return standing.Switchover
-	case succession.Preferred:
-		return standing.Failback
-	case succession.Drained, succession.Healthier:
-		_, cause := c.health()
-		return cmp.Or(cause, CauseOfLeaving(c.entry))
-	case succession.NoActiveInstance:
-		if c.next.Away && to == returningEntry(c) {
-			return standing.Returned
-		}
-		return CauseOfLeaving(c.entry)
-	}
-	return standing.Registered
-}
-
-// CauseOfLeaving returns the cause to report when the callee e is replaced because its registration has ended.
-func CauseOfLeaving(e *registry.Entry) standing.Cause {
-	switch {
-	case e.Standing().Away:
-		return standing.NotReturned
-	case e.Unreachable():
-		return standing.Unreachable
-	case e.Member.Draining.Load():
-		return standing.Drain
-	case !e.Member.Up.Load():
-		return standing.RouterLost
-	}
-	return standing.CalleeLeft
-}
-
-// whyUnfit returns why standby must not replace the active instance c, or "". It keeps pinging the standby.
-func (m *Machine) whyUnfit(c *candidate, standby *registry.Entry, reason succession.Reason) string {
-	forced := c.switchover != nil && c.switchover.force
-	repairs := reason == succession.Healthier && m.hasEjectedProcedure(c, standby)
-	// A handover in a load-balanced service moves only the background job, so no procedure can be lost.
-	if reason.NeedsAllProcedures() && !forced && !repairs && !c.pool {
-		missing := m.missingProcedures(c, standby)
-		if len(missing) > 0 {
-			return fmt.Sprintf("it has not registered %q", missing[0].URI)
-		}
-	}
-	if m.host.Ping(standby, c.key) == Silent {
-		return fmt.Sprintf("it did not answer a ping within %v", PingWait)
-	}
-	return ""
-}
-
-// PingWait is how long a standby may take to answer a ping before it counts as silent.
-const PingWait = 2 * time.Second
-
-func (m *Machine) noteUnfitSuccessor(c *candidate, next handoverPlan, why string, best bool) {
-	switch {
-	case c.switchover != nil:
-		c.switchover.refusal = why
-	case best && c.lastLoggedUnfitStandby != next.to.Stamp:
-		c.lastLoggedUnfitStandby = next.to.Stamp
-		m.logger.Warn("a standby cannot take over", "procedure", c.key.URI, "realm", c.key.Realm,
-			"standby", m.table.NameOf(next.to).String(), "cause", next.cause, "reason", why)
-	}
-}
-
 // mayProceed reports whether a handover from the active instance c may begin or continue, given the successor's health and
 // c's long-running calls.
 func (m *Machine) mayProceed(c *candidate, next handoverPlan) bool {
 	switch {
 	case !next.planned, c.reregistered:
-	case next.cause == standing.Switchover:
+	case next.reason == succession.Requested:
 		return c.switchover.mayStopJobs
 	case c.phase == Active && m.host.Ping(next.to, c.key) != Alive:
 		return false
@@ -359,10 +154,10 @@ func (m *Machine) mayPauseCalls(c *candidate, next handoverPlan) bool {
 		return false
 	case !m.isLongCallWaitOver(c, next):
 		return false
-	case next.reelects:
+	case next.Reelects:
 		m.poll(c)
 		return !m.mergeAwaitsJob(c)
-	case next.planned && next.cause == standing.Switchover:
+	case next.planned && next.reason == succession.Requested:
 		return c.switchover.mayPauseCalls
 	}
 	return true
@@ -377,34 +172,31 @@ func (m *Machine) awaitsJob(c *candidate) bool {
 // mayComplete reports whether the active instance c, which is finishing its calls for a handover, may end its term.
 func (m *Machine) mayComplete(c *candidate, next handoverPlan) bool {
 	switch {
-	case m.awaitsJob(c), next.cause != standing.Switchover && m.awaitsReturn(c):
+	case m.awaitsJob(c), next.reason != succession.Requested && m.awaitsReturn(c):
 		return false
 	case next.planned && m.host.Ping(next.to, c.key) != Alive:
 		return false
 	}
-	return m.hasFinished(c, next) && (!next.reelects || !m.mergeAwaitsCalls(c))
+	return m.hasFinished(c, next) && (!next.Reelects || !m.mergeAwaitsCalls(c))
 }
 
 // hasFinished reports whether the open calls of the active instance c have ended, or the handover need no longer wait for
 // them.
 func (m *Machine) hasFinished(c *candidate, next handoverPlan) bool {
 	session := c.entry.Session
-	if (c.next.Left && !m.sessionOpen(session)) || (next.reelects && m.table.Flaw.Is(flaw.NewTermWithOpenCalls)) {
+	if (c.next.Left && !m.sessionOpen(session)) || (next.Reelects && m.table.Flaw.Is(flaw.NewTermWithOpenCalls)) {
 		return true
 	}
 	own := m.callsToFinish(c)
 	all := m.openCallsOfSession(c)
 	switch {
-	case all.Done() && !all.callbacks && own.Done():
+	case next.Waits == succession.NoCalls, all.Done() && !all.callbacks && own.Done():
 		return true
 	case own.Awaited && all.Calling && m.needsSuccessor(c, next, own):
 		return true
-	case next.reelects:
-	case !c.list.Exclusive && (c.next.Unreachable || next.cause == standing.Ejected): // do not wait: a failed callee's calls may never end
-		return true
-	case next.cause == standing.Switchover:
+	case next.reason == succession.Requested:
 		return c.switchover.force && !m.now.Before(c.switchover.deadline)
-	case next.cause == standing.Failback:
+	case next.Patient:
 		return false
 	}
 	if m.now.Sub(c.phaseSince) < c.finishWithin() {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
-	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/contract"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/longcalls"
@@ -103,13 +102,6 @@ type longCallWait struct {
 	reportAt time.Time
 }
 
-// canWaitForLongCalls reports whether the active instance c is fit to keep serving while the given handover waits for its
-// long-running calls.
-func canWaitForLongCalls(c *candidate, next handoverPlan) bool {
-	unfit := c.next.Left || c.next.Barred || isFailing(c.entry) || c.ejection.pending || c.reregistered
-	return !unfit && !c.pool && !c.holdsObsoleteTerm() && next.cause != standing.Recovered
-}
-
 // startLongCallWait makes the given handover wait for the long-running calls of the active instance c, and sets the timeouts
 // for that wait. All handovers of one session share the wait; the first starts it.
 func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
@@ -130,7 +122,7 @@ func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 	}
 	r.finishWithin = max(r.finishWithin, c.finishWithin())
 	s.limit = c.finishWithin()
-	s.proceedsOnTimeout = next.cause != standing.Failback
+	s.proceedsOnTimeout = !next.Patient
 	s.forcedOrStopping = m.isLeaving(session)
 	s.endsStreams = s.proceedsOnTimeout && !s.forcedOrStopping
 	if o := c.switchover; o != nil {
@@ -139,7 +131,7 @@ func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 		s.endsStreams = true
 		s.forcedOrStopping = s.forcedOrStopping || o.force
 	}
-	s.optional = next.cause == standing.Failback && !s.forcedOrStopping
+	s.optional = next.Patient && !s.forcedOrStopping
 }
 
 // postponesFailback reports whether a failback from c must wait, for one of two things.
@@ -217,7 +209,7 @@ func (m *Machine) mayStopJob(c *candidate, next handoverPlan) bool {
 		return true
 	case !r.jobStopAllowed && !m.isLongCallWaitOver(c, next):
 		return false
-	case next.reelects && m.mergeAwaitsLongCalls(c):
+	case next.Reelects && m.mergeAwaitsLongCalls(c):
 		m.pollAfter(c, pollInterval)
 		r.jobStopAllowed = false
 		return false

@@ -125,7 +125,7 @@ func (m *Machine) addToSwitchover(o *switchover, c *candidate) {
 		m.enter(c, Active)
 	}
 	m.stopLongCallWait(c.candidateState, c.key, o.from) // restart any wait for long-running calls, so that the switchover's timeout counts from now
-	if next := (handoverPlan{cause: standing.Switchover}); canWaitForLongCalls(c, next) {
+	if next := m.planHandover(c, succession.Requested, nil); next.Waits == succession.LongCalls {
 		m.startLongCallWait(c, next)
 	}
 	c.next.Switching = true
@@ -228,7 +228,7 @@ func (m *Machine) advanceSwitchover(o *switchover, holders []*candidate) {
 	if to == nil || slices.ContainsFunc(holders, unfit) || m.host.Ping(to, o.elections[0]) != Alive {
 		return
 	}
-	next := handoverPlan{to: to, cause: standing.Switchover, planned: true}
+	next := m.planHandover(holders[0], succession.Requested, to)
 	if !slices.ContainsFunc(holders, func(c *candidate) bool { return m.mayStopJob(c, next) }) {
 		return
 	}

@@ -1,0 +1,120 @@
+package succession
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Reason is why the active instance ends its term.
+type Reason uint8
+
+// The reasons for a handover.
+const (
+	Regrouped      Reason = iota // an edit has changed which procedures are elected together, or has ended their election
+	Requested                    // a switchover names the standby
+	Returned                     // the active instance has reconnected to another router
+	Left                         // the registration of the active instance has ended
+	Drained                      // the active instance is drained, barred or about to stop
+	Healthier                    // the standby has better health
+	MoreComplete                 // the standby has a better set of procedures than the active instance
+	Newer                        // the policy is "last", and the standby has registered later
+	Ineligible                   // the active instance must not stay active, even without a successor
+	SupersededTerm               // another instance has had a larger term, on the other side of a split
+	FailoverEdited               // the active callee has no term for new failover settings, or a lease under deleted ones
+	Preferred                    // failover.prefer, or a pool's spec.traffic, favors the standby
+	reasonCount
+)
+
+// Reasons is a set of reasons.
+type Reasons [reasonCount]bool
+
+// Wait says how a handover waits for the open calls of the active instance. A larger value is gentler to callers.
+type Wait uint8
+
+// The values of Wait.
+const (
+	NoCalls   Wait = iota // the successor takes over beside the open calls
+	OpenCalls             // all new calls wait until the open calls have ended
+	LongCalls             // long calls finish first, while short calls and the job go on
+)
+
+// Rule says how a handover for one reason proceeds.
+type Rule struct {
+	// Urgency decides among the reasons that are due: the largest one that has a successor wins.
+	Urgency int
+	// Reelects is true if the active instance succeeds itself, in a new term.
+	Reelects bool
+	// NeedsAllProcedures is true if the successor must have registered all required procedures of the active instance (see
+	// [Missing]). The other handovers happen regardless, because a user has ordered them, or because restoring service
+	// matters more.
+	NeedsAllProcedures bool
+	// Waits applies to an active instance that can go on serving. One that has failed gets less time.
+	Waits Wait
+	// Patient is true if the handover waits without limit. Any other proceeds when a call outlasts failover.finishWithin, and
+	// ends the streams that seem endless. A switchover without force fails instead.
+	Patient bool
+}
+
+// rules is the table of handovers, which docs/handovers.md shows in a user's words.
+var rules = [reasonCount]Rule{
+	Regrouped:      {Urgency: 7, Waits: LongCalls, Reelects: true},
+	Requested:      {Urgency: 6, Waits: LongCalls, NeedsAllProcedures: true},
+	Returned:       {Urgency: 5, Waits: OpenCalls},
+	Left:           {Urgency: 4, Waits: OpenCalls},
+	Drained:        {Urgency: 4, Waits: LongCalls},
+	Healthier:      {Urgency: 4, Waits: LongCalls, NeedsAllProcedures: true},
+	MoreComplete:   {Urgency: 4, Waits: LongCalls},
+	Newer:          {Urgency: 4, Waits: LongCalls, NeedsAllProcedures: true},
+	Preferred:      {Urgency: 4, Waits: LongCalls, NeedsAllProcedures: true, Patient: true},
+	Ineligible:     {Urgency: 3, Waits: LongCalls},
+	SupersededTerm: {Urgency: 2, Waits: OpenCalls, Reelects: true},
+	FailoverEdited: {Urgency: 1, Waits: LongCalls, Reelects: true},
+}
+
+// Rule returns the row of the table for r.
+func (r Reason) Rule() Rule { return rules[r] }
+
+// Handover is a handover that is due. Standby is the zero value for a reason in Active.Due.
+type Handover struct {
+	Reason  Reason
+	Standby Instance
+}
+
+// Handovers returns all handovers that are due for the active instance: the most urgent first, and among equally urgent ones
+// that with the best standby. standbys must not include instances that are drained or have left.
+func Handovers(active *Active, standbys []Instance, last bool) []Handover {
+	due := appendHandovers(nil, active.Due, Instance{})
+	for _, standby := range standbys {
+		due = appendHandovers(due, active.reasonsToYieldTo(standby, last), standby)
+	}
+	slices.SortFunc(due, func(a, b Handover) int {
+		return cmp.Or(cmp.Compare(rules[b.Reason].Urgency, rules[a.Reason].Urgency), Compare(a.Standby, b.Standby, last))
+	})
+	return due
+}
+
+func appendHandovers(due []Handover, reasons Reasons, standby Instance) []Handover {
+	for reason, applies := range reasons {
+		if applies {
+			due = append(due, Handover{Reason: Reason(reason), Standby: standby})
+		}
+	}
+	return due
+}
+
+// reasonsToYieldTo returns the reasons for which standby may replace the active instance a.
+func (a *Active) reasonsToYieldTo(standby Instance, last bool) Reasons {
+	joinedLater := standby.Position > a.MaxPositionAtActivation
+	drained := !a.Left && a.Drained && a.Health == Leaving && standby.Health <= Leaving
+	mayChallenge := !a.Left && a.Health == Healthy && standby.Health == Healthy && (joinedLater || !a.ForcedDespiteMissingProcedures)
+	mayOutrank := mayChallenge && !standby.SupersedesActive && (a.Incomplete || !standby.Incomplete) && (joinedLater || !a.ChosenBySwitchover)
+	return Reasons{
+		Requested:    standby.SwitchoverRequested && standby.Health == Healthy,
+		Left:         a.Left,
+		Drained:      drained,
+		Healthier:    !a.Left && !drained && standby.Health < a.Health,
+		MoreComplete: mayChallenge && standby.SupersedesActive,
+		Newer:        mayOutrank && last && standby.Rank == a.Rank && standby.Position > a.Position && standby.Stamp > a.MaxPositionAtActivation,
+		Preferred:    mayOutrank && standby.Rank > a.Rank && standby.FailbackDelayPassed,
+	}
+}

@@ -50,25 +50,30 @@ type Rule struct {
 	NeedsAllProcedures bool
 	// Waits applies to an active instance that can go on serving. One that has failed gets less time.
 	Waits Wait
-	// Patient is true if the handover waits without limit. Any other proceeds when a call outlasts failover.finishWithin, and
-	// ends the streams that seem endless. A switchover without force fails instead.
+	// Patient is true if the handover waits without limit, so it must be the least urgent. Any other proceeds when a call
+	// outlasts failover.finishWithin. A switchover without force fails instead.
 	Patient bool
+	// KeepsStreams is true if the streams that the handover has stopped waiting for stay open.
+	KeepsStreams bool
+	// FollowsPolicy is true if the invocation policy makes the same change without an election. For a procedure without
+	// failover, the handover then waits for no call.
+	FollowsPolicy bool
 }
 
 // rules is the table of handovers, which docs/handovers.md shows in a user's words.
 var rules = [reasonCount]Rule{
-	Regrouped:      {Urgency: 7, Waits: LongCalls, Reelects: true},
-	Requested:      {Urgency: 6, Waits: LongCalls, NeedsAllProcedures: true},
-	Returned:       {Urgency: 5, Waits: OpenCalls},
-	Left:           {Urgency: 4, Waits: OpenCalls},
-	Drained:        {Urgency: 4, Waits: LongCalls},
-	Healthier:      {Urgency: 4, Waits: LongCalls, NeedsAllProcedures: true},
-	MoreComplete:   {Urgency: 4, Waits: LongCalls},
-	Newer:          {Urgency: 4, Waits: LongCalls, NeedsAllProcedures: true},
-	Preferred:      {Urgency: 4, Waits: LongCalls, NeedsAllProcedures: true, Patient: true},
-	Ineligible:     {Urgency: 3, Waits: LongCalls},
-	SupersededTerm: {Urgency: 2, Waits: OpenCalls, Reelects: true},
-	FailoverEdited: {Urgency: 1, Waits: LongCalls, Reelects: true},
+	Regrouped:      {Urgency: 12, Waits: LongCalls, Reelects: true},
+	Requested:      {Urgency: 11, Waits: LongCalls, NeedsAllProcedures: true},
+	Returned:       {Urgency: 10, Waits: OpenCalls},
+	Left:           {Urgency: 9, Waits: OpenCalls, FollowsPolicy: true},
+	Drained:        {Urgency: 8, Waits: LongCalls},
+	Healthier:      {Urgency: 7, Waits: LongCalls, NeedsAllProcedures: true, FollowsPolicy: true},
+	MoreComplete:   {Urgency: 6, Waits: LongCalls},
+	Newer:          {Urgency: 5, Waits: LongCalls, NeedsAllProcedures: true, FollowsPolicy: true},
+	Ineligible:     {Urgency: 4, Waits: LongCalls},
+	SupersededTerm: {Urgency: 3, Waits: LongCalls, Reelects: true, KeepsStreams: true},
+	FailoverEdited: {Urgency: 2, Waits: LongCalls, Reelects: true},
+	Preferred:      {Urgency: 1, Waits: LongCalls, NeedsAllProcedures: true, Patient: true},
 }
 
 // Rule returns the row of the table for r.
@@ -105,14 +110,13 @@ func appendHandovers(due []Handover, reasons Reasons, standby Instance) []Handov
 // reasonsToYieldTo returns the reasons for which standby may replace the active instance a.
 func (a *Active) reasonsToYieldTo(standby Instance, last bool) Reasons {
 	joinedLater := standby.Position > a.MaxPositionAtActivation
-	drained := !a.Left && a.Drained && a.Health == Leaving && standby.Health <= Leaving
-	mayChallenge := !a.Left && a.Health == Healthy && standby.Health == Healthy && (joinedLater || !a.ForcedDespiteMissingProcedures)
-	mayOutrank := mayChallenge && !standby.SupersedesActive && (a.Incomplete || !standby.Incomplete) && (joinedLater || !a.ChosenBySwitchover)
+	mayChallenge := standby.Health == Healthy && (joinedLater || !a.ForcedDespiteMissingProcedures)
+	mayOutrank := mayChallenge && (a.Incomplete || !standby.Incomplete) && (joinedLater || !a.ChosenBySwitchover)
 	return Reasons{
 		Requested:    standby.SwitchoverRequested && standby.Health == Healthy,
 		Left:         a.Left,
-		Drained:      drained,
-		Healthier:    !a.Left && !drained && standby.Health < a.Health,
+		Drained:      a.Drained && standby.Health <= Leaving,
+		Healthier:    standby.Health < a.Health,
 		MoreComplete: mayChallenge && standby.SupersedesActive,
 		Newer:        mayOutrank && last && standby.Rank == a.Rank && standby.Position > a.Position && standby.Stamp > a.MaxPositionAtActivation,
 		Preferred:    mayOutrank && standby.Rank > a.Rank && standby.FailbackDelayPassed,

@@ -43,12 +43,30 @@ func TestChoose(t *testing.T) {
 		{"a new version that returns becomes active", true, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), returned)}, 2, Newer},
 		{"a switchover outlasts a return", true, &Active{Instance: at(1), MaxPositionAtActivation: 2, ChosenBySwitchover: true}, []Instance{with(at(2), returned)}, 0, none},
 		{"failback", false, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), preferred)}, 2, Preferred},
+		{"a drain of an ejected instance goes to an incomplete standby", false,
+			&Active{Instance: with(at(1), func(i *Instance) { i.Health = Ejected }), Drained: true}, []Instance{with(at(2), incomplete)}, 2, Drained},
+		{"an added procedure precedes a failback", false, &Active{Instance: at(1)},
+			[]Instance{with(at(2), preferred), with(at(3), supersedes)}, 3, MoreComplete},
+		{"a new term precedes a failback", false, &Active{Instance: at(1), Due: Reasons{SupersededTerm: true}},
+			[]Instance{with(at(2), preferred)}, 0, SupersededTerm},
 		{"a switchover precedes a failback", false, &Active{Instance: at(1)},
 			[]Instance{with(at(2), preferred), with(at(3), func(i *Instance) { i.SwitchoverRequested = true })}, 3, Requested},
 	} {
 		got := append(Handovers(test.active, test.standbys, test.last), Handover{Reason: none})[0]
 		if got.Standby.ID != test.want || got.Reason != test.reason {
 			t.Errorf("%s: got instance %d for reason %d, want %d for reason %d", test.name, got.Standby.ID, got.Reason, test.want, test.reason)
+		}
+	}
+}
+
+// A handover that can wait without limit would hold off every less urgent one.
+func TestOnlyTheLeastUrgentHandoverWaitsWithoutLimit(t *testing.T) {
+	for reason, rule := range rules {
+		for other, otherRule := range rules {
+			if rule.Patient && other != reason && otherRule.Urgency <= rule.Urgency {
+				t.Errorf("reason %d waits without limit at urgency %d, and reason %d has urgency %d, want a larger one",
+					reason, rule.Urgency, other, otherRule.Urgency)
+			}
 		}
 	}
 }

@@ -89,11 +89,10 @@ func (m *Machine) beginVoting(c *candidate) {
 	case predecessor != nil:
 		t.Cause = predecessor.Standing().Handover
 		t.Pinned = t.Cause == standing.Switchover
-		// The flag Forced means that a user knowingly switched over to an instance that lacks required procedures. c may
-		// also lack procedures only because a later edit added them, so set the flag only if the replaced instance has it
-		// too. Older routers (link protocol 6) never set it on the replaced instance.
+		// The replaced instance sets Forced if a user knowingly switched over to an instance that lacks required procedures.
+		// Older routers (link protocol 6) do not, so c's own flag has to do, although a later edit may have caused it.
 		isOlder := predecessor.Member != m.self && predecessor.Member.Protocol.Load() < protocol.VersionWithScopes
-		t.Forced = t.Pinned && c.next.Incomplete && (predecessor.Standing().Forced || isOlder)
+		t.Forced = t.Pinned && (predecessor.Standing().Forced || (isOlder && c.next.Incomplete))
 	default:
 		t.Cause = m.host.Cause(c.key, c.list, c.entry)
 		if t.Cause == standing.Recovered {

@@ -105,7 +105,7 @@ func (m *Machine) recordHandoverDue(c *candidate, next handoverPlan, due bool) {
 // completeHandover performs the last step of a handover: the active instance c names its successor, stands for election again in a
 // new term, or becomes a standby.
 func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
-	m.endCalls(c)
+	m.endCalls(c, next)
 	switch {
 	case next.Reelects:
 		// The other side's holder may still be active, at a router that is not linked yet. c then loses its claim to it.
@@ -123,7 +123,8 @@ func (m *Machine) completeHandover(c *candidate, next handoverPlan) {
 			c.ejections++
 		}
 		if next.reason == succession.Requested {
-			c.next.Forced = next.to.Standing().Incomplete
+			// The flag Incomplete ignores an active instance that is less healthy than its successor.
+			c.next.Forced = next.to.Standing().Incomplete || len(m.missingProcedures(c, next.to)) > 0
 		}
 		if c.switchover != nil {
 			c.switchover.handedOver = true

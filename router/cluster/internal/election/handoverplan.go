@@ -61,13 +61,10 @@ func (m *Machine) dueHandover(c *candidate) (handoverPlan, bool) {
 // describeActive returns the state of the active instance c, with the reasons for a handover that depend on no standby.
 func (m *Machine) describeActive(c *candidate) *succession.Active {
 	s := &c.next
-	stopping := m.shouldHandOverForShutdown(c)
 	health, _ := c.health()
-	if stopping {
-		health = max(health, succession.Leaving)
-	}
 	return &succession.Active{
-		Instance: s.Succession(c.entry.Stamp, int(health)), Left: s.Left || c.reregistered, Drained: c.ineligible.applies() || stopping,
+		Instance: s.Succession(c.entry.Stamp, int(health)),
+		Left:     s.Left || c.reregistered, Drained: c.ineligible.applies() || m.shouldHandOverForShutdown(c),
 		ChosenBySwitchover: s.Pinned, ForcedDespiteMissingProcedures: s.Forced, MaxPositionAtActivation: s.Horizon,
 		Due: succession.Reasons{
 			// No standby can succeed c, since the same edit removes the standbys from this election.
@@ -135,10 +132,19 @@ func (m *Machine) planHandover(c *candidate, reason succession.Reason, to *regis
 	switch {
 	case (s.Unreachable || next.cause == standing.Ejected) && !c.list.Exclusive && !next.Reelects: // its calls may never end
 		next.Waits = succession.NoCalls
+	case next.FollowsPolicy && isElectedOnlyToStayActive(c):
+		next.Waits = succession.NoCalls
 	case s.Left, s.Barred, isFailing(c.entry), c.ejection.pending, c.reregistered, c.pool, c.holdsObsoleteTerm():
 		next.Waits = succession.OpenCalls
 	}
 	return next
+}
+
+// isElectedOnlyToStayActive reports whether the election of c is left from a switchover, or from a drain or failover settings
+// that no router declares any more. It then only keeps c ahead of the callee that the invocation policy would choose.
+func isElectedOnlyToStayActive(c *candidate) bool {
+	needsElection := func(e *registry.Entry) bool { return isMarkedIneligible(e) || (e != c.entry && e.Standing().Declared) }
+	return c.declared == nil && !c.list.Exclusive && c.list.Find(needsElection) == nil
 }
 
 // causeOf translates the reason for a handover from c into the cause that statuses and events show. It returns "" if c keeps
@@ -156,12 +162,8 @@ func causeOf(c *candidate, reason succession.Reason, to *registry.Entry) standin
 		return ""
 	case c.next.Away && to != nil && to == returningEntry(c):
 		return standing.Returned
-	case reason == succession.Left, c.next.Left:
+	case reason == succession.Left, c.next.Left, reason == succession.Drained && handicap == "": // c has left, or is about to
 		return CauseOfLeaving(c.entry)
-	case reason == succession.Ineligible:
-		return standing.InstanceDrained
-	case reason == succession.Drained:
-		return cmp.Or(handicap, CauseOfLeaving(c.entry))
 	}
 	return cmp.Or(handicap, standing.Registered)
 }

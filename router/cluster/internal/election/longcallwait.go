@@ -42,8 +42,8 @@ type electionLongCallWait struct {
 	// although the call is still open.
 	limit             time.Duration
 	proceedsOnTimeout bool
-	// endsStreams is true if the handover ends streams that appear to be endless, instead of waiting for them.
-	endsStreams bool
+	// givesUpStreams is true if the handover does not wait for streams that appear to be endless.
+	givesUpStreams bool
 	// forcedOrStopping is true if the session is about to stop, or a switchover is forced. optional is true if neither applies and
 	// the handover is only a failback to a preferred instance, which can wait.
 	forcedOrStopping, optional bool
@@ -124,11 +124,11 @@ func (m *Machine) startLongCallWait(c *candidate, next handoverPlan) {
 	s.limit = c.finishWithin()
 	s.proceedsOnTimeout = !next.Patient
 	s.forcedOrStopping = m.isLeaving(session)
-	s.endsStreams = s.proceedsOnTimeout && !s.forcedOrStopping
+	s.givesUpStreams = s.proceedsOnTimeout && !s.forcedOrStopping
 	if o := c.switchover; o != nil {
 		s.limit = o.limit
 		s.proceedsOnTimeout = o.force
-		s.endsStreams = true
+		s.givesUpStreams = true
 		s.forcedOrStopping = s.forcedOrStopping || o.force
 	}
 	s.optional = next.Patient && !s.forcedOrStopping

@@ -14,7 +14,8 @@ import (
 // instance until they are considered endless, so that long work such as an import can finish. A stream that is already
 // considered endless may still be about to finish, so it continues until the handover has been due for finishWithin. With
 // failover.exclusive, an instance must not work at the same time as its successor, so its streams end with its term. A
-// failback waits for all streams, and an instance that is leaving ends its streams itself.
+// failback waits for all streams, and an instance that is leaving ends its streams itself. The new term after a split ends
+// no stream, since the same instance stays active and nobody has ordered a change.
 
 const ejectedReason = "the stream was ended because its callee was ejected: open it again"
 
@@ -26,7 +27,7 @@ func (s *candidateState) streamLimit() time.Duration {
 // streamsNotAwaited returns the ids of the streams (calls with progressive results) that a handover no longer waits for:
 // those old enough to seem endless, and all streams of a procedure of which one stream has exceeded streamLimit.
 func (s *candidateState) streamsNotAwaited(now time.Time, calls []longcalls.Call) map[wamp.ID]bool {
-	if !s.longCallWait.endsStreams {
+	if !s.longCallWait.givesUpStreams {
 		return nil
 	}
 	givenUp := longcalls.EndlessStreams(calls, longcalls.EndlessStreamFactor*s.streamLimit())
@@ -46,7 +47,7 @@ func (s *candidateState) streamsNotAwaited(now time.Time, calls []longcalls.Call
 
 // endCalls ends c's calls whose duringHandover is End, and sets a deadline for the streams that the handover no longer waits
 // for. It runs last in a handover, so that a caller that reopens its stream reaches the next active instance.
-func (m *Machine) endCalls(c *candidate) {
+func (m *Machine) endCalls(c *candidate, next handoverPlan) {
 	if c.pool {
 		return
 	}
@@ -57,7 +58,7 @@ func (m *Machine) endCalls(c *candidate) {
 	endless := longcalls.EndlessStreams(work.Long, endlessAge)
 	givenUp := c.streamsNotAwaited(m.now, work.Long)
 	for _, call := range work.Long {
-		if !givenUp[call.ID] {
+		if !givenUp[call.ID] || next.KeepsStreams {
 			continue
 		}
 		left := c.streamLimit() - m.now.Sub(c.longCallWait.since)

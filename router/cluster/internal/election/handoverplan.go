@@ -91,9 +91,11 @@ func (m *Machine) describeStandbys(c *candidate) (standbys []succession.Instance
 		standby := e.Standing().Succession(e.Stamp, health)
 		standby.ID = i
 		standby.SwitchoverRequested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
-		// Allow no failback if this router has no failover settings for the election: it cannot tell whether
-		// failover.prefer lists the active instance too.
-		standby.FailbackDelayPassed = standby.FailbackDelayPassed && c.declared != nil
+		// The standby's router may rank by another version of the declaration, whose numbers are not comparable with c's. So a
+		// standby reaches the rank of c only if this router's version agrees.
+		if standby.Rank > 0 && standby.Rank >= c.next.Rank {
+			standby.Rank = min(standby.Rank, m.rank(c, m.nameOf(e.Session), e.Standing().Identity))
+		}
 		standby.SupersedesActive = m.supersedes(c, e)
 		if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
 			covered := m.coverageOf(c.election, e)
@@ -103,6 +105,15 @@ func (m *Machine) describeStandbys(c *candidate) (standbys []succession.Instance
 		standbys = append(standbys, standby)
 	}
 	return standbys
+}
+
+// bestStandby returns the standby that would take over if the active instance c left, or nil.
+func (m *Machine) bestStandby(c *candidate) *registry.Entry {
+	due := succession.Handovers(&succession.Active{Left: true}, m.describeStandbys(c), c.list.Invoke == registry.Last)
+	if len(due) == 0 {
+		return nil
+	}
+	return &c.list.Entries[due[0].Standby.ID]
 }
 
 // isOnlyHolder reports whether all reachable routers have sent their registrations, and these show no other holder than c.

@@ -162,7 +162,7 @@ func needsElectionWithoutFailover(c *candidate) bool {
 // updatePreferenceRank sets how strongly c is preferred as the active instance, and whether it has been healthy for failbackAfter.
 func (m *Machine) updatePreferenceRank(c *candidate) {
 	s := &c.next
-	s.Rank = m.rank(c)
+	s.Rank = m.rank(c, c.instanceInfo, s.Identity)
 	handicap, _ := c.entry.Handicap()
 	if handicap > 0 || m.mayBeLostToOthers(c) {
 		m.restartFailbackWait(c)
@@ -250,18 +250,19 @@ func (m *Machine) restartFailbackWaitsAfterSplit(c *candidate) {
 	c.next.Settled = false
 }
 
-// rank returns how strongly c is preferred: its position in failover.prefer, counted from the end, or 0 if it is not listed.
-// In a load-balanced service, the rank grows with the share of c's group in spec.traffic, so that a canary is the last to
-// run the background job.
-func (m *Machine) rank(c *candidate) int {
+// rank returns how strongly this router's declaration prefers an instance in the election of c: its position in
+// failover.prefer, counted from the end, or 0 if it is not listed. identity is 0 if the instance counts as unnamed. In a
+// load-balanced service, the rank grows with the share of the instance's group in spec.traffic, so that a canary is the last
+// to run the background job.
+func (m *Machine) rank(c *candidate, of instanceInfo, identity uint64) int {
 	if m.isPool(c.key) {
-		return rankByShare(m.table.Declaration(c.key).Traffic, c.instance, c.authID, c.election.jobRunner)
+		return rankByShare(m.table.Declaration(c.key).Traffic, of.instance, of.authID, c.election.jobRunner)
 	}
-	if c.next.Identity == 0 {
+	if c.declared == nil || identity == 0 {
 		return 0
 	}
 	at := slices.IndexFunc(c.declared.Prefer, func(preferred string) bool {
-		return instances.Match(preferred, c.instance, c.authID) && (strings.Contains(preferred, "@") || !c.nameTaken)
+		return instances.Match(preferred, of.instance, of.authID) && (strings.Contains(preferred, "@") || !of.nameTaken)
 	})
 	if at < 0 {
 		return 0

@@ -155,6 +155,9 @@ func (m *Machine) planSwitchover(key Key, name string) (from, to *registry.Entry
 		return name == n.String() || name == n.Instance+"@"+n.AuthID || name == strconv.FormatUint(uint64(e.Session), 10)
 	}
 	to = list.Best(meant)
+	if name == "" && from != nil && from.Member == m.self {
+		to = cmp.Or(m.bestStandby(m.find(key, from.Session)), to)
+	}
 	switch {
 	case list.Invoke != registry.First && list.Invoke != registry.Last:
 		outcome = failedSwitch(wamp.ErrInvalidArgument, "%q has invoke %q; a switchover needs first or last, which have standbys", subject, list.Invoke)

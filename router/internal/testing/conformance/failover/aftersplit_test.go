@@ -1,0 +1,111 @@
+package failover_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// In a split, the cut-off router makes its own standby active, in a larger term. When the split ends, that instance yields,
+// and the instance that has been active all along needs a still larger term.
+
+// splitBriefly cuts a replica off for long enough that it makes its own standby active.
+func (f *fenced) splitBriefly(replica int) {
+	f.c.Split(replica)
+	time.Sleep(3 * time.Second)
+	f.c.Heal()
+	f.c.Settle()
+}
+
+// hasTermAbove checks that an instance serves svc.a in a larger term than the given one.
+func (f *fenced) hasTermAbove(name string, old uint64) {
+	f.t.Helper()
+	term := f.servedBy(name, "svc.a")
+	if term <= old {
+		f.t.Errorf("after %v, %s serves in term %d, want a term above %d", f.now(), name, term, old)
+	}
+}
+
+func TestNewTermAfterASplitPausesNoShortCallAndEndsNoStream(t *testing.T) {
+	withFenced(t, "first", routertest.Service("svc", "failover: {finishWithin: 4s}"), func(t *testing.T, f *fenced) {
+		f.start(0, "a").offerStream("svc.watch")
+		f.start(1, "b").offerStream("svc.watch")
+		time.Sleep(2 * time.Second)
+		old := f.servedBy("a", "svc.a")
+		stream := f.openStream(2, "svc.watch")
+		stop := f.load()
+
+		f.splitBriefly(1)
+		time.Sleep(5 * time.Second)
+		f.hasTermAbove("a", old)
+		waitedAtMost(t, stop(), 500*time.Millisecond)
+
+		time.Sleep(8 * time.Second) // other handovers end a stream at three times finishWithin
+		isOpen(t, stream)
+	})
+}
+
+// The fenced database refuses the writes of a long call once a call in a larger term has begun.
+func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	withFenced(t, "first", routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
+		job := f.start(0, "a", "svc.a", "svc.b", "svc.long").runJob("svc.a", 0)
+		f.start(1, "b", "svc.a", "svc.b", "svc.long")
+		time.Sleep(2 * time.Second)
+		old := f.servedBy("a", "svc.a")
+		stop := f.load()
+		f.c.Split(1)
+		time.Sleep(8 * time.Second) // b becomes active when the lease of a has run out
+		long := f.startCall("svc.long", 15*time.Second)
+		time.Sleep(time.Second) // from this age a call counts as long
+		f.c.Heal()
+		f.c.Settle()
+
+		time.Sleep(5 * time.Second)
+		job.runsIn(old)
+		time.Sleep(5 * time.Second)
+		long.answeredBy("a")
+		time.Sleep(2 * time.Second)
+		f.hasTermAbove("a", old)
+		waitedAtMost(t, stop(), 500*time.Millisecond)
+	})
+}
+
+func TestWaitingFailbackDelaysNoNewTermAfterASplit(t *testing.T) {
+	service := routertest.Service("svc", "failover: {prefer: [east], failbackAfter: 1s, finishWithin: 2s}")
+	withFenced(t, "first", service, func(t *testing.T, f *fenced) {
+		f.start(0, "west").offerStream("svc.watch")
+		time.Sleep(time.Second)
+		stream := f.openStream(2, "svc.watch")
+		time.Sleep(time.Second)
+		f.start(2, "east").offerStream("svc.watch")
+		f.start(1, "north").offerStream("svc.watch")
+		time.Sleep(3 * time.Second)
+		old := f.servedBy("west", "svc.a")
+
+		f.splitBriefly(1)
+		time.Sleep(3 * time.Second)
+		f.hasTermAbove("west", old)
+		isOpen(t, stream)
+	})
+}
+
+// The cut-off router makes east-0 active, while east-1 stays its standby for longer than failbackAfter.
+func TestEveryPreferredInstanceWaitsAgainAfterASplit(t *testing.T) {
+	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: ['east-*'], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
+		f.start(1, "west")
+		time.Sleep(time.Second)
+		f.start(0, "east-0")
+		f.start(0, "east-1")
+		f.c.Split(0)
+		time.Sleep(30 * time.Second)
+		f.c.Heal()
+		f.c.Settle()
+
+		time.Sleep(5 * time.Second)
+		f.servedBy("west", "svc.a")
+		f.answersWithin("east-0", 7*time.Second)
+	})
+}

@@ -1,0 +1,212 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
+	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+// These tests check the table of handovers in docs/handovers.md, mostly where two reasons are due at once.
+
+func TestWaitingFailbackHidesNoOtherSuccessor(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		invoke string
+		uris   []string
+	}{
+		"a standby with an added procedure": {"first", []string{"svc.a", "svc.added"}},
+		"a newer standby with invoke last":  {"last", []string{"svc.a"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			service := routertest.Service("svc", "invoke: "+test.invoke+", failover: {prefer: [east], failbackAfter: 1s, finishWithin: 1s}")
+			withFenced(t, test.invoke, service, func(_ *testing.T, f *fenced) {
+				f.start(0, "west", "svc.a").offerStream("svc.watch")
+				time.Sleep(time.Second)
+				f.openStream(2, "svc.watch")
+				time.Sleep(time.Second)
+				f.start(1, "east", "svc.a").offerStream("svc.watch")
+				time.Sleep(5 * time.Second)
+				old := f.servedBy("west", "svc.a")
+
+				f.start(1, "west-v2", test.uris...).offerStream("svc.watch")
+				time.Sleep(7 * time.Second)
+				// With invoke last, the failback follows at once, since the successor has no stream.
+				answer := f.startCall(test.uris[len(test.uris)-1], 0).await()
+				if answer.instance == "west" || answer.term <= old {
+					f.t.Errorf("a call got %v, want an answer of a successor of west in a term above %d", answer, old)
+				}
+			})
+		})
+	}
+}
+
+func TestWaitingFailbackDelaysNoFirstTerm(t *testing.T) {
+	withFenced(t, "first", routertest.Procedure("svc.a", "invoke: first"), func(_ *testing.T, f *fenced) {
+		f.fence.Undeclared = func(*judge.Work) bool { return true }
+		f.start(0, "west", "svc.a")
+		f.start(1, "east", "svc.a")
+		f.startCall("svc.a", time.Minute)
+		time.Sleep(time.Second)
+
+		failover := "invoke: first, failover: {prefer: [east], failbackAfter: 0s, finishWithin: 2s}"
+		f.declareInTurn(routertest.Procedure("svc.a", failover), 0, 1, 2)
+		time.Sleep(4 * time.Second)
+		answer := f.startCall("svc.a", 0).await()
+		if answer.term == 0 {
+			f.t.Errorf("a call got %v, want an answer in a term", answer)
+		}
+	})
+}
+
+const ejectsFor20s = "timeout: 500ms, outlierDetection: {consecutiveFailures: 2, baseEjectionTime: 20s}"
+
+// withEjectedRelease runs a test in which the active instance v2 has just been ejected, because its added procedure hangs.
+// The standby v1 lacks that procedure.
+func withEjectedRelease(t *testing.T, test func(f *fenced, v2 *instance)) {
+	withFenced(t, "first", routertest.Service("svc", ejectsFor20s), func(_ *testing.T, f *fenced) {
+		v2 := f.start(0, "v2", "svc.a")
+		v2.On(wamp.Interrupt, func(*wamptest.Message) {})
+		_, err := v2.Register("svc.added", map[string]any{"invoke": "first"}, func(*wamptest.Message) {})
+		f.must(err)
+		f.start(1, "v1", "svc.a")
+		time.Sleep(2 * time.Second)
+		for range 3 {
+			f.startCall("svc.added", 0).await()
+		}
+		f.servedBy("v2", "svc.a")
+		test(f, v2)
+	})
+}
+
+func TestEjectionDelaysNoRollback(t *testing.T) {
+	t.Parallel()
+	for name, rollBack := range map[string]func(*fenced, *instance){
+		"drain": func(f *fenced, _ *instance) {
+			f.declareInTurn(routertest.Service("svc", ejectsFor20s+", "+drainOf("v2")), 0, 1, 2)
+		},
+		"SIGTERM": func(_ *fenced, v2 *instance) { v2.StartCall(leaveURI) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withEjectedRelease(t, func(f *fenced, v2 *instance) {
+				rollBack(f, v2)
+				f.answersWithin("v1", time.Second)
+			})
+		})
+	}
+}
+
+// forceSwitchover orders a switchover of svc.a to the best standby, and waits for its result.
+func (f *fenced) forceSwitchover() {
+	f.t.Helper()
+	payload := wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, map[string]any{"force": true, "timeout": 1000})
+	_, err := f.caller.Await(f.caller.Start(&wamp.Message{Type: wamp.Call, URI: switchoverURI, Payload: payload}))
+	f.must(err)
+}
+
+func TestForcedSwitchoverOutlastsAnEjection(t *testing.T) {
+	withEjectedRelease(t, func(f *fenced, _ *instance) {
+		f.forceSwitchover()
+		f.servedBy("v1", "svc.a")
+		time.Sleep(30 * time.Second) // the ejection, and then a probation of 5 s
+		f.servedBy("v1", "svc.a")
+	})
+}
+
+func TestSwitchoverWithoutANameTakesTheStandbyWithTheMostProcedures(t *testing.T) {
+	withFenced(t, "first", routertest.Service("svc", ""), func(_ *testing.T, f *fenced) {
+		f.start(0, "active", "svc.a", "svc.b", "svc.c")
+		f.start(1, "older", "svc.a")
+		f.start(2, "younger", "svc.a", "svc.b")
+		time.Sleep(2 * time.Second)
+		f.forceSwitchover()
+		f.servedBy("younger", "svc.a", "svc.b")
+	})
+}
+
+// Each edit changes the numbers by which routers rank the instances, but not their order.
+func TestEditInTransitMovesNothing(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	t.Parallel()
+	for name, test := range map[string]struct{ invoke, before, after string }{
+		"the canary gets a larger share": {"roundrobin", "traffic: [{instances: canary, percent: 10}]", "traffic: [{instances: canary, percent: 20}]"},
+		"prefer is removed":              {"first", "failover: {prefer: [east, west]}", "failover: {}"},
+		"prefer gets another entry":      {"last", "failover: {prefer: [east, west]}", "failover: {prefer: [east, west, north]}"},
+	} {
+		for _, order := range [][]int{{0, 1, 2}, {1, 0, 2}} {
+			t.Run(fmt.Sprintf("%s/order %v", name, order), func(t *testing.T) {
+				service := func(fields string) string { return routertest.Service("svc", "invoke: "+test.invoke+", "+fields) }
+				withFenced(t, test.invoke, service(test.before), func(t *testing.T, f *fenced) {
+					east := f.start(0, "east").runJob("svc.a", 0)
+					time.Sleep(time.Second)
+					west := f.start(1, "west")
+					if test.invoke == "roundrobin" {
+						west.runJob("svc.a", 0)
+					}
+					time.Sleep(31 * time.Second) // failbackAfter is 30 s
+					term := east.state().term
+
+					for _, replica := range order {
+						f.declareInTurn(service(test.after), replica)
+						time.Sleep(time.Second)
+					}
+					if state := east.state(); term == 0 || state.term != term || state.starts != 1 {
+						t.Errorf("the job of east is %+v, want it to run on in term %d", state, term)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestOptionalProceduresDelayNoRelease(t *testing.T) {
+	withFenced(t, "first", serviceOf("svc", belowSvc+", {uri: svc.tmp., match: prefix, optional: true}"), func(_ *testing.T, f *fenced) {
+		v1 := f.start(0, "v1", "svc.a")
+		time.Sleep(2 * time.Second)
+		f.start(1, "v2", "svc.a", "svc.added")
+		for i := range 12 { // the probation of v2 takes 5 s
+			v1.register(fmt.Sprint("svc.tmp.", i))
+			time.Sleep(500 * time.Millisecond)
+		}
+		f.servedBy("v2", "svc.a", "svc.added")
+	})
+}
+
+// After the undone edit, b stays active although the invocation policy would choose a.
+func TestProcedureWithoutFailoverWaitsForNoCallAfterAnUndoneEdit(t *testing.T) {
+	t.Parallel()
+	plain := routertest.Procedure("svc.a", "invoke: first")
+	for name, fields := range map[string]string{
+		"drain":    drainOf("a"),
+		"failover": "failover: {prefer: [b], failbackAfter: 1s}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, "first", plain, func(t *testing.T, f *fenced) {
+				f.fence.Undeclared = func(*judge.Work) bool { return true }
+				f.start(0, "a", "svc.a")
+				b := f.start(1, "b", "svc.a")
+				for _, documents := range []string{routertest.Procedure("svc.a", "invoke: first, "+fields), plain} {
+					f.declareInTurn(documents, 0, 1, 2)
+					time.Sleep(3 * time.Second)
+					f.servedBy("b", "svc.a")
+				}
+				long := f.startCall("svc.a", 8*time.Second)
+				time.Sleep(2 * time.Second)
+
+				b.unregister("svc.a")
+				began := time.Now()
+				answer := f.startCall("svc.a", 0).await()
+				if answer.instance != "a" {
+					t.Errorf("the next call got %v, want an answer of a", answer)
+				}
+				waitedAtMost(t, time.Since(began), 250*time.Millisecond)
+				long.answeredBy("b")
+			})
+		})
+	}
+}

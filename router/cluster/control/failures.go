@@ -30,18 +30,35 @@ type failureCount struct {
 	recovered bool
 }
 
-// noteFailure updates the failure count of the last active callee, if failover.prefer names it. cause is why it was
-// replaced.
-func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
-	if o.lastPreferredInstance == 0 {
-		return
+// demoting returns the number of failures for which a standby comes after the others.
+func (c failureCount) demoting() int {
+	if c.recovered {
+		return 0
 	}
+	return c.unplanned
+}
+
+// noteFailure updates the failure counts of the last active callee and of its group, if the callee was preferred. cause is
+// why it was replaced.
+func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause, now time.Time) {
 	if now.Sub(o.lastActivatedAt) >= stableAfter {
 		delete(o.failures, o.lastPreferredInstance)
+		delete(o.groupFailures, o.lastPreferredGroup)
 	}
 	if cause != standing.CalleeLeft && cause != standing.Unreachable && cause != standing.Ejected {
 		return
 	}
+	planned := cause == standing.CalleeLeft && !o.hasLastCrashed(v)
+	if o.lastPreferredInstance != 0 {
+		o.countInstanceFailure(planned)
+	}
+	if o.lastPreferredGroup != "" {
+		o.countGroupFailure(v, planned)
+	}
+}
+
+// countInstanceFailure counts a failure for the name of the last active callee. planned is true if it left without a crash.
+func (o *activeHistory) countInstanceFailure(planned bool) {
 	if o.failures == nil || len(o.failures) >= maxTrackedFailingInstances && o.failures[o.lastPreferredInstance].all == 0 {
 		o.failures = map[uint64]failureCount{}
 	}
@@ -49,7 +66,7 @@ func (o *activeHistory) noteFailure(v *registry.CalleeList, cause standing.Cause
 	count.all++
 	count.unplanned++
 	count.recovered = false
-	if cause == standing.CalleeLeft && !o.hasLastCrashed(v) {
+	if planned {
 		count.unplanned = 0
 	}
 	o.failures[o.lastPreferredInstance] = count
@@ -65,12 +82,17 @@ func (o *activeHistory) noteRecoveries(v *registry.CalleeList) {
 		e := &v.Entries[i]
 		s := e.Standing()
 		count, hasFailed := o.failures[s.Identity]
-		handicap, _ := e.Handicap()
-		if hasFailed && s.Settled && !s.Left && handicap == 0 {
+		if hasFailed && hasPassedFailbackWait(e) {
 			count.recovered = true
 			o.failures[s.Identity] = count
 		}
 	}
+}
+
+// hasPassedFailbackWait reports whether e is healthy, and has been for its whole failback wait.
+func hasPassedFailbackWait(e *registry.Entry) bool {
+	handicap, _ := e.Handicap()
+	return e.Standing().Settled && !e.Left() && handicap == 0
 }
 
 // hasLastCrashed reports whether the last active callee has crashed. Its registration may have left v already.
@@ -90,14 +112,15 @@ func (o *activeHistory) noteFailureAtHandover(v *registry.CalleeList, now time.T
 	if old != nil && old.Stamp == o.last.Stamp {
 		o.noteFailure(v, old.Standing().Handover, now)
 		o.lastPreferredInstance = 0
+		o.lastPreferredGroup = ""
 	}
 }
 
 // failbackWait returns how long an instance must be healthy before a failback. The time doubles with each further
 // failure in a row.
-func (o *activeHistory) failbackWait(identity uint64, declared time.Duration) time.Duration {
+func failbackWait(failures int, declared time.Duration) time.Duration {
 	wait := declared
-	for range min(o.failures[identity].all-1, 16) {
+	for range min(failures-1, 16) {
 		wait = min(max(2*wait, time.Second), max(declared, maxFailbackWait))
 	}
 	return wait

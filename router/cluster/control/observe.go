@@ -48,8 +48,12 @@ type activeHistory struct {
 	// is when that instance became active.
 	lastPreferredInstance uint64
 	lastActivatedAt       time.Time
-	// failures maps each preferred instance to its consecutive failures, which delay a failback to it.
-	failures map[uint64]failureCount
+	// lastPreferredGroup is the group of the most recently active instance, or ""; see groupOf.
+	lastPreferredGroup string
+	// failures maps each preferred instance to its consecutive failures, which delay a failback to it. groupFailures does the
+	// same for each group.
+	failures      map[uint64]failureCount
+	groupFailures map[string]groupFailureCount
 }
 
 func (o *activeHistory) start(t *registry.Table, v *registry.CalleeList) {
@@ -134,8 +138,12 @@ func (m *Machine) observeActiveCallee(w *activeCalleeTracker, v *registry.Callee
 	}
 	w.maxFailoverPosition = max(w.maxFailoverPosition, v.LatestPlace())
 	w.noteRecoveries(v)
+	m.noteGroupRecoveries(w, v)
 	if e != nil && e.Standing().Rank > 0 {
 		w.lastPreferredInstance = e.Standing().Identity
+		if w.lastPreferredGroup == "" { // the authid is unknown once the session has ended
+			w.lastPreferredGroup = m.groupOf(w.key, e)
+		}
 	}
 	return true
 }
@@ -221,6 +229,7 @@ func (m *Machine) recordChange(w *activeCalleeTracker, v *registry.CalleeList, n
 		w.noteFailure(v, standing.Cause(change.To.Cause), m.Now)
 	}
 	w.lastPreferredInstance = 0
+	w.lastPreferredGroup = ""
 	w.last = now
 	w.lastPosition = position
 	w.lastRemovalCause = ""

@@ -310,11 +310,13 @@ func (m *Machine) Withdraw(p *registry.Procedure, e *registry.Entry, away bool) 
 	m.host.Put(record, e.Handle)
 }
 
-// hasCrashed reports whether the active instance c has disconnected in the middle of a call or of its job. A missing GOODBYE
-// alone proves no crash: Autobahn|JS and the components of Autobahn|Python send none at SIGTERM.
+// hasCrashed reports whether the active instance c has disconnected in the middle of a call or of its job, or has stopped
+// running the job of its pool. A missing GOODBYE alone proves no crash: Autobahn|JS and the components of Autobahn|Python send
+// none at SIGTERM.
 func (m *Machine) hasCrashed(c *candidate) bool {
 	if !c.callee().Disconnected() {
-		return false
+		_, abandoned := m.session(c.entry.Session).abandonedJobs[c.key]
+		return abandoned
 	}
 	work := m.openCallsOf(c)
 	return !work.Done() || len(work.Ending) > 0 || len(work.Overlapping) > 0 || m.ownLease(c) != nil

@@ -173,7 +173,7 @@ func (m *Machine) updatePreferenceRank(c *candidate) {
 		s.Settled = false
 		return
 	}
-	wait := m.host.FailbackWait(c.key, c.identity, c.declared.FailbackAfter)
+	wait := m.host.FailbackWait(c.key, c.entry, c.declared.FailbackAfter)
 	if c.healthySince.IsZero() {
 		owner := m.session(c.entry.Session)
 		if !m.now.Before(owner.failbackAt) {
@@ -200,18 +200,18 @@ func (m *Machine) mayBeLostToOthers(c *candidate) bool {
 }
 
 // demoteIfFailing gives a negative rank (degree of preference) to a standby that has repeatedly failed while active. Two
-// such instances would otherwise replace each other for ever, ahead of a healthy standby. A preferred instance regains its
-// rank when its failback is due.
+// such instances would otherwise replace each other for ever, ahead of a healthy standby. In a pool with spec.traffic, each
+// instance counts as preferred. A preferred instance regains its rank when its failback is due.
 func (m *Machine) demoteIfFailing(c *candidate) {
 	s := &c.next
-	if c.phase != Standby || s.Settled || c.pool {
+	if c.phase != Standby || s.Settled || (c.pool && s.Rank == 0) {
 		return
 	}
 	// For an instance that is not preferred, count only how often it was replaced for failing calls. Its crashes need no
 	// penalty, since a crash already costs it its position among the standbys.
 	failures := c.ejections
 	if s.Rank > 0 {
-		failures = m.host.Failures(c.key, c.identity)
+		failures = m.host.Failures(c.key, c.entry)
 	}
 	if failures > 1 && c.list.Find(m.forbidsDemotion) == nil {
 		s.Rank = -failures

@@ -434,14 +434,14 @@ func (r *router) register(session wamp.ID, stamp uint64) {
 
 // The rest of Host concerns reports and returns, which the search leaves to the simulation.
 
-func (*router) IsReconnectingAfterPause(*registry.CalleeList) bool             { return false }
-func (*router) Version() uint64                                                { return 0 }
-func (*router) Acknowledged(uint64) bool                                       { return true }
-func (*router) Registering(Key, wamp.ID) bool                                  { return false }
-func (*router) DropIfSilent(wamp.ID, time.Time)                                {}
-func (*router) MaxPosition(Key) uint64                                         { return 0 }
-func (*router) Failures(Key, uint64) int                                       { return 0 }
-func (*router) FailbackWait(_ Key, _ uint64, wait time.Duration) time.Duration { return wait }
+func (*router) IsReconnectingAfterPause(*registry.CalleeList) bool                      { return false }
+func (*router) Version() uint64                                                         { return 0 }
+func (*router) Acknowledged(uint64) bool                                                { return true }
+func (*router) Registering(Key, wamp.ID) bool                                           { return false }
+func (*router) DropIfSilent(wamp.ID, time.Time)                                         {}
+func (*router) MaxPosition(Key) uint64                                                  { return 0 }
+func (*router) Failures(Key, *registry.Entry) int                                       { return 0 }
+func (*router) FailbackWait(_ Key, _ *registry.Entry, wait time.Duration) time.Duration { return wait }
 func (*router) Cause(Key, *registry.CalleeList, *registry.Entry) standing.Cause {
 	return standing.Registered
 }

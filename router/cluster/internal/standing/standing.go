@@ -82,8 +82,8 @@ type Standing struct {
 	// Broken is true if an instance of a service has left without unregistering its procedures first. Routers of 0.5.0 do
 	// not set it.
 	Broken bool `cbor:"33,keyasint,omitempty"`
-	// Crashed is true if the session of a preferred, active callee has ended without the client's GOODBYE, while it had
-	// unanswered calls or the lease. It is never cleared. Routers before 0.13.0 neither set nor read it.
+	// Crashed is true if a preferred, active callee has disconnected without GOODBYE while it had unanswered calls or the
+	// lease, or has abandoned its pool's job. It is never cleared. Routers before 0.13.0 neither set nor read it.
 	Crashed bool `cbor:"42,keyasint,omitempty"`
 	// Place, unless it is 0, overrides the callee's position in the order in which standbys take over. For a reconnected
 	// instance it is the sequence number of its first registration. Returning is true until all routers have that instance's

@@ -1,0 +1,179 @@
+package failover_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
+)
+
+// Routers count crashes for each entry of failover.prefer, and for each group of a pool's spec.traffic. In these tests the
+// instances east-* are such a group, and the instance "spare" is outside it. An instance that is killed while it has the
+// lease has crashed.
+
+// favoredGroups are the two ways to favor the instances east-*.
+var favoredGroups = map[string]struct{ invoke, fields string }{
+	"preferred instances": {"first", "failover: {prefer: ['east-*'], leaseDuration: 1s, failbackAfter: 10s}"},
+	"stable instances of a pool": {
+		"roundrobin", "invoke: roundrobin, traffic: [{instances: spare, percent: 10}], failover: {leaseDuration: 1s, failbackAfter: 10s}",
+	},
+}
+
+// eastGroup holds the jobs of the running instances east-*, oldest first.
+type eastGroup struct {
+	f       *fenced
+	jobs    []*job
+	started int
+}
+
+// add starts an instance with a new name.
+func (g *eastGroup) add() {
+	g.started++
+	g.addNamed(fmt.Sprint("east-", g.started))
+}
+
+func (g *eastGroup) addNamed(name string) {
+	g.jobs = append(g.jobs, g.f.start(len(g.jobs)%2, name).runJob("svc.a", 0))
+	time.Sleep(100 * time.Millisecond)
+}
+
+// kill ends an instance without GOODBYE, and returns its name.
+func (g *eastGroup) kill(index int) string {
+	killed := g.jobs[index]
+	killed.Kill()
+	g.jobs = slices.Delete(g.jobs, index, index+1)
+	time.Sleep(100 * time.Millisecond)
+	return killed.name
+}
+
+// runner returns the index of the instance whose job runs, or -1.
+func (g *eastGroup) runner() int {
+	return slices.IndexFunc(g.jobs, func(j *job) bool { return j.state().term != 0 })
+}
+
+// withEastGroup runs a test for each way to favor the group. The oldest of its instances has the job.
+func withEastGroup(t *testing.T, size int, test func(t *testing.T, g *eastGroup, spare *job)) {
+	t.Parallel()
+	for name, favored := range favoredGroups {
+		t.Run(name, func(t *testing.T) {
+			withFenced(t, favored.invoke, routertest.Service("svc", favored.fields), func(t *testing.T, f *fenced) {
+				g := &eastGroup{f: f}
+				for range size {
+					g.add()
+				}
+				spare := f.start(2, "spare").runJob("svc.a", 0)
+				time.Sleep(2 * time.Second)
+				test(t, g, spare)
+			})
+		})
+	}
+}
+
+func TestCrashingGroupYieldsToAHealthyInstanceUntilItRecovers(t *testing.T) {
+	withEastGroup(t, 2, func(t *testing.T, g *eastGroup, spare *job) {
+		for crashes := 0; g.runner() >= 0; crashes++ {
+			if crashes == 5 {
+				t.Fatalf("the group still has the job after %d crashes, want the healthy instance to have it", crashes)
+			}
+			g.kill(g.runner())
+			g.add()
+			time.Sleep(2 * time.Second)
+		}
+		time.Sleep(10 * time.Second) // failbackAfter has doubled
+		if state := spare.state(); state.term == 0 {
+			t.Errorf("the job of the healthy instance is %+v, want it to run", state)
+		}
+
+		time.Sleep(10 * time.Second)
+		if g.runner() < 0 {
+			t.Error("no instance of the group has the job after twice failbackAfter, want a failback")
+		}
+	})
+}
+
+// The instances of a rolling release are busy and send no GOODBYE, so each active one ends like a crash.
+func TestRollingReleaseWithoutGoodbyeStaysInTheGroup(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	t.Parallel()
+	for name, replaceOldest := range map[string]func(*eastGroup){
+		"each new instance starts first": func(g *eastGroup) {
+			g.add()
+			g.kill(0)
+		},
+		"each old instance ends first": func(g *eastGroup) {
+			g.kill(0)
+			g.add()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withEastGroup(t, 3, func(t *testing.T, g *eastGroup, spare *job) {
+				for release := range 2 {
+					for range 3 {
+						replaceOldest(g)
+						time.Sleep(2 * time.Second)
+						if g.runner() != 0 || spare.state().starts > 0 {
+							t.Fatalf("in release %d, instance %d of the group has the job, and that of the spare instance is %+v, "+
+								"want only the oldest instance to run it", release, g.runner(), spare.state())
+						}
+					}
+					time.Sleep(15 * time.Second)
+				}
+			})
+		})
+	}
+}
+
+// The instances of a StatefulSet keep their names, so each name ends like a crash in each release.
+func TestRollingReleasesUnderTheSameNamesKeepTheJobFromTheCanary(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
+	pool := favoredGroups["stable instances of a pool"]
+	withFenced(t, pool.invoke, routertest.Service("svc", pool.fields), func(t *testing.T, f *fenced) {
+		g := &eastGroup{f: f}
+		g.add()
+		g.add()
+		canary := f.start(2, "spare").runJob("svc.a", 0)
+		for range 2 {
+			time.Sleep(15 * time.Second)
+			for range 2 {
+				g.addNamed(g.kill(0))
+				time.Sleep(2 * time.Second)
+			}
+		}
+		if state := canary.state(); state.starts > 0 {
+			t.Errorf("the job of the canary is %+v, want no start", state)
+		}
+	})
+}
+
+// After a failure of the job, a client releases the lease, and pauses before it asks again.
+func TestCanaryGetsAJobThatKeepsFailingInTheStableInstances(t *testing.T) {
+	pool := favoredGroups["stable instances of a pool"]
+	withFenced(t, pool.invoke, routertest.Service("svc", pool.fields), func(t *testing.T, f *fenced) {
+		stable := []*instance{f.start(0, "east-0"), f.start(1, "east-1")}
+		pausedUntil := make([]time.Duration, len(stable))
+		var canary *job
+		for deadline := f.now() + 15*time.Second; canary == nil || canary.state().starts == 0; time.Sleep(100 * time.Millisecond) {
+			if f.now() > deadline {
+				t.Fatal("the job has failed in the stable instances for 15 s, want the canary to have started it")
+			}
+			for i, worker := range stable {
+				if f.now() < pausedUntil[i] {
+					continue
+				}
+				lease, err := worker.Call("wamp.service.lease", "svc.a")
+				f.must(err)
+				if lease.Args[0].(map[string]any)["held"] == true {
+					_, err = worker.Call("wamp.service.release", "svc.a")
+					f.must(err)
+					pausedUntil[i] = f.now() + 2*time.Second
+				}
+			}
+			if canary == nil {
+				canary = f.start(2, "spare").runJob("svc.a", 0)
+			}
+		}
+	})
+}

@@ -102,25 +102,3 @@ func Missing[P any](wanted iter.Seq[P], registered, optional func(P) bool, compa
 	slices.SortFunc(missing, compare)
 	return slices.CompactFunc(missing, func(a, b P) bool { return compare(a, b) == 0 })
 }
-
-// Difference counts the procedures that would be gained and lost by switching from one instance to another.
-type Difference struct {
-	// Gained counts the procedures that only the new instance has registered, and Lost those that only the old one has.
-	Gained, Lost int
-}
-
-// CountDifference counts how many of the given procedures a switch between two instances would gain and lose. The functions
-// from and to report whether the old and the new instance have registered a procedure.
-func CountDifference[P any](procedures []P, from, to func(P) bool) (d Difference) {
-	for _, procedure := range procedures {
-		had := from(procedure)
-		has := to(procedure)
-		if has && !had {
-			d.Gained++
-		}
-		if had && !has {
-			d.Lost++
-		}
-	}
-	return d
-}

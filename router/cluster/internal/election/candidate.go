@@ -1,6 +1,7 @@
 package election
 
 import (
+	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/router/cluster/internal/standing"
@@ -124,10 +125,7 @@ func (m *Machine) candidate(p *registry.Procedure, e *registry.Entry) *candidate
 	s := el.candidates[e.Session]
 	if s == nil {
 		s = &candidateState{instanceInfo: m.nameOf(e.Session)}
-		if el.candidates == nil {
-			el.candidates = map[wamp.ID]*candidateState{}
-		}
-		el.candidates[e.Session] = s
+		put(&el.candidates, e.Session, s)
 		m.session(e.Session).elections[p.Key] = struct{}{}
 	}
 	c := &candidate{
@@ -335,17 +333,12 @@ func (m *Machine) Reregister(p *registry.Procedure, e *registry.Entry, position 
 }
 
 // Candidacies returns the services for which a local session takes part in the election of the active instance.
-func (m *Machine) Candidacies(session wamp.ID) (services []Key) {
+func (m *Machine) Candidacies(session wamp.ID) []Key {
 	s := m.sessions[session]
 	if s == nil {
 		return nil
 	}
-	for _, key := range sortedKeys(s.elections) {
-		if key.IsService() {
-			services = append(services, key)
-		}
-	}
-	return services
+	return slices.DeleteFunc(sortedKeys(s.elections), func(key Key) bool { return !key.IsService() })
 }
 
 // HasEndedRegistrations reports whether this router still replicates a registration that has ended, as it does during the callee's

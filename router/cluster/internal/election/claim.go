@@ -62,10 +62,7 @@ func (m *Machine) mustYieldToCompetitor(c *candidate, resumes bool, except *tenu
 // in different elections. resumes is true if e was active and only needs a new term. In that case an already active t has no
 // priority, so that e can ask for votes before any standby does.
 func precedes(t tenure.Record, e *registry.Entry, resumes bool) bool {
-	if t.Phase != standing.Claiming {
-		return !resumes
-	}
-	if resumes != (t.Cause == standing.Recovered) {
+	if t.Phase != standing.Claiming || resumes != (t.Cause == standing.Recovered) {
 		return !resumes
 	}
 	return cmp.Or(cmp.Compare(t.Position, e.Place()), cmp.Compare(t.Session, e.Session)) < 0

@@ -185,10 +185,7 @@ func (m *Machine) findBetterStandbys(el *election, list *registry.CalleeList, ho
 		if !challenges {
 			continue
 		}
-		if found == nil {
-			found = map[wamp.ID]pendingTakeover{}
-		}
-		found[e.Session] = pendingTakeover{since: since, dueAt: dueAt}
+		put(&found, e.Session, pendingTakeover{since: since, dueAt: dueAt})
 	}
 	return found
 }
@@ -230,19 +227,21 @@ func (m *Machine) computeTakeoverTime(el *election, holder, standby *registry.En
 	other := m.proceduresByInstance[el.key][standby.Session]
 	refused := standby.Standing().Refused
 	hasMore := m.requiredProcedureCount(el.key, standby) > m.requiredProcedureCount(el.key, holder) && len(lackedBy(own, other)) <= refused
-	listed := succession.CountDifference(needed.inManifest, own.serves, other.serves)
-	earlier := succession.CountDifference(needed.previouslyServed, own.serves, other.serves)
+	addsListed := countServedOnlyBy(other, own, needed.inManifest)
+	dropsListed := countServedOnlyBy(own, other, needed.inManifest)
+	addsEarlier := countServedOnlyBy(other, own, needed.previouslyServed)
+	dropsEarlier := countServedOnlyBy(own, other, needed.previouslyServed)
 	// A user may have chosen the active instance, by a switchover or drain, although it lacks procedures of its predecessor.
 	// Ignore those procedures in a standby that was already registered then, so that it does not undo the user's choice.
 	if cause := holder.Standing().Cause; cause == standing.Switchover || cause == standing.InstanceDrained {
 		if standby.Place() <= holder.Standing().Horizon {
-			earlier.Gained = 0
+			addsEarlier = 0
 		}
 	}
 	// With the policy single, an instance may lack a procedure only because the other instance registered it first, so allow
 	// for refused registrations.
-	gains := func(d succession.Difference) bool { return d.Gained > holder.Standing().Refused && d.Lost <= refused }
-	restores := gains(listed) || (listed.Lost <= refused && gains(earlier))
+	ownRefused := holder.Standing().Refused
+	restores := dropsListed <= refused && (addsListed > ownRefused || (addsEarlier > ownRefused && dropsEarlier <= refused))
 	t := &el.history.releaseFailures
 	switch {
 	case !hasMore && (!restores || el.history.hasServedAll):
@@ -255,6 +254,16 @@ func (m *Machine) computeTakeoverTime(el *election, holder, standby *registry.En
 		return other.lastAddedAt.Add(registrationQuietPeriod), true
 	}
 	return since, true
+}
+
+// countServedOnlyBy returns how many of the given procedures the first instance serves and the second does not.
+func countServedOnlyBy(first, second *instanceProcedures, procedures []Key) (count int) {
+	for _, procedure := range procedures {
+		if first.serves(procedure) && !second.serves(procedure) {
+			count++
+		}
+	}
+	return count
 }
 
 // takeoverTime reports whether the last comparison found that standby has a better set of procedures than the active instance

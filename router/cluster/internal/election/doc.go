@@ -13,8 +13,7 @@
 //     record, which only its own router writes. Candidates are ordered by their first registration; the field Place is a
 //     position in this order of succession.
 //   - A candidate is drained if spec.traffic gives it no calls, and barred if its role may not register a required procedure
-//     (permission.go). Its record has one flag for both, and one for all causes of exclusiveness; flagcauses.go separates the
-//     causes.
+//     (permission.go). Its record has one flag for both; flagcauses.go separates the causes.
 //   - Package tenure defines claim, tenure, term, scope, holder, lease and overlap. The scope of a tenure is the set of
 //     procedures that its router declared for the election when the tenure began. The holder gets the calls. In a pool all
 //     instances get calls, so the election only decides which of the instances that request the lease runs the job.
@@ -81,7 +80,8 @@
 //     A bar caused by another role's registration outlasts that registration. A session whose registration was revoked for
 //     lack of permission gets no lease (permission.go).
 //   - An exclusive holder stays exclusive after its declaration is deleted. A candidate that claims while the lease of a
-//     deleted declaration lasts is exclusive too (flagcauses.go).
+//     deleted declaration lasts is exclusive too (see applyNoFailover).
+//   - A lease is never shortened, so one from before an edit of leaseDuration lasts its whole time.
 //
 // If a flag is not recomputed each time that its candidate is evaluated, its comment must say what clears it.
 //

@@ -30,12 +30,10 @@ func (m *Machine) noteEjection(c *candidate) {
 		return
 	}
 	c.ejection.pending = true
-	own := m.proceduresByInstance[c.key][c.entry.Session]
-	if own == nil {
-		return
-	}
-	for procedure := range own.ejected {
-		add(&c.ejection.procedures, procedure)
+	if own := m.proceduresByInstance[c.key][c.entry.Session]; own != nil {
+		for procedure := range own.ejected {
+			add(&c.ejection.procedures, procedure)
+		}
 	}
 }
 

@@ -75,8 +75,10 @@ func (m *Machine) advanceActiveInstance(c *candidate) {
 	case !m.mayComplete(c, next):
 		m.setAcceptsCallbacks(c, m.needsCallbacks(c) || (next.Reelects && m.mergeAwaitsCalls(c)))
 		c.next.Idle = next.Reelects && (m.callsToFinish(c).Done() || m.isMergeDeadlocked(c))
-		if next.cause == standing.Ejected {
-			m.endStreamsOfEjected(c)
+		// No standby may become active beside the streams of an exclusive instance, so a hung stream of an ejected one would
+		// keep all calls waiting for finishWithin. A callee that cannot be interrupted is still waited for.
+		if next.cause == standing.Ejected && c.list.Exclusive {
+			m.endStreams(c.callee(), m.openCallsOf(c).Streams(), ejectedReason)
 		}
 		m.poll(c)
 	default:
@@ -311,10 +313,7 @@ func (m *Machine) openCallsOfSession(c *candidate) sessionOpenCalls {
 	for key := range m.sessions[session].finishing {
 		all.Add(m.callsToFinish(m.find(key, session)))
 	}
-	if m.cache.openCalls == nil {
-		m.cache.openCalls = map[wamp.ID]sessionOpenCalls{}
-	}
-	m.cache.openCalls[session] = all
+	put(&m.cache.openCalls, session, all)
 	return all
 }
 

@@ -133,14 +133,13 @@ func isFailing(e *registry.Entry) bool { return e.Unreachable() || e.EjectedUnti
 func (m *Machine) noteNewActiveInstance(el *election, list *registry.CalleeList, holder *registry.Entry) {
 	h := &el.history
 	m.forgetUnregistered(el)
-	own := m.proceduresByInstance[el.key][holder.Session]
 	cause := holder.Standing().Cause
 	replaced := list.Find(func(e *registry.Entry) bool { return e.Session == h.lastActive && !e.Left() })
 	// Remember the previous active instance's procedures, so that a standby that restores them can take over. But not if
 	// that instance was replaced while healthy: it and its successor could each lack a procedure of the other, and would
 	// keep replacing each other.
 	if cause == standing.Registered && replaced != nil {
-		h.trackReleaseFailures(own)
+		h.trackReleaseFailures(m.proceduresByInstance[el.key][holder.Session])
 	} else {
 		h.rememberServed(m.now)
 	}
@@ -154,10 +153,8 @@ func (m *Machine) noteNewActiveInstance(el *election, list *registry.CalleeList,
 	h.unregistered = nil
 	h.servedVersion++
 	h.activeProcedures = map[Key]struct{}{}
-	if own != nil {
-		for procedure := range own.procedures {
-			h.activeProcedures[procedure] = struct{}{}
-		}
+	for _, procedure := range m.proceduresOf(el.key, holder.Session) {
+		h.activeProcedures[procedure] = struct{}{}
 	}
 }
 
@@ -204,10 +201,7 @@ func (m *Machine) historyOfNewService(procedure, former Key) (history *serviceHi
 // addPreviouslyServed adds a procedure that a configuration change has moved to this service. at is when its old service
 // last served it. If this service's active instance lacks the procedure, a standby that has it may then take over.
 func (h *serviceHistory) addPreviouslyServed(procedure Key, at time.Time) {
-	if h.previouslyServed == nil {
-		h.previouslyServed = map[Key]time.Time{}
-	}
-	h.previouslyServed[procedure] = at
+	put(&h.previouslyServed, procedure, at)
 	h.hasServedAll = false
 }
 
@@ -215,11 +209,8 @@ func (h *serviceHistory) addPreviouslyServed(procedure Key, at time.Time) {
 // of them, a standby that has them may then take over.
 func (h *serviceHistory) rememberServed(now time.Time) {
 	h.expirePreviouslyServed(now)
-	if h.previouslyServed == nil {
-		h.previouslyServed = map[Key]time.Time{}
-	}
 	for procedure := range h.activeProcedures {
-		h.previouslyServed[procedure] = now
+		put(&h.previouslyServed, procedure, now)
 	}
 }
 

@@ -149,10 +149,7 @@ func (m *Machine) addInstanceProcedure(service, procedure Key, e *registry.Entry
 	}
 	m.noteServed(service, procedure, e.Session, true)
 	if e.EjectedUntil != 0 {
-		if r.ejected == nil {
-			r.ejected = map[Key]uint32{}
-		}
-		r.ejected[procedure] = e.EjectedUntil
+		put(&r.ejected, procedure, e.EjectedUntil)
 	}
 }
 

@@ -239,12 +239,8 @@ func (m *Machine) StopJobs(id wamp.ID) (leased bool) {
 			m.wakeSession(key, id)
 		}
 	}
-	for key := range s.elections {
-		if m.hasLease(key, id) {
-			return true
-		}
-	}
-	return false
+	leased, _ = m.LeasesOf(id)
+	return leased
 }
 
 // mustStopJob reports whether the active instance c is asked to stop its background job.
@@ -316,10 +312,7 @@ func (s *leaseState) recordGrant(job Key, grant LeaseResult) {
 		delete(s.lastGrants, job)
 		return
 	}
-	if s.lastGrants == nil {
-		s.lastGrants = map[Key]LeaseResult{}
-	}
-	s.lastGrants[job] = grant
+	put(&s.lastGrants, job, grant)
 }
 
 func (m *Machine) answer(r *leaseRequest, grant LeaseResult) {

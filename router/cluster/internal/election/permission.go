@@ -88,8 +88,6 @@ func (m *Machine) comparePermissions(el *election) {
 	}
 }
 
-func (m *Machine) lacksPermission(c *candidate) bool { return c.forbidden != forbiddenProcedures{} }
-
 // mayRegister reports whether the role of session may register procedure. It is true if the session or the permissions are
 // unknown.
 func (m *Machine) mayRegister(session wamp.ID, procedure Key) bool {
@@ -139,17 +137,13 @@ func (m *Machine) MissingPermissions(service Key, role string) []Key {
 // session's. A pattern is meant for a role if the role has a permission with exactly that pattern, may register the whole
 // service, and has been used by an instance. A much broader permission, such as an administrator's, is no such evidence.
 func (m *Machine) patternsOfOtherRoles(s *service, session wamp.ID) []Key {
-	info, ok := m.table.Sessions.Get(session)
-	if !ok {
-		return nil
-	}
 	ownsService := func(role string) bool {
 		_, used := s.roles[role]
 		return used && m.roleCovers(role, s)
 	}
 	return slices.DeleteFunc(slices.Clone(s.scope.Patterns), func(pattern Key) bool {
 		owners := m.rules.Owners(pattern.Realm, pattern.Match, pattern.URI)
-		return slices.Contains(owners, info.AuthRole) || !slices.ContainsFunc(owners, ownsService)
+		return slices.Contains(owners, m.roleOf(session)) || !slices.ContainsFunc(owners, ownsService)
 	})
 }
 

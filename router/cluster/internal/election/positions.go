@@ -72,15 +72,12 @@ func (m *Machine) notePosition(el *election, list *registry.CalleeList, e *regis
 }
 
 func (m *Machine) rememberPosition(el *election, p RememberedPosition) {
-	if el.positions == nil {
-		el.positions = map[uint64]RememberedPosition{}
-	}
 	if len(el.positions) >= maxPositions {
 		maps.DeleteFunc(el.positions, func(_ uint64, old RememberedPosition) bool { return !m.now.Before(old.until) })
 	}
 	if len(el.positions) < maxPositions {
 		p.until = m.now.Add(p.Remaining)
-		el.positions[p.Identity] = p
+		put(&el.positions, p.Identity, p)
 	}
 }
 

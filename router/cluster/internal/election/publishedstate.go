@@ -45,7 +45,7 @@ func (m *Machine) applyConfiguration(c *candidate) {
 	}
 	s.Deferring = false
 	s.Declared = true
-	s.Exclusive = exclusiveReasons{declared: c.declared.Exclusive, pool: m.isPool(c.key)}.applies()
+	s.Exclusive = c.declared.Exclusive || m.isPool(c.key) // a pool must not run its job on both sides of a split
 	if s.Left {
 		return
 	}
@@ -131,9 +131,11 @@ func (m *Machine) applyNoFailover(c *candidate) {
 	s := &c.next
 	leased := !c.list.Open() && (m.leaseCovers(c.key, c) || (s.Exclusive && m.mayMissLeases()))
 	declared := leased || needsElectionWithoutFailover(c)
-	exclusive := exclusiveReasons{keptAfterDeletion: declared && s.Exclusive, assumedFromLease: leased && c.list.Holder() == nil}
+	// An exclusive callee stays so, because the application still uses its terms as fencing tokens. If only a lease is left,
+	// it is unknown whether the deleted settings were exclusive, so a new callee is treated as if they were.
+	exclusive := (declared && s.Exclusive) || (leased && c.list.Holder() == nil)
 	*s = standing.Standing{
-		Declared: declared, Exclusive: exclusive.applies(),
+		Declared: declared, Exclusive: exclusive,
 		Unreachable: s.Unreachable, Left: s.Left, Drained: s.Drained, Tenure: s.Tenure,
 	}
 }

@@ -178,11 +178,10 @@ func (m *Machine) Pending(key Key) bool {
 // NotifyWhenDone reports whether an election has queued work, and does not block. If so, the election is listed in
 // Out.Processed when that work is done.
 func (m *Machine) NotifyWhenDone(key Key) (pending bool) {
-	el := m.elections[key]
-	if el == nil || !el.queued {
+	if !m.Pending(key) {
 		return false
 	}
-	el.notifyWhenDone = true
+	m.elections[key].notifyWhenDone = true
 	return true
 }
 

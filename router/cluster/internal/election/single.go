@@ -27,16 +27,13 @@ type refusedRegister struct {
 // another session has registered it.
 func (m *Machine) NoteRefused(service, procedure Key, session wamp.ID) {
 	own := m.refusals[session]
-	if own == nil {
-		own = map[Key]refusedRegister{}
-		m.refusals[session] = own
-	}
 	last, known := own[procedure]
 	// Prune only when the size is a power of two, so that the amortized cost per refusal is constant.
 	if !known && len(own)&(len(own)-1) == 0 {
 		maps.DeleteFunc(own, func(_ Key, r refusedRegister) bool { return !m.now.Before(r.until) })
 	}
-	own[procedure] = refusedRegister{until: m.now.Add(refusalTTL), repeated: m.now.Before(last.until)}
+	put(&own, procedure, refusedRegister{until: m.now.Add(refusalTTL), repeated: m.now.Before(last.until)})
+	m.refusals[session] = own
 	if own[procedure].repeated != last.repeated {
 		m.wakeSession(service, session)
 	}

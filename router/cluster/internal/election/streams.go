@@ -81,15 +81,6 @@ func (m *Machine) endCallsOfLostTerm(c *candidate) {
 	}
 }
 
-// endStreamsOfEjected ends the streams of an exclusive active instance that was ejected for failing calls. No standby may
-// become active while they run, so a hung stream would keep all calls waiting for finishWithin. A callee that cannot be
-// interrupted is still waited for.
-func (m *Machine) endStreamsOfEjected(c *candidate) {
-	if c.list.Exclusive {
-		m.endStreams(c.callee(), m.openCallsOf(c).Streams(), ejectedReason)
-	}
-}
-
 func (m *Machine) endStreams(callee contract.StreamingCallee, streams []wamp.ID, reason string) {
 	if len(streams) > 0 {
 		m.Out.Callbacks = append(m.Out.Callbacks, func() { callee.EndStreams(streams, reason) })

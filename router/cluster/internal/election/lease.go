@@ -243,6 +243,24 @@ func (m *Machine) StopJobs(id wamp.ID) (leased bool) {
 	return leased
 }
 
+// LeasesOf reports whether a local session holds any lease, the permission to run a background job. holdsCalls is true if,
+// after a failover, calls would wait for such a lease to end. That is so for every lease except that of a load-balanced
+// service, whose calls need no election.
+func (m *Machine) LeasesOf(session wamp.ID) (leased, holdsCalls bool) {
+	s := m.sessions[session]
+	if s == nil {
+		return false, false
+	}
+	for key := range s.elections {
+		holder, _ := m.LeaseOf(key)
+		if holder == session {
+			leased = true
+			holdsCalls = holdsCalls || !m.isPool(key)
+		}
+	}
+	return leased, holdsCalls
+}
+
 // mustStopJob reports whether the active instance c is asked to stop its background job.
 func (m *Machine) mustStopJob(c *candidate) bool {
 	return c.phase != Active || c.next.Left || m.sessions[c.entry.Session].jobsMustStop

@@ -18,13 +18,10 @@ func inSummary(w Work, e Entry) bool {
 	return e == ours || e == counterpart || e == rival(ours, Nexus) || e == rival(ours, Baseline) || e == rival(ours, Unencrypted)
 }
 
-// noCounterpart stands in place of the ratio for a work that nats-server cannot do.
-const noCounterpart = "no counterpart"
-
 // bar is a row of the chart.
 type bar struct {
 	label string
-	share float64 // of nats-server's CPU time; 0 if the work has no counterpart
+	share float64 // of nats-server's CPU time
 	value string  // the share as the table has it
 }
 
@@ -34,19 +31,16 @@ func (cfg Config) summarize(results Results) error {
 	for _, w := range Works {
 		e := w.entries()[0]
 		reports := results.Works[w.Work]
-		counterpart, exists := w.counterpart(e)
+		counterpart, _ := w.counterpart(e)
 		share, compared := ratio(reports[e], reports[counterpart], cost)
-		if !w.summary || len(reports[e]) == 0 || exists && !compared {
+		if !w.summary || len(reports[e]) == 0 || !compared {
 			continue
 		}
 		if bars == nil {
 			fmt.Fprint(cfg.Out, "\n| work | payload | transport | calls or events a second | CPU time for each | CPU relative to nats-server | CPU relative to nexus |\n|---|---|---|---|---|---|---|\n")
 		}
 		value := fmt.Sprintf("%.2f", share)
-		switch {
-		case !exists:
-			value = noCounterpart
-		case counterpart.Server == Queue:
+		if counterpart.Server == Queue {
 			value += " (JetStream)"
 		}
 		name := cfg.rowName(w.Work, e)

@@ -8,14 +8,13 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
-	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
 func TestSummaryComparesLikeWithLike(t *testing.T) {
 	// Each server has a time of its own, so a ratio shows which one was compared.
 	perCall := map[string]time.Duration{Ours: 10 * time.Microsecond, NATS: 20 * time.Microsecond, Queue: 40 * time.Microsecond, Nexus: 100 * time.Microsecond}
 	results := Results{Works: map[Work]map[Entry][]*load.Report{}}
-	for _, w := range []Work{one, saturatedPool(10), events(64, 1, 45, wire.Converted)} {
+	for _, w := range []Work{one, saturatedPool(10)} {
 		results.Works[w] = map[Entry][]*load.Report{}
 		for _, e := range w.entries() {
 			if d := perCall[e.Server]; d > 0 && inSummary(w, e) {
@@ -36,9 +35,8 @@ func TestSummaryComparesLikeWithLike(t *testing.T) {
 	for _, want := range []string{
 		"1x1 | 16 B | rawsocket/msgpack | 1 k | 10 µs | 0.50 | 0.10 |",
 		"10 callees | 1 record | rawsocket/json | 1 k | 10 µs | 0.25 (JetStream) | - |",
-		"json to msgpack | 1 k | 10 µs | no counterpart | - |",
 		"| wamp-router | 10 µs | 30 µs |\n| nats-server | 20 µs | 60 µs |\n| nexus | 100 µs | 300 µs |",
-		">0.50<", ">0.25 (JetStream)<", ">no counterpart<",
+		">0.50<", ">0.25 (JetStream)<",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the summary lacks %q:\n%s", want, &out)

@@ -138,7 +138,7 @@ var Works = []struct {
 	{events(64, 1, 45, wire.RawJSON), 1, true},
 	{events(16, 100, 1, wire.RawJSON), 0.5, true},
 	{events(16, 2000, 1, wire.RawJSON), 0.5, true},
-	{events(64, 1, 45, wire.Converted), 0, true},
+	{events(64, 1, 45, wire.Converted), 0, false},
 }
 
 // Entry is one who does the work: a server, the protocol of its clients, and its replicas. With two,

@@ -17,7 +17,7 @@ from typing import Any
 
 from ._errors import INVALID_PAYLOAD, PAYLOAD_SIZE_EXCEEDED, PayloadError
 from ._models import BINARY, as_objects, dump, is_model
-from ._options import warn_once
+from ._options import Options, warn_once
 
 WELCOME = 2
 GOODBYE = 6
@@ -81,6 +81,8 @@ def _to_json(value: Any) -> Any:
         return str(value)
     if is_model(value):
         return _dump_once(value)
+    if isinstance(value, Options):
+        return value._to_data()
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     raise TypeError(f"a value of type {type(value).__name__} cannot be sent")

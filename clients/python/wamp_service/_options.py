@@ -30,6 +30,10 @@ class Options:
         """Returns the options that are set, under their names in WAMP."""
         raise NotImplementedError
 
+    def _to_data(self) -> dict[str, Any]:
+        """Returns the fields to send if these options are an argument or a result."""
+        return {field.name: getattr(self, field.name) for field in dataclasses.fields(self)}  # type: ignore[arg-type]
+
     @staticmethod
     def _field_for(keyword: str) -> str | None:
         """Returns the field that a program may have meant with a keyword argument, or None."""

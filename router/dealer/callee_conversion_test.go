@@ -56,6 +56,20 @@ func TestCalleeThatLeavesDuringTheConversionHasNotReceivedTheCall(t *testing.T) 
 	}
 }
 
+// After ErrBusy, the call waits until the callee has read its earlier messages.
+func TestCallWaitsIfTheCalleeBecomesFullDuringTheConversion(t *testing.T) {
+	callee, conn := joinConvertingCallee(t, nil)
+	conn.onConversion = func() { conn.SetFull(true) }
+	var caller answers
+	err := callee.Deliver(largeJSONDelivery(&caller))
+	if !errors.Is(err, cluster.ErrBusy) {
+		t.Errorf("Deliver returned %v, want %v", err, cluster.ErrBusy)
+	}
+	if sent := types(conn.Sent()); sent != "" || len(caller) > 0 {
+		t.Errorf("the callee was sent %q and the caller %d answers, want nothing", sent, len(caller))
+	}
+}
+
 func TestQueuedCallIsConvertedBeforeItCountsAsAnInvocation(t *testing.T) {
 	callee, conn := joinConvertingCallee(t, map[string]any{"concurrency": 1})
 	var first, second answers

@@ -91,3 +91,13 @@ func TestTitleAndEstimateAreThoseOfTheREADME(t *testing.T) {
 		}
 	}
 }
+
+func TestFarewellSelectsTheClusterBeforeItRemovesAnything(t *testing.T) {
+	var out strings.Builder
+	d := &Demo{Screen: NewScreen(&out), Cluster: &Cluster{Kubeconfig: "/lab/config"}}
+	d.Farewell()
+	before, _, found := strings.Cut(out.String(), "uninstall")
+	if !found || !strings.Contains(before, "export KUBECONFIG=/lab/config") {
+		t.Errorf("want the export of KUBECONFIG before the commands that remove the demonstration, got:\n%s", out.String())
+	}
+}

@@ -38,12 +38,12 @@ func (d *Demo) Farewell() {
 		d.Command("make kube-down   # removes the cluster")
 		return
 	}
+	// This comes first, because the next commands would otherwise delete from the cluster of the shell's own context.
+	d.Command("export KUBECONFIG=" + d.Cluster.Kubeconfig)
 	d.Say("To remove them:")
 	for line := range strings.Lines(RemoveCommands) {
 		d.Command(strings.TrimSpace(line))
 	}
-	d.Say("To watch them:")
-	d.Command("export KUBECONFIG=" + d.Cluster.Kubeconfig)
 }
 
 // NextStep points to the tutorial.

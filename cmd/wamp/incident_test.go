@@ -35,6 +35,10 @@ func TestLookAfterAnIncident(t *testing.T) {
 
 	c.join(0, "one", "com.orders.place", answerNothing)
 	c.join(0, "two", "com.orders.place", answerNothing)
+	shows(t, "status -o json", `"summary": "All clients depend on dev-0"`)
+	if _, out, _ := execute(t, "", "status"); strings.Contains(out, "All clients depend on") {
+		t.Errorf("the text of status warns of two sessions at one router, although chance often puts them there:\n%s", out)
+	}
 	for range 4 {
 		c.join(0, "", "", nil)
 	}

@@ -95,6 +95,9 @@ type Problem struct {
 	// Calls holds the call counts if Reason is CallsUnserved, CallsFail or CallsSlow. It is nil if the problem is that one
 	// callee rejects most of its calls with standard WAMP errors.
 	Calls *CallCounts `json:"calls,omitempty"`
+
+	// coincidence is true for a risk that clients often cause by choosing their routers at random.
+	coincidence bool
 }
 
 // Title returns a one-line heading that names the affected service, procedure or realm, followed by p.Summary.

@@ -17,8 +17,7 @@ func chanceOfOneRouter(sessions, routers int) float64 {
 }
 
 // SingleRouterRisks returns a warning for each service whose instances are all connected to one router although others are
-// ready, and a warning if that is true of all clients, and they are too many for a coincidence. states maps the name of each
-// responding router to its state.
+// ready, and a warning if that is true of all clients. states maps the name of each responding router to its state.
 //
 // These are risks, not faults: a load balancer causes them by chance, and all calls are served. So they have no Reason,
 // raise no alert, and do not fail `status --check`.
@@ -40,11 +39,12 @@ func SingleRouterRisks(services []v1alpha1.RouterServiceState, states map[string
 	}
 	var found []Problem
 	// A router that did not respond may have clients.
-	if len(occupied) == 1 && len(states) >= members && chanceOfOneRouter(states[occupied[0]].Sessions, ready) < maxChance {
+	if len(occupied) == 1 && len(states) >= members && states[occupied[0]].Sessions > 1 {
 		found = append(found, Problem{
 			Summary: "All clients depend on " + occupied[0],
 			Text: fmt.Sprintf("All %d sessions are connected to that router, and are disconnected together if it is lost. "+
 				"Give clients the addresses of all routers, or that of a load balancer.", states[occupied[0]].Sessions),
+			coincidence: chanceOfOneRouter(states[occupied[0]].Sessions, ready) >= maxChance,
 		})
 	}
 	for i := range services {
@@ -63,4 +63,9 @@ func SingleRouterRisks(services []v1alpha1.RouterServiceState, states map[string
 		})
 	}
 	return found
+}
+
+// ShownRisks returns the risks to display: those that chance does not explain. JSON output has all risks.
+func ShownRisks(risks []Problem) []Problem {
+	return slices.DeleteFunc(slices.Clone(risks), func(p Problem) bool { return p.coincidence })
 }

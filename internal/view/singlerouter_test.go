@@ -33,7 +33,7 @@ func TestConcentrations(t *testing.T) {
 			service.Instances = append(service.Instances, v1alpha1.RouterInstanceState{RouterCalleeState: v1alpha1.RouterCalleeState{Replica: string(router)}})
 		}
 		var got []string
-		for _, problem := range SingleRouterRisks([]v1alpha1.RouterServiceState{service}, states) {
+		for _, problem := range ShownRisks(SingleRouterRisks([]v1alpha1.RouterServiceState{service}, states)) {
 			got = append(got, problem.Title())
 		}
 		if !slices.Equal(got, c.want) {

@@ -191,7 +191,7 @@ func (h *hub) risks() []problemView {
 		card.Severity = atRisk
 		out = append(out, card)
 	}
-	for _, problem := range view.NewProblems(view.SingleRouterRisks(live, h.routerStates())).Problems {
+	for _, problem := range view.NewProblems(view.ShownRisks(view.SingleRouterRisks(live, h.routerStates()))).Problems {
 		card := newProblemView(&problem)
 		card.Severity = atRisk
 		if problem.Service == "" {

@@ -313,7 +313,7 @@ func (s *Status) Write(w io.Writer) error {
 	}
 	writeProblems(w, "Problems of procedures and services:", s.Problems, s.MoreProblems)
 	writeProblems(w, "Notices:", s.Notices, 0)
-	writeProblems(w, "Risks:", s.Risks, 0)
+	writeProblems(w, "Risks:", view.ShownRisks(s.Risks), 0)
 	fmt.Fprintln(w)
 	if err := s.writeRouters(w); err != nil {
 		return err

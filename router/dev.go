@@ -89,6 +89,7 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 	source := &devSource{replicas: cfg.Replicas, client: http.Client{Transport: &http.Transport{}}}
 	d := &Dev{page: ui.New(source), source: source, restarts: map[string]chan restartRequest{}, started: make(chan struct{})}
 	defer close(d.started)
+	problems := &sharedProblems{foundBy: map[string]map[string]bool{}}
 	var join []string
 	for i := range cfg.Replicas {
 		name := fmt.Sprintf("dev-%d", i)
@@ -109,9 +110,10 @@ func StartDev(cfg DevConfig) (*Dev, error) {
 		r, err := Start(Config{
 			Configuration: c, Documents: docs, Version: cfg.Version, Limits: cfg.Limits, HandshakeTimeout: cfg.HandshakeTimeout, Pprof: cfg.Pprof, PromptRefusals: cfg.PromptRefusals,
 			AuthenticatorWait: cfg.AuthenticatorWait, Development: true,
-			Page:       d.handler(),
-			openRealms: cfg.OpenRealms,
-			Logger:     cfg.Logger.With("replica", name),
+			Page:             d.handler(),
+			openRealms:       cfg.OpenRealms,
+			documentProblems: problems,
+			Logger:           cfg.Logger.With("replica", name),
 		})
 		if err != nil {
 			d.Close()

@@ -1,6 +1,7 @@
 package router
 
 import (
+	"log/slog"
 	"strings"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -38,7 +39,7 @@ func (r *Router) apply(docs *config.Documents, err error) {
 		r.log.Error("documents are invalid: no realm is served until they are corrected", "error", err)
 	default:
 		now.Error = err.Error()
-		r.log.Error("documents are invalid, the previous ones stay in use", "error", err, "hash", now.Hash)
+		r.logDocumentProblem(slog.LevelError, "documents are invalid, the previous ones stay in use", "error", err, "hash", now.Hash)
 	}
 	r.documentsStatus.Store(&now)
 	if !r.hasReadDocuments() {
@@ -71,9 +72,9 @@ func (r *Router) serveDocuments(docs *config.Documents, declared map[cluster.Pro
 		rules := auth.CompileWith(realm, options)
 		for _, problem := range rules.Problems() {
 			if problem.Issuer != "" {
-				r.log.Error("tokens cannot be verified", "realm", problem.Realm, "issuer", problem.Issuer, "error", problem.Message)
+				r.logDocumentProblem(slog.LevelError, "tokens cannot be verified", "realm", problem.Realm, "issuer", problem.Issuer, "error", problem.Message)
 			} else {
-				r.log.Error("principal cannot authenticate", "realm", problem.Realm, "authid", problem.AuthID,
+				r.logDocumentProblem(slog.LevelError, "principal cannot authenticate", "realm", problem.Realm, "authid", problem.AuthID,
 					"method", problem.Method, "error", problem.Message)
 			}
 			if len(warnings) < maxWarnings {
@@ -84,18 +85,18 @@ func (r *Router) serveDocuments(docs *config.Documents, declared map[cluster.Pro
 	}
 	for _, procedure := range docs.Procedures {
 		if access[procedure.Spec.Realm] == nil {
-			r.log.Warn("procedure declared in a realm without a WampRealm: it cannot be registered",
+			r.logDocumentProblem(slog.LevelWarn, "procedure declared in a realm without a WampRealm: it cannot be registered",
 				"procedure", procedure.Spec.URI, "realm", procedure.Spec.Realm)
 		}
 	}
 	for _, unknown := range docs.Unknown {
-		r.log.Warn("documents have a field that this version does not know, it has no effect", "unknown", unknown)
+		r.logDocumentProblem(slog.LevelWarn, "documents have a field that this version does not know, it has no effect", "unknown", unknown)
 		if len(warnings) < maxWarnings {
 			warnings = append(warnings, unknown)
 		}
 	}
 	for _, refused := range docs.RefusedByKubernetes() {
-		r.log.Warn("documents have an invalid value, and are served nevertheless", "error", refused)
+		r.logDocumentProblem(slog.LevelWarn, "documents have an invalid value, and are served nevertheless", "error", refused)
 		if len(warnings) < maxWarnings {
 			warnings = append(warnings, refused.Error())
 		}
@@ -127,7 +128,7 @@ func (r *Router) exclusiveWarnings(procedures []*v1alpha1.WampProcedure) (lines 
 	for _, p := range procedures {
 		if f := p.Spec.Failover; f != nil && f.Exclusive {
 			const problem = "failover.exclusive does not hold in a split: set partitionPolicy: Majority in the WampCluster"
-			r.log.Warn(problem, "procedure", p.Spec.URI, "realm", p.Spec.Realm)
+			r.logDocumentProblem(slog.LevelWarn, problem, "procedure", p.Spec.URI, "realm", p.Spec.Realm)
 			lines = append(lines, "procedure "+p.Spec.URI+": "+problem)
 		}
 	}

@@ -3,6 +3,7 @@ package router
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"os"
 
@@ -36,7 +37,7 @@ func (r *Router) planOutgoing(docs *config.Documents) *outgoing.Plan {
 	r.egress.SetEgress(docs.Egress())
 	r.webhooks.Apply(plan)
 	for _, problem := range plan.Problems {
-		r.log.Error("HTTP requests cannot be sent", "error", problem)
+		r.logDocumentProblem(slog.LevelError, "HTTP requests cannot be sent", "error", problem)
 	}
 	return plan
 }

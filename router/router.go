@@ -74,6 +74,8 @@ type Config struct {
 	// openRealms is true if, in the absence of any WampRealm, the realms that procedures and services name are open to
 	// everyone. Only development clusters set it.
 	openRealms bool
+	// documentProblems is shared by the routers of a development cluster, and is nil for all other routers.
+	documentProblems *sharedProblems
 }
 
 // authenticatorWait is how long a client waits for an authenticator that is not registered.

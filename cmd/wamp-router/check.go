@@ -77,11 +77,7 @@ router would misread it, such as a fraction in place of a whole number.`,
 			if file != "" {
 				fmt.Fprintf(cmd.OutOrStdout(), "%s is good\n", file)
 			}
-			summary := pluralize(len(docs.Realms), "realm") + ", " + pluralize(len(docs.Procedures), "procedure")
-			if len(docs.Services) > 0 {
-				summary += ", " + pluralize(len(docs.Services), "service")
-			}
-			fmt.Fprintln(cmd.OutOrStdout(), "good:", summary)
+			fmt.Fprintln(cmd.OutOrStdout(), "good:", countDocuments(docs))
 			return nil
 		},
 	}
@@ -90,6 +86,15 @@ router would misread it, such as a fraction in place of a whole number.`,
 	cmd.Flags().BoolVar(&strict, "strict", false, "fail if there is a warning")
 	cmd.Flags().BoolVar(&externalSecrets, "external-secrets", false, "do not warn of Secrets that are not among the documents")
 	return cmd
+}
+
+// countDocuments returns a text such as "1 realm, 2 procedures".
+func countDocuments(docs *config.Documents) string {
+	text := pluralize(len(docs.Realms), "realm") + ", " + pluralize(len(docs.Procedures), "procedure")
+	if len(docs.Services) > 0 {
+		text += ", " + pluralize(len(docs.Services), "service")
+	}
+	return text
 }
 
 // load reads the manifests at the given paths. If file names a RouterConfiguration, load also checks it and reads the

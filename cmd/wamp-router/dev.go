@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os/signal"
 	"reflect"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -81,6 +83,12 @@ func dev(ctx context.Context, out io.Writer, cfg router.DevConfig) error {
 		return err
 	}
 	printBanner(out, d, cfg, time.Since(began))
+	if len(cfg.Documents) > 0 {
+		// A script may close the output after the banner, and the routers must survive the report of an edit.
+		signal.Ignore(syscall.SIGPIPE)
+		// Nothing waits for this goroutine, because a write to a full pipe would block the exit.
+		go reportEdits(ctx, out, cfg, docs.Hash)
+	}
 	return d.Run(ctx)
 }
 

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,18 +21,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// The operator makes a cluster no worse at any moment of a lasting error (errors), or of a held update (holds).
-// Three consecutive seeds have all faults and all holds. The rest is drawn.
+// The operator makes a cluster no worse at any moment of a lasting error. Three consecutive seeds have all faults, and the
+// rest is drawn. Package simulation tests updates that are held.
 func TestFaultsThatLast(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, seedsForAll, 4*seedsForAll) {
-		for name, play := range map[string]func(*moments){"errors": (*moments).playErrors, "holds": (*moments).playHolds} {
-			t.Run(fmt.Sprintf("%s/seed=%d", name, seed), func(t *testing.T) {
-				t.Parallel()
-				testrun.ReplayOnFailure(t, seed)
-				play(newMoments(t, seed))
-			})
-		}
+		t.Run(fmt.Sprint("errors/seed=", seed), func(t *testing.T) {
+			t.Parallel()
+			testrun.ReplayOnFailure(t, seed)
+			newMoments(t, seed).playErrors()
+		})
 	}
 }
 
@@ -55,8 +52,6 @@ type moments struct {
 	*rand.Rand
 	faults *faults
 	demo   *v1alpha1.WampCluster
-	// kept has the names of the pods that must not be stopped now.
-	kept sync.Map
 	// hasTicket is set once the routers have the ticket of Secret people.
 	hasTicket atomic.Bool
 	// mark is a text that is new in each round. Edits contain it, so that faults can tell new objects from stored ones.
@@ -75,15 +70,9 @@ func newMoments(t *testing.T, seed uint64) *moments {
 	return m
 }
 
-// judge fails the test for a request that stops a kept pod or withdraws the ticket.
+// judge fails the test for a request that withdraws the ticket.
 func (m *moments) judge(request *http.Request) {
-	path, evicts := strings.CutSuffix(request.URL.Path, "/eviction")
-	_, pod, _ := strings.Cut(path, "/pods/")
-	_, kept := m.kept.Load(pod)
-	if kept && (evicts || request.Method == http.MethodDelete) {
-		m.t.Errorf("the operator stops pod %s while the update is held", pod)
-	}
-	if m.hasTicket.Load() && request.Method == http.MethodPatch && strings.HasSuffix(path, "/"+resource.CredentialsName("demo")) {
+	if m.hasTicket.Load() && request.Method == http.MethodPatch && strings.HasSuffix(request.URL.Path, "/"+resource.CredentialsName("demo")) {
 		var published corev1.Secret
 		err := json.Unmarshal([]byte(bodyOf(request)), &published)
 		if err != nil || !bytes.Contains(published.Data[resource.CredentialsFile], []byte(`"alice"`)) {

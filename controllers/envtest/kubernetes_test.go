@@ -226,24 +226,8 @@ func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal i
 			State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "not found"}},
 		}}}
 	}
-	image := pod.Spec.Containers[0].Image
-	if reason, ok := strings.CutPrefix(image, unpulledImage); ok {
-		pod.Status = corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{
-			Name: resource.ContainerName, Image: image, State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}},
-		}}}
-	}
-	if image == rejectedImage {
-		pod.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "SysctlForbidden", Message: "Pod was rejected: forbidden sysctl"}
-	}
 	return pod, admin.Status().Update(ctx, pod)
 }
-
-const (
-	// unpulledImage, followed by a reason, is an image whose pull fails with that reason.
-	unpulledImage = "example.com/unpulled:"
-	// rejectedImage makes the kubelet reject the pod.
-	rejectedImage = "example.com/wamp-router:rejected"
-)
 
 // brokenImage is an image that cannot be had.
 const brokenImage = "example.com/wamp-router:missing"

@@ -1,0 +1,144 @@
+package simulation
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+// editLabel is the pod label with the number of the edit that made the template.
+const editLabel = "edit"
+
+// cluster is a WampCluster with its pods.
+type cluster struct {
+	name string
+	spec v1alpha1.WampClusterSpec
+	pods []*pod
+	// stopped lists the pods that the operator has stopped.
+	stopped []string
+
+	// These fields show the stored objects as of the last tick.
+	status                   v1alpha1.WampClusterStatus
+	set                      appsv1.StatefulSet
+	snapshotHash, adminToken string
+
+	observations
+}
+
+// addCluster creates a WampCluster.
+func (w *world) addCluster(name string, replicas int32, changes ...func(*v1alpha1.WampClusterSpec)) *cluster {
+	defaulted := v1alpha1.WampCluster{Spec: v1alpha1.WampClusterSpec{Replicas: &replicas}}
+	defaulted.Default()
+	c := &cluster{name: name, spec: defaulted.Spec, observations: newObservations()}
+	w.clusters = append(w.clusters, c)
+	w.edit(c, flaw{}, changes...)
+	return c
+}
+
+// startCluster creates the WampCluster demo, and waits until it is ready.
+func (w *world) startCluster(replicas int32, changes ...func(*v1alpha1.WampClusterSpec)) *cluster {
+	w.t.Helper()
+	c := w.addCluster("demo", replicas, changes...)
+	w.awaitUpdate(c, time.Minute)
+	return c
+}
+
+// edit gives a WampCluster a new pod template, which has a flaw unless that is zero.
+func (w *world) edit(c *cluster, f flaw, changes ...func(*v1alpha1.WampClusterSpec)) {
+	w.edits++
+	number := strconv.Itoa(w.edits)
+	w.flaws[number] = f
+	spec := c.spec.DeepCopy()
+	spec.Pod.Labels = map[string]string{editLabel: number}
+	for _, change := range changes {
+		change(spec)
+	}
+	w.setSpec(c, *spec)
+}
+
+func (w *world) setSpec(c *cluster, spec v1alpha1.WampClusterSpec) {
+	w.disturb("%s gets edit %s with the flaw %q", c.name, spec.Pod.Labels[editLabel], w.flawOf(spec.Pod.Labels).name)
+	c.spec = spec
+	c.progressAt = time.Now()
+	w.replace(key{"wampclusters", c.name}, "spec", spec)
+}
+
+// readObjects updates the fields of a cluster that show stored objects.
+func (w *world) readObjects(c *cluster) {
+	before := c.summary()
+	c.status = decode[v1alpha1.WampCluster](w.objects[key{"wampclusters", c.name}]).Status
+	if after := c.summary(); after != before {
+		w.note("%s: %s", c.name, after)
+	}
+	c.set = decode[appsv1.StatefulSet](w.objects[key{"statefulsets", c.name}])
+	c.adminToken = string(w.secret(resource.AdminSecretName(c.name))[resource.AdminToken])
+	snapshot := decode[corev1.ConfigMap](w.objects[key{"configmaps", resource.SnapshotName(c.name, 0)}])
+	c.snapshotHash = v1alpha1.HashDocuments(map[string][]byte{
+		resource.SnapshotFile:    []byte(snapshot.Data[resource.SnapshotFile]),
+		resource.CredentialsFile: w.secret(resource.CredentialsName(c.name))[resource.CredentialsFile],
+	})
+}
+
+func (w *world) secret(name string) map[string][]byte {
+	return decode[corev1.Secret](w.objects[key{"secrets", name}]).Data
+}
+
+func (c *cluster) summary() string {
+	progressing := c.condition(v1alpha1.ConditionProgressing)
+	stalled := c.condition(v1alpha1.ConditionStalled)
+	return strconv.Itoa(int(c.status.ReadyReplicas)) + " ready; Stalled " + stalled.Reason + "; " + progressing.Reason + ": " + progressing.Message
+}
+
+// condition returns a condition of the stored status, or the zero value.
+func (c *cluster) condition(kind string) metav1.Condition {
+	if found := meta.FindStatusCondition(c.status.Conditions, kind); found != nil {
+		return *found
+	}
+	return metav1.Condition{}
+}
+
+func (c *cluster) is(kind string) bool { return c.condition(kind).Status == metav1.ConditionTrue }
+
+func (c *cluster) pod(name string) *pod {
+	if at := slices.IndexFunc(c.pods, func(p *pod) bool { return p.name == name }); at >= 0 {
+		return c.pods[at]
+	}
+	return nil
+}
+
+func (c *cluster) readyPods() (count int) {
+	for _, p := range c.pods {
+		if p.ready {
+			count++
+		}
+	}
+	return count
+}
+
+// isUpdated reports whether all routers have the latest edit, and have been ready with it.
+func (c *cluster) isUpdated() bool {
+	behind := func(p *pod) bool { return !p.hasServed || p.template.Labels[editLabel] != c.spec.Pod.Labels[editLabel] }
+	return len(c.pods) == int(*c.spec.Replicas) && !slices.ContainsFunc(c.pods, behind)
+}
+
+// awaitUpdate waits until all routers are ready with the latest edit, and the status says so.
+func (w *world) awaitUpdate(c *cluster, limit time.Duration) {
+	w.t.Helper()
+	w.await("all routers are ready with the latest edit", limit, func() bool {
+		return c.isUpdated() && c.readyPods() == len(c.pods) && c.is(v1alpha1.ConditionReady)
+	})
+}
+
+// awaitReason waits until a condition has a reason.
+func (w *world) awaitReason(c *cluster, kind, reason string, limit time.Duration) {
+	w.t.Helper()
+	w.await(kind+" has the reason "+reason, limit, func() bool { return c.condition(kind).Reason == reason })
+}

@@ -1,0 +1,186 @@
+package simulation
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+func TestUnusableSecretHoldsAnUpdate(t *testing.T) {
+	for _, f := range secretFlaws {
+		t.Run(f.name, func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				w.writeCertificates()
+				c := w.startCluster(1, withCertificate("web"))
+				repair := w.editWithSecretFlaw(c, f)
+				w.wait(30 * time.Second)
+				w.expectStopped(c)
+				repair()
+				w.awaitUpdate(c, 2*time.Minute)
+			})
+		})
+	}
+}
+
+// Old and new pods mount the same Secret, so the update makes nothing worse.
+func TestExpiryOfTheSameCertificateHoldsNoUpdate(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.writeCertificates()
+		c := w.startCluster(1, withCertificate("web"))
+		w.writeCertificate("web", -time.Hour)
+		w.edit(c, flaw{})
+		w.await("the router is updated", time.Minute, c.isUpdated)
+	})
+}
+
+func TestDryRunThatFailsOnlyForTheNewTemplateHoldsAnUpdate(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(1)
+		w.edit(c, flaw{name: "the patch of a webhook does not apply", refusal: &failure{err: errUnexplained}})
+		w.awaitReason(c, v1alpha1.ConditionProgressing, "NoRoom", 10*time.Second)
+
+		w.beginFault(fault{failure{err: errUnexplained}, "all dry runs", request.isDryRun})
+		w.edit(c, flaw{})
+		w.awaitUpdate(c, time.Minute)
+	})
+}
+
+func withIssuedCertificate(spec *v1alpha1.WampClusterSpec) {
+	spec.Listener.TLS = &v1alpha1.ListenerTLS{Certificate: &v1alpha1.ListenerCertificate{IssuerRef: v1alpha1.IssuerReference{Name: "ca"}}}
+}
+
+// startClusterWithIssuedCertificate starts one router whose certificate comes from cert-manager.
+func (w *world) startClusterWithIssuedCertificate() *cluster {
+	name := resource.CertificateName("demo")
+	w.writeCertificate(name, 24*time.Hour)
+	c := w.addCluster("demo", 1, withIssuedCertificate)
+	w.await("the Certificate exists", time.Minute, func() bool { return w.objects[key{"certificates", name}] != nil })
+	w.replace(key{"certificates", name}, "status", object{"conditions": []object{{"type": "Ready", "status": "True"}}})
+	w.awaitUpdate(c, time.Minute)
+	return c
+}
+
+func TestDeletedSecretOfAnIssuedCertificateHoldsAnUpdate(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startClusterWithIssuedCertificate()
+		w.remove(key{"secrets", resource.CertificateName(c.name)})
+		w.wait(2 * time.Second)
+		w.edit(c, flaw{})
+		w.wait(30 * time.Second)
+		w.expectStopped(c)
+	})
+}
+
+func TestSilentWebhookOfCertManagerHoldsNoScaling(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startClusterWithIssuedCertificate()
+		w.beginFault(writeFault("certificates", failure{errWebhookDown, 30 * time.Second}))
+		w.restartOperator()
+		scaled := c.spec
+		scaled.Replicas = new(int32(2))
+		w.setSpec(c, scaled)
+		w.await("two routers are ready", time.Minute, func() bool { return c.readyPods() == 2 })
+	})
+}
+
+// refuseWrites makes the API server refuse each change of one object.
+func (w *world) refuseWrites(object key, f failure) {
+	w.beginFault(fault{f, fmt.Sprint("writes to ", object), func(r request) bool { return r.Method != http.MethodGet && r.key == object }})
+}
+
+func TestRefusedClientServiceHoldsOnlyAnotherListener(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*v1alpha1.WampClusterSpec)
+		held   bool
+	}{
+		"another port":        {func(spec *v1alpha1.WampClusterSpec) { spec.Listener.Port = 9000 }, true},
+		"no TLS":              {func(spec *v1alpha1.WampClusterSpec) { spec.Listener.TLS = nil }, true},
+		"another certificate": {withCertificate("other"), true},
+		"the PROXY protocol": {func(spec *v1alpha1.WampClusterSpec) {
+			spec.Listener.ProxyProtocol = &v1alpha1.ProxyProtocolOptions{TrustedSources: []string{"192.0.2.0/28"}}
+		}, true},
+		"another image":         {func(spec *v1alpha1.WampClusterSpec) { spec.Image = "example.com/wamp-router:2" }, false},
+		"another drain timeout": {func(spec *v1alpha1.WampClusterSpec) { spec.DrainTimeout = &metav1.Duration{Duration: time.Minute} }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				w.writeCertificates()
+				c := w.startClusterWithIssuedCertificate()
+				// A restarting router reads its configuration again, and needs its port and its certificate.
+				needs := func() map[string]string {
+					config := decode[corev1.ConfigMap](w.objects[key{"configmaps", resource.ConfigName(c.name)}])
+					return map[string]string{
+						"configuration": config.Data[resource.ConfigFile],
+						"NetworkPolicy": string(w.objects[key{"networkpolicies", resource.NetworkPolicyName(c.name)}]),
+						"Certificate":   string(w.objects[key{"certificates", resource.CertificateName(c.name)}]),
+					}
+				}
+				before := needs()
+				w.refuseWrites(key{"services", c.name}, failure{err: errInvalid})
+				w.edit(c, flaw{}, test.change, func(spec *v1alpha1.WampClusterSpec) {
+					spec.Service.LoadBalancerClass = "example.com/other"
+					spec.Replicas = new(int32(2))
+				})
+				w.wait(10 * time.Second)
+				w.restartOperator()
+				w.await("two routers are ready", time.Minute, func() bool { return c.readyPods() == 2 })
+				if !test.held {
+					w.await("the routers are updated", time.Minute, c.isUpdated)
+					return
+				}
+				w.wait(30 * time.Second)
+				w.expectStopped(c)
+				if after := needs(); !maps.Equal(after, before) {
+					t.Errorf("while the Service is refused, the old routers have\n%v\nwant\n%v", after, before)
+				}
+				w.endFaults()
+				w.awaitUpdate(c, 2*time.Minute)
+			})
+		})
+	}
+}
+
+func TestRefusedNetworkPolicyHoldsOnlyAnotherPort(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(1)
+		w.beginFault(writeFault("networkpolicies", failure{err: errForbidden}))
+		w.edit(c, flaw{}, func(spec *v1alpha1.WampClusterSpec) {
+			spec.CommonMetadata = &v1alpha1.CommonMetadata{Labels: map[string]string{"team": "shop"}}
+		})
+		w.awaitUpdate(c, time.Minute)
+
+		w.edit(c, flaw{}, func(spec *v1alpha1.WampClusterSpec) { spec.Listener.Port = 9000 })
+		w.wait(30 * time.Second)
+		w.expectStopped(c, "demo-0")
+		stalled := c.condition(v1alpha1.ConditionStalled)
+		if stalled.Reason != "Refused" || !strings.Contains(stalled.Message, "NetworkPolicy") {
+			t.Errorf("Stalled is %+v, want the reason Refused and a message about the NetworkPolicy", stalled)
+		}
+		w.endFaults()
+		w.awaitUpdate(c, time.Minute)
+	})
+}
+
+func TestOptionalObjectMayBeDeniedWithStatus500(t *testing.T) {
+	for _, optional := range []key{
+		{"poddisruptionbudgets", resource.PodDisruptionBudgetName("demo")},
+		{"networkpolicies", resource.NetworkPolicyName("demo")},
+		{"services", resource.PeersServiceName("demo")},
+	} {
+		t.Run(optional.resource, func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				w.refuseWrites(optional, failure{err: errDeniedWith500})
+				w.startCluster(1)
+			})
+		})
+	}
+}

@@ -1,0 +1,142 @@
+package simulation
+
+import (
+	"net/http"
+	"reflect"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/strategicpatch"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+// failedPodBackoff is how long a pod that the kubelet has rejected stays before it is created again.
+const failedPodBackoff = 20 * time.Second
+
+// pod is a router pod as its kubelet knows it.
+type pod struct {
+	name, ip string
+	uid      types.UID
+	template *corev1.PodTemplateSpec
+	// startAt is when the kubelet starts the router, or starts it again. goneAt is when a terminating pod disappears.
+	startAt, goneAt time.Time
+	// runningSince is zero while the router does not run. exits counts its ends, and lastExit describes the latest.
+	runningSince time.Time
+	exits        int32
+	lastExit     *corev1.ContainerStateTerminated
+	ready        bool
+	readyChanged time.Time
+	// hasWorked is true once the router has loaded the snapshot, and hasServed once the pod has been ready.
+	hasWorked, hasServed bool
+	// status and state are the latest reports of the kubelet and of the router. streams are the router's readers.
+	status  corev1.PodStatus
+	state   v1alpha1.RouterReplicaState
+	streams []*stream
+}
+
+func (p *pod) runs() bool { return !p.runningSince.IsZero() }
+
+// exit ends the router, if it runs. The kubelet starts it again after the back-off.
+func (p *pod) exit(backoff time.Duration) {
+	if !p.runs() {
+		return
+	}
+	p.lastExit = &corev1.ContainerStateTerminated{ExitCode: 2, StartedAt: metav1.NewTime(p.runningSince), FinishedAt: metav1.Now()}
+	p.exits++
+	p.runningSince = time.Time{}
+	p.startAt = time.Now().Add(backoff)
+	p.hangUp()
+}
+
+// runKubelets advances the pods of a cluster, and reports their status.
+func (w *world) runKubelets(c *cluster) {
+	now := time.Now()
+	for _, p := range slices.Clone(c.pods) {
+		flaw := w.flawOf(p.template.Labels)
+		switch {
+		case !p.goneAt.IsZero() && now.After(p.goneAt), p.status.Phase == corev1.PodFailed && now.Sub(p.startAt) > failedPodBackoff:
+			w.removePod(c, p)
+		case flaw.status != nil:
+		case p.runs() && flaw.router == exits:
+			p.exit(min(10*time.Second<<min(p.exits, 5), 5*time.Minute))
+		case !p.runs() && p.goneAt.IsZero() && now.After(p.startAt):
+			p.runningSince = now
+		}
+	}
+	w.runRouters(c)
+	for _, p := range c.pods {
+		ready := p.runs() && p.state.Ready
+		if ready != p.ready {
+			p.ready = ready
+			p.readyChanged = now
+		}
+		if ready && !p.hasServed {
+			p.hasServed = true
+			c.progressAt = now
+		}
+		status := w.statusOf(p)
+		if !reflect.DeepEqual(status, p.status) {
+			p.status = status
+			w.replace(key{"pods", p.name}, "status", status)
+		}
+	}
+}
+
+func (w *world) statusOf(p *pod) corev1.PodStatus {
+	if status := w.flawOf(p.template.Labels).status; status != nil {
+		return *status
+	}
+	if !p.runs() && p.exits == 0 {
+		return *waiting("ContainerCreating")
+	}
+	router := corev1.ContainerStatus{Name: resource.ContainerName, Ready: p.ready, RestartCount: p.exits, Started: new(p.runs())}
+	router.LastTerminationState.Terminated = p.lastExit
+	switch {
+	case p.runs():
+		router.State.Running = &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(p.runningSince)}
+	case time.Since(p.lastExit.FinishedAt.Time) < 5*time.Second:
+		router.RestartCount--
+		router.State.Terminated = p.lastExit
+	default:
+		router.RestartCount--
+		router.State.Waiting = &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}
+	}
+	status := corev1.PodStatus{Phase: corev1.PodRunning, PodIP: p.ip, ContainerStatuses: []corev1.ContainerStatus{router}}
+	for _, kind := range []corev1.PodConditionType{corev1.ContainersReady, corev1.PodReady} {
+		condition := corev1.PodCondition{Type: kind, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(p.readyChanged)}
+		if !p.ready {
+			condition.Status = corev1.ConditionFalse
+			condition.Reason = "ContainersNotReady"
+		}
+		status.Conditions = append(status.Conditions, condition)
+	}
+	return status
+}
+
+// patchPodStatus answers the patch with which the operator takes an unreachable pod out of the Service, or puts it back.
+// The kubelet restores its own status at the next tick.
+func (w *world) patchPodStatus(r request) *http.Response {
+	stored := w.objects[r.key]
+	if decode[corev1.Pod](r.body).ResourceVersion != decode[corev1.Pod](stored).ResourceVersion {
+		return errorResponse(errConflict)
+	}
+	patched, err := strategicpatch.StrategicMergePatch(stored, r.body, corev1.Pod{})
+	if err != nil {
+		panic(err)
+	}
+	_, p := w.findPod(func(p *pod) bool { return p.name == r.name })
+	p.status = decode[corev1.Pod](patched).Status
+	w.replace(r.key, "status", p.status)
+	return response(http.StatusOK, w.objects[r.key])
+}
+
+// waiting returns the status of a pod whose router has never run.
+func waiting(reason string) *corev1.PodStatus {
+	state := corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}
+	return &corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{Name: resource.ContainerName, State: state}}}
+}

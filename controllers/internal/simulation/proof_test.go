@@ -1,0 +1,135 @@
+package simulation
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// The tests of this file are about the rule that an update risks one router until the new template has proved itself.
+
+func withMajority(spec *v1alpha1.WampClusterSpec) { spec.PartitionPolicy = v1alpha1.PartitionMajority }
+
+// expectStopped fails the test unless the operator has stopped exactly these pods, in this order.
+func (w *world) expectStopped(c *cluster, want ...string) {
+	w.t.Helper()
+	if !slices.Equal(c.stopped, want) {
+		w.t.Fatalf("the operator has stopped the pods %v, want %v", c.stopped, want)
+	}
+}
+
+// crashForever makes the routers of the present template crash at each start.
+func (w *world) crashForever(c *cluster) {
+	w.disturb("all routers begin to crash")
+	w.flaws[c.spec.Pod.Labels[editLabel]] = crashingRouter
+	w.wait(5 * time.Second)
+}
+
+func TestRestartingRoutersSurviveAnUnprovenTemplate(t *testing.T) {
+	for _, f := range []flaw{hangingPod, hangingRouter, {name: "the pod cannot be created", refusal: &failure{err: errForbidden}, admitsDryRuns: true}} {
+		t.Run(f.name, func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				c := w.startCluster(3)
+				w.edit(c, f)
+				w.wait(30 * time.Second)
+				w.crash(c.pod("demo-0"))
+				w.crash(c.pod("demo-1"))
+				w.restartOperator()
+				w.wait(time.Second)
+				w.await("both old routers are ready again", time.Minute, func() bool { return c.readyPods() == 2 })
+				w.expectStopped(c, "demo-2")
+			})
+		})
+	}
+}
+
+// With Majority, the first new router cannot become ready alone. Its proof is that it has loaded the snapshot.
+func TestCorrectedTemplateReplacesCrashingRouters(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(3, withMajority)
+		w.crashForever(c)
+		w.edit(c, flaw{})
+		w.awaitUpdate(c, time.Minute)
+	})
+}
+
+func TestLongOutageRisksOneMoreRouter(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(5, withMajority)
+		w.crashForever(c)
+		w.cutOffRouters()
+		w.edit(c, flaw{})
+		w.wait(patience - time.Second)
+		w.expectStopped(c, "demo-4")
+		w.wait(time.Minute)
+		w.expectStopped(c, "demo-4", "demo-3")
+		w.await("three new routers are a majority, and the others follow", patience+time.Minute, c.isUpdated)
+	})
+}
+
+func TestForcedUpdateNeedsNoProof(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(3, withMajority)
+		w.crashForever(c)
+		w.cutOffRouters()
+		w.edit(c, flaw{})
+		w.wait(time.Minute)
+		w.expectStopped(c, "demo-2")
+		w.patch(key{"wampclusters", c.name}, object{"metadata": object{"annotations": object{v1alpha1.AnnotationForceUpdate: c.set.Status.UpdateRevision}}})
+		w.await("all routers are updated", time.Minute, c.isUpdated)
+	})
+}
+
+// An update has cost demo-0, which was restarting at that time. The next edit finds demo-2 restarting.
+func TestFurtherEditReplacesTheLostPodFirst(t *testing.T) {
+	for _, f := range []flaw{hangingPod, crashingRouter, hangingRouter} {
+		t.Run(f.name, func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				c := w.startCluster(3)
+				c.pod("demo-0").exit(time.Minute)
+				w.wait(2 * time.Second)
+				w.edit(c, f)
+				w.wait(time.Minute)
+				c.pod("demo-2").exit(time.Minute)
+				w.wait(2 * time.Second)
+				w.edit(c, hangingPod)
+				w.wait(2 * time.Minute)
+				w.expectStopped(c, "demo-0", "demo-0")
+			})
+		})
+	}
+}
+
+// The remaining router is in a minority, so it is ready only after the lost one has been replaced.
+func TestRevertReplacesTheLostPod(t *testing.T) {
+	for _, f := range []flaw{hangingPod, crashingRouter, hangingRouter} {
+		t.Run(f.name, func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				c := w.startCluster(2, withMajority)
+				original := c.spec
+				w.edit(c, f)
+				w.wait(time.Minute)
+				w.cutOffRouters()
+				w.wait(10 * time.Second)
+				w.setSpec(c, original)
+				w.await("both routers are ready", time.Minute, func() bool { return c.readyPods() == 2 })
+				w.expectStopped(c, "demo-1", "demo-1")
+			})
+		})
+	}
+}
+
+// The old routers run without ever joining, so the first new one stays in a minority.
+func TestProvenTemplateEndsALongOutageOfHangingRouters(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(3, withMajority)
+		w.flaws[c.spec.Pod.Labels[editLabel]] = hangingRouter
+		w.wait(5 * time.Second)
+		w.edit(c, flaw{})
+		w.wait(patience - time.Second)
+		w.expectStopped(c, "demo-2")
+		w.awaitUpdate(c, 2*time.Minute)
+	})
+}

@@ -1,0 +1,94 @@
+package simulation
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+)
+
+// behavior is what a router does once its container has started.
+type behavior int
+
+const (
+	works behavior = iota
+	exits
+	// hangs means that the router runs, and never opens its ports.
+	hangs
+	refusesSnapshot
+)
+
+// runRouters lets the running routers of a cluster load the snapshot, find each other and report their state.
+func (w *world) runRouters(c *cluster) {
+	var members []string
+	for _, p := range c.pods {
+		if p.runs() && w.flawOf(p.template.Labels).router == works {
+			members = append(members, p.name)
+		}
+	}
+	slices.Sort(members)
+	minority := c.spec.PartitionPolicy == v1alpha1.PartitionMajority && 2*len(members) <= int(*c.spec.Replicas)
+	for _, p := range c.pods {
+		state := v1alpha1.RouterReplicaState{Replica: p.name, Member: fmt.Sprint(p.uid, "-", p.exits), Version: "test"}
+		switch {
+		case slices.Contains(members, p.name):
+			p.hasWorked = true
+			state.Documents.Hash = c.snapshotHash
+			state.Members = members
+			state.Minority = minority
+			state.Draining = !p.goneAt.IsZero()
+			state.Ready = !minority && !state.Draining && time.Since(p.runningSince) > time.Second
+		case w.flawOf(p.template.Labels).router == refusesSnapshot:
+			state.Documents.Error = `snapshot.yaml: unknown field "newField"`
+		}
+		report := []byte("\n") // a heartbeat
+		if !reflect.DeepEqual(state, p.state) {
+			p.state = state
+			report = encode(v1alpha1.RouterState{Router: &state})
+		}
+		p.streams = slices.DeleteFunc(p.streams, (*stream).isClosed)
+		for _, reader := range p.streams {
+			reader.send(report)
+		}
+	}
+}
+
+// serveRouter answers a request to the admin port of a router.
+func (w *world) serveRouter(r *http.Request) (*http.Response, error) {
+	w.mu.Lock()
+	unreachable := w.routersUnreachable
+	delay := latency + w.routerDelay
+	w.mu.Unlock()
+	if unreachable {
+		return nil, errors.Join(sleep(r.Context(), 2*time.Second), errors.New("dial tcp: i/o timeout"))
+	}
+	err := sleep(r.Context(), delay)
+	if err != nil {
+		return nil, err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c, p := w.findPod(func(p *pod) bool { return p.ip == r.URL.Hostname() })
+	if p == nil || !p.runs() || slices.Contains([]behavior{exits, hangs}, w.flawOf(p.template.Labels).router) {
+		return nil, errors.New("dial tcp: connection refused")
+	}
+	if r.Header.Get("Authorization") != "Bearer "+c.adminToken {
+		return response(http.StatusUnauthorized, nil), nil
+	}
+	reader := newStream(r.Context(), 0)
+	reader.send(encode(v1alpha1.RouterState{Complete: true, Router: &p.state}))
+	p.streams = append(p.streams, reader)
+	return streamResponse(reader), nil
+}
+
+// hangUp ends the connections to the router's admin port.
+func (p *pod) hangUp() {
+	for _, reader := range p.streams {
+		reader.cancel()
+	}
+	p.streams = nil
+}

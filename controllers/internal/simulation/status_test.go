@@ -1,0 +1,165 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/controllers/resource"
+)
+
+// A new operator writes all objects again, and each write to a Service waits for a webhook that is down.
+func TestStatusFollowsTheRoutersBehindASilentWebhook(t *testing.T) {
+	for _, test := range []struct {
+		clusters int
+		timeout  time.Duration
+	}{{1, 10 * time.Second}, {1, 30 * time.Second}, {12, 30 * time.Second}} {
+		t.Run(fmt.Sprint(test.clusters, " WampClusters, ", test.timeout), func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				for i := range test.clusters {
+					w.addCluster(fmt.Sprint("demo", i), 1)
+				}
+				for _, c := range w.clusters {
+					w.awaitUpdate(c, time.Minute)
+				}
+				w.beginFault(writeFault("services", failure{errWebhookDown, test.timeout}))
+				w.restartOperator()
+				w.wait(time.Second)
+				for _, c := range w.clusters {
+					c.pods[0].exit(time.Hour)
+				}
+				available := func(c *cluster) bool { return c.is(v1alpha1.ConditionAvailable) }
+				w.await("no WampCluster is Available", 30*time.Second, func() bool { return !slices.ContainsFunc(w.clusters, available) })
+			})
+		})
+	}
+}
+
+// Each change of the WampCluster makes the copy outdated with which a slow reconcile began.
+func TestSlowReconcileWritesTheStatusOfAChangedWampCluster(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(1)
+		w.beginFault(writeFault("services", failure{errWebhookDown, 30 * time.Second}))
+		w.restartOperator()
+		c.pods[0].exit(time.Hour)
+		w.await("the WampCluster is not Available", statusDelay, func() bool {
+			if now := time.Now(); now.Second()%10 == 0 {
+				w.patch(key{"wampclusters", c.name}, object{"metadata": object{"annotations": object{"synced": timestamp(now)}}})
+			}
+			return !c.is(v1alpha1.ConditionAvailable)
+		})
+	})
+}
+
+func TestLastPodOfAnUpdateStalls(t *testing.T) {
+	for reason, flaws := range map[string][]flaw{
+		"RouterStarting":  {hangingPod, hangingRouter},
+		"SnapshotRefused": {olderRouter},
+		"PodMissing":      {{name: "the pod is not created", refusal: &failure{err: errForbidden}, admitsDryRuns: true, withoutEvent: true}},
+	} {
+		for _, f := range flaws {
+			t.Run(f.name, func(t *testing.T) {
+				simulate(t, 1, func(w *world) {
+					c := w.startCluster(1)
+					w.edit(c, f)
+					w.wait(patience - time.Second)
+					if c.is(v1alpha1.ConditionStalled) {
+						t.Errorf("Stalled before five minutes have passed: %+v", c.condition(v1alpha1.ConditionStalled))
+					}
+					w.awaitReason(c, v1alpha1.ConditionStalled, reason, 30*time.Second)
+
+					paused := c.spec
+					paused.Paused = true
+					w.setSpec(c, paused)
+					w.wait(patience + statusDelay)
+					w.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
+				})
+			})
+		}
+	}
+}
+
+func TestUpdateThatKeepsFailingStalls(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(1)
+		w.beginFault(writeFault("statefulsets", failure{err: errWebhookDown}))
+		w.edit(c, flaw{})
+		w.wait(patience - time.Second)
+		w.awaitReason(c, v1alpha1.ConditionStalled, "NotStalled", 0)
+		w.awaitReason(c, v1alpha1.ConditionStalled, "Failed", 30*time.Second)
+	})
+}
+
+func TestNewRouterThatRefusesTheSnapshotIsNamed(t *testing.T) {
+	for _, replicas := range []int32{1, 2} {
+		t.Run(fmt.Sprint(replicas, " routers"), func(t *testing.T) {
+			simulate(t, 1, func(w *world) {
+				c := w.startCluster(replicas)
+				w.edit(c, olderRouter)
+				w.awaitReason(c, v1alpha1.ConditionProgressing, "SnapshotRefused", 30*time.Second)
+			})
+		})
+	}
+}
+
+// The only router crashes, and the API server refuses the pod of the corrected spec.
+func TestStalledDoesNotBlameTheSpecForAnOldPod(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(1)
+		w.crashForever(c)
+		w.awaitReason(c, v1alpha1.ConditionStalled, "RouterBroken", 2*time.Minute)
+		quota := statusError(500, "", "insufficient quota to match these scopes: [made up]")
+		w.edit(c, flaw{name: "a quota refuses the pod", refusal: &failure{err: quota}})
+		w.awaitReason(c, v1alpha1.ConditionStalled, "NoRoom", time.Minute)
+	})
+}
+
+func TestPausedWampClusterFollowsANewAdminToken(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(1)
+		paused := c.spec
+		paused.Paused = true
+		w.setSpec(c, paused)
+		w.wait(5 * time.Second)
+		w.replace(key{"secrets", resource.AdminSecretName(c.name)}, "data", map[string][]byte{resource.AdminToken: []byte("another")})
+		c.pods[0].exit(time.Second)
+		w.wait(15 * time.Second) // the router's last report counts for a few seconds
+		w.awaitUpdate(c, 5*time.Second)
+	})
+}
+
+func TestDeletedCertificateIsNoticedAtOnce(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		w.writeCertificates()
+		c := w.startCluster(1, withCertificate("web"))
+		w.remove(key{"secrets", "web"})
+		w.awaitReason(c, v1alpha1.ConditionReady, "CertificateMissing", 3*time.Second)
+	})
+}
+
+// A node is lost with a router and the leading operator. The next operator writes a status before the other routers answer.
+func TestNewOperatorDoesNotCallRoutersUnreachableBeforeTheyAnswer(t *testing.T) {
+	simulate(t, 1, func(w *world) {
+		c := w.startCluster(3)
+		w.stopOperator()
+		marked := c.pod("demo-2").status.DeepCopy()
+		marked.Conditions[1] = corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionFalse, Reason: "RouterLost"}
+		marked.Conditions[1].LastTransitionTime.Time = time.Now()
+		w.replace(key{"pods", "demo-2"}, "status", marked)
+		w.beginFault(writeFault("pods", failure{err: errUnavailable})) // keeps the pod marked
+		w.routerDelay = 500 * time.Millisecond
+		w.startOperator()
+		w.awaitReason(c, v1alpha1.ConditionReady, "RouterLost", 5*time.Second)
+		w.wait(5 * time.Second)
+		for _, entry := range w.history {
+			if strings.Contains(entry, "may be cut off") {
+				t.Errorf("the operator doubts its own network, although two routers answer: %s", entry)
+			}
+		}
+	})
+}

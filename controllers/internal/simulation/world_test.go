@@ -1,0 +1,269 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/api/meta"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/client-go/rest"
+	"k8s.io/klog/v2"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+
+	"github.com/wamp-operator/wamp-operator/controllers"
+	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
+)
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // the heap is small, and nearly all of it is garbage
+	ctrl.SetLogger(logr.Discard())
+	klog.SetLogger(logr.Discard())
+	// A default handler sleeps by the time of the process's last error, which is on another clock.
+	utilruntime.ErrorHandlers = nil
+	os.Exit(m.Run())
+}
+
+var scheme = controllers.NewScheme()
+
+// world is a Kubernetes with an operator. Its clock advances only in wait and await.
+type world struct {
+	t *testing.T
+	// mu guards all other fields. The test's goroutine holds it except while it waits.
+	mu sync.Mutex
+	*rand.Rand
+	store
+	// applied maps a path and a field manager to the configuration that this manager applied last.
+	applied map[string]object
+	// lags maps a resource to the delay of its watches.
+	lags     map[string]time.Duration
+	clusters []*cluster
+	// decodedVersion is the version of the store that the clusters' fields show.
+	decodedVersion int
+	// addresses counts the IP addresses of pods.
+	addresses int
+	// flaws maps the number of an edit to the reason why its pods cannot start. edits counts the edits.
+	flaws map[string]flaw
+	edits int
+
+	fault *fault
+	// routersUnreachable keeps the operator from all routers. routerDelay is how long a router takes to answer it.
+	routersUnreachable bool
+	routerDelay        time.Duration
+	// dryRunFailedAt is when a fault last kept the API server from showing whether it admits a pod.
+	dryRunFailedAt time.Time
+	// disturbedAt is when the test last changed something. operatorSince is when the operator was last started.
+	disturbedAt, operatorSince time.Time
+	stopOperator               func()
+
+	began   time.Time
+	history []string
+}
+
+// simulate runs a test in a new world, and prints the world's history if the test fails.
+func simulate(t *testing.T, seed uint64, test func(*world)) {
+	testrun.Need(t, testrun.Gate)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{
+			t:       t,
+			Rand:    rand.New(rand.NewPCG(seed, 0)),
+			store:   store{objects: map[key][]byte{}},
+			applied: map[string]object{},
+			lags:    map[string]time.Duration{},
+			flaws:   map[string]flaw{},
+			began:   time.Now(),
+		}
+		for _, resource := range slices.Sorted(maps.Keys(kinds)) {
+			w.lags[resource] = pick(w, 0, 0, 20*time.Millisecond, 300*time.Millisecond)
+		}
+		w.mu.Lock()
+		w.patch(key{"namespaces", namespace}, object{})
+		w.startOperator()
+		defer func() {
+			w.stopOperator()
+			if t.Failed() {
+				t.Log("history:\n" + strings.Join(w.history, "\n"))
+			}
+			w.mu.Unlock()
+			time.Sleep(time.Minute) // goroutines that sleep have to end too
+		}()
+		test(w)
+	})
+}
+
+func (w *world) startOperator() {
+	w.operatorSince = time.Now()
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	config := &rest.Config{Host: "http://apiserver.invalid", Transport: roundTrip(w.serveAPI), QPS: -1}
+	config.ContentType = "application/json"
+	mgr, err := ctrl.NewManager(config, ctrl.Options{
+		Scheme:         scheme,
+		Cache:          controllers.CacheOptions(nil),
+		Client:         controllers.ClientOptions(),
+		Metrics:        metricsserver.Options{BindAddress: "0"},
+		MapperProvider: restMapper,
+	})
+	if err != nil {
+		panic(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	err = controllers.SetupWithManager(ctx, withoutWarmup{mgr}, controllers.Options{
+		RouterImage:        "example.com/wamp-router:1",
+		Metrics:            prometheus.NewRegistry(),
+		SkipNameValidation: true,
+		Routers:            routerstate.Options{Client: &http.Client{Transport: roundTrip(w.serveRouter)}},
+	})
+	if err != nil {
+		panic(err)
+	}
+	done := make(chan error, 1)
+	go func() { done <- mgr.Start(ctx) }()
+	w.stopOperator = sync.OnceFunc(func() {
+		w.mu.Unlock()
+		defer w.mu.Lock()
+		cancel()
+		err := <-done
+		if err != nil {
+			w.t.Errorf("the operator ended with: %v", err)
+		}
+	})
+}
+
+// withoutWarmup starts controllers without their warm-up. It holds a mutex while the caches fill, and the virtual clock
+// stands still while a goroutine waits for a mutex.
+type withoutWarmup struct{ ctrl.Manager }
+
+func (m withoutWarmup) Add(runnable manager.Runnable) error {
+	if _, isController := runnable.(controller.Controller); isController {
+		runnable = manager.RunnableFunc(runnable.Start)
+	}
+	return m.Manager.Add(runnable)
+}
+
+func restMapper(*rest.Config, *http.Client) (meta.RESTMapper, error) {
+	mapper := meta.NewDefaultRESTMapper(nil)
+	for resource, kind := range kinds {
+		scope := meta.RESTScopeNamespace
+		if slices.Contains([]string{"namespaces", "nodes", "selfsubjectaccessreviews"}, resource) {
+			scope = meta.RESTScopeRoot
+		}
+		mapper.Add(kind, scope)
+	}
+	return mapper, nil
+}
+
+func (w *world) restartOperator() {
+	w.disturb("the operator restarts")
+	w.stopOperator()
+	w.startOperator()
+}
+
+// tick lets a second pass, and ends the test if a promise is broken.
+func (w *world) tick() {
+	w.mu.Unlock()
+	time.Sleep(time.Second)
+	w.mu.Lock()
+	if w.decodedVersion != w.version {
+		w.decodedVersion = w.version
+		for _, c := range w.clusters {
+			w.readObjects(c)
+		}
+	}
+	for _, c := range w.clusters {
+		w.runStatefulSet(c)
+		w.runKubelets(c)
+		w.judgeStatus(c)
+	}
+	if w.t.Failed() {
+		w.t.FailNow()
+	}
+}
+
+func (w *world) wait(d time.Duration) {
+	for range d / time.Second {
+		w.tick()
+	}
+}
+
+// await waits until a condition holds, and ends the test if that takes longer than limit.
+func (w *world) await(what string, limit time.Duration, holds func() bool) {
+	w.t.Helper()
+	for deadline := time.Now().Add(limit); !holds(); w.tick() {
+		if time.Now().After(deadline) {
+			w.t.Fatalf("expected within %s: %s", limit, what)
+		}
+	}
+}
+
+func (w *world) note(format string, args ...any) {
+	w.history = append(w.history, fmt.Sprintf("%8s ", time.Since(w.began).Truncate(time.Second))+fmt.Sprintf(format, args...))
+}
+
+// disturb notes something that the test does to the world.
+func (w *world) disturb(format string, args ...any) {
+	w.disturbedAt = time.Now()
+	w.note("* "+format, args...)
+}
+
+func (w *world) beginFault(f fault) {
+	w.disturb("%s get %d after %s: %v", f.name, f.err.ErrStatus.Code, f.delay, f.err)
+	w.fault = &f
+}
+
+func (w *world) endFaults() {
+	w.disturb("all faults end")
+	w.fault = nil
+	w.routersUnreachable = false
+}
+
+func (w *world) cutOffRouters() {
+	w.disturb("the operator cannot reach the routers")
+	w.routersUnreachable = true
+	for _, c := range w.clusters {
+		for _, p := range c.pods {
+			p.hangUp()
+		}
+	}
+}
+
+// crash ends a router once. Its kubelet starts it again.
+func (w *world) crash(p *pod) {
+	if p.runs() {
+		w.disturb("the router of %s crashes", p.name)
+		p.exit(w.seconds(2, 40))
+	}
+}
+
+func (w *world) findPod(matches func(*pod) bool) (*cluster, *pod) {
+	for _, c := range w.clusters {
+		if at := slices.IndexFunc(c.pods, matches); at >= 0 {
+			return c, c.pods[at]
+		}
+	}
+	return nil, nil
+}
+
+// seconds draws a duration.
+func (w *world) seconds(least, most int) time.Duration {
+	return time.Duration(least+w.IntN(most-least+1)) * time.Second
+}
+
+func pick[T any](w *world, choices ...T) T { return choices[w.IntN(len(choices))] }

@@ -236,11 +236,13 @@ func SetupWithManager(ctx context.Context, mgr ctrl.Manager, options Options) er
 		setup func() error
 	}{
 		{v1alpha1.KindWampCluster, func() error {
+			// Use many workers: a silent webhook blocks a reconcile until its timeout, for all WampClusters at once, and their
+			// statuses must still follow the routers.
 			return (&cluster.Reconciler{
 				Client: mgr.GetClient(), Live: mgr.GetAPIReader(), Snapshots: snapshots, Watcher: watcher, Secrets: secretWatcher, Events: recorder,
 				Issuers: tokenIssuers, Namespaces: namespaces, Services: services, Node: options.Node,
 				Image: options.RouterImage, ImagePullSecrets: options.RouterImagePullSecrets, Resync: options.Resync, Now: time.Now,
-			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 4))
+			}).SetupWithManager(mgr, concurrency(v1alpha1.KindWampCluster, 64))
 		}},
 		{"lost routers", func() error {
 			// Use many workers: a reconcile blocks while it probes unresponsive routers, and one failed node can affect many

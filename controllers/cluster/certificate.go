@@ -28,6 +28,11 @@ import (
 // are not watched.
 const certificatePollInterval = time.Second
 
+// certificateTimeout limits the requests for the Certificate. cert-manager's chart lets the API server wait 30 s for its
+// webhook, which would leave no time for the StatefulSet. The limit exceeds the default 10 s of other webhooks, after which
+// a request succeeds if the webhook is optional.
+const certificateTimeout = 12 * time.Second
+
 // annotationCertificateName is the annotation in which cert-manager records the Certificate that a Secret belongs to.
 const annotationCertificateName = "cert-manager.io/certificate-name"
 
@@ -36,12 +41,14 @@ const annotationCertificateName = "cert-manager.io/certificate-name"
 // added to s.failures and does not fail the phase.
 func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 	name := types.NamespacedName{Namespace: s.name.Namespace, Name: resource.CertificateName(s.name.Name)}
+	bounded, cancel := context.WithTimeout(ctx, certificateTimeout)
+	defer cancel()
 	var missing *ssa.KindMissingError
 	if !resource.WantsCertificate(s.cluster) {
-		if s.invalidSetting != nil {
+		if s.keepsRouterSettings() {
 			return nil // the routers cannot be updated, so their certificate must still be renewed
 		}
-		err := r.thirdPartyApplier.Remove(ctx, s.cluster, resource.CertificateKind, name)
+		err := r.thirdPartyApplier.Remove(bounded, s.cluster, resource.CertificateKind, name)
 		if err != nil && !errors.As(err, &missing) {
 			s.failures = append(s.failures, err)
 		}
@@ -51,7 +58,7 @@ func (r *Reconciler) applyCertificate(ctx context.Context, s *scope) error {
 	if s.memory.certificate.waiting {
 		maxAge = certificatePollInterval
 	}
-	current, err := r.thirdPartyApplier.Apply(ctx, s.cluster, resource.Certificate(s.cluster), maxAge)
+	current, err := r.thirdPartyApplier.Apply(bounded, s.cluster, resource.Certificate(s.cluster), maxAge)
 	var taken *ssa.NameTakenError
 	switch {
 	case errors.As(err, &missing):
@@ -133,15 +140,19 @@ type issuance struct {
 	waiting bool
 	// completeAt is when the Secret was last read and contained both certificate and key. It is zero if they were missing.
 	completeAt time.Time
+	// notifications is listenerSecrets.notificationCount at that read.
+	notifications int
 }
 
 // certificateSecret reports whether the named Secret contains a certificate and its key. A positive result is cached for
-// r.Resync. If requested is true, a missing Secret is created for cert-manager to fill.
+// r.Resync, or until the Secret changes. If requested is true, a missing Secret is created for cert-manager to fill.
 func (r *Reconciler) certificateSecret(ctx context.Context, s *scope, name types.NamespacedName, requested bool) (bool, error) {
 	m := &s.memory.certificate
-	if !m.completeAt.IsZero() && s.now.Sub(m.completeAt) < r.Resync {
+	notifications := s.memory.listener.notificationCount()
+	if !m.completeAt.IsZero() && s.now.Sub(m.completeAt) < r.Resync && m.notifications == notifications {
 		return true, nil
 	}
+	m.notifications = notifications
 	m.completeAt = time.Time{}
 	secret := &corev1.Secret{}
 	switch err := r.Live.Get(ctx, name, secret); {

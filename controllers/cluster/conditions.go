@@ -247,7 +247,7 @@ func stuckPod(o observation) *conditions.State {
 		return nil
 	}
 	for _, p := range o.pods {
-		if p.stuck && !p.ready {
+		if p.stuck && !p.ready && !p.outdated { // an outdated pod says nothing about the spec
 			return &conditions.State{Reason: ReasonRouterBroken, Message: "Pod " + p.name + ": " + p.problem + " Correct the pod settings in the spec."}
 		}
 	}

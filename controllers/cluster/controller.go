@@ -126,6 +126,10 @@ type scope struct {
 	// invalidSetting names a setting in the spec with which no router could start, or is nil. While it is set, neither a pod
 	// template nor a router configuration may be built from the spec.
 	invalidSetting error
+	// listenerHeld is true if the spec changes the listener, and the client Service could not be applied.
+	listenerHeld bool
+	// templateApplied is true once this reconcile has given the StatefulSet the pod template of the spec.
+	templateApplied bool
 	// configFile is the key in the routers' ConfigMap that holds the configuration for the current spec.
 	configFile string
 	// scalingStep is the scaling step of this reconcile: the StatefulSet's replicas, and the number of routers among which a
@@ -159,6 +163,10 @@ func (s *scope) requeueAfter(d time.Duration) {
 		s.requeue = d
 	}
 }
+
+// phasesTimeout limits all phases of a reconcile together. Package controllers gives a reconcile 30 s, and the rest of that
+// time is reserved for the status.
+const phasesTimeout = 25 * time.Second
 
 // Reconcile applies the objects of one WampCluster, advances its rollout, and updates its status.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
@@ -200,13 +208,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		s.memory.firstReconcile = s.now
 	}
 	s.requeueAfter(r.Resync)
-	r.runPhases(ctx, s)
+	bounded, cancel := context.WithTimeout(ctx, phasesTimeout)
+	defer cancel()
+	r.runPhases(bounded, s)
 	if s.isAdopting() {
 		r.emitEvents(s)
 		return ctrl.Result{RequeueAfter: settleDelay}, nil
 	}
 	err := s.reportFailures()
-	if failing := s.recordResult(err); err != nil && failing < gracePeriod {
+	failing := s.recordResult(err)
+	if slow := r.Now().Sub(s.now) >= gracePeriod; slow {
+		err = errors.Join(err, r.catchUp(ctx, s))
+	} else if err != nil && failing < gracePeriod {
 		// A brief API failure says nothing about the routers' health, so leave the status unchanged.
 		r.emitEvents(s)
 		return ctrl.Result{}, err
@@ -233,6 +246,23 @@ func (s *scope) recordResult(err error) time.Duration {
 		return 0
 	}
 	return s.now.Sub(*since)
+}
+
+// catchUp reads the time, the routers and the stored status again after slow phases. The status would otherwise be outdated
+// when it is written, or conflict with any change of the WampCluster in the meantime. The spec and its generation stay those
+// that the phases have applied.
+func (r *Reconciler) catchUp(ctx context.Context, s *scope) error {
+	s.now = r.Now()
+	latest := &v1alpha1.WampCluster{}
+	err := r.Client.Get(ctx, s.name, latest)
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("reading WampCluster %s: %w", s.name, err)
+	}
+	if latest.UID == s.cluster.UID {
+		s.cluster.ResourceVersion = latest.ResourceVersion
+		s.cluster.Status = latest.Status
+	}
+	return r.readRouters(ctx, s)
 }
 
 // leaveToOwner stops managing a WampCluster whose namespace belongs to the operator named owner. It emits one Warning event

@@ -13,15 +13,18 @@
 //
 // These rules keep the operator from harming a working cluster:
 //
-//  1. One pure function, decide (rollout.go), determines whether a pod may be stopped for an update. Even an unready pod is
-//     kept, if its router has run before and the replacement is known not to start. The evidence for that is a failed trial
-//     of the image, an unusable certificate or client CA, a refused dry run, or a broken pod of the new template.
-//     A failed trial does not keep an unready pod that already has the image. unlessBlocked defines the exceptions for a
-//     forced update and for a long outage.
+//  1. Until a router of the new template has proved itself, an update stops at most one router that has run (proof.go). The
+//     proof is that the router is ready, or has loaded the snapshot. A forced update needs none, and five minutes without a
+//     ready router allow one more pod. This rule only adds a hold. A pod whose router has run is also kept while its
+//     replacement is known not to start: after a failed trial of the image, an unusable certificate or client CA, a refused
+//     dry run, or a broken pod of the new template. One pure function, decide (rollout.go), applies all of this.
 //  2. One function, apierror.Classify, interprets the errors of the API server. Call sites only choose how to react to each
 //     kind of error.
 //  3. A failed phase stops only the phases that depend on it (phases.go). Even if no object can be written, the operator
-//     reads the routers' state and computes statuses from it.
+//     reads the routers' state and computes statuses from it. However slow other requests are, the status follows the
+//     routers within a minute: the phases end in time for it to be written, and the routers are read again after slow ones.
+//
+// Package simulation tests the first and the third rule by what a user sees.
 //
 // # Replacing pods
 //
@@ -39,6 +42,7 @@
 // A ready router is kept while its replacement pod could not be created or scheduled (package placement), and while another
 // WampCluster tries out a new default image (package trial). stall.go decides when such a wait sets the Stalled condition.
 // During any wait, the pods of each template keep a configuration file with which they can start (configfiles.go).
+// A new listener waits until the client Service has been applied (listenerhold.go).
 //
 // With partitionPolicy Majority, routers are added and removed one at a time. Package scaling computes the steps, and
 // scale.go applies them.

@@ -27,7 +27,7 @@ const listenerPollInterval = 10 * time.Second
 
 // listenerCheck caches the result of the last check of the listener's certificate and client CA.
 type listenerCheck struct {
-	// inputs identifies the WampCluster's generation and the Secret versions that were checked, and checkedAt is the time of
+	// inputs identifies the WampCluster's generation and the state of the Secrets that were checked, and checkedAt is the time of
 	// the check.
 	inputs    string
 	checkedAt time.Time
@@ -49,7 +49,7 @@ func (r *Reconciler) checkCertificates(ctx context.Context, s *scope) error {
 	if m.problem != nil {
 		maxAge = listenerPollInterval
 	}
-	inputs := fmt.Sprintf("%d %s", s.cluster.Generation, s.memory.listener.latestVersions())
+	inputs := fmt.Sprintf("%d %d", s.cluster.Generation, s.memory.listener.notificationCount())
 	if m.inputs != inputs || s.now.Sub(m.checkedAt) >= maxAge {
 		problem, err := r.findListenerProblem(ctx, s, spec)
 		if err != nil {
@@ -72,15 +72,16 @@ func (r *Reconciler) findListenerProblem(ctx context.Context, s *scope, spec *v1
 	case err != nil:
 		return nil, fmt.Errorf("reading Secret %s: %w", name, err)
 	}
+	var problem *conditions.State
 	if issued := spec.Certificate != nil; !issued || secret != nil && len(secret.Data[corev1.TLSCertKey]) > 0 {
-		if problem := certificateProblem(name, secret, issued, s.now); problem != nil {
-			return problem, nil
-		}
+		problem = certificateProblem(name, secret, issued, s.now)
 	}
-	if spec.ClientCA == nil {
-		return nil, nil
+	if spec.ClientCA == nil || preventsStart(problem) {
+		return problem, nil
 	}
-	return r.clientCAProblem(ctx, s, spec.ClientCA)
+	// A problem of the client CA prevents a start, so it takes precedence over an expired certificate.
+	caProblem, err := r.clientCAProblem(ctx, s, spec.ClientCA)
+	return cmp.Or(caProblem, problem), err
 }
 
 // certificateProblem returns why the TLS certificate in secret is unusable, or nil if it is valid. secret is nil if it does
@@ -179,7 +180,8 @@ func listenerSourcesOf(pod *corev1.PodSpec) listenerSources {
 }
 
 // awaitListenerFiles returns the existing StatefulSet if its pod template must not be updated yet, and otherwise nil. The
-// update waits if the spec refers to a different certificate or client CA, with which a new pod could not start.
+// update waits if the spec refers to a different certificate or client CA, with which a new pod could not start. It
+// also waits for a different certificate that has expired, because clients may still accept the present one.
 func (r *Reconciler) awaitListenerFiles(ctx context.Context, s *scope) (*appsv1.StatefulSet, error) {
 	if s.cluster.Spec.Listener.TLS == nil || resource.Replicas(s.cluster) == 0 {
 		return nil, nil
@@ -188,12 +190,17 @@ func (r *Reconciler) awaitListenerFiles(ctx context.Context, s *scope) (*appsv1.
 	if err != nil || set == nil || sizeOf(set) == 0 || !s.owns(set) {
 		return nil, err
 	}
-	if listenerSourcesOf(&set.Spec.Template.Spec) == listenerSourcesOf(&r.desiredTemplate(s).Spec) {
+	stored := listenerSourcesOf(&set.Spec.Template.Spec)
+	desired := listenerSourcesOf(&r.desiredTemplate(s).Spec)
+	if stored == desired {
 		return nil, nil
 	}
 	err = r.checkCertificates(ctx, s)
-	if err != nil || !preventsStart(s.listenerProblem) {
+	if err != nil || s.listenerProblem == nil {
 		return nil, err
+	}
+	if stored.certificate == desired.certificate && !preventsStart(s.listenerProblem) {
+		return nil, nil
 	}
 	s.pendingCertificate = cmp.Or(s.pendingCertificate, s.listenerProblem)
 	return set, nil

@@ -20,6 +20,8 @@ type listenerSecrets struct {
 	mu       sync.Mutex
 	versions map[types.NamespacedName]secretVersion
 	changed  time.Time
+	// notifications counts all notifications about tracked Secrets. A deletion has no version, and shows only here.
+	notifications int
 }
 
 // secretVersion holds the first and the latest resourceVersion that the operator has seen of a Secret.
@@ -56,6 +58,9 @@ func (l *listenerSecrets) recordChange(change secrets.Change, now time.Time) boo
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	v, followed := l.versions[change.Secret]
+	if followed {
+		l.notifications++
+	}
 	if !followed || change.Version == "" || change.Version == v.latest {
 		return false
 	}
@@ -69,16 +74,11 @@ func (l *listenerSecrets) recordChange(change secrets.Change, now time.Time) boo
 	return true
 }
 
-// latestVersions returns the latest resourceVersions of the tracked Secrets, joined into one string.
-func (l *listenerSecrets) latestVersions() string {
+// notificationCount returns a number that grows whenever a tracked Secret may have been created, changed or deleted.
+func (l *listenerSecrets) notificationCount() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var all []string
-	for name, v := range l.versions {
-		all = append(all, name.Name+"-"+v.latest)
-	}
-	slices.Sort(all)
-	return strings.Join(all, ".")
+	return l.notifications
 }
 
 // lastChange returns the resourceVersions of the tracked Secrets as one string, and the time of their last change. Both are

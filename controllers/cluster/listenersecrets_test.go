@@ -22,7 +22,7 @@ func TestListenerSecrets(t *testing.T) {
 	if note(tls, "") || note(other, "7") || state() != "" {
 		t.Error("what is not there, or not followed, is news")
 	}
-	if !note(tls, "1") || note(tls, "1") || state() != "" || l.latestVersions() != "tls-1" {
+	if !note(tls, "1") || note(tls, "1") || state() != "" || l.notificationCount() != 3 {
 		t.Error("what is there from the beginning is looked at once, and no pod is annotated for it")
 	}
 	if !note(tls, "2") || state() != "tls-2" {

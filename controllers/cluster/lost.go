@@ -72,6 +72,9 @@ func isUnreachableFromMostNodes(s *scope, lost *corev1.Pod) bool {
 // message names both sides. It then suggests the out-of-service taint only for a node whose kubelet does not respond either.
 func lostRouters(s *scope) *conditions.State {
 	var lost, reached []*corev1.Pod
+	// awaitsAnswer is true while a first request to a ready router is under way, as after a change of the leader. It is too
+	// early then to say which routers the operator reaches.
+	awaitsAnswer := false
 	for i := range s.pods {
 		pod := &s.pods[i]
 		switch {
@@ -79,6 +82,8 @@ func lostRouters(s *scope) *conditions.State {
 			lost = append(lost, pod)
 		case hasState(s.view.Replicas[pod.Name]):
 			reached = append(reached, pod)
+		case isReady(pod) && s.view.Replicas[pod.Name].Trouble == "":
+			awaitsAnswer = true
 		}
 	}
 	if len(lost) == 0 {
@@ -96,7 +101,7 @@ func lostRouters(s *scope) *conditions.State {
 		}
 	}
 	message := "Unreachable: " + describePods(lost) + "."
-	if len(dead) == len(lost) {
+	if len(dead) == len(lost) || awaitsAnswer {
 		message += " Check the node and its network: kubectl describe node " + strings.Join(nodesOf(lost), " ") + "."
 	} else {
 		message += fmt.Sprintf(" Reachable: %s. The operator itself may be cut off, so check the nodes and the pod network of both sides: kubectl describe node %s.",

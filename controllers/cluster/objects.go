@@ -11,6 +11,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	corev1ac "k8s.io/client-go/applyconfigurations/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
@@ -23,14 +24,14 @@ func (r *Reconciler) applyServiceAccount(ctx context.Context, s *scope) error {
 	return r.applier.Apply(ctx, s.cluster, resource.ServiceAccount(s.cluster), &corev1.ServiceAccount{})
 }
 
-// applyRouterConfig applies the peers Service and the routers' ConfigMap, and sets s.configFile. While the spec has an
-// invalid setting, the ConfigMap keeps its router configurations.
+// applyRouterConfig applies the peers Service and the routers' ConfigMap, and sets s.configFile. While the routers
+// must keep their settings, the ConfigMap keeps its router configurations.
 func (r *Reconciler) applyRouterConfig(ctx context.Context, s *scope) error {
 	peers, err := r.routerPeers(ctx, s)
 	if err != nil {
 		return err
 	}
-	if s.invalidSetting != nil {
+	if s.keepsRouterSettings() {
 		return r.patchPeersFile(ctx, s, peers)
 	}
 	config, file, err := r.routerConfigMap(ctx, s, peers)
@@ -61,14 +62,14 @@ func (r *Reconciler) imageOf(cluster *v1alpha1.WampCluster) string {
 }
 
 // applyStatefulSet applies the StatefulSet. While the new pod template refers to an unusable certificate or client CA, or
-// the spec has an invalid setting, it applies only the number of replicas.
+// the routers must keep their settings, it applies only the number of replicas.
 func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 	if s.lacksIssuedCertificate {
 		// Apply nothing until the certificate has been issued. New pods could not mount its Secret, and the kubelet retries
 		// a failed mount with a growing back-off.
 		return nil
 	}
-	if s.invalidSetting != nil {
+	if s.keepsRouterSettings() {
 		return r.resizeIfRunning(ctx, s)
 	}
 	held, err := r.awaitListenerFiles(ctx, s)
@@ -106,6 +107,7 @@ func (r *Reconciler) applyStatefulSet(ctx context.Context, s *scope) error {
 		s.memory.appliedUID = *set.UID
 	}
 	s.memory.scale.size = size
+	s.templateApplied = true
 	return nil
 }
 
@@ -154,20 +156,26 @@ func (r *Reconciler) applyDisruptionBudget(ctx context.Context, s *scope) error 
 
 // applyNetworkPolicy applies the NetworkPolicy, or deletes it if the spec disables it. If the API server refuses the policy,
 // that is normally only a warning. It is an error if the spec lists the allowed peers, because routers would otherwise
-// accept connections that the user has excluded.
+// accept connections that the user has excluded. It is also an error if the stored policy would lock clients out.
 func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 	name := client.ObjectKey{Namespace: s.name.Namespace, Name: resource.NetworkPolicyName(s.name.Name)}
 	object := "NetworkPolicy " + name.Name
+	cluster := r.withMeshLabel(ctx, s)
+	if s.keepsRouterSettings() {
+		cluster = withPortOfPods(cluster, s.pods)
+	}
+	stored := &networkingv1.NetworkPolicy{}
+	err := r.Client.Get(ctx, name, stored)
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("reading %s: %w", object, err)
+	}
+	locksOut := err == nil && !opensClientPort(stored, resource.ClientPort(cluster))
 	apply := func() error {
-		cluster := r.withMeshLabel(ctx, s)
-		if s.invalidSetting != nil {
-			cluster = withPortOfPods(cluster, s.pods)
-		}
 		return r.applier.Apply(ctx, s.cluster, resource.NetworkPolicy(cluster), &networkingv1.NetworkPolicy{})
 	}
 	shape := s.cluster.Spec.NetworkPolicy
 	wanted := resource.WantsNetworkPolicy(s.cluster)
-	if wanted && len(shape.Clients) == 0 && len(shape.Monitoring) == 0 {
+	if wanted && len(shape.Clients) == 0 && len(shape.Monitoring) == 0 && !locksOut {
 		return r.applyOptional(s, object, "the ports between routers are protected only by the gossip key", apply)
 	}
 	delete(s.memory.refusedObjects, object)
@@ -175,6 +183,20 @@ func (r *Reconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
 		return apply()
 	}
 	return r.applier.Remove(ctx, s.cluster, name, &networkingv1.NetworkPolicy{})
+}
+
+// opensClientPort reports whether a rule of the policy applies to the client port, which has the given number. The operator
+// writes single numbers, but an administrator may have opened the port by its name or with a range.
+func opensClientPort(policy *networkingv1.NetworkPolicy, number int32) bool {
+	covers := func(p networkingv1.NetworkPolicyPort) bool {
+		if p.Port == nil || p.Port.StrVal == resource.PortNameClient {
+			return true
+		}
+		return p.Port.IntVal <= number && number <= ptr.Deref(p.EndPort, p.Port.IntVal)
+	}
+	return slices.ContainsFunc(policy.Spec.Ingress, func(rule networkingv1.NetworkPolicyIngressRule) bool {
+		return len(rule.Ports) == 0 || slices.ContainsFunc(rule.Ports, covers)
+	})
 }
 
 // withPortOfPods returns a copy of cluster with the client port of the first pod, which an update replaces last. While the

@@ -78,6 +78,8 @@ type podState struct {
 	name, ip string
 	node     string
 	ready    bool
+	// outdated is true if the pod has an older template.
+	outdated bool
 	// createdAfterFirstReconcile is true if the pod was created after this process first reconciled the WampCluster.
 	createdAfterFirstReconcile bool
 	// problem says why the pod does not start, according to its status. It is empty during a normal start.
@@ -155,6 +157,10 @@ func (o observation) unreadyMessage() string {
 		}
 		if p.problem != "" {
 			return "Pod " + p.name + ": " + p.problem
+		}
+		if replica := o.view.Replicas[p.name]; hasState(replica) && replica.State.Documents.Error != "" {
+			return fmt.Sprintf("Router %s cannot load the snapshot: %s Use a router image of the operator's version.",
+				p.name, sentence(replica.State.Documents.Error))
 		}
 		if why := o.joinMessage(p.name); why != "" {
 			return why

@@ -35,7 +35,7 @@ func (r *Reconciler) applyOptional(s *scope, object, consequence string, apply f
 		return nil
 	}
 	err := apply()
-	if !apierror.Classify(err).IsRefusal() {
+	if !apierror.Classify(err).IsDenial() {
 		if err == nil {
 			delete(s.memory.refusedObjects, object)
 		}

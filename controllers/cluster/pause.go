@@ -61,8 +61,11 @@ func (r *Reconciler) completeRestore(ctx context.Context, s *scope) error {
 }
 
 // readAdminToken reads the token for the routers' admin port from its Secret, unless the token is already in memory.
+// During a pause, ensureAdminSecret does not keep that token up to date, so it is read again after a change of its Secret.
 func (r *Reconciler) readAdminToken(ctx context.Context, s *scope) error {
-	if s.memory.admin.value != nil {
+	token := &s.memory.admin
+	outdated := s.cluster.Spec.Paused && s.now.Sub(token.checked) >= r.Resync
+	if token.value != nil && !outdated {
 		return nil
 	}
 	secret := &corev1.Secret{}
@@ -71,8 +74,11 @@ func (r *Reconciler) readAdminToken(ctx context.Context, s *scope) error {
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("reading Secret %s: %w", name, err)
 	}
-	if err == nil && s.owns(secret) {
-		s.memory.admin = credential{value: secret.Data[resource.AdminToken]}
+	if value := secret.Data[resource.AdminToken]; len(value) > 0 && s.owns(secret) {
+		token.value = value
+	}
+	if s.cluster.Spec.Paused {
+		token.checked = s.now
 	}
 	return nil
 }

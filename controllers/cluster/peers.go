@@ -94,12 +94,12 @@ func (r *Reconciler) peersAddress(ctx context.Context, s *scope) (string, error)
 	service := &corev1.Service{}
 	err := r.applier.Apply(ctx, s.cluster, resource.PeersService(s.cluster), service)
 	err = r.adoptIfNameTaken(ctx, s, err)
-	if apierror.Classify(err).IsRefusal() && service.Spec.ClusterIP != "" {
+	if apierror.Classify(err).IsDenial() && service.Spec.ClusterIP != "" {
 		ctrl.LoggerFrom(ctx).Info("the peers Service cannot be updated", "reason", err.Error())
 		return service.Spec.ClusterIP, nil
 	}
 	var taken *ssa.NameTakenError
-	if apierror.Classify(err).IsRefusal() || errors.As(err, &taken) && !taken.Collected {
+	if apierror.Classify(err).IsDenial() || errors.As(err, &taken) && !taken.Collected {
 		ctrl.LoggerFrom(ctx).Info("routers find each other by DNS only: the peers Service cannot be applied", "reason", err.Error())
 		return "", nil
 	}

@@ -51,12 +51,14 @@ func (r *Reconciler) runPhases(ctx context.Context, s *scope) {
 	recorded := run(r.recordImages, decoded)
 	families := run(r.replaceServices, decoded)
 	account := run(r.applyServiceAccount, decoded)
+	headless := run(r.applyHeadlessService, families)
+	clientService := run(r.applyClientService, families)
+	listenerChecked := clientService || !validSettings || run(r.holdListener)
 	// Apply the routers' ConfigMap before the StatefulSet. The number of routers that the ConfigMap states must rise before
 	// the StatefulSet grows, and fall only after the StatefulSet has shrunk.
-	configured := run(r.applyRouterConfig, decoded, planned, watched)
-	headless := run(r.applyHeadlessService, families)
-	podsCanStart := gossipKey && adminToken && published && account && configured && headless
-	run(r.applyClientService, families)
+	configured := run(r.applyRouterConfig, decoded, planned, watched, listenerChecked)
+	usableKey := gossipKey && len(s.memory.gossip.state.keys) > 0
+	podsCanStart := usableKey && adminToken && published && account && configured && headless
 	budget := run(r.applyDisruptionBudget, decoded)
 	// Apply the NetworkPolicy and the Certificate only if new pods can start. A new port in the NetworkPolicy, or the
 	// deletion of the Certificate, breaks the running routers, so it must be possible to replace them.

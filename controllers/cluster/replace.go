@@ -304,6 +304,8 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 	p := rolloutPod{
 		name:       pod.Name,
 		uid:        pod.UID,
+		revision:   pod.Labels[appsv1.StatefulSetRevisionLabel],
+		created:    pod.CreationTimestamp.Time,
 		outdated:   isOutdated(set, pod),
 		surplus:    isBeyondReplicas(s, pod, sizeOf(set)),
 		stopping:   stopped || !pod.DeletionTimestamp.IsZero(),

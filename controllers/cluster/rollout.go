@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -118,6 +119,9 @@ type rolloutView struct {
 type rolloutPod struct {
 	name string
 	uid  types.UID
+	// revision identifies the pod's template, and created is when the pod was created.
+	revision string
+	created  time.Time
 	// outdated is true if the pod has an older template. surplus is true if a scale-down of the StatefulSet will remove it.
 	outdated, surplus bool
 	// stopping is true if the pod is terminating, ready if it is Ready, and running if its router container is running,
@@ -148,7 +152,8 @@ type rolloutPod struct {
 //
 // At most one ready router is stopped at a time, and only when the routers replaced so far are healthy. An unready pod is
 // replaced without waiting for the other old routers, so that a corrected template takes effect. But a router that has run
-// before may be back in a second, so its pod is kept while the replacement is known not to start.
+// before may be back in a second, so its pod is kept until the new template has proved itself (proof.go), and while the
+// replacement is known not to start.
 func decide(v rolloutView) decision {
 	var outdated, updated, serving []rolloutPod
 	var stopping *rolloutPod
@@ -170,6 +175,10 @@ func decide(v rolloutView) decision {
 			serving = append(serving, p)
 		}
 	}
+	refusing := lastUnready(updated, func(p rolloutPod) bool { return p.snapshotError != "" })
+	if len(outdated) == 0 && refusing != nil {
+		return refusing.awaitSnapshot()
+	}
 	if len(outdated) == 0 {
 		return decision{}
 	}
@@ -179,7 +188,7 @@ func decide(v rolloutView) decision {
 	}
 	// Prefer a pod whose router has never run, because it may be deleted even if its replacement might not start.
 	neverRan := lastUnready(outdated, func(p rolloutPod) bool { return !p.running && !p.hasRun })
-	betweenRuns := lastUnready(outdated, func(p rolloutPod) bool { return !p.running })
+	betweenRuns := lastUnready(outdated, func(p rolloutPod) bool { return !p.running && v.mayRisk(p) })
 	if p := cmp.Or(neverRan, betweenRuns); p != nil && broken == nil {
 		return v.unlessBlocked(*p, p.newDecision(actionRemove, ReasonRemoving, "Replacing pod %s: it is not running a router.", p.name))
 	}
@@ -187,7 +196,8 @@ func decide(v rolloutView) decision {
 		return decision{action: actionWait, reason: v.listenerProblem.Reason, message: v.listenerProblem.Message}
 	}
 	marked := lastUnready(outdated, func(p rolloutPod) bool { return p.markedLost })
-	switch starting := lastUnready(updated, nil); {
+	starting := lastUnready(updated, nil)
+	switch {
 	case broken != nil:
 		return broken.wait(ReasonRouterBroken,
 			"Pod %s was replaced and is not ready: %s The other routers are not replaced until it is: correct the spec, or revert it.", broken.name, broken.problem)
@@ -195,12 +205,14 @@ func decide(v rolloutView) decision {
 		return stopping.wait(ReasonRouterStopping, "%s is being stopped.", stopping.name)
 	case present < v.desired:
 		return decision{action: actionWait, reason: ReasonPodMissing, message: podsMissing(present, v.desired, v.set, v.createError)}
-	case starting != nil:
+	case refusing != nil:
+		return refusing.awaitSnapshot()
+	case starting != nil && !v.mayLackMajority(*starting):
 		return starting.wait(ReasonRouterStarting, "Pod %s was replaced and is starting: if this persists, see its log.", starting.name)
 	case marked != nil:
 		return marked.wait(ReasonRouterLost, "Router %s is unreachable.", marked.name)
 	}
-	if p := lastUnready(outdated, nil); p != nil {
+	if p := cmp.Or(v.lostToEarlierUpdate(), lastUnready(outdated, nil)); p != nil {
 		return v.unlessBlocked(*p, p.newDecision(actionDrain, ReasonDraining, "Replacing pod %s: it is not ready.", p.name))
 	}
 	if hold := v.waitBeforeDrain(outdated, updated, serving); hold != nil {
@@ -294,8 +306,7 @@ func (v rolloutView) waitBeforeDrain(outdated, updated, serving []rolloutPod) *d
 	for _, p := range updated {
 		switch {
 		case p.snapshotError != "":
-			return held(p.wait(ReasonSnapshotRefused,
-				"Router %s was replaced and cannot load the snapshot (%s): use a router image of the operator's version.", p.name, p.snapshotError))
+			return held(p.awaitSnapshot())
 		case !p.hasLatestSnapshot:
 			return held(p.wait(ReasonPending, "Router %s was replaced and does not serve the latest snapshot yet.", p.name))
 		}
@@ -319,6 +330,12 @@ func (v rolloutView) waitBeforeDrain(outdated, updated, serving []rolloutPod) *d
 			"%d of %d routers are ready: stopping one would lose the majority.", len(serving), v.desired)}
 	}
 	return nil
+}
+
+// awaitSnapshot returns the decision to wait because p, a pod of the new template, cannot load the snapshot.
+func (p rolloutPod) awaitSnapshot() decision {
+	return p.wait(ReasonSnapshotRefused,
+		"Router %s was replaced and cannot load the snapshot (%s): use a router image of the operator's version.", p.name, p.snapshotError)
 }
 
 // lastUnready returns the last unready pod that satisfies matches, or nil. A nil matches accepts every pod.

@@ -239,7 +239,7 @@ func TestWaitingIsToldOnce(t *testing.T) {
 
 // Every combination of facts, for a pod between two runs of its router and for one that never ran.
 func TestWhenAnUnreadyPodStays(t *testing.T) {
-	for facts := range 1 << 10 {
+	for facts := range 1 << 12 {
 		has := func(bit int) bool { return facts&(1<<bit) != 0 }
 		v := fleet(2, nil)
 		v.pods[0] = rolloutPod{name: "old", outdated: true, hasRun: has(0)}
@@ -267,14 +267,21 @@ func TestWhenAnUnreadyPodStays(t *testing.T) {
 		if has(9) {
 			v.listenerProblem = &conditions.State{Reason: ReasonCertificateMissing}
 		}
+		proven := has(10)
+		v.pods[1].running = proven
+		v.pods[1].hasLatestSnapshot = proven
+		if missing && has(11) {
+			v.createError = "exceeded quota"
+		}
 
+		awaitsProof := (!proven || v.createError != "") && !v.forced && !v.longOutage
 		lastResort := v.obstacle.Uncertain && v.longOutage && !missing
 		held := failedTrial || v.listenerProblem != nil || refused && !lastResort
 		overridden := v.forced && (!missing || v.longOutage)
-		want := broken || v.pods[0].hasRun && held && !overridden
+		want := broken || v.pods[0].hasRun && (awaitsProof || held && !overridden)
 		got := decide(v)
 		if (got.action == actionWait) != want {
-			t.Fatalf("%+v for %+v", got, v)
+			t.Fatalf("the decision is %+v, want a wait: %t, for %+v", got, want, v)
 		}
 	}
 }

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/controllers/internal/lostrouters"
 )
 
 // stallTimeout is how long a possibly transient cause may block the routers before the WampCluster becomes Stalled. A node
@@ -20,6 +23,8 @@ const stallTimeout = 5 * time.Minute
 // blocker is a cause that blocks a rollout or keeps a router pod from starting, and may need a user's action.
 type blocker struct {
 	reason, message string
+	// pod is the pod that does not start, if the blocker is not the wait of a rollout.
+	pod string
 	// timeout is how long the blocker may last before the WampCluster becomes Stalled.
 	timeout time.Duration
 	// stalled is true once the blocker has lasted for timeout.
@@ -42,7 +47,7 @@ func findBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
 		return &blocker{reason: d.reason, message: d.message}
 	case updating && lost != nil:
 		return &blocker{reason: lost.Reason, message: "The update waits for a lost router. " + lost.Message, timeout: stallTimeout}
-	case updating && !d.isRoutine() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey:
+	case updating && !d.isRoutine() && d.reason != reasonImageTrial && d.reason != ReasonReplacingKey, d.reason == ReasonSnapshotRefused:
 		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout}
 	case s.memory.rejectedPod != nil:
 		return &blocker{reason: ReasonRouterBroken, message: s.memory.rejectedPod.message(), timeout: stallTimeout}
@@ -64,7 +69,51 @@ func findBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
 				"The update waits for pod %s, which is not ready: see kubectl describe pod and its log.", pod.Name)}
 		}
 	}
+	return findSilentBlocker(s, outdated, lost)
+}
+
+// findSilentBlocker returns a blocker for an update or a pod that makes no progress, although nothing shows a cause that
+// needs a user. It returns nil if nothing is awaited, and for the waits that never stall.
+func findSilentBlocker(s *scope, outdated int, lost *conditions.State) *blocker {
+	d := s.decision
+	if s.problem != nil && (outdated > 0 || !s.templateApplied) {
+		return &blocker{reason: s.problem.Reason, message: s.problem.Message, timeout: stallTimeout}
+	}
+	if s.lacksIssuedCertificate {
+		return nil
+	}
+	if outdated > 0 && d.action == actionWait {
+		// A drain has its own limit, the pod's grace period. Scaling takes as many steps as there are routers.
+		if slices.Contains([]string{reasonImageTrial, ReasonReplacingKey, ReasonRouterStopping, ReasonRollingOut}, d.reason) {
+			return nil
+		}
+		return &blocker{reason: d.reason, message: d.message, timeout: stallTimeout}
+	}
+	if size := int(s.memory.scale.size); len(s.pods) < size {
+		return &blocker{reason: ReasonPodMissing, message: podsMissing(len(s.pods), size, s.name.Name, s.createError), timeout: stallTimeout}
+	}
+	if pod := unstartedPod(s, lost); pod != "" {
+		return &blocker{reason: ReasonRouterStarting, pod: pod, timeout: stallTimeout, message: fmt.Sprintf(
+			"The router of pod %s has not become ready: see kubectl describe pod and its log.", pod)}
+	}
 	return nil
+}
+
+// unstartedPod returns the name of a pod whose router has not been ready since its latest start, or "". A router in a
+// minority waits for the others, so it is named only if no other pod and no lost node explains that.
+func unstartedPod(s *scope, lost *conditions.State) string {
+	inMinority := ""
+	for i := range s.pods {
+		pod := &s.pods[i]
+		switch {
+		case isReady(pod), pod.DeletionTimestamp != nil, hasBecomeUnready(pod), lostrouters.Lost(pod):
+		case !isInMinority(s.view.Replicas[pod.Name]):
+			return pod.Name
+		case lost == nil:
+			inMinority = pod.Name
+		}
+	}
+	return inMinority
 }
 
 func isUnschedulable(pod *corev1.Pod) bool {
@@ -84,7 +133,7 @@ func (s *scope) trackBlocker(h *blocker) *blocker {
 		m.blocked.reset()
 		return nil
 	}
-	subject := fmt.Sprint(h.reason, " ", s.decision.pod, " ", h.timeout, " ", s.cluster.Generation)
+	subject := fmt.Sprint(h.reason, " ", cmp.Or(h.pod, s.decision.pod), " ", h.timeout, " ", s.cluster.Generation)
 	if subject != m.blockedBy {
 		m.blockedBy = subject
 		m.blocked.reset()

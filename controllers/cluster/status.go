@@ -178,6 +178,7 @@ func (r *Reconciler) observation(ctx context.Context, s *scope) observation {
 	if set, err := r.statefulSet(ctx, s); err == nil && set != nil {
 		o.generationUnobserved = isGenerationUnobserved(set) || s.isStale(set)
 		o.updated, o.outdated = countByTemplate(s, set)
+		markOutdated(o.pods, s.pods, set)
 	}
 	o.decision = s.decision
 	o.blocker = s.trackBlocker(findBlocker(s, o.outdated, o.lost))
@@ -225,6 +226,15 @@ func countByTemplate(s *scope, set *appsv1.StatefulSet) (updated int32, outdated
 		}
 	}
 	return updated, outdated
+}
+
+// markOutdated sets outdated in the state of each pod that has an older template.
+func markOutdated(states []podState, pods []corev1.Pod, set *appsv1.StatefulSet) {
+	for i := range states {
+		states[i].outdated = slices.ContainsFunc(pods, func(pod corev1.Pod) bool {
+			return pod.Name == states[i].name && isOutdated(set, &pod)
+		})
+	}
 }
 
 // afterGracePeriod returns the given status message about disagreeing routers once they have disagreed for gracePeriod, and

@@ -127,7 +127,7 @@ func (r *Reconciler) annotate(ctx context.Context, pod *corev1.Pod, annotations 
 	if apierrors.IsNotFound(err) || kind == apierror.Conflict {
 		return nil // the pod is gone, and a recreated pod mounts the current content anyway
 	}
-	if kind.IsRefusal() || kind == apierror.WebhookDenied {
+	if kind.IsDenial() {
 		// The API server or an admission webhook has refused the annotation. Only log that: the kubelet refreshes the
 		// volumes later by itself, and the rest of this reconcile may replace the offending pod.
 		ctrl.LoggerFrom(ctx).Error(err, "annotating a pod to refresh its volumes", "pod", pod.Name)

@@ -88,3 +88,9 @@ func blamesOnlySpec(details *metav1.StatusDetails) bool {
 func (k Kind) IsRefusal() bool {
 	return k == Forbidden || k == BadRequest || k == Invalid || k == InvalidSpec || k == QuotaRequired
 }
+
+// IsDenial reports whether the request was refused, or denied by a webhook with any status code. Use it where the operator
+// can do without the request, so that a denial which turns out to be transient does no harm.
+func (k Kind) IsDenial() bool {
+	return k.IsRefusal() || k == WebhookDenied
+}

@@ -2,6 +2,7 @@ package placement
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -58,6 +60,14 @@ func checkAdmission(ctx context.Context, api API, set *appsv1.StatefulSet, route
 	if kind == apierror.WebhookDenied && admitsRunningTemplate(ctx, api, set, router) {
 		return admission{obstacle: Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
 			"An admission webhook denies the successor of %s in a dry run, and admits its present template: %s. Correct the spec or the webhook.",
+			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
+	}
+	// Any other error is held against the new template if the running one passes. An example is the status 500 for a
+	// mutating webhook whose patch does not apply.
+	_, answered := errors.AsType[*apierrors.StatusError](answer)
+	if answered && !kind.IsDenial() && admitsRunningTemplate(ctx, api, set, router) {
+		return admission{obstacle: Obstacle{Transient: true, Uncertain: true, Message: fmt.Sprintf(
+			"The dry run of the successor of %s fails, and that of its present template passes: %s. Correct the spec or the admission webhooks.",
 			router.Name, quote(answer, submitted.GenerateName, router))}}, nil
 	}
 	exceeded, requested := parseExceeded(answer.Error())

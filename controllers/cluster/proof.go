@@ -1,0 +1,68 @@
+package cluster
+
+import "slices"
+
+// This file holds the rule that an update stops at most one router that has run, until a router of the new template has
+// proved itself. The rule needs no sign of failure, so it also covers a template that fails in an unknown way.
+//
+// No progress is stored. The StatefulSet creates each pod from the template of that moment, so the youngest pod shows whether
+// the update has used up its one router.
+
+// mayRisk reports whether the rule allows the update to stop p, an outdated pod that is not ready. The caller still has to
+// check whether the replacement is known not to start.
+func (v rolloutView) mayRisk(p rolloutPod) bool {
+	switch {
+	case v.forced, v.longOutage:
+		// After a long outage the proof may be missing only because the operator cannot reach the routers.
+		return true
+	case v.createError != "":
+		return false // even a proven template does not help if Kubernetes creates no pod
+	case slices.ContainsFunc(v.pods, rolloutPod.provesTemplate):
+		return true
+	case !v.hasAllPods():
+		return false
+	}
+	if lost := v.lostToEarlierUpdate(); lost != nil {
+		return lost.name == p.name
+	}
+	return !slices.ContainsFunc(v.pods, func(other rolloutPod) bool { return !other.outdated && !other.surplus })
+}
+
+// provesTemplate reports whether p shows that routers of the new template can start. A loaded snapshot is enough, because
+// with partitionPolicy Majority one router alone cannot become ready.
+func (p rolloutPod) provesTemplate() bool {
+	loaded := p.running && p.hasLatestSnapshot && p.snapshotError == ""
+	return !p.outdated && (p.ready || loaded)
+}
+
+// mayLackMajority reports whether starting, an unready pod of the new template, may become ready only after an unready
+// outdated pod has been replaced. Waiting for it would then never end. That is so after a revert, while the lost pod is
+// missing from the majority, and in a long outage with old routers that run without ever joining.
+func (v rolloutView) mayLackMajority(starting rolloutPod) bool {
+	return v.majority && (v.lostToEarlierUpdate() != nil || v.longOutage && starting.provesTemplate())
+}
+
+// lostToEarlierUpdate returns the pod that an unfinished earlier update has left unready, or nil. After a further edit or a
+// revert it is replaced first, because that risks no other router.
+//
+// It is the youngest pod, if that is outdated and another pod has a different template. Creation times have a resolution of
+// one second, so a pod of the new template wins a tie.
+func (v rolloutView) lostToEarlierUpdate() *rolloutPod {
+	var youngest *rolloutPod
+	for i := range v.pods {
+		p := &v.pods[i]
+		if p.surplus {
+			continue
+		}
+		if youngest == nil || p.created.After(youngest.created) || p.created.Equal(youngest.created) && youngest.outdated {
+			youngest = p
+		}
+	}
+	if youngest == nil || !youngest.outdated || youngest.ready || youngest.stopping {
+		return nil
+	}
+	if !slices.ContainsFunc(v.pods, func(p rolloutPod) bool { return p.revision != youngest.revision }) {
+		return nil
+	}
+	return youngest
+}

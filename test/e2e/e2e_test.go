@@ -85,6 +85,7 @@ func demonstrated(t *testing.T, b *bench) {
 	b.local(t, "Outgoing requests", func(t *testing.T, ctx context.Context) { outgoingRequests(t, ctx, main) })
 	b.local(t, "Both families", func(t *testing.T, ctx context.Context) { bothFamilies(t, ctx, b) })
 	b.local(t, "Another certificate", func(t *testing.T, ctx context.Context) { certificateRenewed(t, ctx, b) })
+	b.local(t, "An update hangs", func(t *testing.T, ctx context.Context) { updateHangs(t, ctx, main) })
 	b.local(t, "Behind Traefik", func(t *testing.T, ctx context.Context) { behindTraefik(t, ctx, b) })
 }
 

@@ -100,5 +100,5 @@
 //
 // [Machine.Check] verifies a machine's invariants. search_test.go runs several machines through the scenarios of
 // searchscenarios_test.go. Package simulation runs machines with real records, links and calls, from random seeds. It checks
-// the progress rules on recoveries and crash loops that package servicetest generates.
+// the progress rules and the reasons for handovers on the recoveries that package servicetest generates.
 package election

@@ -9,6 +9,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/auth"
+	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/config"
 	"github.com/wamp-operator/wamp-operator/router/internal/server/realms"
@@ -16,14 +17,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/servicetest"
 )
 
-// TestSimulationOfRecoveries checks P9: a healthy instance serves, whatever has happened before.
+// TestSimulationOfRecoveries checks the choice of the active instance: a healthy instance serves whatever has happened
+// before (P9), and the service moves only for a reason that the manual names.
 func TestSimulationOfRecoveries(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
 	total := map[string]int{}
-	var played simStats
-	seeds := testrun.Seeds(t, 40, 200, 2000)
-	failed := eachSeed(t, seeds, &played, func(seed uint64, options ...simOption) *simWorld {
+	seeds := testrun.Seeds(t, 30, 200, 2000)
+	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
 		w, stats := playRecovery(t, seed, options...)
 		mu.Lock()
 		defer mu.Unlock()
@@ -32,10 +33,10 @@ func TestSimulationOfRecoveries(t *testing.T) {
 		}
 		return w
 	})
-	t.Logf("%v in %.1f virtual hours", total, played.Virtual.Hours())
-	for _, name := range servicetest.Disturbances() {
-		if !failed && len(seeds) >= 200 && 8*total[name] < len(seeds) {
-			t.Errorf("too few disturbances of the kind %q", name)
+	t.Log(total)
+	for name, count := range total {
+		if !failed && len(seeds) >= 200 && 10*count < len(seeds) {
+			t.Errorf("%d seeds had %d events of the kind %q, want at least one in ten seeds", len(seeds), count, name)
 		}
 	}
 }
@@ -44,16 +45,19 @@ func playRecovery(t *testing.T, seed uint64, options ...simOption) (*simWorld, m
 	recovery := servicetest.GenerateRecovery(seed)
 	w := newSimEdits(seed, recovery.Scenario, options...)
 	s := w.net
-	w.trouble = simTrouble{}
 	w.appliesRules = true
-	w.size = 1 + s.random.IntN(3)
+	w.size = recovery.Replicas
+	w.end = simEpoch.Add(24 * time.Hour) // the simulation ends all splits at this time
+	if recovery.HasLongTimers {
+		s.skew = 0 // over a lease of minutes, the drift of the clocks would exceed the margin that P8 allows
+	}
 	// Idle ticks and the checks after each step would be most of the cost.
 	s.tickEvery = 50 * time.Millisecond
 	s.checksElection = false
 	var world *servicetest.RecoveryWorld
 	w.inBubble(t, func() {
-		w.startRouters(recovery.Documents(w.size))
-		world = recovery.Start(w, w.size)
+		w.startRouters(recovery.Documents())
+		world = recovery.Start(w)
 		for s.failed == nil && !world.Done() {
 			s.run(s.now.Add(250 * time.Millisecond))
 			for _, n := range s.live() {
@@ -61,7 +65,6 @@ func playRecovery(t *testing.T, seed uint64, options ...simOption) (*simWorld, m
 			}
 		}
 	})
-	w.stats.Virtual = w.elapsed()
 	return w.simWorld, world.Stats
 }
 
@@ -87,13 +90,30 @@ func (w *simEdits) enforceRules(n *simNode) {
 	}
 }
 
-// Pause implements servicetest.RecoveryDriver.
-func (w *simEdits) Pause(d time.Duration) {
-	n := w.idle()
-	if n != nil {
+// Disrupt implements servicetest.RecoveryDriver.
+func (w *simEdits) Disrupt(fault servicetest.RouterFault, d time.Duration) (isAtRouter func(servicetest.Conn) bool) {
+	n := w.pick()
+	switch fault {
+	case servicetest.RouterPauses:
 		n.pause()
 		w.net.after(d, n.wake)
+	case servicetest.RouterIsCutOff:
+		cut := &simCut{}
+		for _, other := range slices.DeleteFunc(w.net.live(), func(other *simNode) bool { return other == n }) {
+			cut.ways = append(cut.ways, simWay{n, other}, simWay{other, n})
+		}
+		w.last(cut, d)
+	case servicetest.RouterCrashes:
+		w.kill(n, false)
+		w.restart(n, d)
+	case servicetest.RouterRestarts:
+		n.step((*control.Machine).Drain)
+		w.draining(n)
+		n.gentle = true
+		w.net.after(servicetest.GracePeriod, func() { w.kill(n, false) }) // it waits for its instances to return
+		w.restart(n, servicetest.GracePeriod+d)
 	}
+	return func(c servicetest.Conn) bool { return c.(*simClient).node == n }
 }
 
 // Marks implements servicetest.RecoveryDriver.

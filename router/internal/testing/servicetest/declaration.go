@@ -2,6 +2,7 @@ package servicetest
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -120,7 +121,10 @@ func (s *Scenario) documents(d declaration, replicas int) string {
 	if majority {
 		write("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", replicas))
 	}
-	common := "clusterRef: {name: test}, realm: realm1, hold: 10s, enforcement: Override, invoke: " + d.invoke + d.traffic()
+	if !d.pool() {
+		d.canary = ""
+	}
+	common := "clusterRef: {name: test}, realm: realm1, hold: 10s, enforcement: Override, invoke: " + d.invoke + trafficField(d.drained, d.canary, "", 20)
 	failover := fmt.Sprintf("leaseDuration: %v, returnWithin: 2s, finishWithin: %v", d.leaseDuration, finishWithin)
 	if d.preferred != "" && !d.pool() {
 		failover += ", failbackAfter: 500ms, prefer: [" + d.preferred + "]"
@@ -175,14 +179,14 @@ func handoverField(policy string) string {
 	return ", duringHandover: " + policy
 }
 
-// traffic returns the field traffic with a leading comma, or nothing.
-func (d declaration) traffic() string {
+// trafficField returns the field traffic with a leading comma, or nothing. Each name that is not empty gets the suffix.
+func trafficField(drained, canary, suffix string, percent int) string {
 	var entries []string
-	if d.drained != "" {
-		entries = append(entries, "{instances: "+d.drained+", percent: 0}")
+	if drained != "" {
+		entries = append(entries, fmt.Sprintf("{instances: '%s', percent: 0}", drained+suffix))
 	}
-	if d.canary != "" && d.canary != d.drained && d.pool() {
-		entries = append(entries, "{instances: "+d.canary+", percent: 20}")
+	if canary != "" && canary != drained {
+		entries = append(entries, fmt.Sprintf("{instances: '%s', percent: %d}", canary+suffix, percent))
 	}
 	if entries == nil {
 		return ""
@@ -194,4 +198,10 @@ func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(fr
 
 func between(random *rand.Rand, least, most time.Duration) time.Duration {
 	return least + time.Duration(random.Int64N(int64(most-least)))
+}
+
+// anyMagnitude returns a duration whose logarithm is uniformly distributed.
+func anyMagnitude(random *rand.Rand, least, most time.Duration) time.Duration {
+	factor := math.Pow(float64(most)/float64(least), random.Float64())
+	return time.Duration(float64(least) * factor).Round(time.Millisecond)
 }

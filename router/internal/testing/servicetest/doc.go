@@ -14,9 +14,11 @@
 //   - Edits alone move no procedure to another instance, unless they change the invocation policy.
 //   - In the end, one complete instance that is not drained serves each service and runs its job, in one term.
 //
-// A [CrashLoop] has the same clients and no edits. One instance stays healthy while the others keep failing, with timers from
-// their whole ranges. The healthy one has to get the work as docs/handovers.md says.
+// A [Recovery] has the same clients in two declarations, and tests the choice of the active instance. One instance stays healthy.
+// The others hang, crash, fail in their job, or are replaced by releases with other procedures. Edits, switchovers, long calls and
+// faults of routers come in between. It is judged only by what clients see and what the manual says:
 //
-// A [Recovery] has the same clients in two declarations. It draws edits of permissions and listed procedures, sessions of another
-// role, hung and crashing instances, endless streams, drains, switchovers and paused routers. It is judged by P9.
+//   - The service makes progress, short calls do not wait for long, and the active instance gets the largest term
+//     (recoveryverdict.go).
+//   - The active instance and the job move only for a reason that the manual names, and to the right successor (recoverymoves.go).
 package servicetest

@@ -1,11 +1,19 @@
 package servicetest
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
+)
+
+const (
+	// startInterval is the time from the start of one program to that of the next.
+	startInterval = 200 * time.Millisecond
+	// reconnectWithin bounds the time from the end of an instance's session to its next one.
+	reconnectWithin = 800 * time.Millisecond
 )
 
 // instance is one session of a program. The program connects again when it ends.
@@ -27,19 +35,21 @@ type instance struct {
 	leaving, hasLeft bool
 	// streams has a function that ends each stream.
 	streams []func()
-	// withholds, unless it is nil, is called for each invocation, and reports whether the handler never answers.
-	withholds func(uri string) bool
+	// begins, unless it is nil, is called for each invocation and each start of a job. For an invocation, it reports whether the
+	// handler never answers.
+	begins func(*judge.Work) (hangs bool)
 	// confirmsInterrupts reports that the instance answers INTERRUPT with an error.
 	confirmsInterrupts bool
 }
 
-func (w *World) startInstance(p program) {
+// newInstance returns the next session of a program, which has yet to connect.
+func (w *World) newInstance(p program) *instance {
 	i := &instance{session: w.newSession(p.name), program: p, registrations: map[string]wamp.ID{}, working: map[wamp.ID]*judge.Work{}}
 	i.joined = i.start
 	i.unrequested = i.receive
 	i.ended = i.restart
 	w.instances[p.name] = i
-	i.connect(p.name)
+	return i
 }
 
 // ConnOf returns the connection on which work began.
@@ -56,9 +66,6 @@ func (i *instance) newWork(uri string, term uint64) *judge.Work {
 }
 
 func (i *instance) start() {
-	if i.w.observer != nil {
-		i.w.observer.started(i)
-	}
 	for _, index := range i.w.random.Perm(len(i.program.uris)) {
 		i.register(i.program.uris[index])
 	}
@@ -128,10 +135,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 		w.begin(work)
 		w.judgeSameInstance(uri, i)
 	}
-	if w.observer != nil {
-		w.observer.invoked(i)
-	}
-	if i.withholds != nil && i.withholds(uri) {
+	if i.begins != nil && i.begins(work) {
 		return
 	}
 	request := m.Request
@@ -207,21 +211,23 @@ func (i *instance) continueStopping() {
 }
 
 func (i *instance) unregister() {
-	for _, uri := range append(slices.Clone(procedures), addedProcedure) {
-		id, ok := i.registrations[uri]
-		if !ok {
-			continue
-		}
+	for _, uri := range slices.Sorted(maps.Keys(i.registrations)) {
 		i.registering++
-		i.request(&wamp.Message{Type: wamp.Unregister, ID: id}, func(*wamp.Message) {
+		i.request(&wamp.Message{Type: wamp.Unregister, ID: i.registrations[uri]}, func(*wamp.Message) {
 			i.registering--
 			delete(i.registrations, uri)
 		})
 	}
 }
 
-// restart ends the calls of a session that has ended, and connects again. Its jobs run until their leases end.
+// restart connects again after the end of the session.
 func (i *instance) restart() {
+	i.endWork()
+	i.w.driver.After(between(i.w.random, 0, reconnectWithin), func() { i.w.newInstance(i.program).connect(i.name) })
+}
+
+// endWork ends the calls of a session that has ended. Its jobs run until their leases end.
+func (i *instance) endWork() {
 	w := i.w
 	for request := range i.working {
 		i.endCall(request)
@@ -236,7 +242,6 @@ func (i *instance) restart() {
 	} else {
 		w.failedAt = w.driver.Now()
 	}
-	w.driver.After(between(w.random, 0, w.restartsWithin), func() { w.startInstance(i.program) })
 }
 
 // has reports whether the instance has registered all of some procedures.

@@ -106,8 +106,8 @@ func (j *job) begin(term uint64, until time.Duration) {
 	j.work.Job = true
 	j.work.Life.To = until
 	w.begin(j.work)
-	if w.observer != nil {
-		w.observer.jobBegan(j)
+	if j.instance.begins != nil {
+		j.instance.begins(j.work)
 	}
 }
 
@@ -116,7 +116,6 @@ func (j *job) fail() time.Duration {
 	const (
 		firstPause  = 500 * time.Millisecond
 		movingPause = 2 * time.Second
-		maxPause    = 30 * time.Second
 	)
 	driver := j.instance.w.driver
 	driver.Logf("the job of %v FAILS", j.instance)
@@ -124,10 +123,10 @@ func (j *job) fail() time.Duration {
 	case j.failures == 0, ran > stableAfter:
 		j.failures = 0
 		j.pause = firstPause
-	case ran > maxPause:
+	case ran > maxJobPause:
 		j.pause = min(2*j.pause, movingPause)
 	default:
-		j.pause = min(2*j.pause, maxPause)
+		j.pause = min(2*j.pause, maxJobPause)
 	}
 	j.failures++
 	j.due = driver.Now() + j.pause

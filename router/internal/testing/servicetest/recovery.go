@@ -10,10 +10,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// The procedures of a Recovery. All but secondURI belong to its main service.
+// The procedures of a Recovery. All but secondURI belong to its main service, and so does addedProcedure.
 const (
 	mainURI = "svc.a"
-	// revocableURI is registered by all instances, unless an edit has removed its permission.
+	// revocableURI is registered by the first release, unless an edit has removed its permission.
 	revocableURI = "svc.b"
 	// futureURI is listed by an edit, although the instances may never register it.
 	futureURI = "svc.future"
@@ -23,21 +23,39 @@ const (
 	secondURI = "other.a"
 )
 
+// The procedures of each release of the application.
+var (
+	firstRelease    = []string{mainURI, secondURI, revocableURI}
+	extendedRelease = []string{mainURI, secondURI, revocableURI, addedProcedure}
+	renamedRelease  = []string{mainURI, secondURI, addedProcedure}
+)
+
+// preferences are the values of failover.prefer.
+var preferences = [][]string{nil, nil, {"east-*"}, {"east-*"}, {"east-*", "west*"}, {"east-1*", "east-0*"}, {"east-0*"}, {"west*"}, {"*"}}
+
 const (
 	workerRole = "worker"
 	// plainProcedure is the home of a procedure whose WampProcedure has no failover.
 	plainProcedure = "(plain WampProcedure)"
 	// hangTimeout is the timeout of the declarations that detect hung handlers.
-	hangTimeout = 500 * time.Millisecond
+	hangTimeout         = 500 * time.Millisecond
+	defaultFinishWithin = 20 * time.Second
 )
 
 // Recovery is a scenario in which one instance stays healthy, while edits, orders and faults come and go.
 type Recovery struct {
 	// Scenario has the programs and policies. It has no steps.
 	Scenario *Scenario
+	Replicas int
+	// HasLongTimers reports that leases and the runs of faulty instances can last for minutes. Few seeds do, since they are slow.
+	HasLongTimers bool
 
-	// healthy is the instance that is never drained, and never hangs or crashes.
+	// healthy is the program that is never drained or replaced, and never hangs or crashes.
 	healthy string
+	// renames reports that a program has another instance name after each restart.
+	renames bool
+	// failsWithin bounds the time from the beginning of work to a failure, and restartsWithin that from a crash to the restart.
+	failsWithin, restartsWithin time.Duration
 	// byPrefix and byList report how the main service selects its procedures. At least one is set.
 	byPrefix, byList bool
 	first            manifest
@@ -51,6 +69,8 @@ type manifest struct {
 	// permitsPrefix reports that workerRole may register the prefix of the main service, and revokes that it may not register
 	// revocableURI.
 	permitsPrefix, revokes bool
+	// until is, for a manifest that was replaced, the last time at which it may have an effect at some router.
+	until time.Duration
 }
 
 // settings are the fields of one WampService or WampProcedure.
@@ -58,9 +78,10 @@ type settings struct {
 	home      string
 	exclusive bool
 	prefer    []string
-	// drained is the name of an instance, or empty.
-	drained                                    string
-	finishWithin, failbackAfter, leaseDuration time.Duration
+	// drained and canary are names of programs, or empty. canary gets percent of a pool's calls.
+	drained, canary                                          string
+	percent                                                  int
+	finishWithin, failbackAfter, leaseDuration, returnWithin time.Duration
 	// ejection is 0 without timeout and outlierDetection.
 	ejection time.Duration
 }
@@ -69,47 +90,65 @@ type settings struct {
 func GenerateRecovery(seed uint64) *Recovery {
 	random := rand.New(rand.NewPCG(seed, 4))
 	s := &Scenario{
-		Kind:     Splits,
-		Majority: random.IntN(2) == 0,
+		Kind:     Crashes,
+		Majority: random.IntN(3) == 0,
 		seed:     seed,
-		invoke:   pick(random, []string{"first", "first", "first", "first", "last", "roundrobin"}),
-		jobs:     pick(random, [][]string{nil, {mainURI}, {mainURI}}),
+		invoke:   pick(random, []string{"first", "first", "first", "first", "first", "last", "last", "single", "roundrobin", "roundrobin", "random"}),
+		jobs:     pick(random, [][]string{nil, {mainURI}, {mainURI}, {mainURI}, {secondURI}}),
+		longWork: random.IntN(2) == 0,
 	}
 	s.first.invoke = s.invoke
-	names := []string{"east-0", "east-1", "west"}
-	for _, index := range random.Perm(len(names)) {
-		s.programs = append(s.programs, program{names[index], []string{mainURI, revocableURI, secondURI}})
+	uris := firstRelease
+	if s.invoke == "single" { // two instances could each get one procedure of the main service
+		uris = []string{mainURI, secondURI}
 	}
-	r := &Recovery{Scenario: s, healthy: pick(random, []string{"west", "west", "east-1"}), byPrefix: random.IntN(3) > 0}
-	r.byList = !r.byPrefix || random.IntN(2) == 0
+	names := []string{"east-0", "east-1", "west", "north"}[:pick(random, []int{3, 3, 4})]
+	for _, index := range random.Perm(len(names)) {
+		s.programs = append(s.programs, program{names[index], uris})
+	}
+	r := &Recovery{
+		Scenario: s, Replicas: pick(random, []int{1, 2, 2, 3, 3}), HasLongTimers: random.IntN(16) == 0,
+		healthy: pick(random, []string{"west", "west", "east-1"}), renames: random.IntN(2) == 0, byList: s.invoke != "single" && random.IntN(2) == 0,
+	}
+	r.byPrefix = !r.byList || random.IntN(2) == 0
 	r.first.permitsPrefix = random.IntN(3) == 0
 	r.first.main = r.someSettings(random, "red")
-	homes := []string{"green", plainProcedure}
-	if s.hasStandbys() {
-		homes = append(homes, wampProcedure)
+	home := pick(random, []string{"green", plainProcedure, wampProcedure})
+	if !s.first.elects(home) || (home == plainProcedure && slices.Contains(s.jobs, secondURI)) {
+		home = "green"
 	}
-	r.first.second = r.someSettings(random, pick(random, homes))
+	r.first.second = r.someSettings(random, home)
+	r.failsWithin = r.someTime(random, time.Millisecond, 5*time.Second, 10*time.Minute)
+	r.restartsWithin = anyMagnitude(random, 10*time.Millisecond, 4*r.first.main.leaseDuration)
 	return r
+}
+
+// someTime returns a duration from least to usual. With HasLongTimers it goes up to most, and is sometimes exactly that.
+func (r *Recovery) someTime(random *rand.Rand, least, usual, most time.Duration) time.Duration {
+	if r.HasLongTimers {
+		return min(anyMagnitude(random, least, 2*most), most)
+	}
+	return anyMagnitude(random, least, usual)
 }
 
 // someSettings draws finishWithin, the ejection and failbackAfter from one range, so that they come in each order.
 func (r *Recovery) someSettings(random *rand.Rand, home string) settings {
-	s := settings{home: home}
+	s := settings{home: home, finishWithin: defaultFinishWithin, percent: 10}
+	if r.Scenario.first.pool() {
+		s.canary = pick(random, []string{"", r.healthy, r.healthy, "east-0"})
+	}
 	if home == plainProcedure {
-		s.finishWithin = 20 * time.Second // the default
 		return s
 	}
-	someTime := func() time.Duration { return anyMagnitude(random, time.Second, 6*time.Second) }
-	s.finishWithin = someTime()
-	s.leaseDuration = pick(random, []time.Duration{time.Second, 2 * time.Second})
-	if !r.Scenario.hasStandbys() {
-		return s
-	}
-	s.exclusive = random.IntN(2) == 0
-	s.failbackAfter = pick(random, []time.Duration{0, someTime(), someTime(), 30 * time.Second, 720 * time.Hour})
-	s.prefer = pick(random, [][]string{nil, nil, {"east-*"}, {"east-*", "west"}, {"east-1", "east-0"}, {"west"}})
-	if random.IntN(2) == 0 {
-		s.ejection = someTime()
+	seconds := func() time.Duration { return anyMagnitude(random, time.Second, 6*time.Second) }
+	s.finishWithin = pick(random, []time.Duration{seconds(), seconds(), defaultFinishWithin})
+	s.leaseDuration = max(time.Second, r.someTime(random, 700*time.Millisecond, 3*time.Second, 5*time.Minute))
+	s.failbackAfter = pick(random, []time.Duration{0, seconds(), seconds(), r.someTime(random, time.Second, 30*time.Second, time.Hour), 720 * time.Hour})
+	s.returnWithin = pick(random, []time.Duration{0, 5 * time.Second, 5 * time.Second, 5 * time.Minute})
+	s.exclusive = !r.Scenario.first.pool() && random.IntN(2) == 0
+	if r.Scenario.hasStandbys() {
+		s.prefer = pick(random, preferences)
+		s.ejection = pick(random, []time.Duration{0, 0, seconds()})
 	}
 	return s
 }
@@ -122,13 +161,37 @@ func (m *manifest) settingsOf(uri string) *settings {
 	return &m.main
 }
 
-// Documents returns the documents that the routers serve at the start.
-func (r *Recovery) Documents(replicas int) string { return r.documents(r.first, replicas) }
+// rank returns a number that is higher for a program that comes earlier in prefer, or whose group has a larger share of a pool.
+func (s *settings) rank(name string) int {
+	if s.canary != "" && s.canary != s.drained {
+		if name == s.canary {
+			return s.percent
+		}
+		return 100 - s.percent
+	}
+	for i, pattern := range s.prefer {
+		if strings.HasPrefix(name, strings.TrimSuffix(pattern, "*")) {
+			return len(s.prefer) - i
+		}
+	}
+	return 0
+}
 
-func (r *Recovery) documents(m manifest, replicas int) string {
-	documents := routertest.OpenRealm + fmt.Sprintf("    - {name: %s, permissions: [%s]}\n", workerRole, m.permissions())
+// Documents returns the documents that the routers serve at the start.
+func (r *Recovery) Documents() string { return r.documents(r.first) }
+
+func (r *Recovery) documents(m manifest) string {
+	permissions := []string{mainURI, secondURI, addedProcedure}
+	if !m.revokes {
+		permissions = append(permissions, revocableURI)
+	}
+	if m.permitsPrefix {
+		permissions = append(permissions, "svc., match: prefix")
+	}
+	documents := routertest.OpenRealm + fmt.Sprintf("    - {name: %s, permissions: [{uri: %s, allow: [register]}]}\n",
+		workerRole, strings.Join(permissions, ", allow: [register]}, {uri: "))
 	if r.Scenario.Majority {
-		documents += document("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", replicas))
+		documents += document("WampCluster", "test", fmt.Sprintf("replicas: %d, partitionPolicy: Majority", r.Replicas))
 	}
 	var entries []string
 	if r.byPrefix {
@@ -147,36 +210,19 @@ func (r *Recovery) documents(m manifest, replicas int) string {
 	return documents + document("WampProcedure", secondURI, r.spec(m.second)+", uri: "+secondURI)
 }
 
-// permissions returns the permissions of workerRole.
-func (m *manifest) permissions() string {
-	permission := func(uri, action string) string { return fmt.Sprintf("{uri: %s, allow: [%s]}", uri, action) }
-	all := []string{permission(mainURI, "register"), permission(secondURI, "register"), permission(futureURI, "call")}
-	if m.revokes {
-		all = append(all, permission(revocableURI, "call"))
-	} else {
-		all = append(all, permission(revocableURI, "register"))
-	}
-	if m.permitsPrefix {
-		all = append(all, "{uri: svc., match: prefix, allow: [register]}")
-	}
-	return strings.Join(all, ", ")
-}
-
 // spec returns the fields that a WampService and a WampProcedure have in common.
 func (r *Recovery) spec(s settings) string {
-	spec := "clusterRef: {name: test}, realm: realm1, hold: 1s, invoke: " + r.Scenario.invoke + declaration{drained: s.drained}.traffic()
+	spec := "clusterRef: {name: test}, realm: realm1, hold: 1s, invoke: " + r.Scenario.invoke + trafficField(s.drained, s.canary, "*", s.percent)
 	if s.home == plainProcedure {
 		return spec
 	}
 	if s.ejection > 0 {
 		spec += fmt.Sprintf(", timeout: %v, outlierDetection: {consecutiveFailures: 2, baseEjectionTime: %[2]v, maxEjectionTime: %[2]v}", hangTimeout, s.ejection)
 	}
-	failover := fmt.Sprintf("finishWithin: %v, leaseDuration: %v", s.finishWithin, s.leaseDuration)
-	if r.Scenario.hasStandbys() {
-		failover += fmt.Sprintf(", exclusive: %t", s.exclusive)
-	}
+	failover := fmt.Sprintf("finishWithin: %v, leaseDuration: %v, failbackAfter: %v, returnWithin: %v, exclusive: %t",
+		s.finishWithin, s.leaseDuration, s.failbackAfter, s.returnWithin, s.exclusive)
 	if s.prefer != nil {
-		failover += fmt.Sprintf(", failbackAfter: %v, prefer: ['%s']", s.failbackAfter, strings.Join(s.prefer, "', '"))
+		failover += ", prefer: ['" + strings.Join(s.prefer, "', '") + "']"
 	}
 	return spec + ", failover: {" + failover + "}"
 }

@@ -4,100 +4,263 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// A Recovery is judged by the two rules of P9 in docs/guarantees.md:
+// These rules hold at all times:
+//
+//   - While a healthy instance is active, short calls are answered and the job runs. They wait for at most maxWait.
+//   - A failback to the healthy instance takes place when it is due.
+//   - Once finishWithin has passed at rest, the active instance has the largest term, even if a stream is open.
+//   - P8 holds, in the scenarios that have had none of its exceptions.
+//
+// The two rules of P9 in docs/guarantees.md hold at the end of a round:
 //
 //   - Within a bound after the disturbances of a round, calls are answered, the job runs, and each switchover and drain has ended.
 //   - When all is undone, no callee is barred, and only a declaration makes a procedure exclusive. The driver checks the timers.
 
+// These are the manual's figures.
 const (
-	// steadyTime is how long a procedure must have been served without a failure.
+	// maxWait is how long a handover may hold back a short call or the job while a long call is open.
+	maxWait        = 3 * time.Second
+	maxLeaseMargin = 500 * time.Millisecond
+	// maxJobPause is the longest pause after a job has failed.
+	maxJobPause = 30 * time.Second
+)
+
+const (
+	// slack covers callInterval, a job that finishes, and a REGISTER that is repeated.
+	slack = 1500 * time.Millisecond
+	// steadyTime is how long a procedure must have been served, or a job must have run, without a failure.
 	steadyTime = time.Second
 	// turnsPerDefect is how often a faulty instance may become active. By then a failbackAfter of 0 has grown to a minute.
 	turnsPerDefect = 8
+	// arrivalGap is the time after which a long call no longer counts as one that keeps arriving.
+	arrivalGap = 10 * time.Second
 )
 
-// bound returns the time within which a round has to end.
-func (w *RecoveryWorld) bound() time.Duration {
-	var handover time.Duration
-	for _, s := range []settings{w.declared.main, w.declared.second} {
-		// Long calls, the job and the remaining calls each get finishWithin.
-		handover = max(handover, 3*s.finishWithin+s.leaseDuration+s.ejection+2*hangTimeout+slack)
-	}
-	// One handover may be in progress when the next becomes due.
-	return time.Duration(2+turnsPerDefect*len(w.defects))*handover + steadyTime
+// probe has the outcomes of the calls of one procedure.
+type probe struct {
+	// answeredAt is when a short call last had a result.
+	answeredAt time.Duration
+	// servedSince is when the latest series of results from undrained instances began, or 0 if the last call ended that series.
+	// servedAt is when the last call of the series was sent.
+	servedSince, servedAt time.Duration
+	// streamedAt is when a stream was last opened, or 0.
+	streamedAt time.Duration
 }
 
 func (w *RecoveryWorld) noteAnswer(c *call) {
-	if c.failure != "" || c.instance == w.declared.settingsOf(c.uri).drained {
-		delete(w.servedSince, c.uri)
-		return
+	p := w.probes[c.uri]
+	if c.failure == "" {
+		p.answeredAt = w.driver.Now()
 	}
-	if w.servedSince[c.uri] == 0 {
-		w.servedSince[c.uri] = w.driver.Now()
+	switch {
+	case c.failure != "" || c.instance == w.declared.settingsOf(c.uri).drained:
+		p.servedSince = 0
+	case p.servedSince == 0:
+		p.servedSince = w.driver.Now()
 	}
-	w.servedAt[c.uri] = c.sent
+	p.servedAt = c.sent
+}
+
+// finishWithin returns the longer finishWithin of the two declarations. The handovers of one session wait for each other.
+func (w *RecoveryWorld) finishWithin() time.Duration {
+	return max(w.declared.main.finishWithin, w.declared.second.finishWithin)
+}
+
+// handoverTime returns how long one change of the active instance may take. Long calls, the job and the remaining calls each get
+// finishWithin.
+func (w *RecoveryWorld) handoverTime() time.Duration {
+	timeOf := func(s settings) time.Duration {
+		return 3*s.finishWithin + s.leaseDuration + s.ejection + 2*hangTimeout + slack
+	}
+	return max(timeOf(w.declared.main), timeOf(w.declared.second))
+}
+
+// bound returns the time within which a round has to end. One handover may be in progress when the next becomes due, and a job
+// that has failed may pause.
+func (w *RecoveryWorld) bound() time.Duration {
+	return time.Duration(2+turnsPerDefect*len(w.defects))*w.handoverTime() + maxJobPause
+}
+
+// excuseAll allows the calls and the job of both declarations to wait for a time from now.
+func (w *RecoveryWorld) excuseAll(d time.Duration) {
+	for _, s := range w.services {
+		s.callsDue = max(s.callsDue, w.driver.Now()+d)
+		s.jobDue = max(s.jobDue, s.callsDue)
+	}
+}
+
+// excuseLease allows the job of s, and the calls unless it is a pool, to wait until a lease from now has expired.
+func (w *RecoveryWorld) excuseLease(s *service) {
+	expiry := w.driver.Now() + s.leaseDuration + min(s.leaseDuration/10, maxLeaseMargin)
+	s.jobDue = max(s.jobDue, expiry)
+	if !w.Scenario.first.pool() {
+		s.callsDue = max(s.callsDue, expiry)
+	}
 }
 
 func (w *RecoveryWorld) keepJudging() {
+	now := w.driver.Now()
+	w.watchMembers()
+	for _, s := range w.services {
+		if w.wasDisrupted(now) || w.mayLackPermission(s, now) { // there may be no healthy active instance
+			s.callsDue = max(s.callsDue, now)
+			w.excuseLease(s)
+		}
+		if w.wasDisrupted(now-callInterval) || w.wasEdited(now-callInterval) { // routers may count crashes anew
+			clear(s.crashes)
+		}
+		w.judgeWaits(s)
+	}
+	for _, uri := range w.Scenario.programs[0].uris {
+		w.judgeShortCalls(uri)
+	}
 	unmet := w.unmetProgress()
 	if unmet == "" && w.round > recoveryRounds {
 		unmet = w.leftover()
 	}
 	switch {
-	case unmet == "":
+	case unmet == "" && now > w.restsUntil:
 		w.beginRound()
-	case w.driver.Now() > w.calmAt+w.bound():
-		w.driver.Failf("P9: %s, %v after %v", unmet, w.bound(), w)
+	case unmet == "":
+		w.progressAt = now
+	case now > max(w.calmAt, w.progressAt)+w.bound():
+		w.failf("P9: %s, %v after the last disturbance", unmet, w.bound())
 	}
 	if !w.Done() {
 		w.driver.After(callInterval, w.keepJudging)
 	}
 }
 
-// mayBeBarred reports whether the instances may be barred in favor of the visitors' role.
-func (w *RecoveryWorld) mayBeBarred() bool {
-	lacksListed := w.declared.listsFuture || (w.declared.revokes && w.recovery.byList)
-	lacksRegistered := slices.Contains(w.visited, debugURI) && !w.declared.permitsPrefix
+// allowedWait returns how long a handover may hold back a short call or the job.
+func (w *RecoveryWorld) allowedWait() time.Duration {
+	if w.Stats["stream"] > 0 {
+		return maxWait + callInterval
+	}
+	return slack
+}
+
+// isServed reports whether the active instance has a procedure. The release that has renamed revocableURI lacks it.
+func (w *RecoveryWorld) isServed(uri string) bool {
+	active := w.serviceOf(uri).active
+	return w.Scenario.first.pool() || active == nil || slices.Contains(active.program.uris, uri)
+}
+
+// judgeShortCalls checks that short calls are answered, unless long calls of their procedure keep arriving.
+func (w *RecoveryWorld) judgeShortCalls(uri string) {
+	p := w.probes[uri]
+	mayBePaused := p.streamedAt > 0 && p.streamedAt+arrivalGap > p.answeredAt
+	w.await("(waiting call) no short call has had a result from "+uri, w.isServed(uri) && !mayBePaused, max(p.answeredAt, w.serviceOf(uri).callsDue), w.allowedWait())
+}
+
+// judgeWaits checks that the job, a failback and a new term come in time.
+func (w *RecoveryWorld) judgeWaits(s *service) {
+	if s.active == nil {
+		return
+	}
+	lacksJob := slices.Contains(w.Scenario.jobs, s.uri) && s.active.job() == nil
+	w.await("(waiting job) no job runs for "+s.uri, lacksJob, s.jobDue, w.allowedWait())
+	w.await("(no failback) the healthy instance has not taken over "+s.uri, w.isFailbackDue(s), s.jobDue, slack)
+	w.await("(stale term) the active instance lacks the largest term of "+s.uri, s.hasStaleTerm(), max(s.jobDue, w.calmAt), w.finishWithin()+slack)
+}
+
+// await fails if a state lasts for longer than limit. The time before excusedUntil does not count.
+func (w *RecoveryWorld) await(state string, lasts bool, excusedUntil, limit time.Duration) {
+	now := w.driver.Now()
+	if !lasts || w.waits[state] == 0 {
+		w.waits[state] = now
+	}
+	waited := now - max(w.waits[state], excusedUntil)
+	if waited > limit {
+		w.failf("%s for %v, want at most %v", state, waited, limit)
+	}
+}
+
+// judgeOverlap fails for a violation of P8. Hung handlers, long calls, switchovers and faults of routers are exceptions of P8.
+func (w *RecoveryWorld) judgeOverlap(v judge.Violation) {
+	if len(w.disruptions)+w.Stats["hang"]+w.Stats["stream"]+w.Stats["switchover"] == 0 {
+		w.failf("%v", v)
+	}
+}
+
+// mayBeBarred reports whether a manifest may bar the instances in favor of the visitors' role.
+func (w *RecoveryWorld) mayBeBarred(m *manifest) bool {
+	lacksListed := m.listsFuture || (m.revokes && w.byList)
+	lacksRegistered := slices.Contains(w.visited, debugURI) && !m.permitsPrefix
 	return lacksRegistered || (lacksListed && len(w.visited) > 0)
 }
 
-// unmetProgress describes a part of the first rule that does not hold yet, or returns "".
-func (w *RecoveryWorld) unmetProgress() string {
-	complete := !w.mayBeBarred() && !w.declared.revokes
-	due := []string{secondURI}
-	if !w.mayBeBarred() {
-		due = append(due, mainURI)
-	}
-	if complete {
-		due = append(due, revocableURI)
-	}
-	for _, uri := range due {
-		since, served := w.servedSince[uri]
-		if !served || w.servedAt[uri] < max(since, w.calmAt)+steadyTime {
-			return fmt.Sprintf("(outage) no undrained instance serves %s", uri)
+// mayLackPermission reports whether the instances of s may have been barred, or have lost a procedure, since a time.
+func (w *RecoveryWorld) mayLackPermission(s *service, since time.Duration) bool {
+	return s.uri == mainURI && w.anyManifest(since, func(m *manifest) bool { return m.revokes || w.mayBeBarred(m) })
+}
+
+// keepsTakingOver reports whether a crashing instance may become active after each restart. P9 allows that with last and single.
+// Beside a release with an added procedure, the instance that never fails is not healthy in the sense of P9.
+func (w *RecoveryWorld) keepsTakingOver(uri string) bool {
+	s := w.declared.settingsOf(uri)
+	for name, d := range w.defects {
+		isNewest := w.Scenario.invoke == "last" && s.rank(name) >= s.rank(w.healthy)
+		hasMore := uri != secondURI && slices.Contains(w.latest[name].next, addedProcedure)
+		if d != hangs && d != jobFails && (isNewest || hasMore || w.Scenario.invoke == "single") {
+			return true
 		}
 	}
-	isUndrained := func(j *job) bool { return j.instance.name != w.declared.main.drained }
+	return false
+}
+
+// unmetProgress describes a part of the first rule of P9 that does not hold yet, or returns "".
+func (w *RecoveryWorld) unmetProgress() string {
+	now := w.driver.Now()
+	for _, uri := range w.Scenario.programs[0].uris {
+		p := w.probes[uri]
+		isForbidden := (uri != secondURI && w.mayBeBarred(&w.declared)) || (uri == revocableURI && w.declared.revokes)
+		isSteady := p.servedSince > 0 && p.servedAt >= max(p.servedSince, w.calmAt)+steadyTime
+		if !isSteady && !isForbidden && w.isServed(uri) && !w.keepsTakingOver(uri) {
+			return "(outage) no undrained instance serves " + uri
+		}
+	}
+	for _, s := range w.services {
+		switch {
+		case s.active == nil || w.mayLackPermission(s, now) || w.keepsTakingOver(s.uri):
+		case slices.Contains(w.Scenario.jobs, s.uri) && !w.runsJobSteadily(s):
+			return "(no job) no undrained instance keeps running the job"
+		case s.hasStaleTerm():
+			return "(stale term) the active instance lacks the largest term of " + s.uri
+		case slices.ContainsFunc(w.members, func(m *member) bool { return w.isReleaseDue(s, m) }):
+			return fmt.Sprintf("(no release) a standby with more procedures has not replaced %v", s.active)
+		}
+	}
 	switch {
-	case complete && len(w.recovery.Scenario.jobs) > 0 && !slices.ContainsFunc(w.world.jobsOf(mainURI), isUndrained):
-		return "(no job) no undrained instance runs the job"
 	case w.switchovers > 0:
 		return "(stuck switchover) a switchover has no answer"
+	case now < w.calmAt:
+		return "a disturbance lasts"
 	}
 	return ""
 }
 
-// leftover describes a part of the second rule that does not hold yet, or returns "".
+// runsJobSteadily reports whether an undrained instance has run the job for steadyTime. A failed job moves only in a pool.
+func (w *RecoveryWorld) runsJobSteadily(s *service) bool {
+	if w.defects[s.active.name] == jobFails && !w.Scenario.first.pool() {
+		return true
+	}
+	j := s.active.job()
+	return j != nil && w.driver.Now() > j.work.Life.From+steadyTime && s.active.name != s.drained
+}
+
+// leftover describes a part of the second rule of P9 that does not hold yet, or returns "".
 func (w *RecoveryWorld) leftover() string {
-	for _, uri := range []string{mainURI, secondURI} {
-		exclusive, barred := w.driver.Marks(uri)
+	for _, s := range w.services {
+		exclusive, barred := w.driver.Marks(s.uri)
 		switch {
 		case barred:
-			return fmt.Sprintf("(leftover) a callee of %s is barred", uri)
-		case exclusive && !w.declared.settingsOf(uri).exclusive:
-			return fmt.Sprintf("(leftover) %s is exclusive", uri)
+			return fmt.Sprintf("(leftover) a callee of %s is barred", s.uri)
+		case exclusive && !s.exclusive:
+			return fmt.Sprintf("(leftover) %s is exclusive", s.uri)
 		}
 	}
 	return ""

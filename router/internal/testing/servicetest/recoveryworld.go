@@ -2,26 +2,28 @@ package servicetest
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
-	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// recoveryRounds is the number of rounds with disturbances. One more round undoes them all.
-const recoveryRounds = 4
-
 const (
-	hangs          defect = "hangs"
-	crashesInCalls defect = "crashes in each call"
+	// recoveryRounds is the number of rounds with disturbances, and lastRoundAt the time after which none begins. One more round
+	// undoes them all.
+	recoveryRounds = 4
+	lastRoundAt    = 2 * time.Minute
+	// callInterval is how often each procedure is called, and how often the rules are checked.
+	callInterval = 250 * time.Millisecond
 )
 
 // RecoveryDriver is a Driver that applies the permissions and timeouts of its documents, and the Login of its clients.
 type RecoveryDriver interface {
 	Driver
-	// Pause stops one router for a time.
-	Pause(d time.Duration)
+	// Disrupt gives one router a fault for a time, and returns a function that recognizes the connections to that router. It is
+	// called only while all routers run.
+	Disrupt(fault RouterFault, d time.Duration) (isAtRouter func(Conn) bool)
 	// Marks reports whether any router treats a procedure as exclusive, and whether any bars one of its callees.
 	Marks(uri string) (exclusive, barred bool)
 }
@@ -29,49 +31,68 @@ type RecoveryDriver interface {
 // RecoveryWorld is a Recovery that is being played. Each round has a few disturbances, and lasts until the rules of
 // recoveryverdict.go are met. Edits and defects stay until a later disturbance undoes them.
 type RecoveryWorld struct {
-	// Stats counts the disturbances by name.
+	// Stats counts each kind of disturbance, and the failures, the take-overs, and the replacements of healthy instances.
 	Stats map[string]int
 
-	recovery *Recovery
-	world    *World
-	driver   RecoveryDriver
+	*Recovery
+	world  *World
+	driver RecoveryDriver
+	random *rand.Rand
+	// declared is the latest manifest, and replaced has all earlier ones.
 	declared manifest
-	// defects are by the name of the instance.
+	replaced []*manifest
+	// services has the judge's view of the main service and of the second declaration.
+	services []*service
+	// members has all sessions of instances that have joined, and latest the newest one of each program.
+	members []*member
+	latest  map[string]*member
+	// defects are by the name of the program.
 	defects map[string]defect
 	// visited has the procedures that visitors have registered.
-	visited []string
-	// switchovers is the number of switchovers without an answer.
+	visited     []string
+	disruptions []disruption
+	// switchovers is the number of switchovers without an answer. switchedAt is the last time at which one may have been running.
 	switchovers int
+	switchedAt  time.Duration
 
 	round int
-	// history has the names of the disturbances so far.
-	history []string
-	// calmAt is when the last disturbance has taken effect.
-	calmAt time.Duration
-	// servedSince has, for each procedure whose last call was served, when the first call of that series was answered.
-	// servedAt has when the last one was sent.
-	servedSince, servedAt map[string]time.Duration
+	// calmAt is when the last disturbance has taken effect. The round lasts at least until restsUntil.
+	calmAt, restsUntil time.Duration
+	// progressAt is when the first rule of P9 last held.
+	progressAt time.Duration
+	// waits has, for each thing that the judge is waiting for, since when.
+	waits map[string]time.Duration
+	// probes are by procedure.
+	probes map[string]*probe
 }
 
-// Start begins to play the recovery, on routers that serve r.Documents(replicas).
-func (r *Recovery) Start(driver RecoveryDriver, replicas int) *RecoveryWorld {
+// Start begins to play the recovery, on routers that serve r.Documents().
+func (r *Recovery) Start(driver RecoveryDriver) *RecoveryWorld {
+	world := New(r.Scenario, driver, r.Replicas)
 	w := &RecoveryWorld{
-		Stats: map[string]int{}, recovery: r, world: New(r.Scenario, driver, replicas), driver: driver, declared: r.first,
-		defects: map[string]defect{}, servedSince: map[string]time.Duration{}, servedAt: map[string]time.Duration{},
+		Stats: map[string]int{"failure": 0, "take-over": 0, "replacement": 0}, Recovery: r, world: world, driver: driver, random: world.random, declared: r.first,
+		latest: map[string]*member{}, defects: map[string]defect{}, waits: map[string]time.Duration{}, probes: map[string]*probe{},
 	}
-	w.world.Fence.Report = func(judge.Violation) {} // hung handlers and forced switchovers are exceptions of P8
-	w.world.observer = w
-	for _, p := range r.Scenario.programs {
-		w.world.logins[p.name] = Login{Role: workerRole, LacksInterrupt: w.world.random.IntN(2) == 0}
+	for _, d := range disturbances {
+		w.Stats[d.name] = 0
 	}
-	w.world.startInstances()
-	w.world.callers = make([]*session, 1)
-	w.world.startCaller(0)
+	for _, uri := range []string{mainURI, secondURI} {
+		w.services = append(w.services, &service{uri: uri, settings: w.declared.settingsOf(uri), crashes: map[string]int{}, ejections: map[*member]int{}})
+	}
+	world.Fence.Report = w.judgeOverlap
+	world.Fence.Undeclared = func(work *judge.Work) bool { return !w.hasActiveInstance(work.Procedure) }
+	for i, p := range r.Scenario.programs {
+		world.logins[p.name] = Login{Role: workerRole, LacksInterrupt: w.random.IntN(2) == 0}
+		driver.After(time.Duration(i)*startInterval, func() { w.start(p, process{next: p.uris}) })
+	}
+	world.callers = make([]*session, 1)
+	world.startCaller(0)
 	w.disturbFor(time.Second)
 	for _, uri := range r.Scenario.programs[0].uris {
+		w.probes[uri] = &probe{}
 		driver.After(time.Second, func() { w.keepCalling(uri) })
 	}
-	driver.After(Warmup, w.keepJudging)
+	driver.After(2*time.Second, w.keepJudging)
 	return w
 }
 
@@ -88,199 +109,63 @@ func (w *RecoveryWorld) keepCalling(uri string) {
 
 func (w *RecoveryWorld) beginRound() {
 	w.round++
-	if w.round > recoveryRounds {
+	if w.round > recoveryRounds || w.driver.Now() > lastRoundAt {
 		w.undoAll()
 		return
 	}
-	for range 1 + w.world.random.IntN(3) {
-		delay := between(w.world.random, 0, 2*time.Second)
+	w.restsUntil = w.driver.Now() + anyMagnitude(w.random, time.Second, 12*time.Second)
+	for range 1 + w.random.IntN(4) {
+		delay := between(w.random, 0, 2*time.Second)
 		w.disturbFor(delay)
 		w.driver.After(delay, w.disturb)
 	}
 }
 
-// disturbFor postpones the verdict until a time from now.
+// disturbFor postpones the end of the round until a time from now.
 func (w *RecoveryWorld) disturbFor(d time.Duration) { w.calmAt = max(w.calmAt, w.driver.Now()+d) }
-
-// disturbances are the things that happen in a round. Each function reports false if it does not apply.
-var disturbances = []struct {
-	name  string
-	cause func(*RecoveryWorld) bool
-}{
-	{"list", func(w *RecoveryWorld) bool { return w.toggle(&w.declared.listsFuture) }},
-	{"revoke", func(w *RecoveryWorld) bool { return w.toggle(&w.declared.revokes) }},
-	{"exclusive", func(w *RecoveryWorld) bool { return w.toggle(&w.declared.main.exclusive) }},
-	{"drain", (*RecoveryWorld).drain},
-	{"visit", (*RecoveryWorld).visit},
-	{"hang", func(w *RecoveryWorld) bool { return w.spread(hangs) }},
-	{"crash", func(w *RecoveryWorld) bool { return w.spread(crashesInCalls) }},
-	{"repair", (*RecoveryWorld).repair},
-	{"stream", (*RecoveryWorld).stream},
-	{"switchover", (*RecoveryWorld).switchOver},
-	{"pause", (*RecoveryWorld).pause},
-}
-
-// Disturbances returns the keys that RecoveryWorld.Stats can have.
-func Disturbances() (names []string) {
-	for _, d := range disturbances {
-		names = append(names, d.name)
-	}
-	return names
-}
-
-func (w *RecoveryWorld) disturb() {
-	for _, index := range w.world.random.Perm(len(disturbances)) {
-		d := disturbances[index]
-		if d.cause(w) {
-			w.Stats[d.name]++
-			w.history = append(w.history, d.name)
-			w.driver.Logf("DISTURBANCE %v", w)
-			return
-		}
-	}
-}
-
-func (w *RecoveryWorld) declare() {
-	lag := someLag(w.world.random)
-	w.disturbFor(lag)
-	w.driver.Declare(w.recovery.documents(w.declared, w.world.replicas), lag, func() {})
-}
-
-// toggle makes an edit, or undoes it.
-func (w *RecoveryWorld) toggle(field *bool) bool {
-	*field = !*field
-	w.declare()
-	return true
-}
-
-// someURI returns a procedure of either declaration.
-func (w *RecoveryWorld) someURI() string { return pick(w.world.random, []string{mainURI, secondURI}) }
-
-// expendable returns the names of the instances beside the healthy one.
-func (w *RecoveryWorld) expendable() (names []string) {
-	for _, p := range w.recovery.Scenario.programs {
-		if p.name != w.recovery.healthy {
-			names = append(names, p.name)
-		}
-	}
-	return names
-}
-
-// drain drains an instance, or ends its drain.
-func (w *RecoveryWorld) drain() bool {
-	s := w.declared.settingsOf(w.someURI())
-	if s.drained == "" {
-		s.drained = pick(w.world.random, w.expendable())
-	} else {
-		s.drained = ""
-	}
-	w.declare()
-	return true
-}
-
-// visit has a session of another role register one procedure and leave.
-func (w *RecoveryWorld) visit() bool {
-	uri := pick(w.world.random, []string{mainURI, debugURI})
-	if len(w.visited) > 1 || (uri == debugURI && !w.recovery.byPrefix) {
-		return false
-	}
-	w.visited = append(w.visited, uri)
-	name := fmt.Sprint("visitor-", len(w.visited))
-	w.world.startInstance(program{name, []string{uri}})
-	visitor := w.world.instances[name]
-	visitor.ended = nil
-	stay := between(w.world.random, 0, 2*time.Second)
-	w.disturbFor(stay)
-	visitor.joined = func() {
-		visitor.start()
-		visitor.after(stay, visitor.close)
-	}
-	return true
-}
-
-// spread gives a defect to most of the expendable instances.
-func (w *RecoveryWorld) spread(d defect) (applies bool) {
-	s := w.recovery.Scenario
-	prefer := w.declared.main.prefer
-	for _, name := range w.expendable() {
-		// With last, each restart of an instance replaces its equals.
-		keepsTakingOver := d == crashesInCalls && s.invoke == "last" && rankIn(prefer, name) == rankIn(prefer, w.recovery.healthy)
-		if s.hasStandbys() && !keepsTakingOver && w.world.random.IntN(4) > 0 {
-			w.defects[name] = d
-			applies = true
-		}
-	}
-	return applies
-}
-
-func (w *RecoveryWorld) repair() bool {
-	applies := len(w.defects) > 0
-	clear(w.defects)
-	return applies
-}
-
-// stream opens an endless stream, and opens it again whenever it ends.
-func (w *RecoveryWorld) stream() bool {
-	uri := w.someURI()
-	if w.declared.settingsOf(uri).ejection > 0 { // the timeout would count as a failure of the healthy instance
-		return false
-	}
-	var open func()
-	open = func() {
-		w.world.send(w.world.callers[0], &call{uri: uri, takes: 24 * time.Hour, stream: true}, func() { w.driver.After(retryAfter, open) })
-	}
-	open()
-	return true
-}
-
-func (w *RecoveryWorld) switchOver() bool {
-	if !w.recovery.Scenario.hasStandbys() {
-		return false
-	}
-	uri := w.someURI()
-	w.switchovers++
-	w.world.callers[0].call("wamp.registration.switchover", []any{uri}, map[string]any{"force": w.world.random.IntN(2) == 0}, func(m *wamp.Message) {
-		w.driver.Logf("the switchover of %s ends: %s", uri, outcome(m))
-		w.switchovers--
-	})
-	return true
-}
-
-func (w *RecoveryWorld) pause() bool {
-	d := anyMagnitude(w.world.random, 300*time.Millisecond, 4*time.Second)
-	w.disturbFor(d)
-	w.driver.Pause(d)
-	return true
-}
 
 // undoAll restores the first documents and repairs the instances. It applies the manual's remedy for a visitor's bar.
 func (w *RecoveryWorld) undoAll() {
 	w.driver.Logf("UNDO")
-	w.history = append(w.history, "undo")
+	w.round = max(w.round, recoveryRounds+1)
 	w.repair()
-	w.declared = w.recovery.first
-	w.declared.permitsPrefix = w.declared.permitsPrefix || slices.Contains(w.visited, debugURI)
-	w.declare()
+	w.edit(func(m *manifest) {
+		*m = w.first
+		m.permitsPrefix = m.permitsPrefix || slices.Contains(w.visited, debugURI)
+	})
 }
 
-// started implements observer.
-func (w *RecoveryWorld) started(i *instance) {
-	i.confirmsInterrupts = true
-	i.withholds = func(uri string) bool {
-		if w.defects[i.name] == crashesInCalls && uri == mainURI {
-			i.after(between(w.world.random, 0, time.Second), i.close)
-			return true
-		}
-		return w.defects[i.name] == hangs && w.declared.settingsOf(uri).ejection > 0
-	}
+// edit changes the manifest. The routers get the new one at different times.
+func (w *RecoveryWorld) edit(change func(*manifest)) bool {
+	old := new(w.declared)
+	old.until = judge.Forever
+	w.replaced = append(w.replaced, old)
+	change(&w.declared)
+	lag := someLag(w.random)
+	w.disturbFor(lag)
+	w.driver.Declare(w.documents(w.declared), lag, func() { old.until = w.driver.Now() + retryAfter + inTransit })
+	return true
 }
 
-// invoked implements observer.
-func (*RecoveryWorld) invoked(*instance) {}
+// anyManifest reports whether a condition holds for a manifest that some router may have had since a time.
+func (w *RecoveryWorld) anyManifest(since time.Duration, holds func(*manifest) bool) bool {
+	return holds(&w.declared) || slices.ContainsFunc(w.replaced, func(m *manifest) bool { return m.until > since && holds(m) })
+}
 
-// jobBegan implements observer.
-func (*RecoveryWorld) jobBegan(*job) {}
+// wasEdited reports whether an edit was on its way at any time since the given one.
+func (w *RecoveryWorld) wasEdited(since time.Duration) bool {
+	return w.anyManifest(since, func(m *manifest) bool { return m != &w.declared })
+}
+
+// hasActiveInstance reports whether the calls of a procedure go to an elected instance, with its term.
+func (w *RecoveryWorld) hasActiveInstance(uri string) bool {
+	return !w.Scenario.first.pool() && w.declared.settingsOf(uri).home != plainProcedure
+}
+
+func (w *RecoveryWorld) failf(format string, args ...any) {
+	w.driver.Failf(format+"; %v", append(args, w)...)
+}
 
 func (w *RecoveryWorld) String() string {
-	return fmt.Sprintf("%v, defects %v, visits %v, %+v", w.history, w.defects, w.visited, w.declared)
+	return fmt.Sprintf("healthy %s, defects %v, renames %t, visits %v, %+v", w.healthy, w.defects, w.renames, w.visited, w.declared)
 }

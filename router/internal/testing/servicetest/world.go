@@ -48,13 +48,6 @@ type Login struct {
 	LacksInterrupt bool
 }
 
-// observer follows the instances of a World.
-type observer interface {
-	started(i *instance)
-	invoked(i *instance)
-	jobBegan(j *job)
-}
-
 // World is a scenario that is being played.
 type World struct {
 	// Fence is the judge of P8. The driver may set the exceptions CutOff and Forgotten.
@@ -65,10 +58,6 @@ type World struct {
 	driver   Driver
 	replicas int
 	random   *rand.Rand
-	// observer may be nil.
-	observer observer
-	// restartsWithin bounds the time from the end of an instance's session to its next one.
-	restartsWithin time.Duration
 	// logins are by the name of the instance.
 	logins map[string]Login
 
@@ -122,7 +111,7 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 		scenario: s, driver: driver, replicas: replicas, random: rand.New(rand.NewPCG(s.seed, 2)), declared: s.first,
 		gaps: map[string][]*gap{}, instances: map[string]*instance{}, open: map[*call]bool{},
 		servedBy: map[string]*instance{}, probes: map[string]*call{}, pools: map[string][]*gap{},
-		restartsWithin: 800 * time.Millisecond, logins: map[string]Login{},
+		logins: map[string]Login{},
 	}
 	if s.first.pool() {
 		for _, uri := range procedures {
@@ -139,7 +128,9 @@ func New(s *Scenario, driver Driver, replicas int) *World {
 func (w *World) Start() {
 	w.driver.Logf("%v", w.scenario)
 	w.lastCall = w.driver.Now() + Warmup + Busy
-	w.startInstances()
+	for i, p := range w.scenario.programs {
+		w.driver.After(time.Duration(i)*startInterval, func() { w.newInstance(p).connect(p.name) })
+	}
 	w.callers = make([]*session, 2)
 	for i := range w.callers {
 		w.startCaller(i)
@@ -150,12 +141,6 @@ func (w *World) Start() {
 	}
 	for _, s := range w.scenario.steps {
 		w.driver.After(s.at, func() { w.take(s) })
-	}
-}
-
-func (w *World) startInstances() {
-	for i, p := range w.scenario.programs {
-		w.driver.After(time.Duration(i)*200*time.Millisecond, func() { w.startInstance(p) })
 	}
 }
 

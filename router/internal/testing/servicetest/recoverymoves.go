@@ -1,0 +1,243 @@
+package servicetest
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+)
+
+// The active instance of a service, and the job of a pool, move only for a reason that docs/handovers.md names. Clients see a move
+// when another session gets a call or begins the job. The routers have decided on it at some time since the last work of the old
+// session, so a reason counts if it held at any moment of that time, at any router.
+
+// These are the manual's figures.
+const (
+	probation       = 5 * time.Second
+	maxFailbackWait = 15 * time.Minute
+	// stableAfter is how long an instance or a job must work for its earlier failures to be forgotten.
+	stableAfter = 5 * time.Minute
+	// movingFailure is the failure in a row after which the job of a pool moves.
+	movingFailure = 3
+)
+
+// The results of cmp.Compare for two ranks.
+const same, higher = 0, 1
+
+// service is what the clients have seen of one WampService or WampProcedure.
+type service struct {
+	// uri is one of its procedures.
+	uri string
+	// settings are part of the latest manifest.
+	*settings
+	// active is the session that got work last, first at activeSince. It is nil before any work.
+	active      *member
+	activeSince time.Duration
+	// since is the earliest time at which routers can have decided to replace active.
+	since time.Duration
+	// term is that of the last work.
+	term, largestTerm uint64
+	// formers has all sessions that have been active.
+	formers []*member
+	// crashes counts, by instance name, the crashes in a row while the instance was active and nothing else happened.
+	crashes map[string]int
+	// ejections counts how often a session was replaced only for an ejection. Routers lose that count in a reconnect.
+	ejections map[*member]int
+	// callsDue and jobDue are from when on a result and a running job are due.
+	callsDue, jobDue time.Duration
+}
+
+func (s *service) hasStaleTerm() bool { return s.home != plainProcedure && s.term < s.largestTerm }
+
+// hasAllOf reports whether m has all procedures of s that other has.
+func (s *service) hasAllOf(m, other *member) bool {
+	return s.uri == secondURI || !slices.ContainsFunc(other.program.uris, func(uri string) bool { return !slices.Contains(m.program.uris, uri) })
+}
+
+func (w *RecoveryWorld) serviceOf(uri string) *service {
+	return w.services[slices.IndexFunc(w.services, func(s *service) bool { return s.settings == w.declared.settingsOf(uri) })]
+}
+
+func (w *RecoveryWorld) noteWork(m *member, work *judge.Work) {
+	s := w.serviceOf(work.Procedure)
+	// A pool's job that keeps failing has to move, so its next start is judged even in the same session.
+	isOverdue := w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure && work.Life.From == w.driver.Now()
+	if s.active != nil && (s.active != m || isOverdue) {
+		w.judgeMove(s, m)
+	}
+	if s.active != m {
+		s.active = m
+		s.activeSince = w.driver.Now()
+		s.formers = append(s.formers, m)
+	}
+	s.since = w.driver.Now() - inTransit
+	s.term = work.Term
+	s.largestTerm = max(s.largestTerm, work.Term)
+}
+
+// noteEnd allows for the waits that follow the end of a session, and counts a crash of the active instance.
+func (w *RecoveryWorld) noteEnd(m *member) {
+	w.excuseAll(0)
+	for _, s := range w.services {
+		// The grant of the lease may be on its way to m.
+		if slices.Contains(w.Scenario.jobs, s.uri) && (s.active == nil || s.active.job() == nil) {
+			w.excuseLease(s)
+		}
+		// Clients cannot tell whether an instance that another one may replace was still active.
+		mayReplace := func(other *member) bool { return other != m && other.open && w.mayReplace(s, other) }
+		if m != s.active || w.mayBeReplacedByAny(s) || slices.ContainsFunc(w.members, mayReplace) {
+			continue
+		}
+		if w.driver.Now()-s.activeSince > stableAfter-slack {
+			s.crashes[m.name+m.suffix] = 0
+		}
+		if m.crashed && m.hungAt == 0 && !w.Scenario.first.pool() {
+			s.crashes[m.name+m.suffix]++
+		}
+	}
+}
+
+// judgeMove checks the move from the active instance of s to another session.
+func (w *RecoveryWorld) judgeMove(s *service, to *member) {
+	from := s.active
+	// Another instance can have been active in between, without any work. It has ended since, or has yielded to one that another
+	// version of the manifest prefers.
+	hasReplaced := func(m *member) bool {
+		hasYielded := m.open && (m.stopping || (w.wasEdited(s.since) && w.mayRank(s, to, m, higher)))
+		return m != from && (m == to || m.endedAt > s.since || hasYielded) && w.mayReplace(s, m)
+	}
+	switch {
+	case w.mayBeReplacedByAny(s):
+	case slices.ContainsFunc(w.members, hasReplaced):
+		w.Stats["replacement"]++
+	case w.mustYield(s):
+		w.Stats["take-over"]++
+		w.judgeSuccessor(s, to)
+		if from.open && !from.stopping && from.hungAt > s.since && s.drained != from.name && !w.wasEdited(s.since) {
+			s.ejections[from]++
+		}
+	case !w.mayLoseByReconnect(s, to):
+		w.failf("(moved) %v replaces %v for %s, although the manual names no reason for that; it has run for %v, and a failback would wait for %v",
+			to, from, s.uri, w.driver.Now()-to.startedAt, w.failbackWait(s, to))
+	}
+}
+
+// mayBeReplacedByAny reports whether the active instance may have been replaced in a way that leaves the successor open: by a
+// switchover, for its permissions, or because its router was lost.
+func (w *RecoveryWorld) mayBeReplacedByAny(s *service) bool {
+	isLost := w.wasAffected(s.active, s.since, RouterPauses, RouterIsCutOff, RouterCrashes)
+	isMerging := s.home == plainProcedure && w.wasDisrupted(s.since) // without an election, each router uses the callees that it knows
+	return isLost || isMerging || w.switchovers > 0 || w.switchedAt > s.since || w.mayLackPermission(s, s.since)
+}
+
+// mustYield reports whether the active instance has ended, is drained or ejected, or is a pool's instance whose job keeps failing.
+// An instance whose router restarts must yield unless routers wait for its return.
+func (w *RecoveryWorld) mustYield(s *service) bool {
+	m := s.active
+	isDrained := w.anyManifest(s.since, func(v *manifest) bool { return v.settingsOf(s.uri).drained == m.name })
+	isEjected := m.hungAt > 0 && s.ejection > 0 && m.hungAt+w.handoverTime() > s.since
+	losesJob := w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure
+	isNotAwaited := w.wasAffected(m, s.since, RouterRestarts) && (s.returnWithin == 0 || !w.hasActiveInstance(s.uri))
+	return m.crashed || m.stopping || isDrained || isEjected || losesJob || isNotAwaited
+}
+
+// mayLoseByReconnect reports whether an active instance that reconnects may lose the service to a standby, although routers wait
+// for its return. Routers forget some of their state in a reconnect. That is allowed to matter in three situations: after an
+// edit, beside a renamed release, and for the count in service.ejections.
+func (w *RecoveryWorld) mayLoseByReconnect(s *service, to *member) bool {
+	isRenamed := !s.hasAllOf(s.active, to) && !s.hasAllOf(to, s.active)
+	return w.wasAffected(s.active, s.since, RouterRestarts) && (isRenamed || w.wasEdited(s.since))
+}
+
+// mayReplace reports whether m may replace an active instance that is healthy.
+func (w *RecoveryWorld) mayReplace(s *service, m *member) bool {
+	active := s.active
+	restores := func(uri string) bool {
+		wasServed := slices.ContainsFunc(s.formers, func(f *member) bool { return slices.Contains(f.program.uris, uri) })
+		isListed := w.byList && uri != addedProcedure
+		return s.uri == mainURI && (wasServed || isListed) && !slices.Contains(active.program.uris, uri)
+	}
+	hasReconnected := m.startedAt == active.startedAt
+	isBeyondSplit := w.wasAffected(m, s.since, RouterIsCutOff, RouterPauses) // each side of a split has an active instance
+	hasMore := !s.hasAllOf(active, m) && w.hasWaited(m, probation)
+	isNewer := w.Scenario.invoke == "last" && m.joinedAt > active.startedAt-inTransit && w.mayRank(s, m, active, same)
+	failsBack := s.home != plainProcedure && w.mayRank(s, m, active, higher) && w.hasWaited(m, w.failbackWait(s, m))
+	isComplete := s.hasAllOf(m, active) || w.Scenario.first.pool() // the calls of a pool do not move
+	return hasReconnected || isBeyondSplit || slices.ContainsFunc(m.program.uris, restores) || (isComplete && (hasMore || isNewer || failsBack))
+}
+
+// mayRank reports whether one version of the manifest gives m a rank that is higher than that of other, or the same.
+func (w *RecoveryWorld) mayRank(s *service, m, other *member, order int) bool {
+	return w.anyManifest(s.since, func(v *manifest) bool {
+		return cmp.Compare(v.settingsOf(s.uri).rank(m.name), v.settingsOf(s.uri).rank(other.name)) == order
+	})
+}
+
+// hasWaited reports whether m has run for a time, by the clock of the fastest router.
+func (w *RecoveryWorld) hasWaited(m *member, d time.Duration) bool {
+	return w.driver.Now()-m.startedAt >= d/100*99
+}
+
+// failbackWait returns how long m must at least be healthy before a failback.
+func (w *RecoveryWorld) failbackWait(s *service, m *member) time.Duration {
+	wait := s.failbackAfter
+	for range s.crashes[m.name+m.suffix] - 1 {
+		wait = max(wait, min(2*wait, maxFailbackWait))
+	}
+	return wait
+}
+
+// judgeSuccessor checks that an instance that fills a vacancy does not pass over the healthy one.
+func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
+	healthy := w.latest[w.healthy]
+	if to == healthy || !s.hasAllOf(healthy, to) || w.wasDisrupted(s.since) || w.wasEdited(s.since) {
+		return
+	}
+	hasEnded := func(m *member) bool { return m != s.active && m.endedAt > s.since }
+	fillsOwnVacancy := to.name == s.active.name && !slices.ContainsFunc(w.members, hasEnded) && w.Scenario.invoke != "last"
+	switch {
+	case !s.hasAllOf(to, healthy) && s.hasAllOf(healthy, s.active):
+		w.failf("(passed over) %v takes over %s, although %v has more of its procedures", to, s.uri, healthy)
+	case s.rank(to.name) > s.rank(w.healthy):
+		if fillsOwnVacancy && !w.Scenario.first.pool() && !w.hasWaited(to, w.failbackWait(s, to)) {
+			w.failf("(early failback) %v takes over %s again right after its restart, want a wait of %v", to, s.uri, w.failbackWait(s, to))
+		}
+	case s.rank(to.name) < s.rank(w.healthy), !w.mayPrecede(s, to, healthy):
+		w.failf("(passed over) %v takes over %s ahead of %v", to, s.uri, healthy)
+	}
+}
+
+// mayPrecede reports whether the policy may choose m rather than other. A process that reconnects may keep its position or lose it.
+// An instance that was twice replaced for an ejection is last in line, and so is a worker whose job has kept failing.
+func (w *RecoveryWorld) mayPrecede(s *service, m, other *member) bool {
+	switch {
+	case w.Scenario.invoke == "single":
+		return true
+	case s.ejections[m] >= 2 && s.rank(m.name) == 0:
+		return false
+	case w.Scenario.invoke == "last":
+		return m.joinedAt > other.startedAt-inTransit
+	case w.Scenario.first.pool() && m.jobs[0].failures >= movingFailure:
+		return m.jobs[0].due < other.joinedAt+inTransit
+	}
+	return m.startedAt < other.joinedAt+inTransit
+}
+
+// isFailbackDue reports whether the healthy instance has to replace the active one because it is preferred.
+func (w *RecoveryWorld) isFailbackDue(s *service) bool {
+	healthy := w.latest[w.healthy]
+	hasWaited := w.driver.Now() > max(healthy.joinedAt, w.calmAt)+s.failbackAfter*101/100
+	isHeldOff := w.Stats["stream"] > 0 || w.switchovers > 0 || w.switchedAt > healthy.startedAt || !s.hasAllOf(healthy, s.active)
+	return s.rank(healthy.name) > s.rank(s.active.name) && hasWaited && !isHeldOff
+}
+
+// isReleaseDue reports whether m has to replace the active instance because it has more procedures. The probation of a release
+// that has failed is too long to wait for.
+func (w *RecoveryWorld) isReleaseDue(s *service, m *member) bool {
+	hasFailed := func(m *member) bool {
+		return slices.Contains(m.program.uris, addedProcedure) && (!m.open || w.defects[m.name] != "" || m.hungAt > 0)
+	}
+	isFit := m.open && m.name != s.drained && w.switchedAt < m.startedAt
+	return isFit && w.Scenario.hasStandbys() && s.hasAllOf(m, s.active) && !s.hasAllOf(s.active, m) && !slices.ContainsFunc(w.members, hasFailed)
+}

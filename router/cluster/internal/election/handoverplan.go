@@ -97,6 +97,10 @@ func (m *Machine) describeStandbys(c *candidate) (standbys []succession.Instance
 			standby.Rank = min(standby.Rank, m.rank(c, m.nameOf(e.Session), e.Standing().Identity))
 		}
 		standby.SupersedesActive = m.supersedes(c, e)
+		// Each router flags its own standbys. Only some may have noticed that c, with its procedures, has left.
+		if c.next.Left {
+			standby.Incomplete = m.isIncomplete(c.election, e)
+		}
 		if standby.Incomplete && !c.pool && !m.isRestartOfFailedRelease(c.election, e) {
 			covered := m.coverageOf(c.election, e)
 			standby.ManifestProcedures = covered.inManifest

@@ -19,13 +19,25 @@ func (v rolloutView) mayRisk(p rolloutPod) bool {
 		return false // even a proven template does not help if Kubernetes creates no pod
 	case slices.ContainsFunc(v.pods, rolloutPod.provesTemplate):
 		return true
-	case !v.hasAllPods():
+	case v.awaitsPod():
 		return false
 	}
 	if lost := v.lostToEarlierUpdate(); lost != nil {
 		return lost.name == p.name
 	}
 	return !slices.ContainsFunc(v.pods, func(other rolloutPod) bool { return !other.outdated && !other.surplus })
+}
+
+// awaitsPod reports whether a pod is missing or being stopped, so that the update may already have used up its one router.
+// A pod that a lost node keeps terminating is not awaited, because its replacement may never come.
+func (v rolloutView) awaitsPod() bool {
+	present := 0
+	for _, p := range v.pods {
+		if !p.surplus && (!p.stopping || p.overdue) {
+			present++
+		}
+	}
+	return present < v.desired
 }
 
 // provesTemplate reports whether p shows that routers of the new template can start. A loaded snapshot is enough, because

@@ -309,6 +309,7 @@ func rolloutPodOf(s *scope, set *appsv1.StatefulSet, pod *corev1.Pod, stopped bo
 		outdated:   isOutdated(set, pod),
 		surplus:    isBeyondReplicas(s, pod, sizeOf(set)),
 		stopping:   stopped || !pod.DeletionTimestamp.IsZero(),
+		overdue:    isOverdue(pod, s.now),
 		ready:      isReady(pod),
 		running:    routerRuns(pod),
 		hasRun:     routerHasRun(pod),

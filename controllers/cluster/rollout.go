@@ -127,6 +127,8 @@ type rolloutPod struct {
 	// stopping is true if the pod is terminating, ready if it is Ready, and running if its router container is running,
 	// ready or not.
 	stopping, ready, running bool
+	// overdue is true if the pod has been terminating for so long that its node is assumed to be lost.
+	overdue bool
 	// hasRun is true if the router container has been started before, and the kubelet would restart it.
 	hasRun bool
 	// hasNewImage is true if the pod already has the router image of the StatefulSet's template. Keeping such a pod does not

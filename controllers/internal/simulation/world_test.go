@@ -139,6 +139,7 @@ func (w *world) startOperator() {
 	w.stopOperator = sync.OnceFunc(func() {
 		w.mu.Unlock()
 		defer w.mu.Lock()
+		<-mgr.Elected() // a manager that is canceled during its start spins, which stops the virtual clock
 		cancel()
 		err := <-done
 		if err != nil {

@@ -105,6 +105,7 @@ var crds = []string{"wampclusters.wamp-operator.io", "wamprealms.wamp-operator.i
 
 // CRDs are in the release, so that an upgrade upgrades them, and are kept unless told otherwise.
 func TestCRDs(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for _, name := range crds {
 		for _, c := range []struct {
 			set       string

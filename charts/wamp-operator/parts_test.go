@@ -39,6 +39,7 @@ func parent(t *testing.T, alias string) string {
 // As a part of another chart, under its own name or an alias, the chart is taken with the values that helm and the other
 // chart add, and its operator reaches the routers, which know it by labels.
 func TestPartOfAnotherChart(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for alias, name := range map[string]string{"": "shop-wamp-operator", "bus": "shop-bus"} {
 		t.Run("alias "+alias, func(t *testing.T) {
 			key := alias
@@ -96,6 +97,7 @@ func reaches(t *testing.T, pod map[string]string) bool {
 // Values that an earlier chart did not have are missing after helm upgrade --reuse-values: the error names the
 // flag that has them.
 func TestReusedValuesOfAnEarlierChart(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for _, value := range []string{"probes", "cluster", "metrics.dashboard", "podDisruptionBudget.enabled", "image", "resources", "extraEnv", "metrics.serviceMonitor.labels"} {
 		out, err := helm(t, "template", "wamp-operator", ".", "--set", value+"=null", "--set", "metrics.serviceMonitor.enabled=true")
 		if err != nil && !strings.Contains(string(out), value) || err != nil && !strings.Contains(string(out), "--reset-then-reuse-values") {
@@ -120,6 +122,7 @@ func TestNotesAboutTags(t *testing.T) {
 
 // After make deploy of an earlier version, a plain helm upgrade would keep its images. The error names the way out.
 func TestImagesOfAnEarlierDeploy(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	const tag = "0.3.0-dev.0123456789abcdef"
 	out, err := helm(t, "template", "wamp-operator", ".", "--set", "image.tag="+tag)
 	if err == nil || !strings.Contains(string(out), "Run make deploy again") {

@@ -10,6 +10,8 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 const renamingKustomization = `
@@ -53,6 +55,7 @@ func withAllReferences(path string, schema *apiextensionsv1.JSONSchemaProps) any
 
 // With config/kustomize/references.yaml, each reference that the CRDs have follows its renamed object.
 func TestKustomizeUpdatesAllReferences(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	serve(t) // says how to have kubectl when it is not there
 	check := func(err error) {
 		t.Helper()

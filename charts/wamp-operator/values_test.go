@@ -181,6 +181,7 @@ func TestClusterOutsideWatchNamespaces(t *testing.T) {
 
 // A map is null if all its entries are commented out, or if --set removes it.
 func TestOptionalMapsMayBeNull(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for _, nulls := range []string{"cluster.spec=null", "cluster.spec.listener=null,cluster.spec.service=null", "metrics.prometheusRule.alertLabels=null"} {
 		t.Run(nulls, func(t *testing.T) {
 			render(t, "crds.install=false,cluster.enabled=true,metrics.prometheusRule.enabled=true", nulls)

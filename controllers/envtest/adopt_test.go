@@ -115,6 +115,7 @@ func TestRestoredObjectsAreAdopted(t *testing.T) {
 }
 
 func TestObjectsOfOthersAreNotAdopted(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	keeper := &corev1.ConfigMap{ObjectMeta: w.meta("keeper")}

@@ -219,6 +219,7 @@ func owned(w *world, cluster string) []client.Object {
 
 // An annotation changes no generation. If the operator missed this edit, its next restart would change the snapshot.
 func TestSnapshotFollowsTheAttributesAnnotation(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	realm := w.realm("shop", "realm1", "demo")

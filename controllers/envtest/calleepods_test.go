@@ -216,6 +216,7 @@ func TestWhichPodsAreWritten(t *testing.T) {
 
 // A WampService marks the pod that a token names only if that pod is in the service's own namespace.
 func TestServiceMarksNoPodOfAnotherNamespace(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	other := newNamespace(t, nil)
 	w := newWorld(t, other)

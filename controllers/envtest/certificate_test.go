@@ -97,6 +97,7 @@ func TestCertificate(t *testing.T) {
 
 // A running cluster goes on with the certificate that it has until the one that is asked for is there.
 func TestCertificateDoesNotBreakWhatRuns(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
@@ -143,6 +144,7 @@ func TestUnwritableCertificateBlocksNeitherScalingNorUpdates(t *testing.T) {
 
 // The stored template mounts cert-manager's Secret, which has lost its certificate.
 func TestUpdateWaitsForAReissuedCertificate(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startKubernetes()

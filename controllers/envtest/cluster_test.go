@@ -154,6 +154,7 @@ func TestDriftIsUndone(t *testing.T) {
 // A change by hand that contradicts what the operator applies is undone as well: server-side apply
 // by itself would keep both and be refused for ever.
 func TestContradictionIsUndone(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -225,6 +226,7 @@ func TestRefusedByKubernetes(t *testing.T) {
 
 // A certificate that is not there is named; nothing else tells why no router starts.
 func TestMissingCertificate(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
@@ -253,6 +255,7 @@ func TestMissingCertificate(t *testing.T) {
 // An object of somebody else is neither taken over nor overwritten; the condition says so, and the
 // cluster is complete once it is gone.
 func TestNameTaken(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	foreign := &corev1.Service{ObjectMeta: w.meta("demo"), Spec: corev1.ServiceSpec{
@@ -274,6 +277,7 @@ func TestNameTaken(t *testing.T) {
 // Routers that nobody hears make status unknown, not false, after a time of grace; and an operator
 // that has just started writes nothing before it has heard them.
 func TestRoutersThatAreNotHeard(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster, realm := w.cluster("demo", 2), w.realm("realm1", "realm1", "demo")

@@ -17,6 +17,7 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // foreignCRD is as much of another project's CRD as these tests need: its names, and a status.
@@ -69,6 +70,7 @@ func (w *world) foreign(kind schema.GroupVersionKind, name string, into *unstruc
 // Without the Prometheus Operator a cluster lacks nothing; when it is installed later the PodMonitor is
 // made soon, and what somebody changes in it is undone.
 func TestPodMonitor(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
 	w.create(cluster)

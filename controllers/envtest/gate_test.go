@@ -88,6 +88,7 @@ func TestGateOfAPool(t *testing.T) {
 
 // A pod that has registered one of its declarations is not ready before it has the others.
 func TestGateWaitsForAllDeclarations(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()

@@ -113,6 +113,7 @@ func TestScalingWhileANewCertificateIsMissing(t *testing.T) {
 
 // kubectl stores a file in binaryData if it is not UTF-8, for example because of a comment in Latin-1.
 func TestClientCAInBinaryData(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	secret := w.tlsSecret("web")

@@ -15,6 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A router on a dead node leaves the Service although the leading operator is gone too. The next leader names the node
@@ -64,6 +65,7 @@ func TestLostRouter(t *testing.T) {
 // An operator that is cut off with one router marks the others once. After their kubelets have undone that, neither it nor
 // its successor marks them again, until the routers have met.
 func TestCutOffOperatorMarksOnce(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.nodeOf = func(pod string) string { return "node-of-" + pod }
@@ -135,6 +137,7 @@ func (w *world) readyPods(cluster string, replicas int) func() []string {
 }
 
 func TestLostRouterLeavesTheServiceWhileAdmissionRefusesPods(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.refuse(errForbidden, func(request *http.Request) bool {
@@ -153,6 +156,7 @@ func TestLostRouterLeavesTheServiceWhileAdmissionRefusesPods(t *testing.T) {
 
 // Routers ignore white space around their token.
 func TestAdminTokenWithALineFeed(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.nodeOf = func(pod string) string { return "node-of-" + pod }

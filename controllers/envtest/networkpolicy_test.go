@@ -11,11 +11,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // The NetworkPolicy comes and goes with its mode, follows the spec, and comes back when somebody
 // deletes it.
 func TestNetworkPolicy(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -48,6 +50,7 @@ func TestNetworkPolicy(t *testing.T) {
 
 // With mode: None a NetworkPolicy of somebody else stays, whatever its name is.
 func TestNetworkPolicyOfSomebodyElse(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	mine := &networkingv1.NetworkPolicy{ObjectMeta: w.meta("demo-router")}
@@ -64,6 +67,7 @@ func TestNetworkPolicyOfSomebodyElse(t *testing.T) {
 
 // What Kubernetes finds wrong in a peer is said in the status: the schema does not look into it.
 func TestNetworkPolicyThatIsRefused(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -75,6 +79,7 @@ func TestNetworkPolicyThatIsRefused(t *testing.T) {
 
 // The policy has address blocks only while the routers are in an ambient mesh.
 func TestNetworkPolicyFollowsTheMesh(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.resync = time.Hour

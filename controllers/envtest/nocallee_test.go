@@ -6,9 +6,11 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func TestNoCalleeNamesLikelyCauses(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()
@@ -32,6 +34,7 @@ func TestNoCalleeNamesLikelyCauses(t *testing.T) {
 
 // The callee states no instance name, so only its address leads to its pod.
 func TestStatusNamesTheActivePod(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.startDemo()

@@ -10,6 +10,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // withoutField makes the API server refuse a field of the status, as with an older CRD. All tests share the CRDs, so the
@@ -38,6 +39,7 @@ func withoutField(name string) func(http.RoundTripper) http.RoundTripper {
 }
 
 func TestStatusIsWrittenWithAnOlderCRD(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.transport = func(next http.RoundTripper) http.RoundTripper {
@@ -57,6 +59,7 @@ func TestStatusIsWrittenWithAnOlderCRD(t *testing.T) {
 }
 
 func TestClusterStatusIsWrittenWithAnOlderCRD(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.transport = func(next http.RoundTripper) http.RoundTripper {

@@ -68,6 +68,7 @@ func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
 
 // Routers need neither the peers Service nor the dry run that finds the default IP family.
 func TestWebhookThatRefusesOptionalServicesBlocksNothing(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.refuse(apierrors.NewBadRequest("admission webhook denied the request"), func(request *http.Request) bool {

@@ -11,11 +11,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // Routers are told how many they are before there are more, and after there are fewer; and where they meet
 // without DNS. Nothing of it restarts a pod, or is a new snapshot.
 func TestRoutersAreToldOfOneAnother(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 3)

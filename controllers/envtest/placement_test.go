@@ -100,6 +100,7 @@ func TestRepairsBackOff(t *testing.T) {
 }
 
 func TestAllRoutersOnOneNodeAreNotRedundant(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.node("a")
@@ -117,6 +118,7 @@ func TestAllRoutersOnOneNodeAreNotRedundant(t *testing.T) {
 
 // The default for zones reaches the StatefulSet of an earlier release only with another image.
 func TestZoneSpreadComesWithTheImage(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -141,6 +143,7 @@ func TestZoneSpreadComesWithTheImage(t *testing.T) {
 // The pods of a lost node stay ready, and no router is left that could be a witness against them. Until Kubernetes
 // gives the node up, the operator cannot know that it is not cut off itself.
 func TestLostMajorityNamesTheNode(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.nodeOf = func(pod string) string {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // admitted tries to make a pod of a template in a namespace; nothing is kept.
@@ -25,6 +26,7 @@ func admitted(t *testing.T, namespace string, template corev1.PodTemplateSpec) e
 // A namespace that enforces the Restricted Pod Security Standard takes the operator and its routers, with
 // all that a WampCluster can ask for. That the standard is enforced here is seen by a pod that it refuses.
 func TestRestrictedPodSecurity(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	restricted := map[string]string{"pod-security.kubernetes.io/enforce": "restricted"}
 	namespace := newNamespace(t, restricted)

@@ -14,11 +14,13 @@ import (
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers/conditions"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // Objects that are applied before those that they refer to are in progress, and stall without any further change
 // when the reference does not arrive.
 func TestMissingReferenceIsProgressUntilTheTimeout(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	realm := w.realm("realm1", "realm1", "later")

@@ -18,6 +18,7 @@ import (
 // A list with an entry twice is answered by the API server as its own failure. It is told as what it is, and goes away
 // with a corrected spec. Another refusal is another event.
 func TestRepeatedEntryIsRefused(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -35,6 +36,7 @@ func TestRepeatedEntryIsRefused(t *testing.T) {
 }
 
 func TestSettingsThatRoutersRefuseReachNoPod(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)

@@ -9,9 +9,12 @@ import (
 	. "github.com/onsi/gomega"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func TestRefusedPodAnnotationBlocksNoUpdate(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	var refused atomic.Bool

@@ -9,9 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 func TestStatusNamesALowCPULimit(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
@@ -28,6 +30,7 @@ func TestStatusNamesALowCPULimit(t *testing.T) {
 }
 
 func TestStatusNamesTheMemoryLimitAfterAnOOMKill(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	w.defaultMemoryLimit(defaultLimit)

@@ -16,6 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 	"github.com/wamp-operator/wamp-operator/controllers"
 	"github.com/wamp-operator/wamp-operator/controllers/rights"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // binding returns a user the operator's rights in a namespace, as the chart's Role and RoleBinding do.
@@ -54,6 +55,7 @@ func (w *world) watchRights(user string, namespaces ...string) *rights.Watch {
 // An operator with a list of namespaces, one of which is gone with the operator's role, works in the others. It ends, to
 // be started anew, when it has its rights there again.
 func TestOneWatchedNamespaceIsGone(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.user = "operator-of-some"

@@ -229,6 +229,7 @@ func TestScalerRefusesTriggers(t *testing.T) {
 
 // A ScaledObject reads a procedure of another namespace only if the WampCluster allows its own.
 func TestScalerAcrossNamespaces(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	other := newNamespace(t, nil)
 	k := newKEDA(t, other)

@@ -210,6 +210,7 @@ func TestPatterns(t *testing.T) {
 
 // The watch of a Secret stays open while the operator's role comes and goes, so it reports nothing.
 func TestUnreadableSecretIsReadAgain(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.resync = 200 * time.Millisecond

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
 // A Service can be made one for load balancers and back again.
@@ -40,6 +41,7 @@ func TestServiceForLoadBalancers(t *testing.T) {
 // Two families are taken where the Kubernetes cluster has them; asking for what it has not is a
 // condition that says so. The API server of these tests has IPv4 alone.
 func TestServiceFamilies(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)
@@ -59,6 +61,7 @@ func TestServiceFamilies(t *testing.T) {
 }
 
 func TestFieldIsRemovedAfterAnEditWasUndone(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	cluster := w.cluster("demo", 0)

@@ -15,6 +15,7 @@ import (
 
 // Objects that the API server admits and routers cannot load are refused alone, until they are corrected.
 func TestOffendersAreRefusedAlone(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	realm := func(name, authID string) *v1alpha1.WampRealm {

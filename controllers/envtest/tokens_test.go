@@ -110,6 +110,7 @@ func TestUnknownKeyMakesTheOperatorReadAgain(t *testing.T) {
 
 // What the routers are given verifies a token that the API server signs for a ServiceAccount.
 func TestServiceAccountKeysReachRouters(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newWorld(t)
 	realm := w.realm("realm1", "realm1", "demo")

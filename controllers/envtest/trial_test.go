@@ -198,6 +198,7 @@ func TestStatusShowsTheVersions(t *testing.T) {
 }
 
 func TestDefaultPullSecrets(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.pullSecrets = []string{"registry"}

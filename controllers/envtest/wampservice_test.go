@@ -282,6 +282,7 @@ func TestOperatorWithoutTheServiceKind(t *testing.T) {
 
 // KEDA scales by the calls of all procedures of a service.
 func TestScalerOfAService(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	k := newKEDA(t)
 	billing := k.wampService("billing", "com.billing.")

@@ -95,6 +95,7 @@ func TestRestoreKeepsTheWinners(t *testing.T) {
 }
 
 func TestWarningAboutRefusedWinnersEndsWithThem(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	w := newQuietWorld(t)
 	w.refuse(apierrors.NewBadRequest("denied"), func(request *http.Request) bool {

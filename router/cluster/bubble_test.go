@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 )
 
@@ -17,6 +18,7 @@ import (
 // At rest everything is exact, and gossip that loses, repeats and delays a third of its packets
 // loses nobody.
 func TestBubbleLossyGossip(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, n := range []int{3, 5} {
 		inBubble(t, n, func(b *bubble) {
@@ -111,6 +113,7 @@ func TestBubbleSplit(t *testing.T) {
 
 // Splits that follow one another so soon that links of the last one still go round it.
 func TestBubbleSplitAgain(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	inBubble(t, 5, func(b *bubble) {
 		b.load.begin()
@@ -145,6 +148,7 @@ func addresses(nodes []*bubbleNode) []string {
 // Two replicas of which one does not hear the other go on as one cluster with the third: their links
 // go through it.
 func TestBubbleOneWayCut(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, both := range []bool{false, true} {
 		inBubble(t, 3, func(b *bubble) {
@@ -175,6 +179,7 @@ func TestBubbleOneWayCut(t *testing.T) {
 // A replica that crashed and is back at once, at its address or another one, is a new member, and the
 // earlier one is gone.
 func TestBubbleRestart(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, dark := range []bool{false, true} {
 		inBubble(t, 3, func(b *bubble) {
@@ -207,6 +212,7 @@ func (b *bubble) restart(n *bubbleNode, dark, moves bool, most time.Duration) {
 
 // Six replicas that join three at the same instant.
 func TestBubbleJoinStorm(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	inBubble(t, 3, func(b *bubble) {
 		b.load.demand()
@@ -223,6 +229,7 @@ func TestBubbleJoinStorm(t *testing.T) {
 // Replicas that are told to stop and come back, one after another: no call fails that another
 // callee could have taken.
 func TestBubbleRollingRestart(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, n := range []int{3, 5} {
 		inBubble(t, n, func(b *bubble) {
@@ -246,6 +253,7 @@ func TestBubbleRollingRestart(t *testing.T) {
 
 // A replica that hears nothing for a while is given up and comes back.
 func TestBubblePause(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, d := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 10 * time.Second} {
 		inBubble(t, 3, func(b *bubble) {

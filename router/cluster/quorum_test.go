@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
@@ -50,6 +51,7 @@ func keepsMandate(t *testing.T, pod *bubblePod, d time.Duration) {
 
 // Each half has more than half of the configured size. Only the one whose replicas are all counted may decide.
 func TestUncountedReplicaMakesNoSecondMajority(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, size := range []int{1, 3, 5} {
 		withUncounted(t, size, func(t *testing.T, k *bubbleKube) {

@@ -155,7 +155,7 @@ func TestGeneratedBondyRealmsDecideAlikeOrMoreStrictlyWithAWarning(t *testing.T)
 	for i := 0; strings.Count(uris[i], ".") < 2; i++ {
 		uris = append(uris, uris[i]+".a", uris[i]+".b", uris[i]+".bb")
 	}
-	for _, seed := range testrun.Seeds(t, 150, 150, 150) {
+	for _, seed := range testrun.Seeds(t, 15, 150, 150) {
 		source := generateBondyHeir(rand.New(rand.NewPCG(seed, 0)))
 		text, err := json.Marshal([]object{source.prototype.file, source.own.file})
 		if err != nil {

@@ -45,7 +45,7 @@ func TestGeneratedConfigurationsOpenNothing(t *testing.T) {
 	for name, generate := range map[string]func(*rand.Rand) model{"Crossbar": generateNode, "Bondy": generateBondy, "nexus": generateNexus} {
 		t.Run(name, func(t *testing.T) {
 			allowed := 0
-			seeds := testrun.Seeds(t, 150, 150, 150)
+			seeds := testrun.Seeds(t, 15, 150, 150)
 			for _, seed := range seeds {
 				source := generate(rand.New(rand.NewPCG(seed, 0)))
 				text, err := json.Marshal(source.configuration())

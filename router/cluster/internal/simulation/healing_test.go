@@ -4,12 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
 // On a new link, the news of the largest term can overtake the list that shows who holds that term.
 func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for split := 700 * time.Millisecond; split < 4*time.Second; split += 50 * time.Millisecond {
 		s := newLeaseSceneOf(0)

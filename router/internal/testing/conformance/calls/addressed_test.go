@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -169,6 +170,7 @@ func TestAddressedCallNeverGoesToAnotherCallee(t *testing.T) {
 }
 
 func TestAddressedCallWaitsForItsCalleeAlone(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	forEachPoolKind(t, "concurrency: 1, hold: 30s", func(t *testing.T, p *pool) {
 		for _, w := range []*poolWorker{p.a, p.b} {
 			running := p.send(w.ID, "keep")

@@ -65,6 +65,7 @@ func holdings(t *testing.T, dev *router.Dev, invoke string, asked ...int) []*hol
 // Each callee has as many calls at once as is declared, or as it asked for when that is less, by every
 // policy, and all calls are answered.
 func TestDeclaredConcurrency(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, policy := range []string{"roundrobin", "random", "first", "last"} {
 		t.Run(policy, func(t *testing.T) {

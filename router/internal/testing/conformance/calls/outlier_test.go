@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/admin"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
@@ -64,6 +65,7 @@ func everywhereEjected(t *testing.T, dev *router.Dev, want ...*unsteady) {
 // A callee that fails one call after another gets no more from any replica, whatever chooses the
 // callees, until its time is over.
 func TestFailingCalleeIsEjected(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, c := range []struct {
 		invoke, selection string

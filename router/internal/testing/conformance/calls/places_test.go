@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
 func TestPlaceOfACallThatWasNotInterrupted(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	const (
 		pool     = "invoke: random, concurrency: 1"
 		observed = 65 * time.Second

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -139,6 +140,7 @@ func TestRegistrationChurnUnderLoad(t *testing.T) {
 
 // A client that calls without end is slowed down, not refused.
 func TestManyLargeCallsInFlight(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
 		c := suite.Join(t, dev, 0)

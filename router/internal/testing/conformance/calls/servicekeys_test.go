@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -43,6 +44,7 @@ func keyOwners(t *testing.T, caller *wamptest.Client, uri string) map[int]string
 }
 
 func TestProceduresOfAServiceShareTheirKeys(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	keyed := routertest.OpenRealm + routertest.Service("cache", "invoke: roundrobin, selection: {by: Key, key: {argument: 0}}")
 	for name, test := range map[string]struct {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -11,6 +12,7 @@ import (
 
 // A caller with one call at a time does not wait while that call runs, and must be charged for it nevertheless.
 func TestOneSlowCallAtATimeLeavesRoomForQuickOnes(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const (
 		queue      = "queue: {timeout: 1200ms, share: Time"

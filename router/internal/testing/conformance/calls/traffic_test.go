@@ -88,6 +88,7 @@ func TestCanaryGetsItsShare(t *testing.T) {
 }
 
 func TestDrainUnderLoadFailsNoCall(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for _, fields := range []string{"invoke: roundrobin", "invoke: roundrobin, concurrency: 2", "invoke: first, concurrency: 4"} {
 		t.Run(fields, func(t *testing.T) {
 			t.Parallel()

@@ -143,6 +143,7 @@ func TestBurstWaitsInOrderAndIsCountedOnce(t *testing.T) {
 }
 
 func TestFullConnectionKeepsOrderAcrossProcedures(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for policy, uris := range map[string][]string{"invoke: first": spreadURIs[:3], "invoke: roundrobin": spreadURIs[:1]} {
 		t.Run(policy, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -25,6 +26,7 @@ func (i *instance) sayGoodbye() {
 }
 
 func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const failover = "failover: {prefer: ['east-*'], leaseDuration: 1s}"
 	declarations := map[string]string{
@@ -121,6 +123,7 @@ func TestInstanceThatCrashedTwiceKeepsItsPreferredName(t *testing.T) {
 }
 
 func TestRecoveredStandbyKeepsItsPreferenceWhenItRestarts(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const failover = "failover: {prefer: ['east-*'], failbackAfter: 10s}"
 	declarations := map[string]string{

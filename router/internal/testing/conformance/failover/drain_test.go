@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -71,6 +72,7 @@ func TestDrainFinishesCalls(t *testing.T) {
 // A replica with a drainDelay serves as before until that is over: clients that come join, and those that are there
 // stay. It says at once that it is stopping.
 func TestDrainDelayAdmitsClients(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const delay = 5 * time.Second // in which clients have to join
 	dev := suite.Start(t, 2, func(cfg *router.DevConfig) {
@@ -167,6 +169,7 @@ func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 
 // While a replica drains and stops, calls through the others go on without a failure.
 func TestDrainMovesCallsElsewhere(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	dev := suite.Start(t, 3)
 	for i := range 3 {

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -27,6 +28,7 @@ func abandonCalls(caller *wamptest.Client, n int) {
 }
 
 func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const ago = 25 * time.Second
 	for name, test := range map[string]struct {

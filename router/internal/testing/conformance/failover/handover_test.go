@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
@@ -11,6 +12,7 @@ import (
 // These tests ask how an active instance ends its calls and its job.
 
 func TestCallsHaveTheTermOfTheLease(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for _, invoke := range []string{"single", "first", "last"} {

@@ -14,6 +14,7 @@ import (
 // A call of an idempotent procedure whose callee is lost goes to the next one by the policy, as it
 // was, wherever caller and callees are connected; its turn is used.
 func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, policy := range []string{"first", "roundrobin", "random"} {
 		t.Run(policy, func(t *testing.T) {

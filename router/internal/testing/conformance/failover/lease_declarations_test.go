@@ -96,6 +96,7 @@ func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
 }
 
 func TestLeaseOfALostHolderOutlastsItsDeclaration(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, declarations := range declarationChanges {
 		for _, successor := range []string{"standby", "newcomer"} {

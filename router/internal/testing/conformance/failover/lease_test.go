@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -334,6 +335,7 @@ const maxJobs = 1024
 
 // Any URI that a pattern of the service selects names a job, and the router remembers each one that runs.
 func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")
 		keepLease(callee, 0)
@@ -356,6 +358,7 @@ func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
 }
 
 func TestSessionRunsAnyNumberOfJobsInTurn(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		callee := s.start(0, "a")
 		lasting := keepLease(callee, 0)

@@ -340,6 +340,7 @@ func TestCallsWithEndAreEndedAtOnce(t *testing.T) {
 }
 
 func TestEndlessStreamKeepsNoJobFromItsNextRouter(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for policy, age := range map[string]time.Duration{"End": time.Second, "Wait": 61 * time.Second} {
 		t.Run(policy, func(t *testing.T) {
@@ -427,6 +428,7 @@ func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
 }
 
 func TestOldStreamIsNotWaitedFor(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		old := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Minute)

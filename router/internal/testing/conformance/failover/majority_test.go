@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -22,6 +23,7 @@ func clusterYAML(policy string) string {
 // It is ready again when enough others are there, and also when the document asks for no majority
 // any more.
 func TestMajorityByDocument(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	folder := t.TempDir()
 	write := func(policy string) {

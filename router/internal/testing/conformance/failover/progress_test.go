@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -107,6 +108,7 @@ func TestHungInstancesDoNotAlternateAheadOfAHealthyStandby(t *testing.T) {
 }
 
 func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	all := []string{"svc.a", "svc.b", "svc.c", "svc.d"}
 	for _, end := range []string{"crash", "unregister", "leave", "drain", "lost router"} {

@@ -299,6 +299,7 @@ func manyServices(prefix string, count int) (documents string, uris []string) {
 
 // Computing takes no virtual time, so this shows what the protocol does. Package growth bounds the work.
 func TestChangesOfManyServicesLeaveAnotherAlone(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	untouched := majorityOfThree + routertest.Service("svc", "")
 	withFenced(t, "first", untouched, func(t *testing.T, f *fenced) {
 		created, uris := manyServices("old", 20)

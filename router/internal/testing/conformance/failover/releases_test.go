@@ -156,6 +156,7 @@ func TestProcedureThatTheActiveInstanceUnregisteredIsNotLost(t *testing.T) {
 
 // Each start has a new name, and comes while the lease of the one before still lasts.
 func TestCrashingReleaseTakesTheServiceAtMostOnce(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for life, want := range map[time.Duration]int{2 * time.Second: 0, 9 * time.Second: 1} {
 		t.Run(life.String(), func(t *testing.T) {
 			withReleases(t, belowSvc, "", func(t *testing.T, f *fenced) {
@@ -206,6 +207,7 @@ func TestEjectedInstanceIsReplacedByAStandbyThatLacksAProcedure(t *testing.T) {
 }
 
 func TestCanaryWithMoreProceduresDoesNotGetTheJob(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for _, percent := range []int{95, 50} {
 		t.Run(fmt.Sprint(percent), func(t *testing.T) {
 			withPool(t, fmt.Sprintf("traffic: [{instances: stable-*, percent: %d}]", percent), func(t *testing.T, f *fenced, _ func(string)) {

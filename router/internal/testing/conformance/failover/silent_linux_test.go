@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/admin"
@@ -130,6 +131,7 @@ func TestUnreachableCalleeIsPassedOver(t *testing.T) {
 
 // The host fails while the callee is idle, so the first call afterwards already goes to the standby.
 func TestIdleUnreachableCalleeGetsNoCall(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	dev := startDeclaring(t, "invoke: first")
 	primary, cut := joinOverLine(t, dev.Routers[0], "ws")
@@ -146,6 +148,7 @@ func TestIdleUnreachableCalleeGetsNoCall(t *testing.T) {
 
 // No further call reaches the callee, so only pings or probes can show that its host is gone.
 func TestUnreachableDuringALongCall(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, scheme := range []string{"ws", "tcp"} {
 		t.Run(scheme, func(t *testing.T) {
@@ -185,6 +188,7 @@ func TestUnreachableAfterFreesAnIdleSingle(t *testing.T) {
 
 // These clients are not pinged. One is idle, and the other has an event in flight, which stops TCP keep-alive.
 func TestRawSocketClientsOfADeadHostAreDropped(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	dev := suite.Start(t, 1, func(c *router.DevConfig) {
 		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -78,6 +79,7 @@ func TestSilentCalleeStaysEjected(t *testing.T) {
 // Each callee that gets the call ends, and the next one registers only afterwards. A call whose callees end at
 // once is suspected of crashing them, and is given up sooner.
 func TestMaxAttempts(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, one := range []struct {
 		match, failover string

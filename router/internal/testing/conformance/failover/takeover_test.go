@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -29,6 +30,7 @@ func callees(t *testing.T, c *wamptest.Client, uri string) []any {
 // A service that comes back, before anybody noticed that its connection was lost, takes its procedure
 // over, wherever it was; who had it is told.
 func TestForceReregister(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, invoke := range []string{"single", "roundrobin", "first"} {
 		t.Run(invoke, func(t *testing.T) {

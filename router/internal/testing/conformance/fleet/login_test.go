@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -62,6 +63,7 @@ func connect(c *routertest.Cluster, devices int) (conns []transport.Conn) {
 }
 
 func TestDevicesLogInAtTheSpeedOfTheAuthenticator(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const devices, each = 300, 50 * time.Millisecond // longer in all than a handshake may take
 	routertest.Everywhere(t, routertest.Config{Documents: fleetRealm}, func(t *testing.T, c *routertest.Cluster) {
@@ -150,6 +152,7 @@ func TestAuthenticatorIsNotAskedForClientsThatHaveGone(t *testing.T) {
 }
 
 func TestDevicesRegisterAtTheSpeedOfTheAuthorizer(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const devices, procedures = 30, 20
 	routertest.Everywhere(t, routertest.Config{Documents: fleetRealm}, func(t *testing.T, c *routertest.Cluster) {
@@ -195,6 +198,7 @@ func TestAuthorizerDecidesOnlyThePublicationsOfAClientThatHasGone(t *testing.T) 
 }
 
 func TestStoppingRouterSpreadsOnlyManyClients(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for sessions, spread := range map[int][2]time.Duration{10: {0, 10 * time.Millisecond}, 640: {1900 * time.Millisecond, 10 * time.Second}} {
 		routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -298,6 +299,7 @@ var outOfReach = map[string]struct{ begin, end func(*routertest.Cluster) }{
 }
 
 func TestSessionThatWasDeclaredGoneIsOnlineAgain(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, fault := range outOfReach {
 		for side, at := range map[string]int{"alone": 0, "in the majority": 1} {

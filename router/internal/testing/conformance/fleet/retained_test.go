@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
 func TestDeviceDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	const limit = 10_000
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: deviceRealm}, func(t *testing.T, c *routertest.Cluster) {
@@ -36,6 +38,7 @@ func TestDeviceDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 }
 
 func TestDepartedDevicesDisplaceNoLiveState(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: deviceRealm}, func(t *testing.T, c *routertest.Cluster) {
 		admitAll(c, 1)

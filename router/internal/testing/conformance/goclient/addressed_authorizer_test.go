@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -82,6 +83,7 @@ func longestEcho(t *testing.T, prober *client.Client, do func()) time.Duration {
 // Each step of an addressed call needs two permissions. The router reads the caller's YIELDs while it waits for either, and
 // asks about the parts at the same time.
 func TestSlowAuthorizerDoesNotStallTheCallerOfAll(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	const workers = 10
 	const requests = workers + 2 // the parts and two lists
 	for name, test := range map[string]struct {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/internal/view"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -98,6 +99,7 @@ func (w *backlogWorld) expectMetric(name string, want float64) {
 }
 
 func TestBacklogIsShownBeforeAndAfterItIsLost(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, history := range []string{ownHistory, sharedHistory} {
 		runBacklog(t, 1, history, func(w *backlogWorld) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -61,6 +62,7 @@ func (s *batchStage) expect(n int) {
 
 // The batch outlasts drainTimeout, and the time for which Retry repeats a call.
 func TestBatchSurvivesARolloutOfAllRouters(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		queue   string
@@ -252,6 +254,7 @@ func TestPausesLeaveADeclinedCallTimeToRun(t *testing.T) {
 
 // This is the recipe of docs/streams.md. All workers are at the router that stops, each time.
 func TestWorkersThatLimitThemselvesLoseNoStream(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Service("pool", overlappingPool+", reroute: true")
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

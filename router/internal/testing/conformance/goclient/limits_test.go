@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/transport"
@@ -49,6 +50,7 @@ func (l logLines) Write(line []byte) (int, error) {
 }
 
 func TestDroppedEventsAreLogged(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	defer log.SetOutput(log.Writer())
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		lines := make(logLines, 10)

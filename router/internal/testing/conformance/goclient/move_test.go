@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -73,6 +74,7 @@ func callWhileStopping(t *testing.T, c *routertest.Cluster, caller *client.Clien
 }
 
 func TestBusyCallerLeavesAStoppingRouter(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
 		serveQuotes(t, c, 2)
 		if took := callWhileStopping(t, c, dial(t, virtual(c, 0, 1))); took > 8*time.Second {
@@ -83,6 +85,7 @@ func TestBusyCallerLeavesAStoppingRouter(t *testing.T) {
 
 // A call and an event follow each other every millisecond, and the way from the old router is slow during the move.
 func TestMoveKeepsTheOrder(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for seed, policy := range []string{"single", "roundrobin"} {
 		routertest.Run(t, routertest.Config{Replicas: 4, Seed: uint64(seed)}, func(t *testing.T, c *routertest.Cluster) {
 			serveQuotes(t, c, 2)
@@ -177,6 +180,7 @@ func TestMoveEndsTheSessionForOthers(t *testing.T) {
 }
 
 func TestMovingInstanceKeepsItsPlace(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		serveQuotes(t, c, 2)
 		events := make(chan string, 10)
@@ -223,6 +227,7 @@ func TestMovingInstanceKeepsItsPlace(t *testing.T) {
 }
 
 func TestCallerWithoutAnotherRouterIsServedOn(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 		callee := dial(t, virtual(c, 1))
 		register(t, callee, "com.example.echo", echo)
@@ -271,6 +276,7 @@ var oneSessionEach = routertest.Config{Replicas: 3, Documents: realmWithAnn, Con
 }}
 
 func TestSuccessorIsNotCounted(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, oneSessionEach, func(t *testing.T, c *routertest.Cluster) {
 		serveQuotes(t, c, 2)
 		cfg := virtual(c, 0, 1)

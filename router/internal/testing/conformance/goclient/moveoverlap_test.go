@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -23,6 +24,7 @@ func takes(d time.Duration) client.Handler {
 
 // The only instance always has long calls with Overlap, and short ones that a move must wait for.
 func TestOverlappingCallsDoNotHoldACalleeAtAStoppingRouter(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for _, invoke := range []string{"roundrobin", "first"} {
 		documents := routertest.OpenRealm + routertest.Service("pool", "duringHandover: Overlap, invoke: "+invoke) +
 			routertest.Service("quick", "invoke: "+invoke)
@@ -53,6 +55,7 @@ func TestOverlappingCallsDoNotHoldACalleeAtAStoppingRouter(t *testing.T) {
 }
 
 func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for name, x := range map[string]struct {
 		realm, service string
 		concurrency    int

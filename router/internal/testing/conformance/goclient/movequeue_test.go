@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -67,6 +68,7 @@ func (p busyPool) interval() time.Duration {
 }
 
 func TestStoppingRouterCutsNoCallOfAnOverloadedPool(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, p := range []busyPool{
 		{queue: "timeout: 5s", takes: 3200 * time.Millisecond, workers: []int{2}},

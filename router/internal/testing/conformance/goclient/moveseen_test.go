@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/move"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
@@ -158,6 +159,7 @@ func TestOnlyAnUnusedSuccessorIsHidden(t *testing.T) {
 }
 
 func TestKillEndsUnlistedSessions(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for _, moved := range []bool{false, true} {
 		for _, by := range []string{"authid", "authrole", "all", "the listed id", "the unlisted id"} {
 			t.Run(fmt.Sprint(by, ", moved: ", moved), func(t *testing.T) {

@@ -139,6 +139,7 @@ func fetchOddly(t *testing.T, callee *wamptest.Client, caller *client.Client, an
 }
 
 func TestNoValueEndsASession(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	formats := []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR}
 	for _, seed := range testrun.Seeds(t, 1, 1, 30) {

@@ -13,6 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -57,6 +58,7 @@ func token(subject string, issued time.Time) (string, error) {
 }
 
 func TestTokenIsRenewedInsideTheSession(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	for name, test := range map[string]struct {
 		// source returns the token at a time since the first log-in.
 		source       func(start time.Time, age time.Duration) (string, error)

@@ -52,6 +52,7 @@ func generateRollout(seed uint64) rolloutPlan {
 
 // Each call is executed once and answered, and each worker gets the calls of a caller in their order (P5, P7).
 func TestRolloutKeepsTheOrderOfEachCaller(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 4, 4, 50) {
 		p := generateRollout(seed)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -251,6 +252,7 @@ func TestFailedJobReleasesTheLease(t *testing.T) {
 }
 
 func TestServiceRegistersEverythingBeforeItsJob(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
 		const procedures = 150
 		observer := dial(t, virtual(c, 2))
@@ -343,6 +345,7 @@ func TestRevokedProcedureIsRegisteredAgain(t *testing.T) {
 }
 
 func TestNineRestartsFailNoCall(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		var executed sync.Map
 		for _, name := range []string{"one", "two"} {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -75,6 +76,7 @@ func TestIdleCalleeLeavesAFrozenRouter(t *testing.T) {
 
 // A Service that only subscribes, or that has made no request yet, does not wait for Config.KeepAlive.
 func TestIdleServiceLeavesADeadRouter(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 		subscriber := newService(c, "subscriber", 0, 1)
 		subscriber.Subscribe("com.example.news", func(*client.Event) {})

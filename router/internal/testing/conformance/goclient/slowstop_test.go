@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
@@ -23,6 +24,7 @@ func (l stopLog) Write(line []byte) (int, error) {
 }
 
 func TestSlowStopLogsWhatItWaitsFor(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	restoreLog(t)
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		log := make(stopLog, 10)

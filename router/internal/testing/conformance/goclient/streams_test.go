@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/client"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -32,6 +33,7 @@ func download(parts, size int, sent *atomic.Int64) client.Handler {
 }
 
 func TestSlowReaderSlowsTheStreamDown(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		var sent atomic.Int64
 		register(t, dial(t, virtual(c, 0)), "read", download(80, 1<<20, &sent))
@@ -48,6 +50,7 @@ func TestSlowReaderSlowsTheStreamDown(t *testing.T) {
 }
 
 func TestSlowReaderKeepsItsLease(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: billingService}, func(t *testing.T, c *routertest.Cluster) {
 		register(t, dial(t, virtual(c, 0)), "read", download(80, 1<<20, new(atomic.Int64)))
 		events := make(chan string, 10)
@@ -65,6 +68,7 @@ func TestSlowReaderKeepsItsLease(t *testing.T) {
 
 // The router slows a callee down although it renews a lease, and still reads the renewals in time.
 func TestDownloadFromAServiceWithAJob(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	configure := func(_ int, c *v1alpha1.RouterConfiguration) {
 		c.Limits.OutboundSoft = new(resource.MustParse("64Ki"))
 		c.Limits.OutboundHard = new(resource.MustParse("8Mi"))

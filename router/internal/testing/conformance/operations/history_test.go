@@ -152,6 +152,7 @@ func TestHistoryOfACalleeWithManyProcedures(t *testing.T) {
 }
 
 func TestSeriesCoversFifteenMinutes(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + routertest.Service("orders", "")}, func(t *testing.T, c *routertest.Cluster) {
 		startInstance(t, c, 0, "one", "orders.place")

@@ -12,6 +12,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
@@ -83,6 +84,7 @@ func awaitCounted(t *testing.T, dev *router.Dev, n int) {
 
 // Each call of a declared procedure is counted once, by how it ended, wherever its callee is.
 func TestProcedureCalls(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: roundrobin", "latencyTarget: 20ms"), func(t *testing.T, dev *router.Dev, _ func(string)) {
 		caller, calls := suite.Join(t, dev, 0), 0

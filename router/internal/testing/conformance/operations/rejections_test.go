@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -19,6 +20,7 @@ func rejectsArguments(c *wamptest.Client, m *wamptest.Message) {
 }
 
 func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
 		callee := s.instance(0, "one", rejectsArguments)
 		if _, err := callee.Register("orders.list", map[string]any{"invoke": "first"}, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {

@@ -505,6 +505,7 @@ func TestEachTakeOverOfAnIncidentIsLoggedAtOnce(t *testing.T) {
 }
 
 func TestInstanceThatKeepsCrashing(t *testing.T) {
+	testrun.Need(t, testrun.Gate)
 	runShop(t, routertest.Config{Replicas: 3}, "standbys: 0", func(s *shop) {
 		s.instance(0, "stable", answers)
 		began := settled()

@@ -32,12 +32,15 @@ type AbandonedCalls struct {
 	Session      uint64 `json:"session"`
 	// NoTimeLimit is true if some of the calls use up concurrency until the callee answers or leaves, with no time limit.
 	NoTimeLimit bool `json:"unbounded,omitempty"`
+	// Unbounded equals NoTimeLimit in the result of Add. It is a released name, because dealer.Dealer.KeptPlaces returns this type.
+	Unbounded bool `json:"-"`
 }
 
 // Add merges another report about the same procedure into k.
 func (k *AbandonedCalls) Add(more AbandonedCalls) {
 	k.Calls += more.Calls
 	k.NoTimeLimit = k.NoTimeLimit || more.NoTimeLimit
+	k.Unbounded = k.NoTimeLimit
 	if more.OldestMillis > k.OldestMillis {
 		k.OldestMillis = more.OldestMillis
 		k.Instance = more.Instance

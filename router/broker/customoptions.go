@@ -120,7 +120,7 @@ func (c *Client) takeLasting(e *cluster.Event) (*cluster.Event, error) {
 // addCustomOptions adds custom options to the details of the EVENT m, if the subscriber can take them. It then also converts
 // the payload, because the decision depends on the size in the subscriber's serialization.
 func (s *subscription) addCustomOptions(m *wamp.Message, custom wamp.Dict, topic string) {
-	if custom.Raw == nil || s.client.isHTTP {
+	if custom.Raw == nil {
 		return
 	}
 	to := s.client.session
@@ -129,18 +129,35 @@ func (s *subscription) addCustomOptions(m *wamp.Message, custom wamp.Dict, topic
 		return // the attempt to send the event reports the error
 	}
 	m.Payload = payload
+	s.useExtendedDetails(m, withCustomOptions(m.Dict, to.Format(), custom), topic)
+}
+
+// withCustomOptions returns a copy of an EVENT's details in format f, plus the custom options.
+func withCustomOptions(details wamp.Dict, f wamp.Format, custom wamp.Dict) wamp.Dict {
+	return extendDict(details, f, nil, func(w *wamp.DictWriter) { customoptions.AddTo(w, custom) })
+}
+
+// useExtendedDetails replaces the details of the EVENT m by the result of withCustomOptions, and reports true, if the subscriber
+// can take the larger message. The payload of m must be in the subscriber's serialization.
+func (s *subscription) useExtendedDetails(m *wamp.Message, details wamp.Dict, topic string) bool {
+	if s.client.isHTTP {
+		return false
+	}
+	to := s.client.session
 	extended := *m
-	extended.Dict = extendDict(m.Dict, to.Format(), nil, func(w *wamp.DictWriter) { customoptions.AddTo(w, custom) })
+	extended.Dict = details
 	size := wamp.SizeHint(&extended) + maxFrameHeader
 	out := to.Output()
 	switch {
-	case !mayGrow(to, len(m.Dict.Raw)+payload.Size(), size):
+	case !mayGrow(to, len(m.Dict.Raw)+m.Payload.Size(), size):
 		s.client.broker.logDroppedOptions(topic, optionsExceedClient, to)
 	case out.Unread > out.HardLimit/2 || out.Unread+size > out.HardLimit:
 		s.client.broker.logDroppedOptions(topic, optionsFillBuffer, to)
 	default:
-		m.Dict = extended.Dict
+		m.Dict = details
+		return true
 	}
+	return false
 }
 
 // mayGrow reports whether a client that accepts a message of at least from bytes also accepts one of at most until bytes.

@@ -199,3 +199,16 @@ func TestCustomOptionsDoNotHideALostEvent(t *testing.T) {
 		}
 	}
 }
+
+func TestCustomOptionsCostNoAllocationForEachSubscriber(t *testing.T) {
+	const subscribers = 500
+	b := New(Config{Name: "realm1", Realm: &silent{}})
+	for range subscribers {
+		bareJoin(t, b, wamp.JSON).listen(topicURI, nil)
+	}
+	publisher := bareJoin(t, b, wamp.MessagePack)
+	m := &wamp.Message{Type: wamp.Publish, URI: topicURI, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"_request_id": "r-42"})}
+	if n := testing.AllocsPerRun(10, func() { publisher.Publish(m) }); n >= subscribers/5 {
+		t.Errorf("an event to %d subscribers made %v allocations, want fewer than %d", subscribers, n, subscribers/5)
+	}
+}

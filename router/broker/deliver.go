@@ -62,6 +62,8 @@ type encodedEvent struct {
 	frame            []byte // the EVENT for the current subscription; empty when it is not encoded yet
 	// frameCheck caches whether Autobahn|Python can read frame. It is reset whenever frame is encoded.
 	frameCheck contract.ReadabilityCheck
+	// detailsWithOptions caches the EVENT details for the current subscription, with the event's custom options.
+	detailsWithOptions wamp.Dict
 	// detailsWithPosition caches the EVENT details that tell a subscriber where in the history to resume, namely at
 	// position. Most resumable subscriptions of a topic are at the same position, and share them.
 	detailsWithPosition wamp.Dict
@@ -147,6 +149,7 @@ const manySubscribers = 256
 func (d *delivery) sendToTopic(t *topic) {
 	for f := range d.encoded {
 		d.encoded[f].frame = d.encoded[f].frame[:0]
+		d.encoded[f].detailsWithOptions = wamp.Dict{}
 		d.encoded[f].detailsWithPosition = wamp.Dict{}
 	}
 	subscribers := t.list()
@@ -202,13 +205,11 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	case err != nil:
 	case d.custom.Raw != nil:
 		d.fillMessage(encoded, pattern)
-		s.addCustomOptions(&d.m, d.custom, d.event.Topic)
-		err = to.SendVia(d.event.Via, &d.m)
+		err = d.sendWithCustomOptions(s, encoded, several)
 	case several:
 		if len(encoded.frame) == 0 {
 			d.fillMessage(encoded, pattern)
-			encoded.frame = wamp.Append(encoded.frame, to.Format(), &d.m)
-			encoded.frameCheck = contract.ReadabilityCheck{}
+			encoded.setFrame(to.Format(), &d.m)
 		}
 		err = to.SendSharedEvent(d.event.Via, encoded.frame, &encoded.frameCheck)
 	default:
@@ -222,6 +223,29 @@ func (d *delivery) write(s *subscription, pattern, several bool) {
 	}
 	d.delivered++
 	d.recordBackpressure(s)
+}
+
+// sendWithCustomOptions sends d.m to s, with the event's custom options if s can take them. Only the subscribers that get the
+// options share the encoded EVENT. Called with s.mu held.
+func (d *delivery) sendWithCustomOptions(s *subscription, encoded *encodedEvent, several bool) error {
+	to := s.client.session
+	if encoded.detailsWithOptions.Raw == nil {
+		encoded.detailsWithOptions = withCustomOptions(d.m.Dict, to.Format(), d.custom)
+	}
+	hasOptions := s.useExtendedDetails(&d.m, encoded.detailsWithOptions, d.event.Topic)
+	if !hasOptions || !several {
+		return to.SendVia(d.event.Via, &d.m)
+	}
+	if len(encoded.frame) == 0 {
+		encoded.setFrame(to.Format(), &d.m)
+	}
+	return to.SendSharedEvent(d.event.Via, encoded.frame, &encoded.frameCheck)
+}
+
+// setFrame encodes the EVENT m for the subscribers that share its subscription id. The frame must be empty.
+func (e *encodedEvent) setFrame(f wamp.Format, m *wamp.Message) {
+	e.frame = wamp.Append(e.frame, f, m)
+	e.frameCheck = contract.ReadabilityCheck{}
 }
 
 // recordBackpressure records in d.backpressure whether the send buffer of s is full, in which case the publisher may have to wait.

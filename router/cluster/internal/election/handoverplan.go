@@ -81,7 +81,8 @@ func (m *Machine) describeActive(c *candidate) *succession.Active {
 }
 
 // describeStandbys returns the standbys that could replace the active instance c. The ID of each is its index in c's list.
-func (m *Machine) describeStandbys(c *candidate) (standbys []succession.Instance) {
+func (m *Machine) describeStandbys(c *candidate) []succession.Instance {
+	standbys := make([]succession.Instance, 0, len(c.list.Entries))
 	for i := range c.list.Entries {
 		e := &c.list.Entries[i]
 		if e == c.entry || !e.Eligible() || e.Standing().Service != "" {
@@ -92,8 +93,10 @@ func (m *Machine) describeStandbys(c *candidate) (standbys []succession.Instance
 		standby.ID = i
 		standby.SwitchoverRequested = c.switchover != nil && c.switchover.to == e.Session && !c.switchover.refused()
 		// The standby's router may rank by another version of the declaration, whose numbers are not comparable with c's. So a
-		// standby reaches the rank of c only if this router's version agrees.
-		if standby.Rank > 0 && standby.Rank >= c.next.Rank {
+		// standby replaces c by its rank only if this router's version agrees. The other standbys are not ranked again, since
+		// that decodes the details of their sessions, and a pool can have thousands with the rank of c.
+		isNewer := c.list.Invoke == registry.Last && e.Place() > c.entry.Place()
+		if standby.Rank > 0 && (standby.Rank > c.next.Rank || (isNewer && standby.Rank == c.next.Rank)) {
 			standby.Rank = min(standby.Rank, m.rank(c, m.nameOf(e.Session), e.Standing().Identity))
 		}
 		standby.SupersedesActive = m.supersedes(c, e)

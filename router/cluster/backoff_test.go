@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Pauses grow while the goroutine wakes up late, stay bounded, and shrink to the shortest when it does not.
+// The pause grows while the goroutine wakes up late, stays below maxPause, and shrinks to the minimum when wake-ups are on time again.
 func TestBackoffFollowsTheProcessors(t *testing.T) {
 	t.Parallel()
 	var p backoff
@@ -31,7 +31,7 @@ func TestBackoffFollowsTheProcessors(t *testing.T) {
 	}
 }
 
-// Without other work a pause is the shortest, and it ends with the node.
+// On an idle replica, each pause takes minPause. A pause ends at once when the node's context is canceled.
 func TestBackoffOfAnIdleReplica(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

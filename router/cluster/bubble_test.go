@@ -11,12 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 )
 
-// The tests here run whole nodes under load. Every one of them judges, beside what it is about: that
-// each call ends in one answer, that what is confirmed can be called from everywhere, that the
-// rotation of one caller is exact, and that nothing single is granted twice.
+// These tests run complete nodes under load. Beside its own subject, each test checks that every call gets exactly one answer, that a
+// confirmed registration is callable from every replica, that one caller's round-robin order is exact, and that no single registration
+// is granted twice.
 
-// At rest everything is exact, and gossip that loses, repeats and delays a third of its packets
-// loses nobody.
+// No member is declared dead when gossip loses 30% of its packets and duplicates or delays others.
 func TestBubbleLossyGossip(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -37,8 +36,8 @@ func TestBubbleLossyGossip(t *testing.T) {
 	}
 }
 
-// A replica that falls silent is avoided by new calls before it is found dead, and gone in two
-// seconds; one that crashes on a machine that lives is gone at once.
+// New calls avoid a silent replica before it is declared dead, and the cluster removes it within two seconds. A replica that crashes
+// on a running machine, which resets its connections, is removed at once.
 func TestBubbleDeath(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -72,8 +71,7 @@ func TestBubbleDeath(t *testing.T) {
 	}
 }
 
-// standby calls com.first for two seconds from all replicas; it gives the time of the last call that
-// failed.
+// standby calls com.first from all replicas for two seconds. It returns how long after the start the last failed call was made.
 func (b *bubble) standby() time.Duration {
 	var all sync.WaitGroup
 	var mu sync.Mutex
@@ -97,7 +95,7 @@ func (b *bubble) standby() time.Duration {
 	return last
 }
 
-// Both sides of a split serve, and are one again within three seconds after it heals.
+// Both sides of a network split keep serving, and merge within three seconds after the split heals.
 func TestBubbleSplit(t *testing.T) {
 	t.Parallel()
 	for _, sizes := range [][]int{{2, 1}, {3, 2}} {
@@ -111,7 +109,7 @@ func TestBubbleSplit(t *testing.T) {
 	}
 }
 
-// Splits that follow one another so soon that links of the last one still go round it.
+// The cluster recovers from splits in quick succession, while links from the previous split still go through relays.
 func TestBubbleSplitAgain(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -145,8 +143,7 @@ func addresses(nodes []*bubbleNode) []string {
 	return ips
 }
 
-// Two replicas of which one does not hear the other go on as one cluster with the third: their links
-// go through it.
+// If one replica cannot reach another, both stay in the cluster, because the third replica relays their links.
 func TestBubbleOneWayCut(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -161,14 +158,14 @@ func TestBubbleOneWayCut(t *testing.T) {
 			if both {
 				b.net.Cut(to.ip, from.ip)
 			}
-			time.Sleep(time.Second) // they notice
+			time.Sleep(time.Second) // the replicas detect the cut
 			took := b.settled(3 * time.Second)
 			t.Logf("%s does not reach %s: one cluster again after %v", from.self.Replica, to.self.Replica, time.Second+took)
 			b.load.calm()
 			time.Sleep(10 * time.Second)
 			b.load.trouble(from, to)
 			b.net.Heal()
-			time.Sleep(6 * time.Second) // links go back to the direct way
+			time.Sleep(6 * time.Second) // direct links replace the relayed ones
 			b.settled(time.Second)
 			b.load.calm()
 			time.Sleep(3 * time.Second)
@@ -176,8 +173,7 @@ func TestBubbleOneWayCut(t *testing.T) {
 	}
 }
 
-// A replica that crashed and is back at once, at its address or another one, is a new member, and the
-// earlier one is gone.
+// A replica that crashes and restarts at once, at the same or another address, joins as a new member. The old member is removed.
 func TestBubbleRestart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -196,7 +192,7 @@ func TestBubbleRestart(t *testing.T) {
 	}
 }
 
-// restart kills a replica and starts it again after a while.
+// restart kills a replica and starts it again after a random delay below most. If moves is true, the replica gets a new address.
 func (b *bubble) restart(n *bubbleNode, dark, moves bool, most time.Duration) {
 	b.load.trouble(n)
 	b.kill(n, dark)
@@ -210,7 +206,7 @@ func (b *bubble) restart(n *bubbleNode, dark, moves bool, most time.Duration) {
 	b.startAt(n.number, ip)
 }
 
-// Six replicas that join three at the same instant.
+// No call fails while six replicas join a cluster of three at the same instant.
 func TestBubbleJoinStorm(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -226,8 +222,7 @@ func TestBubbleJoinStorm(t *testing.T) {
 	})
 }
 
-// Replicas that are told to stop and come back, one after another: no call fails that another
-// callee could have taken.
+// During a rolling restart, no call fails that another callee could have handled.
 func TestBubbleRollingRestart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -251,7 +246,7 @@ func TestBubbleRollingRestart(t *testing.T) {
 	}
 }
 
-// A replica that hears nothing for a while is given up and comes back.
+// A replica whose network is paused, even for long enough to be declared dead, rejoins the cluster afterwards.
 func TestBubblePause(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

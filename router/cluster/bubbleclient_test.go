@@ -10,12 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// bubbleRouter stands for the router around a node: it knows the callees connected to it, and the
-// calls that they have not answered.
+// bubbleRouter is a fake of the router that hosts a node. It tracks the connected callees and their unanswered calls.
 type bubbleRouter struct {
 	silentHost
-	over chan struct{}  // closed when the replica is lost, and its clients with it
-	open sync.WaitGroup // calls of clients here, while it serves
+	over chan struct{}  // closed when the replica ends, which also ends its clients
+	open sync.WaitGroup // counts the open calls of local clients
 
 	mu      sync.Mutex
 	once    sync.Once
@@ -44,7 +43,7 @@ func (r *bubbleRouter) ended() bool {
 	}
 }
 
-// enter begins a call of a client here; false when the replica is about to leave.
+// enter counts a new call of a local client. It returns false if the replica is about to leave.
 func (r *bubbleRouter) enter() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -122,7 +121,8 @@ func (c *bubbleCallee) Deliver(d *Delivery) error {
 	c.router.mu.Lock()
 	c.router.pending[open] = struct{}{}
 	c.router.mu.Unlock()
-	// Never at once: a timer without a delay runs on the stack of the runtime in a bubble, where Go 1.26's race detector may crash.
+	// The delay is never zero: in a bubble, a timer without a delay runs on the runtime's stack, where Go 1.26's race detector may
+	// crash.
 	time.AfterFunc(time.Duration(1+c.session%8)*500*time.Microsecond, func() {
 		if c.router.ended() {
 			return
@@ -138,7 +138,7 @@ func (c *bubbleCallee) Deliver(d *Delivery) error {
 
 func (c *bubbleCallee) WaitRoom(context.Context) error { return nil }
 
-// bubbleCall is a call and what came of it.
+// bubbleCall records a call and its outcome.
 type bubbleCall struct {
 	freeCaller
 	uri  string
@@ -168,7 +168,7 @@ func (l *bubbleLoad) call(n *bubbleNode, uri string) *bubbleCall {
 			return c
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), calls.RouteWait)
-		go func() { // a client whose replica is lost waits no more
+		go func() { // a client stops waiting when its replica ends
 			select {
 			case <-n.router.over:
 				cancel()
@@ -183,7 +183,7 @@ func (l *bubbleLoad) call(n *bubbleNode, uri string) *bubbleCall {
 	}
 }
 
-// Answer implements Caller, as Open, Sent and Room do.
+// Answer implements Caller, as do Open, Sent and Room.
 func (c *bubbleCall) Answer(a *Answer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -208,8 +208,7 @@ func (c *bubbleCall) Sent(uint64) {}
 
 func (c *bubbleCall) Room() Waiter { return nil }
 
-// wait gives the answer; false when the caller's replica was lost. Calls that are never answered are
-// found at the end.
+// wait returns the answer, or false if the caller's replica ended or the wait timed out. The final check reports unanswered calls.
 func (c *bubbleCall) wait() (string, bool) {
 	select {
 	case <-c.done:
@@ -221,7 +220,7 @@ func (c *bubbleCall) wait() (string, bool) {
 	return c.answer, c.answers > 0
 }
 
-// uneasy tells whether anything was wrong, or changed, during the call.
+// uneasy reports whether a fault was active, began or ended during the call.
 func (c *bubbleCall) uneasy(l *bubbleLoad) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

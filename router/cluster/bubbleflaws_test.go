@@ -7,8 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The judges of whole nodes notice when what they are there for is missing: the same scenario passes
-// with it and fails without it.
+// The checks of the bubble detect a disabled mechanism: each scenario passes with the mechanism and fails without it.
 func TestBubbleNoticesFlaws(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
@@ -17,7 +16,7 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 			b.load.begin()
 			for range 3 {
 				time.Sleep(time.Second)
-				b.restart(b.nodes[2], false, moves, 20*time.Millisecond) // which the others dial
+				b.restart(b.nodes[2], false, moves, 20*time.Millisecond) // the other replicas dial this one
 				b.settled(8 * time.Second)
 				b.load.calm()
 				if b.failedAlready() {
@@ -32,18 +31,18 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 		flaw registry.Flaw
 		play func(b *bubble)
 	}{
-		// Members that have been dead for half a minute are told nothing any more, so that neither side of
-		// a longer split hears of the other.
+		// Gossip stops contacting members that have been dead for 30 seconds, so the sides of a longer split never find each other
+		// without rejoining.
 		{"no rejoin", registry.FlawNoRejoin, func(b *bubble) {
 			b.splitAndHeal(2, 40*time.Second)
 			b.load.calm()
 			time.Sleep(time.Second)
 		}},
-		// The others take it for the one that was there.
+		// The other replicas mistake the restarted replica for its previous run.
 		{"a name used again at the same address", registry.FlawReusedName, restart(false)},
-		// The others take it for somebody else who uses the name.
+		// The other replicas see a name conflict with the previous run.
 		{"a name used again at another address", registry.FlawReusedName, restart(true)},
-		// All members are replaced, and with them the owner.
+		// All members are replaced, including the owner of the rotation.
 		{"a new owner begins the rotation anew", registry.FlawRotationReset, func(b *bubble) {
 			b.load.begin()
 			for _, old := range b.live() {
@@ -63,7 +62,7 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 			if t.Failed() {
 				return
 			}
-			const worlds = 10 // the same seed does not always show it
+			const worlds = 10 // a seed does not expose the flaw in every run
 			for i, noticed := 1, ""; noticed == ""; i++ {
 				if i > worlds {
 					t.Fatalf("nobody noticed in %d worlds", worlds)
@@ -79,8 +78,8 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 	}
 }
 
-// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-flaws runs
-// the tests that have Flaw in their name with the tag.
+// needFlaws skips the test unless it is built with the tag flaws. make test-flaws sets the tag, and runs the tests with Flaw in their
+// name.
 func needFlaws(t *testing.T) {
 	t.Helper()
 	if !registry.FlawNoFence.Is(registry.FlawNoFence) {

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// However replicas start, are replaced and scaled, and whatever DNS answers meanwhile, there is one dealer;
-// and in the end all of them serve.
+// The ready replicas always form one dealer, and all replicas become ready in the end. This holds for any order of starts,
+// replacements and scaling, and for any DNS behavior.
 func TestFounding(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, 10, 100) {
@@ -20,7 +20,7 @@ func TestFounding(t *testing.T) {
 	}
 }
 
-// Replicas that serve with whom they find are noticed.
+// The founding check detects the flaw that replicas begin to serve with whichever peers they happen to find.
 func TestFoundingNoticesFlaw(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
@@ -52,10 +52,9 @@ func playFounding(t *testing.T, seed uint64, f registry.Flaw) (k *bubbleKube) {
 	return k
 }
 
-// scale starts the pods that are missing, about at the same time or one much later, and waits until all are
-// ready.
+// scale starts the missing pods and waits until all are ready. The pods start at about the same time, but one may start much later.
 func (k *bubbleKube) scale(size int) {
-	late := k.rng.IntN(2 * size) // its image is pulled
+	late := k.rng.IntN(2 * size) // the pod whose image pull is slow, if below size
 	for i := range size {
 		if k.pods[i] == nil && i != late {
 			k.create(i)
@@ -66,21 +65,21 @@ func (k *bubbleKube) scale(size int) {
 		k.pass(k.within(time.Minute))
 		k.create(late)
 	}
-	// A volume is up to a minute old, and then a part of the replicas may still have to wait for the rest.
+	// A ConfigMap volume can be a minute out of date, and after that some replicas may still have to wait for the others.
 	k.settled(90 * time.Second)
 }
 
-// change does to the cluster one of the things that happen to it; it returns its new size.
+// change replaces pods or scales the cluster at random, and returns the new size.
 func (k *bubbleKube) change(size int) int {
 	gently := k.rng.IntN(2) == 0
 	switch k.rng.IntN(4) {
-	case 0: // all are replaced
+	case 0: // replace all pods
 		k.remove(gently, numbers(0, size)...)
-	case 1: // some are
+	case 1: // replace some pods
 		some := numbers(0, size)
 		k.rng.Shuffle(size, func(i, j int) { some[i], some[j] = some[j], some[i] })
 		k.remove(gently, some[:1+k.rng.IntN(size)]...)
-	case 2: // to none, and back
+	case 2: // scale to zero and up again
 		k.remove(true, numbers(0, size)...)
 		k.tell(1, "")
 		k.pass(k.within(40 * time.Second))
@@ -90,7 +89,7 @@ func (k *bubbleKube) change(size int) int {
 		next := 1 + k.rng.IntN(5)
 		if next > size {
 			k.tell(next, "")
-			if k.rng.IntN(2) == 0 { // while some of the old ones are replaced
+			if k.rng.IntN(2) == 0 { // also replace some of the old pods
 				k.remove(gently, numbers(0, 1+k.rng.IntN(size))...)
 			}
 		} else {

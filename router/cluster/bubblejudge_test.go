@@ -11,8 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// callSomething calls from a replica what has callees at several, or at one, and judges who
-// answers.
+// callSomething calls a random procedure from a replica, and checks that the right callee answers.
 func (l *bubbleLoad) callSomething(n *bubbleNode) {
 	if !n.router.enter() {
 		return
@@ -40,7 +39,7 @@ func (l *bubbleLoad) callSomething(n *bubbleNode) {
 	if call.failed || uneasy || uri == "com.random" {
 		return
 	}
-	// Whose registration or end was on its way during the call may have been chosen or not.
+	// If the callee list changed during the call, either version of it may have been used.
 	after := n.list(uri)
 	if slices.Equal(before, after) && chosen(uri, before) != got {
 		l.b.failf("%s called %s: session %s answered, its list is %v", n.self.Replica, uri, got, before)
@@ -63,7 +62,7 @@ func (n *bubbleNode) list(uri string) []registry.CalleeInfo {
 	return p.Callees
 }
 
-// turn is the next call of the one caller of com.rotate.
+// turn makes the next call of the only caller of com.rotate, and records it for the rotation check.
 func (l *bubbleLoad) turn() {
 	n := l.someone()
 	if n == nil || !l.firstGroup(n) || !n.router.enter() {
@@ -89,24 +88,24 @@ func (l *bubbleLoad) turn() {
 	l.rotation.Add(op)
 }
 
-// now returns the time of a history.Op.
+// now returns the current time in the unit of history.Op.
 func (l *bubbleLoad) now() int64 { return int64(time.Since(l.b.start)) }
 
-// firstGroup tells whether a replica is on the side of a split that has the caller.
+// firstGroup reports whether a replica is on the same side of a split as the caller of com.rotate.
 func (l *bubbleLoad) firstGroup(n *bubbleNode) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.group[n.number] == 0
 }
 
-// excuse lets the rotation pass over the callees of a replica until calm. The caller holds l.mu.
+// excuse allows the rotation to skip the callees of a replica until calm is called. The caller must hold l.mu.
 func (l *bubbleLoad) excuse(n *bubbleNode) {
 	op := history.Op{Kind: history.Trouble, Replica: n.self.Replica, Start: l.now(), End: history.Never}
 	l.excuses = append(l.excuses, op)
 	l.rotation.Add(op)
 }
 
-// unanswered counts the calls of clients that wait.
+// unanswered counts the open calls at replicas that still run.
 func (l *bubbleLoad) unanswered() (n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -118,7 +117,7 @@ func (l *bubbleLoad) unanswered() (n int) {
 	return n
 }
 
-// judge looks at all calls when each has had the time to be answered.
+// judge checks that each call got exactly one answer, and that the rotation was exact. Call it after the calls have had time to end.
 func (l *bubbleLoad) judge() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -27,17 +27,17 @@ const (
 type dnsMode int
 
 const (
-	dnsFresh  dnsMode = iota // as it is known at the moment
-	dnsCached                // one answer, also that there is none, for as long as the cache keeps it
-	dnsPartly                // some of the addresses, others each time
-	dnsNew                   // those of pods that came with the last change alone
+	dnsFresh  dnsMode = iota // the current addresses
+	dnsCached                // a cached answer, even an empty one, until it expires
+	dnsPartly                // a random subset of the addresses
+	dnsNew                   // only pods that were created since the last change
 	dnsEmpty                 // no such host
 	dnsDown                  // no answer at all
 	dnsModes
 )
 
-// bubbleKube is a StatefulSet of whole nodes, with what Kubernetes tells them of one another: DNS, a Service
-// over all pods by kube-proxy, and a ConfigMap in a volume. All of it is late.
+// bubbleKube simulates a StatefulSet of complete nodes and the ways in which they discover each other: DNS, a Service for all pods
+// through kube-proxy, and a ConfigMap volume. Each of these sources lags behind.
 type bubbleKube struct {
 	t     *testing.T
 	seed  uint64
@@ -47,28 +47,28 @@ type bubbleKube struct {
 	start time.Time
 
 	pods map[int]*bubblePod
-	next int // address
+	next int // counter for pod addresses
 
 	dns       dnsMode
 	ttl       time.Duration
 	old       []string // addresses of the pods before the last change
 	cached    []string
 	cachedAt  time.Time
-	endpoints []kubeChange[[]string]         // as they were published
-	lag       map[*memnet.Host]time.Duration // of kube-proxy on the node of a pod
-	noHairpin bool                           // a pod does not reach itself by the Service
-	prompt    bool                           // no kubelet has an old ConfigMap
+	endpoints []kubeChange[[]string]         // history of the published addresses
+	lag       map[*memnet.Host]time.Duration // lag of kube-proxy on each pod's node
+	noHairpin bool                           // a pod cannot reach itself through the Service
+	prompt    bool                           // new pods always get the current ConfigMap
 	config    []kubeChange[founding.Peers]
 	failed    []string
 }
 
-// kubeChange is a value since a time.
+// kubeChange is a value and the time at which it took effect.
 type kubeChange[T any] struct {
 	at    time.Time
 	value T
 }
 
-// valueAt returns the value that held at a time; the first one before that.
+// valueAt returns the value in effect at a time. For a time before all changes, it returns the first value.
 func valueAt[T any](changes []kubeChange[T], at time.Time) (value T) {
 	for i, c := range changes {
 		if i == 0 || !c.at.After(at) {
@@ -100,7 +100,7 @@ func newBubbleKube(t *testing.T, seed uint64, f registry.Flaw) *bubbleKube {
 	return k
 }
 
-// turnDNS makes DNS answer in another way.
+// turnDNS picks a new DNS mode at random, and records the current pod addresses as old.
 func (k *bubbleKube) turnDNS() {
 	k.net.Lock()
 	defer k.net.Unlock()
@@ -124,7 +124,7 @@ func (k *bubbleKube) logf(format string, args ...any) {
 	}
 }
 
-// publish makes the addresses of the pods known.
+// publish adds the current pod addresses to the endpoints, with a delay of up to a second.
 func (k *bubbleKube) publish() {
 	var ips []string
 	for _, p := range k.pods {
@@ -136,7 +136,7 @@ func (k *bubbleKube) publish() {
 	k.endpoints = append(k.endpoints, kubeChange[[]string]{time.Now().Add(k.within(time.Second)), ips})
 }
 
-// balance is kube-proxy: any endpoint that it knows of, and a refusal where it knows none.
+// balance simulates kube-proxy. It picks a random known endpoint of the Service, and refuses the connection if there is none.
 func (k *bubbleKube) balance(from *memnet.Host, address string) (string, error) {
 	if address != kubeService {
 		return address, nil
@@ -147,12 +147,12 @@ func (k *bubbleKube) balance(from *memnet.Host, address string) (string, error) 
 	}
 	ip := ips[k.net.IntN(len(ips))]
 	if ip == from.IP() && k.noHairpin {
-		return "10.255.255.255:1", nil // nobody answers
+		return "10.255.255.255:1", nil // an address of the in-memory network without a host
 	}
 	return net.JoinHostPort(ip, fmt.Sprint(memnet.GossipPort)), nil
 }
 
-// kubeHost is the fabric of a pod.
+// kubeHost is the network of a pod, with simulated DNS.
 type kubeHost struct {
 	*memnet.Host
 	kube *bubbleKube
@@ -193,7 +193,7 @@ func (k *bubbleKube) tell(replicas int, founder member.ID) {
 		Replicas: replicas, NamePrefix: "demo-", Join: []string{kubeService}, Founder: founder}})
 }
 
-// create starts a pod. Its kubelet may have an old ConfigMap, and then for up to a minute.
+// create starts a pod. The pod may get a ConfigMap that is up to a minute out of date.
 func (k *bubbleKube) create(number int) {
 	k.next++
 	ip := fmt.Sprintf("10.1.%d.%d", k.next/250, 1+k.next%250)
@@ -223,7 +223,7 @@ func (k *bubbleKube) create(number int) {
 	k.publish()
 }
 
-// remove ends pods at once, gently or not.
+// remove ends pods. If gently is true, each pod drains first.
 func (k *bubbleKube) remove(gently bool, numbers ...int) {
 	for _, number := range numbers {
 		p := k.pods[number]
@@ -246,7 +246,7 @@ func (k *bubbleKube) remove(gently bool, numbers ...int) {
 	k.publish()
 }
 
-// pass lets time pass. It judges all the while, and refreshes the volumes of the pods.
+// pass advances the time by d. Meanwhile it calls judge repeatedly, and refreshes the ConfigMap volumes of the pods.
 func (k *bubbleKube) pass(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		k.judge()
@@ -259,7 +259,7 @@ func (k *bubbleKube) pass(d time.Duration) {
 	}
 }
 
-// judge looks for ready replicas that do not count one another.
+// judge records a failure if a ready replica does not list another ready replica as a member.
 func (k *bubbleKube) judge() {
 	var ready []*bubblePod
 	for _, p := range k.pods {

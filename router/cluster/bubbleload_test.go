@@ -18,15 +18,14 @@ import (
 
 const (
 	bubbleRealm = "realm1"
-	// bubbleRotated is the procedure whose rotation is judged.
+	// bubbleRotated is the procedure whose round-robin order is checked.
 	bubbleRotated = "com.rotate"
 )
 
-// bubbleLoad is what clients do to the cluster: callees at every replica, calls from every replica,
-// registrations that come and go.
+// bubbleLoad generates the client load: callees and callers at every replica, and short-lived registrations.
 type bubbleLoad struct {
 	b    *bubble
-	stop func() // once; it returns when nobody starts anything more
+	stop func() // ends the load, and waits for its goroutines
 	ctx  context.Context
 	wg   sync.WaitGroup
 
@@ -36,20 +35,20 @@ type bubbleLoad struct {
 	fresh    int
 	calls    []*bubbleCall
 	rotation judge.Rotation
-	// excuses are the troubles that the rotation knows of and that have not ended.
+	// excuses are the ongoing faults that have been reported to the rotation check.
 	excuses []history.Op
-	// uneasy: something is wrong with the replicas in troubled, or with the network between groups;
-	// eras counts how often that changed.
+	// uneasy is true during a fault of the replicas in troubled, or of the network between groups. eras counts the changes of that
+	// state.
 	uneasy   bool
 	eras     int
 	troubled map[int]bool
 	group    map[int]int
-	// unharmed: calls to callees of which there are others must not fail even so.
+	// unharmed is true if calls of procedures with several callees must succeed even during faults.
 	unharmed bool
 	done     bubbleDone
 }
 
-// bubbleDone is how much was done.
+// bubbleDone counts the operations of the load.
 type bubbleDone struct {
 	Calls, Failed, Turns, Registrations, Fresh, Singles int
 }
@@ -66,8 +65,7 @@ func newBubbleLoad(b *bubble) *bubbleLoad {
 	return l
 }
 
-// trouble: something happens to these replicas, and what calls and registrations that touch them
-// come to is uncertain until calm.
+// trouble records a fault of these replicas. Calls and registrations that involve them may fail until calm is called.
 func (l *bubbleLoad) trouble(nodes ...*bubbleNode) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -79,7 +77,7 @@ func (l *bubbleLoad) trouble(nodes ...*bubbleNode) {
 	}
 }
 
-// split tells which groups cannot reach one another.
+// split records that the groups cannot reach one another.
 func (l *bubbleLoad) split(groups ...[]*bubbleNode) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -95,7 +93,7 @@ func (l *bubbleLoad) split(groups ...[]*bubbleNode) {
 	}
 }
 
-// heal: the groups can reach one another again, and become one, as do their rotations.
+// heal records the end of a split. The groups merge their rotations, so any callee may be skipped until calm is called.
 func (l *bubbleLoad) heal() {
 	live := l.b.live()
 	l.mu.Lock()
@@ -106,7 +104,7 @@ func (l *bubbleLoad) heal() {
 	l.eras++
 }
 
-// calm: everything is well again, and promises hold without exception.
+// calm records that all faults are over, so the guarantees apply without exception again.
 func (l *bubbleLoad) calm() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -121,7 +119,7 @@ func (l *bubbleLoad) calm() {
 	clear(l.group)
 }
 
-// demand: from here on no call may fail for which there are several callees, whatever happens.
+// demand makes every later call of a procedure with several callees count as a failure if it fails, even during faults.
 func (l *bubbleLoad) demand() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -134,7 +132,7 @@ func (l *bubbleLoad) chance(n int) int {
 	return l.rng.IntN(n)
 }
 
-// every repeats something, at intervals around d, until the load or the node ends.
+// every calls do at random intervals around d, until the load or the node ends. n may be nil.
 func (l *bubbleLoad) every(d time.Duration, n *bubbleNode, do func()) {
 	l.wg.Go(func() {
 		for {
@@ -151,7 +149,7 @@ func (l *bubbleLoad) every(d time.Duration, n *bubbleNode, do func()) {
 	})
 }
 
-// begin starts what is done to the cluster as a whole.
+// begin starts the cluster-wide load: the round-robin caller, new procedures, and contests for single registrations.
 func (l *bubbleLoad) begin() {
 	l.every(5*time.Millisecond, nil, l.turn)
 	l.every(200*time.Millisecond, nil, l.newProcedure)
@@ -181,7 +179,7 @@ func (l *bubbleLoad) serve(n *bubbleNode) {
 	})
 }
 
-// over ends the clients of a replica that is lost; leave lets them go in order.
+// over ends the clients of a replica abruptly. For an orderly shutdown, see leave.
 func (l *bubbleLoad) over(n *bubbleNode) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -201,10 +199,10 @@ func (l *bubbleLoad) leave(n *bubbleNode) {
 	for n.router.busy() {
 		time.Sleep(time.Millisecond)
 	}
-	time.Sleep(20 * time.Millisecond) // the answers leave
+	time.Sleep(20 * time.Millisecond) // time to send the last answers
 }
 
-// keepRegistered registers a callee as a client does that comes back after a refusal.
+// keepRegistered registers a callee, and retries after each refusal.
 func (l *bubbleLoad) keepRegistered(n *bubbleNode, uri string, invoke registry.Policy) {
 	for l.ctx.Err() == nil && !n.router.ended() {
 		if _, err := l.register(n, uri, invoke); err == nil {
@@ -253,8 +251,7 @@ func (l *bubbleLoad) unregister(c *bubbleCallee, n *bubbleNode) {
 	}
 }
 
-// newProcedure registers a procedure nobody had, and calls it from everywhere as soon as it is
-// confirmed.
+// newProcedure registers a new procedure, and calls it from every replica as soon as the registration is confirmed.
 func (l *bubbleLoad) newProcedure() {
 	n := l.someone()
 	if n == nil {
@@ -284,7 +281,7 @@ func (l *bubbleLoad) newProcedure() {
 			switch {
 			case !ok || !before || !l.fine(m, n) || got == strconv.Itoa(int(c.session)):
 			case invoke == registry.RoundRobin && got == wamp.ErrCanceled && call.uneasy(l):
-				// Its owner was lost with it.
+				// The owner of the procedure was affected by the fault.
 			default:
 				l.b.failf("%s (%s) was confirmed at %s; a call from %s was answered with %s; its list there is %v, here %v",
 					uri, invoke, n.self.Replica, m.self.Replica, got, m.list(uri), n.list(uri))
@@ -300,7 +297,7 @@ func (l *bubbleLoad) newProcedure() {
 	}
 }
 
-// contest asks for one single procedure at all replicas at once.
+// contest registers the same single procedure at all replicas at once, and checks that it is not granted twice.
 func (l *bubbleLoad) contest() {
 	l.mu.Lock()
 	l.fresh++
@@ -340,7 +337,7 @@ func (l *bubbleLoad) contest() {
 	}
 }
 
-// someone picks a replica that serves.
+// someone returns a random serving replica, or nil if it finds none.
 func (l *bubbleLoad) someone() *bubbleNode {
 	live := l.b.live()
 	for range 20 {
@@ -357,7 +354,7 @@ func (l *bubbleLoad) isUneasy() bool {
 	return l.uneasy
 }
 
-// fine tells whether two replicas reach one another and nothing is wrong with either.
+// fine reports whether two replicas reach each other and neither has a fault.
 func (l *bubbleLoad) fine(a, b *bubbleNode) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// orderly is one client with many procedures. It notes in which order the calls of each caller arrive.
+// orderly is one callee of many procedures. It records the order in which the calls of each caller arrive.
 type orderly struct {
 	plainCallee
 	mu    sync.Mutex
@@ -61,12 +61,12 @@ func (c *orderly) WaitRoom(context.Context) error { return nil }
 
 type uncounted struct {
 	plainCaller
-	number int // calls are told apart by their callers
+	number int // makes each call's Caller distinct
 }
 
 func (*uncounted) Answer(*Answer) {}
 
-// Calls of one caller reach one callee in the order in which they were sent, whatever ways they go.
+// The calls of one caller reach one callee in the order in which they were sent, even over different routes.
 func TestBubbleCallsInOrder(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 5} {
@@ -90,7 +90,7 @@ func TestOrderNoticesFlaw(t *testing.T) {
 	}, func(*bubble) {})
 }
 
-// callInOrder returns the calls that came behind later ones, and how many were kept back.
+// callInOrder runs the calls. It returns those that arrived after a later call, and the number that were held back to keep the order.
 func (b *bubble) callInOrder(n int) (wrong []string, kept int) {
 	const procedures, calls = 12, 400
 	var callees []*orderly

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Many members find one another, settle, and are rid of ten that die at once.
+// A large cluster forms, and removes ten members that fail at the same time.
 func TestBubbleManyMembers(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -12,7 +12,7 @@ import (
 
 var bubbleStorm = flag.Duration("bubble.storm", 16*time.Second, "how long the storm over five whole nodes lasts; over nine half as long")
 
-// One misfortune after another, at random.
+// The cluster recovers from each fault of a random series.
 func TestBubbleStorm(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -34,7 +34,7 @@ func TestBubbleStorm(t *testing.T) {
 	}
 }
 
-// misfortune does one thing to the cluster and tells what.
+// misfortune injects one random fault, and returns its description.
 func (b *bubble) misfortune() string {
 	n := b.nodes[b.rng.IntN(len(b.nodes))]
 	pause := time.Duration(b.rng.IntN(4000)) * time.Millisecond

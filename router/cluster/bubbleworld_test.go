@@ -17,35 +17,34 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// bubble is a cluster of whole nodes, with memberlist and links as in production, over a network in
-// memory and in virtual time.
+// bubble is a cluster of complete nodes, with the production memberlist and links. It runs on an in-memory network in virtual time.
 type bubble struct {
 	t     *testing.T
 	seed  uint64
 	net   *memnet.Net
 	rng   *rand.Rand
 	flaw  registry.Flaw
-	keys  [][]byte // in every third world gossip and links are encrypted
+	keys  [][]byte // encrypt gossip and links; set for every third seed
 	start time.Time
 	load  *bubbleLoad
-	moved int // how many replicas came back at an address that nobody had
+	moved int // number of restarts at a new address
 
 	mu     sync.Mutex
-	nodes  []*bubbleNode // by number; the ones that ended stay
+	nodes  []*bubbleNode // indexed by number; includes ended nodes
 	failed []string
 }
 
-// bubbleNode is one replica, or one run of it.
+// bubbleNode is one run of a replica.
 type bubbleNode struct {
 	*Node
 	number int
 	ip     string
 	host   *memnet.Host
 	router *bubbleRouter
-	dead   bool // was killed or left; it belongs to the lock of the bubble
+	dead   bool // the node was killed or has left; guarded by bubble.mu
 }
 
-// inBubble runs a scenario in as many worlds as asked, each of its own seed.
+// inBubble runs a scenario on a cluster of n nodes, once for each seed, and fails the test if a check fails.
 func inBubble(t *testing.T, n int, play func(b *bubble)) {
 	t.Helper()
 	inFlawedBubble(t, n, registry.FlawNone, play, func(b *bubble) {
@@ -55,7 +54,7 @@ func inBubble(t *testing.T, n int, play func(b *bubble)) {
 	})
 }
 
-// inFlawedBubble does so with nodes that lack a mechanism, and hands over what came of each world.
+// inFlawedBubble is like inBubble, but disables the mechanism f in all nodes, and leaves the verdict on each run to judge.
 func inFlawedBubble(t *testing.T, n int, f registry.Flaw, play, judge func(b *bubble)) {
 	t.Helper()
 	for _, given := range testrun.Seeds(t, 1, 1, 1) {
@@ -88,7 +87,7 @@ func newBubble(t *testing.T, seed uint64) *bubble {
 	return b
 }
 
-// failf notes what went against a promise; the first few suffice.
+// failf records a violated guarantee. Only the first ten are kept.
 func (b *bubble) failf(format string, args ...any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -103,7 +102,7 @@ func (b *bubble) failedAlready() bool {
 	return len(b.failed) > 0
 }
 
-// add starts a replica more.
+// add starts one more replica.
 func (b *bubble) add() *bubbleNode {
 	b.mu.Lock()
 	number := len(b.nodes)
@@ -111,7 +110,7 @@ func (b *bubble) add() *bubbleNode {
 	return b.startAt(number, fmt.Sprintf("10.0.0.%d", number+1))
 }
 
-// startAt starts a replica at an address, perhaps again; it is known to the others by its number.
+// startAt starts or restarts the replica with a number at an address. The number determines the replica's name.
 func (b *bubble) startAt(number int, ip string) *bubbleNode {
 	n := &bubbleNode{number: number, ip: ip, host: b.net.Host(ip), router: newBubbleRouter()}
 	config := Config{
@@ -137,7 +136,7 @@ func (b *bubble) startAt(number int, ip string) *bubbleNode {
 	return n
 }
 
-// live gives the replicas that run.
+// live returns the running replicas.
 func (b *bubble) live() []*bubbleNode {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -158,7 +157,7 @@ func (b *bubble) bury(n *bubbleNode) {
 	n.dead = true
 }
 
-// leave ends a replica as a router does that was told to stop.
+// leave shuts a replica down gracefully: it drains the node, ends the clients, and closes the node.
 func (b *bubble) leave(n *bubbleNode) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
@@ -172,7 +171,7 @@ func (b *bubble) leave(n *bubbleNode) {
 	b.load.over(n)
 }
 
-// within waits until a condition holds, and says how long that took.
+// within waits until check succeeds, and returns how long that took. After most, it records a failure.
 func (b *bubble) within(most time.Duration, what string, check func() error) time.Duration {
 	b.t.Helper()
 	start := time.Now()
@@ -189,8 +188,7 @@ func (b *bubble) within(most time.Duration, what string, check func() error) tim
 	}
 }
 
-// settled waits until the replicas that run are one cluster: each counts just them, and holds the
-// same lists.
+// settled waits until the running replicas form one cluster, with exactly these members and identical registration lists.
 func (b *bubble) settled(most time.Duration) time.Duration {
 	b.t.Helper()
 	return b.within(most, "one cluster", b.together)
@@ -223,7 +221,7 @@ func (b *bubble) together() error {
 	return nil
 }
 
-// avoided gives the members that new calls are not sent to.
+// avoided returns the members that get no new calls from this node.
 func (n *bubbleNode) avoided() []string {
 	n.core.Lock()
 	defer n.core.Unlock()
@@ -236,18 +234,17 @@ func (n *bubbleNode) avoided() []string {
 	return names
 }
 
-// end stops the load, gives calls that are not answered the time that a call may take, and judges.
+// end stops the load, waits for open calls as long as a call may take, and runs the final checks.
 func (b *bubble) end() {
 	b.load.stop()
 	for end := time.Now().Add(calls.RouteWait + 5*time.Second); b.load.unanswered() > 0 && time.Now().Before(end); {
 		time.Sleep(100 * time.Millisecond)
 	}
-	time.Sleep(100 * time.Millisecond) // for a second answer
+	time.Sleep(100 * time.Millisecond) // a duplicate answer would arrive now
 	b.load.judge()
 }
 
-// stop ends all replicas, and waits for what memberlist still has under way: probes and connections
-// that it does not end itself.
+// stop ends all replicas. It then waits for the probes and connections that memberlist leaves running at shutdown.
 func (b *bubble) stop() {
 	b.load.stop()
 	for _, n := range b.live() {

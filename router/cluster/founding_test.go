@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// inKube plays a scenario with a StatefulSet of three, of which DNS and kube-proxy tell as they are set.
+// inKube runs a scenario on a StatefulSet of three replicas. DNS caches answers for 30 seconds, unless the scenario changes that.
 func inKube(t *testing.T, play func(k *bubbleKube)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -31,7 +31,7 @@ func (k *bubbleKube) launch(numbers ...int) {
 	}
 }
 
-// DNS that has cached that there is nobody, or who was there before, delays no start.
+// A cached DNS answer that is empty or lists only former pods does not delay startup.
 func TestStartWithCachedDNS(t *testing.T) {
 	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
@@ -47,8 +47,7 @@ func TestStartWithCachedDNS(t *testing.T) {
 	})
 }
 
-// A replica that is replaced is ready as soon as it has the lists, though DNS still has the address that it had,
-// or does not answer.
+// A replaced replica is ready as soon as it has the registration lists, even if DNS returns its old address or does not answer.
 func TestReplacedIsReadyAtOnce(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []dnsMode{dnsFresh, dnsCached, dnsDown, dnsEmpty} {
@@ -67,7 +66,8 @@ func TestReplacedIsReadyAtOnce(t *testing.T) {
 	}
 }
 
-// The same without a Service and an expected number, as an older operator leaves it.
+// A replaced replica also becomes ready quickly with the configuration of an older operator, which has no Service and no replica
+// count.
 func TestReplacedIsReadyAtOnceUnguided(t *testing.T) {
 	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
@@ -85,8 +85,8 @@ func TestReplacedIsReadyAtOnceUnguided(t *testing.T) {
 	})
 }
 
-// A majority that is replaced at once does not found a dealer beside the replica that still serves, though DNS
-// names only new ones.
+// When a majority is replaced at once, the new replicas join the remaining one and found no second dealer, even if DNS lists only new
+// pods.
 func TestMinorityThatServesIsFound(t *testing.T) {
 	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
@@ -103,7 +103,7 @@ func TestMinorityThatServesIsFound(t *testing.T) {
 	})
 }
 
-// One alone of three waits and says what for, until it is told to begin; the others join it.
+// A lone replica out of three stays unready and reports why, until the ConfigMap names it as the founder. Later replicas join it.
 func TestFounderBegins(t *testing.T) {
 	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
@@ -127,7 +127,7 @@ func TestFounderBegins(t *testing.T) {
 	})
 }
 
-// Replicas of a release that serves with whom it finds are replaced by those of this one.
+// A rolling upgrade works from a release whose replicas begin to serve with whichever peers they find.
 func TestUpgradeFromFlawedFounding(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()

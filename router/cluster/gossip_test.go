@@ -14,8 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// A change of a list that was lost on its way is found by the next probe, although the links stand
-// and nothing else changes.
+// The next gossip probe detects a lost list change, even if the links stay up and no further change follows.
 func TestProbeFindsLostChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -26,7 +25,7 @@ func TestProbeFindsLostChange(t *testing.T) {
 		for range 20 {
 			a.step(func(m *control.Machine) {
 				p := m.Peer(b.self.ID)
-				p.Linked = false // so that the change is not sent to it
+				p.Linked = false // the change is not sent to this peer
 				m.InsertOwn(registry.Record{Key: registry.RecordKey{Kind: registry.TestamentRecord, Realm: "realm1", URI: fmt.Sprint(m.Own.Version), Session: 1}}, nil)
 				m.FlushOwn()
 				p.Linked = true
@@ -54,7 +53,8 @@ func TestProbeFindsLostChange(t *testing.T) {
 	})
 }
 
-// The links stand, and no later change reveals the gap. So only the version that memberlist carries can repair the copy.
+// Gossip repairs a registration list that has missed a change. The links stay up and no later change reveals the gap, so only the
+// version that memberlist carries can trigger the repair.
 func TestGossipRepairsARegistrationList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 3, func(b *bubble) {

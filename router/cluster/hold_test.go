@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// holding is a node alone that holds the calls of some procedures.
+// holding returns a standalone node with the given declarations, and its realm.
 func holding(t *testing.T, declared map[registry.ProcedureKey]registry.Declaration) (*Node, *Realm) {
 	n := alone(t)
 	n.SetDeclared(declared)
@@ -23,7 +23,7 @@ func held5s(match registry.Match, uri string) map[registry.ProcedureKey]registry
 	return map[registry.ProcedureKey]registry.Declaration{{Realm: "realm1", Match: match, URI: uri}: {Invoke: registry.Single, Override: true, Hold: 5 * time.Second}}
 }
 
-// holdCaller is a caller that can give up, and notes in what order the calls were delivered.
+// holdCaller is a caller that can stop waiting. It records the number that the node assigns to its call.
 type holdCaller struct {
 	answered
 	number uint64
@@ -42,7 +42,7 @@ func (n *Node) parked() (calls, queues int) {
 	return calls, queues
 }
 
-// lister notes what is delivered to it, and answers.
+// lister is a callee that records the first argument of each call, and echoes the payload.
 type lister struct {
 	echo
 	got []string
@@ -55,8 +55,8 @@ func (l *lister) Deliver(d *Delivery) error {
 	return nil
 }
 
-// Calls of a procedure with a hold wait, without holding up whoever brings them, and go on in their
-// order the moment that there is a callee.
+// Calls of a procedure with a hold wait without blocking the calling goroutine. They are delivered in order as soon as a callee
+// registers.
 func TestHeldCallsGoOnInOrder(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 			if w := realm.Call(&Call{URI: "x.held", Caller: c, Payload: payload}); w != nil {
 				t.Fatal("the call holds up its caller")
 			}
-			clear(payload.Args) // it is read into again
+			clear(payload.Args) // a session reuses its read buffer
 			time.Sleep(10 * time.Millisecond)
 		}
 		if calls, queues := n.parked(); calls != 100 || queues != 1 {
@@ -95,7 +95,7 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 	})
 }
 
-// The hold is over when it is over, for each call, and its caller is told what it was.
+// Each held call fails exactly when its own hold expires, and the error states the duration of the hold.
 func TestHoldRunsOut(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -123,7 +123,7 @@ func TestHoldRunsOut(t *testing.T) {
 	})
 }
 
-// A call that is given up leaves nothing behind; with Kill its caller still waits for the last word.
+// Canceling a held call removes it from the queue. With mode Kill, the caller also gets a final error.
 func TestHeldCallIsTakenBack(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -154,8 +154,7 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 	})
 }
 
-// Whatever a declared pattern matches is held, and served by whoever comes: the procedure itself, or a
-// pattern.
+// A declared pattern holds the calls of all URIs that it matches. Any matching registration, exact or pattern, then serves them.
 func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -189,8 +188,7 @@ func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 	}
 }
 
-// A callee that has no room slows its callers down, and calls that come meanwhile do not overtake
-// those that were held.
+// Held calls keep waiting while the callee has no room, and later calls do not overtake them.
 func TestHeldCallsAreNotOvertaken(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

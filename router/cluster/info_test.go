@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Each scrape of the metrics counts the callees of all procedures, of which a fleet has a million.
+// Counting callees must not allocate for each procedure: every metrics scrape does it, and a fleet can have a million procedures.
 func TestCalleeCountsAllocateNothingForAProcedure(t *testing.T) {
 	const procedures = 3000
 	node := startNodes(t, 1)[0]

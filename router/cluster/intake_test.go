@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// More registrations than the machine works on at a time wait in the goroutines that bring them. All are granted, and
-// both replicas have the same lists, also after the session with all of them has closed.
+// Registrations beyond the state machine's limit block the goroutines that submit them. All are granted, and both replicas have the
+// same lists, also after the sessions have closed.
 func TestRegistrationsWaitForRoom(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// In Majority mode a replica that is left alone refuses registrations, stops its rotations and is
-// not ready; what it serves by itself goes on, and all is well again when the others are back.
+// In Majority mode, an isolated replica refuses registrations, stops its rotations and becomes unready. It still serves the calls that
+// need no other replica, and recovers when the others return.
 func TestMinorityRefuses(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 3)
@@ -55,7 +55,7 @@ func TestMinorityRefuses(t *testing.T) {
 	}
 }
 
-// unless gives an error that says what was expected.
+// unless returns nil if is is true, and otherwise an error that names the expectation.
 func unless(is bool, expected string) error {
 	if is {
 		return nil
@@ -63,8 +63,8 @@ func unless(is bool, expected string) error {
 	return errors.New("not so: " + expected)
 }
 
-// A REGISTER whose place was granted just before the majority was lost, and one that the client sent
-// behind it, are both refused, once, and nothing stays on the list.
+// A REGISTER that was granted just before the loss of the majority is refused, and so is a second one that the client sent behind it.
+// Each gets one answer, and no record stays on the list.
 func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 3)
@@ -84,7 +84,7 @@ func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
 	}
 	answers := make(chan error, 4)
 	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: 7}
-	n.step(func(m *control.Machine) { // which keeps it from noticing that the others end
+	n.step(func(m *control.Machine) { // during a step, the node cannot notice that the others end
 		nodes[1].shutdown()
 		nodes[2].shutdown()
 		for range 2 {

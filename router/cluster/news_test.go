@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// newsHost writes down what it is told.
+// newsHost records the meta events, messages and retained events that the node passes to it.
 type newsHost struct {
 	silentHost
 	mu       sync.Mutex
@@ -56,7 +56,7 @@ func (h *newsHost) Keep(_ string, e *Event) {
 	h.taken = append(h.taken, e.Topic)
 }
 
-// wait until the host was told all of this, in this order, and nothing else.
+// wait waits until *heard equals want.
 func (h *newsHost) wait(t *testing.T, heard *[]string, want ...string) {
 	t.Helper()
 	eventually(t, func() error {
@@ -69,9 +69,8 @@ func (h *newsHost) wait(t *testing.T, heard *[]string, want ...string) {
 	})
 }
 
-// Every replica is told of each change once, in its order, wherever it was made; of what a replica
-// held that is gone as well, and its testaments; one that joins learns how things are, and not that
-// they changed.
+// Every replica gets one meta event for each change, in order, wherever the change was made. The loss of a replica causes events for
+// its sessions, registrations, subscriptions and testaments.
 func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 	t.Parallel()
 	hosts := []*newsHost{{}, {}, {}}
@@ -118,8 +117,8 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 	}
 }
 
-// A replica that joins later is told nothing of what was there before, knows it, and is given what
-// the others keep.
+// A replica that joins later knows the existing sessions but gets no meta events for them. It receives the retained events of the
+// others.
 func TestLateReplicaKnowsAndIsGivenWhatIsKept(t *testing.T) {
 	t.Parallel()
 	first := &newsHost{kept: []*Event{{Topic: "com.kept", Publication: 1}}}

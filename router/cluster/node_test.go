@@ -24,8 +24,7 @@ import (
 func TestMain(m *testing.M) {
 	testrun.Parallel(4)
 	debug.SetGCPercent(400) // simulated worlds are small, and gone soon
-	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
-	// within the timeout of a connection.
+	// memberlist does not wait for a running probe at shutdown. The probe ends by itself within the connection timeout.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
@@ -67,7 +66,7 @@ func (e *echo) Deliver(d *Delivery) error {
 
 func (e *echo) WaitRoom(context.Context) error { return nil }
 
-// answered is a caller that keeps what it is told.
+// answered is a caller that sends a copy of each answer to its channel.
 type answered chan *Answer
 
 func (a answered) Open() bool { return true }
@@ -199,8 +198,8 @@ func eventually(t *testing.T, check func() error) {
 	}
 }
 
-// Three replicas over real sockets: a registration that was confirmed on one is callable from
-// all at once, the rotation is one for the cluster, and rules hold across replicas.
+// Three replicas on real sockets act as one dealer: a confirmed registration is callable from all of them at once, they share one
+// rotation, and the registration rules hold across replicas.
 func TestThreeReplicasActAsOne(t *testing.T) {
 	t.Parallel()
 	for name, keys := range map[string][][]byte{"clear": nil, "encrypted": {[]byte("0123456789abcdef")}} {
@@ -235,8 +234,7 @@ func TestThreeReplicasActAsOne(t *testing.T) {
 	}
 }
 
-// A replica that is cut off without a word loses its callees to the standby, and its share of
-// the slots to the others.
+// When a replica crashes, standby callees get its calls, and the other replicas take over its slots.
 func TestReplicaLost(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 3)
@@ -251,7 +249,7 @@ func TestReplicaLost(t *testing.T) {
 	if got := call(t, nodes[2].Realm("realm1"), "com.example.p1"); got != "0" {
 		t.Fatalf("the first callee is 0, called %s", got)
 	}
-	nodes[0].shutdown() // as a crash would: no goodbye to anybody
+	nodes[0].shutdown() // like a crash: the peers are not notified
 	eventually(t, func() error {
 		for j := range 20 {
 			if got := call(t, nodes[2].Realm("realm1"), fmt.Sprintf("com.example.p%d", j)); got != "1" {
@@ -267,8 +265,7 @@ func TestReplicaLost(t *testing.T) {
 	}
 }
 
-// A replica that crashed and is back at the same address does not wait for its earlier run,
-// which gossip takes for alive for more than a second.
+// A replica that restarts at the same address does not wait for its previous run, which gossip considers alive for more than a second.
 func TestReplicaIsBackAtOnce(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 2)
@@ -299,7 +296,7 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 	t.Logf("ready after %v", time.Since(start))
 }
 
-// The burst of an application that registers everything it has at once.
+// An application can register thousands of procedures at once, and the replicas end up with the same lists.
 func TestBurstOfRegistrations(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 3)
@@ -329,8 +326,7 @@ func TestBurstOfRegistrations(t *testing.T) {
 	})
 }
 
-// A session that registers again stays on the list once, and gets the answers that another
-// session would get.
+// A session that registers a procedure twice is listed once. It gets the same answers as a different session would.
 func TestSameSessionRegistersAgain(t *testing.T) {
 	t.Parallel()
 	n, err := Start(Config{Replica: "alone", Logger: testLogger(), Host: silentHost{}})
@@ -355,7 +351,7 @@ func TestSameSessionRegistersAgain(t *testing.T) {
 		{"com.example.other", registry.RoundRobin, registry.First, wamp.ErrInvocationPolicyMismatch},
 		{"com.example.single", registry.Single, registry.Single, wamp.ErrProcedureAlreadyExists},
 	} {
-		// Together, as a client that does not wait would, and once more after that.
+		// Send two requests without waiting for the first answer, and a third after both answers.
 		answers := make(chan error, 2)
 		for _, invoke := range []registry.Policy{test.first, test.second} {
 			r.Register(Registration{URI: test.procedure, Invoke: invoke, Session: 1, Callee: &echo{}},

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 )
 
-// What would cut a replica off from others, or change what is encrypted at all, is refused with a
-// reason, and the keys stay.
+// SetKeys rejects keys that would cut the replica off from its peers, or that would turn encryption on or off. The old keys stay in
+// use.
 func TestKeysThatCannotBeTaken(t *testing.T) {
 	t.Parallel()
 	used, other, third := []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210"), []byte("a third key here")
@@ -39,7 +39,7 @@ func TestKeysThatCannotBeTaken(t *testing.T) {
 	if keys := nodes[0].Keys(); len(keys) != 1 || !slices.Equal(keys[0], used) {
 		t.Errorf("the keys are %q", keys)
 	}
-	// One that is alone has nobody to lose: it was started with keys that are not in use any more.
+	// A replica without peers accepts any key, because it may have been started with outdated keys and has no link to lose.
 	alone := startNodes(t, 1, used)[0]
 	if err := alone.SetKeys([][]byte{other}); err != nil || !slices.Equal(alone.Keys()[0], other) {
 		t.Errorf("a replica that is alone: %v", err)

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/link"
 )
 
-// A link that comes up while the one before it breaks is the one in use, and stays so: else a
-// replica that wakes from a pause is masked and then forgotten although its links stand.
+// A link that comes up while its predecessor breaks stays the link in use. Otherwise a replica that resumes after a pause would be
+// treated as silent and then removed, although its links work.
 func TestLinkReplaced(t *testing.T) {
 	t.Parallel()
 	n, err := Start(Config{Cluster: "test", Replica: "a", Logger: testLogger(), Host: silentHost{}})
@@ -20,7 +20,7 @@ func TestLinkReplaced(t *testing.T) {
 	}
 	enough := make(chan struct{})
 	var busy, serving sync.WaitGroup
-	for range 2 { // others that want the lock, so that links take turns at it with each other
+	for range 2 { // contend for the lock, so that the steps of the links interleave
 		busy.Go(func() {
 			for {
 				select {
@@ -57,7 +57,7 @@ func TestLinkReplaced(t *testing.T) {
 	}
 }
 
-// pipe is one connection of a link to a member that says nothing.
+// pipe returns one connection of a link whose peer sends nothing.
 func pipe(t *testing.T) net.Conn {
 	here, there := net.Pipe()
 	t.Cleanup(func() { _ = there.Close() })

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// plainCallee is embedded by callees that know no progressive calls and no canceling.
+// plainCallee is embedded by callees that support neither progressive calls nor canceling.
 type plainCallee struct{}
 
 func (plainCallee) Continue(*Delivery) error { return nil }
@@ -28,7 +28,7 @@ func (silentHost) Kept(string, func(*Event) bool) {}
 
 func (silentHost) Keep(string, *Event) {}
 
-// plainCaller is embedded by callers that wait for their answer, whatever comes.
+// plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }
 
 func (plainCaller) Open() bool { return true }

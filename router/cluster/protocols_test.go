@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// logged keeps what a node logs.
+// logged collects the log output of a node.
 type logged struct {
 	mu sync.Mutex
 	b  strings.Builder
@@ -33,7 +33,7 @@ func (l *logged) String() string {
 	return l.b.String()
 }
 
-// startSpeaking starts a node of a release that speaks these versions.
+// startSpeaking starts a node that supports the given range of protocol versions.
 func startSpeaking(t *testing.T, net *memnet.Net, number int, p member.Versions) (*Node, *logged) {
 	t.Helper()
 	ip := fmt.Sprintf("10.0.0.%d", number)
@@ -52,8 +52,8 @@ func startSpeaking(t *testing.T, net *memnet.Net, number int, p member.Versions)
 	return n, log
 }
 
-// A replica that can speak with none of those that are there does not serve beside them: it stays
-// unready and says why, as do they. When they are gone it serves.
+// A replica that shares no protocol version with the running replicas stays unready, and both sides log why. It begins to serve when
+// the incompatible replicas are gone.
 func TestReplicaOfAnotherRelease(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -64,7 +64,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 			t.Fatalf("the first replica is not ready: %s", old.Waiting())
 		}
 		var young []*Node
-		for number := range 2 { // which can speak with each other
+		for number := range 2 { // the two new replicas are compatible with each other
 			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
 			young = append(young, n)
 			time.Sleep(3 * founding.JoinWait)
@@ -105,7 +105,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 	})
 }
 
-// Releases that overlap are one cluster, and each pair speaks the highest version that both know.
+// Replicas with overlapping protocol ranges form one cluster, and each pair uses the highest common version.
 func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

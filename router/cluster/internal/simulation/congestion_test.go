@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// fullCallee has no room until it is opened.
+// fullCallee refuses calls with ErrBusy until open is set.
 type fullCallee struct {
 	plainCallee
 	tries int
@@ -43,8 +43,8 @@ func (c countedCaller) Answer(a *cluster.Answer) {
 	}
 }
 
-// Calls that a callee on another replica had no room for do not go there again and again, whole:
-// one at a time finds out, and when there is room all are answered.
+// When a callee on another replica has no room, the waiting calls are not resent in a loop. One call at a time tests for room, and all
+// calls are answered once there is room.
 func TestCallsWaitForRoomElsewhere(t *testing.T) {
 	t.Parallel()
 	const calls = 200
@@ -81,8 +81,8 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 	}
 }
 
-// Callers that waited because all callees were full do not go on slowly when one of their own replica has room, whoever
-// chooses it.
+// Calls that wait because all callees are full proceed at full speed once a callee on their own replica has room, whichever replica
+// selects the callee.
 func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []registry.Policy{registry.RoundRobin, registry.Random, registry.First} {

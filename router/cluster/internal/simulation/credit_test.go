@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// fickleCallee has lost its room when the next call arrives, and has it again right afterwards.
+// fickleCallee refuses one call with ErrLimit, and has room again right afterwards.
 type fickleCallee struct {
 	meteredCallee
 	// refused is called in place of the next delivery, unless it is nil.
@@ -27,8 +27,8 @@ func (c *fickleCallee) Deliver(d *cluster.Delivery) error {
 	return cluster.ErrLimit
 }
 
-// Call 1 goes directly to a callee at the owner, for a credit, and is returned. Call 2 is made before the caller's router
-// knows that, and goes through the owner.
+// A call through the owner does not overtake a returned call. Call 1 uses a credit to go directly to a callee at the owner, and is
+// returned. Call 2 is made before the caller's router knows that, and goes through the owner.
 func TestTurnAtTheOwnerStaysBehindAReturnedCallForACredit(t *testing.T) {
 	t.Parallel()
 	s := newOrderScene()

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// With failover the standby stays active when the callee has recovered.
+// Calls skip an unreachable or ejected callee. With failover, the standby stays active after that callee has recovered.
 func TestCalleeWithAHandicapIsPassedOver(t *testing.T) {
 	t.Parallel()
 	key := registry.RecordKey{Realm: "realm1", URI: "p", Session: 1}

@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// On a new link, the news of the largest term can overtake the list that shows who holds that term.
+// After a split, the holder on the larger side stays active, with a term above that of the other side. On a new link, the message with
+// the largest term can overtake the list that shows the holder of that term.
 func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// plainCallee is embedded by callees that know no progressive calls and no canceling.
+// plainCallee is embedded by callees that support neither progressive calls nor canceling.
 type plainCallee struct{}
 
 func (plainCallee) Continue(*cluster.Delivery) error { return nil }
@@ -32,7 +32,7 @@ func (plainCallee) Release(wamp.ID, cluster.Caller) {}
 
 func (plainCallee) Load(wamp.ID) (open, limit int) { return 0, 0 }
 
-// plainCaller is embedded by callers that wait for their answer, whatever comes.
+// plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }
 
 func (plainCaller) Open() bool { return true }
@@ -73,7 +73,7 @@ func (e *echo) Deliver(d *cluster.Delivery) error {
 
 func (e *echo) WaitRoom(context.Context) error { return nil }
 
-// answered is a caller that keeps what it is told.
+// answered is a caller that sends a copy of each answer to its channel.
 type answered chan *cluster.Answer
 
 func (a answered) Open() bool { return true }
@@ -94,7 +94,7 @@ func (a answered) Answer(x *cluster.Answer) {
 	a <- &c
 }
 
-// holdCaller is a caller that can give up, and notes in what order the calls were delivered.
+// holdCaller is a caller that can stop waiting. It records the number that the node assigns to its call.
 type holdCaller struct {
 	answered
 	number uint64

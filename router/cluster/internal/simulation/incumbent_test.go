@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// An incumbent is a callee that was serving when its procedure got an election. It holds without a term until its calls end.
+// An incumbent is a callee that was already serving when failover was declared for its procedure. It stays the holder, without a term,
+// until its open calls end.
 
 // newIncumbentScene has two instances and no declarations. The first one has calls that do not end.
 func newIncumbentScene() *leaseScene {
@@ -33,7 +34,7 @@ func (s *leaseScene) declareAt(nodes ...*simNode) {
 	}
 }
 
-// mend undoes a cut. The two routers learn of each other by gossip, but of no third router.
+// mend restores the network between two routers. Gossip introduces the two to each other, but to no third router.
 func (s *leaseScene) mend(a, b *simNode) {
 	s.net.impede(a, b, -1)
 	s.net.impede(b, a, -1)
@@ -41,14 +42,16 @@ func (s *leaseScene) mend(a, b *simNode) {
 	s.net.introduce(a, b, 0, time.Millisecond)
 }
 
-// termOf returns the term of an instance, and reports whether its router would deliver a call that open ones depend on.
+// termOf returns the term of an instance, and reports whether its router would deliver a call that the instance's open calls depend
+// on.
 func termOf(callee *simService) (term uint64, ok bool) {
 	n := callee.node
 	list := n.view(simLeased)
 	return n.m.Table.TermOf(list, list.FindSession(n.m.Self, callee.session), n.Now)
 }
 
-// watchIncumbent waits for the standby to get a term, and fails if the incumbent may get a call without one from then on.
+// watchIncumbent waits for the standby to get a term. It fails the test if the incumbent can still get calls without a term after
+// that.
 func (s *leaseScene) watchIncumbent(t *testing.T) {
 	t.Helper()
 	elected := false
@@ -72,7 +75,7 @@ func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
 			s.cut(s.holder, s.voter)
 			s.cut(s.holder, s.standby)
 		},
-		"pause": func(s *leaseScene) { // it may read a call before its next step
+		"pause": func(s *leaseScene) { // a resumed router may read a call before its next step
 			s.holder.pause()
 		},
 	}
@@ -90,8 +93,8 @@ func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
 	}
 }
 
-// The majority has elected the standby. The router of the incumbent gets the declaration when it reaches the voter again,
-// but not the standby's router.
+// An incumbent gets no calls once the majority has elected the standby. The incumbent's router gets the declaration when it reaches
+// the voter again, but still cannot reach the standby's router.
 func TestIncumbentGetsNoVoteAfterATermHasBegun(t *testing.T) {
 	t.Parallel()
 	s := newIncumbentScene()
@@ -106,7 +109,8 @@ func TestIncumbentGetsNoVoteAfterATermHasBegun(t *testing.T) {
 	s.watchIncumbent(t)
 }
 
-// The router of the standby returns with a declaration that the others have deleted, so its record begins the election again.
+// No term begins while the incumbent has open calls, even if another router starts the election. Here the standby's router returns
+// from a split with a declaration that the others have deleted, so its record restarts the election.
 func TestElectionThatAnotherRouterBeginsWaitsForTheIncumbent(t *testing.T) {
 	t.Parallel()
 	s := newIncumbentScene()

@@ -13,13 +13,13 @@ import (
 // sceneLease is much longer than any other wait of a take-over.
 const sceneLease = 6 * time.Second
 
-// leaseScene is three routers with an instance of the service billing at two of them. The first one has the lease.
+// leaseScene has three routers. holder and standby each have an instance of the service billing, and the one at holder has the lease.
 type leaseScene struct {
 	*simFailover
 	holder, voter, standby *simNode
 }
 
-// newLeaseSceneOf starts three routers of a cluster, without callees.
+// newLeaseSceneOf starts three routers without callees. replicas is the cluster size for Majority mode, or 0 to turn that mode off.
 func newLeaseSceneOf(replicas int) *leaseScene {
 	w := &simFailover{simWorld: newSimWorld(1), terms: newSimTerms()}
 	s := w.net
@@ -59,7 +59,7 @@ func (s *leaseScene) cut(a, b *simNode) {
 	s.net.parted()
 }
 
-// untilStandbyIsActive returns how long that takes, and checks P8 meanwhile.
+// untilStandbyIsActive waits until the standby is the only active instance, and returns how long that took. It checks P8 meanwhile.
 func (s *leaseScene) untilStandbyIsActive(t *testing.T) time.Duration {
 	t.Helper()
 	for began := s.net.now; s.net.now.Sub(began) < 2*healed; s.pass(5 * time.Millisecond) {
@@ -76,7 +76,8 @@ func (s *leaseScene) untilStandbyIsActive(t *testing.T) time.Duration {
 	return 0
 }
 
-// The only router that shares a lease with its holder restarts, and comes up on the other side of a split.
+// The standby waits for the holder's lease to expire, even if the only other router that knew the lease restarts on the standby's side
+// of a split.
 func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
 	t.Parallel()
 	s := newLeaseScene()
@@ -96,7 +97,7 @@ func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
 	}
 }
 
-// A router that has heard from all others knows their leases, so a rolling restart delays no take-over.
+// A restarted router that has heard from all others knows their leases and votes at once, so a rolling restart delays no takeover.
 func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newLeaseScene()
@@ -117,7 +118,7 @@ func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 	}
 }
 
-// A restarted router has the lists of the others before it has read its documents, and so before it knows that they are all.
+// A restarted router also votes at once if it receives the lists of all others before it reads the cluster size from its documents.
 func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newLeaseSceneOf(3)
@@ -140,7 +141,8 @@ func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
 	}
 }
 
-// Three of five routers know every lease, so a callee at a restarted one need not wait for the one that is lost.
+// Any three of five routers know every lease between them. So a callee at a restarted router becomes active without waiting for a lost
+// router.
 func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
 	t.Parallel()
 	s := newLeaseSceneOf(5)
@@ -183,8 +185,8 @@ func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
 	}
 }
 
-// A request may have waited behind a REGISTER of its session. A late first request is refused, and a late renewal is
-// answered without a further wait.
+// The time that a lease request has waited in its session, such as behind a REGISTER, counts against the lease. A late first request
+// is refused, and a late renewal is answered without a further wait.
 func TestLeaseCountsTheWaitOfARequestInItsSession(t *testing.T) {
 	t.Parallel()
 	s := newLeaseSceneOf(3)

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An owner that others of a healed split have met, and that has not met all of these, does not know
-// what they have registered: it gives no place until it does, and waits for that not for ever.
+// An owner grants no registration while its peers reach a member that it has no link to, as after a split, because it lacks that
+// member's registrations. The wait is bounded.
 func TestOwnerGivesNoPlaceBeforeItHasMetAll(t *testing.T) {
 	t.Parallel()
 	for name, met := range map[string]bool{"met": true, "never met": false} {

@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// orderScene is a cluster of three routers with one caller of a roundrobin procedure, which is not at its owner.
+// orderScene is a cluster of three routers with one caller of a roundrobin procedure. The caller's router is not the procedure's
+// owner.
 type orderScene struct {
 	*simNet
 	owner, from, third *simNode
@@ -62,7 +63,8 @@ func (s *orderScene) delayLists(from, to *simNode, d time.Duration) {
 	from.links[to.id].control.arrives = s.now.Add(d)
 }
 
-// The owner returns a call between two callees. The next call is made while its router knows neither.
+// A call does not overtake an earlier call that the owner has returned. The owner returns call 1 after one callee has left and before
+// the next has registered. Call 2 is made while the caller's router knows neither callee.
 func TestCallForAnUnknownCalleeStaysBehindAReturnedCall(t *testing.T) {
 	t.Parallel()
 	s := newOrderScene()
@@ -125,7 +127,7 @@ func (c *meteredCallee) Deliver(d *cluster.Delivery) error {
 // keyScene is an orderScene whose procedure selects by key. All callees are at the router of the caller.
 type keyScene struct {
 	*orderScene
-	// got has the calls that the callees have taken.
+	// got lists the calls that the callees have accepted.
 	got []byte
 	// home is the callee of the caller's key, and others are the remaining ones. None has room.
 	home   *meteredCallee
@@ -134,7 +136,7 @@ type keyScene struct {
 	sessions map[*meteredCallee]wamp.ID
 }
 
-// newKeyScene finds the callee of the key with call 1.
+// newKeyScene registers the callees, and makes call 1 to find out which of them the key selects.
 func newKeyScene(callees int) *keyScene {
 	s := &keyScene{orderScene: newOrderScene(), sessions: map[*meteredCallee]wamp.ID{}}
 	key := registry.ProcedureKey{Realm: "realm1", URI: sceneURI}
@@ -182,7 +184,8 @@ func (s *keyScene) giveRoom(callee *meteredCallee) {
 	s.pass(100 * time.Millisecond)
 }
 
-// A key waits for any of three callees. The first one with room has another procedure, for which an earlier call waits.
+// Calls with one key keep their order while they wait for any of three callees. The first callee with room also has another procedure,
+// for which an earlier call waits.
 func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
 	t.Parallel()
 	s := newKeyScene(3)
@@ -198,7 +201,8 @@ func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
 	}
 }
 
-// The callee of a key is at its concurrency, and the other one is paused because its router stops.
+// Calls of a key do not wait for a paused callee. The key's own callee is at its concurrency limit, and the other callee is paused
+// because its router is stopping.
 func TestMovedKeyDoesNotWaitForAPausedCallee(t *testing.T) {
 	t.Parallel()
 	s := newKeyScene(2)
@@ -246,8 +250,9 @@ func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 	}
 }
 
-// Calls 1 and 3 wait behind a call of another procedure, and call 2 of another caller waits for room. A second callee
-// joins. Call 1 goes through the owner, and call 3 gets a credit that call 2 has asked for.
+// A call that uses a credit does not overtake an earlier call that goes through the owner. Calls 1 and 3 wait behind a call of another
+// procedure, and call 2 of another caller waits for room. A second callee joins. Call 1 goes through the owner, and call 3 gets a
+// credit that call 2 has asked for.
 func TestCallForACreditStaysBehindOneThatGoesThroughTheOwner(t *testing.T) {
 	t.Parallel()
 	s := &keyScene{orderScene: newOrderScene()}

@@ -7,14 +7,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A replica whose own work keeps it busy for longer than others wait for a silent owner keeps its slots, as long as its
-// heartbeats go out. One that sends none, or is paused, is replaced. Two never act as owners at once.
+// A busy replica keeps its slots as long as it sends heartbeats, even beyond the timeout for a silent owner. A replica that sends
+// none, or is paused, is replaced. Two replicas never act as the owner at once.
 func TestBusyOwnerKeepsItsSlots(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name           string
 		keep           func(*simNode)
-		acts, replaced bool // in the middle; in the end
+		acts, replaced bool // it acts as the owner while busy; it has been replaced at the end
 	}{
 		{"answers are read", func(n *simNode) { n.work(3*time.Second, toilHeard) }, true, false},
 		{"answers wait", func(n *simNode) { n.work(3*time.Second, toilDeaf) }, false, false},
@@ -64,12 +64,12 @@ func pause3(n *simNode) {
 	n.net.after(3*time.Second, n.wake)
 }
 
-// slotWatch watches who acts as the owner of a slot of the first of three members.
+// slotWatch tracks which of three members act as the owner of one slot of the first member.
 type slotWatch struct {
 	net  *simNet
 	n    *simNode
 	slot registry.SlotID
-	both int // how often two did
+	both int // number of samples with two acting owners
 }
 
 func watchSlot(quorum int, f registry.Flaw) *slotWatch {
@@ -88,7 +88,7 @@ func (w *slotWatch) acts(n *simNode) bool {
 	return !n.paused && n.m.Table.DealingEpoch(&n.m.Table.Slots[w.slot], n.Now()) != 0
 }
 
-// run looks every millisecond.
+// run advances the simulation by d, and samples the owners every millisecond.
 func (w *slotWatch) run(d time.Duration) {
 	for end := w.net.now.Add(d); w.net.now.Before(end); w.net.run(w.net.now.Add(time.Millisecond)) {
 		w.look()
@@ -107,7 +107,8 @@ func (w *slotWatch) look() {
 	}
 }
 
-// A claimant can be lost when one member has promised it a slot, and the owner has not heard of the claim.
+// The owner reclaims its slot if a claimant is lost after one member has promised it the slot, and before the owner has heard of the
+// claim.
 func TestOwnerReclaimsASlotThatIsPromisedToALostMember(t *testing.T) {
 	t.Parallel()
 	w := watchSlot(0, registry.FlawNone)

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// An edit of partitionPolicy to Majority reaches the router of the holder long before the others.
+// The holder keeps its lease when an edit of partitionPolicy to Majority reaches its router long before the other routers.
 func TestHolderKeepsItsLeaseWhileOnlyItsRouterNeedsAMajority(t *testing.T) {
 	t.Parallel()
 	s := newLeaseSceneOf(0)

@@ -8,13 +8,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A member that gossip called dead, and that is back under its name, is the owner that it was:
-// calls and registrations find it.
+// A member that gossip declared dead, and that returns under the same name, is still the owner of its slots.
 func TestOwnerThatWasForgottenIsFound(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
 	a, b := s.start("a"), s.start("b")
-	c := s.start("c") // whose promise every claim needs
+	c := s.start("c") // every claim needs the promise of c
 	s.run(s.now.Add(2 * time.Second))
 	slot := -1
 	for i := range b.m.Table.Slots {
@@ -43,8 +42,8 @@ func TestOwnerThatWasForgottenIsFound(t *testing.T) {
 	}
 }
 
-// Gossip may call a member dead while its links are back after a split. When they break again at once,
-// that old word makes nobody forget it: it may live and act as an owner, and claims would not ask it.
+// Gossip may declare a member dead although its links are back after a split. If the links then break again, that stale report must
+// not remove the member at once: it may be alive and act as an owner, and claims would not ask it.
 func TestOldWordOfGossipForgetsNobody(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)

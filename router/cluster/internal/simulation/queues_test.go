@@ -32,7 +32,7 @@ func (c *slotCallee) Deliver(d *cluster.Delivery) error {
 	return nil
 }
 
-// slotPair returns a replica for callers, and a callee with one slot at another.
+// slotPair returns a network, a replica for callers, and a callee with a concurrency of 1 at another replica.
 func slotPair() (*simNet, *simNode, *slotCallee) {
 	s := newSimNet(1)
 	a, callee := s.start("a"), &slotCallee{node: s.start("b"), limit: 1}
@@ -89,7 +89,7 @@ func TestLostCallDoesNotPutItsRouterBehindOthers(t *testing.T) {
 	lost := slotCall(3)
 	lost.Lost = 1
 	a.realm.Retry(lost)
-	s.run(s.now.Add(2 * time.Second)) // the tickets are repeated
+	s.run(s.now.Add(2 * time.Second)) // the credit requests are repeated
 	callee.limit = 2
 	s.run(s.now.Add(time.Second))
 	if !slices.Equal(callee.got, []byte{0, 3}) {

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// requestPlace asks the owner of the procedure for a place in its list.
+// requestPlace registers a callee with the owner of the procedure, and ends the step.
 func requestPlace(m *control.Machine, k registry.RecordKey, invoke registry.Policy, c cluster.Callee, done func(wamp.ID, error)) {
 	m.Register(k, invoke, 0, c, done)
 	m.EndStep()

@@ -13,20 +13,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The search of package scaling shows that no two majorities exist if each router knows the sizes of its supporters. These
-// scenes add what that search lacks: terms, leases, and announcements of a size that are late.
+// The state-space search of package scaling shows that no two majorities exist if each router knows the cluster sizes that its
+// supporters use. These scenes add what that search lacks: terms, leases, and late announcements of a size.
 
 const (
 	// resizeMost is the largest size.
 	resizeMost = 5
-	// resizeLease is short, so that a router that has just started can back a successor soon.
+	// resizeLease is short, so that a router that has just started can soon vote for a successor.
 	resizeLease = time.Second
-	// resizeFor is how long sizes change under faults.
+	// resizeFor is the duration of the phase in which the size changes under faults.
 	resizeFor = 14 * time.Second
 )
 
-// TestSimulationOfResizing changes the size of a cluster with Majority: in the ordinary way, where that may cost neither the
-// term nor the job, and under faults, where it may not break P8.
+// TestSimulationOfResizing changes the size of a cluster in Majority mode. Without faults, the term must not change and the job must
+// not stop. With faults, P8 must hold.
 func TestSimulationOfResizing(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 24, 200)
@@ -55,17 +55,17 @@ func TestSimulationNoticesFlawOfLinkChecks(t *testing.T) {
 // resizeScene is a cluster of numbered routers, each with an instance of the service billing that asks for the lease.
 type resizeScene struct {
 	*simFailover
-	// pods are by number. count is the size in the latest documents.
+	// pods is indexed by pod number. count is the cluster size in the latest documents.
 	pods  []*resizePod
 	count int
 	// losesAnnouncements makes control connections stop just before a router reads a size.
 	losesAnnouncements bool
 }
 
-// resizePod is a router and its file, across restarts.
+// resizePod is a router and its documents file, which outlasts restarts.
 type resizePod struct {
 	*simNode
-	// file is the size in its documents, and current reports that they are the latest. A stuck pod gets no new documents.
+	// file is the cluster size in the pod's documents, and current is true if those are the latest. A stuck pod gets no new documents.
 	file           int
 	current, stuck bool
 	// instance is nil while no instance is registered or registering.
@@ -171,7 +171,7 @@ func (s *resizeScene) refresh(p *resizePod) {
 
 // playOrdinaryResizing takes the steps of the operator from one router to five and back.
 func playOrdinaryResizing(seed uint64, options ...simOption) *simWorld {
-	const votesAfter = 2 * time.Second // that of the operator
+	const votesAfter = 2 * time.Second // the same delay as in the operator
 	s := newResizeScene(seed, 1, append(options, withLinkTimeouts))
 	active := s.services[0]
 	s.every(5*time.Millisecond, s.net.now.Add(time.Hour), func() {
@@ -198,7 +198,8 @@ func playOrdinaryResizing(seed uint64, options ...simOption) *simWorld {
 	return s.simWorld
 }
 
-// playTroubledResizing changes the size as fast as the operator may, while routers restart, miss documents and are split.
+// playTroubledResizing changes the size as fast as the operator may, while routers restart, miss documents and are split from each
+// other.
 func playTroubledResizing(seed uint64, options ...simOption) *simWorld {
 	if seed%4 == 3 {
 		options = append(options, withLinkTimeouts)

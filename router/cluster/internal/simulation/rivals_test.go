@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An owner revokes nobody while it does not know all lists: who is the oldest may be on another one.
+// An owner revokes no registration until it has the lists of all members, because the oldest registration may be on a missing list.
 func TestOwnerRevokesNobodyBeforeItKnowsAll(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)
@@ -37,8 +37,8 @@ func TestOwnerRevokesNobodyBeforeItKnowsAll(t *testing.T) {
 	}
 }
 
-// A REGISTER that still waits for other replicas when an older callee turns up is answered with the error that
-// a later one would get: a session never hears REGISTERED for a place that it does not keep.
+// If an older registration of a single procedure appears while a REGISTER waits for confirmation, that REGISTER fails with
+// procedure_already_exists. The session does not get REGISTERED followed by a revocation.
 func TestRivalIsRefusedBeforeItIsConfirmed(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)

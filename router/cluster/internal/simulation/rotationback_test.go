@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// noting notes who got a call.
+// noting is a callee that appends its name to a shared list for each call.
 type noting struct {
 	plainCallee
 	name string
@@ -28,12 +28,12 @@ func (c noting) Deliver(d *cluster.Delivery) error {
 	return nil
 }
 
-// An owner that was given up for a while is the only one that knows of its last turns, when they went to its own callees.
-// When it is back the rotation goes on after these, unless others have dealt turns meanwhile.
+// Only the owner knows the turns that went to its own callees. When it returns after being declared dead, the rotation continues after
+// those turns, unless another owner has dealt turns meanwhile.
 func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		meanwhile int // calls that others deal while it is away
+		meanwhile int // calls that another owner deals meanwhile
 		want      []string
 	}{
 		{0, []string{"1 at b", "2 at a", "3 at a", "1 at b"}},
@@ -63,7 +63,7 @@ func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
 				}
 				s.run(s.now.Add(100 * time.Millisecond))
 			}
-			before := s.ownership // by the claims of the start
+			before := s.ownership // ownership changes during startup
 			call(a)
 			call(a)
 			a.work(4*time.Second, toilMute)

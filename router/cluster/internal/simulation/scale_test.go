@@ -18,9 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A cluster of many members comes together, registers, loses a tenth at once and settles: all
-// within a time that does not get out of hand with the number of members, on the clock of the
-// cluster and on that of the machine that runs it.
+// A large cluster forms, registers procedures, loses a tenth of its members at once, and settles again. Each phase must end within a
+// bound, and the simulation itself must stay affordable at this size.
 func TestManyMembers(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -68,8 +67,7 @@ func TestManyMembers(t *testing.T) {
 	t.Logf("settled %v after the loss of %d, %d messages, %d MB; %v in all", s.now.Sub(start), lost, s.messages, s.bytes>>20, time.Since(began))
 }
 
-// swarm is a cluster of machines on one clock, with a network that only delays. It is not as wicked
-// as simNet and can take many more members.
+// swarm is a cluster of state machines on one clock. Its network only delays messages, so it scales to many more members than simNet.
 type swarm struct {
 	random   *rand.Rand
 	now      time.Time
@@ -170,8 +168,7 @@ func (n *swarmNode) later(d time.Duration, f func()) {
 	})
 }
 
-// step does what Node.step does. What a step sends to a member arrives together, after half a
-// millisecond and behind what was sent to it before.
+// step mirrors Node.step. The messages of one step to one member arrive together after half a millisecond, behind all earlier ones.
 func (n *swarmNode) step(f func(*control.Machine)) {
 	n.m.SetTime(n.s.now)
 	f(n.m)
@@ -225,7 +222,7 @@ func (n *swarmNode) take(from *swarmNode, wire [][]byte) {
 	}
 }
 
-// settled: every member owns what it should, and every slot has one owner.
+// settled reports whether every member owns the slots that it should, and every slot has exactly one owner.
 func (s *swarm) settled() bool {
 	owners := make([]int, registry.SlotCount)
 	for _, n := range s.nodes {
@@ -241,7 +238,7 @@ func (s *swarm) settled() bool {
 	return !slices.ContainsFunc(owners, func(n int) bool { return n != 1 })
 }
 
-// agree: all hold the same lists, and those of nobody else.
+// agree reports whether all members have the same lists, and each peer without a link is marked as gone.
 func (s *swarm) agree() bool {
 	return !slices.ContainsFunc(s.nodes, func(n *swarmNode) bool {
 		return n.m.ListHash() != s.nodes[0].m.ListHash() || slices.ContainsFunc(n.m.Peers, func(p *control.Peer) bool { return !p.Linked && !p.Gone })
@@ -254,8 +251,7 @@ func (n *swarmNode) callees() int {
 	return callees
 }
 
-// BenchmarkList100k is what a list of a hundred thousand registrations costs a replica that gets it
-// whole, and the memory that it takes there.
+// BenchmarkList100k measures the time and memory that a replica needs to receive a whole list of 100,000 registrations.
 func BenchmarkList100k(b *testing.B) {
 	const count = 100_000
 	f := &control.WholeList{Version: count}
@@ -300,7 +296,7 @@ func BenchmarkList100k(b *testing.B) {
 	})
 }
 
-// swarmPair gives a machine that has taken a list from another member.
+// swarmPair returns a state machine that has received the encoded list from another member.
 func swarmPair(b *testing.B, wire []byte) *control.Machine {
 	m := control.New(registry.NewMember("a.1", "a"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
 	m.SetTime(time.Now())

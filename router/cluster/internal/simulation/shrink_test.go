@@ -30,7 +30,7 @@ func newShrinkingScene(seed uint64, options []simOption) *starvedScene {
 	return s
 }
 
-// resize lets each router read a number of routers as soon as it runs, and waits for those that are not frozen.
+// resize passes a new cluster size to each router, and waits three seconds. A paused router reads the size when it resumes.
 func (s *starvedScene) resize(routers int) {
 	for _, n := range s.net.live() {
 		n.later(s.net.between(0, 500*time.Millisecond), func() { n.core.SetQuorum(routers) })
@@ -38,7 +38,7 @@ func (s *starvedScene) resize(routers int) {
 	s.pass(3 * time.Second)
 }
 
-// playOrdinaryShrinking takes the steps of the operator. They may cost neither the term nor the job, even at a starved router.
+// playOrdinaryShrinking follows the operator's steps. The term must not change and the job must not stop, even at a starved router.
 func playOrdinaryShrinking(seed uint64, options ...simOption) *simWorld {
 	s := newShrinkingScene(seed, options)
 	if seed%2 == 0 {

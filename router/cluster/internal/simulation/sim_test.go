@@ -24,8 +24,8 @@ var (
 	simGoOn    = flag.Bool("sim.goon", false, "go on after a seed failed")
 )
 
-// TestSimulation runs clusters of three, five and nine routers through crashes, restarts, pauses, splits and a
-// steady load of calls and registrations, and checks the promises P1 to P7. A seed goes the same way every time.
+// TestSimulation runs clusters of three, five and nine routers through crashes, restarts, pauses, splits and a steady load of calls
+// and registrations, and checks the guarantees P1 to P7. The run of a seed is deterministic.
 func TestSimulation(t *testing.T) {
 	seeds := testrun.Seeds(t, 8, 30, 200)
 	var total simStats
@@ -46,8 +46,8 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// eachSeed plays consecutive seeds on all processors, and adds up what they went through. It reports whether one has
-// failed, and shows the trace of the first.
+// eachSeed runs consecutive seeds on all processors, and adds their statistics to total. It reports whether a seed has failed, and
+// shows the trace of the lowest such seed.
 func eachSeed(t *testing.T, seeds []uint64, total *simStats, play func(uint64, ...simOption) *simWorld) bool {
 	var mu sync.Mutex
 	var failed []uint64
@@ -83,10 +83,10 @@ func eachSeed(t *testing.T, seeds []uint64, total *simStats, play func(uint64, .
 	return len(failed) > 0
 }
 
-// traced is a simOption.
+// traced is a simOption that records a trace of the run.
 func traced(w *simWorld) { w.net.tracing = true }
 
-// A seed that fails is of use only if it fails again.
+// Two runs of one seed produce the same trace, so that a failure can be replayed.
 func TestSimulationRepeatsItself(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -127,7 +127,7 @@ func (s *simStats) String() string {
 	return b.String()[2:]
 }
 
-// check fails when a fault, or what is to come of it, did not happen.
+// check fails the test if some kind of fault or outcome never occurred, or if more than a tenth of the calls were canceled.
 func (s *simStats) check(t *testing.T) {
 	v := reflect.ValueOf(*s)
 	for i := range v.NumField() {

@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// These faults of the network are no clean cut. The simulation only models how package link notices them, and checks what
-// the protocols make of the time until then.
+// This file has the network faults that degrade a link without cutting it cleanly. The simulation only models how package link detects
+// them, and checks how the protocols behave until then.
 
 const (
 	// simDeadAfter is by how much the silence of one connection must exceed the link timeout before package link gives up.
@@ -21,11 +21,11 @@ const (
 type simConnection struct {
 	// arrives is when the last message arrives.
 	arrives time.Time
-	// stopped reports that nothing more arrives, although neither side is told.
+	// stopped is true if no further message arrives, although neither side gets an error.
 	stopped bool
 }
 
-// simPath is what the network does to the connections of a simPair. The zero value does nothing.
+// simPath holds the network faults on the connections of a simPair. The zero value has none.
 type simPath struct {
 	delay time.Duration
 	// perByte is the time that one byte occupies a connection.
@@ -39,14 +39,14 @@ type simPath struct {
 	onDead func()
 }
 
-// isImpaired reports whether the messages of a link are late or lost, although it stands.
+// isImpaired reports whether the messages of a link are late or lost, although the link is up.
 func (p *simPair) isImpaired() bool { return p.hasStopped || p.congestions > 0 }
 
 // linkTimeout returns how long the member waits for a silent one.
 func (n *simNode) linkTimeout() time.Duration { return cmp.Or(n.ownLinkTimeout, member.BreakAfter) }
 
-// withLinkTimeouts is a simOption. A third of the seeds give all routers one value. In the others each run of a router has its
-// own, which may be the default, as with release 0.8.0.
+// withLinkTimeouts is a simOption that varies linkTimeout. A third of the seeds give all routers one value. In the others each run of
+// a router has its own, which may be the default, as in a router without that setting.
 func withLinkTimeouts(w *simWorld) {
 	s := w.net
 	draw := func() time.Duration {
@@ -84,7 +84,7 @@ func (w *simWorld) someLink() *simLink {
 	return a.links[b.id]
 }
 
-// someStop stops one connection of a link in one or both directions, as a firewall does that has forgotten it.
+// someStop stops one connection of a link in one or both directions, like a firewall that has dropped the connection's state.
 func (w *simWorld) someStop() {
 	l := w.someLink()
 	if l == nil {
@@ -100,7 +100,7 @@ func (w *simWorld) someStop() {
 	}
 }
 
-// stop loses all that this side sends on a connection from now on, until the other side gives the link up.
+// stop drops all further messages of this side on a connection, until the other side gives the link up.
 func (l *simLink) stop(c *simConnection) {
 	s := l.from.net
 	s.note("a connection from %s to %s stops; it is that for calls: %t", l.from.id, l.to.id, c == &l.frames)
@@ -149,7 +149,7 @@ func (w *simWorld) someResets() {
 	w.every(s.between(20*time.Millisecond, 500*time.Millisecond), end, func() { s.sever(l.from, l.to) })
 }
 
-// someOutage cuts one router off for about as long as it waits for the others, so that some links break and others go on.
+// someOutage cuts one router off for about its link timeout, so that some links break and others survive.
 func (w *simWorld) someOutage() {
 	n := w.pick()
 	if n != nil {

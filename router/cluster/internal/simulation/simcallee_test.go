@@ -18,7 +18,7 @@ type simCallee struct {
 	procedure *simProcedure
 	uri       string
 	invoke    registry.Policy
-	// record has the concurrency from the start, and the rest from REGISTERED on.
+	// record is the judge's view of the registration. Its concurrency is set from the start, and its other fields at REGISTERED.
 	record judge.Registration
 	stamp  uint64
 	given  wamp.ID // the id in REGISTERED
@@ -29,7 +29,7 @@ type simCallee struct {
 	leaving   bool      // it has sent UNREGISTER
 	refused   bool
 
-	// busy has the times at which it had no room for a call, and turned has these calls.
+	// busy lists the times at which the callee had no room for a call, and turned holds those calls.
 	busy   []time.Time
 	turned map[*simCall]bool
 	// newest is the most recent of the calls that it got.
@@ -40,7 +40,7 @@ type simCallee struct {
 
 func (c *simCallee) String() string { return c.client.String() }
 
-// there reports whether the callee is registered and stays so.
+// there reports whether the registration is confirmed and has not ended.
 func (c *simCallee) there() bool { return !c.confirmed.IsZero() && c.ended.IsZero() }
 
 func (c *simCallee) turnDown(call *simCall) {
@@ -124,7 +124,7 @@ type simInvocation struct {
 	call    *simCall
 	record  *judge.Invocation
 	request wamp.ID
-	// done reports that the callee sends nothing more for it.
+	// done is true once the callee sends no further message for the invocation.
 	done    bool
 	results int
 }

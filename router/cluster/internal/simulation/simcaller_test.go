@@ -24,16 +24,16 @@ type simCall struct {
 	message   string // of its error
 	// endless reports that its callee works until it is interrupted.
 	endless bool
-	// follows is the registration that its session asked for right before the call, or nil.
+	// follows is the registration that the caller requested right before the call, or nil.
 	follows *simCallee
 
 	// begun is when the dealer got the call. It is zero before that.
 	begun time.Time
-	// pauses is how often its router had been paused by then.
+	// pauses is the number of pauses of the caller's router when the call began.
 	pauses int
-	// policy is that of the procedure at its router when it began.
+	// policy is the procedure's invocation policy at the caller's router when the call began.
 	policy registry.Policy
-	// pause is the last one of a simWaiter.
+	// pause is the duration of the call's latest simWaiter.
 	pause time.Duration
 	// waited reports that it was in a queue.
 	waited  bool
@@ -229,7 +229,7 @@ func (s *simSession) answered(m *wamp.Message) {
 	w.judgeAnswer(c)
 }
 
-// displaced records that a call stays in a queue.
+// displaced records that a call has had to wait in a queue.
 func (w *simWorld) displaced(caller cluster.Caller) {
 	c := w.byCaller[caller]
 	if !c.waited {

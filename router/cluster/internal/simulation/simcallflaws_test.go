@@ -8,9 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// Each mechanism of the call path is switched off in turn, and the generated load must then break the rule that the
-// mechanism keeps. A mechanism that passes this test without a failure is needed by no promise, or the judge excuses too
-// much. A flaw applies to the whole process, so the test is not parallel.
+// Each mechanism of the call path is switched off in turn, and the generated load must then break the rule that the mechanism
+// enforces. If no rule breaks, either no guarantee needs the mechanism, or the judge allows too many exceptions. A flaw applies to the
+// whole process, so the test is not parallel.
 func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 	needFlaws(t)
 	const seeds = 200
@@ -19,7 +19,7 @@ func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		flaw flaw.Flaw
-		// rule is a part of the failure.
+		// rule is a substring of the expected failure message.
 		rule string
 		with simOption
 	}{

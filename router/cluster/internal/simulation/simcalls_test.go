@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// Package judge has the rules for calls. This file has what the simulation knows about their exceptions, and the
-// checks that need a view into the routers. All are applied at the moment of the delivery or the answer.
+// Package judge has the rules for calls. This file decides when their exceptions apply, and adds the checks that need the internal
+// state of the routers. The checks run at the moment of the delivery or the answer.
 
 const (
 	// audited is how long a callee may keep an invocation whose cancellation was lost: two audits.
@@ -44,7 +44,7 @@ func (w *simWorld) newJudge() *judge.Judge {
 		CallerLost:     func(c *judge.Call) bool { return c.Caller.Ended != 0 },
 		CallLost:       func(c *judge.Call) bool { return w.mayBeLost(callOf(c)) },
 		InvocationLost: func(inv *judge.Invocation) bool { return w.wasResent(callOf(inv.Call)) },
-		// The third callee that is lost soon after it got a call ends that call.
+		// A call fails when it loses its third callee soon after delivery.
 		GivenUp: func(c *judge.Call) bool {
 			return callOf(c).lost >= 2 || w.net.quorum > 0 && !w.calmSince(callOf(c).begun)
 		},
@@ -117,7 +117,7 @@ func (w *simWorld) avoided(inv *simInvocation, other *simCallee) bool {
 	if c.node.m.State != control.Ready || other.node.m.State != control.Ready || other.ejectedBetween(call.begun, s.now) {
 		return true
 	}
-	// The judge has asked about the last second. A call that was long on its way was routed before that.
+	// The judge's own check covers only the last second. An older call was routed before that.
 	age := s.now.Sub(call.begun)
 	return age >= settling/2 && call.node != other.node && !s.linked(call.node, other.node, age+settling)
 }
@@ -145,7 +145,7 @@ func (w *simWorld) wasResent(call *simCall) bool {
 	return deliveries <= 1+call.lost && w.mayBeLost(call)
 }
 
-// waitedInVain reports whether a call has been open for as long as one waits for a route or for memory.
+// waitedInVain reports whether a call has been open for the maximum wait for a route or for memory.
 func (c *simCall) waitedInVain() bool { return c.w.net.now.Sub(c.begun) >= calls.RouteWait*98/100 }
 
 // redirected reports whether a call was first sent to another callee, which had just left or become busy, or by
@@ -165,7 +165,7 @@ func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 			return !back.at.Before(later.begun)
 		case waiting.Stale: // its turn is void; giving that callee the call anyway would break the rotation
 			return back.Callee != 0 && !back.at.Before(later.begun)
-		case waiting.Busy: // the call waits for that callee while later ones go to others
+		case waiting.Busy: // the call waits for that callee while later calls go to other callees
 			gaveUp := w.net.now.Sub(call.begun) >= waiting.OrderWait*98/100
 			return gaveUp || call.procedure.concurrency > 0 || w.calleesChanged(call.procedure.uri, call.begun)
 		}
@@ -173,7 +173,7 @@ func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 	})
 }
 
-// orderGivenUp reports whether routers no longer had to keep a call before later ones.
+// orderGivenUp reports whether the routers were allowed to let later calls overtake a call.
 func (w *simWorld) orderGivenUp(call *simCall) bool {
 	if call.givenUp() || w.linkedOnTheWay(call) {
 		return true
@@ -182,13 +182,13 @@ func (w *simWorld) orderGivenUp(call *simCall) bool {
 	if len(call.returns) > 0 && call.node.foundSilent.After(call.begun) && call.node.foundSilent.Before(call.returns[len(call.returns)-1].at) {
 		return true
 	}
-	// A router on its way may have been silent.
+	// A router on the call's path may have been silent.
 	slow := w.net.now.Sub(call.begun) > link.SilentAfter-link.HeartbeatInterval
 	return slow && !w.calmSince(call.begun)
 }
 
-// linkedOnTheWay reports whether the links on which an owner sent a call on came up after the call began. Nothing
-// waits for what comes from a router without links.
+// linkedOnTheWay reports whether an owner forwarded a call on a link that came up after the call began. A router does not wait for
+// calls from a router that it has no link to.
 func (w *simWorld) linkedOnTheWay(call *simCall) bool {
 	return slices.ContainsFunc(w.turns[call.procedure.uri], func(t *simTurn) bool {
 		return t.call == call && t.link != nil && t.link.pair.begun.After(call.begun)
@@ -230,8 +230,8 @@ func (w *simWorld) judgeDelivery(inv *simInvocation) {
 	w.judgeEjected(c, call)
 }
 
-// judgeOrderAtRouter checks more than P7 promises: calls that never waited keep their order among all callees of a
-// router. That is what marks do, and far more pairs of calls test it.
+// judgeOrderAtRouter checks more than P7 promises: calls that never waited keep their order among all callees of a router. Order
+// markers ensure that, and this check covers far more pairs of calls.
 func (w *simWorld) judgeOrderAtRouter(inv *simInvocation) {
 	call := inv.call
 	if call.waited || len(call.returns) > 0 || inv.callee.confirmed.After(call.begun) {
@@ -286,12 +286,12 @@ func (w *simWorld) judgeAnswer(c *simCall) {
 	}
 }
 
-// most is how long a call may take: it may wait for a callee, and anew when it was lost with one.
+// most returns how long a call may take. The call may wait for a callee once, and again after each callee that it loses.
 func (c *simCall) most() time.Duration {
 	return time.Duration(1+c.lost)*calls.RouteWait + 3*time.Second + c.w.net.lateNotice
 }
 
-// judgeCalls checks at the end that each call was answered, and that nothing of it is left.
+// judgeCalls checks at the end that each call was answered, and that the routers keep no state of ended calls.
 func (w *simWorld) judgeCalls() {
 	s := w.net
 	open := map[*simNode]bool{}
@@ -320,8 +320,8 @@ func (w *simWorld) judgeCalls() {
 	}
 }
 
-// judgeOwnChange checks that a call finds the registration that its session asked for before it. A call waits for
-// that for a second.
+// judgeOwnChange checks that a call finds a registration that the same session requested before it. The call waits up to a second for
+// that registration.
 func (w *simWorld) judgeOwnChange(call *simCall) {
 	c := call.follows
 	if c == nil || c.confirmed.IsZero() || c.confirmed.Sub(c.asked) >= time.Second {
@@ -332,8 +332,8 @@ func (w *simWorld) judgeOwnChange(call *simCall) {
 	}
 }
 
-// judgeMemory checks that a call that has just begun to wait did not exceed the memory of its router. Calls that come
-// back are kept in any case, and so are those that have a copy already.
+// judgeMemory checks that a call that has just begun to wait did not exceed the memory limit of its router. Returned calls and calls
+// that already have a copy are exempt.
 func (w *simWorld) judgeMemory(c *simCall, before int64) {
 	used := c.node.calls.Memory.Used() - w.deliveredBytes
 	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simMemory) {

@@ -81,7 +81,7 @@ func (c *simClient) Close() {
 	}
 }
 
-// endConnection ends the connection when no request waits in the session, whose end would block the simulation.
+// endConnection ends the connection once no request waits in the session. Ending it earlier would block the simulation.
 func (c *simClient) endConnection() {
 	if len(c.conn.unread) > 0 || c.inbox.Waiting() > 0 {
 		c.node.later(time.Millisecond, c.endConnection)
@@ -165,7 +165,7 @@ func (c *simClient) Leave() {
 	r.clients = slices.DeleteFunc(r.clients, func(other *simClient) bool { return other == c })
 }
 
-// simCalleeHandle is the dealer's callee as the cluster gets it. A simConn has no pings, so it answers them here.
+// simCalleeHandle wraps the callee that the dealer passes to the cluster. It answers pings itself, because a simConn has none.
 type simCalleeHandle struct {
 	*dealer.Client
 	client *simClient
@@ -225,5 +225,6 @@ func (r *simClientRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
 // Refresh implements meta.Realm. It would block the simulation, and no client here depends on it.
 func (*simClientRealm) Refresh(context.Context) {}
 
-// AwaitCalls would sleep in the goroutine of the simulation. It keeps the order of calls, which is not judged here.
+// AwaitCalls does nothing, because it would sleep in the goroutine of the simulation. It only keeps the order of calls, which is not
+// judged here.
 func (*simClientRealm) AwaitCalls(context.Context, *backlog.Via, *cluster.Order, wamp.ID) {}

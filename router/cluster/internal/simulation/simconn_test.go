@@ -16,7 +16,7 @@ import (
 // router reads one in each event, and the client reads after the event in which the router has written.
 type simConn struct {
 	node *simNode
-	// receive is the client.
+	// receive passes a message to the client.
 	receive func(*wamp.Message)
 	// mayBlock reports that the dealer can make the reader wait, so that the reader needs a goroutine.
 	mayBlock bool

@@ -30,21 +30,21 @@ type simBubble struct {
 	net *simNet
 	// ctx ends with the world.
 	ctx context.Context
-	// synced is the time of the net to which the clock of the bubble has advanced.
+	// synced is the simNet time to which the clock of the bubble has advanced.
 	synced time.Time
-	// shown is what the clock of the bubble showed then.
+	// shown is the time of the bubble's clock after the last sync.
 	shown time.Time
 
-	// idle passes work to a goroutine of spawn that has none.
+	// idle passes work to an idle goroutine of spawn.
 	idle chan func()
 
 	mu    sync.Mutex
 	posts []simPost
-	// resends come from timers without a delay, which can fire at any time. Only sync is sure to find them all.
+	// resends are posted by timers without a delay, which can fire at any time. Only sync is sure to find them all.
 	resends []simPost
 }
 
-// simPost is something that a dealer has asked for. Posts with the same order keep theirs.
+// simPost is an action that a dealer has requested. Posts are sorted by order, and ties run in the order of posting.
 type simPost struct {
 	order uint64
 	do    func()
@@ -96,7 +96,7 @@ func (b *simBubble) sync() {
 	b.flush() // clients get what the resends have written before the event goes on
 }
 
-// afterEvent carries out what the dealers have asked for.
+// afterEvent runs the actions that the dealers have posted.
 func (b *simBubble) afterEvent() {
 	if b.net.now.Sub(b.synced) > maxClockLag {
 		b.sync()
@@ -109,7 +109,7 @@ func (b *simBubble) flush() {
 	}
 }
 
-// carryOut empties a list of posts, and reports whether it had any.
+// carryOut runs and removes the posts of a list, and reports whether there were any.
 func (b *simBubble) carryOut(list *[]simPost) bool {
 	b.mu.Lock()
 	posts := *list
@@ -194,7 +194,7 @@ func (r *simRealm) Continue(number uint64, c *cluster.Call) cluster.Waiter {
 	return r.waiter(r.w.callOf(c.Payload), r.Realm.Continue(number, c))
 }
 
-// waiter replaces what a call has to wait for. The pauses of a call grow, since it can wait for seconds.
+// waiter replaces a Waiter of the cluster with a simWaiter. The pauses of a call grow, since it can wait for seconds.
 func (r *simRealm) waiter(call *simCall, replaced cluster.Waiter) cluster.Waiter {
 	if replaced == nil {
 		return nil
@@ -229,7 +229,7 @@ func (r *simRealm) Ended(_ *backlog.Via, registration, session wamp.ID) {
 	r.node.post(&r.w.net.bubble.posts, uint64(registration), func() { r.Realm.Ended(nil, registration, session) })
 }
 
-// simTarget is the dealer's callee as the cluster gets it. It shows the world which calls the callee refuses.
+// simTarget wraps the callee that the dealer passes to the cluster. It records which calls the callee refuses.
 type simTarget struct {
 	*dealer.Client
 	callee *simCallee

@@ -15,8 +15,8 @@ const firstDevice = 1 << 40
 // simDevice is a callee that gets no calls.
 type simDevice struct{ cluster.Callee }
 
-// connectDevice submits the requests of a session that has procedures of its own and soon ends. They form a batch with
-// the next request of the member, so the judged registrations wait for grants and share changes.
+// connectDevice submits the requests of a short-lived session with procedures of its own. They form a batch with the member's next
+// request, so that the judged registrations also go through batched grants and list changes.
 func (n *simNode) connectDevice() {
 	s := n.net
 	s.devices++

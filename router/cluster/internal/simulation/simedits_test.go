@@ -39,14 +39,14 @@ type simEdits struct {
 	appliesRules bool
 }
 
-// simEditedRouter is what a router of simEdits has beside its simNode.
+// simEditedRouter holds the state that a router of simEdits has in addition to its simNode.
 type simEditedRouter struct {
 	dealer  *dealer.Dealer
 	clients []*simClient
 	access  atomic.Pointer[auth.Realm]
 	// edit is the number of the edit that it has loaded.
 	edit int
-	// quorum is that of the documents that the router has loaded.
+	// quorum is the quorum in the documents that the router has loaded.
 	quorum int
 }
 
@@ -234,7 +234,7 @@ func (w *simEdits) endClients(n *simNode) {
 	}
 }
 
-// sendClientsAway ends the sessions of a router that stops, which keeps their places.
+// sendClientsAway ends the sessions of a stopping router in the way that reserves their places in the election.
 func (w *simEdits) sendClientsAway(n *simNode) {
 	for _, c := range w.routers[n].clients {
 		n.later(w.net.between(0, 90*time.Millisecond), c.sendAway)
@@ -261,7 +261,7 @@ func (w *simEdits) cutOff(call *judge.Work) bool {
 	return n.dead || 2*kept <= w.size
 }
 
-// forgotten is the exception of simTerms.
+// forgotten reports whether the exception of simTerms applies: the later call's router could not know the earlier term.
 func (w *simEdits) forgotten(earlier, later *judge.Work) bool {
 	n := servicetest.ConnOf(later).(*simClient).node
 	return w.terms.unknownAt(n, earlier.Term) && w.terms.withinSkew(w.net, earlier.Term, later.Term)

@@ -19,15 +19,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simFailover is a world with the faults of simWorld, whose callees are hot standbys. Instead of making calls,
-// it asks every replica every few milliseconds whether it would deliver one. That includes replicas that are
-// paused, as they may read a call before their next step.
+// simFailover is a world with the faults of simWorld, whose callees are hot standbys. Instead of making calls, it asks every replica
+// every few milliseconds whether it would deliver one. That includes paused replicas, as they may read a call before their next step.
 type simFailover struct {
 	*simWorld
 	services    []*simService
 	terms       simTerms
 	leases      int
-	switchovers map[*simNode]int // without an answer
+	switchovers map[*simNode]int // number of unanswered switchover requests
 }
 
 type simActivation = judge.Activation[*simService]
@@ -251,7 +250,7 @@ func (w *simFailover) judgeQuiet() {
 	}
 }
 
-// TestSimulationOfFailover checks P8, and that every procedure comes to rest with one active callee.
+// TestSimulationOfFailover checks P8, and that every procedure has exactly one active callee after the faults.
 func TestSimulationOfFailover(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 0, 12, 200)

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// simTrouble says how often, on average, what happens to a cluster; zero is never. Each seed has
-// some of the faults and not others: what one hides another does not.
+// simTrouble holds the mean interval of each kind of fault. Zero disables the fault. Each seed enables only some kinds, because one
+// fault can hide the effects of another.
 type simTrouble struct {
 	crash, silent, join, storm, leave, rolling time.Duration
 	sever, pause, slow, oneWay, split, flap    time.Duration
@@ -27,7 +27,7 @@ func (w *simWorld) someTrouble() (t simTrouble) {
 	s := w.net
 	for _, f := range []struct {
 		mean *time.Duration
-		once int // in so many seeds
+		once int // enabled in one of this many seeds
 		is   time.Duration
 	}{
 		{&t.crash, 2, 2 * time.Second},
@@ -48,13 +48,13 @@ func (w *simWorld) someTrouble() (t simTrouble) {
 			*f.mean = f.is
 		}
 	}
-	if w.net.quorum > 0 { // so many replicas there are
+	if w.net.quorum > 0 { // a cluster in Majority mode has a fixed size
 		t.join, t.storm = 0, 0
 	}
 	return t
 }
 
-// cause lets the faults happen until the end.
+// cause schedules the faults of t until end.
 func (w *simWorld) cause(t simTrouble, end time.Time) {
 	for _, f := range []struct {
 		mean time.Duration
@@ -76,7 +76,7 @@ func (w *simWorld) cause(t simTrouble, end time.Time) {
 	}
 }
 
-// enough says that one more member may go.
+// enough reports whether enough members are ready for another one to be removed.
 func (w *simWorld) enough() bool { return len(w.ready()) > max(2, w.size/2) }
 
 func (w *simWorld) someCrash(silent bool) {
@@ -112,7 +112,7 @@ func (w *simWorld) endSessions(n *simNode) {
 	w.watchDeath(n)
 }
 
-// restart starts the replica of a member that ended.
+// restart starts a new run of an ended member's replica after a delay.
 func (w *simWorld) restart(n *simNode, after time.Duration) {
 	w.net.after(after, func() {
 		if n.restartedAs == nil {
@@ -215,7 +215,7 @@ func (w *simWorld) somePause() {
 	w.net.after(time.Duration(float64(100*time.Millisecond)*math.Pow(100, w.net.random.Float64())), n.wake)
 }
 
-// someToil keeps the machine of a member busy for a time between 0.1 and 3 s.
+// someToil keeps the state machine of a member busy for 0.1 to 3 s.
 func (w *simWorld) someToil() {
 	if n := w.idle(); n != nil {
 		w.stats.Toils++
@@ -236,7 +236,7 @@ func (w *simWorld) someSlow() {
 		n.slow = 0
 		w.net.disturbed(n)
 	})
-	// Its heartbeats come late, too: the others may mask it, and it them.
+	// A slow member's heartbeats are late too, so it and its peers may briefly consider each other silent.
 	for _, o := range w.ready() {
 		if l := o.links[n.id]; l != nil && w.net.chance(3) {
 			w.mask(l)
@@ -260,14 +260,14 @@ func (w *simWorld) mask(l *simLink) {
 	})
 }
 
-// simCut is a set of ways on which packets vanish for a while.
+// simCut is a set of directed network paths that drop all packets for a while.
 type simCut struct {
 	ways []simWay
-	part map[*simNode]int // of a split
-	of   int              // so many parts
+	part map[*simNode]int // the side of each member, in a split
+	of   int              // the number of sides
 }
 
-// last makes a cut for a while; all are over at the end of the trouble.
+// last applies a cut for d, but not beyond the end of the fault phase.
 func (w *simWorld) last(c *simCut, d time.Duration) {
 	for _, way := range c.ways {
 		w.net.impede(way.from, way.to, 1)
@@ -324,7 +324,7 @@ func (w *simWorld) someOneWay() {
 	w.last(&simCut{ways: []simWay{{a, b}}}, w.net.between(200*time.Millisecond, 5*time.Second))
 }
 
-// someSplit parts the members into two or three.
+// someSplit splits the cluster into two or three parts.
 func (w *simWorld) someSplit() {
 	w.stats.Splits++
 	w.last(w.parts(2+w.net.random.IntN(2)), w.net.between(200*time.Millisecond, 6*time.Second))
@@ -350,7 +350,7 @@ func (w *simWorld) parts(parts int) *simCut {
 	return c
 }
 
-// someFlap breaks and mends the network of some members several times.
+// someFlap splits and heals the network several times in a row.
 func (w *simWorld) someFlap() {
 	w.stats.Flaps++
 	c := w.parts(2)
@@ -365,7 +365,7 @@ func (w *simWorld) flap(c *simCut, times int, every time.Duration) {
 	w.net.after(every+w.net.between(every/2, every+every/2), func() { w.flap(c, times-1, every) })
 }
 
-// calm ends all trouble but what is ending by itself.
+// calm ends slowness, pauses and the loss of list changes. The other faults end by themselves.
 func (w *simWorld) calm() {
 	w.net.note("all is calm")
 	for _, n := range w.net.live() {

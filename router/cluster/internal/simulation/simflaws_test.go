@@ -8,15 +8,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// What keeps the promises is switched off, one mechanism at a time: the judge must notice each.
-// A judge that excuses too much would not.
+// The judge detects each disabled mechanism behind the guarantees. This shows that the judge does not allow too many exceptions.
 func TestSimulationNoticesFlaws(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		flaw  registry.Flaw
-		first uint64 // a seed that shows it, or one shortly before
+		first uint64 // a seed that exposes the flaw, or one shortly before it
 		seeds uint64 // how many are tried
 		with  simOption
 	}{
@@ -58,7 +57,7 @@ func simFlaw(t *testing.T, f registry.Flaw, first, seeds uint64, with simOption)
 	return 0, nil
 }
 
-// troubled has these faults and no others, on clocks that are right.
+// troubled returns a simOption with only the given faults, and without clock skew.
 func troubled(trouble simTrouble) simOption {
 	return func(w *simWorld) { w.trouble, w.net.skew = trouble, 0 }
 }
@@ -77,22 +76,22 @@ func majority(trouble simTrouble) simOption {
 	}
 }
 
-// failing has no trouble but callees that fail.
+// failing is a simOption whose only fault is callees that fail calls.
 func failing(w *simWorld) {
 	available(simTrouble{})(w)
 	withOutliers(w)
 }
 
-// lossy loses changes of lists now and then, although links stand. That is not what TCP does, and the
-// promises do not hold while it lasts; but what gossip says of the versions must mend the lists.
+// lossy is a simOption that drops some list changes although the links are up. TCP does not do that, and the guarantees do not hold
+// meanwhile. But the list versions in gossip must repair the lists afterwards.
 func lossy(w *simWorld) {
 	troubled(simTrouble{})(w)
 	w.net.loses = 20_000
 	w.net.heeds = func(failure string) bool { return strings.Contains(failure, "P1: after quiet") }
 }
 
-// needFlaws skips a test that sets a flaw unless flaws are compiled in. make test-flaws runs
-// the tests that have Flaw in their name with the tag.
+// needFlaws skips the test unless it is built with the tag flaws. make test-flaws sets the tag, and runs the tests with Flaw in their
+// name.
 func needFlaws(t *testing.T) {
 	t.Helper()
 	if !registry.FlawNoFence.Is(registry.FlawNoFence) {

@@ -8,12 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// What gossip tells the members of one another, and when, as memberlist does it with the timing of
-// gossip.go: a silent member is found dead after 1.2 to 1.9 s, one that is back is found again
-// within 2 s by the rejoin loop, or at once when it contradicts the news of its death itself.
+// This file models memberlist with the timing of gossip.go. A silent member is declared dead after 1.2 to 1.9 s. When it returns, the
+// rejoin loop finds it within 2 s, or it refutes the report of its death at once.
 
-// join makes a member known to all that it can reach. It has joined when none is left that it could
-// not reach, or after a while in any case.
+// join introduces a member to all members that it can reach. The member may become ready once it knows all others, or after
+// founding.JoinWait.
 func (s *simNet) join(n *simNode) {
 	started := s.now
 	for _, other := range s.nodes {
@@ -40,7 +39,7 @@ func (s *simNet) join(n *simNode) {
 	n.later(s.between(20*time.Millisecond, 300*time.Millisecond), try)
 }
 
-// introduce lets two members hear of one another.
+// introduce makes gossip report two members to each other as alive, after a delay between from and to.
 func (s *simNet) introduce(a, b *simNode, from, to time.Duration) {
 	for _, way := range [2]simWay{{a, b}, {b, a}} {
 		s.after(s.between(from, to), func() {
@@ -51,7 +50,7 @@ func (s *simNet) introduce(a, b *simNode, from, to time.Duration) {
 	}
 }
 
-// hear is the news of one member about another.
+// hear delivers a gossip report that another member is alive or dead.
 func (n *simNode) hear(of *simNode, alive bool) {
 	if n.dead || n.knows[of] == alive {
 		return
@@ -70,7 +69,7 @@ func (n *simNode) hear(of *simNode, alive bool) {
 	})
 }
 
-// mourn lets all hear of the death of a member, unless it was paused and has woken before.
+// mourn reports the death of a member to all others after a delay, unless the member was only paused and has resumed by then.
 func (s *simNet) mourn(n *simNode, pauses int, from, to time.Duration) {
 	at := s.between(from, to)
 	for _, other := range s.nodes {
@@ -79,7 +78,7 @@ func (s *simNet) mourn(n *simNode, pauses int, from, to time.Duration) {
 		}
 		s.after(at+s.between(0, 300*time.Millisecond), func() {
 			if n.restartedAs != nil && s.flaw == registry.FlawReusedName {
-				return // memberlist takes the one for the other
+				return // memberlist mistakes the new run for the old one
 			}
 			if n.dead || n.paused && n.pauses == pauses {
 				other.hear(n, false)
@@ -88,8 +87,7 @@ func (s *simNet) mourn(n *simNode, pauses int, from, to time.Duration) {
 	}
 }
 
-// apart says that two members cannot reach one another, not by others either: for gossip that is
-// what counts.
+// apart reports whether two members cannot reach each other even through other members, so that gossip fails between them.
 func (s *simNet) apart(a, b *simNode) bool {
 	if a.dead || b.dead || a.paused || b.paused {
 		return true
@@ -112,8 +110,7 @@ func (s *simNet) apart(a, b *simNode) bool {
 	return !reached[b]
 }
 
-// parted lets members that are apart now, and still are when gossip has noticed, hear of one
-// another's death.
+// parted makes members that cannot reach each other declare each other dead, if they are still apart after gossip's detection time.
 func (s *simNet) parted() {
 	at := s.between(1200*time.Millisecond, 1700*time.Millisecond)
 	for _, a := range s.live() {
@@ -139,7 +136,7 @@ func (s *simNet) parted() {
 	}
 }
 
-// rejoin lets members that gave one another up hear of one another again, if they can.
+// rejoin reintroduces members that have declared each other dead and can reach each other again.
 func (s *simNet) rejoin(from, to time.Duration) {
 	live := s.live()
 	for i, a := range live {

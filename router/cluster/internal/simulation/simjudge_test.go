@@ -12,19 +12,18 @@ import (
 )
 
 const (
-	// healed is how long after all trouble every member must have the same lists: the rejoin loop
-	// needs 2 s, links one, and who has to go is asked twice.
+	// healed is the time after the last fault by which all members must have the same lists. It allows 2 s for the rejoin loop, 1 s
+	// for links, and two attempts to revoke conflicting registrations.
 	healed = 4 * time.Second
 	// settling is how long after their links are back two members may disagree on what they did
 	// while they were apart.
 	settling = time.Second
-	// routedAround is how long after its death calls may be sent to a silent member, forgotten how
-	// long its callees may be on a list.
+	// routedAround is how long after its death a silent member may get calls. forgotten is how long its callees may stay listed.
 	routedAround = 2 * time.Second
 	forgotten    = 4 * time.Second
 )
 
-// simSeen is what a member had when it was looked at before: it must only grow.
+// simSeen holds a member's list versions and promised epochs at the previous check. They must never decrease.
 type simSeen struct {
 	versions map[member.ID]uint64
 	promised map[registry.SlotID]uint64
@@ -44,7 +43,7 @@ var simSlots = func() (slots []registry.SlotID) {
 	return slots
 }()
 
-// watch checks what must be so at every moment.
+// watch checks the invariants that must hold at every moment.
 func (w *simWorld) watch() {
 	s := w.net
 	ready := w.ready()
@@ -104,14 +103,13 @@ func (w *simWorld) watchPair(a, b *simNode) {
 	}
 }
 
-// leased says that a member may act as an owner in Majority mode.
+// leased reports whether a member may act as an owner in Majority mode.
 func (w *simWorld) leased(n *simNode) bool {
 	return w.net.quorum > 0 && n.m.Table.HasLease(n.Now())
 }
 
-// has says that a member has, or has not, a callee on its list; if not so that must be because the
-// callee's replica could not reach it: by P1 every live replica has the change when it is confirmed,
-// one that does not answer within a second excepted.
+// everywhere checks P1: when a change is confirmed, every ready member lists the callee if has is true, and no longer lists it
+// otherwise. Members that were unreachable, or did not answer within a second, are exempt.
 func (w *simWorld) everywhere(c *simCallee, has bool, waited time.Duration, what string) {
 	s := w.net // clocks differ by less than 2 %
 	for _, n := range w.ready() {
@@ -120,7 +118,7 @@ func (w *simWorld) everywhere(c *simCallee, has bool, waited time.Duration, what
 		}
 		switch {
 		case s.separate(c.node, n, c.asked, s.now):
-			continue // it may have had it, and have dropped it with all that the replica has
+			continue // n may have dropped the change with all other records of that replica
 		case waited >= control.AckTimeout*98/100 && !s.linked(c.node, n, control.AckTimeout):
 			if has {
 				n.unheardOf = append(n.unheardOf, c)
@@ -141,7 +139,7 @@ func (w *simWorld) registered(c *simCallee, err error) {
 	if err != nil {
 		w.stats.Refused++
 		w.judgeRefusal(c, err)
-		c.refused = err.(*registry.Error).URI != wamp.ErrUnavailable // it may have had a place that a majority did not get
+		c.refused = err.(*registry.Error).URI != wamp.ErrUnavailable // it may have been granted without reaching a majority
 		c.end()
 		return
 	}
@@ -165,12 +163,12 @@ func (w *simWorld) registered(c *simCallee, err error) {
 			oldest = o
 		}
 	}
-	// While a cluster is split its parts may agree on different policies: the oldest callee's goes on.
+	// The sides of a split may settle on different policies. The policy of the oldest callee wins.
 	agrees := slices.ContainsFunc(w.of[c.uri], func(o *simCallee) bool {
 		// The end of a callee on the other side of a split is unknown here.
 		listed := o.ended.IsZero() || o.ended.After(c.asked) || s.separateThroughout(o.node, c.node, o.ended, c.asked)
 		return o != c && o.stamp != 0 && o.stamp < c.stamp && o.invoke == c.invoke && listed
-	}) || slices.ContainsFunc(c.node.view(c.uri).Entries, func(e registry.Entry) bool { // or of one that is not confirmed yet
+	}) || slices.ContainsFunc(c.node.view(c.uri).Entries, func(e registry.Entry) bool { // or an unconfirmed callee has the policy
 		return e.Stamp < c.stamp && e.Invoke == c.invoke
 	})
 	if oldest != nil && oldest.stamp < c.stamp && oldest.invoke != c.invoke && !agrees {
@@ -178,7 +176,7 @@ func (w *simWorld) registered(c *simCallee, err error) {
 	}
 }
 
-// apart reports whether a callee that has just been confirmed, or the owner that granted that, may not have known another.
+// apart reports whether the router of a newly confirmed callee, or the owner that granted it, may not have known the other callee.
 func (w *simWorld) apart(c, other *simCallee) bool {
 	s := w.net
 	owner := w.ownerOf(c)
@@ -193,7 +191,7 @@ func (w *simWorld) mayBothBeSingle(c, other *simCallee) bool {
 	return w.apart(c, other) && !inMajority
 }
 
-// ownerOf gives the member that granted a registration that has just been confirmed.
+// ownerOf returns the member that granted a registration that has just been confirmed.
 func (w *simWorld) ownerOf(c *simCallee) *simNode {
 	if m := c.node.m.Table.Slots[registry.SlotOf(simID(c.uri))].Owner.Load(); m != nil {
 		return w.nodeOf(m.ID)
@@ -201,7 +199,7 @@ func (w *simWorld) ownerOf(c *simCallee) *simNode {
 	return nil
 }
 
-// nodeOf gives the member with a name.
+// nodeOf returns the latest member with an id, or nil.
 func (w *simWorld) nodeOf(id member.ID) *simNode {
 	for _, n := range slices.Backward(w.net.nodes) {
 		if n.id == id {
@@ -211,7 +209,7 @@ func (w *simWorld) nodeOf(id member.ID) *simNode {
 	return nil
 }
 
-// judgeRefusal checks that somebody else has what was refused.
+// judgeRefusal checks that a registration was refused only because another session had the procedure, or with wamp.error.unavailable.
 func (w *simWorld) judgeRefusal(c *simCallee, err error) {
 	e, ok := err.(*registry.Error)
 	if !ok {
@@ -232,7 +230,7 @@ func (w *simWorld) judgeRefusal(c *simCallee, err error) {
 	}
 }
 
-// revoked checks that whoever is revoked is the younger callee of a single procedure, or with Majority the older.
+// revoked checks that a revoked callee of a single procedure is the younger of two, or in Majority mode the older.
 func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
 	for _, c := range w.of[k.URI] {
 		if c.session != k.Session || !c.ended.IsZero() {
@@ -245,17 +243,17 @@ func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
 		w.stats.Revoked++
 		w.net.note("session %d of %s at %s is revoked", c.session, c.uri, n.id)
 		stays := func(stamp uint64) bool { return stamp != e.Stamp && stamp < e.Stamp == (w.net.quorum == 0) }
-		// What was decided while the replica was paused it hears when it wakes.
+		// A paused replica learns of a decision only when it resumes.
 		decided := w.net.now.Add(-settling)
 		if n.woke.After(decided) {
 			decided = n.stopped
 		}
 		if !slices.ContainsFunc(w.of[k.URI], func(o *simCallee) bool {
 			return o != c && o.stamp != 0 && stays(o.stamp) && (o.ended.IsZero() || o.ended.After(decided))
-		}) && !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { // or it is on its way to be confirmed
+		}) && !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { // or the rival is not confirmed yet
 			return slices.ContainsFunc(o.view(k.URI).Entries, func(rival registry.Entry) bool { return rival.Handle != nil && stays(rival.Stamp) })
 		}) {
-			for _, o := range w.net.live() { // the views that led to it
+			for _, o := range w.net.live() { // trace the lists behind the revocation
 				for _, e := range o.view(k.URI).Entries {
 					w.net.note("revocation of %d: %s knows session %d stamp %d at %s", c.session, o.id, e.Session, e.Stamp, e.Member.ID)
 				}
@@ -276,7 +274,7 @@ func (w *simWorld) unregistered(c *simCallee) {
 	}
 }
 
-// watchDeath checks P4: nobody has the callees of a member that has been dead for long.
+// watchDeath checks P4: the callees of a dead member are removed from all lists in time.
 func (w *simWorld) watchDeath(n *simNode) {
 	s := w.net
 	died := s.now
@@ -382,7 +380,7 @@ func (w *simWorld) judgeEnd() {
 	}
 }
 
-// failure describes a failed world for people.
+// failure describes a failed run, with its seed and faults.
 func (w *simWorld) failure() string {
 	return fmt.Sprintf("seed %d (%d members, quorum %d, trouble %+v): %v", w.seed, w.size, w.net.quorum, w.trouble, w.net.failed)
 }

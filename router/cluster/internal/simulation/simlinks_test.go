@@ -20,38 +20,38 @@ type simPair struct {
 	// via is the member that relays; nil for direct links.
 	via    *simNode
 	begun  time.Time
-	broken time.Time // nothing arrives after; zero while they stand
-	ended  time.Time // when one of the two took them out of use
+	broken time.Time // no message arrives after this time; zero while the connections work
+	ended  time.Time // when the first side stopped using the connections
 	simPath
 }
 
-// simLink is one side of a pair: what its member sends and whether it hears the other. Both
+// simLink is one side of a simPair: it carries the messages of its member, and tracks whether that member hears the peer. Both
 // directions are FIFO.
 type simLink struct {
-	calls    int // frames for calls that have arrived and wait for the process: none overtakes them
+	calls    int // call frames that wait for the process; later frames must not overtake them
 	from, to *simNode
-	member   *registry.Member // of to, as from knows it
+	member   *registry.Member // from's record of the member to
 	pair     *simPair
 	rev      *simLink  // the other side
 	upSince  time.Time // by the clock of from
 	control  simConnection
 	frames   simConnection
 
-	// Packets that are lost are sent again when they can pass again: what has been written waits.
+	// stalled is true while the network drops packets. As with TCP, the messages wait and are retransmitted when the path works again.
 	stalled bool
-	since   time.Time // when that began
-	change  int       // counts how often that changed
+	since   time.Time // when the path began to drop packets
+	change  int       // counts the changes of the path's state
 	held    []simArrival
-	read    []control.Message // what has arrived and the other process has not taken yet
+	read    []control.Message // messages that have arrived, and that the receiver has not read yet
 
-	closed bool // from has given it up, and what comes is not read
-	// deaf is since when nothing can be heard on it; masked, that the machine was told.
+	closed bool // from has given the link up, and ignores further messages
+	// deaf is when the peer fell silent, or zero. masked is true once the silence has been reported to the state machine.
 	deaf   time.Time
 	deafs  int
 	masked bool
 	// absent is like deaf, but a pause of its member does not reset it.
 	absent time.Time
-	// good is since when it has stood and been heard in both directions.
+	// good is the time since which the link has worked in both directions, or zero.
 	good time.Time
 
 	beats simBeats
@@ -61,10 +61,10 @@ type simArrival struct{ arrived, take func() }
 
 func (s *simNet) cut(a, b *simNode) bool { return s.cuts[simWay{a, b}] > 0 || s.cuts[simWay{b, a}] > 0 }
 
-// impede makes packets from one member to another vanish, or ends one cause of that.
+// impede adds to the number of faults that drop packets from one member to another. A negative number ends faults.
 func (s *simNet) impede(from, to *simNode, causes int) { s.cuts[simWay{from, to}] += causes }
 
-// refresh lets what changed in the network and the processes take effect on links.
+// refresh applies changes of the network and the processes to the links.
 func (s *simNet) refresh() {
 	for _, n := range s.nodes {
 		if n.dead {
@@ -82,8 +82,8 @@ func (s *simNet) refresh() {
 	}
 }
 
-// impeded says whether what is sent on l vanishes, and now or once the sender may send no more
-// before it hears of what it has sent.
+// impeded reports whether the messages of l are dropped. later is true if only the return path is cut, so that the sender stalls once
+// it runs out of acknowledgments.
 func (l *simLink) impeded() (impeded, later bool) {
 	s := l.from.net
 	if v := l.pair.via; v != nil {
@@ -123,7 +123,7 @@ func (l *simLink) stall() {
 	if !l.stalled {
 		return
 	}
-	// The next time that TCP tries again: the longer it has been, the later.
+	// TCP's next retransmission comes later after a longer outage.
 	s.after(s.between(time.Millisecond, 2*time.Millisecond+outage), func() {
 		if l.change != change {
 			return
@@ -138,9 +138,8 @@ func (l *simLink) stall() {
 	})
 }
 
-// listen finds out whether l hears anything. When it does not, its member masks the other after a
-// while, and then gives the link up; not while it is paused, since then it knows that it heard
-// nothing because of itself.
+// listen checks whether l hears its peer. If not, the member reports the peer as silent after a while, and later gives the link up. A
+// paused member does neither, since its own pause explains the silence.
 func (l *simLink) listen() {
 	s, n := l.from.net, l.from
 	if l.closed || n.dead || n.links[l.to.id] != l {
@@ -174,7 +173,7 @@ func (l *simLink) listen() {
 		l.absent = s.now
 	}
 	if n.paused {
-		l.deaf = time.Time{} // it starts anew when it wakes
+		l.deaf = time.Time{} // the timeout restarts when the member resumes
 		l.deafs++
 		return
 	}
@@ -224,7 +223,7 @@ func maxTime(a, b time.Time) time.Time {
 	return b
 }
 
-// giveUp closes this side. The other learns of it when packets pass.
+// giveUp closes this side of the link. The peer notices that if the network delivers packets.
 func (l *simLink) giveUp() {
 	l.closed = true
 	l.from.unlink(l)
@@ -263,8 +262,7 @@ func (n *simNode) unlink(l *simLink) {
 	}
 }
 
-// dial links a member again and again with one that gossip knows. Of two the one with the smaller
-// name does it.
+// dial retries connecting to a member as long as gossip considers it alive. Of two members, the one with the smaller id dials.
 func (n *simNode) dial(to *simNode, pause time.Duration) {
 	s := n.net
 	if n.dialing[to.id] {
@@ -293,7 +291,7 @@ func (n *simNode) dial(to *simNode, pause time.Duration) {
 	try(pause)
 }
 
-// relay gives a member through which two can be linked that cannot reach each other.
+// relay returns a member that can relay between two members without a direct path, or nil.
 func (n *simNode) relay(to *simNode) *simNode {
 	s := n.net
 	if to.paused || !s.cut(n, to) {
@@ -307,7 +305,7 @@ func (n *simNode) relay(to *simNode) *simNode {
 	return nil
 }
 
-// connect brings links up: first at the side that was dialed.
+// connect brings a link up, first at b, which is the dialed side.
 func (s *simNet) connect(a, b, via *simNode) {
 	pair := &simPair{slow: s.between(50*time.Microsecond, 3*time.Millisecond), via: via, begun: s.now}
 	if via != nil {
@@ -340,10 +338,10 @@ func (s *simNet) direct(l *simLink) {
 	})
 }
 
-// use makes the link the one in use with its member from now on.
+// use makes l the member's current link to the peer.
 func (n *simNode) use(l *simLink) {
 	if old := n.links[l.to.id]; old != nil {
-		old.giveUp() // the other side knows that it broke before this one does
+		old.giveUp() // the peer noticed first that the old link broke
 	}
 	n.net.note("%s has a link to %s, via %v", n.id, l.to.id, l.pair.via != nil)
 	n.links[l.to.id] = l
@@ -356,8 +354,8 @@ func (n *simNode) use(l *simLink) {
 	l.listen()
 }
 
-// echoes tells a member what the others have heard of it: the answer to a heartbeat comes with the next
-// one of the other side.
+// echoes updates the time at which each peer last confirmed the member's heartbeat. A confirmation comes with the peer's next
+// heartbeat.
 func (n *simNode) echoes() {
 	if n.paused || n.toils() && n.toiling != toilHeard {
 		return
@@ -378,7 +376,7 @@ func (n *simNode) echoes() {
 	}
 }
 
-// sever breaks the links of two members; they find out one after the other.
+// sever breaks the link between two members, which notice that at different times. It reports whether there was a link to break.
 func (s *simNet) sever(a, b *simNode) bool {
 	l := a.links[b.id]
 	if l == nil || l.to != b || !l.pair.broken.IsZero() {
@@ -392,9 +390,8 @@ func (s *simNet) sever(a, b *simNode) bool {
 	return true
 }
 
-// deliver brings something to the other side, behind what was sent before on the same connection:
-// arrived is called when it is there, take when the process takes it, which is the same moment unless
-// it is slow or paused.
+// deliver sends a message behind the earlier ones of the same connection. It calls arrived when the message reaches the peer, and take
+// when the peer's process reads it. The two moments differ only if that process is slow or paused.
 func (l *simLink) deliver(c *simConnection, size int, arrived, take func()) {
 	s := l.from.net
 	if !c.stopped && l.pair.maxSize > 0 && size > l.pair.maxSize {
@@ -415,7 +412,7 @@ func (l *simLink) deliver(c *simConnection, size int, arrived, take func()) {
 	})
 }
 
-// pass hands what arrived to the process, where the link may be out of use by then.
+// pass hands an arrived message to the receiving process, which ignores it if the link is no longer in use.
 func (l *simLink) pass(a simArrival) {
 	if !l.pair.broken.IsZero() && !l.from.net.now.Before(l.pair.broken) {
 		return
@@ -497,7 +494,7 @@ func (l *simLink) Full() bool { return false }
 
 func (l *simLink) WaitRoom(context.Context) error { return nil }
 
-// disturbed begins the time anew for which the links of a member have been good.
+// disturbed restarts the period for which the links of a member count as good.
 func (s *simNet) disturbed(n *simNode) {
 	for _, o := range s.nodes {
 		if l := n.links[o.id]; l != nil && !l.good.IsZero() {
@@ -506,7 +503,7 @@ func (s *simNet) disturbed(n *simNode) {
 	}
 }
 
-// linked says that two members have used the same links, undisturbed, for a time.
+// linked reports whether two members have used the same link without a disturbance for at least d.
 func (s *simNet) linked(a, b *simNode, d time.Duration) bool {
 	l := a.links[b.id]
 	return l != nil && l.to == b && b.links[a.id] == l.rev && !a.paused && !b.paused && a.slow == 0 && b.slow == 0 && !a.toils() && !b.toils() &&
@@ -519,7 +516,7 @@ func (n *simNode) hasKeptLink(other *simNode, since time.Time) bool {
 	return l != nil && l.to == other && other.links[n.id] == l.rev && l.pair.begun.Before(since)
 }
 
-// live are the members that run, in the order in which they were started.
+// live returns the running members, in the order of their start.
 func (s *simNet) live() []*simNode {
 	return slices.DeleteFunc(slices.Clone(s.nodes), func(n *simNode) bool { return n.dead })
 }

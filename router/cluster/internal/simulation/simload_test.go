@@ -17,7 +17,7 @@ type simProcedure struct {
 	invoke registry.Policy
 	// mixed reports that some callees ask for the policy last instead.
 	mixed bool
-	// concurrency is the largest that a callee asks for, or 0.
+	// concurrency is the largest concurrency that a callee requests, or 0.
 	concurrency int
 	// declared is the zero value unless the procedure has a WampProcedure. Its Invoke is that of the procedure.
 	declared registry.Declaration
@@ -27,7 +27,7 @@ type simProcedure struct {
 const simHold = 2 * time.Second
 
 var (
-	// simPolicies have every policy, and callees without a concurrency.
+	// simPolicies cover every invocation policy. Their callees have no concurrency limit.
 	simPolicies = []*simProcedure{
 		{uri: "sim.rotate.a", invoke: registry.RoundRobin},
 		{uri: "sim.rotate.b", invoke: registry.RoundRobin},
@@ -44,7 +44,7 @@ var (
 	}
 	// simQueued has a backlog in some worlds.
 	simQueued = &simProcedure{uri: "sim.queue", invoke: registry.First, concurrency: 1, declared: registry.Declaration{Hold: simHold}}
-	// simFeatures have concurrencies, selections and patterns.
+	// simFeatures cover concurrency limits, selections and patterns.
 	simFeatures = []*simProcedure{
 		simQueued,
 		{uri: "sim.pool", invoke: registry.RoundRobin, concurrency: 2, declared: registry.Declaration{Idempotent: true}},
@@ -120,7 +120,7 @@ func focused(w *simWorld) {
 	}
 }
 
-// startLoad makes clients register, call and leave until the end of the trouble.
+// startLoad makes clients register, call and leave until the end of the fault phase.
 func (w *simWorld) startLoad() {
 	w.every(8*time.Millisecond, w.end, func() { w.someCalls(w.policies) })
 	w.every(60*time.Millisecond, w.end, w.someBurst)
@@ -133,7 +133,7 @@ func (w *simWorld) startLoad() {
 	}
 }
 
-// sessionsAt returns the sessions at a router that stay, and for which keep reports true.
+// sessionsAt returns the sessions at a router that are not leaving, and for which keep returns true.
 func (w *simWorld) sessionsAt(n *simNode, keep func(*simSession) bool) []*simSession {
 	var found []*simSession
 	for _, s := range w.sessions[n] {
@@ -169,7 +169,7 @@ func (w *simWorld) someRegistration(procedures []*simProcedure) {
 	}
 }
 
-// someEnd closes the session of a callee, or takes its registration back.
+// someEnd closes the session of a random callee, or unregisters the callee.
 func (w *simWorld) someEnd() {
 	var live []*simCallee
 	for _, c := range w.callees {
@@ -196,7 +196,7 @@ func (w *simWorld) someEnd() {
 // maxCallers bounds the callers at a router. It is reached while they wait for memory.
 const maxCallers = 8
 
-// someCaller returns one of three callers at a router whose connections are read, or nil.
+// someCaller returns one of about three callers at a router whose reader is not blocked, or nil.
 func (w *simWorld) someCaller(n *simNode) *simSession {
 	callers := w.sessionsAt(n, func(s *simSession) bool { return len(s.callees) == 0 })
 	mayOpen := len(callers) < maxCallers
@@ -279,8 +279,8 @@ func (w *simWorld) someCallerLeaves() {
 	}
 }
 
-// callDuringChange makes a call at a moment that events cannot reach: a pattern has its first callee, and the queues of
-// its URIs have not been notified. In a router, the reader of any connection can run then.
+// callDuringChange makes a call at a moment between two simulation events: a pattern has got its first callee, but the queues of its
+// URIs have not been notified yet. In a real router, the reader of any connection can run at that moment.
 func (w *simWorld) callDuringChange(n *simNode, changed *registry.Procedure) {
 	list := changed.Callees()
 	// A callee at this router may be locked, and a reader that waits for memory needs a goroutine.

@@ -12,12 +12,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A simulated cluster: the machines and the call paths of several members on one clock that
-// jumps from event to event, and a network that delays, loses and breaks as a seed says. One
-// goroutine runs it all, so a seed replays the same run.
+// The simulation runs the state machines and call paths of several members on one clock that jumps from event to event. A seed
+// determines how the network delays, drops and breaks. One goroutine runs everything, so a seed replays the same run.
 
-// simNet is the clock and the network. What happens to the members is in simnode_test.go, what
-// to the links between them in simlinks_test.go, and what gossip tells them in simgossip_test.go.
+// simNet is the clock and the network. The members are in simnode_test.go, their links in simlinks_test.go, and gossip in
+// simgossip_test.go.
 type simNet struct {
 	random *rand.Rand
 	now    time.Time
@@ -27,14 +26,14 @@ type simNet struct {
 	failed error
 	// bubble is nil unless the routers run dealers.
 	bubble *simBubble
-	// tracing keeps what happens in trace. It costs much more than what it describes, so a
-	// seed runs without, and again with it when it failed.
+	// tracing records the events in trace. That is expensive, so a seed runs without tracing first, and is repeated with it after a
+	// failure.
 	tracing bool
 	trace   []string
 	logger  *slog.Logger
 
-	// What the members are started with: a flaw, the replicas of a Majority cluster, and how far
-	// their clocks may be from the right time, and from one another.
+	// These settings apply to members that start: a flaw, the cluster size for Majority mode, the maximum clock skew, and the
+	// declarations.
 	flaw    registry.Flaw
 	quorum  int
 	skew    time.Duration
@@ -43,28 +42,29 @@ type simNet struct {
 	drawLinkTimeout func() time.Duration
 	// lateNotice is how much longer than after a clean cut, with the default linkTimeout, a broken link may stay in use.
 	lateNotice time.Duration
-	// keepsDeadConnections makes members keep a link as long as one of its connections works, as release 0.8.0 does.
+	// keepsDeadConnections makes members keep a link as long as one of its connections works.
 	keepsDeadConnections bool
-	// coreTick is how often a member is told the time.
+	// tickEvery is the interval between the ticks of a member's state machine.
 	tickEvery time.Duration
-	// loses is how many changes of lists in a million vanish although their link stands, which
-	// TCP does not do: the lists must survive it nevertheless.
+	// loses is the number of list changes per million that are dropped although their link is up. TCP does not do that, but the lists
+	// must still recover.
 	loses int
-	// maxQueued, if it is not 0, ends a run in which routers answer each message with several, before memory does.
+	// maxQueued, if it is not 0, limits the number of scheduled events. It ends a message storm before the process runs out of memory.
 	maxQueued int
 	// checksElection checks the invariants of the election after each step.
 	checksElection bool
-	// heeds says which failures count; nil: all do.
+	// heeds selects the failures that count. If it is nil, all count.
 	heeds func(failure string) bool
 
-	cuts      map[simWay]int // packets that vanish: by how many causes
-	together  map[simWay]int // how often two members came together again
+	cuts      map[simWay]int // number of faults that drop the packets of each path
+	together  map[simWay]int // how often two members were reunited
 	parts     map[simWay][]simPart
 	sent      func(l *simLink, f *wire.Frame)
 	arriving  func(l *simLink, f *wire.Frame)
 	starting  func(*simNode)
-	ownership int // slots that were taken by an owner
-	// heldRecords counts the steps that held records back for a batch, and gathered those after which requests were let in.
+	ownership int // number of slots that owners have taken
+	// heldRecords counts the steps that held records back for a batch. gathered counts the steps after which waiting requests were
+	// admitted.
 	heldRecords, gathered int
 	devices               int // see connectDevice
 }
@@ -72,7 +72,7 @@ type simNet struct {
 // simEpoch is when each simulation begins.
 var simEpoch = time.Unix(1_700_000_000, 0)
 
-// simWay is the way of packets from one member to another.
+// simWay is the directed network path from one member to another.
 type simWay struct{ from, to *simNode }
 
 func newSimNet(seed uint64) *simNet {
@@ -106,10 +106,10 @@ func (s *simNet) between(a, b time.Duration) time.Duration {
 	return a + time.Duration(s.random.Int64N(int64(b-a)))
 }
 
-// chance is true once in n times.
+// chance returns true with a probability of 1/n.
 func (s *simNet) chance(n int) bool { return s.random.IntN(n) == 0 }
 
-// run lets time pass until the end, or the first failure.
+// run processes events up to the given time, or up to the first failure.
 func (s *simNet) run(until time.Time) {
 	end := until.UnixNano()
 	for s.failed == nil && len(s.queue) > 0 && s.queue[0].at < end {
@@ -129,8 +129,7 @@ func (s *simNet) run(until time.Time) {
 	s.now = maxTime(s.now, until)
 }
 
-// simEvent is something that happens at a time; of those at the same time the one that was
-// planned first comes first.
+// simEvent is a scheduled action. Events with the same time run in the order in which they were scheduled.
 type simEvent struct {
 	at  int64
 	seq uint64

@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simNode is one member: what a Node is around the machine, and the process around that.
+// simNode is one simulated member. It replaces the Node around the state machine, and models the process that runs it.
 type simNode struct {
 	net     *simNet
 	id      member.ID
@@ -31,10 +31,10 @@ type simNode struct {
 	born    time.Time
 	links   map[member.ID]*simLink
 	dialing map[member.ID]bool
-	knows   map[*simNode]bool // whom gossip holds alive
+	knows   map[*simNode]bool // the members that gossip considers alive
 	dead    bool
 
-	// Its clock is ahead by skew, and gains drift every second.
+	// The member's clock is ahead by skew, and gains drift every second.
 	skew, drift time.Duration
 
 	// starved reports that it pauses again and again, and announces that; see simstarve_test.go.
@@ -46,21 +46,21 @@ type simNode struct {
 	// unlinked is when it last lost a link, or zero.
 	unlinked time.Time
 
-	// While it is paused timers that are due and what arrives wait.
+	// While paused is true, due timers wait in timers, and arriving input waits in inbox.
 	paused      bool
 	pauses      int
-	stopped     time.Time // by the last pause
-	woke        time.Time // from it
+	stopped     time.Time // start of the last pause
+	woke        time.Time // end of the last pause
 	timers      []func()
 	inbox       []simInput
-	planned     []simInput // what it takes one after the other, until a pause puts it into the inbox
+	planned     []simInput // scheduled inputs, in order; a pause moves them to inbox
 	inputs      int
-	slow        time.Duration // how long an input may wait
-	slowest     time.Duration // how long one might so far
-	busy        time.Time     // until when the inputs before keep it
-	toil        time.Time     // until when one step keeps its machine; calls go on
+	slow        time.Duration // the current maximum delay of an input
+	slowest     time.Duration // the largest value of slow so far
+	busy        time.Time     // when the earlier inputs have been processed
+	toil        time.Time     // when the current long step ends; calls continue meanwhile
 	toiling     simToil
-	gentle      bool // it leaves in order
+	gentle      bool // the member shuts down gracefully
 	died        time.Time
 	served      time.Time // when it was first seen ready
 	restartedAs *simNode
@@ -71,7 +71,7 @@ type simNode struct {
 
 	// pending are the calls that callees here have not answered.
 	pending []simPending
-	// dealerPending yields those of its dealer, if it has one.
+	// dealerPending yields the unanswered calls of the member's dealer. It is nil without a dealer.
 	dealerPending func(func(cluster.Callee, cluster.Caller))
 	cluster       *cluster.Node
 	revoked       func(k registry.RecordKey)
@@ -79,14 +79,14 @@ type simNode struct {
 	// callbacks and revocations are the output of the current step.
 	callbacks   []func()
 	revocations []registry.RecordKey
-	// encoded is the last control message that was sent. Most go to all members.
+	// lastMessage and encoded cache the encoding of the last control message, because most messages go to all members.
 	lastMessage control.Message
 	encoded     []byte
 }
 
-// simInput is something that a paused member finds when it wakes.
+// simInput is an event for a member's process. It waits while the process is paused or busy.
 type simInput struct {
-	number int // as they came
+	number int // position in the order of arrival
 	do     func()
 	broken bool // a link that broke
 	call   bool // came on the connection for calls
@@ -105,7 +105,7 @@ func (n *simNode) Now() time.Time {
 
 func (n *simNode) AfterFunc(d time.Duration, f func()) { n.later(d, f) }
 
-// later is for what a crash of the node ends.
+// later runs f after d. A pause of the member delays f, and a crash cancels it.
 func (n *simNode) later(d time.Duration, f func()) {
 	n.net.after(d, func() {
 		switch {
@@ -118,7 +118,7 @@ func (n *simNode) later(d time.Duration, f func()) {
 	})
 }
 
-// input is anything that a process must run for to take it.
+// input runs f as soon as the member's process can handle it.
 func (n *simNode) input(f func()) { n.take(simInput{do: f}) }
 
 func (n *simNode) take(in simInput) {
@@ -155,13 +155,13 @@ func (n *simNode) take(in simInput) {
 	}
 }
 
-// simToil is what becomes of the heartbeats of a member whose machine is busy.
+// simToil describes how a member handles heartbeats while its state machine is busy.
 type simToil uint8
 
 const (
-	toilHeard simToil = iota // they go out, and it reads the answers
-	toilDeaf                 // they go out, and what the others say waits
-	toilMute                 // none goes out
+	toilHeard simToil = iota // it sends heartbeats and reads the answers
+	toilDeaf                 // it sends heartbeats, but the answers wait
+	toilMute                 // it sends no heartbeats
 )
 
 func (n *simNode) toils() bool { return n.toil.After(n.net.now) }
@@ -181,7 +181,7 @@ func (n *simNode) work(d time.Duration, how simToil) {
 	})
 }
 
-// pause stops the process. The others go on sending, and notice after a while that nothing comes.
+// pause suspends the process. The other members keep sending, and notice the silence after a while.
 func (n *simNode) pause() {
 	n.net.note("pause %s", n.id)
 	n.paused, n.stopped, n.toil = true, n.net.now, time.Time{}
@@ -192,9 +192,8 @@ func (n *simNode) pause() {
 	n.net.mourn(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
 }
 
-// wake lets it run on: first the timers that are due, then what came meanwhile. A link that the
-// other side gave up is noticed behind what came on it, or at once, when something is written; the
-// connection for calls may be read after the one for control.
+// wake resumes the process, which handles first its due timers and then the waiting input. It notices a link that the peer has closed
+// either after that link's messages, or at once, as a write would. It may read the call connection after the control connection.
 func (n *simNode) wake() {
 	if n.dead || !n.paused {
 		return
@@ -221,7 +220,7 @@ func (n *simNode) wake() {
 	n.net.rejoin(20*time.Millisecond, 800*time.Millisecond)
 }
 
-// first gives some inputs first, and then the others.
+// first returns the inputs with those that match which moved to the front.
 func first(inputs []simInput, which func(simInput) bool) []simInput {
 	var these, others []simInput
 	for _, in := range inputs {
@@ -234,7 +233,7 @@ func first(inputs []simInput, which func(simInput) bool) []simInput {
 	return append(these, others...)
 }
 
-// soon is an input that comes after all that was there before.
+// soon schedules an input behind all earlier ones.
 func (n *simNode) soon(in simInput) {
 	n.busy = n.busy.Add(n.net.between(1, 50*time.Microsecond))
 	n.take(in)
@@ -268,7 +267,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 			n.dealerPending(f)
 		}
 	}
-	// Few requests arrive together here, so most members take even one or two for a batch.
+	// Few requests arrive together here, so most members treat even one or two as a batch.
 	minBatch := []int{1, 1, 2, 0}[self.Hash%4]
 	n.core = core.New(core.Config{Self: self, Table: t, Driver: n, Logger: s.logger, Random: s.random.Int64N, ForEachOpenCall: pending, MinBatch: minBatch})
 	n.m = n.core.Machine
@@ -316,8 +315,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	return n
 }
 
-// crash ends a process at once. What it sent last may or may not arrive. Its kernel resets its
-// connections, unless that is silent as well.
+// crash ends a process at once. Its last messages may or may not arrive. Unless silent is true, its peers get a connection reset.
 func (s *simNet) crash(n *simNode, silent bool) {
 	if n.dead {
 		return
@@ -362,7 +360,7 @@ func (n *simNode) admit() {
 	}
 }
 
-// submitted takes the signal of the intake, and reports whether there was one.
+// submitted consumes the signal that requests are waiting, and reports whether it was set.
 func (n *simNode) submitted() bool {
 	select {
 	case <-n.core.Submitted():
@@ -435,7 +433,7 @@ func (n *simNode) encode(m control.Message) []byte {
 	return encoded
 }
 
-// view is the list of a procedure as this member has it.
+// view returns this member's callee list of a procedure.
 func (n *simNode) view(uri string) *registry.CalleeList {
 	if p, ok := n.m.Table.Procedures.Get(simID(uri)); ok {
 		return p.Callees()

@@ -10,14 +10,14 @@ import (
 
 // In some worlds procedures have outlier detection, and callees that fail every call for a while.
 
-// simOutliers is what is declared there. Ejections are longer than it takes a cluster to settle, and
-// shorter than the quiet after all trouble.
+// simOutliers is the declared outlier detection. An ejection lasts longer than a cluster needs to settle, and ends within the quiet
+// phase after the faults.
 var simOutliers = registry.OutlierDetection{Failures: 2, Base: 3 * settling / 2, Most: 3 * settling}
 
 // simEjection is a time in which a callee is ejected. to is zero until its replica ends it.
 type simEjection struct{ from, to time.Time }
 
-// withOutliers is a simOption.
+// withOutliers is a simOption that declares outlier detection for some procedures, and makes some callees fail.
 func withOutliers(w *simWorld) {
 	w.outliers = true
 	for _, what := range simProcedures {
@@ -30,7 +30,7 @@ func withOutliers(w *simWorld) {
 	}
 }
 
-// fails reports whether the callee fails a call now: every third one does for a second.
+// fails reports whether the callee fails a call now. Every third callee fails all calls for one second.
 func (c *simCallee) fails() bool {
 	age := c.w.net.now.Sub(c.asked)
 	return c.w.outliers && c.session%3 == 0 && age > 200*time.Millisecond && age < 1200*time.Millisecond && c.w.net.now.Before(c.w.end)
@@ -56,7 +56,7 @@ func (w *simWorld) eject(n *simNode, callee *registry.Record, until time.Time) {
 	c.ejections = append(c.ejections, simEjection{from: w.net.now})
 }
 
-// ejectedBetween reports whether a member may have held the callee for ejected between two times.
+// ejectedBetween reports whether a member may have considered the callee ejected between two times.
 func (c *simCallee) ejectedBetween(from, to time.Time) bool {
 	return slices.ContainsFunc(c.ejections, func(e simEjection) bool {
 		return !e.from.After(to) && (e.to.IsZero() || e.to.Add(settling).After(from))
@@ -86,8 +86,7 @@ func (w *simWorld) settled(n *simNode) bool {
 	return !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { return o != n && !w.net.linked(n, o, settling) })
 }
 
-// judgeEjections checks, when all trouble has been over for a while, that the members agree on who is
-// ejected, and that no ejection lasts too long.
+// judgeEjections checks after the quiet phase that the members agree on the ejected callees, and that no ejection lasts too long.
 func (w *simWorld) judgeEjections() {
 	for _, n := range w.ready() {
 		for _, what := range simProcedures {

@@ -7,8 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/control"
 )
 
-// simPart is a time in which two members could not reach one another, for so long that they gave
-// their links up.
+// simPart is a period in which two members could not reach each other, for long enough that they gave their links up.
 type simPart struct{ from, to time.Time }
 
 func sortedWay(a, b *simNode) simWay {
@@ -18,12 +17,12 @@ func sortedWay(a, b *simNode) simWay {
 	return simWay{b, a}
 }
 
-// unreachable says that two members cannot be linked, not through a third one either.
+// unreachable reports whether two members cannot be linked, even through a relay.
 func (s *simNet) unreachable(a, b *simNode) bool {
 	return a.paused || b.paused || s.cut(a, b) && a.relay(b) == nil
 }
 
-// part notes that two members are separate from one another.
+// part records that two members have been separated since a time.
 func (s *simNet) part(a, b *simNode, since time.Time) {
 	way := sortedWay(a, b)
 	if parts := s.parts[way]; len(parts) == 0 || !parts[len(parts)-1].to.IsZero() {
@@ -31,8 +30,8 @@ func (s *simNet) part(a, b *simNode, since time.Time) {
 	}
 }
 
-// abandoned notes who may be isolated after a link with a member broke: itself, and whom only it had links with, when it
-// is dead or paused.
+// abandoned checks which members are isolated after a link to n broke. That may be n, or, if n is dead or paused, a member whose only
+// link was to n.
 func (s *simNet) abandoned(n *simNode) {
 	s.isolated(n)
 	for _, o := range s.nodes {
@@ -75,22 +74,21 @@ func (s *simNet) givenUp(n *simNode) bool {
 	})
 }
 
-// joined notes that they are not any more.
+// joined records the end of the separation of two members.
 func (s *simNet) joined(a, b *simNode) {
 	if parts := s.parts[sortedWay(a, b)]; len(parts) > 0 && parts[len(parts)-1].to.IsZero() {
 		parts[len(parts)-1].to = s.now
 	}
 }
 
-// separate says that two members were separate at some moment between two times, or settle what
-// came of it.
+// separate reports whether two members were separated, or were still settling after a separation, at some moment between two times.
 func (s *simNet) separate(a, b *simNode, from, to time.Time) bool {
 	return slices.ContainsFunc(s.parts[sortedWay(a, b)], func(p simPart) bool {
 		return !p.from.After(to) && (p.to.IsZero() || p.to.Add(settling).After(from))
 	})
 }
 
-// separateThroughout says that two members were separate all the time between two times.
+// separateThroughout reports whether two members were separated for the whole period between two times.
 func (s *simNet) separateThroughout(a, b *simNode, from, to time.Time) bool {
 	return slices.ContainsFunc(s.parts[sortedWay(a, b)], func(p simPart) bool {
 		return !p.from.After(from) && (p.to.IsZero() || !p.to.Before(to))

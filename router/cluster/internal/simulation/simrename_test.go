@@ -61,7 +61,8 @@ func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 	expectOneActive("under one name")
 }
 
-// The former holder returns from a split while the router of its successor is too busy to vote or to send its list.
+// A former holder does not regain a renamed service. It returns from a split while the router of its successor is too busy to vote or
+// to send its list.
 func TestFormerHolderDoesNotRecoverARenamedService(t *testing.T) {
 	t.Parallel()
 	w := &simFailover{simWorld: newSimWorld(1)}

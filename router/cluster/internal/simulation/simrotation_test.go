@@ -16,25 +16,25 @@ import (
 // simTurn is a turn of a rotation.
 type simTurn struct {
 	registry.Turn
-	passed           []uint64 // callees that the call had been to, that take no more, or that the owner has yet to hear of
+	passed           []uint64 // callees that the call has tried, that accept no calls, or that the owner does not know yet
 	dealt, delivered time.Time
 	arrived          time.Time // at the callee's replica, delivered or not
-	by, at           *simNode  // who dealt and who delivered it
-	link             *simLink  // that it was sent on; nil: it was delivered where it was dealt
-	deposedBy        *simNode  // who owned the slot by then, for the callee's replica
+	by, at           *simNode  // the members that dealt and delivered the turn
+	link             *simLink  // the link that carried the turn; nil for a local delivery
+	deposedBy        *simNode  // the slot's new owner, as the callee's replica knew it on arrival
 	call             *simCall
 	gated            bool       // it arrived while calls that the callee had no room for still waited
 	unreachable      []*simNode // replicas that were leaving, or that the owner had no link to
 }
 
-// sending notes on which link a turn goes out.
+// sending records the link on which a turn is sent.
 func (w *simWorld) sending(l *simLink, f *wire.Frame) {
 	if f.Kind == wire.KindDispatchedCall {
 		w.via, w.carried = l, w.calls[callNumber(f.DispatchedCall().Payload.Args)]
 	}
 }
 
-// arriving notes that a turn came to the callee's replica.
+// arriving records that a turn has reached the callee's replica.
 func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
 	if f.Kind != wire.KindDispatchedCall {
 		return
@@ -70,7 +70,7 @@ func gated(n *simNode, f *wire.Frame) bool {
 	return e != nil && n.calls.Overtakes(turn.Origin, 0, uint64(e.Session), turn.Number)
 }
 
-// observe learns of a turn that was dealt or delivered.
+// observe records a turn that was dealt or delivered.
 func (w *simWorld) observe(n *simNode, p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
 	turns := w.turns[p.Key.URI]
 	var known *simTurn
@@ -108,18 +108,18 @@ func (w *simWorld) observe(n *simNode, p *registry.Procedure, t registry.Turn, p
 	}
 }
 
-// reaches says that a member sends calls to another.
+// reaches reports whether a member sends calls to another.
 func (n *simNode) reaches(o *simNode) bool {
 	p := n.m.Peer(o.id)
 	return p != nil && n.links[o.id] != nil && p.Up.Load() && p.Synced
 }
 
-// judgeRotation checks P2: of two turns that were delivered one after the other, the second
-// went to the callee that comes after the first in the list. A callee may be passed over
-// only if it was not there, could not be reached by the owner, or if its turn is one that
-// was dealt and did not arrive, because its caller, its callee or its link ended. That holds for the
-// turns of one owner. A new owner goes on after the last turn that a member knows that can reach
-// it; turns that only members know which ended, or were separate from it, are known to nobody.
+// judgeRotation checks P2: of two consecutive delivered turns, the second went to the next callee in the list. A callee may be skipped
+// only if it was not registered, if the owner could not reach it, or if its turn was lost because the caller, the callee or the link
+// ended.
+//
+// That rule applies to the turns of one owner. A new owner continues after the last turn that a reachable member knows. It cannot know
+// turns that only dead or separated members knew.
 func (w *simWorld) judgeRotation(uri string) {
 	s := w.net
 	var turns []*simTurn
@@ -172,7 +172,7 @@ func (w *simWorld) judgeRotation(uri string) {
 				break
 			}
 			if j == 0 {
-				passed = nil // nobody knew where the rotation was
+				passed = nil // no member knew the position of the rotation
 			}
 		}
 		if passed != nil && !w.merged(uri, turns[:i], after, b) {
@@ -181,8 +181,7 @@ func (w *simWorld) judgeRotation(uri string) {
 	}
 }
 
-// judgeReigns checks for Majority mode that nobody dealt a turn between those of another owner, also
-// while the cluster was split.
+// judgeReigns checks that in Majority mode no member dealt a turn between two turns of another owner, even during a split.
 func (w *simWorld) judgeReigns(uri string, turns []*simTurn) {
 	turns = slices.SortedStableFunc(slices.Values(turns), func(a, b *simTurn) int { return a.dealt.Compare(b.dealt) })
 	over := map[simReign]*simTurn{}
@@ -196,15 +195,14 @@ func (w *simWorld) judgeReigns(uri string, turns []*simTurn) {
 	}
 }
 
-// simReign is a time in which a member deals.
+// simReign identifies an epoch in which one member deals the turns.
 type simReign struct {
 	by    *simNode
 	epoch uint64
 }
 
-// merged says that the turn b comes after the last one that a part of the cluster knew which was
-// separate when the last turn of all was dealt: when a split heals, the rotation of one of the parts
-// goes on, unless only one may have a rotation.
+// merged reports whether the turn b continues the rotation of another side of a split than the one that dealt the turn after. When a
+// split heals, the rotation of either side may continue. In Majority mode only one side has a rotation.
 func (w *simWorld) merged(uri string, turns []*simTurn, after, b *simTurn) bool {
 	s := w.net
 	if s.quorum > 0 {
@@ -229,7 +227,7 @@ func (w *simWorld) broken(uri string, a, b *simTurn, passed *simCallee) {
 		uri, a.Turn, a.dealt.Format("05.000000"), a.by.id, a.at.id, b.Turn, b.dealt.Format("05.000000"), b.by.id, b.at.id, passed.stamp, passed.session, passed.node.id)
 }
 
-// known says that the owner that dealt b must have known of a: a member that it could reach knew.
+// known reports whether the owner that dealt b must have known of a, because it could reach a member that dealt or delivered a.
 func (w *simWorld) known(a, b *simTurn) bool {
 	for _, n := range [2]*simNode{a.by, a.at} {
 		if n == b.by || (!n.dead || n.died.After(b.dealt)) && !w.net.separate(n, b.by, a.dealt, b.dealt) {
@@ -239,9 +237,9 @@ func (w *simWorld) known(a, b *simTurn) bool {
 	return false
 }
 
-// survived says that a member that served when one turn was dealt was there, and not separate from
-// who dealt it, when a later one was: it had promised the epoch of the first to its owner, or heard of it
-// when they met again. When all are gone that had, epochs may begin anew.
+// survived reports whether a member that served at the first turn was still alive at the later turn, and connected to the owner that
+// dealt it. Such a member has promised the epoch of the first turn, or has learned it after a split. If no such member is left, epochs
+// may start over.
 func (w *simWorld) survived(first, later *simTurn) bool {
 	end := later.dealt
 	if first.by.dead && first.by.died.Before(end) {
@@ -253,7 +251,7 @@ func (w *simWorld) survived(first, later *simTurn) bool {
 	})
 }
 
-// passedOver gives a callee that should have had a turn between two others.
+// passedOver returns a callee that should have had a turn between a and b, or nil.
 func (w *simWorld) passedOver(uri string, a, b *simTurn) *simCallee {
 	for _, c := range w.of[uri] {
 		if c.stamp == 0 || !between(a.Stamp, c.stamp, b.Stamp) {
@@ -267,16 +265,15 @@ func (w *simWorld) passedOver(uri string, a, b *simTurn) *simCallee {
 	return nil
 }
 
-// unreached says that an owner could not reach the callee, or that the call had to pass it over,
-// when one of two turns was dealt, or one between them that was not delivered.
+// unreached reports whether the owner could not reach the callee, or the call had to skip it, at any turn from a to b, delivered or
+// not.
 func (w *simWorld) unreached(c *simCallee, a, b *simTurn) bool {
 	return slices.ContainsFunc(w.turns[c.uri], func(t *simTurn) bool {
 		return (slices.Contains(t.passed, c.stamp) || slices.Contains(t.unreachable, c.node)) && !a.After(t.Turn) && !t.After(b.Turn)
 	})
 }
 
-// swallowed says that the callee had no room for its turn between two others, or that the turn was
-// dealt and did not arrive for a reason.
+// swallowed reports whether the callee had no room for its turn between a and b, or that turn was lost for an accepted reason.
 func (w *simWorld) swallowed(c *simCallee, a, b *simTurn) bool {
 	if slices.ContainsFunc(c.busy, func(at time.Time) bool {
 		return !at.Before(a.dealt) && !at.After(b.dealt)
@@ -288,18 +285,18 @@ func (w *simWorld) swallowed(c *simCallee, a, b *simTurn) bool {
 	})
 }
 
-// lost says why a turn that was dealt did not arrive.
+// lost reports whether there is an accepted reason why a dealt turn was not delivered.
 func (w *simWorld) lost(c *simCallee, t *simTurn) bool {
 	s := w.net
 	switch {
-	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // it closed
-	case t.deposedBy != nil && s.separate(t.by, t.deposedBy, t.dealt, t.arrived): // and did not know it yet
+	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // the callee had ended
+	case t.deposedBy != nil && s.separate(t.by, t.deposedBy, t.dealt, t.arrived): // the owner had been replaced without knowing it
 	case c.turned[t.call], t.gated, t.call.record.CancelMode != "":
 	case t.endedBeforeDelivery():
 	case t.arrived.IsZero() && !t.link.pair.ended.IsZero(): // it was lost with the link
-	case t.arrived.IsZero() && t.link.from.dead && t.link.to.dead: // nobody was left to take the link out of use
+	case t.arrived.IsZero() && t.link.from.dead && t.link.to.dead: // both ends died, so neither closed the link
 	case t.link.over(t.dealt):
-	case s.separate(t.call.node, c.node, t.dealt, s.now): // it does not know the caller's replica
+	case s.separate(t.call.node, c.node, t.dealt, s.now): // the callee's replica does not know the caller's
 	default:
 		return false
 	}
@@ -316,13 +313,12 @@ func (t *simTurn) endedBeforeDelivery() bool {
 	return t.arrived.IsZero() || !simEpoch.Add(record.Ended()).After(t.arrived.Add(waiting.OrderWait))
 }
 
-// over says that a link ended not long after a time.
+// over reports whether a link ended soon after a time, or ended at all if its receiver has been paused.
 func (l *simLink) over(t time.Time) bool {
 	return !l.pair.ended.IsZero() && l.pair.ended.Sub(t) < member.BreakAfter+500*time.Millisecond || l.to.pauses > 0 && !l.pair.ended.IsZero()
 }
 
-// between says that x comes strictly after a and before b on the ring of stamps. When a and b
-// are the same callee, everybody else is between them.
+// between reports whether x is strictly after a and before b on the ring of stamps. If a equals b, all other stamps are between them.
 func between(a, x, b uint64) bool {
 	if a < b {
 		return a < x && x < b

@@ -47,7 +47,7 @@ func (w *simFailover) serviceURIs() (uris []string) {
 	return uris
 }
 
-// keepLease renews the lease of a callee until its session or its replica ends. Its job runs on until leasedUntil then.
+// keepLease renews the lease of a callee until its session or its replica ends. After that, the callee's job runs until leasedUntil.
 func (w *simFailover) keepLease(c *simService) {
 	n := c.node
 	key := registry.ProcedureKey{Realm: "realm1", URI: simLeased}

@@ -35,7 +35,7 @@ type simSession struct {
 	requests map[wamp.ID]*simCallee
 	// calls has its calls, by request.
 	calls map[wamp.ID]*simCall
-	// invocations has all invocations; that with the request id 1 is the first.
+	// invocations holds all invocations, indexed by request id minus one.
 	invocations []*simInvocation
 	// arrived has, for each router, the last call of this session that a callee there got without a wait.
 	arrived map[*simNode]*simCall

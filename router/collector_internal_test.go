@@ -19,9 +19,9 @@ func TestCollectorRunsOftenWithManyProceduresExceptDuringABurst(t *testing.T) {
 	for _, phase := range []struct {
 		name   string
 		looks  int
-		change int64 // of the procedures at each look
+		change int64 // in the number of procedures at each sample
 		short  bool
-		want   bool // at each look
+		want   bool // at each sample
 	}{
 		{name: "few procedures, short of memory", looks: 19, change: 1000, short: true},
 		{name: "a fleet connects", looks: 40, change: 2000},

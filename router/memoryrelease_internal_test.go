@@ -2,7 +2,7 @@ package router
 
 import "testing"
 
-// Memory is given back once after each burst of clients, when it is over.
+// The end of each burst of clients is reported once, so that memory is released once.
 func TestBurstOfClientsIsOverOnce(t *testing.T) {
 	t.Parallel()
 	b := burstDetector{minGrowth: clientBurst}

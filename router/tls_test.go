@@ -103,7 +103,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// A certificate that is renewed is served without a restart; one that is broken is not.
+// A renewed certificate is served without a restart. An invalid one is ignored.
 func TestCertificateIsReadAgain(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -17,8 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Clients are asked for a certificate as the configuration says, and only those of its authorities are
-// taken.
+// The router requests client certificates as configured, and accepts only those of the configured CAs.
 func TestClientCertificatesOfConfiguration(t *testing.T) {
 	t.Parallel()
 	dirs := [3]string{t.TempDir(), t.TempDir(), t.TempDir()}
@@ -58,7 +57,7 @@ func TestClientCertificatesOfConfiguration(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			// Shown even where the server says that it would not take it.
+			// Present the certificate even if the server does not list its CA.
 			d.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		}
 		conn, err := d.Dial(t.Context(), "tcps://"+r.Address(), wamp.JSON)
@@ -73,8 +72,7 @@ func TestClientCertificatesOfConfiguration(t *testing.T) {
 	}
 }
 
-// A file of authorities that cannot be used is a mistake at the start, and nothing that ends a router
-// later.
+// A missing or invalid client CA file is an error at startup, and not a later failure of the router.
 func TestAuthoritiesThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

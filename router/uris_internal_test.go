@@ -32,7 +32,7 @@ func enter(t *testing.T, r *Router) *wamptest.Client {
 	return wamptest.Join(t, "tcp://"+r.Address(), "realm1", wamp.MessagePack)
 }
 
-// settled waits until the memory of a replica is what it was at first.
+// settled waits until the router's used memory has returned to want.
 func settled(t *testing.T, r *Router, want int64, when string) {
 	t.Helper()
 	for end := time.Now().Add(wamptest.Timeout); r.memory.Used() != want; time.Sleep(time.Millisecond) {
@@ -42,8 +42,7 @@ func settled(t *testing.T, r *Router, want int64, when string) {
 	}
 }
 
-// What sessions register, subscribe to, leave and publish is taken from the memory of their router, and all
-// of it is given back, on whatever way it ends.
+// Registrations, subscriptions, testaments and publications are charged to the router's memory, and released however they end.
 func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 	t.Parallel()
 	dev := replicas(t, 2, nil)
@@ -115,7 +114,7 @@ func TestMemoryOfSessionsIsGivenBack(t *testing.T) {
 	}
 }
 
-// A realm that is removed takes its sessions and its events with it.
+// Removing a realm releases the memory of its sessions and events.
 func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
 	t.Parallel()
 	r := replicas(t, 1, nil).Routers[0]
@@ -133,8 +132,8 @@ func TestMemoryOfARemovedRealmIsGivenBack(t *testing.T) {
 	settled(t, r, 0, "without the realm")
 }
 
-// When the memory is used up, what would need more is refused in words that name the limit, and works again
-// when there is room.
+// When the memory is used up, registrations, subscriptions and testaments are refused with an error that names the limit. They succeed
+// again when memory is free.
 func TestUsedUpMemoryRefusesURIs(t *testing.T) {
 	t.Parallel()
 	r := replicas(t, 1, nil).Routers[0]
@@ -167,7 +166,7 @@ func TestUsedUpMemoryRefusesURIs(t *testing.T) {
 	}
 }
 
-// A limit on how many a session may have bounds the bytes of their URIs too.
+// A limit on the number of a session's registrations or subscriptions also bounds the total size of their URIs.
 func TestBytesOfURIsAreLimited(t *testing.T) {
 	t.Parallel()
 	r := replicas(t, 1, func(_ int, c *v1alpha1.RouterConfiguration) {

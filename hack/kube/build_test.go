@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The list of programs and the modules that pin them are two files; a program that its module
-// does not name would be built at a version that nobody chose, or not at all.
+// The list of programs and the modules that pin them are separate files. A program that is missing from its module would be built at
+// an arbitrary version, or not at all.
 func TestEveryProgramIsPinned(t *testing.T) {
 	for _, g := range buildGroups {
 		src := filepath.Join("build", g.Dir)

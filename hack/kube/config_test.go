@@ -59,8 +59,7 @@ func TestNodesShareNothing(t *testing.T) {
 	}
 }
 
-// Answers for the cluster's own names are kept as the chosen kind of DNS does it, and pods ask where the
-// cache is.
+// Each kind of DNS sets the matching cache rule in the Corefile, and the DNS server that pods use.
 func TestDNSKinds(t *testing.T) {
 	for kind, want := range map[dnsKind]struct{ server, cache string }{
 		dnsUncached:  {dnsAddr, "cache 30 in-addr.arpa ip6.arpa\n"},
@@ -81,7 +80,7 @@ func TestDNSKinds(t *testing.T) {
 	}
 }
 
-// Kubelet and CNI plugins read these as JSON or fail much later, in a pod's events.
+// The pod network's files are valid JSON. The kubelet and the CNI plugins would report an error only much later, in a pod's events.
 func TestPodNetworkIsJSON(t *testing.T) {
 	_, list := renderTwoNodes(t)
 	for _, n := range list {
@@ -101,8 +100,7 @@ func TestPodNetworkIsJSON(t *testing.T) {
 	}
 }
 
-// kubectl on this machine, pods and components reach the API server under different names; the
-// one certificate must be good for all of them, and the kubelets' for their nodes.
+// The API server's certificate covers each name that kubectl, pods and components use. Each kubelet's certificate covers its node.
 func TestCertificatesCoverEveryName(t *testing.T) {
 	l, list := renderTwoNodes(t)
 	pem, err := os.ReadFile(l.Pki("ca.crt"))

@@ -43,12 +43,12 @@ func (m fakeModules) fetch(names []string) error {
 	return nil
 }
 
-// machine has an empty cache, no micromamba, and the makers' sites on the loopback interface.
+// machine is a test host with an empty cache and no micromamba. The programs' download sites are served on the loopback interface.
 type machine struct {
 	*provider
 	t        *testing.T
 	archives *archiveSource
-	// site has the files of the makers' sites, by path.
+	// site holds the files of the download sites, by path.
 	site     map[string][]byte
 	requests atomic.Int32
 	printed  bytes.Buffer

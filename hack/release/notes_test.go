@@ -22,7 +22,7 @@ Read [this](docs/upgrade.md#rolling-back), [that](#122) and [the rest](https://e
 Older.
 `
 
-// sourcesOf changes to a folder with the changelog and a chart of some versions.
+// sourcesOf changes to a temporary directory with the test changelog and a chart that has the given versions.
 func sourcesOf(t *testing.T, version, appVersion string) {
 	t.Chdir(t.TempDir())
 	must(t, os.MkdirAll(chartDir, 0o755))

@@ -155,7 +155,7 @@ func (r *rehearsal) run(line string, env ...string) string {
 	return string(out)
 }
 
-// expect checks that a text has a part, and no address of the repository that the sources name.
+// expect checks that text contains part, and no address of the default repository.
 func (r *rehearsal) expect(text, part string) {
 	r.t.Helper()
 	if !strings.Contains(text, part) || r.home.Rewrite(text) != text {
@@ -213,7 +213,7 @@ func (r *rehearsal) download(url string) []byte {
 	return data
 }
 
-// checkKrew makes the downloads of the command for krew, which the project's tools do not include.
+// checkKrew downloads and verifies the archives that krew would install. krew itself is not among the project's tools.
 func (r *rehearsal) checkKrew() {
 	const command = "kubectl krew install --manifest-url "
 	var plugin struct {
@@ -233,7 +233,7 @@ func (r *rehearsal) checkKrew() {
 	}
 }
 
-// has reports whether a program is installed. Only a rehearsal with placeholders in a plain go test may do without it.
+// has reports whether a program is installed. A missing program fails the test if real programs are rehearsed or tools are required.
 func (r *rehearsal) has(program string) bool {
 	_, err := exec.LookPath(program)
 	if err != nil && (*realPrograms || testrun.ToolsRequired()) {

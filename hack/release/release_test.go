@@ -14,7 +14,7 @@ import (
 
 var moment = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 
-// The list of what a program is built from has every module once, as it was replaced, and Go itself.
+// The SBOM lists each module once, with replacements applied, and the Go standard library.
 func TestBill(t *testing.T) {
 	info := &debug.BuildInfo{GoVersion: "go1.26.1", Path: "example.com/cmd/hello", Deps: []*debug.Module{
 		{Path: "example.com/a", Version: "v1.0.0", Sum: "h1:x="},
@@ -49,7 +49,7 @@ func TestBill(t *testing.T) {
 	}
 }
 
-// Two packages of one chart are the same, whenever they were made.
+// Normalized archives of one chart are identical, regardless of their timestamps and the order of their files.
 func TestTimeless(t *testing.T) {
 	packed := func(at time.Time, names ...string) []byte {
 		var out bytes.Buffer
@@ -89,7 +89,7 @@ func TestTimeless(t *testing.T) {
 	}
 }
 
-// What is no version is refused before anything is removed.
+// An invalid version is rejected before any file is removed.
 func TestVersion(t *testing.T) {
 	for _, version := range []string{"", "1.2.3", "v1.2", "v1.2.3 ", "latest"} {
 		if err := (&release{out: "/nonexistent"}).make(version); err == nil || !strings.Contains(err.Error(), "write one such as") {
@@ -98,7 +98,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// Names of license files are found, those of programs are not.
+// licenseName matches the usual names of license files, and no other names.
 func TestLicenseName(t *testing.T) {
 	for name, want := range map[string]bool{
 		"LICENSE": true, "LICENSE.txt": true, "license.md": true, "LICENCE": true, "COPYING": true, "NOTICE": true, "LICENSE-MIT": true,
@@ -110,7 +110,7 @@ func TestLicenseName(t *testing.T) {
 	}
 }
 
-// wamp-router is in an image and in archives, and each program is built once for a system.
+// Each program is built once for each of its systems, although wamp-router ships both in an image and in archives.
 func TestSystems(t *testing.T) {
 	for program, want := range map[string]string{
 		"wamp-operator": "linux", "wamp-router": "linux darwin windows", "wamp": "linux darwin windows",

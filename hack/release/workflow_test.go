@@ -60,7 +60,7 @@ func TestVulnerabilitiesAreCheckedBeforeTheGateAndEachNight(t *testing.T) {
 	}
 }
 
-// With one commit for each action, ordinary runs try the versions that a release will use.
+// Each action is pinned to the same commit in all workflows, so that ordinary runs test the versions that a release will use.
 func TestEachActionIsPinnedToOneCommit(t *testing.T) {
 	files, err := filepath.Glob("../../.github/workflows/*.yml")
 	must(t, err)
@@ -81,7 +81,7 @@ func TestEachActionIsPinnedToOneCommit(t *testing.T) {
 	}
 }
 
-// A release is not published while its images are private. It says how they become public, and waits for that.
+// The workflow publishes no release while an image or the chart is private. It prints where to make the package public, and waits.
 func TestPrivatePackages(t *testing.T) {
 	steps := readJobs(t)["publish"].Steps
 	check := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Run, "--no-creds") })

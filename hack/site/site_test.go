@@ -8,7 +8,7 @@ import (
 	"testing/fstest"
 )
 
-// repositoryWith returns a small repository in which docs/start.md has a text.
+// repositoryWith returns a small repository in which docs/start.md contains start.
 func repositoryWith(start string) fstest.MapFS {
 	const index = "## Start\n\n| page | topic |\n|---|---|\n| [Start](start.md), [examples](../examples/README.md) | see [code](../examples/a.py) |\n" +
 		"## Reference\n\n### Fields\n\n| [`wamp`](cli.md), [API](api.md) | |\n\n## Project\n\n| [Changelog](../CHANGELOG.md) | |\n"

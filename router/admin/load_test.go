@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// loaded is a source whose load a test sets.
+// loaded is a source whose load is set by the test.
 type loaded struct {
 	source
 	mu   sync.Mutex
@@ -107,7 +107,7 @@ func TestLoadStream(t *testing.T) {
 			t.Fatalf("first waiting call: %+v", lines)
 		}
 
-		// More calls are no reason for a line of their own.
+		// Further waiting calls do not each cause a line.
 		for range 10 {
 			waiting.Waiting++
 			src.set(waiting)

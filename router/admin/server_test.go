@@ -117,7 +117,7 @@ func TestStateAsksForTheToken(t *testing.T) {
 	}
 }
 
-// A procedure has to be named in full, and is exact unless something else is asked for.
+// /v1/callees requires a realm and a URI. The match policy defaults to exact.
 func TestCalleesAskForAProcedure(t *testing.T) {
 	for query, want := range map[string]int{
 		"": 400, "?realm=realm1": 400, "?uri=com.example.a": 400, "?realm=realm1&uri=com.example.a&match=regex": 400,
@@ -149,7 +149,7 @@ func TestProfilesAskForTheToken(t *testing.T) {
 	}
 }
 
-// However often something changes, a stream that is not read has one note of it.
+// Any number of changes wake an unread stream only once, and are merged into one update.
 func TestChangesCoalesce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w watchers

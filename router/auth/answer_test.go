@@ -11,15 +11,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// answering is an authenticator that gives everybody the same answer.
+// answering is an authenticator that gives every client the same answer.
 type answering map[string]any
 
 func (a answering) CallInternal(context.Context, string, string, []any, map[string]any) ([]any, map[string]any, error) {
 	return []any{map[string]any(a)}, nil, nil
 }
 
-// What an authenticator answers reaches a client only when the client can do something with it. Else the
-// log-in is refused, and the log names the authenticator, the field and the value.
+// An authenticator's answer with an invalid field does not reach the client. The login is refused, and the log names the
+// authenticator, the field and the value.
 func TestAnswersOfAuthenticatorsAreChecked(t *testing.T) {
 	realm := Compile(&v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
 		Realm: "gates", Roles: []v1alpha1.Role{{Name: "user"}},
@@ -28,7 +28,7 @@ func TestAnswersOfAuthenticatorsAreChecked(t *testing.T) {
 	for _, test := range []struct {
 		field string
 		value any
-		says  string // empty: it is good
+		says  string // empty if the answer is valid
 	}{
 		{"iterations", int64(1), ""},
 		{"iterations", 4096.0, ""},

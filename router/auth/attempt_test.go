@@ -35,8 +35,8 @@ func ref(key string) v1alpha1.SecretKeyReference {
 	return v1alpha1.SecretKeyReference{Name: "people", Key: key}
 }
 
-// people is a realm in which alice can do everything, bob has a ticket, and carol lacks what her
-// credentials name.
+// people returns a realm in which alice has credentials for several methods, bob has a ticket, and carol's credentials refer to
+// missing or invalid secrets.
 func people(t testing.TB, change ...func(*v1alpha1.WampRealm)) *Realm {
 	t.Helper()
 	derived, err := DeriveSCRAM(aliceSecret, KDF{Name: v1alpha1.KDFPBKDF2, Salt: []byte("salt of alice"), Iterations: 4096})
@@ -78,7 +78,7 @@ func people(t testing.TB, change ...func(*v1alpha1.WampRealm)) *Realm {
 	}})
 }
 
-// answers makes an attempt whose client answers as told, and keeps what it was asked.
+// answers builds login attempts with a scripted response, and records the method and the details of the challenge.
 type answers struct {
 	method string
 	asked  map[string]any
@@ -108,7 +108,7 @@ func uriOf(err error) string {
 	return fmt.Sprint(err)
 }
 
-// Of what a client offers, the first that the realm has for it is taken.
+// The router chooses the first method in the client's list that the realm supports for that client.
 func TestClientsOrderDecides(t *testing.T) {
 	r := people(t)
 	for _, c := range []struct {
@@ -121,7 +121,7 @@ func TestClientsOrderDecides(t *testing.T) {
 		{"alice", "password tls wamp-scram ticket", SCRAM},
 		{"alice", "scram cryptosign ticket", Cryptosign},
 		{"bob", "cryptosign wampcra ticket", Ticket},
-		{"bob", "anonymous wampcra", WampCRA}, // the realm has it, bob does not
+		{"bob", "anonymous wampcra", WampCRA}, // the realm supports WAMP-CRA, but bob has no such credential
 	} {
 		var a answers
 		_, _ = r.Admit(t.Context(), a.attempt(c.authID, say(""), strings.Fields(c.methods)...))
@@ -159,8 +159,7 @@ func TestGuessingTellsNothing(t *testing.T) {
 	}
 }
 
-// Who asks twice for a name that nobody has sees the same salt, on every replica, and another one
-// for another name.
+// The decoy salt for an unknown authid is the same on every replica, and differs between authids.
 func TestDecoysStayTheSame(t *testing.T) {
 	ask := func(r *Realm, authID, method string) map[string]any {
 		var a answers
@@ -248,7 +247,7 @@ func TestMissingWordsAreNamed(t *testing.T) {
 	}
 }
 
-// A session goes on until who it is, or what it may, is no more.
+// A session stays admitted until its principal, role, method or public key is removed. A changed secret does not end it.
 func TestIdentitiesStand(t *testing.T) {
 	admit := func(r *Realm, method, answer string) Identity {
 		t.Helper()
@@ -295,7 +294,7 @@ func TestIdentitiesStand(t *testing.T) {
 	}
 }
 
-// The role of a challenge says nothing of what an authenticator answered.
+// The authrole in a challenge does not reveal the authenticator's answer.
 func TestChallengesTellNoRole(t *testing.T) {
 	role := func(answer string) any {
 		r := people(t, func(r *v1alpha1.WampRealm) {
@@ -323,12 +322,12 @@ func TestChallengesTellNoRole(t *testing.T) {
 	}
 }
 
-// An authenticator that does not do as declared is spoken of, once.
+// An authenticator whose salts differ from its declared WAMP-CRA parameters causes one warning.
 func TestUndeclaredSaltsAreSpokenOf(t *testing.T) {
 	for _, c := range []struct {
 		declared *v1alpha1.AuthenticatorCRA
 		salt     string
-		want     string // empty: nothing
+		want     string // empty if no warning is expected
 	}{
 		{nil, "", ""},
 		{&v1alpha1.AuthenticatorCRA{Iterations: 2000, KeyLength: 20}, "c2FsdCBvZiAxNiBieXRlcw==", ""},
@@ -356,7 +355,7 @@ func TestUndeclaredSaltsAreSpokenOf(t *testing.T) {
 	}
 }
 
-// Without any secret to make them of, what decoys have cannot be worked out from the source.
+// Even in a realm without secrets, the key for decoy challenges cannot be computed from the source code.
 func TestDecoysAreNotPredictable(t *testing.T) {
 	realm := &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{Realm: "realm1"}}
 	predictable := &Realm{name: "realm1"}
@@ -405,7 +404,7 @@ func TestCertificatesFit(t *testing.T) {
 	}
 }
 
-// A client that goes away, or breaks the protocol, ends the attempt with what Challenge says.
+// If Challenge fails, as when the client disconnects or violates the protocol, Admit returns that error.
 func TestErrorsOfTheChallengePass(t *testing.T) {
 	r, gone := people(t), errors.New("gone")
 	for _, method := range []string{Ticket, WampCRA, SCRAM, Cryptosign} {

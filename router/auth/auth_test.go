@@ -47,8 +47,8 @@ func TestMostSpecificPermissionDecides(t *testing.T) {
 		{Call, "com.example.add", false}, // ..add does not allow it
 		{Subscribe, "com.example.add", false},
 		{Call, "com.secret.open", true},
-		{Publish, "com.secret.open", true},   // same pattern twice adds up
-		{Register, "com.secret.open", false}, // exact decides alone
+		{Publish, "com.secret.open", true},   // permissions with the same pattern are combined
+		{Register, "com.secret.open", false}, // an exact permission overrides all patterns
 		{Call, "org.x.add", true},
 		{Call, "org.x.y.add", false},  // as many components as the pattern
 		{Call, "org.math.add", false}, // the longer literal head decides
@@ -100,7 +100,7 @@ func BenchmarkAllows(b *testing.B) {
 	}
 }
 
-// A narrow permission that allows nothing takes away what a wide one gives.
+// A narrow permission with an empty allow list denies the actions that a wider permission allows.
 func TestEmptyAllowTakesAway(t *testing.T) {
 	role := compileRole(&v1alpha1.Role{Name: "a", Permissions: []v1alpha1.Permission{
 		{URI: "com.", Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{v1alpha1.ActionCall}},
@@ -138,7 +138,8 @@ func TestWildcardTakesAwayFromPrefix(t *testing.T) {
 	}
 }
 
-// Who is always named is so where the deciding permission says it, for what that permission allows.
+// With disclose: always, the caller or publisher is disclosed only for the URIs that the permission decides and
+// the actions that it allows.
 func TestAlwaysDisclose(t *testing.T) {
 	const always = v1alpha1.DiscloseAlways
 	role := compileRole(&v1alpha1.Role{Name: "a", Permissions: []v1alpha1.Permission{

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// asked is an authenticator's procedure.
+// asked is an authenticator procedure implemented by a function.
 type asked func(args []any) ([]any, error)
 
 func (f asked) CallInternal(_ context.Context, realm, procedure string, args []any, _ map[string]any) ([]any, map[string]any, error) {
@@ -101,8 +101,8 @@ func TestAuthenticators(t *testing.T) {
 	}
 }
 
-// Names that an authenticator does not know get challenges like those that it knows, on every
-// replica and from the first one on; and what it calls the client is told after the proof.
+// Unknown authids get challenges that look like those of known authids, on every replica and from the first attempt. The authid that
+// the authenticator assigns is revealed only after the client's proof.
 func TestDecoysLookLikeWhatTheAuthenticatorDeclares(t *testing.T) {
 	for _, declared := range []*v1alpha1.AuthenticatorCRA{nil, {Iterations: 2000, KeyLength: 20}} {
 		replica := func() *Realm {
@@ -153,7 +153,7 @@ func TestDecoysLookLikeWhatTheAuthenticatorDeclares(t *testing.T) {
 	}
 }
 
-// silent never answers.
+// silent is an authenticator that never answers.
 type silent struct{}
 
 func (silent) CallInternal(ctx context.Context, _, _ string, _ []any, _ map[string]any) ([]any, map[string]any, error) {

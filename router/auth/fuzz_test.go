@@ -8,8 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Whatever a client writes in HELLO and AUTHENTICATE, nobody panics, and who knows no secret does
-// not get in.
+// No HELLO or AUTHENTICATE causes a panic, or admits a client that lacks the secret.
 func FuzzAdmit(f *testing.F) {
 	f.Add("alice", "ticket wampcra", "open says me", []byte(`{}`), []byte(`{}`))
 	f.Add("alice", "wamp-scram", "dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", []byte(`{"nonce":"bm9uY2Utbm9uY2U=","channel_binding":null}`),

@@ -11,12 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A pattern is allowed exactly when each URI that it matches is: whatever permissions there are,
-// nobody registers by a pattern what he may not register by its name.
+// A pattern is allowed exactly when each URI that it matches is allowed. A client therefore cannot use a pattern
+// to register a URI that is forbidden to it.
 func TestPatternIsAllowedWhenAllItMatchesIs(t *testing.T) {
 	words := []string{"a", "b", "ab"}
-	// URIs of up to four components, which is one more than patterns name, also with words that
-	// only begin like those that are named.
+	// all holds URIs of up to four components, one more than any pattern has. Some components only begin with a word of the patterns.
 	var all []string
 	for level := []string{""}; len(strings.Split(level[0], ".")) < 5; {
 		var next []string
@@ -75,17 +74,17 @@ func TestPatternIsAllowedWhenAllItMatchesIs(t *testing.T) {
 		if got && !want {
 			t.Fatalf("seed %d: %v %q is allowed although something in it is not: %+v", seed, match, uri, spec.Permissions)
 		}
-		// URIs with other words or more components may match, too, and those need a permission that
-		// covers the pattern; with one that covers everything there is no such difference.
+		// The pattern may also match URIs outside all, which need a permission too. A refusal is therefore known to be wrong only if
+		// the role has a permission that covers every URI.
 		if last := len(spec.Permissions) - 1; !got && want && last >= 0 && spec.Permissions[last].URI == "" {
 			t.Fatalf("seed %d: %v %q is not allowed although all in it is: %+v", seed, match, uri, spec.Permissions)
 		}
 	}
 }
 
-// A pattern of very many components is compared as any other.
+// A pattern with very many components is checked like any other.
 func TestLongPatterns(t *testing.T) {
-	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // to go beyond it ends the process
+	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // exceeding this limit crashes the process
 	register := []v1alpha1.Action{v1alpha1.ActionRegister}
 	role := compileRole(&v1alpha1.Role{Permissions: []v1alpha1.Permission{
 		{URI: "com.example.", Match: v1alpha1.PatternPrefix, Allow: register},

@@ -28,7 +28,7 @@ const (
 
 var issuerKey = ed25519.NewKeyFromSeed([]byte("the key of the issuer of tokens!"))
 
-// keySet returns a JSON Web Key Set with the public part of a key, and one that cannot be used.
+// keySet returns a JSON Web Key Set with the public part of key, and a second key of an unknown type.
 func keySet(t testing.TB, key ed25519.PrivateKey) []byte {
 	t.Helper()
 	set, err := json.Marshal(map[string]any{"keys": []any{
@@ -41,7 +41,7 @@ func keySet(t testing.TB, key ed25519.PrivateKey) []byte {
 	return set
 }
 
-// sign returns a token with these claims over the usual ones.
+// sign returns a signed token with default claims, which the given claims override.
 func sign(t testing.TB, key crypto.PrivateKey, claims map[string]any) string {
 	t.Helper()
 	all := map[string]any{
@@ -60,7 +60,7 @@ func sign(t testing.TB, key crypto.PrivateKey, claims map[string]any) string {
 	return token
 }
 
-// withTokens is the realm of people that also accepts tokens.
+// withTokens returns the realm of people, extended to accept tokens.
 func withTokens(t testing.TB, change ...func(*v1alpha1.WampRealm)) *Realm {
 	t.Helper()
 	r := &v1alpha1.WampRealm{Spec: v1alpha1.WampRealmSpec{
@@ -266,7 +266,7 @@ func TestTicketOfARequestComesBeforeItsCookie(t *testing.T) {
 	}
 }
 
-// A token with several audiences is that of the first entry that has one of them.
+// A token with several audiences uses the first entry of spec.tokens that matches any of them.
 func TestFirstAudienceDecides(t *testing.T) {
 	r := withTokens(t, func(r *v1alpha1.WampRealm) {
 		r.Spec.Tokens = []v1alpha1.TokenIssuer{
@@ -334,7 +334,7 @@ func TestTokenIsCheckedAgainWithNewRules(t *testing.T) {
 	})
 }
 
-// Administrators find out which keys of an issuer are wrong.
+// An issuer's invalid key set gives an error that says what is wrong with it.
 func TestWrongKeysOfAnIssuer(t *testing.T) {
 	for set, want := range map[string]string{
 		"keys":                       "not a JSON Web Key Set",

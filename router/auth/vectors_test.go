@@ -48,7 +48,7 @@ func TestArgon2Vector(t *testing.T) {
 	}
 }
 
-// RFC 4013, section 3, as far as it goes here.
+// Passwords are normalized as in the supported examples of RFC 4013, section 3.
 func TestPasswordsAreNormalized(t *testing.T) {
 	for password, want := range map[string]string{
 		"I\u00adX": "IX", "user": "user", "USER": "USER", "\u00aa": "a", "\u2168": "IX", "a\u00a0b": "a b",
@@ -64,7 +64,7 @@ func TestPasswordsAreNormalized(t *testing.T) {
 	}
 }
 
-// The vectors of the WAMP text, "Cryptosign-based Authentication".
+// The test vectors are from the WAMP specification, "Cryptosign-based Authentication".
 func TestCryptosignVectors(t *testing.T) {
 	for _, v := range []struct{ channel, seed, challenge, signature string }{
 		{"", "4d57d97a68f555696620a6d849c0ce582568518d729eb753dc7c732de2804510",

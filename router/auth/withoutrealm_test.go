@@ -27,7 +27,8 @@ func TestTenantsDoNotDisableLoginsWithoutRealm(t *testing.T) {
 	}
 }
 
-// A tenant with an authenticator for another method gets no client that the cluster's namespace can admit.
+// A client that names no realm joins the realm of the cluster's namespace if that can admit it, even if a tenant has an authenticator
+// for another of the client's methods.
 func TestTenantsTakeNoClientsWithoutRealm(t *testing.T) {
 	t.Parallel()
 	in := func(namespace string, methods ...v1alpha1.AuthMethod) *Realm {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// bareConn encodes what it is sent and forgets it, as a connection whose peer reads at once.
+// bareConn encodes messages and discards them, like a connection whose peer reads at once.
 type bareConn struct {
 	*wamptest.Conn
 	buf []byte
@@ -37,13 +37,12 @@ func bareJoin(b testing.TB, broker *Broker, f wamp.Format) *joined {
 	return joinOver(b, broker, &bareConn{Conn: conn}, conn, wamptest.Hello("realm1", f), role("all"))
 }
 
-// silent is a cluster of one.
+// silent is a realm without other replicas. It discards publications.
 type silent struct{ realm }
 
 func (*silent) Publish(*cluster.Event) {}
 
-// BenchmarkPublish is one PUBLISH to many subscribers in memory, no sockets: the cost of a
-// subscriber must stay that of a copy, without allocation.
+// BenchmarkPublish measures one PUBLISH to many subscribers, in memory. Each subscriber must cost only a copy, and no allocation.
 func BenchmarkPublish(b *testing.B) {
 	payload := wamp.MustPayload(wamp.MessagePack, []any{"sixteen bytes ..."}, nil)
 	for _, n := range []int{0, 1, 10, 1000} {
@@ -126,7 +125,7 @@ func BenchmarkEviction(b *testing.B) {
 	}
 }
 
-// BenchmarkUnread is what the renewal of a lease costs if the job's backlog is a whole history.
+// BenchmarkUnread measures the cost of renewing a lease when the job's backlog is a whole history.
 func BenchmarkUnread(b *testing.B) {
 	for audience, options := range benchAudiences {
 		b.Run("audience="+audience, func(b *testing.B) {

@@ -90,7 +90,7 @@ func (f *feed) add(events int) {
 	}
 }
 
-// resumeSlowly returns a follower whose replay stands at its first event until proceed is called.
+// resumeSlowly returns a follower whose replay blocks at its first event until proceed is called.
 func (f *feed) resumeSlowly(t *testing.T) (follower *reader, proceed func()) {
 	follower, conn := observedReader(t, f.Broker)
 	gate := make(chan struct{})

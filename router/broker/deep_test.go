@@ -8,9 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Options and testaments of other replicas may be as deep as a message: they take little stack.
+// Deeply nested options and testaments from other replicas are parsed with little stack.
 func TestDeepOptionsAndTestaments(t *testing.T) {
-	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // to go beyond it ends the process
+	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // exceeding this limit crashes the process
 	const levels = 1_000_000
 	for _, key := range []string{"exclude", "eligible_authid", "retain", "ppt_scheme", "match", "topic"} {
 		raw := append([]byte{0x81, byte(0xa0 | len(key))}, key...)

@@ -15,8 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An event is encoded once for each serialization: each subscriber must get its own nevertheless, with
-// the subscription id and details of its own.
+// An event is encoded once for each serialization, but each subscription still gets its own subscription id and details.
 func TestEverySerializationGetsTheSameEvent(t *testing.T) {
 	for _, from := range wamp.Formats {
 		b := newBroker(&realm{})
@@ -29,7 +28,7 @@ func TestEverySerializationGetsTheSameEvent(t *testing.T) {
 			c.listen("com..news", map[string]any{"match": "wildcard"})
 			all = append(all, c)
 		}
-		for range 2 { // the second in buffers that were used
+		for range 2 { // the second round reuses buffers
 			publisher.publish(topicURI, map[string]any{"disclose_me": true}, "text", 7, []byte{1, 0xff}, 1.5)
 			for _, c := range all {
 				sent := c.conn.Sent()
@@ -56,7 +55,7 @@ func TestEverySerializationGetsTheSameEvent(t *testing.T) {
 	}
 }
 
-// One that cannot take an event does not keep it from the others; it is counted, and logged with its topic.
+// An event that cannot be converted for a subscriber is dropped, counted, and logged with its topic. Other deliveries continue.
 func TestEventsThatCannotBeDelivered(t *testing.T) {
 	var log bytes.Buffer
 	b := New(Config{Name: "realm1", Realm: &realm{}, Logger: slog.New(slog.NewTextHandler(&log, nil))})
@@ -85,7 +84,7 @@ func TestEventsThatCannotBeDelivered(t *testing.T) {
 	}
 }
 
-// What another replica hands over is delivered by the wishes that travel with it.
+// An event from another replica is delivered to the audience that its forwarded options select.
 func TestEventFromAnotherReplica(t *testing.T) {
 	r := &realm{}
 	there, here := newBroker(r), newBroker(&realm{})
@@ -110,7 +109,7 @@ func TestEventFromAnotherReplica(t *testing.T) {
 	}
 }
 
-// The race detector makes pools forget now and then; a subscriber must cost nothing nevertheless.
+// Delivery allocates nothing per subscriber. The bound leaves room for the race detector, which makes pools drop some items.
 func TestSubscribersCostNoAllocation(t *testing.T) {
 	b := New(Config{Name: "realm1", Realm: &silent{}})
 	for range 50 {

@@ -26,7 +26,7 @@ func TestCrashCausesOneGapNotice(t *testing.T) {
 			r.readFrom(f.at).want("")
 		}
 
-		// It may only have been cut off, and have crashed later.
+		// Replica a may have been cut off first, and have crashed later.
 		startReplica(a.t, "a2", 10, b, c)
 		pass(time.Second)
 		f.want("gap")
@@ -78,7 +78,8 @@ func TestShortSplitCausesNoGapNotice(t *testing.T) {
 	})
 }
 
-// The position of a client has left out the origin on the other side, and so seems to include its event.
+// A client's position can omit an origin on the other side of a long split, and so appear to include that origin's event. The client
+// must still get the event or a gap notice.
 func TestLongSplitWithManyOrigins(t *testing.T) {
 	for _, limit := range []int{100, 1} {
 		t.Run(fmt.Sprint("limit ", limit), func(t *testing.T) {

@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A subscription that is expected is confirmed while earlier messages wait, and takes effect where its SUBSCRIBE stands.
+// A subscription prepared by read-ahead can be confirmed while earlier messages wait. It takes effect at the position of its SUBSCRIBE
+// among the session's messages.
 func TestExpectedSubscription(t *testing.T) {
 	for _, c := range []struct {
 		name                string

@@ -10,8 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Whatever options a client gives, the event that reaches others has options that they understand in
-// the same way.
+// For any publish options, other replicas parse the same audience and retain flag from the forwarded event.
 func FuzzPublish(f *testing.F) {
 	for _, options := range []map[string]any{
 		{"acknowledge": true, "exclude": []any{1, 2}, "eligible": []any{}},

@@ -74,7 +74,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-// Session ids come and go: an event for some of them is not for whoever asks later.
+// The history omits events whose audience lists session ids, because those ids mean nothing to a later reader.
 func TestHistoryLeavesOutEventsForSessions(t *testing.T) {
 	b := remembering(HistoryRule{URI: topicURI})
 	publisher := joinAs(t, b, wamp.JSON, role("sender"))
@@ -91,7 +91,7 @@ func TestHistoryLeavesOutEventsForSessions(t *testing.T) {
 	}
 }
 
-// curious looks into the history with each event that it gets.
+// curious is a connection that inspects the history whenever it receives an event.
 type curious struct {
 	*wamptest.Conn
 	look func()
@@ -104,7 +104,7 @@ func (c *curious) SendVia(_ *backlog.Via, m *wamp.Message) error {
 	return c.Send(m)
 }
 
-// Who has an event finds it in the history.
+// An event is stored in the history before any subscriber receives it.
 func TestEventIsRememberedBeforeItIsDelivered(t *testing.T) {
 	for _, options := range []map[string]any{nil, retain} {
 		b := remembering(HistoryRule{URI: topicURI})

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 const topicURI = "com.example.news"
 
-// realm is a cluster that confirms at once, or when the test says so, and keeps what it is told.
+// realm is a fake cluster that records requests. It confirms them at once or, if hold is set, when the test calls confirm.
 type realm struct {
 	mu           sync.Mutex
 	hold         bool
@@ -73,7 +73,7 @@ func (r *realm) RemoveTestament(_ wamp.ID, number uint64) {
 	delete(r.testaments, number)
 }
 
-// confirm runs what was held.
+// confirm runs the confirmations that were held back.
 func (r *realm) confirm() {
 	r.mu.Lock()
 	held := r.held
@@ -84,7 +84,7 @@ func (r *realm) confirm() {
 	}
 }
 
-// joined is the broker's side of a session that was admitted; the test is its reading goroutine.
+// joined is the broker's side of an admitted session. The test acts as its reading goroutine.
 type joined struct {
 	*Client
 	conn *wamptest.Conn
@@ -95,7 +95,7 @@ func (j *joined) Handle(*wamp.Message) {}
 func (j *joined) Forget()              {}
 func (j *joined) Leave()               {}
 
-// role is what a session may do; without permissions, everything.
+// role returns a role with the given permissions. Without any, the role may publish, subscribe and disclose everywhere.
 func role(name string, permissions ...v1alpha1.Permission) v1alpha1.Role {
 	if permissions == nil {
 		permissions = []v1alpha1.Permission{allow(v1alpha1.PatternPrefix, "", v1alpha1.ActionPublish, v1alpha1.ActionSubscribe, v1alpha1.ActionDisclose)}
@@ -126,7 +126,7 @@ func (l *lobby) Join(s *session.Session, _ session.Hello) (session.Handler, *ses
 	return l.peer, nil
 }
 
-// join gives the broker's side of an open session that announced everything.
+// join returns the broker's side of an open session that has announced all features.
 func join(t testing.TB, b *Broker, f wamp.Format) *joined {
 	t.Helper()
 	return joinAs(t, b, f, role("all"))
@@ -161,7 +161,7 @@ func joinOver(t testing.TB, b *Broker, over session.Conn, conn *wamptest.Conn, h
 
 func newBroker(r *realm) *Broker { return New(Config{Name: "realm1", Realm: r}) }
 
-// listen subscribes, and drops what is sent with the confirmation but the events.
+// listen subscribes to topic, and discards the messages sent so far.
 func (j *joined) listen(topic string, options map[string]any) wamp.ID {
 	j.last++
 	j.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: j.last, URI: topic, Dict: wamp.MustDict(j.session.Format(), options)})
@@ -169,7 +169,7 @@ func (j *joined) listen(topic string, options map[string]any) wamp.ID {
 	return cluster.SubscriptionID("realm1", wamp.Exact, topic)
 }
 
-// publish publishes and waits for nothing.
+// publish sends a PUBLISH without waiting for an answer.
 func (j *joined) publish(topic string, options map[string]any, args ...any) {
 	j.last++
 	j.Publish(&wamp.Message{

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// gatedConn takes no event until the test says so.
+// gatedConn blocks each event until the test opens its gate.
 type gatedConn struct {
 	*wamptest.Conn
 	gate chan struct{}
@@ -23,8 +23,8 @@ func (c *gatedConn) Send(m *wamp.Message) error {
 	return c.Conn.Send(m)
 }
 
-// Who confirms subscriptions is not held up by the retained events that one session asks for, however
-// often it does; what it gets is in order all the same.
+// A session that requests many retained events does not block the goroutine that confirms subscriptions. The session still gets each
+// SUBSCRIBED before that subscription's events.
 func TestRetainedEventsHoldUpNobodyElse(t *testing.T) {
 	r := &realm{hold: true}
 	b := newBroker(r)
@@ -76,7 +76,7 @@ func TestRetainedEventsHoldUpNobodyElse(t *testing.T) {
 	}
 }
 
-// A session that leaves before it was answered is answered no more.
+// A session that leaves before its subscription is confirmed gets no answer.
 func TestLateAnswerToASessionThatLeft(t *testing.T) {
 	r := &realm{hold: true}
 	b := newBroker(r)
@@ -92,7 +92,7 @@ func TestLateAnswerToASessionThatLeft(t *testing.T) {
 	}
 }
 
-// A permission that is taken away before a subscription is confirmed gives nothing that is retained.
+// A session gets no retained event if its permission is revoked before the subscription is confirmed.
 func TestRetainedEventNeedsThePermissionOfTheMoment(t *testing.T) {
 	r := &realm{hold: true}
 	b := newBroker(r)
@@ -115,7 +115,7 @@ func (c *Client) answering() bool {
 	return c.subscribedQueue.running
 }
 
-// What a full connection does not get of the retained events is counted, and not looked at.
+// Retained events that a full connection cannot take are skipped and counted as lost.
 func TestRetainedEventsStopAtAFullConnection(t *testing.T) {
 	b := newBroker(&realm{})
 	for i := range 20 {

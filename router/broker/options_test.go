@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Clients that send undefined for what the application did not set can subscribe and publish.
+// Null options count as absent, because some clients send undefined for options that the application did not set.
 func TestNullOptionsAreNotGiven(t *testing.T) {
 	undefined := map[wamp.Format]string{wamp.JSON: `{"match":null}`, wamp.MessagePack: "\x81\xa5match\xd4\x00\x00", wamp.CBOR: "\xa1\x65match\xf7"}
 	for format, options := range undefined {
@@ -21,8 +21,7 @@ func TestNullOptionsAreNotGiven(t *testing.T) {
 	}
 }
 
-// Attributes of payload passthru mode that make no sense are an error of the publication, and nothing
-// else is done about them.
+// Invalid payload passthru options fail only that publication. The publisher gets an error if it asked for an acknowledgment.
 func TestPassthruOptionsThatMakeNoSense(t *testing.T) {
 	r := &realm{}
 	c := join(t, newBroker(r), wamp.JSON)
@@ -47,7 +46,8 @@ func TestPassthruOptionsThatMakeNoSense(t *testing.T) {
 	}
 }
 
-// A router that knows no attributes delivers to nobody what is for subscribers with one, and others to whom it is for.
+// A router that does not know attributes delivers an event restricted by attribute to no subscriber. Other
+// routers read the full audience.
 func TestAttributesForOlderRouters(t *testing.T) {
 	for _, format := range wamp.Formats {
 		for _, given := range []map[string]any{

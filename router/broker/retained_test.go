@@ -25,8 +25,7 @@ func (j *joined) subscribe(topic string, options map[string]any) []*wamptest.Mes
 	return j.conn.Sent()
 }
 
-// Every replica must end up with the same event, in whatever order they come and whatever the clocks
-// say.
+// Every replica keeps the same retained event, regardless of arrival order and clock skew.
 func TestTheNewestRetainedEventStays(t *testing.T) {
 	event := func(stamp uint64, publication wamp.ID) *cluster.Event {
 		return &cluster.Event{
@@ -53,7 +52,7 @@ func TestTheNewestRetainedEventStays(t *testing.T) {
 	}
 }
 
-// An event for chosen subscribers leaves the others the one that they had, in whatever order they come.
+// A retained event with a restricted audience does not replace the retained event of other subscribers, in any arrival order.
 func TestRetainedEventForChosenSubscribers(t *testing.T) {
 	event := func(stamp uint64, more map[string]any) *cluster.Event {
 		options := maps.Clone(retain)
@@ -91,7 +90,7 @@ func TestRetainedEventForChosenSubscribers(t *testing.T) {
 	}
 }
 
-// A replica whose clock is behind can replace what another published.
+// A replica whose clock is behind can still replace a retained event that another replica published.
 func TestOwnRetainedEventIsNewer(t *testing.T) {
 	r := &realm{}
 	b := newBroker(r)
@@ -141,7 +140,7 @@ func TestRetainedEventsAreBounded(t *testing.T) {
 	}
 }
 
-// Who subscribes while a retained event is published gets it once: as retained, or as new.
+// A client that subscribes while a retained event is published gets the event once, either as retained or as live.
 func TestRetainedEventsComeOnce(t *testing.T) {
 	b := newBroker(&realm{})
 	publisher := join(t, b, wamp.CBOR)
@@ -176,7 +175,7 @@ func TestRetainedEventsComeOnce(t *testing.T) {
 	}
 }
 
-// What is published after an event that replaced one from the future comes after it.
+// After a replica replaces a retained event with a future stamp, its later events get still higher stamps.
 func TestClockFollowsRetainedEvents(t *testing.T) {
 	r := &realm{}
 	b := newBroker(r)
@@ -210,7 +209,8 @@ func TestRetainedEventsOfOthersDoNotCountTowardTheReply(t *testing.T) {
 	}
 }
 
-// Publishers wait for the answer to a repeated SUBSCRIBE. Allocations stand for its time, since reading an audience allocates.
+// Publishers wait while a repeated SUBSCRIBE is answered, so that work must be bounded. The test counts allocations in place of time,
+// because reading an audience allocates.
 func TestRepeatedSubscriptionReadsALimitedNumberOfAudiences(t *testing.T) {
 	const users = 2000
 	b := New(Config{Name: "realm1", Realm: &realm{}, Limits: Limits{RetainedReply: 2}})

@@ -31,8 +31,8 @@ func indexBytes(b *Broker) int {
 	return bytes
 }
 
-// What the realms keep takes a quarter of the router's memory in all; the realm that keeps most makes room
-// for the others, with its oldest events.
+// The stored events of all realms take at most a quarter of the router's memory. The realm that stores most drops its oldest events to
+// make room for the others.
 func TestRealmsShareTheMemoryForEvents(t *testing.T) {
 	memory := budget.New(400_000, nil)
 	limits := Limits{Store: NewStore(memory)}
@@ -101,8 +101,7 @@ func TestEventThatCannotBeStoredDisplacesNoOthers(t *testing.T) {
 	}
 }
 
-// A realm that is removed keeps nothing, also not what comes a moment later; and other rules for its
-// history take and give back what they should.
+// A removed realm stores no events, not even those that arrive late. Changing the history rules keeps the memory accounting exact.
 func TestRemovedRealmKeepsNothing(t *testing.T) {
 	memory := budget.New(0, nil)
 	var access atomic.Pointer[auth.Realm]

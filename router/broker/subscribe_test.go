@@ -20,12 +20,12 @@ func types(messages []*wamptest.Message) (all []string) {
 	return all
 }
 
-// A client that is told of an event before it is told of its subscription takes the router for broken.
+// No EVENT is sent before the SUBSCRIBED of its subscription. A client would treat that as a protocol violation.
 func TestEventsWaitForSubscribed(t *testing.T) {
 	r := &realm{hold: true}
 	b := newBroker(r)
 	c, publisher := join(t, b, wamp.JSON), join(t, b, wamp.CBOR)
-	for request := wamp.ID(1); request <= 2; request++ { // the second asks while the first is not answered
+	for request := wamp.ID(1); request <= 2; request++ { // the second SUBSCRIBE arrives before the first is answered
 		c.Subscribe(&wamp.Message{Type: wamp.Subscribe, Request: request, URI: topicURI})
 	}
 	publisher.publish(topicURI, nil, "early")
@@ -80,7 +80,7 @@ func TestSubscriptionsOfASessionAreBounded(t *testing.T) {
 	}
 }
 
-// Thousands come and go; who is left gets every event, and nothing is left of the others.
+// After many subscribers leave, the remaining ones get every event. No state remains after the last one leaves.
 func TestManySubscribersComeAndGo(t *testing.T) {
 	b := newBroker(&realm{})
 	publisher := join(t, b, wamp.CBOR)
@@ -132,8 +132,8 @@ func TestRevokedSubscriptionIsOver(t *testing.T) {
 	}
 }
 
-// An event does not reach a subscription that the rules of the moment do not allow, whether it was
-// revoked already or not, and one that they allow again is what it was.
+// Events reach a subscription only while the current rules allow it, even before it is revoked. A subscription that is allowed again
+// before its revocation keeps working.
 func TestSubscriptionIsBoundToTheRulesOfTheMoment(t *testing.T) {
 	b := newBroker(&realm{})
 	c, publisher := join(t, b, wamp.JSON), join(t, b, wamp.CBOR)

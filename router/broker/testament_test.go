@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// What a survivor delivers is what the session left, with its audience and what it told of itself.
+// A surviving replica publishes the testament of a lost replica's session, with its audience and its disclosed publisher.
 func TestTestamentOfALostReplica(t *testing.T) {
 	here, there := &realm{}, &realm{}
 	lost, survivor := newBroker(there), newBroker(here)
@@ -40,8 +40,8 @@ func TestTestamentOfALostReplica(t *testing.T) {
 	survivor.Testament([]byte("nonsense"))
 }
 
-// All replicas publish what a lost one's session left, each by itself: they must agree on when, so that
-// it is remembered once however often it is handed over, and replaces what the session had retained.
+// Each replica publishes a lost session's testament independently, so all must give it the same stamp. It is then stored once, however
+// often it is handed over, and replaces the session's retained event.
 func TestReplicasAgreeOnTheStampOfATestament(t *testing.T) {
 	here, there := &realm{}, &realm{}
 	lost := newBroker(there)
@@ -51,7 +51,7 @@ func TestReplicasAgreeOnTheStampOfATestament(t *testing.T) {
 	if refusal := c.AddTestament(topicURI, wamp.MustPayload(wamp.JSON, []any{"offline"}, nil), wamp.MustDict(wamp.JSON, retain), Destroyed); refusal != nil {
 		t.Fatal(refusal)
 	}
-	c.publish(topicURI, retain, "online") // after the testament was left
+	c.publish(topicURI, retain, "online") // after the testament was added
 	for _, b := range survivors {
 		b.access = c.session.Access
 		b.SetHistory(rules)
@@ -63,7 +63,7 @@ func TestReplicasAgreeOnTheStampOfATestament(t *testing.T) {
 	for e := range survivors[0].Kept {
 		survivors[1].Keep(e)
 	}
-	for _, x := range there.testaments { // one that learns late that the replica is lost
+	for _, x := range there.testaments { // this survivor learns of the lost replica late
 		survivors[1].Testament(x.Content)
 	}
 	for i, b := range survivors {

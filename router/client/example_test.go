@@ -63,7 +63,7 @@ func ExampleClient_Subscribe() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	// A router sends no event to its own publisher, unless it asks for that.
+	// A router sends an event to its own publisher only if exclude_me is false.
 	err = c.Publish(ctx, "com.example.weather.oslo", -3.5, client.Options{"exclude_me": false})
 	if err != nil {
 		log.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Programs that use this package get nothing of Kubernetes, nor of the router beyond messages and connections.
+// This package imports no Kubernetes package, and of the router only the packages for messages and connections.
 func TestImports(t *testing.T) {
 	const own = "github.com/wamp-operator/wamp-operator/"
 	allowed := []string{

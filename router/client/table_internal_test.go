@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A table does what a map does, also when old ids stay while many come and go.
+// A table behaves like a map, also when old ids stay while many others are added and removed.
 func TestTable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var table table[int]

@@ -70,7 +70,7 @@ func TestLoadDocuments(t *testing.T) {
 	}
 }
 
-// Whatever is wrong is said with the file, the line, and what to write instead.
+// Each error in a document names the file, the line and the remedy.
 func TestDocumentProblemsNameLineAndRemedy(t *testing.T) {
 	for _, c := range []struct{ name, content, want string }{
 		{"unknown field", strings.Replace(goodRealm, "anonymous:", "anonymus:", 1), "d.yaml:9: spec.anonymus: unknown field; did you mean anonymous?"},
@@ -114,8 +114,8 @@ func TestAllProblemsAreNamed(t *testing.T) {
 	}
 }
 
-// A WampCluster lies in the same folder when people keep their manifests together: a router takes from
-// it what concerns a router, and says what that is when there is more.
+// A WampCluster may lie among a router's documents. The router uses the fields that concern it, and lists those
+// in a note if the WampCluster has others.
 func TestClusterDocument(t *testing.T) {
 	cluster := func(name, spec string) string {
 		return "apiVersion: wamp-operator.io/v1alpha1\nkind: WampCluster\nmetadata: {name: " + name + "}\nspec: " + spec + "\n---\n"
@@ -183,7 +183,7 @@ func TestSecretsAreRead(t *testing.T) {
 	}
 }
 
-// What is wrong with a Secret is said without a word of what it keeps.
+// An error about a Secret does not reveal the Secret's values.
 func TestSecretProblemsTellNoSecrets(t *testing.T) {
 	for _, c := range []struct{ name, old, new, want string }{
 		{"not base64", "eA==", "hush-hush", "d.yaml:5: data.bob: this is not base64"},

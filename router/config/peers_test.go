@@ -46,7 +46,7 @@ func TestLoadPeers(t *testing.T) {
 	}
 }
 
-// A realm may be called so, too.
+// A manifest of another kind, such as a realm, may have the name of the peers file. LoadPeers ignores it.
 func TestPeersFileOfAnotherKind(t *testing.T) {
 	path := filepath.Join(t.TempDir(), v1alpha1.RouterPeersFile)
 	if err := os.WriteFile(path, []byte("kind: WampRealm\n"), 0o600); err != nil {
@@ -57,7 +57,7 @@ func TestPeersFileOfAnotherKind(t *testing.T) {
 	}
 }
 
-// Without the file nothing is said; when it comes, changes and breaks, that is.
+// WatchPeers reports nothing while the file has never existed. It reports each creation, change, error and removal.
 func TestWatchPeers(t *testing.T) {
 	configuration := filepath.Join(t.TempDir(), "router.yaml")
 	path := PeersFile(configuration)
@@ -83,7 +83,7 @@ func TestWatchPeers(t *testing.T) {
 		{peersHead + "replicas: 3\n", int32(3)},
 		{peersHead + "replicas: 5\n", int32(5)},
 	} {
-		next := path + ".next" // as a ConfigMap changes: at once
+		next := path + ".next" // replaced atomically, like a mounted ConfigMap
 		if err := os.WriteFile(next, []byte(c.content), 0o600); err != nil {
 			t.Fatal(err)
 		}

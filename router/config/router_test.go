@@ -79,7 +79,7 @@ func TestRouterProblems(t *testing.T) {
 	}
 }
 
-// Errors name file and line, and repeat no key.
+// Errors name the file and the line, and never quote a key.
 func TestReadKeys(t *testing.T) {
 	dir := t.TempDir()
 	if keys, err := ReadKeys(write(t, dir, "key", "MDEyMzQ1Njc4OWFiY2RlZg==\n# the old one\nZmVkY2JhOTg3NjU0MzIxMA==\n")); err != nil || len(keys) != 2 || len(keys[0]) != 16 {
@@ -115,7 +115,7 @@ func TestMappedNetworksAreIPv4(t *testing.T) {
 	}
 }
 
-// What a configuration says arrives at the transports, and what it does not say has a default there.
+// The configuration's settings reach the transport's Config, and omitted settings get their defaults.
 func TestTransportOfConfiguration(t *testing.T) {
 	cfg, err := LoadRouter(write(t, t.TempDir(), "r.yaml", header+`
 unixSocket: {path: router.sock}

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// written is a snapshot as the operator writes it, with n procedures, cut into parts of 700 bytes.
+// written returns a snapshot with n procedures as the operator writes it, split into parts of 700 bytes.
 func written(n int) [][]byte {
 	var b strings.Builder
 	b.WriteString(v1alpha1.SnapshotHeader + "\n---\n" + goodRealm)
@@ -20,13 +20,12 @@ func written(n int) [][]byte {
 	return v1alpha1.SplitSnapshot([]byte(b.String()), 700)
 }
 
-// A snapshot of several parts is served as a whole or not at all, while its parts arrive one after the
-// other, and what a larger one has left over is not served.
+// A snapshot of several parts is served only when all its parts have arrived. Parts left over from a larger snapshot are ignored.
 func TestWatchServesWholeSnapshots(t *testing.T) {
 	dir := t.TempDir()
 	put := func(i int, part []byte) {
 		t.Helper()
-		// As the kubelet does, a file changes at once.
+		// Replace the file atomically, as the kubelet does.
 		if err := os.Rename(write(t, t.TempDir(), "part", string(part)), filepath.Join(dir, v1alpha1.SnapshotFileName(i))); err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +41,7 @@ func TestWatchServesWholeSnapshots(t *testing.T) {
 	if a := next(t, got); a.err != nil || len(a.docs.Procedures) != 2 {
 		t.Fatalf("first load: %+v", a)
 	}
-	// The larger one comes from its end, as the operator writes it.
+	// Write the larger snapshot from its last part to its first, as the operator does.
 	for i := len(large) - 1; i > 0; i-- {
 		put(i, large[i])
 		if i == 1 {
@@ -55,7 +54,7 @@ func TestWatchServesWholeSnapshots(t *testing.T) {
 	if a := next(t, got); a.err != nil || len(a.docs.Procedures) != 20 {
 		t.Fatalf("the larger one: %+v", a)
 	}
-	// The first part of a small one comes before the others are gone.
+	// The first part of a small snapshot arrives before the old parts are removed.
 	one := written(0)
 	put(0, one[0])
 	a := next(t, got)
@@ -77,7 +76,7 @@ func TestWatchServesWholeSnapshots(t *testing.T) {
 	}
 }
 
-// Files that somebody else calls by the same names are theirs.
+// A user's files that only have the names of snapshot parts are loaded as ordinary documents.
 func TestFilesOfOthersAreNoParts(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "snapshot.yaml", goodRealm)

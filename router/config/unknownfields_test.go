@@ -9,14 +9,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// later is goodProcedure with a field of a later version.
+// later returns goodProcedure with a field of a later version.
 func later(i int) string {
 	return strings.Replace(goodProcedure, "com.example.add", fmt.Sprintf("com.example.add%d", i), 1) +
 		"  retries: {most: 3}\n"
 }
 
-// A field of a procedure that only a later version knows does not keep a router from serving what an operator of
-// that version says, in whatever part it is; it is named, once.
+// A router serves a newer operator's snapshot although procedures in any of its parts have an unknown field. It
+// reports the field once.
 func TestUnknownFieldsOfProceduresAreLeftOut(t *testing.T) {
 	content := v1alpha1.SnapshotHeader + "\n---\n" + goodRealm
 	for i := range 12 {
@@ -39,8 +39,8 @@ func TestUnknownFieldsOfProceduresAreLeftOut(t *testing.T) {
 	}
 }
 
-// What people write by hand is refused, as a slip; and so is what nobody knows of a realm, since it may be there
-// to forbid something, and a value that is not known.
+// An unknown field is refused in a handwritten document, where it is probably a typo, and in a realm, where it may forbid something.
+// An unknown value is refused too.
 func TestUnknownFieldsThatAreRefused(t *testing.T) {
 	for content, want := range map[string]string{
 		goodRealm + "---\n" + later(1): "spec.retries: unknown field",

@@ -148,7 +148,7 @@ func TestWatchFollowsAMountedConfigMap(t *testing.T) {
 	}
 }
 
-// The keys of a mounted Secret: what stands in the file is told once, with what is wrong with it.
+// WatchKeys reports each change of the key file, with an error if the file is invalid or missing.
 func TestWatchKeysFollowsTheFile(t *testing.T) {
 	dir := t.TempDir()
 	path := write(t, dir, "key", "MDEyMzQ1Njc4OWFiY2RlZg==")

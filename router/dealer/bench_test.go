@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// bareConn encodes what it is sent and forgets it, as a connection whose peer reads at once.
+// bareConn encodes messages and discards them, like a connection whose peer reads at once.
 type bareConn struct {
 	*wamptest.Conn
 	buf []byte
@@ -43,9 +43,8 @@ func (host) Kept(string, func(*cluster.Event) bool)       {}
 func (host) Keep(string, *cluster.Event)                  {}
 func (host) Revoke(string, wamp.ID, wamp.ID)              {}
 
-// BenchmarkCall is a call through dealer and cluster in memory: two sessions, no sockets. A callee
-// that announces rerouting has its calls kept, which costs a copy of each. Calls of a declared
-// procedure are counted.
+// BenchmarkCall measures a call between two sessions through dealer and cluster, in memory. If the callee announces rerouting, the
+// dealer keeps a copy of each call. Calls of a declared procedure are counted.
 func BenchmarkCall(b *testing.B) {
 	benchmarkCall(b, "", false, "callee.call_reroute")
 	benchmarkCall(b, ", declared", true, "callee.call_reroute")

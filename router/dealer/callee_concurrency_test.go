@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// What waits for a callee is bounded; beyond that its callers wait.
+// A callee's queue is bounded. When it is full, the next caller blocks until there is room.
 func TestQueueIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, map[string]any{"concurrency": 1})
@@ -58,8 +58,8 @@ func TestQueueIsBoundedInBytes(t *testing.T) {
 	p.callee.Leave()
 }
 
-// What is declared and what the callee asks for: the smaller holds, and a change of what is declared holds
-// at once, also for invocations that were open before.
+// The smaller of the declared and the requested concurrency applies. A changed declaration applies at once, and
+// counts the invocations that are already open.
 func TestDeclaredConcurrency(t *testing.T) {
 	p := newPair(t, map[string]any{"concurrency": 3})
 	declare := func(n int) {
@@ -105,7 +105,7 @@ func TestDeclaredConcurrency(t *testing.T) {
 	for request := wamp.ID(4); request <= 8; request++ {
 		p.yield(request)
 	}
-	open("") // two are open that were written without a limit
+	open("") // two invocations from before the limit are still open
 	p.yield(9)
 	open("INVOCATION")
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// calleeAwaitingGap returns a callee whose handover waits for a gap, and a registration that has answered a quick call.
-// That is for a pattern, so that its calls need no realm for their duringHandover.
+// calleeAwaitingGap returns a callee whose handover waits for a gap, and a registration that has answered a quick call. The
+// registration is for a pattern, so that its calls need no realm to look up duringHandover.
 func calleeAwaitingGap(timeout time.Duration) (*calleeSide, *registration) {
 	reg := &registration{match: wamp.Prefix, durationHistory: &longcalls.History{}}
 	reg.durationHistory.NoteBegun(backlog.Now(), uint32(timeout.Milliseconds()), false)

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// remover counts how often callees are told to go.
+// remover counts the requests to remove callees.
 type remover struct {
 	procedures
 	told map[wamp.ID]int
@@ -17,8 +17,8 @@ type remover struct {
 
 func (r *remover) RemoveCallee(_, callee wamp.ID, _ string) { r.told[callee]++ }
 
-// A take-over that does not succeed ends, and its callees are told again in case that they could not
-// hear it; one that is refused for what is declared, or has no place to take, disturbs nobody.
+// A takeover by force_reregister repeats its removal request, in case that was lost, and gives up after a timeout. A takeover that the
+// declared policy forbids, or that has nothing to replace, removes no callee.
 func TestTakeOver(t *testing.T) {
 	exists := &cluster.Error{URI: wamp.ErrProcedureAlreadyExists}
 	other := &cluster.Error{URI: wamp.ErrInvocationPolicyMismatch}

@@ -8,8 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// A registration that is taken away: the client is told once, what is open goes on, and nothing
-// comes after it.
+// Revoking a registration sends one UNREGISTERED. Open invocations finish, queued calls are handed back, and no new call is delivered.
 func TestRevoke(t *testing.T) {
 	p := newPair(t, map[string]any{"concurrency": 1})
 	back := 0

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The router calls as nobody, hears what the callee says, and does not wait for ever.
+// The router's own calls disclose no caller, return the callee's result or error, and end with their context.
 func TestCallInternal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, nil)

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// procedures answers a meta procedure.
+// procedures answers calls of meta procedures with a function.
 type procedures func(procedure string) (wamp.Payload, error)
 
 func (f procedures) Call(_ *session.Session, procedure string, _ wamp.Dict, _ wamp.Payload) (wamp.Payload, error) {

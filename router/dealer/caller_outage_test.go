@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The call is lost once, and every later attempt is declined.
+// A call lost in an outage is retried as long as the caller's library would retry it. Here it is lost once, and
+// each retry is declined.
 func TestOutageIsRetriedAsLongAsTheCallerWould(t *testing.T) {
 	for name, c := range map[string]struct {
 		otherLibrary, noHash, crash bool

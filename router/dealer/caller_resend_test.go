@@ -10,11 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lossy is a caller at a cluster that loses calls as the test says.
+// lossy is a caller in a fake cluster that loses calls on the test's command.
 type lossy struct {
 	*joined
 	realm *realm
-	sent  []cluster.Call // what came again
+	sent  []cluster.Call // the calls that were sent again
 	first cluster.Caller
 }
 
@@ -35,7 +35,7 @@ func (l *lossy) call(options map[string]any) {
 	m := &wamp.Message{Type: wamp.Call, Request: 1, URI: uri, Payload: wamp.MustPayload(wamp.MessagePack, []any{"x"}, nil)}
 	m.Dict = wamp.MustDict(wamp.MessagePack, options)
 	l.Call(m)
-	clear(m.Payload.Args) // the buffer is read into again
+	clear(m.Payload.Args) // a connection reuses its read buffer
 }
 
 func (l *lossy) lose() {
@@ -45,8 +45,7 @@ func (l *lossy) lose() {
 	synctest.Wait()
 }
 
-// A call of an idempotent procedure that is lost with its callee is sent again as it was, and answered
-// once; others end.
+// An idempotent call that is lost with its callee is sent again unchanged, and answered once. Other lost calls fail.
 func TestLostCallIsSentAgain(t *testing.T) {
 	for name, test := range map[string]struct {
 		flags   cluster.RegistrationFlags
@@ -111,7 +110,7 @@ func (l *lossy) cancel(mode string) {
 	l.Cancel(&wamp.Message{Type: wamp.Cancel, Request: 1, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"mode": mode})})
 }
 
-// What a session that ends has not answered counts as lost.
+// When a callee's session ends, its unanswered calls are reported as lost.
 func TestCalleeThatEndsIsLost(t *testing.T) {
 	for name, end := range map[string]func(*joined){
 		"left":      func(p *joined) { p.Leave() },
@@ -131,7 +130,7 @@ func TestCalleeThatEndsIsLost(t *testing.T) {
 	}
 }
 
-// Copies are recycled, and never while the cluster may look at them.
+// The buffer of a call's copy is not reused while the cluster may still read it.
 func TestSparesAreNotShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLossy(t, cluster.Idempotent)

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Timeouts are exact, per gap with progress, and later when the callee minds them.
+// A timeout expires exactly on time, and restarts with each progressive result. A timeout forwarded to the callee gets a grace period.
 func TestTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, map[string]any{"forward_timeout": true})
@@ -45,7 +45,7 @@ func TestTimeouts(t *testing.T) {
 	})
 }
 
-// A call whose time is over while it waits for a callee with room does not hold its connection.
+// A call that times out while it waits for a full callee stops blocking its caller's connection.
 func TestTimeoutWhileWaitingForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, nil)

@@ -8,8 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// However cancellation and delivery meet: the caller gets one answer, and a callee that got the
-// call learns that it is over.
+// In any race of cancellation and delivery, the caller gets one answer, and a callee that got the call gets an INTERRUPT.
 func TestCancelMeetsDelivery(t *testing.T) {
 	p := newPair(t, nil)
 	deliver := p.realm.call
@@ -49,7 +48,7 @@ func TestCancelMeetsDelivery(t *testing.T) {
 	}
 }
 
-// A call that is on another replica is interrupted there, under its newest number.
+// Canceling a call that runs on another replica uses the number of its latest attempt.
 func TestCancelElsewhere(t *testing.T) {
 	var canceled []uint64
 	r := &realm{
@@ -81,8 +80,8 @@ func TestCancelElsewhere(t *testing.T) {
 	}
 }
 
-// A call that is sent again after its caller canceled it with kill was not taken by anybody: it
-// ends instead of running where nobody interrupts it.
+// A call canceled with kill fails when the cluster tries to send it again. No callee has it, and a new attempt
+// would never be interrupted.
 func TestKilledCallIsNotSentAgain(t *testing.T) {
 	var sent cluster.Caller
 	caller := join(t, &realm{
@@ -91,7 +90,7 @@ func TestKilledCallIsNotSentAgain(t *testing.T) {
 			sent.Sent(1)
 			return nil
 		},
-		cancel: func(uint64, *cluster.Interruption) {}, // it met the call on its way back
+		cancel: func(uint64, *cluster.Interruption) {}, // the cancellation crosses the returning call, and has no effect
 	})
 	caller.Call(&wamp.Message{Type: wamp.Call, Request: 1, URI: uri})
 	caller.Cancel(&wamp.Message{Type: wamp.Cancel, Request: 1, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"mode": "kill"})})
@@ -104,7 +103,7 @@ func TestKilledCallIsNotSentAgain(t *testing.T) {
 	}
 }
 
-// A client that repeats its kill does not make the router interrupt the callee again and again.
+// Repeating a CANCEL with mode kill sends the callee no further INTERRUPT.
 func TestKillIsToldOnce(t *testing.T) {
 	p := newPair(t, nil)
 	p.call(1, nil)

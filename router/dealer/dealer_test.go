@@ -27,7 +27,7 @@ const uri = "com.example.add"
 
 var id = cluster.RegistrationID("realm1", cluster.Exact, uri)
 
-// realm is a cluster that does what the test says.
+// realm is a fake cluster whose behavior the test sets through its function fields.
 type realm struct {
 	register func(cluster.Registration, func(wamp.ID, error))
 	timeout  time.Duration
@@ -95,7 +95,7 @@ func (l *lobby) Join(s *session.Session, _ session.Hello) (session.Handler, *ses
 	return l.peer, nil
 }
 
-// join gives the dealer's side of an open session; the test is its reading goroutine.
+// join returns the dealer's side of an open session. The test acts as its reading goroutine.
 func join(t testing.TB, r Realm) *joined {
 	t.Helper()
 	conn := wamptest.NewConn(wamp.MessagePack)
@@ -133,7 +133,7 @@ func joinWithDetails(t testing.TB, d *Dealer, over session.Conn, conn *wamptest.
 	return l.peer
 }
 
-// answers collects what a caller is told.
+// answers is a caller that records its answers.
 type answers []cluster.Answer
 
 func (a *answers) Open() bool           { return true }
@@ -160,8 +160,8 @@ func types(messages []*wamptest.Message) string {
 
 var registerMessage = &wamp.Message{Type: wamp.Register, Request: 1, URI: uri}
 
-// The cluster may route a call to a callee a moment before the callee is told that it is
-// registered; clients take an INVOCATION of an unknown registration for a broken router.
+// No INVOCATION is sent before REGISTERED, although the cluster may route a call earlier. A client would treat an INVOCATION of an
+// unknown registration as a protocol violation.
 func TestInvocationWaitsForRegistered(t *testing.T) {
 	var done func(wamp.ID, error)
 	p := join(t, &realm{register: func(_ cluster.Registration, f func(wamp.ID, error)) { done = f }})
@@ -281,7 +281,7 @@ func TestRegisterOfAQuiescingSessionStaysOpen(t *testing.T) {
 	}
 }
 
-// waiter is room that comes, or does not.
+// waiter is a cluster.Waiter whose wait for room the test controls.
 type waiter chan struct{}
 
 func (w waiter) WaitRoom(ctx context.Context) error {
@@ -320,7 +320,7 @@ func TestCallWaitsForRoom(t *testing.T) {
 	})
 }
 
-// A call that finds no room is answered at last.
+// A call that finds no room fails after maxBlockTime.
 func TestCallThatFindsNoRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := join(t, &realm{call: func(*cluster.Call) cluster.Waiter { return make(waiter) }})
@@ -333,7 +333,7 @@ func TestCallThatFindsNoRoom(t *testing.T) {
 	})
 }
 
-// A client that does not take its results waits with its next calls, but not for ever.
+// A caller that does not read its results has its next calls delayed, for a limited time.
 func TestCallerThatTakesNothingIsSlowedDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := join(t, &realm{call: func(c *cluster.Call) cluster.Waiter {

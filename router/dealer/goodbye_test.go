@@ -6,8 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The callers of a session that was told to leave do not wait until it has left, and what waited
-// there for its turn goes to another callee.
+// Once the router has sent GOODBYE to a callee, its open calls fail at once, and its queued calls are offered to other callees.
 func TestDismissed(t *testing.T) {
 	p := newPair(t, map[string]any{"concurrency": 1})
 	p.call(1, nil)
@@ -25,8 +24,7 @@ func TestDismissed(t *testing.T) {
 	p.expect(t, "", "INVOCATION")
 }
 
-// A client that means payload passthru mode and says it wrongly does not send in the clear what
-// it thinks is marked.
+// A call with invalid payload passthru options is refused, so that its payload never reaches the callee as an ordinary one.
 func TestPassthruSaidWrongly(t *testing.T) {
 	for _, options := range []map[string]any{
 		{"ppt_scheme": 1}, {"ppt_serializer": "cbor"}, {"ppt_cipher": "x"}, {"ppt_keyid": "1", "ppt_scheme": ""},

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A session that calls more than it may is slowed down, a little, and refused only far beyond.
+// A session above its limit of calls in flight is delayed briefly. Its calls are refused only at hardLimitFactor times the limit.
 func TestCallsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const limit = 10

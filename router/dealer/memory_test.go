@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// memoryWorld is a replica whose procedures keep calls in every way that there is.
+// memoryWorld is a replica with a procedure for each way in which the router keeps calls in memory.
 type memoryWorld struct {
 	t      *testing.T
 	node   *cluster.Node
@@ -55,7 +55,7 @@ type memoryClient struct {
 	todo    chan func()
 	over    chan struct{}
 	request wamp.ID
-	pieces  []wamp.ID // progressive calls that go on
+	pieces  []wamp.ID // progressive calls that are not complete
 }
 
 func (w *memoryWorld) join(without ...string) *memoryClient {
@@ -87,11 +87,11 @@ func (c *memoryClient) start(uri string, size int, options map[string]any) wamp.
 	c.request++
 	m := &wamp.Message{Type: wamp.Call, Request: c.request, URI: uri, Payload: payload(size), Dict: c.options(options)}
 	c.Call(m)
-	clear(m.Payload.Args) // the buffer is read into again
+	clear(m.Payload.Args) // a connection reuses its read buffer
 	return m.Request
 }
 
-// something does one thing that a client may do.
+// something performs one random client action.
 func (c *memoryClient) something() {
 	r := c.random
 	uri := memoryProcedures[r.IntN(len(memoryProcedures))]
@@ -133,14 +133,14 @@ func (c *memoryClient) something() {
 	}
 }
 
-// answerSome answers what the client was asked since it did that last, or does not.
+// answerSome answers each new invocation in a random way, or leaves it unanswered.
 func (c *memoryClient) answerSome() {
 	for _, m := range c.conn.Sent() {
 		if m.Type != wamp.Invocation {
 			continue
 		}
 		switch c.random.IntN(8) {
-		case 0: // never
+		case 0: // no answer
 		case 1:
 			c.Error(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: m.Request, URI: wamp.ErrUnavailable})
 		case 2:
@@ -154,7 +154,7 @@ func (c *memoryClient) answerSome() {
 	}
 }
 
-// Whatever becomes of calls, the memory that was taken for them is given back.
+// The memory of a call is released however the call ends.
 func TestMemoryOfCallsIsGivenBack(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(20) {
@@ -207,8 +207,8 @@ func TestMemoryOfCallsIsGivenBack(t *testing.T) {
 	}
 }
 
-// Calls that wait for a callee, or may be sent again, are kept up to the limit; the next waits in its
-// connection, and goes on in its order when there is room.
+// Calls that wait for a callee, or may be sent again, are kept up to the memory limit. The next call blocks its connection, and the
+// calls continue in order when memory is free.
 func TestCallsWaitForMemory(t *testing.T) {
 	for _, uri := range []string{"x.held", "x.again"} {
 		synctest.Test(t, func(t *testing.T) {
@@ -224,7 +224,7 @@ func TestCallsWaitForMemory(t *testing.T) {
 			if uri == "x.again" {
 				register()
 			}
-			// Three calls fit, for x.held together with their queue.
+			// Three calls fit into the limit. For x.held, that includes the memory of their queue.
 			for range 12 {
 				caller.todo <- func() { caller.start(uri, map[string]int{"x.held": 1200, "x.again": 2000}[uri], nil) }
 			}
@@ -262,7 +262,7 @@ func TestCallsWaitForMemory(t *testing.T) {
 	}
 }
 
-// A call larger than the limit fits when it is alone, through everything that may keep it.
+// A single call that exceeds the memory limit is still accepted, at each stage that keeps calls.
 func TestOneCallAlwaysFits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 1<<10, 1<<10)
@@ -293,7 +293,7 @@ func TestOneCallAlwaysFits(t *testing.T) {
 	})
 }
 
-// A session whose calls wait for its own answers is read on.
+// The router keeps reading a session that calls itself, because only that session's answers can free its call memory.
 func TestCalleeAndCallerAtOnceIsReadOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 8<<10, 0)
@@ -319,8 +319,8 @@ func TestCalleeAndCallerAtOnceIsReadOn(t *testing.T) {
 	})
 }
 
-// A call that finds no memory for long is refused with the name of the limit, one with less time ends
-// before, and then the client is read on.
+// A call that waits too long for memory is refused with the name of the limit, or fails earlier at its own timeout. The router then
+// reads the client's next message.
 func TestCallWithoutMemoryIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 8<<10, 0)
@@ -353,8 +353,8 @@ func TestCallWithoutMemoryIsRefused(t *testing.T) {
 	})
 }
 
-// Calls that came back from callees without room are kept beyond the limit: then the session's next call
-// waits, but not for ever, and none is taken when it is far too much.
+// Calls handed back by full callees are kept even beyond the memory limit. The session's next call is then delayed for a limited time,
+// and is refused if the excess is very large.
 func TestSessionWithTooMuchKeptIsSlowedDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newMemoryWorld(t, 1, 8<<10, 0)

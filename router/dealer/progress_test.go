@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The pieces of a call that waits wait behind it.
+// The further pieces of a queued progressive call are delivered after its first piece, in order.
 func TestPiecesWaitBehindTheirCall(t *testing.T) {
 	p := newPair(t, map[string]any{"concurrency": 1})
 	p.call(1, nil)
@@ -44,7 +44,7 @@ func TestPiecesWaitBehindTheirCall(t *testing.T) {
 	}
 }
 
-// A caller that does not take its progressive results slows its callee down, but does not stop it.
+// A caller that does not read its progressive results slows its callee down, but does not stop it.
 func TestProgressToACallerThatTakesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, nil)
@@ -62,7 +62,7 @@ func TestProgressToACallerThatTakesNothing(t *testing.T) {
 	})
 }
 
-// Nothing comes after the final answer of a call, whatever its callee and its time do.
+// No progressive result follows the final answer of a call, in any race between the callee and the timeout.
 func TestNoProgressAfterTheEnd(t *testing.T) {
 	p := newPair(t, nil)
 	for request := wamp.ID(1); request <= 200; request++ {
@@ -79,7 +79,7 @@ func TestNoProgressAfterTheEnd(t *testing.T) {
 		for calls, _ := p.caller.OpenCalls(); calls > 0; calls, _ = p.caller.OpenCalls() {
 			time.Sleep(100 * time.Microsecond) // the call was not delivered in time
 		}
-		released(&(*p.caller.calls.Get(request)).extras.mu) // its answer is sent with it held
+		released(&(*p.caller.calls.Get(request)).extras.mu) // the answer is sent while this lock is held
 		sent := p.caller.conn.Sent()
 		for i, m := range sent {
 			final := m.Type == wamp.Error || wamptest.Details(m)["progress"] != true
@@ -96,8 +96,7 @@ func released(l sync.Locker) {
 	defer l.Unlock()
 }
 
-// A client that sends on after it killed its call goes on at once: its pieces are dropped, on the
-// callee's replica too when they meet the kill there.
+// Pieces that a caller sends after canceling with kill are dropped without blocking the caller, also on the callee's replica.
 func TestPiecesAfterKill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, nil)
@@ -117,7 +116,7 @@ func TestPiecesAfterKill(t *testing.T) {
 	})
 }
 
-// A piece that cannot be put into the serialization of the callee ends its call also while that waits.
+// A piece that cannot be converted to the callee's serialization ends its call, also while the call is queued.
 func TestUnsayablePieceOfAWaitingCall(t *testing.T) {
 	p := newPair(t, map[string]any{"concurrency": 1})
 	p.call(1, nil)

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call may have as many arguments as a message has bytes: only those that a procedure can have are kept.
+// A call may have as many arguments as a message has bytes. Only as many are kept as a meta procedure can use.
 func TestManyArgumentsCostNothing(t *testing.T) {
 	args := append([]byte{0xdd, 0, 0x10, 0, 0}, bytes.Repeat([]byte{7}, 1<<20)...)
 	a := newArguments(nil, "wamp.session.get", wamp.Payload{Format: wamp.MessagePack, Args: args})

@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// nobody is a replica without sessions.
+// nobody is a replica without sessions. It records the session ids that are looked up.
 type nobody struct{ asked []wamp.ID }
 
 func (n *nobody) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.Client, bool) {
@@ -23,7 +23,7 @@ func (n *nobody) Session(id wamp.ID) (*session.Session, *dealer.Client, *broker.
 	return nil, nil, nil, false
 }
 
-// An order may come when its session has just gone, or from a replica of another version.
+// A command for a session that has just left is harmless, and so is an undecodable one from a replica of another version.
 func TestOrdersForNobody(t *testing.T) {
 	peers := &nobody{}
 	m := New(Config{Broker: broker.New(broker.Config{Name: "realm1"}), Sessions: peers})
@@ -47,7 +47,7 @@ func TestSessionsOfOtherVersionsHaveDetails(t *testing.T) {
 	}
 }
 
-// Every change has a topic, and what is told has as many arguments as the WAMP text gives it.
+// Each kind of meta event has a topic, and the number of arguments that the WAMP specification defines.
 func TestEveryChangeIsTold(t *testing.T) {
 	info := &cluster.SessionInfo{Session: 7, AuthID: "a", AuthRole: "r"}
 	for kind := cluster.SessionJoined; kind < cluster.TestamentDue; kind++ {
@@ -62,7 +62,7 @@ func TestEveryChangeIsTold(t *testing.T) {
 	}
 }
 
-// Whatever arguments a client gives, there is an answer.
+// Meta procedures answer every call, whatever its arguments are.
 func FuzzArguments(f *testing.F) {
 	for name := range procedures {
 		f.Add(name, []byte(`[1,{"match":"prefix"},"x"]`), []byte(`{"reason":"com.x","limit":5}`))
@@ -89,7 +89,7 @@ func FuzzArguments(f *testing.F) {
 	})
 }
 
-// empty is a realm in which there is nothing.
+// empty is a realm without sessions, registrations or subscriptions.
 type empty struct{}
 
 func (empty) Refresh(context.Context)                           {}

@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// fakeNetwork has a table in place of DNS, and leads every connection to one server of the test.
+// fakeNetwork resolves names from a table, and directs every connection to one test server.
 type fakeNetwork struct {
 	*Client
 	names  map[string]string // addresses, separated by spaces

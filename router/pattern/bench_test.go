@@ -8,8 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// BenchmarkMiss looks for a URI that none of many patterns matches: what an event or a call that has
-// nothing to do with them pays.
+// BenchmarkMiss looks up a URI that none of many patterns matches. Every unrelated event or call pays this cost.
 func BenchmarkMiss(b *testing.B) {
 	for _, n := range []int{1, 1000, 100_000} {
 		for match, pattern := range map[wamp.Match]string{wamp.Prefix: "com.p%06d.", wamp.Wildcard: "com..p%06d"} {

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The precedence of the WAMP text: the longest prefix, else the wildcard pattern that names the
-// most components from the left.
+// Precedence follows the WAMP specification: the longest prefix wins, and then the wildcard pattern that names
+// the most components from the left.
 func TestPatternPrecedence(t *testing.T) {
 	var p Index[string]
 	for _, uri := range []string{"com.example", "com.example.a", "com.example.a.b."} {
@@ -43,7 +43,7 @@ func TestPatternPrecedence(t *testing.T) {
 	}
 }
 
-// Whatever patterns come and go, the index finds what comparing with each of them finds.
+// After any additions and removals, the index finds the same patterns as a linear scan.
 func TestPatternsFindWhatMatches(t *testing.T) {
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -109,7 +109,7 @@ func TestPatternsFindWhatMatches(t *testing.T) {
 	}
 }
 
-// decides reports whether the first of two patterns that match the same URI comes before the second.
+// decides reports whether the first of two patterns that match the same URI has precedence over the second.
 func decides(match wamp.Match, uri string, than wamp.Match, other string) bool {
 	if match != than || match == wamp.Prefix {
 		return match < than || match == than && len(uri) > len(other)

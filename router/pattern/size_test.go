@@ -123,7 +123,7 @@ func TestLookupsAllocateNothing(t *testing.T) {
 	}
 }
 
-// While one pattern takes the place of another there is always one that matches.
+// Best always finds a match while one matching pattern is concurrently replaced by another.
 func TestBestWhilePatternsChange(t *testing.T) {
 	var p Index[int]
 	patterns := []struct {

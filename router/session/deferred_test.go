@@ -25,7 +25,7 @@ import (
 var (
 	// beyondBound is too large for a link's reader to convert or compress.
 	beyondBound = strings.Repeat("x", backlog.MaxLinkEncodeBytes+1)
-	// growing fits a limited client in MessagePack, and not in JSON.
+	// growing fits a client's size limit in MessagePack, but exceeds it in JSON.
 	growing = strings.Repeat("\x01", backlog.MaxLinkEncodeBytes+1)
 )
 
@@ -203,7 +203,7 @@ func (l *linked) expectFreeLink() {
 // linkLoad sends a message with the given padding across the link, and mostly small ones behind it.
 type linkLoad struct {
 	send func(l *linked, padding string)
-	// delivered is what the receiver gets, and refused what it gets if it cannot take the padding.
+	// delivered lists the records that the receiver gets normally, and refused those that it gets if it cannot take the padding.
 	delivered, refused []string
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// keeper is a lobby whose peers remember what they are to handle.
+// keeper is a lobby that records the messages that its sessions pass on for handling.
 type keeper struct {
 	*lobby
 	got []string
@@ -28,7 +28,7 @@ func (k *keeper) Handle(m *wamp.Message) {
 
 func (k *keeper) PublishRefused(topic, _ string) { k.got = append(k.got, "unpublished "+topic) }
 
-// Arguments that are nested too deeply are refused, each message by its kind; the session goes on.
+// A message with too deeply nested arguments is refused in the way that suits its type. The session stays open.
 func TestTooDeepArgumentsEndNoSession(t *testing.T) {
 	deep := strings.Repeat("[", 5000) + strings.Repeat("]", 5000)
 	conn := wamptest.NewConn(wamp.JSON)

@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/transport"
 )
 
-// Whom a GOODBYE would end for good is known by what it says of itself, and nobody else is taken for it.
+// Client libraries that never reconnect after a GOODBYE are recognized by their agent and headers. Other clients
+// are not mistaken for them.
 func TestWhoStopsAtGoodbye(t *testing.T) {
 	const chrome = "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/131.0.0.0 Safari/537.36"
 	for name, c := range map[string]struct {

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Who says wrongly how to log in is not let in without a name.
+// A HELLO whose authmethods has the wrong type is refused, and not treated as anonymous.
 func TestHelloMethodsOfTheWrongType(t *testing.T) {
 	for _, methods := range []any{"wampcra", 1, map[string]any{}, []any{"ticket", 1}, true} {
 		_, refusal := parseHello(&wamp.Message{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(wamp.JSON, map[string]any{

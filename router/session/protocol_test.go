@@ -59,7 +59,7 @@ func TestOpenSessionTakesOnlyClientMessages(t *testing.T) {
 	}
 }
 
-// An id says which request an answer is for, and nothing else.
+// Request ids may come in any order, and may repeat. They only match answers to requests.
 func TestRequestIDsInAnyOrder(t *testing.T) {
 	p := open(t)
 	for _, id := range []wamp.ID{4503599627370497, 2, 1, 70, 2, wamp.MaxID} {
@@ -159,9 +159,8 @@ func TestAfterGoodbyeNothingIsHandled(t *testing.T) {
 	}
 }
 
-// Whatever a client sends, in whatever order, the state machine neither panics nor handles a
-// request outside of a session, and lets nobody in who was challenged and did
-// not answer.
+// For any sequence of messages, the state machine does not panic, handles no request outside a session, and admits no client that has
+// not answered its challenge.
 func FuzzProtocol(f *testing.F) {
 	f.Add([]byte{1, 0, 0, 48, 0, 1, 70, 0, 9, 6, 0, 0})
 	f.Add([]byte{1, 1, 0, 5, 0, 0, 48, 1, 1, 48, 1, 1, 48, 0, 1, 49, 0, 1, 6, 0, 0})
@@ -218,7 +217,7 @@ func FuzzProtocol(f *testing.F) {
 				inside, asked = false, false
 			}
 			if m.Type == wamp.Welcome && script[2]%7 == 0 {
-				if asked && script[2]%2 == 0 { // time is over
+				if asked && script[2]%2 == 0 { // the handshake times out
 					p.GiveUp()
 					asked = false
 				}

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// far is a peer whose SUBSCRIBEs take 20 ms from when it first learned of them.
+// far is a peer whose subscriptions are confirmed 20 ms after it first sees their SUBSCRIBE.
 type far struct {
 	*lobby
 	session *session.Session
@@ -51,7 +51,7 @@ func TestSubscribesAreReadAhead(t *testing.T) {
 	long := strings.Repeat("x", 5000)
 	for _, c := range []struct {
 		name string
-		feed []string // what PUBLISH and SUBSCRIBE are for; a URI that begins with + is only published to
+		feed []string // each URI is subscribed and published to; one that begins with + is only published to
 		want []string
 	}{
 		{"at once", []string{"a", "b", "c"}, []string{"PUBLISH a 20ms", "PUBLISH b 20ms", "PUBLISH c 20ms"}},
@@ -86,7 +86,7 @@ func TestSubscribesAreReadAhead(t *testing.T) {
 	}
 }
 
-// A session that is ended while a message waits is gone at once, with changes open.
+// A session that is killed while a message waits ends at once, even with unconfirmed changes.
 func TestKilledWhileAMessageWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		conn := wamptest.NewConn(wamp.JSON)

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lobby admits everybody, to the realm "locked" those with the ticket, and counts.
+// lobby admits every client, but requires a ticket for the realm "locked" and refuses "nowhere". It counts messages and departures.
 type lobby struct {
 	access        atomic.Pointer[auth.Realm]
 	handled, left int
@@ -150,7 +150,7 @@ func TestChallenge(t *testing.T) {
 	}
 }
 
-// Time for the answer to a challenge is that of the handshake.
+// The handshake timeout also limits the time to answer a challenge.
 func TestChallengeExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, conn := newLobby(), wamptest.NewConn(wamp.JSON)
@@ -217,8 +217,8 @@ func TestRouterSaysGoodbye(t *testing.T) {
 	})
 }
 
-// A client that has said GOODBYE may open another session on its connection, while the router would wait
-// for an answer to its own GOODBYE, and is told nothing when it does not.
+// After its GOODBYE, a client may open another session on the same connection, within the router's timeout for a GOODBYE reply. If it
+// does not, the connection closes without a further message.
 func TestAnotherSessionAfterGoodbye(t *testing.T) {
 	hello, goodbye := wamptest.Hello("realm1", wamp.JSON), &wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm}
 	call := &wamp.Message{Type: wamp.Call, Request: 1, URI: "com.x"}
@@ -291,8 +291,7 @@ func TestConnectionEndsAfterGoodbye(t *testing.T) {
 	<-ended
 }
 
-// Whatever frames arrive, the session does not panic, leaves as often as it joined, closes, and
-// says nothing after ABORT.
+// For any frames, the session does not panic, leaves as often as it joined, closes its connection, and sends nothing after ABORT.
 func FuzzSession(f *testing.F) {
 	seed := func(format wamp.Format, messages ...*wamp.Message) {
 		var frames []byte
@@ -342,7 +341,7 @@ func FuzzSession(f *testing.F) {
 	})
 }
 
-// Going away reaches such a client at every stage of its session, and nothing is handled after it.
+// For a client that must not get a GOODBYE, GoAway closes the connection during or after the handshake. No later message is handled.
 func TestGoAwayWithoutGoodbye(t *testing.T) {
 	for realm, sent := range map[string]wamp.MessageType{"locked": wamp.Challenge, "realm1": wamp.Welcome} {
 		synctest.Test(t, func(t *testing.T) {

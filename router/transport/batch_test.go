@@ -50,12 +50,12 @@ func TestBatchedEcho(t *testing.T) {
 	}
 }
 
-// Messages that wait at the same time leave in one WebSocket message.
+// Messages that are queued at the same time are sent in one WebSocket message.
 func TestBatchesAreFilled(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := upgraded(t, address, "wamp.2.json.batched")
 	p := within(t, conns).(*conn)
-	p.out.mu.Lock() // nothing is written until all wait
+	p.out.mu.Lock() // nothing is written until all messages are queued
 	for i := range 3 {
 		start := p.addToBatch(10)
 		p.out.buf.Last = append(p.out.buf.Last, "[67,"+string(rune('1'+i))+"]"...)
@@ -65,8 +65,8 @@ func TestBatchesAreFilled(t *testing.T) {
 	expect(t, nc, "\x81\x15[67,1]\x1e[67,2]\x1e[67,3]\x1e")
 }
 
-// What is no batch closes the connection, and both octets that clients put behind JSON are understood
-// and answered in kind.
+// A malformed batch closes the connection. Both separators that clients use in JSON batches are accepted, and
+// replies use the client's.
 func TestBatchRules(t *testing.T) {
 	length := func(n uint32, b string) string { return string(binary.BigEndian.AppendUint32(nil, n)) + b }
 	for what, c := range map[string]struct {

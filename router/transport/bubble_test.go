@@ -11,19 +11,17 @@ import (
 	"time"
 )
 
-// patience is how long a test waits for what has to happen. No outcome depends on it, so it is long enough for a
-// machine that is busy.
+// patience is the longest wait for an expected event. No outcome depends on it, so it is long enough for a busy machine.
 const patience = time.Minute
 
-// pipes are the servers of bubbles, by address.
+// pipes holds the in-memory listeners of synctest bubbles, by address.
 var (
 	pipes    sync.Map
 	lastPipe atomic.Int64
 	bubbled  atomic.Bool
 )
 
-// inBubble runs a test whose outcome depends on time with time that is virtual: servers and clients that
-// it starts are connected in memory.
+// inBubble runs a test in virtual time. The servers and clients that the test starts are connected in memory.
 func inBubble(t *testing.T, f func(t *testing.T)) {
 	t.Helper()
 	bubbled.Store(true)

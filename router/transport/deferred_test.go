@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// attentive is a client whose goroutine that reads has one message, and the server's end of the connection.
+// attentive returns both ends of a connection. The client has just read a message, so its reading goroutine counts as busy.
 func attentive(t *testing.T) (client, server *conn) {
 	t.Helper()
 	address, conns := accepted(t, &Server{})
@@ -33,7 +33,7 @@ func attentive(t *testing.T) (client, server *conn) {
 	return client, server
 }
 
-// soon sends as a client does.
+// soon sends m as the client library does, allowing the write to be deferred to the reading goroutine.
 func soon(t *testing.T, p *conn, m *wamp.Message) {
 	t.Helper()
 	via := backlog.Via{Soon: true}
@@ -56,7 +56,7 @@ func expectRequest(t *testing.T, p *conn, want wamp.ID) {
 	}
 }
 
-// What is sent while the goroutine that reads is at work is written by it, at once, when it reads again.
+// Messages that are sent while the reading goroutine is busy are written by that goroutine when it next reads.
 func TestReaderWritesWhatWasLeft(t *testing.T) {
 	client, server := attentive(t)
 	for i := range 3 {
@@ -70,13 +70,13 @@ func TestReaderWritesWhatWasLeft(t *testing.T) {
 	for i := range 3 {
 		expectRequest(t, server, wamp.ID(i+1))
 	}
-	soon(t, client, published(4, 10)) // the goroutine waits: it is left nothing
+	soon(t, client, published(4, 10)) // the reader is blocked, so this write is not deferred
 	expectRequest(t, server, 4)
 	client.Abort()
 	reading.Wait()
 }
 
-// A goroutine that does not read again holds nothing up that is flushed, is much, or stands before the end.
+// Deferred messages are written without the reading goroutine after a flush, when they exceed maxDeferred, and on Close.
 func TestWhatWasLeftGoesWithoutTheReader(t *testing.T) {
 	for name, act := range map[string]func(p *conn){
 		"flush": func(p *conn) { p.Flush(false) },
@@ -94,7 +94,7 @@ func TestWhatWasLeftGoesWithoutTheReader(t *testing.T) {
 	}
 }
 
-// A client that calls from several goroutines, and from the one that reads, loses nothing.
+// No message is lost when a client sends both from its reading goroutine and from several others.
 func TestManyLeaveToTheReader(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	c, err := Dial(context.Background(), "tcp://"+address, wamp.JSON)
@@ -120,7 +120,7 @@ func TestManyLeaveToTheReader(t *testing.T) {
 			}
 		}
 	})
-	// Each sender has one message under way. The next one of every other is sent by the goroutine that reads.
+	// Each sender has one message in flight. For even senders, the reading goroutine sends the next one.
 	var answered [senders + 1]chan struct{}
 	for s := 1; s <= senders; s++ {
 		answered[s] = make(chan struct{}, 1)

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// deflated is a message as a client that compresses sends it.
+// deflated returns text compressed as a client with permessage-deflate sends it.
 func deflated(t testing.TB, text string) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -78,7 +78,7 @@ func TestContextTakeover(t *testing.T) {
 	}
 }
 
-// Offers are answered as RFC 7692 wants it, and no offer that cannot be kept is accepted.
+// Compression offers are answered as RFC 7692 requires. An offer that the server cannot honor is declined.
 func TestCompressionNegotiation(t *testing.T) {
 	const none = ""
 	for _, c := range []struct {
@@ -110,8 +110,7 @@ func TestCompressionNegotiation(t *testing.T) {
 	}
 }
 
-// A small message that decompresses to a huge one costs no more than the limit; what cannot be
-// decompressed, and bits that mean nothing, close the connection.
+// Decompression stops at the size limit. Invalid compressed data and invalid reserved bits close the connection.
 func TestCompressionFaults(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const limit = 100_000
@@ -134,7 +133,7 @@ func TestCompressionFaults(t *testing.T) {
 			address, messages, failed := reads(t, s)
 			nc := connect(t, address)
 			request(t, nc, upgradeRequest+"Sec-WebSocket-Extensions: permessage-deflate\r\nSec-WebSocket-Protocol: wamp.2.json\r\n\r\n")
-			// The limit itself is taken, in fragments too, before what is wrong.
+			// Before the fault, messages of exactly the limit are accepted, also in fragments.
 			good := deflated(t, strings.Repeat("x", limit))
 			write(t, nc, masked(0xc1, good)+masked(0x41, good[:10])+masked(0x89, "p")+masked(0x80, good[10:])+masked(0x81, "plain")+masked(0xc1, deflated(t, "")))
 			for _, n := range []int{limit, limit, 5, 0} {
@@ -153,7 +152,7 @@ func TestCompressionFaults(t *testing.T) {
 	}
 }
 
-// Without context takeover a connection holds nothing of what compresses.
+// Without context takeover, a connection keeps no compressor and no window.
 func TestCompressionHoldsNothing(t *testing.T) {
 	address, conns := accepted(t, &Server{Config: Config{Compression: &Compression{}}})
 	dial(t, &Dialer{Config: Config{Compression: &Compression{}}}, "ws://"+address, wamp.JSON)
@@ -168,8 +167,7 @@ func TestCompressionHoldsNothing(t *testing.T) {
 
 func unbounded(int, int) error { return nil }
 
-// FuzzDecompress: whatever a client sends as compressed gives a message within the limit or an error,
-// and does not spoil the next one.
+// FuzzDecompress checks that any compressed input gives a message within the limit or an error, and does not corrupt the next message.
 func FuzzDecompress(f *testing.F) {
 	f.Add([]byte(deflated(f, "hello")), true)
 	f.Add([]byte(deflated(f, strings.Repeat("x", 10_000))), false)

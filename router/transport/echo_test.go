@@ -88,7 +88,7 @@ func forEach(t *testing.T, f func(t *testing.T, scheme string, format wamp.Forma
 	}
 }
 
-// What is sent arrives, in order, at every size around the limits of the frame headers.
+// Messages arrive intact and in order, at every size around the length boundaries of the frame headers.
 func TestEcho(t *testing.T) {
 	forEach(t, func(t *testing.T, scheme string, format wamp.Format) {
 		address := startServer(t, &Server{Handler: echo})

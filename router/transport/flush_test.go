@@ -12,19 +12,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// published is a message of about n bytes.
+// published returns a message of about n bytes.
 func published(request wamp.ID, n int) *wamp.Message {
 	return &wamp.Message{Type: wamp.Published, Request: request, ID: 1, Payload: wamp.MustPayload(wamp.JSON, []any{strings.Repeat("x", n)}, nil)}
 }
 
-// framed is how it looks on a RawSocket.
+// framed returns m as a RawSocket frame.
 func framed(m *wamp.Message) []byte {
 	b := wamp.Append(nil, wamp.JSON, m)
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...)
 }
 
-// What one message caused is written by the reader, without the writer; what several caused by
-// the writer. Neither leaves before the flush.
+// The reading goroutine itself writes the output caused by one received message. The writer goroutine writes the output of several.
+// Nothing is written before the flush.
 func TestReaderWritesWhatOneMessageCaused(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := rawPeer(t, address)
@@ -56,7 +56,7 @@ func TestReaderWritesWhatOneMessageCaused(t *testing.T) {
 	}
 }
 
-// What a flush finds no room for the writer writes, in order.
+// If the socket is full during a flush, the writer goroutine writes the rest, in order.
 func TestFlushOfAPeerThatDoesNotRead(t *testing.T) {
 	address, conns := accepted(t, &Server{Config: Config{HardLimit: 256 << 20}})
 	nc := rawPeer(t, address)
@@ -82,7 +82,7 @@ func TestFlushOfAPeerThatDoesNotRead(t *testing.T) {
 	}
 }
 
-// A connection that closes before the flush says its last words first.
+// A connection that is closed before the flush still writes its queued messages.
 func TestCloseBeforeFlush(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := rawPeer(t, address)
@@ -102,7 +102,7 @@ func TestCloseBeforeFlush(t *testing.T) {
 	within(t, p.Done())
 }
 
-// Readers that flush, others that send, and the rests of the writer lose nothing together.
+// No message is lost or reordered when flushes, direct sends and stops of the idle writer run concurrently.
 func TestManySendersAndFlushes(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := rawPeer(t, address)

@@ -47,9 +47,8 @@ func replay(t testing.TB, l connParams, limit int, input []byte, chunk int) (mes
 	}
 }
 
-// FuzzFrames: however the bytes arrive, the same messages come out, within the limit, and the
-// end is one of the stated errors: of RawSocket, long-poll's pipe, and WebSocket as it is, with
-// compression, and with batches of either kind.
+// FuzzFrames checks that the chunking of the input does not change the messages, that none exceeds the limit, and that reading ends
+// with a known error. It covers RawSocket, long-poll, and WebSocket with and without compression and batching.
 func FuzzFrames(f *testing.F) {
 	const limit = 2048
 	webSocket := func(k batching, d *deflater) connParams {
@@ -91,7 +90,7 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// FuzzSplit: a batch that is taken is put together again the same.
+// FuzzSplit checks that the messages of an accepted batch can be joined into the same batch again.
 func FuzzSplit(f *testing.F) {
 	f.Add([]byte("[1]\x1e[2]\x1e"), false)
 	f.Add([]byte("\x00\x00\x00\x01a\x00\x00\x00\x00"), true)
@@ -117,8 +116,7 @@ func FuzzSplit(f *testing.F) {
 	})
 }
 
-// FuzzFirstBytes: whatever a stranger sends to the port, the server answers or closes and goes
-// on.
+// FuzzFirstBytes checks that the server answers or closes a new connection for any input, and keeps serving.
 func FuzzFirstBytes(f *testing.F) {
 	for _, s := range []string{"", "\x7f\xf1\x00\x00", "\x7f\x00\x00\x00", "GET / HTTP/1.1\r\nHost: x\r\n\r\n", upgradeRequest + "\r\n", upgradeRequest + "Sec-WebSocket-Protocol: wamp.2.json\r\n\r\n"} {
 		f.Add([]byte(s), []byte("\x00\x00\x00\x02[]"))

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// An idle connection is small: 12 KiB are for the whole session. What is measured includes the
-// test's own end of each connection, about 1.5 KiB.
+// An idle connection uses little memory, because a whole session has a budget of 12 KiB. The measurement includes the test's own end
+// of each connection, about 1.5 KiB.
 func TestIdleConnectionIsSmall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	if raceDetector() {
@@ -32,7 +32,7 @@ func TestIdleConnectionIsSmall(t *testing.T) {
 		before := inUse()
 		var idle []*conn
 		for range n {
-			// A message out, so that a buffer has been used.
+			// Send one message, so that a buffer has been used.
 			c := open()
 			if err := c.SendEncoded([]byte("hello")); err != nil {
 				t.Fatal(err)
@@ -55,14 +55,14 @@ func TestIdleConnectionIsSmall(t *testing.T) {
 	}
 }
 
-// writing tells whether the connection has a writer.
+// writing reports whether the connection has a writer goroutine.
 func (p *conn) writing() bool {
 	p.out.mu.Lock()
 	defer p.out.mu.Unlock()
 	return p.out.writer != writerAbsent
 }
 
-// inUse is the memory of heap and stacks after all garbage is gone.
+// inUse returns the memory of the heap and the stacks after garbage collection.
 func inUse() int {
 	for range 3 {
 		runtime.GC()

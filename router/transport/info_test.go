@@ -70,7 +70,7 @@ func TestClientCertificate(t *testing.T) {
 	}
 }
 
-// All headers are there until the session has joined; then only those that are kept.
+// All request headers are available until the session has joined. After that, only the headers selected for keeping remain.
 func TestRequestUntilJoined(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	upgraded(t, address, "wamp.2.json")

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// What can become nothing valid is refused at once, not when the handshake's time is over.
+// Bytes that cannot begin a valid handshake are refused at once, without waiting for the handshake timeout.
 func TestNonsenseIsRefusedAtOnce(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{HandshakeTimeout: time.Hour}}
 	address := startServer(t, s)
@@ -42,7 +42,7 @@ func TestNonsenseIsRefusedAtOnce(t *testing.T) {
 	}
 }
 
-// Words in the clear to a port that speaks TLS are answered in words.
+// A plain HTTP request to a TLS port gets an error that explains the mistake.
 func TestClearRequestToTLS(t *testing.T) {
 	cert, _ := certificate(t)
 	address := startServer(t, &Server{Handler: echo, TLS: tlsOf(cert)})
@@ -55,7 +55,7 @@ func TestClearRequestToTLS(t *testing.T) {
 	expectEnd(t, nc)
 }
 
-// Whoever is slow in his handshake is counted, on either transport.
+// Handshakes that time out are counted, on both transports.
 func TestSlowHandshakesAreCounted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Handler: echo, Config: Config{HandshakeTimeout: 100 * time.Millisecond}}
@@ -78,8 +78,8 @@ func eventually(t testing.TB, condition func() bool) {
 	}
 }
 
-// Far more connections than there may be are refused without holding up the ones that are there, in
-// words while that is cheap, and all is as before when they are gone.
+// A flood of connections beyond MaxConnections is refused without delaying the open ones. The refusals carry an explanation while that
+// is cheap. Afterwards the server accepts connections again.
 func TestConnectionFlood(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{MaxConnections: 2}}
 	address := startServer(t, s)
@@ -92,7 +92,7 @@ func TestConnectionFlood(t *testing.T) {
 	calls(t, c, 100, func(int) string { return "x" })
 	calls(t, other, 100, func(int) string { return "x" })
 	for _, nc := range flood {
-		expectEnd(t, nc) // most of them at once, the others when they said nothing for a second
+		expectEnd(t, nc) // most are closed at once, the others after a second of silence
 	}
 	if n := s.Stats.RefusedFull.Load(); n != 3*maxConcurrentRefusals {
 		t.Errorf("%d refused", n)
@@ -113,7 +113,7 @@ func TestConnectionFlood(t *testing.T) {
 	})
 }
 
-// The limit per address answers in words, under TLS too, and a place becomes free again.
+// A connection beyond MaxPerAddress gets an explanatory error, also with TLS. Closing a connection frees its place.
 func TestMaxPerAddress(t *testing.T) {
 	cert, pool := certificate(t)
 	for _, secure := range []bool{false, true} {
@@ -145,7 +145,7 @@ func TestMaxPerAddress(t *testing.T) {
 	}
 }
 
-// The bucket lets a burst pass, then the rate, and never more than both, whenever it is asked.
+// The token bucket allows one burst and then the configured rate. A long pause earns no more than one burst.
 func TestPace(t *testing.T) {
 	now := time.Unix(0, 0)
 	p := &rateLimiter{rate: 100, burst: 20, tokens: 20, refilledAt: now}
@@ -177,7 +177,7 @@ func TestPace(t *testing.T) {
 	}
 }
 
-// Who sends more than he may is read more slowly, loses nothing, and disturbs nobody.
+// A client above the message rate is read more slowly. It loses no message, and does not affect other clients.
 func TestMessageRate(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{MessageRate: 200, MessageBurst: 10}}
 	address := startServer(t, s)
@@ -190,7 +190,7 @@ func TestMessageRate(t *testing.T) {
 	if s.Stats.Pauses.Load() == 0 {
 		t.Error("not counted")
 	}
-	// A connection that is held back ends at once when it is told to.
+	// A throttled connection can still be ended at once.
 	slow := &Server{Handler: echo, Config: Config{MessageRate: 1}}
 	address = startServer(t, slow)
 	c = dial(t, &Dialer{}, "tcp://"+address, wamp.JSON)
@@ -202,7 +202,7 @@ func TestMessageRate(t *testing.T) {
 	eventually(t, func() bool { return slow.Stats.Pauses.Load() > 0 })
 }
 
-// A writer that has nothing to do goes, and comes back for the next message; so it does for the end.
+// An idle writer goroutine exits. It is started again for the next message, and for closing the connection.
 func TestWriterRests(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		address, conns := accepted(t, &Server{Config: Config{WriteTimeout: 20 * time.Millisecond}})
@@ -222,7 +222,7 @@ func TestWriterRests(t *testing.T) {
 	})
 }
 
-// Sending and resting at the same time loses nothing.
+// No message is lost when the writer goroutine exits during a send.
 func TestWriterRestsWhileOthersSend(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := rawPeer(t, address)
@@ -251,13 +251,13 @@ func TestWriterRestsWhileOthersSend(t *testing.T) {
 	<-stop
 }
 
-// Until a session is open only small messages are taken, however they come: whole, in fragments, in a batch or
-// compressed. After that all of them are, at once.
+// Until a session is open, HandshakeSize limits each message, whether whole, fragmented, batched or compressed. The normal limit
+// applies from the next message on.
 func TestSizesBeforeASession(t *testing.T) {
 	const early, usual = 1000, 16 << 20
 	whole := func(n int) string { return masked(0x81, strings.Repeat("x", n)) }
 	for name, c := range map[string]struct {
-		subprotocol string // none: RawSocket
+		subprotocol string // empty for RawSocket
 		message     func(n int) string
 	}{
 		"RawSocket": {"", func(n int) string { return rawFrameOf(n) + strings.Repeat("x", n) }},

@@ -46,7 +46,7 @@ func (p *polled) post(url, body string) (int, string, http.Header) {
 	return r.StatusCode, string(b), r.Header
 }
 
-// want posts and wants a status.
+// want posts a request, checks the status of the response, and returns its body.
 func (p *polled) want(status int, verb, body string) string {
 	p.t.Helper()
 	got, answer, _ := p.post(p.url+"/"+verb, body)
@@ -146,7 +146,7 @@ func TestLongPollEcho(t *testing.T) {
 	}
 }
 
-// What the session says before it closes can still be fetched; then the session is gone.
+// A client can still fetch the messages that were sent before its session closed. After that, the session is gone.
 func TestLongPollClose(t *testing.T) {
 	address, conns := accepted(t, &Server{Config: longPoll(LongPollConfig{})})
 	p := openPolled(t, address, "wamp.2.json")
@@ -182,7 +182,7 @@ func TestLongPollClose(t *testing.T) {
 	within(t, c.Done())
 }
 
-// A poll without a message is answered in time, and the session goes on; without polls it ends.
+// A poll without a message is answered at its timeout, and the session stays open. A session without polls ends.
 func TestLongPollTimeouts(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Config: longPoll(LongPollConfig{PollTimeout: 50 * time.Millisecond, IdleTimeout: 300 * time.Millisecond})}
@@ -209,7 +209,7 @@ func TestLongPollTimeouts(t *testing.T) {
 	})
 }
 
-// A client that takes nothing is bounded like any other, and goes when it does not come back.
+// The send limits also apply to a long-poll client that fetches nothing. Its session ends at the hard limit or the idle timeout.
 func TestLongPollBackPressure(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Config: longPoll(LongPollConfig{IdleTimeout: 200 * time.Millisecond})}
@@ -236,7 +236,7 @@ func TestLongPollBackPressure(t *testing.T) {
 	})
 }
 
-// A request that gives up loses no message, nor does one that another takes over from.
+// No message is lost when a poll is canceled, or replaced by a newer poll.
 func TestLongPollGivesUp(t *testing.T) {
 	s := &Server{Config: longPoll(LongPollConfig{})}
 	address, conns := accepted(t, s)
@@ -269,7 +269,7 @@ func TestLongPollGivesUp(t *testing.T) {
 	if within(t, ended) == nil {
 		t.Error("answered")
 	}
-	eventually(t, func() bool { return !waits() }) // otherwise it could get the message
+	eventually(t, func() bool { return !waits() }) // otherwise the canceled poll could get the message
 	status := make(chan int, 2)
 	poll := func() { s, _, _ := p.post(p.url+"/receive", ""); status <- s }
 	go poll()
@@ -285,7 +285,7 @@ func TestLongPollGivesUp(t *testing.T) {
 	}
 }
 
-// Mistakes are answered in words, and end nothing but the request.
+// An invalid request gets an explanatory error, and does not end its session.
 func TestLongPollFaults(t *testing.T) {
 	s := &Server{Handler: echo, Config: longPoll(LongPollConfig{})}
 	s.Config.MaxMessage = 1000
@@ -328,7 +328,7 @@ func TestLongPollFaults(t *testing.T) {
 	}
 }
 
-// Pages of other hosts may use long-poll where they are allowed, and browsers are told so.
+// Pages of allowed origins can use long-poll, and get the CORS headers that browsers need.
 func TestLongPollOrigins(t *testing.T) {
 	config := longPoll(LongPollConfig{})
 	config.Origins = []string{"https://app.example.com"}
@@ -357,7 +357,7 @@ func TestLongPollOrigins(t *testing.T) {
 	}
 }
 
-// Sessions count as connections.
+// Long-poll sessions count toward the connection limit.
 func TestLongPollLimit(t *testing.T) {
 	s := &Server{Handler: echo, Config: longPoll(LongPollConfig{})}
 	s.Config.MaxPerAddress = 3
@@ -375,7 +375,7 @@ func TestLongPollLimit(t *testing.T) {
 	}
 }
 
-// FuzzLongPoll: whatever a client sends to a session, it is answered, and the server goes on.
+// FuzzLongPoll checks that every request to a session is answered, and that the server keeps serving.
 func FuzzLongPoll(f *testing.F) {
 	s := &Server{Handler: echo, Config: longPoll(LongPollConfig{PollTimeout: time.Millisecond, IdleTimeout: 200 * time.Millisecond})}
 	s.Config.HandshakeTimeout = 100 * time.Millisecond
@@ -417,8 +417,8 @@ func FuzzLongPoll(f *testing.F) {
 	})
 }
 
-// Before a session is open only small messages are taken; one that is too long ends it, and the next request for
-// messages has the reason. After that large ones are read, by way of the router's memory.
+// Before a session is open, a message above HandshakeSize ends it with an error that names the limit. After that, large messages are
+// accepted and charged to the router's memory budget.
 func TestLongPollSizes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		memory := budget.New(4<<20, nil)

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// joins makes a server whose sessions are open at once, and that returns each message's length.
+// joins sets a handler on s that opens each session at once, and answers each message with its length.
 func joins(s *Server) *Server {
 	s.Handler = func(c Conn) {
 		c.Joined()
@@ -36,8 +36,7 @@ func allGiven(t *testing.T, memory *budget.Budget) {
 	eventually(t, func() bool { return memory.Used() == 0 })
 }
 
-// Many large messages at a time, of which each has a part of the memory, all arrive in the end, whatever way
-// they come, and all memory is given back.
+// Concurrent large messages that together exceed the memory budget all arrive, on every transport. All memory is released afterwards.
 func TestLargeMessagesTakeTurns(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const size, clients, rounds = 1 << 20, 12, 3
@@ -85,8 +84,8 @@ func TestLargeMessagesTakeTurns(t *testing.T) {
 	}
 }
 
-// Senders that keep memory for which others wait, and send nothing or a byte now and then, are ended. Small
-// messages pass all the time. The last one may stay: nobody waits for what it has.
+// A sender that stalls or trickles in a large message is disconnected if others wait for its memory. Small messages pass throughout.
+// The last such sender may stay, because no other waits for its memory.
 func TestSilentSendersAreEnded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		memory := budget.New(1<<20, nil)
@@ -110,7 +109,7 @@ func TestSilentSendersAreEnded(t *testing.T) {
 				_, err = io.WriteString(parts, masked(0x00, strings.Repeat("x", 50_000)))
 			}
 		})
-		// One of them may get its memory beyond the limit, and then two stay for which no other waits.
+		// One sender may be granted memory beyond the limit. Two senders then stay connected, because no other waits.
 		for since := time.Now(); s.Stats.Starved.Load() == 0 || time.Since(since) < time.Second; time.Sleep(time.Millisecond) {
 			calls(t, good, 10, func(int) string { return "x" })
 			if s.Stats.Starved.Load() > 0 && memory.Waiting() {
@@ -129,8 +128,8 @@ func TestSilentSendersAreEnded(t *testing.T) {
 	})
 }
 
-// Peers that read nothing share what memory there is: those for whom much waits are dropped when it is used up,
-// also when each has far less than HardLimit. One that reads gets all, large messages too.
+// When the memory budget is used up, peers with large unread backlogs are dropped, even far below HardLimit. A peer that reads gets
+// all its messages, including large ones.
 func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	const limit = 8 << 20
 	memory := budget.New(limit, nil)
@@ -151,7 +150,7 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	}
 	message := bytes.Repeat([]byte("x"), size)
 	for range rounds {
-		// Who has taken what came before gets a large message, as soon as the largest backlogs are gone.
+		// A peer that has read its backlog can get a large message as soon as the largest backlogs are dropped.
 		eventually(t, func() bool { return reads.(*conn).out.queued.Load() <= guaranteedBacklog && memory.Used() <= limit })
 		if err := reads.SendEncoded(message); err != nil {
 			t.Fatalf("the peer that reads: %v", err)
@@ -175,7 +174,7 @@ func TestPeersThatReadNothingShareTheMemory(t *testing.T) {
 	allGiven(t, memory)
 }
 
-// Small messages go to everybody, whatever there is.
+// Small messages pass even when the memory budget is used up.
 func TestSmallMessagesNeedNoMemory(t *testing.T) {
 	memory := budget.New(1<<20, nil)
 	memory.Force(10 << 20)

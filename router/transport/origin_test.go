@@ -85,7 +85,7 @@ func TestOrigins(t *testing.T) {
 	}
 }
 
-// In development pages of this machine and from files may connect, and those of other sites may not.
+// In development mode, pages from localhost and from files may connect, and pages of other sites may not.
 func TestLocalPages(t *testing.T) {
 	for origin, want := range map[string]bool{
 		"http://localhost:5173": true, "https://app.localhost": true, "http://127.0.0.1:3000": true, "http://[::1]:3000": true,
@@ -99,7 +99,7 @@ func TestLocalPages(t *testing.T) {
 	}
 }
 
-// A page that may not connect is told so, and what to do.
+// The refusal of an origin states the cause and the remedy.
 func TestOriginRefused(t *testing.T) {
 	s := &Server{Handler: echo}
 	address := startServer(t, s)

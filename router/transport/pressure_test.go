@@ -56,7 +56,7 @@ func TestBackPressure(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 	defer cancel()
-	for c.WaitRoom(ctx) == nil { // what the kernel takes makes room for a while
+	for c.WaitRoom(ctx) == nil { // the kernel's buffer makes room for a while
 		if err := c.Send(large(50_000)); err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +105,7 @@ func TestWaitRoomEndsWithConnection(t *testing.T) {
 	}
 }
 
-// A peer that takes nothing costs at most the hard limit, and its connection.
+// A peer that does not read is disconnected when its backlog reaches the hard limit.
 func TestOverflow(t *testing.T) {
 	s := &Server{Config: Config{SoftLimit: 1000, HardLimit: 20 << 20}}
 	address, conns := accepted(t, s)
@@ -145,7 +145,7 @@ func TestStalledPeer(t *testing.T) {
 	}
 }
 
-// Close gives up on a peer that does not take what is queued.
+// Close gives up on a peer that does not read the queued messages.
 func TestCloseTimeout(t *testing.T) {
 	address, conns := accepted(t, &Server{Config: Config{CloseTimeout: 50 * time.Millisecond}})
 	rawPeer(t, address)
@@ -160,7 +160,7 @@ func TestCloseTimeout(t *testing.T) {
 	}
 }
 
-// Messages that the peer said it does not take are refused one by one.
+// Each message above the peer's announced size limit is refused individually.
 func TestTooLargeForPeer(t *testing.T) {
 	address, conns := accepted(t, &Server{})
 	nc := connect(t, address)
@@ -222,7 +222,7 @@ func TestKeepAlive(t *testing.T) {
 	})
 }
 
-// A reader that is held up, by a full callee say, does not make the peer look silent.
+// A peer is not considered silent while the router's own reader is blocked, for example by a full callee.
 func TestKeepAliveWhileNotReading(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		address, conns := accepted(t, &Server{Config: Config{KeepAlive: 5 * time.Millisecond}})

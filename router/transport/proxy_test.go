@@ -133,7 +133,7 @@ func TestClientsWithoutProxyHeader(t *testing.T) {
 	}
 }
 
-// The limit of connections from one address holds for the address that the proxy tells.
+// The limit of connections per address applies to the client address in the PROXY header.
 func TestLimitPerProxiedAddress(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{Proxies: loopback, MaxPerAddress: 1}}
 	address := startServer(t, s)
@@ -154,7 +154,7 @@ func TestLimitPerProxiedAddress(t *testing.T) {
 	}
 }
 
-// FuzzProxyHeader: any bytes give an address, none, or an error, and no more is read than the header.
+// FuzzProxyHeader checks that any input gives an address, no address or an error, and that nothing beyond the header is read.
 func FuzzProxyHeader(f *testing.F) {
 	f.Add([]byte(proxyV2Client4))
 	f.Add([]byte(proxyV2Client6))

@@ -30,7 +30,7 @@ func write(t testing.TB, nc net.Conn, b string) {
 	}
 }
 
-// expect reads exactly what is wanted.
+// expect reads len(want) bytes, and checks that they equal want.
 func expect(t testing.TB, nc net.Conn, want string) {
 	t.Helper()
 	got := make([]byte, len(want))
@@ -39,7 +39,7 @@ func expect(t testing.TB, nc net.Conn, want string) {
 	}
 }
 
-// expectEnd wants the connection closed, in order or with a reset.
+// expectEnd checks that the peer closes or resets the connection.
 func expectEnd(t testing.TB, nc net.Conn) {
 	t.Helper()
 	b, err := io.ReadAll(nc)
@@ -80,7 +80,7 @@ func within[T any](t testing.TB, c <-chan T) T {
 	}
 }
 
-// The RawSocket handshake of the WAMP text, octet by octet.
+// The RawSocket handshake follows the WAMP specification, byte for byte.
 func TestRawHandshake(t *testing.T) {
 	address := startServer(t, &Server{Handler: echo})
 	for _, c := range []struct{ what, hello, answer string }{
@@ -157,7 +157,7 @@ func TestRawFaults(t *testing.T) {
 	}
 }
 
-// The client side refuses answers that make no sense, and says what the refusal was.
+// The client rejects invalid handshake replies, and reports the reason of a server's refusal.
 func TestRawClientHandshake(t *testing.T) {
 	for answer, want := range map[string]string{
 		"\x7f\x10\x00\x00": "serializer unsupported",
@@ -181,8 +181,8 @@ func TestRawClientHandshake(t *testing.T) {
 	}
 }
 
-// Every length that a client may announce is kept to the byte, in both directions: what is longer is
-// not sent, and what comes longer than announced ends the connection.
+// Each maximum length that a client can announce is enforced exactly, in both directions. A longer message is
+// not sent, and receiving one ends the connection.
 func TestRawLengths(t *testing.T) {
 	for code := byte(rawMinPeerLength); code <= 15; code++ {
 		n := 1 << (9 + code)
@@ -225,7 +225,7 @@ func TestRawLengths(t *testing.T) {
 	}
 }
 
-// The bit for 16 MiB exactly means nothing together with any other length.
+// The extra length bit is valid only for a length of exactly 16 MiB.
 func TestRawExtraBit(t *testing.T) {
 	f := newRawFraming(15, 15)
 	var h frame

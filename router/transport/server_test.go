@@ -74,7 +74,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// Whoever does not finish a handshake is dropped in time and does not hold up others.
+// A client that does not finish its handshake is dropped at the timeout, and does not delay other clients.
 func TestHalfHandshakes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		s := &Server{Handler: echo, Config: Config{HandshakeTimeout: 200 * time.Millisecond}}
@@ -123,7 +123,7 @@ func TestSlowBytes(t *testing.T) {
 	})
 }
 
-// A header that promises sixteen megabytes costs nothing until they come.
+// A frame header that announces 16 MiB does not allocate that memory before the data arrives.
 func TestBufferGrowsWithWhatArrives(t *testing.T) {
 	const total = 16 << 20
 	var in inbound
@@ -148,8 +148,7 @@ func TestBufferGrowsWithWhatArrives(t *testing.T) {
 	}
 }
 
-// One more than MaxConnections is refused in the words of its transport, and a place that
-// becomes free is given away again.
+// A connection beyond MaxConnections is refused with its transport's own error. Closing a connection frees its place.
 func TestMaxConnections(t *testing.T) {
 	s := &Server{Handler: echo, Config: Config{MaxConnections: 1}}
 	address := startServer(t, s)
@@ -177,7 +176,7 @@ func TestMaxConnections(t *testing.T) {
 	}
 }
 
-// What was sent before Close arrives, then the connection ends on both sides.
+// Messages sent before Close arrive, and then the connection ends on both sides.
 func TestCloseFlushes(t *testing.T) {
 	forEach(t, func(t *testing.T, scheme string, f wamp.Format) {
 		address, conns := accepted(t, &Server{})
@@ -207,7 +206,7 @@ func TestCloseFlushes(t *testing.T) {
 	})
 }
 
-// Shutdown closes what is open, at the latest when its context ends.
+// Shutdown closes all open connections, at the latest when its context ends.
 func TestShutdown(t *testing.T) {
 	started, stuck := make(chan struct{}), make(chan struct{})
 	s := &Server{Handler: func(c Conn) {
@@ -246,7 +245,7 @@ func TestShutdown(t *testing.T) {
 	}
 }
 
-// A peer that vanishes without a word ends the session.
+// The session ends when its peer disconnects without a closing handshake.
 func TestPeerVanishes(t *testing.T) {
 	address, _, failed := reads(t, &Server{})
 	nc := rawPeer(t, address)

@@ -11,8 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Both transports work on a Unix socket, in the clear whatever the port does, and the file is gone
-// afterwards.
+// Both transports work on a Unix socket, without TLS even if the TCP port uses it. The socket file is removed afterwards.
 func TestUnixSocket(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "router.sock")
 	ln, err := ListenUnix(path, 0o620)
@@ -28,7 +27,7 @@ func TestUnixSocket(t *testing.T) {
 		infos <- c.Info()
 		echo(c)
 	}}
-	startServer(t, s) // the port beside it
+	startServer(t, s) // also serve the TCP port
 	served := make(chan error, 1)
 	go func() { served <- s.Serve(ln) }()
 	for _, url := range []string{"unix://" + path, "ws+unix://" + path, "unix://" + path} {
@@ -46,8 +45,7 @@ func TestUnixSocket(t *testing.T) {
 	}
 }
 
-// A file that a killed router left is replaced; a socket that is in use and a file that is none are
-// not.
+// ListenUnix replaces the stale socket file of a killed router. It does not replace a socket in use, or a file that is no socket.
 func TestUnixSocketFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "router.sock")
@@ -64,7 +62,7 @@ func TestUnixSocketFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Somebody else takes the place: closing must leave that file alone.
+	// Another file replaces the socket. Close must not remove that file.
 	other := filepath.Join(dir, "other")
 	if err := os.WriteFile(other, nil, 0o600); err != nil {
 		t.Fatal(err)

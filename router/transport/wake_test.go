@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Whoever wakes the goroutine that reads interrupts no message.
+// Waking the reading goroutine in the middle of a message does not damage the message.
 func TestWake(t *testing.T) {
 	read := make(chan string, 10)
 	address, conns := accepted(t, &Server{})

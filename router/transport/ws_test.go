@@ -46,7 +46,7 @@ func upgraded(t testing.TB, address, subprotocol string) net.Conn {
 	return nc
 }
 
-// masked is a frame as a client sends it.
+// masked returns a masked WebSocket frame, as a client sends it.
 func masked(first byte, payload string) string {
 	w := wsFraming{client: true}
 	b := append(make([]byte, w.headerSize(len(payload))), payload...)
@@ -55,7 +55,7 @@ func masked(first byte, payload string) string {
 	return string(b)
 }
 
-// The port answers HTTP in words, and upgrades where it is asked properly.
+// The port upgrades valid WebSocket requests, and answers other HTTP requests with an explanatory error.
 func TestHTTP(t *testing.T) {
 	address := startServer(t, &Server{Handler: echo})
 	for _, c := range []struct {
@@ -122,7 +122,7 @@ func TestWebSocketFragments(t *testing.T) {
 	expect(t, nc, "\x8a\x04ping")
 }
 
-// What RFC 6455 forbids closes the connection with the code that it names.
+// A violation of RFC 6455 closes the connection with the close code that the RFC specifies.
 func TestWebSocketFaults(t *testing.T) {
 	unmasked := masked(0x81, "")
 	for what, c := range map[string]struct {
@@ -166,7 +166,7 @@ func TestWebSocketFaults(t *testing.T) {
 	}
 }
 
-// After a fault the session can still say why before it closes.
+// After a read error, the session can still send the reason before it closes.
 func TestSendAfterReadError(t *testing.T) {
 	address := startServer(t, &Server{Handler: func(c Conn) {
 		if _, err := c.ReadMessage(); err == nil {
@@ -177,7 +177,7 @@ func TestSendAfterReadError(t *testing.T) {
 		}
 	}})
 	nc := upgraded(t, address, "wamp.2.json")
-	// Much unread input behind the fault: its reset must not overtake the ABORT.
+	// Much unread input follows the fault. The TCP reset that it causes must not overtake the ABORT.
 	write(t, nc, "\x81\x02[]"+strings.Repeat("x", 100_000))
 	expect(t, nc, "\x81\x26"+`[3,{},"wamp.error.protocol_violation"]`)
 	expect(t, nc, "\x88")

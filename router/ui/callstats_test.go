@@ -9,7 +9,7 @@ import (
 
 var orders = Key{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.orders"}
 
-// counts returns what a router has counted: all calls took between 0.8 and 1 s.
+// counts returns a router's call statistics, in which all calls took between 0.8 and 1 s.
 func counts(calls, errors uint64, callees ...v1alpha1.RouterCalleeFigures) []v1alpha1.RouterProcedureFigures {
 	return []v1alpha1.RouterProcedureFigures{{
 		RouterProcedureLoad: v1alpha1.RouterProcedureLoad{Realm: orders.Realm, Match: orders.Match, URI: orders.URI},
@@ -21,7 +21,7 @@ func took(calls uint64) v1alpha1.RouterTimes {
 	return v1alpha1.RouterTimes{Count: calls, Buckets: map[int]int64{0: int64(calls)}}
 }
 
-// The figures are those of the last seconds, in the whole cluster.
+// The statistics cover the last statsPeriod, summed over all routers.
 func TestFiguresOfTheLastSeconds(t *testing.T) {
 	a, b := &peer{connected: true, load: map[Key]load{orders: {running: 3, waiting: 2}}}, &peer{connected: true}
 	h := &hub{peers: map[string]*peer{"a": a, "b": b}}
@@ -43,7 +43,7 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 		t.Errorf("%d readings are kept", kept)
 	}
 
-	// The count of a began anew, and b is lost.
+	// The counters of router a have restarted, and router b is disconnected.
 	b.connected = false
 	at := began.Add(20 * statsPollInterval)
 	a.addSamples(at, counts(4, 0), false)
@@ -55,14 +55,14 @@ func TestFiguresOfTheLastSeconds(t *testing.T) {
 		t.Errorf("after the second reading: %+v", f)
 	}
 
-	// What is on no screen is forgotten.
+	// Samples of procedures that no page shows are dropped.
 	a.addSamples(at.Add(statsPollInterval+2*statsPeriod), nil, false)
 	if len(a.statsSamples) != 0 {
 		t.Errorf("%+v", a.statsSamples)
 	}
 }
 
-// The calls that a callee had before its figures were wanted do not count, and those of a new callee do.
+// Calls that a callee handled before polling began are not counted. All calls of a new callee are.
 func TestFiguresOfCallees(t *testing.T) {
 	callee := func(session, calls, errors, timeouts uint64) v1alpha1.RouterCalleeFigures {
 		return v1alpha1.RouterCalleeFigures{Session: session, Errors: errors, Timeouts: timeouts, Times: took(calls), Running: 1}
@@ -85,7 +85,7 @@ func TestFiguresOfCallees(t *testing.T) {
 	}
 }
 
-// Routers are asked for the figures of what is on a screen, and for those of callees where one procedure is shown.
+// Routers are polled only for visible procedures, and for callee statistics only if a page shows a single procedure.
 func TestOnlyTheScreenIsCounted(t *testing.T) {
 	mail := Key{Realm: "shop", Match: v1alpha1.MatchExact, URI: "com.shop.mail"}
 	h := &hub{pages: map[string]*page{

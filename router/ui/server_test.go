@@ -50,7 +50,7 @@ func get(t *testing.T, server *httptest.Server, method, path, body string, heade
 	return response.StatusCode, string(text)
 }
 
-// A name that leads to this address is one that another page may have bound to it.
+// Host names other than localhost are refused, because another site could point its name at this address (DNS rebinding).
 func TestHostNamesAreRefused(t *testing.T) {
 	server := serve(t, func(page http.Handler) http.Handler { return page })
 	for host, want := range map[string]int{
@@ -88,7 +88,7 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
-// Only who has the address gets anything, and the address that a browser is started with works once.
+// Only requests with the secret path are served. The one-time URL for starting a browser works once.
 func TestPrivate(t *testing.T) {
 	var private *Private
 	server := serve(t, func(page http.Handler) http.Handler {

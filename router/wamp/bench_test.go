@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// sampleCall is what the benchmarks route: about 300 bytes, as a business call would be.
+// sampleCall returns the CALL that the benchmarks route. It has about 300 bytes, like a typical business call.
 func sampleCall(f Format) *Message {
 	return &Message{
 		Type: Call, Request: 7814135, URI: "com.example.billing.invoice.create",
@@ -38,7 +38,7 @@ func BenchmarkRoute(b *testing.B) {
 	}
 }
 
-// BenchmarkTranscode is the price of a caller and a callee that speak differently.
+// BenchmarkTranscode measures the conversion between a caller and a callee with different serializations.
 func BenchmarkTranscode(b *testing.B) {
 	for _, from := range Formats {
 		for _, to := range Formats {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// What is not a message is refused with a sentence that names the fault.
+// An invalid message is refused with an error that names the fault.
 func TestDecodeRefuses(t *testing.T) {
 	for _, c := range []struct {
 		format Format
@@ -150,7 +150,7 @@ func TestDecodeDepth(t *testing.T) {
 	}
 }
 
-// Encodings that clients in the field use for the same thing are all understood.
+// Decode accepts the alternative encodings that real clients use.
 func TestDecodeAccepts(t *testing.T) {
 	for _, c := range []struct {
 		what   string

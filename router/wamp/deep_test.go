@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// nested is n levels of what opens a container (or a tag, in CBOR), around one value.
+// nested returns inner wrapped in n levels of a container or a CBOR tag.
 func nested(open, inner, end string, n int) []byte {
 	return []byte(strings.Repeat(open, n) + inner + strings.Repeat(end, n))
 }
@@ -68,9 +68,9 @@ var readers = map[string]func(v Value) error{
 	},
 }
 
-// How deep the stack gets is for MaxDepth to say, and not for who sends a message.
+// MaxDepth bounds the stack that readers use, however deeply a sender nests a value.
 func TestDeepValuesTakeNoStack(t *testing.T) {
-	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // to go beyond it ends the process
+	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // exceeding this limit crashes the process
 	const levels = 1_000_000
 	for _, c := range containers {
 		for inner, raw := range map[string][]byte{
@@ -95,11 +95,11 @@ func TestDeepValuesTakeNoStack(t *testing.T) {
 	}
 }
 
-// What one serialization can say at MaxDepth, the others can say too; one level more is refused by all.
+// A value of MaxDepth levels converts between all serializations. All of them refuse one more level.
 func TestMaxDepthIsTheSameEverywhere(t *testing.T) {
 	for _, c := range containers {
 		if c.name == "CBOR tags" {
-			continue // the libraries drop them
+			continue // the libraries drop tags
 		}
 		for _, levels := range []int{MaxDepth, MaxDepth + 1} {
 			v := Value{Format: c.format, Raw: nested(c.open, c.inner, c.end, levels)}
@@ -125,7 +125,7 @@ func TestMaxDepthIsTheSameEverywhere(t *testing.T) {
 	}
 }
 
-// Strings as long as a message are read where they lie.
+// Long strings are read in place, without a copy.
 func TestLongStringsAreNotCopied(t *testing.T) {
 	long := strings.Repeat("ü", 1<<20)
 	for _, f := range Formats {

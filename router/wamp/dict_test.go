@@ -56,7 +56,7 @@ func TestDictGetters(t *testing.T) {
 	}
 }
 
-// A value of another type, or none, is never taken for a default that was asked for.
+// A getter reports false for a missing value, and for a value of another type.
 func TestDictGettersRefuse(t *testing.T) {
 	for _, f := range Formats {
 		d := MustDict(f, map[string]any{"a": "x", "n": -1, "h": 0.5, "l": []any{}, "m": map[string]any{}})
@@ -116,7 +116,7 @@ func TestDictAllDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// A broken dictionary ends the walk: no panic, no endless loop.
+// Iterating over a malformed dictionary ends without a panic or an endless loop.
 func TestDictBroken(t *testing.T) {
 	for _, d := range []Dict{{JSON, []byte(`{"a":`)}, {JSON, []byte(`[]`)}, {MessagePack, []byte{0x82, 0xa1}}, {CBOR, []byte{0xbf}}, {7, []byte("{}")}} {
 		for range d.All() {

@@ -43,7 +43,7 @@ var messages = []struct {
 	{`[70,6131533,{},[30],{}]`, Message{Type: Yield, Request: 6131533, Payload: Payload{JSON, []byte(`[30]`), []byte(`{}`)}}},
 }
 
-// same compares messages by what they say, not by how it is encoded.
+// same checks that two messages have the same content, regardless of their encoding.
 func same(t *testing.T, got, want *Message) {
 	t.Helper()
 	g, w := *got, *want
@@ -63,7 +63,7 @@ func same(t *testing.T, got, want *Message) {
 	}
 }
 
-// Every message is read as the WAMP text writes it, and written back byte for byte.
+// Every message is decoded from the JSON form in the WAMP specification, and encoded again byte for byte.
 func TestMessagesInJSON(t *testing.T) {
 	for _, c := range messages {
 		var m Message
@@ -116,7 +116,7 @@ func TestMessagesAreComplete(t *testing.T) {
 	}
 }
 
-// What Decode returns aliases the frame: nothing is copied on the hot path.
+// The message that Decode returns refers to the frame's bytes, so that the hot path copies nothing.
 func TestDecodeDoesNotAllocate(t *testing.T) {
 	for _, f := range Formats {
 		frame := Append(nil, f, sampleCall(f))

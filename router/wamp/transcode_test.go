@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// encoded reads hexadecimal after "x:", for the binary serializations.
+// encoded returns the bytes of s. After the prefix "x:", s is read as hexadecimal.
 func encoded(s string) []byte {
 	if rest, ok := strings.CutPrefix(s, "x:"); ok {
 		b, err := hex.DecodeString(strings.ReplaceAll(rest, " ", ""))
@@ -25,7 +25,7 @@ func encoded(s string) []byte {
 	return []byte(s)
 }
 
-// What each kind of value is in the other serializations: the table of docs/wamp.md.
+// Each kind of value converts between serializations as the table in docs/wamp.md says.
 func TestValuesBetweenSerializations(t *testing.T) {
 	digits := strings.Repeat("7", maxDigits+1)
 	for _, c := range []struct {
@@ -120,8 +120,8 @@ func TestValuesBetweenSerializations(t *testing.T) {
 	}
 }
 
-// Encoders write values that their serialization has no place for; no session ends because of them, and no
-// reader gets what it cannot read.
+// Decode repairs values that some encoders write although their serialization forbids them, such as NaN in JSON. The session stays
+// open, and receivers get valid data.
 func TestDecodeMends(t *testing.T) {
 	for _, c := range []struct {
 		what   string
@@ -176,7 +176,7 @@ func TestDecodeMends(t *testing.T) {
 	}
 }
 
-// wild draws values of one of the binary serializations with all that JSON lacks.
+// wild generates values of a binary serialization, including all kinds that JSON lacks.
 func wild(f Format) *rapid.Generator[[]byte] {
 	leaves := map[Format][]string{
 		MessagePack: {"00", "ff", "c0", "c3", "d40000", "d6ff6553f100", "d4ffff", "cb7ff8000000000000", "ca3dcccccd", "c402ffff", "d50701ff", "a161", "a131", "a1ff", "cfffffffffffffffff", "d38000000000000000", "c70cff000000000000010000000000"},
@@ -201,8 +201,7 @@ func wild(f Format) *rapid.Generator[[]byte] {
 	return tree(3)
 }
 
-// Whatever a binary serialization can say has a form in the others, which any reader of them takes and which
-// stays what it is on the way back.
+// Every value of a binary serialization converts to a well-formed value in the others. Its JSON form survives a round trip.
 func TestEveryValueHasAForm(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from := rapid.SampledFrom([]Format{MessagePack, CBOR}).Draw(t, "from")
@@ -232,7 +231,7 @@ func TestEveryValueHasAForm(t *testing.T) {
 	})
 }
 
-// A map as a key of a map as a key … must not grow with each level.
+// Maps nested as keys of maps convert to JSON without growing exponentially with their depth.
 func TestKeysInKeysStaySmall(t *testing.T) {
 	for f, open := range map[Format]string{MessagePack: "\x81", CBOR: "\xa1"} {
 		raw := []byte(strings.Repeat(open, MaxDepth-1) + "\x01" + strings.Repeat("\x02", MaxDepth-1))
@@ -243,7 +242,7 @@ func TestKeysInKeysStaySmall(t *testing.T) {
 	}
 }
 
-// Large maps find their repeated keys in another way than small ones.
+// Repeated keys are dropped in both small and large maps, which use different algorithms to find them.
 func TestRepeatedKeys(t *testing.T) {
 	for _, n := range []int{2, maxPairwiseEntries, maxPairwiseEntries + 1, 1000} {
 		in := MustDict(MessagePack, map[string]any{"a": 1}).Raw[1:]
@@ -257,7 +256,7 @@ func TestRepeatedKeys(t *testing.T) {
 	}
 }
 
-// Go values are read from what other clients write, too.
+// Value.Any also decodes CBOR that only other clients write, such as tags and keys that are not strings.
 func TestGoValuesOfForeignValues(t *testing.T) {
 	v, err := Value{Format: CBOR, Raw: encoded("x:a6 01c11a6553f100 8101c48221193039 6161f7 6162f97e00 41ff4101 6163d9ffff01")}.Any()
 	if err != nil {

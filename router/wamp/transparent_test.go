@@ -2,8 +2,7 @@ package wamp
 
 import "testing"
 
-// Bytes in place of the arguments are a payload where the options say so, and keep their meaning in other
-// serializations.
+// With enc_algo, a binary payload may replace the arguments. It survives conversion to other serializations.
 func TestTransparentPayload(t *testing.T) {
 	frame := []byte(`[16,1,{"enc_algo":"mqtt"},"com.x","\u0000AAH/"]`)
 	for _, f := range Formats {
@@ -31,7 +30,7 @@ func TestTransparentPayload(t *testing.T) {
 	}
 }
 
-// The arguments of ABORT say more about its reason.
+// ABORT may carry arguments that explain its reason.
 func TestAbortWithArguments(t *testing.T) {
 	var m Message
 	if err := Decode(JSON, []byte(`[3,{"message":"no"},"com.x",["why"],{"more":1}]`), &m); err != nil || string(m.Payload.Args) != `["why"]` {

@@ -50,7 +50,7 @@ func TestURIs(t *testing.T) {
 	}
 }
 
-// What is wrong with a URI is said in one short line that cannot play tricks on who reads it.
+// The error for an invalid URI is one short line, with unprintable characters escaped.
 func TestSentencesAboutURIs(t *testing.T) {
 	limits := URILimits{Length: 12_000, Components: 10}
 	long := strings.Repeat("ü", 100)
@@ -90,7 +90,7 @@ func TestSentencesAboutURIs(t *testing.T) {
 	}
 }
 
-// A URI is looked at once, whatever is in it: nothing is allocated for a good one.
+// Checking a valid URI allocates nothing, even if it is long or not ASCII.
 func TestCheckOfURIsAllocatesNothing(t *testing.T) {
 	limits := URILimits{Length: 1 << 20, Components: 1 << 20}
 	for _, part := range []string{"com.example.", "über.", "\ufffd."} {
@@ -119,7 +119,7 @@ func TestMatchNames(t *testing.T) {
 	}
 }
 
-// Ids are within the bounds of the WAMP text, and large ones do occur.
+// Ids stay within the bounds of the WAMP specification, and large ones do occur.
 func TestIDs(t *testing.T) {
 	var large bool
 	for range 1000 {

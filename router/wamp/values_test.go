@@ -50,7 +50,7 @@ func TestValuesKeepTheirMeaning(t *testing.T) {
 	}
 }
 
-// The forms on the wire that only one serialization has, and what they become.
+// Values that exist in only one serialization are converted to the expected forms.
 func TestForeignValues(t *testing.T) {
 	for _, c := range []struct {
 		format Format
@@ -136,7 +136,7 @@ func anyValue() *rapid.Generator[any] {
 	return tree(3)
 }
 
-// Whatever tree goes into a message comes out of it in any other serialization.
+// Any tree of values survives conversion to any other serialization.
 func TestRoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		args := []any{anyValue().Draw(t, "value")}
@@ -157,7 +157,7 @@ func TestRoundTrips(t *testing.T) {
 	})
 }
 
-// Our own stepping over values agrees with the libraries about what is well-formed.
+// skip agrees with the serialization libraries on which input is well-formed.
 func TestSkipAgreesWithLibraries(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := rapid.SampledFrom([]Format{JSON, CBOR}).Draw(t, "f")

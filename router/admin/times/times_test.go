@@ -9,7 +9,7 @@ import (
 
 func TestQuantiles(t *testing.T) {
 	before := v1alpha1.RouterTimes{Count: 10, Short: 5, Seconds: 5, Buckets: map[int]int64{0: 5}}
-	// 50 short ones, 40 of up to 1 s, and 10 of up to 2 s.
+	// Since before, there were 50 short calls, 40 of up to 1 s, and 10 of up to 2 s.
 	now := v1alpha1.RouterTimes{Count: 110, Short: 55, Seconds: 70, Buckets: map[int]int64{0: 45, 4: 10}}
 	recent := Since(now, before)
 	if recent.Count != 100 || recent.Short != 50 || recent.Buckets[0] != 40 {

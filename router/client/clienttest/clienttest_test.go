@@ -206,7 +206,7 @@ func TestRefusedArgumentsAreLoggedAtABoundedRate(t *testing.T) {
 	}
 }
 
-// More events arrive than a subscription queues.
+// A loop that falls behind by more events than its subscription queues reads the rest from the history, in order.
 func TestSlowLoopCatchesUpFromTheHistory(t *testing.T) {
 	const events = 1<<16 + 100
 	synctest.Test(t, func(t *testing.T) {

@@ -87,7 +87,7 @@ func echo[T any]() client.Handler {
 	return client.Func(func(_ context.Context, _ *client.Invocation, value T) (T, error) { return value, nil })
 }
 
-// expectTrue checks that a description allows the values and the handler's answers to them, and refuses other requests.
+// expectTrue checks that the description of an echo procedure accepts the values and their results, and rejects the wrong requests.
 func expectTrue[T any](t *testing.T, values []T, wrong ...string) {
 	t.Helper()
 	service := newService()

@@ -75,7 +75,7 @@ func generateBondyPart(rnd *rand.Rand, groups, grantees []string) bondyPart {
 	return p
 }
 
-// bondyHeir is a realm with its prototype. It decides as Bondy's modules bondy_rbac and bondy_rbac_source do.
+// bondyHeir is a realm with its prototype. It models the decisions of Bondy's modules bondy_rbac and bondy_rbac_source.
 type bondyHeir struct{ own, prototype bondyPart }
 
 func generateBondyHeir(rnd *rand.Rand) bondyHeir {

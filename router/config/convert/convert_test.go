@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// converted converts a text, with one environment variable.
+// converted converts a configuration and parses the result. SHOP_SECRET is the only environment variable.
 func converted(t *testing.T, text string) (*Result, *config.Documents) {
 	t.Helper()
 	result, err := Convert(Input{Name: "config.json", Content: []byte(text), LookupEnv: func(name string) (string, bool) {
@@ -30,13 +30,13 @@ func converted(t *testing.T, text string) (*Result, *config.Documents) {
 	return result, docs
 }
 
-// node returns a node of Crossbar.io with a realm shop.
+// node returns a Crossbar.io configuration with the realm "shop".
 func node(roles, transports, more string) string {
 	return `{"version": 2, "workers": [{"type": "router", "realms": [{"name": "shop", "roles": [` + roles + `]}],
 		"transports": [` + transports + `]` + more + `}]}`
 }
 
-// web returns a transport with an authentication.
+// web returns a Crossbar.io web transport whose WebSocket path has the given auth section.
 func web(auth string) string {
 	return `{"type": "web", "endpoint": {"type": "tcp", "port": 8080}, "paths": {"ws": {"type": "websocket", "auth": ` + auth + `}}}`
 }
@@ -159,7 +159,7 @@ func TestCrossbar(t *testing.T) {
 	}
 }
 
-// Files have the same meaning however they are saved.
+// A file gives the same result in each text encoding.
 func TestEncodings(t *testing.T) {
 	plain := node(`{"name": "user", "permissions": [{"uri": "com.shop.é", "call": true}]}`, web(`{"anonymous": {"role": "user"}}`), "")
 	want, _ := converted(t, plain)
@@ -243,7 +243,7 @@ func TestSecretsStayInTheSecret(t *testing.T) {
 	}
 }
 
-// No input makes the command fail otherwise than with an error.
+// No input makes the conversion panic.
 func FuzzConvert(f *testing.F) {
 	f.Add([]byte(node(`{"name": "user", "permissions": [{"uri": "*", "call": true}]}`, web(`{"ticket": {"type": "dynamic", "authenticator": "a.b", "authenticator-realm": "c"},
 		"wampcra": {"type": "static", "users": {"ann": {"secret": "two", "role": "user"}}}, "anonymous": {"role": "user"}}`), `, "components": [{"realm": "shop", "role": "user"}]`)))

@@ -15,14 +15,14 @@ import (
 
 type object = map[string]any
 
-// model is a generated configuration that decides as its router does.
+// model is a generated configuration that can predict the access decisions of its original router.
 type model interface {
 	configuration() any
-	// allows reports whether the source allows a request. The realm has its name in the result.
+	// allows reports whether the original router allows a request. realm is the realm's name after the conversion.
 	allows(c visitor, realm, action, uri string) bool
 }
 
-// visitor is a client with what it has.
+// visitor is a client with its location and credentials.
 type visitor struct {
 	outside        bool   // neither on the router's machine nor in its private network
 	authority      string // of its certificate

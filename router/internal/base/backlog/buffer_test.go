@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// What is taken is what was appended, in order, whatever the sizes of frames, also when a frame
-// is longer than was said, and when some of it is put back.
+// A buffer returns frames in the order in which they were appended, for any sizes. That also holds if a frame is longer than
+// announced, or if data is put back.
 func TestBufferKeepsOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	var b Buffer

@@ -2,5 +2,5 @@
 
 package backlog
 
-// raceEnabled: under the race detector pools drop what is put into them, now and then.
+// raceEnabled is true under the race detector, which makes pools drop some items.
 const raceEnabled = true

@@ -108,7 +108,7 @@ func TestWaiterThatGivesUpHoldsUpNobody(t *testing.T) {
 			}
 		}()
 		synctest.Wait()
-		// This one finds room at once and must not queue behind the first.
+		// This request fits at once, and must not queue behind the waiting one.
 		if b.Take(50) != nil {
 			t.Error("there was room")
 		}
@@ -120,7 +120,7 @@ func TestWaiterThatGivesUpHoldsUpNobody(t *testing.T) {
 	})
 }
 
-// Whoever waits gets its share in the end, and nothing is lost, whatever the order of events.
+// Under concurrent use, every Acquire eventually succeeds and no bytes leak.
 func TestNobodyWaitsForEver(t *testing.T) {
 	router := New(1000, nil)
 	var all sync.WaitGroup

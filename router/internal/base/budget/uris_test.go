@@ -23,7 +23,7 @@ func TestURIsOfASession(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if err := share.Take(3000); err != nil { // beyond the part that is there in any case
+	if err := share.Take(3000); err != nil { // beyond the guaranteed part
 		t.Error(err)
 	}
 	router.Force(35_000)

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// stuckSession has a call that is never answered, and one registration. That has one invocation until busyUntil.
+// stuckSession has a call that is never answered, and one registration with one invocation that is open until busyUntil.
 type stuckSession struct {
 	now, busyUntil time.Time
 	// pausedAt is zero while the registration is not paused.
@@ -36,7 +36,7 @@ func (s *stuckSession) Pause(_ wamp.ID, paused bool) {
 
 func (*stuckSession) Hold(bool) {}
 
-// An attempt that runs into the last one would keep an idle callee from its calls for the sum of both.
+// A pause must not run into the final attempt, or an idle callee would get no calls for the duration of both attempts.
 func TestIdleCalleeIsNeverPausedForTwoAttemptsInARow(t *testing.T) {
 	const (
 		drainTimeout = 20 * time.Second

@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(looptest.Main{M: m}) }
 
-// patience bounds waits for what has to happen.
+// patience is the longest wait for an expected event.
 const patience = time.Minute
 
 func must(t *testing.T, err error) {
@@ -74,7 +74,7 @@ func connect(t *testing.T, l *eventloop.Loop) (c *eventloop.Conn, peer *net.TCPC
 	return c, peer
 }
 
-// echo writes its input back, after it has called before.
+// echo calls its function before, and then writes its input back.
 type echo struct {
 	conn   *eventloop.Conn
 	via    backlog.Via

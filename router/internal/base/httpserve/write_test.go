@@ -22,7 +22,7 @@ func (l once) Accept() (net.Conn, error) {
 func (l once) Close() error   { return nil }
 func (l once) Addr() net.Addr { return &net.TCPAddr{} }
 
-// A client may take as long as it wants, if it reads.
+// WriteAll completes for a slow client that keeps reading, and fails for a client that stops.
 func TestSlowClient(t *testing.T) {
 	for name, c := range map[string]struct {
 		pause    time.Duration // after each 32 KiB

@@ -48,7 +48,7 @@ func TestTotals(t *testing.T) {
 	}
 }
 
-// A thousand calls that are always open add up to a thousand years in one.
+// The sum of durations does not overflow. A thousand calls that are always open add up to a thousand years within one year.
 func TestSumDoesNotOverflow(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	var h Histogram

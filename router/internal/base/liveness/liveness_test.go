@@ -13,7 +13,7 @@ import (
 
 const ms = time.Millisecond
 
-// A line returns the kernel's state at a time after the start of a test.
+// line simulates a network path. It returns the kernel's TCP state at a time after the start of the test.
 type line func(at time.Duration) socket.TCPState
 
 func idle(time.Duration) socket.TCPState {
@@ -206,7 +206,7 @@ func TestCalleeThatOnlyRenewsIsSampledLessOften(t *testing.T) {
 	})
 }
 
-// A frozen callee without a call is noticed a little later. The first call after it froze waits no longer for that.
+// A frozen callee without calls is detected slightly later. A call that arrives after the freeze does not wait for that extra time.
 func TestCalleeWithoutCallsIsPingedLessOften(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A ring holds what a map holds, whatever comes and goes.
+// A ring behaves like a map for any sequence of insertions and removals.
 func TestRingIsAMap(t *testing.T) {
 	seed := testrun.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -56,8 +56,7 @@ func TestRingIsAMap(t *testing.T) {
 	}
 }
 
-// Clients that draw ids at random, or from few values that all want the same slot, get what a map gives,
-// for a bounded number of slots and without looking at all values each time.
+// A ring behaves like a map with random, colliding or reused ids. Its size and its work per call stay bounded.
 func TestRingOfRandomIDs(t *testing.T) {
 	for name, draw := range map[string]func(*rand.Rand) uint64{
 		"random":            func(r *rand.Rand) uint64 { return 1 + r.Uint64N(1<<53) },
@@ -137,7 +136,7 @@ func TestStragglersDoNotGrowARing(t *testing.T) {
 	}
 }
 
-// A burst is not paid for with memory for ever.
+// An empty ring releases the memory of a burst.
 func TestEmptyRingLetsGoOfABurst(t *testing.T) {
 	var r Ring[uint64, int]
 	for id := uint64(1); id <= 10*maxIdleEntries; id++ {

@@ -55,8 +55,7 @@ func over(t *testing.T, networks []string, test func(t *testing.T, s *Socket, th
 	}
 }
 
-// What is written arrives whole and in order, also when the other side is slow and a write is
-// taken in parts.
+// Written data arrives complete and in order, also when a slow peer causes partial writes.
 func TestPartialWrites(t *testing.T) {
 	both(t, func(t *testing.T, s *Socket, there net.Conn) {
 		want := bytes.Repeat([]byte("0123456789abcde"), 1<<20)
@@ -74,7 +73,7 @@ func TestPartialWrites(t *testing.T) {
 	})
 }
 
-// A try takes what there is room for, and no more, and does not wait.
+// TryWrite writes as much as fits, and does not block.
 func TestTryWriteDoesNotWait(t *testing.T) {
 	both(t, func(t *testing.T, s *Socket, there net.Conn) {
 		chunk := make([]byte, 64<<10)
@@ -97,7 +96,7 @@ func TestTryWriteDoesNotWait(t *testing.T) {
 	})
 }
 
-// A read waits for what comes, and gives the end of the stream as net.Conn does.
+// Read blocks until data arrives, and reports the end of the stream as net.Conn does.
 func TestReadWaits(t *testing.T) {
 	both(t, func(t *testing.T, s *Socket, there net.Conn) {
 		go func() {
@@ -134,7 +133,7 @@ func TestDeadlines(t *testing.T) {
 	})
 }
 
-// Closing ends a read that waits, and everything after it fails.
+// Close ends a blocked read, and later operations fail.
 func TestClose(t *testing.T) {
 	both(t, func(t *testing.T, s *Socket, there net.Conn) {
 		failed := make(chan error)
@@ -159,7 +158,7 @@ func TestClose(t *testing.T) {
 	})
 }
 
-// What the other side did to the connection is told as by net.Conn.
+// A reset by the peer causes the same errors as with net.Conn.
 func TestReset(t *testing.T) {
 	over(t, []string{"tcp"}, func(t *testing.T, s *Socket, there net.Conn) {
 		tcp := there.(*net.TCPConn)

@@ -19,7 +19,7 @@ func guesserAt(t *testing.T, g *failedLogins, address, name string) loginSource 
 	return who
 }
 
-// guess is a log-in that takes no time by itself; it returns how long the client waited.
+// guess simulates a login that takes no time itself, and returns how long the client was delayed.
 func guess(ctx context.Context, g *failedLogins, who loginSource, right bool) time.Duration {
 	began := time.Now()
 	g.pause(ctx, who)
@@ -29,8 +29,8 @@ func guess(ctx context.Context, g *failedLogins, who loginSource, right bool) ti
 	return time.Since(began)
 }
 
-// Wrong log-ins are answered later and later, those of one name at one address; right ones are not, and
-// after a quiet while all is forgotten.
+// Failed logins of one authid from one address are answered with growing delays. Successful logins are not delayed, and the count
+// expires after failureTTL.
 func TestWrongLoginsSlowDown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -64,9 +64,8 @@ func TestWrongLoginsSlowDown(t *testing.T) {
 	})
 }
 
-// Many guesses at once do not hold up those who log in rightly by the same name from the same address,
-// but for a moment; without an attack 15,000 of them do not wait at all, although some client of theirs
-// keeps failing.
+// Concurrent wrong guesses delay correct logins with the same authid and address by at most challengePause. With fewer guessers,
+// 15,000 correct logins are not delayed at all.
 func TestRightLoginsDoNotWaitForWrongOnes(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -111,7 +110,7 @@ func TestRightLoginsDoNotWaitForWrongOnes(t *testing.T) {
 	}
 }
 
-// Clients cannot make the table grow, an address of IPv6 is one of a network, and Unix sockets do not count.
+// The table of failed logins is bounded. An IPv6 /64 counts as one address, and Unix sockets are not counted.
 func TestGuessersAreBounded(t *testing.T) {
 	t.Parallel()
 	g := newFailedLogins()

@@ -10,7 +10,7 @@ import (
 var (
 	actions = []string{"call", "register", "publish", "subscribe"}
 	uris    = []string{"a", "a.a", "a.a.a", "a.a.b", "a.ab", "a.b", "a.b.a", "b", "b.a", "b.a.b"}
-	// patterns are by match. Many have the text of a URI, which is where exact and pattern get confused.
+	// patterns holds the patterns for each match policy. Many have the text of a URI, to expose code that confuses the two.
 	patterns = map[string][]string{
 		"exact":    uris,
 		"prefix":   {"a", "a.", "a.a", "a.a.", "a.b", "b", "b.a"},
@@ -103,8 +103,8 @@ func matches(match, pattern, uri string) bool {
 	return pattern == uri
 }
 
-// allows reports whether a request may affect a URI: by the permissions for the URI, or without any by
-// the authorizer's answer to the request.
+// allows reports whether a request may affect a URI. The permissions decide if any matches the URI. Otherwise
+// the authorizer's answer to the request decides.
 func (m *model) allows(q question, uri string) bool {
 	values := []string{"a"}
 	if m.attribute != "tenant" { // only what every value allows

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Generated roles and authorizers give the decisions of the model by every way in, and again after both
-// were replaced. Every other seed has an attribute in its permissions, so that b and ab are other tenants.
+// For generated roles and authorizers, every access path gives the decisions of the model, also after both are replaced. Odd seeds use
+// an attribute in their permissions, so that b and ab are other tenants.
 func TestEveryWayInAgreesWithTheModel(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 12, 12, 12) {

@@ -83,7 +83,7 @@ func TestStreamsEndWithTheirAccess(t *testing.T) {
 	}
 }
 
-// At a limited rate, a batch of CloudEvents takes as long as a session that sends them.
+// Revoking access stops a running batch of CloudEvents. Under a rate limit, a batch lasts as long as a session that sends its events.
 func TestBatchEndsWithItsAccess(t *testing.T) {
 	t.Parallel()
 	const mayPublish = "permissions: [{uri: a.news, allow: [publish]}]"
@@ -178,7 +178,7 @@ func TestEligibleOptionsOfThruway(t *testing.T) {
 	})
 }
 
-// The role has an authorizer, but that has never allowed this call.
+// A progressive call ends when its permission is removed. The role has an authorizer, but that has never allowed this call.
 func TestProgressiveCallEndsWithItsPermission(t *testing.T) {
 	t.Parallel()
 	runSite(t, "permissions: [{uri: a.feed, allow: [call]}], "+withAuthorizer, func(t *testing.T, s *site) {
@@ -206,7 +206,8 @@ func TestClearedAnswersEndNoRegistration(t *testing.T) {
 	})
 }
 
-// A realm that is not declared needs no grant, so its callees at a replica that lags must be out of reach.
+// The authorizer in a removed realm is not called. An undeclared realm needs no grant, so its callees on a
+// lagging replica must be unreachable.
 func TestAuthorizerOfARemovedRealmIsNotAsked(t *testing.T) {
 	t.Parallel()
 	const lab = `apiVersion: wamp-operator.io/v1alpha1

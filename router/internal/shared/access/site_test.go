@@ -98,7 +98,7 @@ func (s *site) must(_ any, err error) {
 	}
 }
 
-// answer replaces the authorizer and clears its answers.
+// answer replaces the authorizer, and clears the routers' cache of its answers.
 func (s *site) answer(decide func(question) any) {
 	s.decide.Store(&decide)
 	s.must(s.backend.Publish("z.ask.clear", nil))

@@ -29,7 +29,7 @@ type pool struct {
 type worker struct {
 	Arbiter[string]
 	room int
-	// lacks is why it has no room.
+	// lacks is the reason that the callee gives when it has no room.
 	lacks Reason
 	// old reports that its router ignores the fields of tickets that 0.7.0 lacks.
 	old bool

@@ -9,7 +9,7 @@ import (
 func TestArbiterWeighsRoutersByTheirFlows(t *testing.T) {
 	for name, test := range map[string]struct {
 		flows, want []int
-		// arbiters share 1200 places, and room of them are free at a time.
+		// arbiters is the number of arbiters that share 1200 places. room is the number of places that are free at a time.
 		arbiters, room int
 	}{
 		"equal":                     {flows: []int{2, 2, 2}, want: []int{400, 400, 400}, arbiters: 1, room: 1},

@@ -55,7 +55,7 @@ func unlockCounters(m *testing.M) {
 // block identifies a basic block of the router.
 type block struct{ pkg, function, index uint64 }
 
-// work is how often each block ran.
+// work records how often each block ran.
 type work struct {
 	blocks map[block]uint64
 	// file has the same counters in the format of runtime/coverage.
@@ -98,7 +98,7 @@ func (w work) total() (sum uint64) {
 	return sum
 }
 
-// keepLeast lowers each counter to that of another measurement of the same operation.
+// keepLeast lowers each counter to the minimum of this and another measurement of the same operation.
 func (w *work) keepLeast(other work) {
 	w.allocated = min(w.allocated, other.allocated)
 	for block, runs := range w.blocks {
@@ -159,7 +159,7 @@ func visitCounters(file []byte, visit func(b block, runs uint64) uint64) ([]byte
 
 // location is where a block is in the source.
 type location struct {
-	// function is the name with that of its package, such as registry.CalleeList.withChanges.
+	// function is the qualified name, such as registry.CalleeList.withChanges.
 	function string
 	position string
 }

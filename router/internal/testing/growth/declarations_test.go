@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// logFactor is what n log n may add to linear growth.
+	// logFactor is the factor by which n log n may exceed linear growth.
 	logFactor = 2
 	// blockMargin and byteMargin cover products of small limits, and buffers that only the larger run needs.
 	blockMargin = 20_000
 	byteMargin  = 4 << 20
-	// manyObjects is the larger number of objects, and someObjects that of objects with a filled list.
+	// manyObjects is the number of objects in the larger run. someObjects is that number for objects with a filled list.
 	manyObjects = 1000
 	someObjects = 20
 )
@@ -57,7 +57,7 @@ func declarationCases(t *testing.T) (cases []declarationCase) {
 	add := func(name string, generate inputs) { cases = append(cases, declarationCase{name, generate}) }
 	for _, kind := range schematest.Kinds {
 		fillings := fillingsOf(t, kind)
-		many := kind != v1alpha1.KindWampCluster // routers have one
+		many := kind != v1alpha1.KindWampCluster // routers have only one WampCluster
 		for i, f := range fillings {
 			name := fmt.Sprint(kind, "/", f)
 			add(name, func(factor int) input {
@@ -69,7 +69,7 @@ func declarationCases(t *testing.T) (cases []declarationCase) {
 				add(name+" in many objects", func(factor int) input { return objects(f, manyObjects/scale*factor, 1) })
 			}
 			for _, other := range fillings[i+1:] {
-				// A list without a limit fills its object alone.
+				// A list without a limit fills its object by itself, so it is not paired.
 				if other.field.String() == f.field.String() || limitOf(f.field.Schema()) == 0 || limitOf(other.field.Schema()) == 0 {
 					continue
 				}
@@ -115,7 +115,7 @@ func (in *input) file() []byte {
 	return bytes.Join(parts, []byte("\n---\n"))
 }
 
-// cost is that of one phase.
+// cost is the work and the allocated bytes of one phase.
 type cost struct {
 	phase string
 	work  work
@@ -148,7 +148,7 @@ func checkGrowth(t *testing.T, small, large input) {
 	}
 }
 
-// costsOf returns the costs of all that a file causes in check, in the operator and in a router.
+// costsOf returns the cost of each phase that a file goes through: in the check command, in the operator and in a router.
 func costsOf(t *testing.T, file []byte) (costs []cost) {
 	measure := func(t *testing.T, phase string, f func()) {
 		var before, after runtime.MemStats

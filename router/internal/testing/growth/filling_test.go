@@ -12,13 +12,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// objectSize is how large an object can be, with some room for the rest of it.
+// objectSize is the maximum size of a Kubernetes object, minus some room for its other fields.
 const objectSize = 1000 << 10
 
 // filling is a way to fill a list or map of a CRD with distinct, valid elements.
 type filling struct {
 	field schematest.Field
-	// example is a valid document in which it can be filled, and element the element that is varied.
+	// example is a valid document that can hold the field. element is the template from which the elements are derived.
 	example schematest.Document
 	element any
 	vary    variation
@@ -29,7 +29,7 @@ type filling struct {
 
 func (f *filling) String() string { return f.field.String() + f.variant }
 
-// variation makes the ith distinct text from a valid one.
+// variation derives the i-th distinct text from a valid one.
 type variation func(text string, i int) string
 
 var variations = []variation{
@@ -39,7 +39,7 @@ var variations = []variation{
 	func(text string, _ int) string { return text },
 }
 
-// uriVariants are the variants of an element with the fields uri and match. Each ends with the text that makes it distinct.
+// uriVariants maps each match policy to a URI prefix, for elements with the fields uri and match. nth appends a distinct suffix.
 var uriVariants = map[string]string{"exact": "com.example.p", "prefix": "com.example.p", "wildcard": "com..p"}
 
 // nth returns an element with its identifying texts varied: its keys, or else its required fields.
@@ -93,7 +93,7 @@ func loads(d schematest.Document) bool {
 	return err == nil
 }
 
-// limitOf returns the limit of a list or map. It returns 0 if only the size of the object is one.
+// limitOf returns the maximum length of a list or map, or 0 if only the size of the object limits it.
 func limitOf(s *schemas.Schema) int {
 	switch {
 	case s.MaxItems != nil:
@@ -192,7 +192,7 @@ func both(outer, inner *filling, factor int) (schematest.Document, int) {
 	return nil, 0
 }
 
-// merged returns a document with the fields of the spec that it lacks taken from another one.
+// merged returns a copy of d whose missing spec fields are taken from other.
 func merged(d, other schematest.Document) schematest.Document {
 	d = schematest.Clone(d)
 	spec := schematest.Clone(other)["spec"].(map[string]any)

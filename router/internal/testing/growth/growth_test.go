@@ -19,9 +19,9 @@ var near = flag.Float64("growth.near", 0, "log the blocks that use more than thi
 // scale is how much larger the second run of a situation is.
 const scale = 10
 
-// attempts is how often a block must exceed its bound before an operation fails. Periodic work, such as a poll
-// of all queues, can fall into a measurement.
-// With keys, chance also decides how many calls move to or from a callee.
+// attempts is how often a block must exceed its bound before an operation fails. Periodic work, such as a poll of all queues,
+// can fall into a measurement. attemptsWithKeys is higher, because chance also decides how many keyed calls move to or from a
+// callee.
 const (
 	attempts         = 3
 	attemptsWithKeys = 5
@@ -38,7 +38,7 @@ type bound struct {
 var (
 	// constant allows log n. A search that visits half of the elements exceeds it.
 	constant = bound{"constant work", 2, func(size uint64) uint64 { return size / 5 }}
-	// linear allows n log n. Such a search for each element exceeds it.
+	// linear allows n log n. A linear search for each element exceeds it.
 	linear = bound{"n log n", 2 * scale, func(size uint64) uint64 { return size * max(50, size/10) }}
 )
 
@@ -199,7 +199,8 @@ func (r *result) check(t *testing.T, s situation) {
 			t.Errorf("%s exceeds %s: %s ran %d and %d times", at.function, r.boundOf(t, b).name, at.position, r.small.blocks[b], r.large.blocks[b])
 		}
 	}
-	// This keeps the exceptions current, and shows in each run that the counters detect a loop.
+	// An exception that is no longer needed fails the test. This keeps the exceptions current, and shows in each run that the
+	// counters detect a loop.
 	if r.exception.reason != "" && len(r.growing()) == 0 {
 		t.Errorf("the work does not grow; remove the exception %q", r.exception.reason)
 	}

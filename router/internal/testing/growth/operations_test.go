@@ -8,16 +8,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// operation is something that happens to a world.
+// operation is an event in a world whose work is measured.
 type operation struct {
 	name string
 	// needs reports whether the operation is possible in a world. Nil means always.
 	needs func(*world) bool
-	// bulk reports that it concerns all n elements, so its work may grow as n log n.
+	// bulk is true if the operation concerns all n elements, so its work may grow as n log n.
 	bulk bool
-	// once reports that the operation cannot be repeated.
+	// once is true if the operation cannot be repeated.
 	once bool
-	// prepare does what is not measured, and returns what is.
+	// prepare does the unmeasured setup, and returns the function to measure.
 	prepare func(*world) (event func())
 }
 
@@ -60,7 +60,7 @@ var operations = []operation{
 	{name: "all services are renamed", needs: hasFleet, bulk: true, prepare: prepareRenameAll},
 	{name: "all services are created", needs: hasFleet, bulk: true, prepare: prepareCreateAll},
 	{name: "router of the active instances is replaced", needs: hasFleetAndPeers, bulk: true, once: true, prepare: prepareRouterReplaced},
-	// The world cannot be used after this one.
+	// This operation must come last, because it leaves the world unusable.
 	{name: "router of the callees is lost", needs: hasPeers, bulk: true, once: true, prepare: prepareRouterLost},
 }
 
@@ -81,7 +81,7 @@ func prepareCall(w *world) func() {
 	return callAndAnswer
 }
 
-// prepareCancel cancels the call in the middle, which a search from either end has to look for.
+// prepareCancel cancels the call in the middle of the pending ones, so that a linear search from either end is detected.
 func prepareCancel(w *world) func() {
 	w.pending = append(w.pending, w.call(w.caller, nil))
 	middle := len(w.pending) / 2
@@ -118,7 +118,7 @@ func prepareCalleeLeaves(w *world) func() {
 	return func() { w.dropWorker(len(w.workers) - 1) }
 }
 
-// prepareOldestLeaves ends the callee that has its share of the calls. With failover it is the active one.
+// prepareOldestLeaves ends the oldest callee, which already has its share of the calls. With failover it is the active callee.
 func prepareOldestLeaves(w *world) func() {
 	return func() { w.dropWorker(0) }
 }
@@ -174,7 +174,7 @@ func prepareCancelAll(w *world) func() {
 	}
 }
 
-// prepareTimeoutOfAll replaces the calls by some with a timeout.
+// prepareTimeoutOfAll replaces the pending calls with calls that have a timeout. The event waits until all have timed out.
 func prepareTimeoutOfAll(w *world) func() {
 	w.replaceCaller()
 	for range w.calls {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// realmLoad is work at one router whose WampRealms have a size.
+// realmLoad is an event on one router whose WampRealms grow with a size.
 type realmLoad struct {
 	name string
 	// n is the smaller size.
@@ -20,7 +20,7 @@ type realmLoad struct {
 	limit bound
 	// documents returns the WampRealms for a size.
 	documents func(size int) string
-	// prepare does what is not measured, and returns what is.
+	// prepare does the unmeasured setup, and returns the function to measure.
 	prepare func(t *testing.T, c *routertest.Cluster, size int) (event func())
 }
 
@@ -34,7 +34,7 @@ var realmLoads = []realmLoad{
 
 const (
 	withAuthorizer = "authorizer: {procedure: app.authorize}, "
-	// mostPermissions is just below the number that a role may have.
+	// mostPermissions is just below the maximum number of permissions of a role.
 	mostPermissions = 120
 )
 
@@ -113,7 +113,7 @@ func manyRealms(fields string) func(size int) string {
 	}
 }
 
-// prepareReload joins each realm of manyRealms with two sessions. The event is a reload that adds a realm.
+// prepareReload opens two sessions in each realm of manyRealms. The event is a reload that adds a realm.
 func prepareReload(fields string) func(*testing.T, *routertest.Cluster, int) func() {
 	return func(t *testing.T, c *routertest.Cluster, size int) func() {
 		for i := range 2 * size {
@@ -143,8 +143,8 @@ func manyWildcards(first, fields string) func(size int) string {
 	}
 }
 
-// prepareMessages returns an event in which ann calls and publishes. The URIs alternate, so it is not enough to remember the
-// last one.
+// prepareMessages returns an event in which ann calls and publishes. The URIs alternate, so that a cache of the last URI cannot
+// hide the cost of matching.
 func prepareMessages(t *testing.T, c *routertest.Cluster, _ int) func() {
 	must := func(_ any, err error) {
 		t.Helper()

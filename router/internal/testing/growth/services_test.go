@@ -14,7 +14,7 @@ import (
 // proceduresOfService is the number of procedures that each of many services has.
 const proceduresOfService = 2
 
-// fleet is many WampServices beside the load, each with an active instance that holds its lease, and a standby.
+// fleet is a set of many WampServices in addition to the load. Each has a standby, and an active instance that holds its lease.
 type fleet struct {
 	w    *world
 	size int
@@ -22,17 +22,17 @@ type fleet struct {
 	perSession int
 	// generation is part of the names of the services.
 	generation int
-	// activeRouter has the active instances, and no session of the load.
+	// activeRouter is the router of the active instances. It has no session of the load.
 	activeRouter int
 	active       []*wamptest.Client
 	// leases counts the services whose job runs.
 	leases atomic.Int64
 }
 
-// services has many services, each with sessions of its own.
+// services returns a load with size services, each with its own sessions.
 func services(size int) load { return withFleet(size, 1) }
 
-// servicesOfTwoSessions has many services that two sessions serve. The standby is world.provider.
+// servicesOfTwoSessions returns a load with size services that two sessions serve. The standby is world.provider.
 func servicesOfTwoSessions(size int) load { return withFleet(size, size) }
 
 func withFleet(size, perSession int) load {
@@ -48,7 +48,7 @@ func withFleet(size, perSession int) load {
 	}}
 }
 
-// declare declares the first services under new names.
+// declare declares the first count services under new names.
 func (f *fleet) declare(count int) {
 	f.generation++
 	var documents strings.Builder

@@ -16,11 +16,11 @@ type situation struct {
 	// n is the smaller size.
 	n  int
 	at func(size int) load
-	// grows has the single events whose work grows with the size, each with the reason.
+	// grows lists the single events whose work may grow with the size, each with the reason.
 	grows exceptions
 }
 
-// The smaller sizes. A session takes longer to set up than a call or a registration.
+// These are the smaller sizes of the situations. A session takes longer to set up than a call or a registration.
 const (
 	sessions = 30
 	// entries is well above the 64 groups of failed calls that a router keeps, so that both sizes displace groups.
@@ -47,7 +47,7 @@ type exception struct {
 	reason string
 	// packages are the only ones in which the work may grow. Nil means all.
 	packages []string
-	// butNot are functions in these packages whose work must not grow.
+	// butNot lists functions in these packages whose work must still be constant.
 	butNot []string
 }
 
@@ -60,7 +60,7 @@ func (e exception) covers(function string) bool {
 // exceptions has the exceptions of a situation, by operation.
 type exceptions map[string]exception
 
-// and returns the exceptions with one more, for some operations.
+// and returns a copy of the exceptions in which added applies to the given operations.
 func (e exceptions) and(added exception, operations ...string) exceptions {
 	all := exceptions{}
 	maps.Copy(all, e)
@@ -156,10 +156,11 @@ var situations = []situation{
 	{"wildcard subscriptions", entries, beside(subscriptions("many..t%d", "wildcard")), nil},
 }
 
-// fewCallees is the number of callees where that is not the size.
+// fewCallees is the number of callees in situations that scale something else.
 const fewCallees = 3
 
-// callees has some calls for each callee. With calls, work that grows with the product of both is quadratic.
+// callees scales the number of callees, with callsPerCallee calls for each. With calls, work that grows with the product of
+// both numbers is quadratic.
 func callees(l load, callsPerCallee int) func(int) load {
 	return func(size int) load {
 		l.callees = size
@@ -176,7 +177,7 @@ func backlog(l load) func(int) load {
 	}
 }
 
-// held has calls that wait for the first callee.
+// held scales the number of calls that wait for the first callee.
 func held(l load) func(int) load {
 	l.fields += ", hold: 1m"
 	return func(size int) load {
@@ -185,7 +186,7 @@ func held(l load) func(int) load {
 	}
 }
 
-// behindFullConnection has calls that wait for a callee that does not read.
+// behindFullConnection returns a load of size calls that wait for a callee that does not read.
 func behindFullConnection(size int) load {
 	return load{fields: "invoke: first", calls: size, background: func(w *world) {
 		callee := w.cluster.Join(w.calleeRouter)
@@ -201,7 +202,7 @@ func behindFullConnection(size int) load {
 	}}
 }
 
-// waitingCallers has sessions that each have a waiting call.
+// waitingCallers returns a load of size sessions that each have a waiting call.
 func waitingCallers(size int) load {
 	return load{fields: roundRobin + oneAtATime, callees: fewCallees, background: func(w *world) {
 		w.restore()
@@ -215,7 +216,7 @@ func subscribers(size int) load {
 	return load{fields: roundRobin, callees: fewCallees, subscribers: size}
 }
 
-// beside returns a small load beside a background of the size.
+// beside keeps the load small, and scales only the background.
 func beside(background func(w *world, size int)) func(int) load {
 	return func(size int) load {
 		return load{fields: roundRobin, callees: fewCallees, background: func(w *world) { background(w, size) }}

@@ -30,10 +30,10 @@ var sizedRequests = []sizedRequest{
 	}},
 }
 
-// requestsOfASize is enough to outweigh what only the first request causes.
+// requestsOfASize is the number of measured requests. It is large enough to outweigh the one-time work of the first request.
 const requestsOfASize = 50
 
-// proportional allows work in proportion to the size of a request. Work for each pair of its parts exceeds it.
+// proportional allows work in proportion to the size of a request. Quadratic work exceeds it.
 var proportional = bound{"proportional work", 2 * scale, func(uint64) uint64 { return 10 * requestsOfASize }}
 
 func TestGrowthWithSize(t *testing.T) {

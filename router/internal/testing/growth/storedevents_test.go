@@ -44,7 +44,7 @@ func retainedByDevice(uri, match string) func(*world, int) (string, map[string]a
 	}
 }
 
-// retainedForOthers retains one event for everybody, and below the same prefix many that an option addresses to others.
+// retainedForOthers retains one event for all subscribers, and size events with the same prefix that option addresses to others.
 func retainedForOthers(option string) func(*world, int) (string, map[string]any) {
 	return func(w *world, size int) (string, map[string]any) {
 		w.publishWith("state.all", map[string]any{"retain": true})

@@ -24,27 +24,27 @@ const (
 
 	// hop is the delay of the network. It is short, so that little periodic work falls into a measurement.
 	hop = 10 * time.Microsecond
-	// settleTime is enough for the messages that follow from an event.
+	// settleTime is long enough for all messages that an event causes to arrive.
 	settleTime = 200 * hop
 )
 
-// load is what the routers carry while an operation runs.
+// load describes the callees, calls and subscribers that the routers have while an operation runs.
 type load struct {
 	// fields are those of the WampProcedure, and match is its match policy if that is not exact.
 	fields, match string
-	// callees have registered the procedure. They answer only when an operation makes them.
+	// callees is the number of callees of the procedure. They answer only when an operation tells them to.
 	callees int
-	// calls of the procedure are open or wait. They are those of one session.
+	// calls is the number of running or waiting calls of the procedure. One session makes all of them.
 	calls int
-	// keys reports that each call has a key of its own, and uris that it has a URI of its own.
+	// keys gives each call its own key, and uris gives it its own URI.
 	keys, uris bool
-	// failover reports that one callee is active.
+	// failover is true if only one callee is active.
 	failover bool
-	// named reports that each callee is an instance with a name.
+	// named is true if each callee is a named instance.
 	named bool
-	// service reports that fields are those of a WampService, which selects the procedure.
+	// service is true if fields belong to a WampService, which selects the procedure.
 	service bool
-	// subscribers have subscribed to the topic, beside the one that always has.
+	// subscribers is the number of subscribers of the topic, in addition to the permanent one.
 	subscribers int
 	// documents are further declarations.
 	documents string
@@ -52,8 +52,8 @@ type load struct {
 	background func(*world)
 }
 
-// world is a cluster with a load. On three routers, the callers, the owner of the procedure and the callees
-// each have their own.
+// world is a cluster with a load. With three routers, the callers, the owner of the procedure and the callees are each on a
+// different router.
 type world struct {
 	load
 	t       *testing.T
@@ -117,7 +117,7 @@ func runWorld(t *testing.T, routers int, l load, test func(*world)) {
 	})
 }
 
-// owner returns the router that owns the procedure. That is another one in each run.
+// owner returns the router that owns the procedure, which differs from run to run.
 func (w *world) owner() int {
 	match := registry.Exact
 	if w.match != "" {
@@ -136,9 +136,9 @@ func (w *world) owner() int {
 	return owner
 }
 
-// measure returns the work of an operation, with all that follows from it at once.
+// measure returns the work of an operation, including its immediate consequences.
 func (w *world) measure(op operation) work {
-	if op.once { // no second attempt can avoid the routers' periodic look at all procedures, so both sizes begin just after one
+	if op.once { // without a second attempt, both sizes must begin just after the routers' periodic scan of all procedures
 		time.Sleep(time.Until(time.Now().Truncate(view.SeriesStep).Add(view.SeriesStep)))
 	}
 	w.restore()
@@ -252,7 +252,7 @@ func (w *world) answerOldest() bool {
 	return false
 }
 
-// await waits until a call has ended in an error, or in a result if that is empty.
+// await waits until a call has ended, and checks that it failed with wantError, or succeeded if wantError is empty.
 func (w *world) await(c call, wantError string) {
 	w.t.Helper()
 	if m := wamptest.Receive(w.t, c.answer); m.URI != wantError {

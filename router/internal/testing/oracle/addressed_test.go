@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// maxCopies bounds the addressed calls that join the workloads of a plan.
+// maxCopies limits how many calls of a plan are copied as addressed calls.
 const maxCopies = 40
 
 // addAddressed adds calls that name their callee. Some are copies of calls of the plan. Others go to a procedure of their
@@ -38,8 +38,8 @@ func (p *plan) addAddressed() {
 	}
 }
 
-// addresseeOf returns the session that a call of a job names: the latest one of its program, which may have ended. It
-// returns nil if the call cannot be made.
+// addresseeOf returns the session that a job's call addresses: the latest session of the addressed program, which may have
+// ended. It returns nil if that program has had no session.
 func (s *session) addresseeOf(j *job) *session {
 	for _, other := range slices.Backward(s.run.sessions) {
 		if other.program == j.addressee {

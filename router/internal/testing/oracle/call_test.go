@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// Outcomes beside the errors of the router.
+	// These are the outcomes of a call other than the router's errors.
 	succeeded = judge.Succeeded
 	failed    = "app.error"
 
 	pieceEvery = 50 * ms
 )
 
-// call is what the clients saw of a job. A nested job is called once for each delivery of its parent.
+// call records what the clients saw of one call of a job. A nested job is called once for each delivery of its parent.
 type call struct {
 	*job
 	record      *judge.Call
 	id          int
 	from        *session
-	named       *session // the callee that it names, or nil
+	named       *session // the addressed callee, or nil
 	life        span     // from CALL to its answer
 	canceled    time.Duration
 	outcome     string
@@ -33,7 +33,7 @@ type call struct {
 	invocations []*invocation
 }
 
-// invocation lasts until the callee answers, is interrupted or leaves.
+// invocation is one delivery of a call. It lasts until the callee answers, is interrupted or leaves.
 type invocation struct {
 	*registration
 	seen    *judge.Invocation
@@ -231,7 +231,7 @@ func (inv *invocation) begin() {
 	}
 	inv.seen = r.rules.Invoked(inv.call.record, inv.record, r.now())
 	inv.open++
-	if inv.procedure.concurrency > 0 { // answers in transit may use up the rest
+	if inv.procedure.concurrency > 0 { // answers in transit may still occupy the callee's remaining room
 		inv.roomSince = r.now()
 	}
 	if inv.open == inv.procedure.concurrency {
@@ -261,7 +261,7 @@ func (inv *invocation) work() {
 	})
 }
 
-// maxResults ends the results of a stream that is never interrupted.
+// maxResults limits the results of a stream that is never interrupted.
 const maxResults = 120
 
 func (inv *invocation) progress() {
@@ -297,7 +297,7 @@ func (s *session) interrupted(m *wamp.Message) {
 	}
 }
 
-// end reports false if the invocation has ended before.
+// end records the end of the invocation. It returns false if the invocation had already ended.
 func (inv *invocation) end(answer string) bool {
 	r := inv.callee.run
 	if !inv.seen.End(r.now(), answer) {

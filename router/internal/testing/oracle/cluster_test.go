@@ -32,7 +32,7 @@ type routers interface {
 	Heal()
 }
 
-// virtualCluster is routers in this process, in virtual time.
+// virtualCluster runs routers in this process, in virtual time.
 type virtualCluster struct{ *routertest.Cluster }
 
 // Procedures returns the procedures that a replica lists.

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// counterSuffixes end the names of counters, including those of which a histogram consists.
+// counterSuffixes are the name suffixes of counters, including the counters of a histogram.
 var counterSuffixes = []string{"_total", "_bucket", "_count", "_sum"}
 
 func isCounter(series string) bool {

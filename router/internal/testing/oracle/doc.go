@@ -6,13 +6,13 @@
 // agree wherever the outcome does not depend on a race.
 //
 // TestNoSettingBreaksAGuarantee runs a smaller application once, with readers of an event history. Its seed also draws
-// settings that must not matter to the judge, such as the dialect. Each eight seeds cover all pairs of them.
+// settings that must not matter to the judge, such as the dialect. Each block of eight seeds covers all pairs of them.
 //
 // In both tests, programs mix serializations and compression, and some messages are too large for a link's reader to encode.
 // No counter may fall, and the gauges of calls and sessions have to return to 0.
 //
-// TestPoolUnderOverload generates pools with spec.queue instead, and offers them calls at a given rate whatever the
-// answers do. It judges how much of the capacity goes to successful calls, and whether modest callers are served.
+// TestPoolUnderOverload generates pools with spec.queue instead, and offers them calls at a given rate, regardless of
+// the answers. It judges how much of the capacity goes to successful calls, and whether modest callers are served.
 //
 // The seed decides the application and the faults. It does not decide the order of goroutines or the
 // owners of procedures, so a rare failure may need -count to appear again.

@@ -6,10 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// documents returns what the routers serve at the start.
+// documents returns the documents that the routers load at the start.
 func (p *plan) documents() string { return p.documentsWith(p.othersFirst) }
 
-// documentsWith returns the documents of the plan. others includes what its settings declare for other URIs.
+// documentsWith returns the documents of the plan. If others is true, they include the settings' declarations for other URIs.
 func (p *plan) documentsWith(others bool) string {
 	documents := p.realm(others)
 	for _, procedure := range p.procedures {
@@ -19,7 +19,7 @@ func (p *plan) documentsWith(others bool) string {
 		documents += authorizerDocuments
 	}
 	if others && p.has(otherDeclarations) {
-		// They come close to the URIs of the application, and would break its calls.
+		// These declarations nearly match the application's URIs, and would break its calls if they applied.
 		const harsh = "invoke: last, timeout: 1ms, concurrency: 1, idempotent: true"
 		documents += declaration("app.mixed0", harsh)
 		documents += declaration("app.mixed0xx", harsh+", match: prefix")
@@ -37,7 +37,7 @@ func declaration(uri, fields string) string {
 func (p *plan) realm(others bool) string {
 	realm := routertest.OpenRealm
 	if p.has(slowAuthorizer) {
-		realm = strings.Replace(realm, `uri: ""`, "uri: open.", 1) // it decides where no permission matches
+		realm = strings.Replace(realm, `uri: ""`, "uri: open.", 1) // the authorizer decides where no permission matches
 		realm += "      authorizer: {realm: " + authorizerRealm + ", procedure: " + authorizerURI + "}\n"
 	}
 	if p.has(crossbarDialect) {

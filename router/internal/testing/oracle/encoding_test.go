@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// addEncodingWork makes some programs use compression, and some messages so large that a link's reader leaves them to their
-// receivers. They are too few to fill a connection, which would change the outcomes of the workloads.
+// addEncodingWork makes some programs use compression, and some messages so large that a link's reader leaves their encoding to
+// the receivers. These messages are too few to fill a connection, which would change the outcomes of the workloads.
 func (p *plan) addEncodingWork() {
 	const size = backlog.MaxLinkEncodeBytes + 1000
 	g := &generator{rng: rand.New(rand.NewPCG(p.seed, 7))}

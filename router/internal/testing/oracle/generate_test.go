@@ -79,7 +79,7 @@ func (g *generator) program() *program {
 	return p
 }
 
-// procedure adds a procedure with random fields. Without callees, some services are chosen.
+// procedure adds a procedure with random fields. If no callees are given, it picks some of the services.
 func (g *generator) procedure(name string, callees ...*program) *procedure {
 	if callees == nil {
 		for _, i := range g.rng.Perm(len(g.services))[:1+g.rng.IntN(3)] {
@@ -153,7 +153,7 @@ func (g *generator) misbehave() {
 	}
 }
 
-// mixed is short bursts of calls with all options.
+// mixed adds short bursts of calls with all options.
 func (g *generator) mixed() {
 	p := g.procedure("mixed")
 	for range 15 {
@@ -173,7 +173,7 @@ func (g *generator) mixed() {
 	}
 }
 
-// nested is calls whose callees call further procedures, often their own.
+// nested adds calls whose callees call further procedures, often their own.
 func (g *generator) nested() {
 	chain := []*procedure{g.procedure("outer")}
 	if g.oneIn(2) {
@@ -189,7 +189,7 @@ func (g *generator) nested() {
 	}
 }
 
-// busyService is the only callee of a procedure that always has a call of its own open.
+// busyService adds a procedure whose only callee always has an outgoing call open.
 func (g *generator) busyService() {
 	service, caller := g.service(), g.program()
 	front, back := g.procedure("front", service), g.procedure("back")
@@ -201,7 +201,7 @@ func (g *generator) busyService() {
 	}
 }
 
-// longJob is short calls behind a long one.
+// longJob adds short calls that wait behind a long one.
 func (g *generator) longJob() {
 	p, caller := g.procedure("job"), g.service()
 	p.concurrency = pick(g, 1, 1, 2)
@@ -211,7 +211,7 @@ func (g *generator) longJob() {
 	}
 }
 
-// cancellations is calls that end only because their caller gives up. The procedures have different owners.
+// cancellations adds calls that end only by cancellation or timeout. Their procedures have different owners.
 func (g *generator) cancellations() {
 	for range 3 {
 		p := g.procedure("endless")
@@ -226,7 +226,7 @@ func (g *generator) cancellations() {
 	}
 }
 
-// uploads is progressive calls that overlap.
+// uploads adds overlapping progressive calls.
 func (g *generator) uploads() {
 	p, caller := g.procedure("upload"), g.service()
 	for range 8 {
@@ -235,7 +235,7 @@ func (g *generator) uploads() {
 	}
 }
 
-// visitors is short sessions that call right after WELCOME and publish right before GOODBYE.
+// visitors adds short sessions that call right after WELCOME and publish right before GOODBYE.
 func (g *generator) visitors() {
 	p := g.procedure("visit")
 	g.roster = true
@@ -248,7 +248,7 @@ func (g *generator) visitors() {
 	}
 }
 
-// fanOut is a burst of calls to a procedure that the caller serves itself.
+// fanOut adds a burst of calls to a procedure that the caller serves itself.
 func (g *generator) fanOut() {
 	worker := g.service()
 	p := g.procedure("part", worker)
@@ -258,7 +258,7 @@ func (g *generator) fanOut() {
 	}
 }
 
-// backlog is a burst that its callee needs more than ten seconds to begin with.
+// backlog adds a burst of calls, the last of which wait more than ten seconds for their callee.
 func (g *generator) backlog() {
 	p, caller := g.procedure("backlog", g.service()), g.program()
 	p.concurrency, p.timeout = 10, 0
@@ -280,7 +280,7 @@ func (g *generator) largePayloads() {
 	}
 }
 
-// streams is progressive results for a caller that may stall or be lost, beside calls to the same callee.
+// streams adds progressive results for a caller that may stall or be lost, and other calls to the same callee.
 func (g *generator) streams() {
 	feed, reader := g.service(), g.program()
 	tail, echo := g.procedure("tail", feed), g.procedure("echo", feed)
@@ -295,7 +295,7 @@ func (g *generator) streams() {
 	}
 }
 
-// crowd is more waiting calls than the memory of a router holds.
+// crowd adds more waiting calls than fit into the memory of a router.
 func (g *generator) crowd() {
 	p, replica := g.procedure("crowd", g.service()), g.rng.IntN(3)
 	p.concurrency, p.timeout, g.memory = 1, 0, 4<<20
@@ -312,7 +312,7 @@ func (g *generator) crowd() {
 	}
 }
 
-// overload is more calls than healthy callees can answer within the timeout.
+// overload adds more calls than healthy callees can answer within the timeout.
 func (g *generator) overload() {
 	p, caller := g.procedure("overload", g.services[:3]...), g.program()
 	p.concurrency, p.timeout, p.outliers = 2, 1000*ms, true

@@ -28,14 +28,14 @@ type publication struct {
 	acknowledged bool
 }
 
-// reading is what a reader has seen in all of its sessions.
+// reading records the events and gaps that a reader has seen in all of its sessions.
 type reading struct {
 	position string
 	events   []int // indexes of run.publications
 	gaps     []time.Duration
 }
 
-// storedEvents is a publisher of two topics, and readers of one of them. Its history has room for all events.
+// storedEvents adds a publisher of two topics, and readers of one of them. That topic's history has room for all events.
 func (g *generator) storedEvents() {
 	g.publisher = g.program()
 	g.otherHistory = pick(g, "uri: "+otherTopic, "uri: devices., match: prefix")

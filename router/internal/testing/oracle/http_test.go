@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// callOverHTTP makes the call of a job at a router that is ready. To the judge, the request is a session with one call.
+// callOverHTTP makes the call of a job by HTTP, at a ready router. The judge treats the request as a session with one call.
 func (r *run) callOverHTTP(j *job) {
 	ready := r.cluster.Ready()
 	s := &session{program: &program{number: j.caller.number}, run: r, at: ready[j.number%len(ready)], life: span{r.now(), forever}}

@@ -57,7 +57,7 @@ func (r *run) newJudge() *judge.Judge {
 		OrderGivenUp: func(inv *judge.Invocation) bool {
 			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
-		// Clients cannot see whether a call has waited. The simulation can, and checks the order across procedures.
+		// Clients cannot see whether a call has waited. The simulation can, so it checks the order across procedures.
 		Waited: func(*judge.Invocation, *judge.Call) bool { return true },
 	}
 	return &judge.Judge{
@@ -97,7 +97,7 @@ func (r *run) callerLost(c *call) bool {
 	return !c.from.open() && (c.from.left || c.from.expired || killed || crossed || r.missedGoodbye(c))
 }
 
-// unreachable reports whether the replica of a caller may not have reached a callee at some time in a span.
+// unreachable reports whether the caller's replica may have been unable to reach a callee at some time in a span.
 func (r *run) unreachable(c *call, reg *registration, when span) bool {
 	s := reg.callee
 	unaware := s.stalls.overlaps(when) && s.life.to < s.stalls.to+slack
@@ -128,7 +128,7 @@ func (r *run) checkRotation(p *procedure) {
 		switch {
 		case c.procedure != p, c.named != nil: // an addressed call takes no turn
 		case len(c.invocations) == 0 || c.size > 20_000 || c.declines > 0:
-			return // it may have used a turn, or passed over a full connection
+			return // the call may have used a turn, or skipped a full connection
 		case c.key == "":
 			inv := c.invocations[0]
 			callee := slices.Index(callees, inv.registration) + 1
@@ -193,8 +193,8 @@ func (r *run) mayBeLost(c *call) bool {
 	})
 }
 
-// lostLastCallee reports whether the last callee of a procedure left within a span, while a call waited for it. Like a
-// new call, that one then goes to the owner, who may know a callee that has just registered.
+// lostLastCallee reports whether the last callee of a procedure left within a span, while a call waited for it. Like a new
+// call, the waiting call then goes to the owner, which may know a callee that has just registered.
 func (r *run) lostLastCallee(c *call, when span) bool {
 	all := r.registrations[c.procedure]
 	return len(c.invocations) == 0 && slices.ContainsFunc(all, func(left *registration) bool {
@@ -230,8 +230,8 @@ func (r *run) mayBeSent(c *call, when span) bool {
 		}))
 }
 
-// crossed reports whether a later call was sent to one callee while another may have been returning the
-// earlier one: at its concurrency, because it left, or because it did not read.
+// crossed reports whether a later call was sent to one callee while an earlier call may have been on its way back from another.
+// A call comes back if that callee is at its concurrency limit, has left, or does not read.
 func (r *run) crossed(earlier, later *call) bool {
 	p := earlier.procedure
 	if !p.shared() || len(p.callees) <= 1 {
@@ -258,23 +258,22 @@ func (r *run) routerKilled(s *session, when span) bool {
 	})
 }
 
-// otherCalleeStalled reports whether a call may first have been sent to a callee that did not read, and that is not the
-// one that got it in the end.
+// otherCalleeStalled reports whether a call may first have been sent to a stalled callee other than its final receiver.
 func (r *run) otherCalleeStalled(c *call) bool {
 	sent := span{c.life.from, c.life.from + transit}.widen(slack)
 	receiver := c.invocations[0].callee.program
 	return slices.ContainsFunc(c.procedure.callees, func(o *program) bool { return o != receiver && o.stalls.overlaps(sent) })
 }
 
-// followedAtOnce reports whether the caller made another call of the procedure before one could be returned. A call
-// that a full connection returns then waits a second for that callee, and holds up no call to the others.
+// followedAtOnce reports whether the caller made another call of the procedure before c could have been returned. A call that a
+// full connection returns then waits a second for that callee, and does not delay calls to the other callees.
 func (r *run) followedAtOnce(c *call) bool {
 	return slices.ContainsFunc(r.calls[c.id+1:], func(next *call) bool {
 		return next.from == c.from && next.procedure == c.procedure && next.life.from-c.life.from < transit
 	})
 }
 
-// checkTraffic checks that payloads are not sent again and again. One may pass an owner, be refused
+// checkTraffic checks that payloads are not resent repeatedly between replicas. A payload may pass through an owner, be refused
 // once, and be lost in a fault.
 func (r *run) checkTraffic() {
 	const idlePerSecond = 30_000

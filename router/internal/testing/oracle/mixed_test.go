@@ -67,7 +67,7 @@ func TestMixedReleases(t *testing.T) {
 	needReleases(t)
 	slack = 500 * ms
 	transit = 100 * ms
-	// First attempts share the machine. A repetition has it alone, since the other seeds may have caused the stall.
+	// First attempts run in parallel. A repetition runs alone, since the other seeds may have caused the stall.
 	var machine sync.RWMutex
 	// 13 seeds have each kind of load once, and 156 have it on each mixture, with and without faults.
 	for _, seed := range testrun.Seeds(t, 0, 13, 26) {
@@ -92,12 +92,12 @@ func holding(lock sync.Locker, f func()) {
 // mixedAttempts is how often a seed runs at most.
 const mixedAttempts = 3
 
-// untimedRules are decided by the messages of one connection alone, so no delay can break them.
+// untimedRules lists the rules that depend only on the messages of one connection, so no delay can break them.
 var untimedRules = []string{"addressed", "answers", "closed", "concurrency", "details", "pieces", "result", "unregistered"}
 
-// runMixed runs one seed, and reports whether it has to run again. Most rules rely on bounds of time: the judge allows
-// transit for a few trips, and routers give up on one that is silent for half a second. Their findings prove nothing if
-// a process was seen to wait for a large part of transit. They fail the test all the same unless mayRepeat is set.
+// runMixed runs one seed, and reports whether it has to run again. Most rules rely on time bounds: the judge allows transit for
+// a few network trips, and routers give up on a peer that is silent for half a second. Violations of those rules prove nothing
+// if a process stalled for a large part of transit. They still fail the test if mayRepeat is false.
 func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	p := generate(seed)
 	p.addAddressed()
@@ -132,8 +132,8 @@ func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	return false
 }
 
-// raiseMemory raises a limit of memory to the least one that the program accepts, and the calls that are to
-// exceed it by the same factor.
+// raiseMemory raises the plan's memory limit to the minimum that the router program accepts. It enlarges the calls that must
+// exceed the limit by the same factor.
 func (p *plan) raiseMemory() {
 	const least = 16 << 20
 	if p.memory == 0 {

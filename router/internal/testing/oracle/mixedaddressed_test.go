@@ -12,8 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// A call of all workers reaches those at routers of both releases. A router of the previous release passes on
-// a call that names one worker.
+// CallAll reaches workers at routers of both releases. A router of the previous release forwards a call that addresses one worker.
 func TestMixedReleasesCallAll(t *testing.T) {
 	needReleases(t)
 	const uri = "app.version"

@@ -12,10 +12,10 @@ var (
 	sessionGauges = []string{"sessions", "connections", "callees", "procedures", "topics"}
 )
 
-// drainPause is how long a callee that is about to be sent away may get no calls.
+// drainPause is how long a callee may get no calls before a drain ends its session.
 const drainPause = 3 * time.Second
 
-// observe checks the rules that are about a moment.
+// observe checks the rules that concern the current state rather than the history.
 func (r *run) observe(tick int, faultless bool) {
 	r.do(func() {
 		r.checkIdleCallees()
@@ -66,8 +66,8 @@ func (r *run) checkIdleCallees() {
 	}
 }
 
-// handsOver reports whether a callee of a procedure with failover finishes its calls, because it has unregistered or
-// its router stops. The next one becomes active after that.
+// handsOver reports whether a callee of a procedure with failover is finishing its calls, because it has unregistered or its
+// router is stopping. The next callee becomes active only after that.
 func (r *run) handsOver(p *procedure, when span) bool {
 	return p.failover && slices.ContainsFunc(r.invocations, func(inv *invocation) bool {
 		hasStandby := len(p.callees) > 1
@@ -76,8 +76,8 @@ func (r *run) handsOver(p *procedure, when span) bool {
 	})
 }
 
-// finishesLongCalls reports whether a callee got a call during its drain that turned out to be long. Further
-// ones may wait for its next session, since they would outlast the drain.
+// finishesLongCalls reports whether a callee got a long call while its router was draining. Further calls may wait for its next
+// session, since they would outlast the drain.
 func (r *run) finishesLongCalls(reg *registration, when span) bool {
 	return r.draining(reg.callee, when) && slices.ContainsFunc(r.invocations, func(inv *invocation) bool {
 		return inv.registration == reg && r.draining(reg.callee, around(inv.life.from, 0)) &&
@@ -125,7 +125,7 @@ func (r *run) checkAccounting() {
 		for _, p := range r.procedures {
 			counted[p] += int(metrics.Sum("procedure_calls_waiting", `"`+p.uri+`"`))
 		}
-		// Small amounts may exceed the limit by a quarter.
+		// Small allocations may exceed the limit by a quarter.
 		if used := int64(metrics.Sum("client_memory_bytes")); r.memory > 0 && used > r.memory*5/4 {
 			r.do(func() { r.failf("memory", "replica %d keeps %d bytes with a limit of %d", i, used, r.memory) })
 		}

@@ -48,7 +48,7 @@ func (r *run) report(name string) string {
 	return b.String()
 }
 
-// compare checks outcomes, callees and orders against the run on one replica.
+// compare checks the outcomes, callees and call order of r against oracle, the run on one replica.
 func (r *run) compare(oracle *run) {
 	expected, compared := map[*job]*call{}, map[*job]bool{}
 	for _, c := range oracle.calls {
@@ -85,7 +85,7 @@ func (r *run) determined(c *call) bool {
 	}
 	mayWait := p.concurrency > 0 || c.nested != nil || c.pieces > 0 || r.calleeStalled(p, c.life)
 	if mayWait && c.declines > 0 {
-		return false // it ends when every callee has declined it, unless it waits for one of them until its deadline
+		return false // the call may be declined by every callee, or wait for one until its deadline
 	}
 	return !c.from.floods && !c.from.stalls.overlaps(c.life) && (orForever(c.cancel)-c.deadline()).Abs() > slack && (c.cancel == 0 || !r.calleeStalled(p, c.life)) &&
 		(c.work > ends+slack && c.stream == 0 || c.work < ends-slack && !mayWait)

@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A session calls a procedure with failover before registering it. Its election can end while the router is going through
-// the held calls. That is a race between two goroutines, so the test has several rounds.
+// Held calls keep their order if their own session registers the procedure, which has failover. The election can end while the
+// router is going through the held calls. That is a race between two goroutines, so the test has several rounds.
 func TestHeldCallsToTheirOwnSessionKeepTheirOrder(t *testing.T) {
 	for seed := range uint64(6) {
 		caller := &program{format: wamp.MessagePack}

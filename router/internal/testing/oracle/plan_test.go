@@ -11,7 +11,7 @@ import (
 
 const (
 	ms = time.Millisecond
-	// forever is the time of what has not happened, and the work of a call that ends only by INTERRUPT.
+	// forever is the time of an event that has not happened, and the duration of a call that ends only by INTERRUPT.
 	forever = judge.Forever
 )
 
@@ -23,7 +23,7 @@ func (s span) has(t time.Duration) bool    { return s.overlaps(span{t, t}) }
 func (s span) widen(by time.Duration) span { return span{s.from - by, s.to + by} }
 func around(t, margin time.Duration) span  { return span{t, t}.widen(margin) }
 
-// plan is an application, and the faults of its third run.
+// plan describes a generated application, and the faults of its third run.
 type plan struct {
 	seed       uint64
 	programs   []*program
@@ -48,12 +48,12 @@ type plan struct {
 type program struct {
 	number, replica int
 	format          wamp.Format
-	compresses      bool          // it uses WebSocket with compression instead of RawSocket
-	joins, leaves   time.Duration // 0: before the start, never
-	crashes         bool          // it leaves without GOODBYE
-	floods          bool          // it goes on calling when memory is used up, so it may not be read
+	compresses      bool          // uses WebSocket with compression instead of RawSocket
+	joins, leaves   time.Duration // 0 means that it joins before the start, or never leaves
+	crashes         bool          // leaves without GOODBYE
+	floods          bool          // keeps calling when memory is used up, so the router may stop reading from it
 	reconnect       time.Duration
-	stalls          span // it does not read
+	stalls          span // the time in which it does not read
 	offers          []offer
 	reader          *reader // nil unless it reads stored events
 }
@@ -61,7 +61,7 @@ type program struct {
 // offer is a registration of a program.
 type offer struct {
 	procedure   *procedure
-	from, until time.Duration // 0: when it joins, never
+	from, until time.Duration // 0 means on joining for from, and never for until
 }
 
 type procedure struct {
@@ -72,7 +72,7 @@ type procedure struct {
 	idempotent, outliers   bool
 	localRotation          bool
 	keyWaits               bool
-	prefix                 bool // it is a pattern, and calls use several URIs
+	prefix                 bool // registered as a prefix, and called with several URIs
 	discloses              bool // its callees ask for the caller
 	failover               bool
 	callees                []*program
@@ -118,7 +118,7 @@ const (
 type fault struct {
 	kind    faultKind
 	replica int
-	after   time.Duration // the start, or the end of the previous fault
+	after   time.Duration // since the start, or since the end of the previous fault
 	lasts   time.Duration
 }
 

@@ -45,7 +45,7 @@ func testPool(t *testing.T, seed uint64, p *poolPlan) {
 	})
 }
 
-// poolRun plays a poolPlan on three routers.
+// poolRun runs a poolPlan on three routers.
 type poolRun struct {
 	*poolPlan
 	t       *testing.T
@@ -58,7 +58,7 @@ type poolRun struct {
 }
 
 type poolCall struct {
-	// worker is the one that has run the call, or nil. ran is when it did.
+	// worker is the worker that ran the call, or nil. ran is the time of that run.
 	worker   *workerPlan
 	ran      span
 	declined bool
@@ -84,7 +84,7 @@ func (r *poolRun) play() {
 		}
 		after = append(after, caller)
 	}
-	time.Sleep(2 * time.Second) // a service with one active instance elects it
+	time.Sleep(2 * time.Second) // leaves time to elect the active instance of a service that has one
 	r.mu.Lock()
 	r.start = time.Now()
 	r.mu.Unlock()
@@ -181,7 +181,7 @@ func (r *poolRun) startWorker(w *workerPlan) *wamptest.Client {
 	return client
 }
 
-// checkCalls checks the answer of each call, whatever the policy.
+// checkCalls checks the properties of each call's answer that hold for every policy.
 func (r *poolRun) checkCalls() {
 	for number, c := range r.calls {
 		a := r.arrivals[number]
@@ -201,7 +201,7 @@ func (r *poolRun) checkCalls() {
 	}
 }
 
-// checkOrder checks P7. Its exceptions are calls that were declined, and those that cross a returned call.
+// checkOrder checks the order guarantee P7. It exempts declined calls, and calls that overtake a returned call in transit.
 func (r *poolRun) checkOrder() {
 	type path struct {
 		caller, procedure int
@@ -247,8 +247,8 @@ func (r *poolRun) atLeast(want, got float64, what string) {
 
 func anyCall(arrival) bool { return true }
 
-// usedCapacity returns the part of the healthy workers' time that went to the successful ones of some calls while the
-// load was steady.
+// usedCapacity returns the fraction of the healthy workers' time that went to the selected calls that succeeded, while the load
+// was steady.
 func (r *poolRun) usedCapacity(selects func(arrival) bool) float64 {
 	var used, available time.Duration
 	for number, c := range r.calls {
@@ -276,7 +276,7 @@ func (r *poolRun) excusedTransit(number int) time.Duration {
 	return r.overhead()
 }
 
-// successes returns the part of some calls that has succeeded, without those that a broken worker got.
+// successes returns the fraction of the selected calls that succeeded. Calls that a broken worker got do not count.
 func (r *poolRun) successes(selects func(arrival) bool) float64 {
 	var all, good float64
 	for number, c := range r.calls {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// defect is what a broken worker does with each call.
+// defect is the way in which a broken worker fails each call.
 type defect string
 
 const (
@@ -26,11 +26,11 @@ const (
 	settlingTime = 3 * time.Second
 )
 
-// poolPlan is a pool of workers with spec.queue, and calls that arrive whatever the answers do. It meets the
-// conditions of the aims: a call takes at most a quarter of its timeout, and the allowed wait has room for ten calls
-// and for five rounds of turns.
+// poolPlan describes a pool of workers with spec.queue, and an open-loop load of calls. It meets the preconditions of the
+// capacity and fairness targets: a call takes at most a quarter of its timeout, and the allowed wait has room for ten calls and
+// for five rounds of turns.
 type poolPlan struct {
-	// policy is invoke and selection. judged reports that the aims apply to it.
+	// policy holds the fields invoke and selection. judged is true if the capacity and fairness targets apply to that policy.
 	policy string
 	judged bool
 	// procedures is more than 1 if the limit is an instanceConcurrency.
@@ -42,16 +42,16 @@ type poolPlan struct {
 	mean, longest time.Duration
 	mixed         bool
 	wait, timeout time.Duration
-	// load is the rate of calls as a multiple of capacity, which is the calls a second of the healthy workers.
+	// load is the call rate as a multiple of capacity. capacity is the calls per second that the healthy workers can answer.
 	load, capacity float64
 	burst          bool
 
-	// callers has the router of each caller. With fairness, the first modest ones ask for half of their share.
+	// callers holds the router of each caller. With fairness, modest is the number of leading callers that ask for half of their share.
 	callers []int
 	modest  int
-	// sharesTime is queue.share: Time. uneven reports a plan of generateUnevenPool.
+	// sharesTime is true for queue.share: Time. uneven is true for a plan from generateUnevenPool.
 	sharesTime, uneven bool
-	// roundTrip is that of the network, without its jitter.
+	// roundTrip is the network's round-trip time, without jitter.
 	roundTrip time.Duration
 
 	fault fault
@@ -111,7 +111,7 @@ func roundTripOf(seed uint64) time.Duration {
 	return 200 * time.Microsecond
 }
 
-// overhead returns how much longer than its work a call holds a place at most: for the credit, and for the way to the worker.
+// overhead returns the longest time that a call holds a place beyond its work: for its credit, and for its way to the worker.
 func (p *poolPlan) overhead() time.Duration { return 2 * p.roundTrip }
 
 func (p *poolPlan) addWorkers(g *generator, workers int) {
@@ -191,7 +191,8 @@ func (p *poolPlan) addArrivals(g *generator) {
 	for caller := range p.modest {
 		p.offer(g, span{0, p.steady.to}, modestLoad, func() int { return caller })
 	}
-	// Workers that began at the same moment would also finish together, and none would in between.
+	// The load starts at no more than the capacity. Workers that began at the same moment would also finish together, with no place
+	// becoming free in between.
 	p.offer(g, span{0, p.mean}, min(p.load, 1)-float64(p.modest)*modestLoad, anyOther)
 	p.offer(g, span{p.mean, p.steady.to}, p.load-float64(p.modest)*modestLoad, anyOther)
 	if p.burst {
@@ -200,10 +201,10 @@ func (p *poolPlan) addArrivals(g *generator) {
 	slices.SortStableFunc(p.arrivals, func(a, b arrival) int { return cmp.Compare(a.at, b.at) })
 }
 
-// recovered returns from when on calls must succeed after a burst.
+// recovered returns the time from which calls must succeed again after a burst.
 func (p *poolPlan) recovered() time.Duration { return p.steady.to + p.wait + p.longest }
 
-// offer adds calls at random times. Each five of them have exactly the rate and the mean duration, so that a short run
+// offer adds calls at random times. Each group of five has exactly the planned rate and mean duration, so that even a short run
 // has the load of its plan.
 func (p *poolPlan) offer(g *generator, during span, load float64, caller func() int) {
 	works := slices.Repeat([]time.Duration{p.mean}, 5)

@@ -24,7 +24,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// processCluster is routers that are processes on the loopback interface. It runs in real time.
+// processCluster runs routers as processes on the loopback interface, in real time.
 type processCluster struct {
 	t       *testing.T
 	admin   *http.Client
@@ -32,15 +32,15 @@ type processCluster struct {
 	stopped bool
 }
 
-// routerProcess is one router through all its runs.
+// routerProcess represents one router across its restarts.
 type routerProcess struct {
 	routerproc.Replica
-	log string // its path
-	// pauses counts each pause when it begins and when it has ended, so it is odd while the router is paused.
+	log string // the path of the log file
+	// pauses is incremented at the start and at the end of each pause, so it is odd while the router is paused.
 	pauses atomic.Int32
 
 	mu sync.Mutex
-	// program is what the next start runs.
+	// program is the executable for the next start.
 	program string
 	process *routerproc.Process
 }
@@ -125,7 +125,7 @@ func (r *routerProcess) running() bool {
 	}
 }
 
-// setProgram sets what a router runs from its next start on.
+// setProgram sets the executable that a router runs from its next start on.
 func (c *processCluster) setProgram(i int, program string) {
 	r := c.routers[i]
 	r.mu.Lock()

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// addQueues sets spec.queue on some procedures. It is no part of generate, because routers of 0.7.0 refuse the field.
+// addQueues sets spec.queue on some procedures. It is separate from generate, because routers of 0.7.0 refuse the field.
 func (p *plan) addQueues() {
 	g := &generator{rng: rand.New(rand.NewPCG(p.seed, 2))}
 	for _, procedure := range p.procedures {
@@ -34,7 +34,7 @@ func (c *call) mayBeRefused() bool {
 	return p.fairBy != "" && p.concurrency > 0 && (p.queueTimeout > 0 || c.deadline() != forever)
 }
 
-// checkRefusal checks a call that spec.queue has refused. To the judge, its timeout has ended at this moment.
+// checkRefusal checks a call that spec.queue has refused. The judge treats the refusal as the call's timeout.
 func (c *call) checkRefusal() {
 	r := c.from.run
 	waited := r.now() - c.life.from

@@ -17,9 +17,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// A run on processes raises these, since it shares real processors with other programs.
+// A run on processes raises these bounds, since it shares real CPUs with other programs.
 var (
-	// slack is how long something may take that waits for nothing but the network.
+	// slack is the time allowed for a step that waits only for the network.
 	slack = 150 * ms
 	// transit bounds a few trips between replicas.
 	transit = 30 * ms
@@ -30,7 +30,7 @@ const (
 	recovery = 4 * time.Second
 	// drainTime is when a drain with the default timeout may begin to end sessions with open calls.
 	drainTime = 18 * time.Second
-	// stuckAfter ends a run in which nothing happens any more.
+	// stuckAfter is the time without any event after which a run is ended.
 	stuckAfter = 12 * time.Second
 	// setupTime bounds how long a program may need to join before the start.
 	setupTime = time.Minute
@@ -69,7 +69,7 @@ type run struct {
 	scraped map[int]routertest.Metrics
 }
 
-// outage is a fault as it happened.
+// outage records when a fault actually happened.
 type outage struct {
 	fault
 	span
@@ -129,7 +129,7 @@ func (r *run) executeOn(t *testing.T, cluster routers, faults []fault) {
 	}
 	r.setUp()
 	r.play(faults)
-	r.checkEjections() // the judge must know of those since the last observation
+	r.checkEjections() // the judge must know of ejections since the last observation
 	r.do(r.judge)
 	r.checkGauges(callGauges...)
 	r.over.Store(true)

@@ -23,8 +23,8 @@ import (
 
 var traceLines = flag.Int("oracle.trace", 80, "how many lines TestEditedServices shows before a failure")
 
-// TestEditedServices plays the scenarios of package servicetest on whole routers. Those with nothing but edits run on
-// one replica too, by the same rules.
+// TestEditedServices runs the scenarios of package servicetest on whole routers. Scenarios that consist only of edits also run
+// on one replica, with the same rules.
 func TestEditedServices(t *testing.T) {
 	for _, seed := range testrun.Seeds(t, 0, 13, 100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -51,7 +51,7 @@ type serviceRun struct {
 	// declaring serializes the edits and the starts of routers. It is a channel because a goroutine that waits for a
 	// mutex keeps virtual time from passing.
 	declaring chan struct{}
-	// loaded has the number of the edit that each router has. It is guarded by declaring.
+	// loaded holds the number of the last edit that each router has loaded. It is guarded by declaring.
 	loaded []int
 
 	// mu guards the world and the fields below.
@@ -114,7 +114,7 @@ func (r *serviceRun) do(f func()) {
 	}
 }
 
-// callersReplica is never restarted in order.
+// callersReplica is the callers' router in planned scenarios, which never restart it.
 const callersReplica = 2
 
 func (r *serviceRun) someFault() fault {
@@ -171,7 +171,7 @@ func (r *serviceRun) start(replica int) {
 	r.loaded[replica] = len(r.edits) - 1
 	documents := r.edits[r.loaded[replica]]
 	r.mu.Unlock()
-	r.cluster.Declare(documents, []int{}...) // no router that runs gets them
+	r.cluster.Declare(documents, []int{}...) // running routers do not get the documents
 	r.cluster.Start(replica)
 }
 
@@ -189,8 +189,8 @@ func (r *serviceRun) cutOff(call *judge.Work) bool {
 	return disconnected[own] || len(disconnected) > r.cluster.Size()/2
 }
 
-// disconnects reports whether an outage keeps the messages of a running router back at some time in a span. After a split,
-// connections stay silent until TCP sends again; see memnet.Net.Heal.
+// disconnects reports whether an outage holds back the messages of a running router at some time in a span. After a split,
+// connections stay silent until TCP retransmits; see memnet.Net.Heal.
 func (o *outage) disconnects(during span) bool {
 	if o.kind == split {
 		during.from -= min(o.lasts, 2*time.Second)

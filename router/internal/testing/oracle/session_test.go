@@ -34,7 +34,7 @@ type session struct {
 	replies       map[wamp.ID]func(*wamp.Message, []any)
 	registrations map[wamp.ID]*registration
 	invocations   map[wamp.ID]*invocation
-	unconfirmed   map[*procedure]bool // it has sent REGISTER, and has not read the answer
+	unconfirmed   map[*procedure]bool // REGISTER is sent, and its answer is not read yet
 	topics        map[wamp.ID]string
 	roster        map[wamp.ID]string // the last meta event about each session
 	rosterSince   time.Duration      // when its subscription to on_join was confirmed, or forever
@@ -50,7 +50,7 @@ type registration struct {
 	requested time.Duration // when REGISTER was sent
 	life      span
 	open      int
-	roomSince time.Duration // forever while it is at its concurrency
+	roomSince time.Duration // forever while the callee is at its concurrency limit
 }
 
 func (s *session) String() string { return fmt.Sprintf("p%d@r%d", s.number, s.at) }

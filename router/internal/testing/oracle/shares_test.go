@@ -33,7 +33,7 @@ const (
 	sharedCallTime = 30 * ms
 	// openPerCaller is how many calls each caller keeps open.
 	openPerCaller = 3
-	// resultsPerContest is after how many results the shares are compared.
+	// resultsPerContest is the number of results after which the shares are compared.
 	resultsPerContest = 80
 )
 
@@ -81,7 +81,7 @@ func TestMixedReleasesStarveNoCaller(t *testing.T) {
 	}
 }
 
-// namesPerPolicy is so large that each router owns some of them.
+// namesPerPolicy is the number of procedures per policy. It is large enough for each router to own some.
 const namesPerPolicy = 100
 
 func sharedURI(policy string, i int) string { return fmt.Sprintf("app.%s%d", policy, i) }

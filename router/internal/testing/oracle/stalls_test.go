@@ -12,8 +12,8 @@ import (
 // probeEvery is the pause between two requests that measure how fast a router reacts.
 const probeEvery = 40 * ms
 
-// longestStall returns the longest time that this process or a router was seen not to react while f ran. Pauses that the
-// test has caused do not count.
+// longestStall returns the longest time for which this process or a router was unresponsive while f ran. Pauses that the test
+// has caused do not count.
 func (c *processCluster) longestStall(f func()) time.Duration {
 	done := make(chan struct{})
 	stalls := make([]time.Duration, len(c.routers))

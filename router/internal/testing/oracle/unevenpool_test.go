@@ -12,9 +12,9 @@ const (
 	slowCall  = 100 * quickCall
 )
 
-// generateUnevenPool returns a plan with queue.share: Time, in which durations differ a hundredfold. Each caller is a flow, or has a
-// procedure of its own. The modest ones make quick calls for half of their share of the time. The others overload the pool, most of
-// them with slow calls.
+// generateUnevenPool returns a plan with queue.share: Time, in which call durations differ a hundredfold. Each caller is a
+// separate flow, or has its own procedure. The modest callers make quick calls that use half of their share of the time. The
+// others overload the pool, most of them with slow calls.
 func generateUnevenPool(seed uint64, maxWorkers int) *poolPlan {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 3))}
 	p := &poolPlan{
@@ -64,7 +64,7 @@ func (p *poolPlan) offerTime(g *generator, caller int, work time.Duration, place
 	}
 }
 
-// checkShares checks the aims of a plan of generateUnevenPool.
+// checkShares checks the capacity and fairness targets for a plan from generateUnevenPool.
 func (r *poolRun) checkShares() {
 	r.atLeast(0.95, r.usedCapacity(anyCall), "capacity used by successful calls")
 	for caller := range r.callers {

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// authenticator registers, on the last replica, a callee that knows dave.
+// authenticator registers an authenticator on the last replica. It returns the result of know, or an error if that is nil.
 func authenticator(t *testing.T, s *site, know func(authID string, details map[string]any) any) *wamptest.Client {
 	t.Helper()
 	last := len(s.dev.Routers) - 1
@@ -36,7 +36,7 @@ func authenticator(t *testing.T, s *site, know func(authID string, details map[s
 	return callee
 }
 
-// The procedure of an authenticator, wherever it is, decides who gets in and as what.
+// A dynamic authenticator decides whether a client may join and with which role, also if it is connected to another replica.
 func TestDynamicAuthenticator(t *testing.T) {
 	t.Parallel()
 	key := hex.EncodeToString(suite.AliceKey.Public().(ed25519.PublicKey))
@@ -60,7 +60,7 @@ func TestDynamicAuthenticator(t *testing.T) {
 		for i, c := range []struct {
 			realm   string
 			login   *wamptest.Login
-			authID  string // empty: refused
+			authID  string // empty if the login is refused
 			refusal string
 		}{
 			{"dynamic", wamptest.WithTicket("dave", suite.Password), "dave", ""},
@@ -93,7 +93,7 @@ func TestDynamicAuthenticator(t *testing.T) {
 	})
 }
 
-// While an authenticator thinks, others log in; and it has its time.
+// Other clients can log in while an authenticator works on a request, and the router waits for its answer.
 func TestSlowAuthenticatorHoldsUpNobodyElse(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
@@ -131,7 +131,7 @@ func TestSlowAuthenticatorHoldsUpNobodyElse(t *testing.T) {
 	})
 }
 
-// Where nobody can be asked the router says so, and lets nobody in.
+// A login fails with authentication_failed if the authenticator is not registered or returns an unknown role.
 func TestNoAuthenticator(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
@@ -154,8 +154,8 @@ func TestNoAuthenticator(t *testing.T) {
 	})
 }
 
-// What a client is asked for a name tells on no replica, and from the first attempt on, whether the
-// authenticator knows it: neither who it is there, nor its role, nor that its key is salted.
+// A challenge does not reveal whether the authenticator knows the authid, on any replica and from the first attempt on. It
+// shows neither the principal's real authid, nor its role, nor whether its key is salted.
 func TestChallengesOfAnAuthenticatorTellNothing(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realms.yaml")

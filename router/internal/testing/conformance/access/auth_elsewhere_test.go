@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// halls are two realms that trust the same authenticator, and one that trusts none.
+// halls declares two realms that trust the same authenticator, and one realm that trusts none.
 const halls = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -69,8 +69,8 @@ func hallsEverywhere(t *testing.T, test func(t *testing.T, s *site)) {
 	}
 }
 
-// A client joins the realm that the authenticator names, or none: not the one that it asked for, with a role of another.
-// Who asks for none is told where it is.
+// A client joins the realm that the authenticator returns, or is refused. It never joins the requested realm with a role of
+// another realm. A client that requests no realm learns its realm from WELCOME.
 func TestAuthenticatorChoosesTheRealm(t *testing.T) {
 	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
@@ -100,8 +100,8 @@ func TestAuthenticatorChoosesTheRealm(t *testing.T) {
 	})
 }
 
-// What the authenticator answers with an ERROR is what the client is told, with all arguments; what a library says when
-// the code of the procedure fails is not.
+// The client receives the authenticator's ERROR with all arguments. The error that a library sends when the authenticator's
+// code crashes is not passed on.
 func TestAuthenticatorRefusesInItsWords(t *testing.T) {
 	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
@@ -141,7 +141,7 @@ func TestAuthenticatorRefusesInItsWords(t *testing.T) {
 	})
 }
 
-// A client that comes before the authenticator does, as after a restart of both, gets in when it is there.
+// A login that begins before the authenticator has registered, as after a restart of both, succeeds once it registers.
 func TestClientWaitsForTheAuthenticator(t *testing.T) {
 	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
@@ -160,7 +160,7 @@ func TestClientWaitsForTheAuthenticator(t *testing.T) {
 	})
 }
 
-// An authenticator is told the headers and the cookies of the request that a connection began with.
+// An authenticator receives the headers and cookies of the HTTP request that opened the connection.
 func TestAuthenticatorSeesHeaders(t *testing.T) {
 	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {
@@ -189,7 +189,7 @@ func TestAuthenticatorSeesHeaders(t *testing.T) {
 	})
 }
 
-// A secret that is salted is what the client knows, or the key that is derived from it.
+// With a salt, an authenticator may return either the client's password or the key that is derived from it.
 func TestSaltedSecretOfAnAuthenticator(t *testing.T) {
 	t.Parallel()
 	hallsEverywhere(t, func(t *testing.T, s *site) {

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Wrong log-ins that follow others are answered later, and metrics tell; right ones and those of other
-// names are not among them.
+// Repeated failed logins are answered with a delay and counted in a metric. Correct logins and logins with other authids are
+// not delayed.
 func TestWrongLoginsAreDelayed(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
@@ -41,7 +41,7 @@ func TestWrongLoginsAreDelayed(t *testing.T) {
 	suite.Metric(t, dev.Routers[0], "wamp_router_authentications_delayed_total 2")
 }
 
-// For development wrong log-ins are answered at once, so that tests of an application do not wait.
+// In development mode, failed logins are answered at once, so that the tests of an application do not wait.
 func TestWrongLoginsInDevelopment(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")

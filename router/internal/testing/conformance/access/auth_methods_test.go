@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Whoever knows the secret gets in, under the declared name and role, on every replica.
+// A client with the correct secret joins with the declared authid and role, on every replica.
 func TestRightSecretsGetIn(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
@@ -48,8 +48,8 @@ func TestRightSecretsGetIn(t *testing.T) {
 	})
 }
 
-// A wrong secret, a name that nobody has, a method that the principal does not have, and a
-// principal whose Secret is missing: the same ABORT, word for word.
+// The router sends an identical ABORT for a wrong secret, an unknown authid, a method that the principal does not have, and a
+// principal whose Secret is missing.
 func TestWrongSecretsAndUnknownNamesAreRefusedAlike(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
@@ -90,8 +90,8 @@ func TestMethodsThatAreNotThere(t *testing.T) {
 	}{
 		{wamptest.WithTicket("alice", suite.Password).Offering("kerberos"), wamp.ErrNoMatchingAuthMethod},
 		{wamptest.WithTicket("", suite.Password), wamp.ErrAuthenticationRequired},
-		{wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},                                 // not even encrypted
-		{wamptest.WithSCRAM("alice", suite.Password, "").Offering("scram"), wamp.ErrAuthenticationDenied}, // dora has it
+		{wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},                                 // the connection has no TLS
+		{wamptest.WithSCRAM("alice", suite.Password, "").Offering("scram"), wamp.ErrAuthenticationDenied}, // only dora has this method
 	} {
 		_, err := s.logIn(t, 0, "gates", c.login)
 		if wamptest.URI(err) != c.uri {
@@ -100,7 +100,7 @@ func TestMethodsThatAreNotThere(t *testing.T) {
 	}
 }
 
-// What proved a name once proves nothing again.
+// The signature of a successful login is refused in a second login.
 func TestSignaturesCannotBeReplayed(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
@@ -126,7 +126,7 @@ func TestSignaturesCannotBeReplayed(t *testing.T) {
 	})
 }
 
-// A signature is good on the one TLS connection that it was made for.
+// With channel binding, a signature is valid only on the TLS connection for which it was made.
 func TestChannelBinding(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, true, func(t *testing.T, s *site) {
@@ -152,8 +152,7 @@ func TestChannelBinding(t *testing.T) {
 				if c.uri != "" {
 					continue
 				}
-				// Somebody in between passes the challenge on to the client, over a connection
-				// of its own.
+				// A man in the middle relays the challenge to the client over a second connection.
 				other, answer := s.secureDial(t, i, c.change), l.Answer
 				l.Answer = func(_ transport.Conn, challenge *wamptest.Message) (string, map[string]any) {
 					return answer(other, challenge)
@@ -166,7 +165,7 @@ func TestChannelBinding(t *testing.T) {
 	})
 }
 
-// Without TLS there is nothing to bind to, and the client that wants it is not let in without.
+// A client that requests channel binding on a connection without TLS is refused.
 func TestChannelBindingNeedsTLS(t *testing.T) {
 	t.Parallel()
 	s := openGates(t, 1, false)

@@ -24,8 +24,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// gates is a realm with every way in. Alice has most of them, bob those that differ; a callee in
-// the realm "people" knows everybody else.
+// gates declares a realm with every authentication method. Alice has most methods, and bob has their variants. An authenticator
+// in the realm "people" handles all other principals.
 var gates = template.Must(template.New("gates").Parse(`
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -114,13 +114,12 @@ metadata: {name: dora}
 stringData: {stored: {{.Dora.Stored}}, server: {{.Dora.Server}}}
 `))
 
-// site is the routers of a test with the realm above, and what its documents are made of.
+// site holds the routers that serve the gates template, and the values that fill in the template.
 type site struct {
 	dev  *router.Dev
 	file string
 	fill map[string]any
-	// TLS of a client that trusts the routers; authority signs certificates of clients that
-	// the routers trust.
+	// tls is the configuration of a client that trusts the routers. authority signs client certificates that the routers trust.
 	tls       *tls.Config
 	authority *suite.Certificate
 	alice     *suite.Certificate
@@ -137,7 +136,7 @@ func base64Keys(t testing.TB, kdf auth.KDF) map[string]string {
 	}
 }
 
-// openGates starts routers with the realm above; with secure, they speak TLS and nothing else.
+// openGates starts routers that serve the gates template. If secure is true, they accept only TLS.
 func openGates(t *testing.T, replicas int, secure bool) *site {
 	t.Helper()
 	dir, salt := t.TempDir(), []byte("salt of a test")
@@ -174,7 +173,7 @@ func openGates(t *testing.T, replicas int, secure bool) *site {
 	return s
 }
 
-// write writes the documents as they are to be now, at once for those who watch.
+// write renders the documents and replaces their file atomically, because the routers watch it.
 func (s *site) write(t *testing.T) {
 	t.Helper()
 	var b bytes.Buffer
@@ -195,7 +194,7 @@ func (s *site) logIn(t *testing.T, i int, realm string, l *wamptest.Login) (*wam
 	return wamptest.LogIn(t, suite.Dial(t, s.dev.Routers[i%len(s.dev.Routers)], wamp.Formats[i%len(wamp.Formats)]), realm, l)
 }
 
-// secureDial connects with TLS; change may change the client's side.
+// secureDial connects with TLS. change, if not nil, modifies the client's TLS configuration.
 func (s *site) secureDial(t *testing.T, i int, change func(*tls.Config)) transport.Conn {
 	t.Helper()
 	d := &transport.Dialer{TLS: s.tls.Clone()}

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// everybodyServes waits until all replicas serve what the file says now.
+// everybodyServes writes the documents and waits until all replicas have loaded them.
 func (s *site) everybodyServes(t *testing.T) {
 	t.Helper()
 	before := make([]string, len(s.dev.Routers))
@@ -29,7 +29,7 @@ func (s *site) everybodyServes(t *testing.T) {
 	})
 }
 
-// A new secret holds for those who come after it; those who are there stay.
+// A changed secret applies to new logins. Existing sessions stay connected.
 func TestSecretsRotate(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {
@@ -67,8 +67,7 @@ func TestSecretsRotate(t *testing.T) {
 	})
 }
 
-// A principal whose Secret is missing is named where people look for it, and is all that is
-// missing.
+// The router's state has a warning about a principal whose Secret is missing. Other principals can still log in.
 func TestMissingSecretsAreReported(t *testing.T) {
 	t.Parallel()
 	s := openGates(t, 1, false)
@@ -82,7 +81,7 @@ func TestMissingSecretsAreReported(t *testing.T) {
 	}
 }
 
-// Sessions of a principal that is removed are told to leave, on every replica, and nobody else's.
+// Removing a principal ends its sessions with GOODBYE on every replica. Other sessions stay connected.
 func TestRemovedPrincipalsLeave(t *testing.T) {
 	t.Parallel()
 	gatesEverywhere(t, false, func(t *testing.T, s *site) {

@@ -65,7 +65,7 @@ func (r *rules) set(answer func(uri, action string) any) {
 	r.answer = answer
 }
 
-// questions returns what was asked since the last time.
+// questions returns the authorization requests since its previous call.
 func (r *rules) questions() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -147,7 +147,7 @@ func TestAuthorizerDecides(t *testing.T) {
 	})
 }
 
-// Cached answers hold without the authorizer, until an event clears them on every replica.
+// Routers use a cached authorization without calling the authorizer, until an event clears the cache on every replica.
 func TestAuthorizerIsCached(t *testing.T) {
 	t.Parallel()
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {

@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// forwardedRealm has a place for further fields of the realm.
+// forwardedRealm is a realm document with a placeholder for further fields.
 const forwardedRealm = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -41,7 +41,7 @@ metadata: {name: tickets}
 stringData: {ann: secret}
 `
 
-// trusting makes routers trust a proxy, and write to a log.
+// trusting returns an option that makes routers trust proxy, apply limits and write to log.
 func trusting(proxy string, limits v1alpha1.Limits, log *suite.Logbook) func(*router.DevConfig) {
 	return func(c *router.DevConfig) {
 		c.Logger = slog.New(slog.NewTextHandler(log, nil))

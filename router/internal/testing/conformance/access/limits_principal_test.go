@@ -33,8 +33,7 @@ metadata: {name: tickets}
 stringData: {ann: "of ann", bob: "of bob"}
 `
 
-// One principal cannot take up a cluster, whichever replicas it turns to; the others, and those
-// without a name, do not notice.
+// The limit of sessions per principal applies across all replicas. It does not affect other principals or anonymous clients.
 func TestSessionsPerPrincipal(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
@@ -64,7 +63,7 @@ func TestSessionsPerPrincipal(t *testing.T) {
 			for i := range replicas {
 				suite.Eventually(t, fmt.Sprintf("a third session is refused on replica %d", i), func() bool {
 					third, err := as(i, "ann")
-					if err == nil { // it did not know of the others yet
+					if err == nil { // this replica did not know of the other sessions yet
 						third.Kill()
 					}
 					return wamptest.URI(err) == wamp.ErrNotAuthorized

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Who runs a router sees log-ins that fail, and clients cannot make the metrics grow with names.
+// The metrics count failed logins. Unknown realm names share one label value, so clients cannot create new series.
 func TestLoginsAreCounted(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)

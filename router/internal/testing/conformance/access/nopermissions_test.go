@@ -146,10 +146,10 @@ spec: {clusterRef: {name: test}, realm: realm1, procedures: [%s], failover: {lea
 `, name, namespace, procedures)
 }
 
-// secret is something that exists, and something of the same kind that does not.
+// secret pairs a name or ID that exists in the realm with one of the same kind that does not.
 type secret struct{ existing, absent any }
 
-// guardedRealm is a realm with one of everything, and a session that notices what happens to it.
+// guardedRealm is a realm with one object of each kind, and an owner session that records the messages it receives.
 type guardedRealm struct {
 	*routertest.Cluster
 	t       *testing.T
@@ -216,7 +216,7 @@ func newGuardedRealm(t *testing.T, c *routertest.Cluster) *guardedRealm {
 	return g
 }
 
-// state returns all that a guest must not change.
+// state returns a description of all the state that a guest must not change.
 func (g *guardedRealm) state() string {
 	var state []any
 	for _, uri := range []string{"wamp.registration.list", "wamp.subscription.list"} {
@@ -339,7 +339,7 @@ func TestGuestLearnsNothingByHTTP(t *testing.T) {
 	operations := httpOperations(t)
 	withGuardedRealm(t, func(g *guardedRealm) {
 		client := g.HTTP()
-		client.Timeout = 5 * time.Second // of a stream that should not have begun
+		client.Timeout = 5 * time.Second // ends a stream that the router should have refused
 		send := func(method, path string, body map[string]any) string {
 			encoded, _ := json.Marshal(body)
 			request, err := http.NewRequest(method, "http://"+g.Address(0)+"/realm1/"+path, strings.NewReader(string(encoded)))

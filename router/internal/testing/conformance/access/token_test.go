@@ -66,7 +66,7 @@ func startWithTokens(t *testing.T, change ...func(*router.DevConfig)) *router.De
 	return suite.Start(t, 1, append(change, func(c *router.DevConfig) { c.Documents = []string{path} })...)
 }
 
-// The session of a callee ends with its token. The callee is back with a new one, and no call is lost.
+// A callee's session ends when its token expires. The callee reconnects with a new token, and no call is lost.
 func TestSessionEndsWithItsToken(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documentsWithKeys(t)}, callWhileTokensExpire)

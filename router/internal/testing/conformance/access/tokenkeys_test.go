@@ -21,7 +21,7 @@ func TestUnknownTokenKeyReachesTheStateStream(t *testing.T) {
 	keys := `{"keys":[{"kty":"OKP","crv":"Ed25519","kid":"old","x":"` + encode(suite.LoginKey.Public().(ed25519.PublicKey)) + `"}]}`
 	token := encode([]byte(`{"alg":"EdDSA","kid":"new"}`)) + "." + encode([]byte(`{"iss":"https://login.example.com","aud":"wamp"}`)) + ".AAAA"
 	routertest.Run(t, routertest.Config{Documents: strings.Replace(tokenDocuments, "KEYS", keys, 1)}, func(t *testing.T, c *routertest.Cluster) {
-		time.Sleep(5 * time.Second) // until the changes of the start are over
+		time.Sleep(5 * time.Second) // wait for the state changes of the startup to end
 		operator := c.HTTP()
 		operator.Timeout = 3 * time.Second
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.IP(0)+":9090/v1/state?watch=true", nil)

@@ -24,7 +24,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// crossbarNode has every method of authentication of Crossbar.io that is no code in the node.
+// crossbarNode is a Crossbar.io configuration with every authentication method that needs no code in the node.
 var crossbarNode = template.Must(template.New("config.json").Parse(`{
     "version": 2, // as "crossbar init" writes it
     "workers": [{

@@ -204,7 +204,7 @@ func TestCrossbarMetaArguments(t *testing.T) {
 	wantFields(t, wamptest.Details(victim.End()), `{"message": "go away"}`)
 }
 
-// Subscribers verify the webhooks that Crossbar.io cannot, and need their signatures for that.
+// Subscribers receive the signature headers of a webhook, because they must verify the webhooks that Crossbar.io cannot.
 func TestCrossbarWebhookSignatures(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, suite.Documents(t, bridgedRealm))

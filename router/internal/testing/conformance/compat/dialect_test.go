@@ -43,7 +43,8 @@ func crossbarEverywhere(t *testing.T, test func(t *testing.T, dev *router.Dev)) 
 	}
 }
 
-// Timeouts are in seconds, for the router and for a callee that minds them itself. Who may not be named is not refused.
+// Call timeouts are in seconds, both for the router and for a callee with forward_timeout. A caller that sets disclose_me
+// without permission stays undisclosed, and its call succeeds.
 func TestCrossbarCalls(t *testing.T) {
 	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -68,8 +69,8 @@ func TestCrossbarCalls(t *testing.T) {
 	})
 }
 
-// Who publishes with disclose_me and may not is not refused; on_leave has the session id alone; the newest event of the
-// history comes first, in one list.
+// A publication with disclose_me succeeds without the permission. on_leave carries only the session ID. The event history is
+// returned as one list, newest event first.
 func TestCrossbarEvents(t *testing.T) {
 	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -115,7 +116,7 @@ func TestCrossbarEvents(t *testing.T) {
 	})
 }
 
-// The exact permission decides, then the wildcard alone, then the longest prefix.
+// An exact permission takes precedence, followed by a wildcard permission and then by the longest prefix.
 func TestCrossbarPermissions(t *testing.T) {
 	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -141,7 +142,7 @@ func TestCrossbarPermissions(t *testing.T) {
 	})
 }
 
-// Who flushes testaments is told how many there were.
+// wamp.session.flush_testaments returns the number of testaments that it removed.
 func TestCrossbarTestaments(t *testing.T) {
 	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -159,7 +160,7 @@ func TestCrossbarTestaments(t *testing.T) {
 	})
 }
 
-// The lists of registrations and subscriptions can be those of one session.
+// wamp.registration.list and wamp.subscription.list can be restricted to one session.
 func TestCrossbarListsOfASession(t *testing.T) {
 	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -195,7 +196,7 @@ func TestCrossbarListsOfASession(t *testing.T) {
 	})
 }
 
-// What a client or its authenticator says in authextra is told with the session.
+// The meta API reports the authextra that a client or its authenticator supplied.
 func TestCrossbarAuthExtra(t *testing.T) {
 	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -234,7 +235,7 @@ func TestCrossbarAuthExtra(t *testing.T) {
 	})
 }
 
-// The meta API nests authextra one level deeper than HELLO does.
+// The meta API nests authextra one level deeper than HELLO does, so it omits an authextra that would exceed the depth limit.
 func TestCrossbarAuthExtraTooDeepForMetaAPIIsLeftOut(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, suite.Documents(t, crossbarRealm))
@@ -263,7 +264,7 @@ func TestCrossbarAuthExtraTooDeepForMetaAPIIsLeftOut(t *testing.T) {
 	}
 }
 
-// Who published a retained event gets it when it subscribes later.
+// The publisher of a retained event receives that event when it subscribes later.
 func TestCrossbarRetainedEvent(t *testing.T) {
 	t.Parallel()
 	crossbarEverywhere(t, func(t *testing.T, dev *router.Dev) {

@@ -15,26 +15,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// foreignLibrary is how a client library that is not run here writes its messages, and what it reads of the answers, by its source.
+// foreignLibrary describes a client library that the tests do not run: the messages that it writes and the fields that it
+// reads. The description is taken from the library's source.
 type foreignLibrary struct {
-	// name and version, or the commit of its source.
+	// name includes the version, or the commit of the source.
 	name string
-	// subprotocols is its Sec-WebSocket-Protocol; handshake what it begins with on RawSocket, and wants back.
+	// subprotocols is the Sec-WebSocket-Protocol header. handshake is the RawSocket handshake that the library sends and expects back.
 	subprotocols, handshake string
 	format                  wamp.Format
-	// ids makes the ids of a session's requests.
+	// ids returns a generator of request IDs for one session.
 	ids func() func(kind string) uint64
-	// hello is HELLO.Details; $who is anonymous or login.
+	// hello is HELLO.Details. Its placeholder $who is replaced by anonymous or login.
 	hello, anonymous, login string
 	// sign answers the CHALLENGE.
 	sign func(extra map[string]any) string
-	// says are the messages that differ from those in usual.
+	// says holds the messages that differ from those in usual.
 	says map[string]string
-	// acknowledged: its PUBLISH in says asks for PUBLISHED.
+	// acknowledged is true if the PUBLISH in says asks for PUBLISHED.
 	acknowledged bool
-	// interrupts: its callees know INTERRUPT. The others end their session, or raise an error, when one comes.
+	// interrupts is true if the library's callees support INTERRUPT. Other libraries end the session or raise an error on it.
 	interrupts bool
-	// reads are the kinds of what it reads in WELCOME.Details; it must be there.
+	// reads lists the fields that the library requires in WELCOME.Details, with their types.
 	reads map[string]kind
 }
 
@@ -63,7 +64,7 @@ func oneByOne() func(string) uint64 {
 	return func(string) uint64 { last++; return last }
 }
 
-// forEachType counts the requests of each type, so that ids come again.
+// forEachType returns a generator that numbers the requests of each type separately, so that IDs repeat.
 func forEachType() func(string) uint64 {
 	last := map[string]uint64{}
 	return func(kind string) uint64 {
@@ -83,7 +84,7 @@ func byCRA(extra map[string]any) string { return wamptest.SignCRA(suite.Password
 func byTicket(map[string]any) string    { return suite.Password }
 func with(what, who string) string      { return strings.ReplaceAll(what, "$who", who) }
 
-// identity is what most libraries read of WELCOME.Details.
+// identity lists the fields of WELCOME.Details that most libraries read.
 var identity = map[string]kind{"realm": aText, "authid": aText, "authrole": aText, "authmethod": aText, "roles": aDict}
 
 const wampSharp = `{"roles":{"caller":{"features":{"caller_identification":true,"call_canceling":true,"progressive_call_results":true}},` +
@@ -100,7 +101,7 @@ var foreignLibraries = []*foreignLibrary{
 		says: map[string]string{"CANCEL": `[49,$id,{}]`},
 	},
 	{
-		// Its options may be null in a program: then it writes them so.
+		// If a program passes null options, this library sends null.
 		name: "WampSharp 20.0 (.NET), without options", subprotocols: "wamp.2.msgpack", format: wamp.MessagePack, ids: atRandom(1 << 50),
 		hello: wampSharp, login: "," + paulaByCRA, sign: byCRA, interrupts: true, reads: identity,
 		says: map[string]string{
@@ -124,7 +125,7 @@ var foreignLibraries = []*foreignLibrary{
 		},
 	},
 	{
-		// It derives no key from a password: only secrets without a salt are for it.
+		// This library cannot derive a key from a password, so it needs a secret without a salt.
 		name: "autobahn-java 18.3.1", subprotocols: "wamp.2.cbor,wamp.2.msgpack,wamp.2.json", format: wamp.CBOR, ids: oneByOne,
 		hello: `{"roles":{"publisher":{},"subscriber":{},"caller":{},"callee":{}}$who}`,
 		login: `,"authmethods":["wampcra"],"authid":"peter"`, sign: byCRA, reads: identity,
@@ -132,7 +133,7 @@ var foreignLibraries = []*foreignLibrary{
 		acknowledged: true,
 	},
 	{
-		// Older versions write null for the extra of AUTHENTICATE. Where a program chooses the serializers, there is a comma behind each.
+		// Older versions send null as the extra of AUTHENTICATE. If a program chooses the serializers, a comma follows each one.
 		name: "autobahn-java 0041d19, with one serializer", subprotocols: "wamp.2.json,", format: wamp.JSON, ids: oneByOne,
 		hello: `{"roles":{"publisher":{},"subscriber":{},"caller":{},"callee":{}}$who}`,
 		login: `,"authmethods":["ticket"],"authid":"peter"`, sign: byTicket, reads: identity,
@@ -176,7 +177,7 @@ var foreignLibraries = []*foreignLibrary{
 		says: map[string]string{"GOODBYE": `[6,{"message":"Regular closing"},"wamp.error.goodbye_and_out"]`},
 	},
 	{
-		// It takes no other length in the answer to its handshake than the one that it asks for.
+		// This library requires the handshake reply to announce the same maximum length as its request.
 		name: "wamp_async 0.3.0 (Rust)", handshake: "\x7f\xf2\x00\x00", format: wamp.MessagePack, ids: atRandom(1 << 53),
 		hello: `{"roles":{"callee":{},"subscriber":{},"caller":{},"publisher":{}},"agent":"wamp_async_rs-0.3.0"$who}`,
 		login: `,"authmethods":["ticket"],"authid":"peter"`, sign: byTicket, reads: identity,
@@ -202,7 +203,7 @@ var foreignLibraries = []*foreignLibrary{
 	},
 }
 
-// foreignRealm lets in whoever has no name, peter by his secret and paula by one with a salt.
+// foreignRealm admits anonymous clients, peter with a plain secret, and paula with a salted secret.
 const foreignRealm = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -229,7 +230,7 @@ metadata: {name: people}
 stringData: {peter: %q, paula: %q}
 `
 
-// Libraries that test/interop does not run: the messages that they write, and what they read of the answers.
+// The router accepts the messages of libraries that test/interop does not run, and its answers have the fields that they read.
 func TestMessagesOfOtherLibraries(t *testing.T) {
 	t.Parallel()
 	derived, err := auth.DeriveCRA(suite.Password, v1alpha1.CRASalt{Salt: "saltsalt", Iterations: 100, KeyLength: 32})
@@ -246,7 +247,7 @@ func TestMessagesOfOtherLibraries(t *testing.T) {
 	}
 }
 
-// join says HELLO, answers a CHALLENGE, and checks what the library reads of WELCOME. It returns the id of the session.
+// join sends HELLO, answers a CHALLENGE, and checks the fields that the library reads in WELCOME. It returns the session ID.
 func (s *wireSession) join(who string) (session int64) {
 	s.t.Helper()
 	s.write(`[1,"realm1",` + with(s.lib.hello, who) + `]`)
@@ -267,14 +268,14 @@ func (s *wireSession) join(who string) (session int64) {
 	return welcome[1].(int64)
 }
 
-// ask calls a procedure of the router about a session and returns the answer.
+// ask calls a meta procedure with a session ID and returns the answer.
 func (s *wireSession) ask(procedure string, session int64) []any {
 	s.t.Helper()
 	s.write(fmt.Sprintf(`[48,%d,{},%q,[%d]]`, s.nextID("CALL"), procedure, session))
 	return s.read()
 }
 
-// converse takes two sessions of a library, on two replicas, through all that it has messages for.
+// converse exchanges every message that lib describes between two sessions, on the first and the last replica.
 func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 	args, named := []any{"€ 7/8", int64(7)}, map[string]any{"a": int64(1)}
 	callee, caller := dialAs(t, dev.Routers[0], lib), dialAs(t, dev.Routers[len(dev.Routers)-1], lib)
@@ -317,7 +318,7 @@ func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 		if !strings.Contains(cancel, "skip") {
 			callee.expect(69, invocation, aDict)
 		}
-		callee.send("YIELD", invocation) // nobody waits for it any more
+		callee.send("YIELD", invocation) // the call has already ended
 	}
 	if !lib.interrupts { // a caller that leaves during its call would be a reason for INTERRUPT
 		leaver := dialAs(t, dev.Routers[len(dev.Routers)-1], lib)

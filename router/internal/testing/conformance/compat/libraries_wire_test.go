@@ -20,8 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// wireSession is a session of a library whose messages a test writes as the library does, without
-// the router's own encoder.
+// wireSession is a session that encodes its messages as a foreign library does, without the router's own encoder.
 type wireSession struct {
 	t      *testing.T
 	lib    *foreignLibrary
@@ -30,7 +29,7 @@ type wireSession struct {
 	nextID func(kind string) uint64
 }
 
-// dialAs connects as the library does and checks what it checks of the answer.
+// dialAs connects with the library's handshake and checks the reply as the library does.
 func dialAs(t *testing.T, r *router.Router, lib *foreignLibrary) *wireSession {
 	t.Helper()
 	conn, err := net.Dial("tcp", r.Address())
@@ -60,8 +59,8 @@ func dialAs(t *testing.T, r *router.Router, lib *foreignLibrary) *wireSession {
 	return s
 }
 
-// send writes one of the library's messages and returns its request id. In the message, $id is the request id and $of
-// the id that it is about.
+// send writes one of the library's messages and returns its request ID. In the message, $id is replaced by the request ID and
+// $of by the argument of.
 func (s *wireSession) send(kind string, of uint64) uint64 {
 	s.t.Helper()
 	text := s.lib.message(kind)
@@ -127,7 +126,8 @@ func (s *wireSession) read() []any {
 	return m
 }
 
-// expect reads a message that has exactly these elements; a kind stands for any value of the kind. It returns the message.
+// expect reads a message, checks that it has exactly these elements, and returns it. An element of type kind matches any value
+// of that kind.
 func (s *wireSession) expect(elements ...any) []any {
 	s.t.Helper()
 	m := s.read()
@@ -147,7 +147,7 @@ func (s *wireSession) expect(elements ...any) []any {
 	return m
 }
 
-// kind is what a library checks of a value that it reads, or the cast that would fail.
+// kind is the type that a library requires of a value, by a check or by a cast.
 type kind string
 
 const (
@@ -157,7 +157,7 @@ const (
 	aFlag kind = "flag"
 )
 
-// detailKinds are the kinds of what libraries read of the details of EVENT, INVOCATION, RESULT, GOODBYE and ABORT, where it is there.
+// detailKinds lists the types that libraries require of the optional details of EVENT, INVOCATION, RESULT, GOODBYE and ABORT.
 var detailKinds = map[string]kind{
 	"topic": aText, "publisher": anID, "publisher_authid": aText, "publisher_authrole": aText, "retained": aFlag,
 	"procedure": aText, "caller": anID, "caller_authid": aText, "caller_authrole": aText, "receive_progress": aFlag,
@@ -205,7 +205,7 @@ func matches(m, elements []any) bool {
 	return true
 }
 
-// ordered is a dictionary in the order in which it was written.
+// ordered is a dictionary that keeps the order of its keys.
 type ordered []struct {
 	key   string
 	value any
@@ -240,8 +240,8 @@ func parseOrdered(t *testing.T, d *json.Decoder) any {
 	return token
 }
 
-// binaryOf writes a value as msgpack-c and rmp-serde write MessagePack, and Jackson CBOR: with the length of
-// lists, and without that of dictionaries.
+// binaryOf encodes MessagePack as msgpack-c and rmp-serde do, or CBOR as Jackson does. Jackson writes lists with a definite
+// length and dictionaries with an indefinite one.
 func binaryOf(f wamp.Format, b []byte, v any) []byte {
 	packs := f == wamp.MessagePack
 	switch v := v.(type) {
@@ -296,7 +296,8 @@ func binaryOf(f wamp.Format, b []byte, v any) []byte {
 	return b
 }
 
-// sized writes n into the octet small where it is below limit, else behind the octet wide, or one of those after it, in 1, 2, 4 or 8 octets.
+// sized appends an integer or a length. If n is below limit, it is combined with the octet small. A larger n takes 1, 2, 4 or 8
+// octets, behind the marker wide, wide+1, wide+2 or wide+3.
 func sized(b []byte, n uint64, small byte, limit uint64, wide byte) []byte {
 	switch {
 	case n < limit:

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// disclosingYAML is a realm in which those who call and publish under com.example. are named, or not.
+// disclosingYAML returns a realm with the given disclose setting for callers and publishers below com.example.
 func disclosingYAML(disclose string) string {
 	return fmt.Sprintf(`apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -30,7 +30,7 @@ spec:
 `, disclose)
 }
 
-// named tells whether details name a client, and fails when they do so in part only.
+// named reports whether details disclose the client c. It fails the test if the disclosure is incomplete or wrong.
 func named(t *testing.T, details map[string]any, key string, c *wamptest.Client) bool {
 	t.Helper()
 	if details["trustlevel"] != int64(3) {
@@ -48,8 +48,8 @@ func named(t *testing.T, details map[string]any, key string, c *wamptest.Client)
 	return true
 }
 
-// A realm can have callers and publishers named whether they ask for it, ask not to be, or are of a library
-// that cannot ask; from the next request on, and wherever the callees and subscribers are.
+// With disclose: Always, callers and publishers are disclosed whether disclose_me is true, false or absent, to callees and
+// subscribers on any replica. A change of the setting applies from the next request on.
 func TestAlwaysDisclosed(t *testing.T) {
 	t.Parallel()
 	for _, replicas := range []int{1, 3} {
@@ -98,7 +98,7 @@ func TestAlwaysDisclosed(t *testing.T) {
 			check("com.example.asked.add", nil, false) // the narrower permission decides
 			check("com.example.asked.add", me(true), true)
 
-			documents.Router = dev.Routers[0] // that of the client
+			documents.Router = dev.Routers[0] // the client's router
 			documents.Rewrite(disclosingYAML("Asked"))
 			check("com.example.add", nil, false)
 			if _, err := client.Publish("com.example.add", me(true)); wamptest.URI(err) != wamp.ErrOptionDisallowedDiscloseMe {

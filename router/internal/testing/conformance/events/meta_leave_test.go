@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A session that is killed is gone at once, however long its client takes to answer GOODBYE.
+// A killed session is removed at once, even if its client never answers GOODBYE.
 func TestKilledSessionIsGoneAtOnce(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -46,7 +46,7 @@ func TestKilledSessionIsGoneAtOnce(t *testing.T) {
 	})
 }
 
-// A client that says GOODBYE waits for the answer, and not for events about itself.
+// A client that sends GOODBYE receives the reply without an on_leave event about itself.
 func TestSessionIsNotToldOfItsOwnEnd(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -57,7 +57,7 @@ func TestSessionIsNotToldOfItsOwnEnd(t *testing.T) {
 				t.Fatalf("got %v", m.Type)
 			}
 			m := suite.Request(t, conn, &wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm})
-			for m.Type == wamp.Event && m.Args[0] != int64(own) { // one of those before it
+			for m.Type == wamp.Event && m.Args[0] != int64(own) { // skip events about earlier sessions
 				m = wamptest.Read(t, conn)
 			}
 			if m.Type != wamp.Goodbye {

@@ -112,7 +112,7 @@ func TestRegistrationMetaArguments(t *testing.T) {
 	}
 }
 
-// Ids can be given by name, by that of Crossbar.io too.
+// Meta procedures accept IDs as keyword arguments, also under the names that Crossbar.io uses.
 func TestMetaArgumentsByName(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
@@ -148,7 +148,7 @@ func TestMetaArgumentsByName(t *testing.T) {
 	}
 }
 
-// told collects what a subscriber learns of a URI.
+// told collects the meta events that a subscriber receives about a URI.
 type told struct{ from chan string }
 
 func watchMeta(t *testing.T, c *wamptest.Client, of, uri string) *told {
@@ -191,7 +191,7 @@ func (w *told) expect(t *testing.T, want ...string) {
 	}
 }
 
-// Each subscriber learns of each change once, in order, on whatever replica it happens.
+// Each subscriber receives each registration meta event once and in order, whichever replica the callee uses.
 func TestRegistrationEvents(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

@@ -49,7 +49,7 @@ func TestSessionsAreTheSameEverywhere(t *testing.T) {
 	})
 }
 
-// Each subscriber learns of each session once that it comes, and once that it goes.
+// Each subscriber receives one on_join and one on_leave event for each session.
 func TestSessionEvents(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -73,7 +73,7 @@ func TestSessionEvents(t *testing.T) {
 				for {
 					d := receive(t, inbox).Args[0].(map[string]any)
 					if d["session"] != int64(c.ID) {
-						continue // of those that came before
+						continue // an event about an earlier session
 					}
 					if d["authid"] != authID || d["authrole"] != "anonymous" || d["transport"] == nil {
 						t.Errorf("on_join %v", d)
@@ -148,7 +148,7 @@ func TestSessionKill(t *testing.T) {
 	})
 }
 
-// Those who kill many never kill themselves.
+// The meta procedures that kill several sessions never kill their caller.
 func TestSessionKillMany(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -196,7 +196,7 @@ func TestSessionKillMany(t *testing.T) {
 	})
 }
 
-// Who subscribes to on_join learns of those that join after it, and not of itself.
+// A subscriber of on_join receives events about later sessions, but none about its own session.
 func TestSessionIsNotToldOfItsOwnBeginning(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

@@ -99,7 +99,7 @@ func TestSubscriptionEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect(fmt.Sprint("on_subscribe ", b.ID))
-		if _, err := b.SubscribeWith("com..news", suite.ByWildcard, nil); err != nil { // again: nothing changes
+		if _, err := b.SubscribeWith("com..news", suite.ByWildcard, nil); err != nil { // a repeated SUBSCRIBE changes nothing
 			t.Fatal(err)
 		}
 		if err := a.Unsubscribe(id); err != nil {
@@ -142,7 +142,7 @@ func TestRemoveSubscriber(t *testing.T) {
 	})
 }
 
-// The protocol's own names are for the router.
+// Clients cannot register the router's meta procedures or publish to its meta topics.
 func TestNobodySpeaksForTheRouter(t *testing.T) {
 	t.Parallel()
 	c := suite.Join(t, suite.Start(t, 1), 0)

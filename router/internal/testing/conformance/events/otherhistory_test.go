@@ -49,7 +49,8 @@ func TestHistoryOfOtherTopicsCausesNoGap(t *testing.T) {
 	}
 }
 
-// Routers get an edit of eventHistory at different times.
+// Routers get an edit of eventHistory at different times. An event from a router that lacks the new rule does not disturb the
+// subscriber of another topic.
 func TestEventFromARouterThatLacksItsHistoryRule(t *testing.T) {
 	t.Parallel()
 	const (

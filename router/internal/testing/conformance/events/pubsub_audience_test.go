@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Who may have an event is the same wherever the subscribers are connected.
+// The exclude and eligible options select the same subscribers on every replica.
 func TestSubscriberBlackAndWhitelisting(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -59,7 +59,7 @@ func TestSubscriberBlackAndWhitelisting(t *testing.T) {
 	})
 }
 
-// Subscribers are chosen by what they say of themselves in HELLO, wherever they are connected: the options of nexus.
+// A publisher can select subscribers on any replica by the attributes in their HELLO, with the options of the nexus router.
 func TestAudienceByAttribute(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -83,7 +83,7 @@ func TestAudienceByAttribute(t *testing.T) {
 			{map[string]any{"eligible_floor": []any{"1"}, "exclude_group": []any{"b"}}, [3]bool{true, false, false}},
 			{map[string]any{"eligible_floor": []any{"1"}, "eligible": []any{ids[1], ids[2]}}, [3]bool{false, true, false}},
 			{map[string]any{"eligible_authmethod": []any{"anonymous"}}, [3]bool{true, true, true}},
-			{map[string]any{"eligible_group": "a", "exclude_floor": []any{}}, [3]bool{true, true, true}}, // no lists of texts
+			{map[string]any{"eligible_group": "a", "exclude_floor": []any{}}, [3]bool{true, true, true}}, // neither lists any string
 		} {
 			publication, err := publisher.Publish(suite.Topic, c.options)
 			if err != nil {

@@ -270,7 +270,8 @@ func TestEventThatFitsOnlyWithoutCustomOptions(t *testing.T) {
 	}
 }
 
-// 400 small events fit into the send buffer of 1 MiB, but not with 4 kB of options each.
+// Retained events are sent without their custom options if the options would overflow the send buffer. 400 small events fit
+// into its 1 MiB, but not with 4 kB of options each.
 func TestCustomOptionsDisplaceNoRetainedEvent(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {

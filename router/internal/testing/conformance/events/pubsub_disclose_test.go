@@ -32,7 +32,7 @@ func TestPublisherIdentification(t *testing.T) {
 	})
 }
 
-// The role must be allowed to disclose itself; its trust level is told without being asked.
+// A publisher needs a permission for disclose_me. Events carry the trust level of its role without any option.
 func TestDisclosureIsForThoseWhoMay(t *testing.T) {
 	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{suite.Serve(t, narrowDocument).Router}}

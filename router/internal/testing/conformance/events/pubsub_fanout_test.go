@@ -19,7 +19,7 @@ func subscribeTo(t *testing.T, subscriber *wamptest.Client, topic string, handle
 	}
 }
 
-// Events that are too heavy for the reader of a link still arrive before the result that follows them.
+// Large events, which a link's reader does not deliver itself, still arrive before the result that follows them.
 func TestResultStaysBehindQueuedEvents(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {

@@ -27,7 +27,7 @@ spec:
     - {uri: com.a.news, limit: 10}
 `
 
-// history calls get_events.
+// history returns the events that wamp.subscription.get_events reports for a subscription.
 func history(t *testing.T, c *wamptest.Client, subscription wamp.ID, kwargs map[string]any) []map[string]any {
 	t.Helper()
 	m, err := c.CallWith("wamp.subscription.get_events", []any{uint64(subscription)}, kwargs)
@@ -48,7 +48,7 @@ func firsts(events []map[string]any) (all []int) {
 	return all
 }
 
-// Every replica remembers the same events in the same order, also those that nobody subscribed to.
+// Every replica stores the same events in the same order, including events that had no subscriber.
 func TestEventHistory(t *testing.T) {
 	t.Parallel()
 	for _, replicas := range []int{1, 3} {
@@ -107,7 +107,7 @@ func TestEventHistory(t *testing.T) {
 	}
 }
 
-// The pattern's own history can be asked for by who does not subscribe; it tells the topics.
+// A client can read the history of a pattern without subscribing to it. Each event names its topic.
 func TestHistoryOfAPattern(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, suite.Documents(t, historyDocument))

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// What is kept is handed over to a replica that joins, so it outlives each of the replicas.
+// A joining replica copies the retained events and the history, so they outlive the replica that first stored them.
 func TestKeptEventsOutliveReplicas(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, suite.Documents(t, historyDocument))

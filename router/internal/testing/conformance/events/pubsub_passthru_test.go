@@ -11,7 +11,7 @@ import (
 
 var ppt = map[string]any{"ppt_scheme": "x_mine", "ppt_serializer": "cbor", "ppt_cipher": "none", "ppt_keyid": "7"}
 
-// without gives a client on replica i that does not announce a feature.
+// without returns a client on replica i that does not announce feature.
 func without(t *testing.T, dev *router.Dev, i int, feature string) *wamptest.Client {
 	t.Helper()
 	hello := wamptest.HelloWith("realm1", wamp.MessagePack, map[string]any{"roles": wamptest.Roles(feature)})
@@ -22,8 +22,8 @@ func without(t *testing.T, dev *router.Dev, i int, feature string) *wamptest.Cli
 	return c
 }
 
-// A payload that the router does not look at goes to every subscriber, also to those who did not announce that
-// they know what to do with it: the details say what it is.
+// A passthru payload goes to every subscriber, including those that did not announce the feature. The event's details describe
+// the payload.
 func TestPublishInPayloadPassthruMode(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

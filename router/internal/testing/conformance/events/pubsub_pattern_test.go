@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// One EVENT for each subscription that matches; those to patterns say on which topic it was.
+// A client receives one EVENT for each matching subscription. The events of a pattern subscription name their topic.
 func TestPatternSubscriptions(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -130,7 +130,7 @@ spec:
         - {uri: com.example.open., match: prefix, allow: [publish, subscribe, disclose]}
 `
 
-// A wide pattern must not give what a narrow permission takes.
+// A pattern subscription does not deliver events of topics that a narrower permission forbids.
 func TestPatternSubscribersGetOnlyWhatTheyMaySubscribeTo(t *testing.T) {
 	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{suite.Serve(t, narrowDocument).Router}}

@@ -11,8 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A permission that is taken away takes with it what was subscribed and registered by it, on every
-// replica, and what is still allowed stays.
+// Revoking a permission ends the subscriptions and registrations that it allowed, on every replica. Those that are still allowed remain.
 func TestRevokedPermissionEndsWhatItAllowed(t *testing.T) {
 	t.Parallel()
 	docs := filepath.Join(t.TempDir(), "docs.yaml")

@@ -14,8 +14,8 @@ var (
 	getRetained = map[string]any{"get_retained": true}
 )
 
-// The last retained event of a topic is the same on every replica, whichever it was published on, and
-// comes before all later events.
+// Every replica has the same last retained event of a topic, wherever it was published. A new subscriber receives it before all
+// later events.
 func TestEventRetention(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -38,7 +38,7 @@ func TestEventRetention(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 3 {
-			receive(t, inboxes[i]) // what is not retained
+			receive(t, inboxes[i]) // the event that is not retained
 			c := suite.Join(t, dev, i)
 			got, without := c.Listen(suite.Topic, getRetained), suite.Join(t, dev, i).Listen(suite.Topic, nil)
 			if _, err := publisher.Publish(suite.Topic, nil, "new"); err != nil {
@@ -80,7 +80,7 @@ func TestRetainedEventsOfAPattern(t *testing.T) {
 	})
 }
 
-// Nobody gets a retained event that would not have got it when it was published.
+// A retained event goes only to subscribers that were eligible when it was published.
 func TestRetainedEventsKeepTheirAudience(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

@@ -15,8 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// A publisher is slowed to the pace of a subscriber that takes its time, on whatever replica that is:
-// it loses no event and is not dropped.
+// A publisher is slowed to the pace of a slow subscriber on any replica. The subscriber loses no event and is not disconnected.
 func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 	t.Parallel()
 	limit := func(_ int, c *v1alpha1.RouterConfiguration) {
@@ -30,7 +29,7 @@ func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 		got := 0
 		if _, err := subscriber.Subscribe("com.example.topic", func(*wamptest.Message) {
 			if got++; got%30 == 0 {
-				time.Sleep(30 * time.Millisecond) // the subscriber takes its time
+				time.Sleep(30 * time.Millisecond) // makes the subscriber slow
 			}
 			if got == events {
 				close(all)
@@ -52,7 +51,7 @@ func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 	})
 }
 
-// Each HTTP request is a publisher of its own. Together they are slowed down like one.
+// Each HTTP request is a separate publisher, but together they are slowed to the subscriber's pace.
 func TestHTTPPublicationsKeepTheSubscribersPace(t *testing.T) {
 	t.Parallel()
 	limit := func(_ int, c *v1alpha1.RouterConfiguration) {

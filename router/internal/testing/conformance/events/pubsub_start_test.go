@@ -15,7 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A client that knows the address of a router connects before that router has the lists of the others.
+// A client can connect to a starting router before that router knows the other routers' subscriptions. Its event still reaches
+// their subscribers.
 func TestEventAtARouterThatStartsReachesItsSubscribers(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
@@ -33,7 +34,7 @@ func TestEventAtARouterThatStartsReachesItsSubscribers(t *testing.T) {
 	})
 }
 
-// restartAlone starts a replica again that cannot reach the others. The result ends the split, and waits for the join.
+// restartAlone restarts a replica that is cut off from the others. heal ends the partition and waits until the replica has joined.
 func restartAlone(c *routertest.Cluster, replica int) (heal func()) {
 	<-c.Drain(replica)
 	c.Split(replica)
@@ -46,7 +47,7 @@ func restartAlone(c *routertest.Cluster, replica int) (heal func()) {
 	}
 }
 
-// Log-ins wait for the other routers only during the first seconds after the start.
+// Logins wait for the other routers only during the first seconds after the start.
 func TestRouterThatCannotJoinAdmitsClients(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
@@ -81,7 +82,7 @@ func TestWaitForTheJoinEndsWithinTheHandshakeTimeout(t *testing.T) {
 	})
 }
 
-// A router that stops does not wait for the log-ins that wait for its join.
+// Logins that wait for a router to join the cluster do not delay that router's shutdown.
 func TestStopEndsTheWaitForTheJoin(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {

@@ -125,8 +125,7 @@ func TestPubSubArguments(t *testing.T) {
 	}
 }
 
-// A subscriber that reads nothing does not stop its publisher, and costs bounded memory: it is
-// dropped at the limit.
+// A subscriber that reads nothing does not block its publisher. It is disconnected at the buffer limit, which bounds its memory.
 func TestStuckSubscriberIsDropped(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, func(c *router.DevConfig) { c.Limits.SoftLimit, c.Limits.HardLimit = 64<<10, 256<<10 })

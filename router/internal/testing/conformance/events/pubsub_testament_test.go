@@ -9,8 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// bequeath adds testaments in both scopes: what a subscriber then gets must be in the order of the WAMP
-// text.
+// bequeath adds testaments in both scopes. Subscribers must receive them in the order that the WAMP specification defines.
 func bequeath(t *testing.T, c *wamptest.Client) {
 	t.Helper()
 	for _, x := range []struct{ what, scope string }{{"first", "destroyed"}, {"second", "destroyed"}, {"detached", "detached"}} {
@@ -81,7 +80,7 @@ func TestTestamentsAreFlushedByScope(t *testing.T) {
 	})
 }
 
-// A testament outlives the replica that it was given to.
+// A testament is published even if the replica of its session crashes.
 func TestTestamentsOfAReplicaThatDies(t *testing.T) {
 	t.Parallel()
 	replicas := suite.Processes(t, 3)
@@ -91,7 +90,7 @@ func TestTestamentsOfAReplicaThatDies(t *testing.T) {
 		inboxes = append(inboxes, wamptest.Join(t, r.Address, "realm1", wamp.CBOR).Listen(suite.Topic, nil))
 	}
 	bequeath(t, c)
-	c.Listen("com.example.others", nil) // the others know of it, and so of what came before
+	c.Listen("com.example.others", nil) // once the other replicas know this subscription, they also know the testaments
 	if err := replicas[0].Kill(); err != nil {
 		t.Fatal(err)
 	}

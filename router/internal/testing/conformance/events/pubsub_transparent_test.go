@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// element reads messages until one of a type and returns its element in a place, and its details.
+// element reads up to the next message of a type. It returns the element at index place, and the details that precede it.
 func element(t *testing.T, conn transport.Conn, of wamp.MessageType, place int) (any, map[string]any) {
 	t.Helper()
 	for {
@@ -31,7 +31,7 @@ func element(t *testing.T, conn transport.Conn, of wamp.MessageType, place int) 
 	}
 }
 
-// Autobahn|Python sends a payload that only peers understand as one value in place of the arguments.
+// The router passes on an opaque payload, which Autobahn|Python sends as one value in place of the arguments.
 func TestPayloadTransparency(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// What is kept for later comes out exactly, in the serialization of whoever gets it.
+// Unusual values, such as NaN and big integers, are converted from testaments and the history to each receiver's serialization.
 func TestValuesInTestamentsAndHistory(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, suite.Documents(t, historyDocument))

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// resumer reads a topic as EventSource does, one connection after the other.
+// resumer reads a topic as EventSource does: each new connection resumes from the last event ID.
 type resumer struct {
 	t    *testing.T
 	c    *routertest.Cluster
@@ -216,7 +216,7 @@ func TestHistoryAfterAPosition(t *testing.T) {
 	})
 }
 
-// EventSource never connects again after a status other than 200.
+// EventSource never reconnects after a status other than 200, so a temporary refusal has status 200 and a retry field.
 func TestTemporaryRefusalOfEventSource(t *testing.T) {
 	t.Parallel()
 	cfg := routertest.Config{Documents: routertest.OpenRealm + "  http: {}\n", Configure: func(_ int, c *v1alpha1.RouterConfiguration) {

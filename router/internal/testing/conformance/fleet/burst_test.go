@@ -52,8 +52,8 @@ func goroutinesCreated() uint64 {
 	return samples[0].Value.Uint64()
 }
 
-// Neither a hand-over of the event loop nor a writer is needed. The test counts for the process, so it does not run in
-// parallel.
+// REGISTER and SUBSCRIBE start no goroutine, neither to take over the event loop nor to write. The test counts the goroutines
+// of the whole process, so it does not run in parallel.
 func TestRegisterAndSubscribeStartNoGoroutine(t *testing.T) {
 	if !looptest.Enabled() {
 		t.Skip("needs the event loop")
@@ -76,7 +76,8 @@ func TestRegisterAndSubscribeStartNoGoroutine(t *testing.T) {
 	}
 }
 
-// The records of sessions wait for the next batch during a burst, but not those that other routers count.
+// During a burst, session records wait for the next batch. Records that count toward a session limit are sent at once, so that
+// the limit holds across routers.
 func TestLimitsOfSessionsHoldAcrossRoutersDuringABurst(t *testing.T) {
 	t.Parallel()
 	const rounds = 4 // a tick sends the record in one of them at most

@@ -13,7 +13,7 @@ import (
 // caches of the runtime, and it names what has grown. It does not see the variables of closures.
 type census struct {
 	counts map[string]int
-	// skipped has the beginnings of the names of the types and fields that are not entered.
+	// skipped holds name prefixes of the types and fields that the census does not visit.
 	skipped []string
 	seen    map[object]bool
 }
@@ -23,7 +23,7 @@ type object struct {
 	of      reflect.Type
 }
 
-// takeCensus counts what root refers to. No other goroutine may change that meanwhile.
+// takeCensus counts the objects that are reachable from root. No other goroutine may change them meanwhile.
 func takeCensus(root any, skipped ...string) map[string]int {
 	c := &census{counts: map[string]int{}, skipped: skipped, seen: map[object]bool{}}
 	c.visit(reflect.ValueOf(root), "root")
@@ -72,10 +72,10 @@ func (c *census) visit(v reflect.Value, field string) {
 		}
 	case reflect.Slice:
 		if v.Type().Elem().Kind() == reflect.Uint8 {
-			return // a buffer has whatever is being read or written
+			return // the length of a buffer depends on current I/O
 		}
 		c.counts[field] += v.Len()
-		c.visitElements(v.Slice(0, v.Cap()), field) // what lies behind the end is not collected either
+		c.visitElements(v.Slice(0, v.Cap()), field) // elements beyond the length stay reachable too
 	case reflect.Array:
 		c.visitElements(v, field)
 	default:

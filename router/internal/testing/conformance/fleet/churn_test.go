@@ -26,23 +26,23 @@ const (
 	rememberedFor = 130 * time.Second
 	// reportedFor is longer than the hour for which routers report failed calls and refused registrations.
 	reportedFor = time.Hour + rememberedFor
-	// rounds is how many rounds of new names are measured. What is kept for each name of a kind grows by at least that
-	// much in each of two routers. What is created once, or is under way, stays below it.
+	// rounds is the number of measured rounds of new names. A leak per name adds at least this many entries in each of two routers.
+	// One-time allocations and work in progress stay below it.
 	rounds = 5
 )
 
 // notCounted are the types and fields that the census leaves out.
 var notCounted = []string{
-	// The test's own.
+	// These belong to the test.
 	"routertest.", "memnet.",
 	// Kept for longer than the test can wait. See TestOldChangesExpire and TestPartingsExpire.
 	"incidents.Log", "report.incidentLog", "control.Machine.disconnections",
-	// Tables of a fixed size in a lasting router or service, which fill with use: the calls of the last 15 minutes, the
-	// buckets of histograms, and the last eight changes of the active instance with the counts of their causes.
+	// These fixed-size tables of a lasting router or service fill with use: the calls of the last 15 minutes, the buckets of
+	// histograms, and the last eight changes of the active instance with the counts of their causes.
 	"view.Series", "dealer.Figures.shards", "v1alpha1.RouterTimes", "control.activeHistory.changes", "control.activeHistory.counts",
 }
 
-// churn uses names that no earlier round has used.
+// churn runs rounds on a cluster. Each round uses names that no earlier round has used.
 type churn struct {
 	*routertest.Cluster
 	t      *testing.T
@@ -121,9 +121,9 @@ func (c *churn) use(realm, name string) []*wamptest.Client {
 	return clients
 }
 
-// rest lets time pass, and returns the census of the two lasting routers, with the numbers of their series and goroutines.
-// Each number is the least of several, which leaves out what is under way. The first router is stopped meanwhile, which
-// halves the cost of the time.
+// rest sleeps for d and returns the census of the two lasting routers, with the numbers of their series and goroutines. Each
+// number is the minimum of several samples, which excludes work in progress. The first router is stopped meanwhile, which
+// halves the cost of simulating that time.
 func (c *churn) rest(d time.Duration) map[string]int {
 	c.Kill(0)
 	time.Sleep(d)
@@ -174,7 +174,7 @@ func TestNamesAreForgotten(t *testing.T) {
 			}
 			routertest.Run(t, cfg, func(t *testing.T, cluster *routertest.Cluster) {
 				c := &churn{Cluster: cluster, t: t, policy: policy}
-				c.round(0) // creates what the lasting realm and services need
+				c.round(0) // a warm-up creates the state of the lasting realm and services
 				before := c.rest(rememberedFor)
 				for number := range rounds {
 					c.round(1 + number)

@@ -54,7 +54,7 @@ func storm(t *testing.T, c *routertest.Cluster, devices int) (failed int64, took
 	})
 }
 
-// connect dials one after the other, since the backlog of a listener is short.
+// connect opens the connections of the devices sequentially, since the backlog of a listener is short.
 func connect(c *routertest.Cluster, devices int) (conns []transport.Conn) {
 	for i := range devices {
 		conns = append(conns, c.Dial(i, wamp.JSON))
@@ -74,7 +74,8 @@ func TestDevicesLogInAtTheSpeedOfTheAuthenticator(t *testing.T) {
 	})
 }
 
-// No router gets enough answers to detect this queue, and the authenticator finishes look-ups that have timed out.
+// Declared limits end a login storm at an authenticator with a cache. No router gets enough answers to detect the queue by
+// itself, and the authenticator finishes lookups that have timed out.
 func TestDeclaredLimitsEndAStormBehindACache(t *testing.T) {
 	t.Parallel()
 	const devices, each = 40, time.Second

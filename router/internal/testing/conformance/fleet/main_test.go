@@ -1,4 +1,4 @@
-// Package fleet_test checks what many devices need: log-ins in a storm, presence, and URIs of their own.
+// Package fleet_test tests the needs of large device fleets: login storms, presence, and per-device URIs.
 package fleet_test
 
 import (
@@ -20,7 +20,7 @@ const fleetRealm = routertest.OpenRealm + `    - {name: asking, authorizer: {pro
 
 var policies = []string{"Available", "Majority"}
 
-// threeRouters returns a cluster with a partition policy.
+// threeRouters returns the configuration of three routers with a partition policy.
 func threeRouters(policy, documents string) routertest.Config {
 	return routertest.Config{Replicas: 3, Documents: documents + fmt.Sprintf(`
 ---
@@ -40,7 +40,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// logIn joins with a ticket, which the authenticators of these tests take for the role.
+// logIn joins with role as the ticket. The authenticators of these tests grant the role that the ticket names.
 func logIn(t *testing.T, c *routertest.Cluster, at int, authID, role string) (*wamptest.Client, error) {
 	t.Helper()
 	return wamptest.LogIn(t, c.Dial(at, wamp.JSON), routertest.Realm, wamptest.WithTicket(authID, role))

@@ -22,7 +22,7 @@ func leaveTestament(device *wamptest.Client, topic string, options map[string]an
 	must(device.CallWith("wamp.session.add_testament", []any{topic, args, map[string]any{}}, map[string]any{"publish_options": options}))
 }
 
-// announce is the usual pattern for presence.
+// announce applies the usual presence pattern: a retained "offline" testament, followed by a retained "online" event.
 func announce(device *wamptest.Client) *wamptest.Client {
 	leaveTestament(device, status, retained, "offline")
 	must(device.Publish(status, retained, "online"))
@@ -135,7 +135,8 @@ func TestTestamentOverwritesWhatIsNotTheDevicesNewerState(t *testing.T) {
 	}
 }
 
-// The sessions log in alike. The first one crashes after the others have published their state.
+// A crashed session's testament is published if a sibling with the same login is running, but not if the worker has restarted.
+// The first session crashes after the others have published their state.
 func TestTestamentBesideSiblings(t *testing.T) {
 	t.Parallel()
 	type worker struct{ instance, testament string }
@@ -183,7 +184,8 @@ func TestTestamentBesideSiblings(t *testing.T) {
 	}
 }
 
-// A restart changes both the instance name and the testament, so the device looks like a sibling.
+// A restarted device stays online when its old session ends. The restart changes both the instance name and the testament, so
+// the device looks like a sibling.
 func TestRestartedDeviceStaysOnline(t *testing.T) {
 	t.Parallel()
 	const documents = routertest.OpenRealm + "  eventHistory: [{uri: " + status + ", limit: 10}]\n"
@@ -228,7 +230,8 @@ func TestRestartedDeviceStaysOnline(t *testing.T) {
 	}
 }
 
-// Two processes of one pod have the same instance name and log-in, and different testaments. The older one crashes.
+// Two processes of one pod have the same instance name and login, and different testaments. When the older one crashes, its
+// testament is published.
 func TestTestamentBesideAProcessOfTheSameInstance(t *testing.T) {
 	t.Parallel()
 	for name, options := range map[string]map[string]any{"retained": retained, "not retained": {}} {
@@ -258,7 +261,8 @@ func TestTestamentBesideAProcessOfTheSameInstance(t *testing.T) {
 	}
 }
 
-// Only an authid of its own shows that a testament that is not retained is about one device.
+// A new session suppresses a testament that is not retained only if its authid is not shared. Only such an authid shows that
+// the testament is about one device.
 func TestTestamentsThatAreNotRetained(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {
@@ -292,7 +296,7 @@ func TestTestamentsThatAreNotRetained(t *testing.T) {
 	}
 }
 
-// outOfReach are faults that router 0 survives.
+// outOfReach lists faults that make router 0 unreachable without ending it.
 var outOfReach = map[string]struct{ begin, end func(*routertest.Cluster) }{
 	"pause": {func(c *routertest.Cluster) { c.Pause(0) }, func(c *routertest.Cluster) { c.Resume(0) }},
 	"split": {func(c *routertest.Cluster) { c.Split(0) }, (*routertest.Cluster).Heal},
@@ -361,7 +365,7 @@ func TestSmallerSideEndsSessionsThatCannotBeAnnouncedAgain(t *testing.T) {
 
 func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
 	t.Parallel()
-	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each owner
+	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each router to own some
 	for name, x := range map[string]struct {
 		fault func(*routertest.Cluster)
 		want  string
@@ -393,7 +397,7 @@ func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
 
 func TestGrantsOfAnEndedSessionDoNotKeepOutTheNextOne(t *testing.T) {
 	t.Parallel()
-	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each owner
+	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each router to own some
 	underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
 		old, next := c.Join(0), c.Join(1)
 		c.Net.Cut(c.IP(1), c.IP(0)) // delays the grants

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// Each router that sees another one end refers to it for a while. If routers keep restarting, those references must not
-// form a chain of all that there ever were.
+// Routers keep a reference to a departed member for a while. If routers keep restarting, those references must not form a chain
+// that keeps all past members in memory.
 func TestMembersAreForgottenWhileRestartsGoOn(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {

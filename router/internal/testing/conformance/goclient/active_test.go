@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// activations has the changes between active and standby of one callee.
+// activations receives the changes of one callee between active and standby.
 type activations chan bool
 
 func watchActive(t *testing.T, r *client.Registration) activations {
@@ -16,7 +16,7 @@ func watchActive(t *testing.T, r *client.Registration) activations {
 	changes, last := make(activations, 16), new(client.Activation)
 	first := true
 	if err := r.OnActive(within(t), func(a client.Activation) {
-		if first || a.Active != last.Active { // not for a new term alone
+		if first || a.Active != last.Active { // ignore a change of the term alone
 			changes <- a.Active
 		}
 		first, *last = false, a

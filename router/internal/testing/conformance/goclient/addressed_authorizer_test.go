@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// authorizedPool takes the realm, and a URI on which permissions decide instead of the authorizer.
+// authorizedPool is a format string. Its arguments are the realm and a URI for which permissions decide instead of the authorizer.
 const authorizedPool = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -43,7 +43,7 @@ spec:
 // authorizerDelay is how long the authorizer of slowlyAuthorized takes.
 const authorizerDelay = time.Second
 
-// slowlyAuthorized registers an authorizer that allows everything, and returns the number of its questions about calls.
+// slowlyAuthorized registers a slow authorizer that allows everything. It returns a counter of the authorization requests for calls.
 func slowlyAuthorized(t *testing.T, c *routertest.Cluster, cache bool) *atomic.Int32 {
 	var asked atomic.Int32
 	cfg := virtual(c, 0)

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// BenchmarkCall is a call by way of a router in the same process: what it allocates is for the caller, the callee and
-// the router together. `make bench BENCH='-only clients'` measures clients alone.
+// BenchmarkCall measures a call through a router in the same process, so the allocations include caller, callee and router.
+// `make bench BENCH='-only clients'` measures clients alone.
 func BenchmarkCall(b *testing.B) {
 	r := start(b, 1).Routers[0]
 	callee, caller := connect(b, r), connect(b, r)

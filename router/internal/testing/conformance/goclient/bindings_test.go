@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lineDelay is what a message takes in the tests of this file, so that a context can end before an answer.
+// lineDelay is the network delay in the tests of this file. It lets a context end before an answer arrives.
 const lineDelay = 2 * time.Millisecond
 
 var sharedProcedure = client.Options{"invoke": "roundrobin"}
@@ -29,11 +29,11 @@ type holding struct {
 	uri       string
 	procedure bool
 	events    atomic.Int32
-	// end is nil unless the program holds it.
+	// end unregisters or unsubscribes. It is nil while the holding is not established.
 	end func(context.Context) error
 }
 
-// holder is a program that registers and subscribes while it runs. The observer's router never stops.
+// holder simulates a program that registers and subscribes while it runs. The observer's router never stops.
 type holder struct {
 	*routertest.Cluster
 	t        *testing.T
@@ -105,7 +105,7 @@ func (h *holder) router() int {
 	return 1
 }
 
-// check fails unless all that the program holds works, and the routers have nothing else.
+// check verifies that the program's registrations and subscriptions work, and that the routers list no others.
 func (h *holder) check() {
 	h.t.Helper()
 	time.Sleep(time.Second)
@@ -345,7 +345,8 @@ func TestWhatAProgramHoldsWorks(t *testing.T) {
 	}
 }
 
-// A request right after Dial meets the setup of the first session, which asks for the same binding.
+// A refused request returns its error without a call of OnError. This also holds right after Dial, when the setup of the first
+// session requests the same binding.
 func TestRefusalIsReportedOnlyToTheRequest(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 1}, func(t *testing.T, c *routertest.Cluster) {

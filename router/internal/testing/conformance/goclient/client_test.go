@@ -27,7 +27,7 @@ func add(_ context.Context, call *client.Invocation) (any, error) {
 
 func echo(_ context.Context, call *client.Invocation) (any, error) { return call, nil }
 
-// All serializations over both transports.
+// Calls work with every serialization over both transports.
 func TestCall(t *testing.T) {
 	r := start(t, 1).Routers[0]
 	for _, f := range wamp.Formats {
@@ -109,7 +109,7 @@ func TestArgumentsArriveAsTheyWere(t *testing.T) {
 	if _, err := c.Call(within(t), "com.example.echo", func() {}); err == nil {
 		t.Error("a function can be sent")
 	}
-	// JavaScript has floating point numbers alone.
+	// JavaScript has only floating-point numbers, so a whole float must decode into an integer.
 	if result, err = c.Call(within(t), "com.example.echo", 3.0, 7); err != nil || result.Decode(&small, &whole) != nil || small != 3 || whole != 7 {
 		t.Errorf("got %v and %v, %v", small, whole, err)
 	}
@@ -175,7 +175,7 @@ func TestProgressiveResults(t *testing.T) {
 	}
 }
 
-// The end of a caller's context ends that of the callee.
+// Canceling the caller's context cancels the context of the callee's handler.
 func TestCancel(t *testing.T) {
 	r := start(t, 1).Routers[0]
 	callee, caller := connect(t, r), connect(t, r)
@@ -211,7 +211,7 @@ func TestCancel(t *testing.T) {
 	})
 }
 
-// A thousand handlers that all wait for the last one: none may keep the others from beginning.
+// A blocked handler does not keep other handlers from starting: a thousand handlers all wait for the last one.
 func TestHandlersMayWait(t *testing.T) {
 	const calls = 1000
 	r := start(t, 1).Routers[0]
@@ -240,7 +240,7 @@ func TestHandlersMayWait(t *testing.T) {
 	}
 }
 
-// A handler calls a procedure of its own client.
+// A handler can call a procedure that its own client has registered.
 func TestHandlersMayCall(t *testing.T) {
 	c := connect(t, start(t, 1).Routers[0])
 	register(t, c, "com.example.add", add)
@@ -255,8 +255,7 @@ func TestHandlersMayCall(t *testing.T) {
 	}
 }
 
-// A function that takes a result makes the next call and waits for it, on the goroutine that reads: the call goes out
-// nevertheless.
+// A callback of Go can make another call and wait for its result, although the callback runs on the reading goroutine.
 func TestFunctionsOfGoMayWait(t *testing.T) {
 	r := start(t, 1).Routers[0]
 	callee, caller := connect(t, r), connect(t, r)
@@ -396,7 +395,7 @@ func TestClose(t *testing.T) {
 	}
 }
 
-// Shutdown answers the calls that have come.
+// Shutdown waits until the invocations that have already arrived are answered.
 func TestShutdown(t *testing.T) {
 	r := start(t, 1).Routers[0]
 	callee, caller := connect(t, r), connect(t, r)

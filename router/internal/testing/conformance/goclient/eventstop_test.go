@@ -109,7 +109,8 @@ func TestStopKeepsTheEventsOfAnOpenCall(t *testing.T) {
 	})
 }
 
-// The service has unregistered, so without another instance such a call would be repeated until its timeout.
+// During a stop, an event handler's call of its own service fails at once. The service has unregistered, so without another
+// instance the call would be repeated until its timeout.
 func TestStopRefusesAnEventHandlersCallOfItsOwnService(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -135,7 +136,7 @@ func TestStopRefusesAnEventHandlersCallOfItsOwnService(t *testing.T) {
 	})
 }
 
-// A call that begins while a stop waits for event handlers gets what is left of that time.
+// A call that begins while a stop waits for event handlers gets only the remainder of that waiting time.
 func TestStopLimitsLateCalls(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {

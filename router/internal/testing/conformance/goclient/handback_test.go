@@ -60,7 +60,7 @@ func (s *batchStage) expect(n int) {
 	}
 }
 
-// The batch outlasts drainTimeout, and the time for which Retry repeats a call.
+// A batch of calls survives a rollout of all routers, although it outlasts drainTimeout and the time for which Retry repeats a call.
 func TestBatchSurvivesARolloutOfAllRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -93,7 +93,7 @@ func TestBatchSurvivesARolloutOfAllRouters(t *testing.T) {
 	}
 }
 
-// The calls of four callers take turns in one backlog. Two moves change nothing, so no call times out because of them.
+// The calls of four callers are interleaved in one backlog. They keep their order across two moves, so none times out.
 func TestRepeatedCallsKeepTheirPositionAmongOthers(t *testing.T) {
 	t.Parallel()
 	for _, queue := range []string{"", "queue: {timeout: 15s}"} {
@@ -133,13 +133,13 @@ func TestRepeatedCallDoesNotProlongTheHoldOfOthers(t *testing.T) {
 	})
 }
 
-// Without a backlog the client does not move. It repeats the calls that the router has held before its GOODBYE.
+// Without a backlog the client does not move. It repeats, in order, the calls that the router held before its GOODBYE.
 func TestHeldCallsKeepTheirOrderWithoutAMove(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "", 100*time.Millisecond, func(s *batchStage) {
 		caller := dial(s.t, virtual(s.Cluster, 0, 1))
 		stopped := s.Drain(0)
-		time.Sleep(980 * time.Millisecond) // the router sends its clients away after a second
+		time.Sleep(980 * time.Millisecond) // the router disconnects its clients after a second
 		s.begin(caller, 0)
 		time.Sleep(40 * time.Millisecond)
 		const calls = 50
@@ -152,7 +152,7 @@ func TestHeldCallsKeepTheirOrderWithoutAMove(t *testing.T) {
 	})
 }
 
-// Some call is canceled in each phase of the move.
+// Canceled calls do not block the calls that are repeated after a move. Some call is canceled in each phase of the move.
 func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {
@@ -177,7 +177,8 @@ func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 	})
 }
 
-// The clients of 0.8.0 would repeat the calls in any order.
+// The router does not hand waiting calls back to a client that lacks the feature. Such a client, like that of 0.8.0, would
+// repeat them in any order.
 func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "", time.Second, func(s *batchStage) {
@@ -205,7 +206,8 @@ func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	})
 }
 
-// Workers may decline below their declared limit because they are busy. Long pauses would leave them idle, and fail a batch.
+// Retry pauses stay short when all workers decline a call. Busy workers may decline below their declared limit, and long pauses
+// would leave them idle and fail a batch.
 func TestPausesStayShortWhenAllWorkersDecline(t *testing.T) {
 	t.Parallel()
 	for _, limit := range []string{"", ", concurrency: 2", ", instanceConcurrency: 2"} {
@@ -231,7 +233,7 @@ func TestPausesStayShortWhenAllWorkersDecline(t *testing.T) {
 	}
 }
 
-// After a pause of a second, the worker would begin the call too late.
+// Retry pauses leave a declined call enough time to run before its timeout. After a pause of a second, it would begin too late.
 func TestPausesLeaveADeclinedCallTimeToRun(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Service("jobs", "invoke: roundrobin, reroute: true, concurrency: 2")
@@ -252,7 +254,8 @@ func TestPausesLeaveADeclinedCallTimeToRun(t *testing.T) {
 	})
 }
 
-// This is the recipe of docs/streams.md. All workers are at the router that stops, each time.
+// Workers that decline calls above their own limit, as docs/streams.md describes, lose no stream. Each router that stops has
+// all the workers.
 func TestWorkersThatLimitThemselvesLoseNoStream(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -41,7 +41,7 @@ type heldCalls struct {
 	arrivals chan time.Duration
 }
 
-// runHeldCalls runs a test whose caller has a step. The callee registers at the beginning of that step.
+// runHeldCalls runs test with a caller that runs step in OnConnect after its move. The callee registers when step begins.
 func runHeldCalls(t *testing.T, step, test func(*heldCalls)) {
 	runHeldCallsWith(t, func(s *batchStage) client.Config { return virtual(s.Cluster, 0, 1) }, step, test)
 }
@@ -122,7 +122,7 @@ func TestOnlyLaterCallsOfTheSameProcedureWaitBehindRepeats(t *testing.T) {
 	})
 }
 
-// prefixlessConn hides what routers before 0.10.0 do not send: an ability in WELCOME, and the prefix in a refusal.
+// prefixlessConn hides what routers before 0.10.0 do not send: a feature flag in WELCOME, and the prefix in a refusal.
 type prefixlessConn struct{ net.Conn }
 
 func (c prefixlessConn) Read(b []byte) (int, error) {
@@ -142,7 +142,7 @@ func (s *batchStage) atOlderRouters() client.Config {
 	return cfg
 }
 
-// An older router would ignore the address, and choose a callee itself.
+// The client refuses to send an addressed call to an older router, which would ignore the address and choose a callee itself.
 func TestAddressedCallIsNotSentToAnOlderRouter(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
@@ -177,7 +177,7 @@ func TestCallOfAnotherURIReleasesTheRepeatsOfAnOlderRouter(t *testing.T) {
 	})
 }
 
-// Each call has a URI of its own.
+// Calls of a pattern registration keep their order in a move, although each call has a different URI.
 func TestCallsOfAPatternKeepTheirOrderInAMove(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range []struct {
@@ -294,7 +294,7 @@ func TestRepeatsFollowSubscriptions(t *testing.T) {
 	})
 }
 
-// The call of OnConnect is the first one in the new session.
+// Repeated calls keep their order among those of another caller, also if OnConnect makes the first call of the new session.
 func TestRepeatsKeepTheirPositionBehindACallOfOnConnect(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {

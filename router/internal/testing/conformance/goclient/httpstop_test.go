@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/refusals"
 )
 
-// A load balancer does not move an open connection, so a request can arrive during the last steps of a drain. They take
-// long if another router is slow.
+// A stopping router answers an HTTP call that arrives during the last steps of its drain. A load balancer does not move an open
+// connection, and those steps take long if another router is slow.
 func TestStoppingRouterAnswersALateHTTPCall(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "rotation: Replica, queue: {timeout: 10s}", 3*time.Second, func(s *batchStage) {
@@ -29,7 +29,8 @@ func TestStoppingRouterAnswersALateHTTPCall(t *testing.T) {
 	})
 }
 
-// The client would otherwise send its next call just when the router closes the connection.
+// The response to an HTTP call that outlasts the start of a drain closes its connection. Without that, the client would send
+// its next call just when the router closes the connection.
 func TestHTTPCallThatOutlastsTheStartOfADrainEndsItsConnection(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {

@@ -41,7 +41,7 @@ func TestMessageAboveTheRoutersLimitFailsAlone(t *testing.T) {
 	})
 }
 
-// logLines is a destination of package log, which the default logger of log/slog writes to.
+// logLines receives the output of package log, to which the default logger of log/slog writes.
 type logLines chan string
 
 func (l logLines) Write(line []byte) (int, error) {

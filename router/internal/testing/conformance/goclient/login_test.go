@@ -61,7 +61,8 @@ func TestReadersDoNotWaitForEachOthersTickets(t *testing.T) {
 	startWithReaders(t, service, readers)
 }
 
-// This test runs in real time, because virtual time stands still while a goroutine waits for a mutex.
+// Concurrent event readers never call HeaderFunc at the same time. This test runs in real time, because virtual time stands
+// still while a goroutine waits for a mutex.
 func TestReadersAskForHeadersInTurn(t *testing.T) {
 	t.Parallel()
 	var asking atomic.Int32

@@ -15,17 +15,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// patience is how long a test waits for what has to happen. No outcome depends on it, so it is long enough for a
-// machine that is busy.
+// patience is the timeout for expected events. No outcome depends on it, so it is long enough for a busy machine.
 const patience = time.Minute
 
 func TestMain(m *testing.M) {
-	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
-	// within the timeout of a connection.
+	// memberlist does not wait for a running probe when it shuts down. The probe ends by itself within the connection timeout.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
-// start starts replicas and waits until they have met.
+// start starts replicas and waits until they have formed a cluster.
 func start(t testing.TB, replicas int, documents ...string) *router.Dev {
 	t.Helper()
 	dev, err := router.StartDev(router.DevConfig{
@@ -64,7 +62,7 @@ func dial(t testing.TB, cfg client.Config) *client.Client {
 	return c
 }
 
-// connect connects to a router as most clients do.
+// connect connects a client with the default configuration to a router over RawSocket.
 func connect(t testing.TB, r *router.Router) *client.Client {
 	t.Helper()
 	return dial(t, client.Config{Addresses: []string{raw(r)}})

@@ -19,7 +19,7 @@ import (
 
 const quote = "com.example.quote"
 
-// recorder has numbers in the order of their arrival.
+// recorder records numbers in the order of their arrival.
 type recorder struct {
 	mu      sync.Mutex
 	numbers []int
@@ -47,8 +47,8 @@ func serveQuotes(t *testing.T, c *routertest.Cluster, router int) {
 	})
 }
 
-// callWhileStopping makes a call each 200 ms, for longer than the drainTimeout of router 0, which stops meanwhile. None of
-// the calls may fail. It returns how long the router took.
+// callWhileStopping makes a call every 200 ms, for longer than the drainTimeout of router 0, which stops meanwhile. None of the
+// calls may fail. It returns how long the router took to stop.
 func callWhileStopping(t *testing.T, c *routertest.Cluster, caller *client.Client) (took time.Duration) {
 	var open sync.WaitGroup
 	for i := range 125 {
@@ -83,7 +83,8 @@ func TestBusyCallerLeavesAStoppingRouter(t *testing.T) {
 	})
 }
 
-// A call and an event follow each other every millisecond, and the way from the old router is slow during the move.
+// A move keeps the order of a client's calls and events. They alternate every millisecond, and the link from the old router is
+// slow during the move.
 func TestMoveKeepsTheOrder(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for seed, policy := range []string{"single", "roundrobin"} {

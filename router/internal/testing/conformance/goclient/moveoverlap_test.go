@@ -22,7 +22,8 @@ func takes(d time.Duration) client.Handler {
 	}
 }
 
-// The only instance always has long calls with Overlap, and short ones that a move must wait for.
+// A callee moves off a stopping router although it always has long calls open with Overlap. It is the only instance, and it
+// also has short calls that the move must wait for.
 func TestOverlappingCallsDoNotHoldACalleeAtAStoppingRouter(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for _, invoke := range []string{"roundrobin", "first"} {
@@ -85,7 +86,7 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 				if moved := callee.Session().ID != first; moved != x.moves {
 					t.Errorf("the callee has moved: %t, want %t", moved, x.moves)
 				}
-				if err := callee.Shutdown(t.Context()); err != nil { // it waits for the call in either session
+				if err := callee.Shutdown(t.Context()); err != nil { // Shutdown waits for the call in either session
 					t.Error(err)
 				}
 				if _, err := caller.Await(answer); err != nil {
@@ -97,7 +98,8 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 	}
 }
 
-// The Go client of 0.7.0 is such a callee: its Shutdown waits only for the invocations of the current session.
+// A callee that lacks the feature moves only after it has answered its open invocations. The Go client of 0.7.0 is such a
+// callee: its Shutdown waits only for the invocations of the current session.
 func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
 	runMoveStage(t, routertest.Service("pool", overlappingPool), func(s *moveStage) {
 		old := s.busy("ann")

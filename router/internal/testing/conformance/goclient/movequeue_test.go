@@ -22,7 +22,7 @@ type busyPool struct {
 	takes time.Duration
 	// workers has the router of each worker.
 	workers []int
-	// stays switches moves off.
+	// stays disables session moves.
 	stays bool
 }
 
@@ -33,7 +33,7 @@ const (
 	stopsAfter = 10 * time.Second
 )
 
-// run passes the caller to a test, and the arguments of the calls that have reached a worker.
+// run calls test with the caller, and with a recorder of the calls that have reached a worker.
 func (p busyPool) run(t *testing.T, test func(t *testing.T, caller *client.Client, arrived *recorder)) {
 	documents := routertest.OpenRealm
 	if p.stays {
@@ -102,7 +102,8 @@ func TestStoppingRouterCutsNoCallOfAnOverloadedPool(t *testing.T) {
 	}
 }
 
-// The caller does not repeat calls, and each of them waits for about two calls' duration.
+// Queued calls keep their order when their caller moves. The caller does not use Retry, and each call waits about twice as long
+// as it runs.
 func TestQueuedCallsKeepTheirOrderInAMove(t *testing.T) {
 	t.Parallel()
 	for _, p := range []busyPool{
@@ -165,7 +166,7 @@ func TestNoQueuedCallFollowsTheOnLeaveOfAMovedCaller(t *testing.T) {
 	})
 }
 
-// The command wamp calls like this. The pool has room long before queue.timeout.
+// A move fails no queued call of a caller without Retry, such as the wamp command. The pool has room long before queue.timeout.
 func TestMoveFailsNoQueuedCallWithoutRetry(t *testing.T) {
 	t.Parallel()
 	p := busyPool{queue: "timeout: 10s", takes: 3 * time.Second, workers: []int{1}}

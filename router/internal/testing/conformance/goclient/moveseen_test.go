@@ -16,13 +16,13 @@ import (
 
 // These tests check what other clients and authenticators see of a move.
 
-// moveStage has three routers, of which router 0 is to stop. The application at router 2 admits every name, and has a
+// moveStage has three routers, of which router 0 will stop. The application at router 2 admits every authid, and has a
 // procedure that never answers.
 type moveStage struct {
 	*routertest.Cluster
 	t   *testing.T
 	app *wamptest.Client
-	// extras has the authextra of each log-in.
+	// extras receives the authextra of each login.
 	extras chan any
 }
 
@@ -78,7 +78,8 @@ func (s *moveStage) busy(authID string) *wamptest.Client {
 	return c
 }
 
-// drain returns when the busy sessions have got the notice. finish ends their calls, and waits for the router.
+// drain starts to drain router 0, and returns when the busy sessions have received the notice. finish ends their calls, and
+// waits until the router has stopped.
 func (s *moveStage) drain() (finish func()) {
 	stopped := s.Drain(0)
 	time.Sleep(1500 * time.Millisecond)
@@ -143,7 +144,7 @@ func TestOnlyAnUnusedSuccessorIsHidden(t *testing.T) {
 	runMoveStage(t, "", func(s *moveStage) {
 		old := s.busy("ann")
 		expect := s.watch()
-		s.join(1, "ann", old) // its router does not stop
+		s.join(1, "ann", old) // the router of the old session is not stopping
 		expect("join")
 		defer s.drain()()
 		s.join(1, "bob", old)

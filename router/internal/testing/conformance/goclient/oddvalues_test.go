@@ -158,7 +158,8 @@ func TestNoValueEndsASession(t *testing.T) {
 	}
 }
 
-// The router accepts this value as JSON. In CBOR, the tag of the number is one level too many.
+// A value that is nested too deeply for its receiver fails only its own message. The router accepts this value as JSON, but in
+// CBOR the tag of the number is one level too many.
 func TestTooDeepValueFailsAlone(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -261,7 +262,8 @@ func TestBinaryNameOfAnEncryptionKeepsTheReceiversSession(t *testing.T) {
 	})
 }
 
-// Routers pass some options on as details, which can become too deep in CBOR as arguments can.
+// Details that are nested too deeply fail only their own message. Routers pass some options on as details, which can exceed the
+// depth limit in CBOR just as arguments can.
 func TestTooDeepDetailsFailAlone(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {

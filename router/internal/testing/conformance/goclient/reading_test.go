@@ -87,7 +87,7 @@ func TestEachEventTakesEffectOnce(t *testing.T) {
 		crashing := readInto(c, &l, "two", "com.orders")
 		var running sync.WaitGroup
 		defer running.Wait()
-		running.Go(func() { _ = crashing.Run(t.Context()) }) // it fails when its client is closed
+		running.Go(func() { _ = crashing.Run(t.Context()) }) // Run fails when its client is closed
 		receive(t, crashing.Ready())
 		last := readInto(c, &l, "three", "com.orders")
 		startService(t, last)

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// line dials, and can cut what was dialed.
+// line dials connections, and can cut all of them.
 type line struct {
 	mu    sync.Mutex
 	conns []net.Conn
@@ -78,7 +78,7 @@ func TestConnectsAgain(t *testing.T) {
 	if err := receive(t, open); !errors.Is(err, client.ErrLost) {
 		t.Errorf("the call that was open: %v", err)
 	}
-	// What is asked for meanwhile waits.
+	// A call that is made while the client reconnects waits for the new session.
 	if _, err := c.Call(within(t), "wamp.session.count"); err != nil {
 		t.Error(err)
 	}
@@ -145,7 +145,7 @@ func TestNoCallIsLostWhenRoutersStop(t *testing.T) {
 	all.Wait()
 }
 
-// The next callee of a procedure takes over, with clients that use this package on both sides.
+// The standby callee takes over when the active one closes. Caller and callees all use the Go client.
 func TestTakeOver(t *testing.T) {
 	dev := start(t, 2)
 	name := func(name string) client.Handler {

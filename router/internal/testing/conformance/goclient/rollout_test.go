@@ -20,9 +20,9 @@ import (
 
 const rolloutRouters = 3
 
-// rolloutPlan is a pool and its callers, while all three routers are replaced.
+// rolloutPlan describes a pool and its callers during a rollout of all three routers.
 type rolloutPlan struct {
-	// service has the fields of the WampService, beside a limit of one call for each worker.
+	// service holds the fields of the WampService, in addition to a limit of one call for each worker.
 	service string
 	workers int
 	// quick is the duration of most calls. One in fifty takes a hundred times as long.
@@ -34,7 +34,8 @@ type rolloutPlan struct {
 
 func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
 
-// generateRollout leaves out the policy random. It redirects calls in each burst, and P7 excepts those.
+// generateRollout returns the plan for a seed. It omits the policy random, which redirects calls in each burst. The order
+// guarantee P7 does not cover redirected calls.
 func generateRollout(seed uint64) rolloutPlan {
 	random := rand.New(rand.NewPCG(seed, 0))
 	queues := []string{"", ", queue: {timeout: 15s}", ", queue: {timeout: 2m}", ", queue: {timeout: 2m, fairness: {by: Session}}"}
@@ -80,7 +81,7 @@ func (p rolloutPlan) run(t *testing.T, seed uint64) {
 	})
 }
 
-// rollout plays a rolloutPlan. The arguments of a call are the number of its caller and its own.
+// rollout runs a rolloutPlan. The arguments of a call are the number of its caller and its sequence number.
 type rollout struct {
 	rolloutPlan
 	t       *testing.T
@@ -118,8 +119,8 @@ func (r *rollout) play() {
 	}
 }
 
-// redirects returns how often a worker may get a call of one caller after a later one. Each session of a caller begins with
-// a burst, in which a pool redirects the calls that find their worker busy. P7 excepts those.
+// redirects returns how often a worker may get a caller's calls out of order. Each session of a caller begins with a burst, in
+// which a pool redirects the calls that find their worker busy. The order guarantee P7 does not cover those calls.
 func (p rolloutPlan) redirects() int {
 	if p.workers == 1 || strings.Contains(p.service, "invoke: first") || strings.Contains(p.service, "by: Key") {
 		return 0
@@ -154,7 +155,7 @@ func (r *rollout) startWorker(worker int) {
 	})
 }
 
-// call keeps a number of calls open. It repeats none itself.
+// call keeps window calls open until the rollout is over. It never repeats a call.
 func (r *rollout) call(c *client.Client, caller, window int) {
 	open := make(chan struct{}, window)
 	for n := 1; !r.over.Load(); n++ {

@@ -96,7 +96,7 @@ func TestServiceStopsAtOnce(t *testing.T) {
 	})
 }
 
-// The instance serves on while its long call runs out, so short calls do not wait for that.
+// A stopping instance hands over before it unregisters. It keeps serving until its long call ends, so short calls do not wait.
 func TestServiceHandsOverBeforeItUnregisters(t *testing.T) {
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		var stops []func()
@@ -204,7 +204,7 @@ func TestOwnCallEndsAlikeWhileAServiceStops(t *testing.T) {
 	})
 }
 
-// A job that ends does not take the lease from another one.
+// The jobs of a service share one lease. A job that fails or returns does not interrupt the others.
 func TestJobsShareTheLease(t *testing.T) {
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		events := make(chan string, 10)
@@ -282,7 +282,8 @@ func TestServiceRegistersEverythingBeforeItsJob(t *testing.T) {
 	})
 }
 
-// Only one of the instances can register the procedure that the manifest does not list.
+// A job runs and follows a switchover although its service also has a procedure that the manifest does not list. Only one
+// instance can register that procedure.
 func TestJobBesideAnUnlistedProcedure(t *testing.T) {
 	for _, procedures := range [][]string{{"com.new.export", "com.billing.pay"}, {"com.billing.pay", "com.new.export"}} {
 		routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
@@ -296,7 +297,7 @@ func TestJobBesideAnUnlistedProcedure(t *testing.T) {
 				ended := make(chan struct{})
 				go func() {
 					defer close(ended)
-					_ = service.Run(t.Context()) // it ends with the test
+					_ = service.Run(t.Context()) // Run ends with the test
 				}()
 				t.Cleanup(func() { <-ended })
 				time.Sleep(time.Second)
@@ -403,7 +404,8 @@ metadata: {name: search}
 spec: {clusterRef: {name: test}, realm: realm1, invoke: roundrobin, procedures: [{uri: com.search., match: prefix}]}
 `
 
-// The second instance is refused the procedure of the ledger, and could have the lease of the pool.
+// A job does not start while its instance is refused a procedure that has a lease. Here the second instance is refused the
+// ledger's procedure, although it could get the lease of the pool.
 func TestJobWaitsForARefusedProcedureWithALease(t *testing.T) {
 	for _, procedures := range [][]string{
 		{"com.ledger.book", "com.search.find"},
@@ -422,7 +424,7 @@ func TestJobWaitsForARefusedProcedureWithALease(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				stops = append(stops, stop)
 				var running sync.WaitGroup
-				running.Go(func() { _ = service.Run(ctx) }) // it ends with the test
+				running.Go(func() { _ = service.Run(ctx) }) // Run ends with the test
 				t.Cleanup(running.Wait)
 				time.Sleep(10 * time.Second)
 			}

@@ -74,7 +74,7 @@ func TestIdleCalleeLeavesAFrozenRouter(t *testing.T) {
 	})
 }
 
-// A Service that only subscribes, or that has made no request yet, does not wait for Config.KeepAlive.
+// An idle Service leaves a dead router without waiting for Config.KeepAlive, even if it only subscribes or has made no request.
 func TestIdleServiceLeavesADeadRouter(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
@@ -102,7 +102,7 @@ func TestIdleServiceLeavesADeadRouter(t *testing.T) {
 	})
 }
 
-// unannouncedConn hides the ability x_heartbeats in WELCOME.
+// unannouncedConn hides the feature x_heartbeats in WELCOME.
 type unannouncedConn struct{ net.Conn }
 
 func (c unannouncedConn) Read(b []byte) (int, error) {
@@ -111,7 +111,7 @@ func (c unannouncedConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// The silence of a router that announces no heartbeats may be that of a busy one, whatever its version.
+// The client stays with a silent router that announces no heartbeats, whatever its version, because that router may just be busy.
 func TestSilenceWithoutHeartbeatsKeepsTheSession(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		cfg := virtual(c, 0)
@@ -131,7 +131,8 @@ func TestSilenceWithoutHeartbeatsKeepsTheSession(t *testing.T) {
 	})
 }
 
-// One address leads to several routers, as a Service does, and the first two connections go to a dead one.
+// The client starts further connection attempts while one hangs. One address leads to several routers, as a Kubernetes Service
+// does, and the first two attempts go to a dead router.
 func TestHangingConnectIsOvertaken(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		var attempts atomic.Int32
@@ -178,7 +179,8 @@ func (c slowConn) Write(b []byte) (int, error) {
 	return written, nil
 }
 
-// The ping waits behind the argument for 7 s, and the pong as long behind the result.
+// A client on a slow connection keeps its session, although its ping waits 7 s behind the argument and the pong as long behind
+// the result.
 func TestSlowLineKeepsItsSession(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		register(t, dial(t, virtual(c, 0)), "com.example.echo", echo)
@@ -206,7 +208,7 @@ func TestLongRoundTripKeepsItsSession(t *testing.T) {
 	})
 }
 
-// The router reads the ping only after 200 events, which take 20 s at its rate limit.
+// A client stays with a router that reads its ping late. The ping follows 200 events, which take 20 s at the router's rate limit.
 func TestBusyRouterKeepsItsClient(t *testing.T) {
 	limited := routertest.Config{Configure: func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.MessagesPerSecond = new(int32(10)) }}
 	routertest.Run(t, limited, func(t *testing.T, c *routertest.Cluster) {

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// stopLog passes on what each line of a log says that a stop waits for.
+// stopLog is a log destination that forwards, from each line, the description of what a stop is waiting for.
 type stopLog chan string
 
 func (l stopLog) Write(line []byte) (int, error) {
@@ -72,7 +72,8 @@ func TestSlowStopLogsWhatItWaitsFor(t *testing.T) {
 	})
 }
 
-// The packages for Python and JavaScript collect the items for such a caller. A Go handler's cost no memory.
+// A Go handler's progressive results are dropped, and cost no memory, if the caller did not ask for them. The packages for
+// Python and JavaScript collect the items for such a caller.
 func TestPlainCallDropsProgress(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
 		callee := dial(t, virtual(c, 0))

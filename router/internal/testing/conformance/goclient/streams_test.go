@@ -66,7 +66,7 @@ func TestSlowReaderKeepsItsLease(t *testing.T) {
 	})
 }
 
-// The router slows a callee down although it renews a lease, and still reads the renewals in time.
+// The router applies backpressure to a streaming callee that holds a lease, and still reads its lease renewals in time.
 func TestDownloadFromAServiceWithAJob(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	configure := func(_ int, c *v1alpha1.RouterConfiguration) {

@@ -23,8 +23,8 @@ spec: {replicas: 3, partitionPolicy: Majority}
 
 const heldCallCount = 100
 
-// runEndedCaller has a caller with a running call and heldCallCount waiting ones. After end has ended its session, a callee
-// registers. check gets the errors of the waiting calls, and the number of their executions.
+// runEndedCaller starts a caller with one running call and heldCallCount waiting calls. After end has ended its session, a
+// callee registers. check gets the errors of the waiting calls, and the number of their executions.
 func runEndedCaller(t *testing.T, end func(*routertest.Cluster, *client.Client), check func(failed []error, executed int32)) {
 	documents := routertest.OpenRealm + clusterWithMajority + routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s")
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {

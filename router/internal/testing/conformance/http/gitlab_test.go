@@ -12,7 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// GitLab sends both headers if a webhook has a secret token and a signing token.
+// A webhook with two proofs is verified by the scheme of its principal alone. GitLab sends both headers if a webhook has a
+// secret token and a signing token.
 func TestWebhookWithTwoProofs(t *testing.T) {
 	t.Parallel()
 	const documents = openHTTPRealm + `  principals:

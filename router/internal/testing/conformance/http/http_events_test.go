@@ -30,7 +30,7 @@ spec:
 ---
 `
 
-// A stream has the events of all replicas, and continues at another replica after the last one.
+// An HTTP event stream delivers the events of all replicas, and can resume at another replica after its last event.
 func TestEventStreams(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, remembered, func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -62,7 +62,7 @@ func TestEventStreams(t *testing.T) {
 		for i := range missed + 1 {
 			again.Want("com.example.stored", float64(i+1))
 		}
-		// An event that is no longer stored leads to those of its time.
+		// If the last event is no longer stored, the stream resumes at that event's time.
 		at := strings.Split(one.LastID, "-")[1]
 		suite.NewWeb(t, replica(2), "streams").Listen("events/com.example.stored", "17-"+at).Want("com.example.stored", float64(0))
 

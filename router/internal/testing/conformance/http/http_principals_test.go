@@ -60,7 +60,7 @@ func signed(key, secret, body string, at time.Time) url.Values {
 	return q
 }
 
-// Who sends a request has the permissions of its principal, and callees learn its name as that of a client.
+// An HTTP request has the permissions of its principal. Callees see the principal's authid as they see that of a WAMP client.
 func TestPrincipalsOfRequests(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
@@ -142,7 +142,7 @@ func TestPrincipalsOfRequests(t *testing.T) {
 	suite.Metric(t, dev.Routers[0], `wamp_router_sessions{realm="com.example.web"} 0`)
 }
 
-// Webhooks become events with their payload and headers, for the role of the principal that signed them.
+// A webhook becomes an event with its payload and headers. It is published with the role of the principal that signed it.
 func TestWebhooks(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")

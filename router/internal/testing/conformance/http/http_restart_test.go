@@ -136,14 +136,14 @@ func TestReplacedRoutersFailNoRequest(t *testing.T) {
 		for i := range replicas {
 			before := calls.Load()
 			suite.Eventually(t, "requests going on", func() bool { return calls.Load() > before+20 })
-			late := time.AfterFunc(100*time.Millisecond, func() { service.set(i, true) }) // a Service follows later
+			late := time.AfterFunc(100*time.Millisecond, func() { service.set(i, true) }) // a Service updates its endpoints with a delay
 			replicas[i].Restart(t, len(replicas))
 			late.Stop()
 			service.set(i, false)
 		}
 	}
 	stop.Store(true)
-	callers.Wait() // before the callee, whose end would hold calls
+	callers.Wait() // stop the callers first, since calls would be held without the callee
 	stopServing()
 	callee.Wait()
 	t.Logf("%d of %d requests failed while each router was replaced %d times", failed.Load(), calls.Load(), rounds)

@@ -26,12 +26,12 @@ const (
 	realmWithHTTP = routertest.OpenRealm + "  http: {}\n"
 )
 
-// streaming returns a cluster of three whose procedure has these fields.
+// streaming returns the configuration of three routers that declare generateURI with these fields.
 func streaming(fields string) routertest.Config {
 	return routertest.Config{Replicas: 3, Documents: realmWithHTTP + routertest.Procedure(generateURI, fields)}
 }
 
-// generator is a callee at replica 1, which the test makes answer.
+// generator is a callee at replica 1 whose answers the test controls.
 type generator struct {
 	*wamptest.Client
 	t                       *testing.T
@@ -121,7 +121,7 @@ func (r *callResponse) wantEvent(kind, text string) {
 	}
 }
 
-// wantLast is wantEvent for the end of the response.
+// wantLast is like wantEvent, and also checks that the response ends after the event.
 func (r *callResponse) wantLast(kind, text string) {
 	r.t.Helper()
 	r.wantEvent(kind, text)
@@ -283,7 +283,8 @@ func TestEscapesDoNotCountAsBacklog(t *testing.T) {
 	})
 }
 
-// HAProxy's stock configuration gives up after 50 s of silence, before the first item as well as later.
+// A quiet stream sends comments, before its first item as well as later. HAProxy's stock configuration closes a connection
+// after 50 s of silence.
 func TestQuietStreamIsNeverSilentForLong(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: realmWithHTTP}, func(t *testing.T, c *routertest.Cluster) {
@@ -374,7 +375,7 @@ func TestSlowReaderSlowsItsCalleeDown(t *testing.T) {
 	})
 }
 
-// realmWithTokens admits suite.LoginToken too.
+// realmWithTokens returns realmWithHTTP with an issuer that admits suite.LoginToken.
 func realmWithTokens(t *testing.T) string {
 	t.Helper()
 	keys, err := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})

@@ -92,7 +92,7 @@ func TestRequestsForCrossbar(t *testing.T) {
 	})
 }
 
-// With the URI in the path people write little, and errors have an HTTP status.
+// A request with the URI in its path needs only the arguments in its body, and its errors have an HTTP error status.
 func TestRequestsWithTheURIInThePath(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -111,7 +111,7 @@ func TestRequestsWithTheURIInThePath(t *testing.T) {
 		if r := w.Post("publish/com.example.topic", `["x"]`); r.Status != 200 || r.Body["id"] == nil {
 			t.Errorf("a publication is answered with %d %s", r.Status, r.Text)
 		}
-		// The router's own procedures know no session of the request.
+		// An HTTP request does not count as a session in the meta API.
 		wantReply(t, w.Post("call/wamp.session.count", ""), 200, `{"args": [1]}`)
 
 		for _, c := range []struct {
@@ -199,7 +199,7 @@ func TestOpenAPI(t *testing.T) {
 	}
 }
 
-// Large bodies and frequent requests get a status of their own, and a realm without http has no such paths.
+// Oversized bodies get status 413, and requests above the rate limit get 429. A realm without http serves no HTTP API.
 func TestLimitsOfRequests(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// After a 504 the call may have run, so a 503 to its next attempt does not decline it.
+// An HTTP service declines a call only if it cannot have run. After a 504 it may have run, so a later 503 does not decline it.
 func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 	t.Parallel()
 	backend := newHTTPBackend(t)
@@ -46,7 +46,8 @@ func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 	}
 }
 
-// Each router is a callee, and declines the call after two requests.
+// The call of a caller that retries outlasts the restart of an HTTP service. Each router is a callee, and declines the call
+// after two requests.
 func TestCallerThatRetriesOutlastsTheRestartOfAnHTTPService(t *testing.T) {
 	t.Parallel()
 	backend := newHTTPBackend(t)
@@ -74,7 +75,8 @@ func TestCallerThatRetriesOutlastsTheRestartOfAnHTTPService(t *testing.T) {
 	}
 }
 
-// The HTTP service is back for the fifth request, which only a retried call makes.
+// A call of the Go client outlasts the restart of an HTTP service only with Retry. The service is back for the fifth request,
+// which only a retried call makes.
 func TestOnlyGoCallsWithRetryOutlastTheRestartOfAnHTTPService(t *testing.T) {
 	t.Parallel()
 	backend := newHTTPBackend(t)

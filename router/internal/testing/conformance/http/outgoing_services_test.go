@@ -29,7 +29,7 @@ type serviceTest struct {
 	caller *wamptest.Client
 }
 
-// exchange makes a call whose attempts get these statuses, and compares the beginning of its answer.
+// exchange makes a call whose attempts the backend answers with these statuses. The call's answer must begin with want.
 func (s serviceTest) exchange(want, body string, statuses ...int) {
 	s.t.Helper()
 	answer, ids := s.caller.StartCall(suite.URI, 1, "ü"), map[string]bool{}
@@ -95,7 +95,7 @@ func TestHTTPServiceAnswers(t *testing.T) {
 		r.answer(404, "none")
 		s.want(answer, "[map[code:404 content:none headers:map[Content-Length:[4]")
 
-		// On a busy machine the time can be over before there is a connection.
+		// On a busy machine the timeout can expire before the connection is established.
 		rewrite(serviceYAML(s.httpBackend, "timeout: 50ms, retries: 0"))
 		suite.Eventually(t, "a timeout", func() bool {
 			_, err := s.caller.Call(suite.URI)
@@ -117,7 +117,7 @@ func TestHTTPServiceRegistration(t *testing.T) {
 		s := serviceTest{newHTTPBackend(t), suite.Join(t, dev, 0)}
 		documents := strings.Replace(serviceYAML(s.httpBackend, "", "concurrency: 1"), "Override", "Require", 1)
 
-		// The service takes over from a single callee when that has left.
+		// The HTTP service takes over once the existing single callee has left.
 		former, _ := suite.Callee(t, dev, 1, "single")
 		rewrite(documents)
 		s.exchange("["+suite.Name(1)+"]", "")

@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// loopbackEgress allows the servers of tests, and has the Secret for requests to them.
+// loopbackEgress allows requests to the tests' servers, and declares the Secret for those requests.
 const loopbackEgress = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampCluster
@@ -87,7 +87,7 @@ func (b *httpBackend) next() *backendRequest {
 
 func (r *backendRequest) id() string { return r.Header.Get("Webhook-Id") }
 
-// answer responds. The status 0 breaks the connection.
+// answer sends the response. Status 0 aborts the connection instead.
 func (r *backendRequest) answer(status int, body string) {
 	r.respond <- func(w http.ResponseWriter) {
 		if status == 0 {
@@ -98,8 +98,8 @@ func (r *backendRequest) answer(status int, body string) {
 	}
 }
 
-// stopInBackground drains and closes a replica. It returns when the sessions have ended; the channel is closed
-// when the replica is.
+// stopInBackground drains and closes a replica. It returns when the sessions have ended. The returned channel is closed when
+// the replica has stopped.
 func stopInBackground(t *testing.T, r *router.Router) <-chan struct{} {
 	witness, stopped := wamptest.Join(t, suite.RawSocket(r), "realm1", wamp.JSON), make(chan struct{})
 	go func() {
@@ -189,7 +189,7 @@ func TestOutgoingWebhooks(t *testing.T) {
 	})
 }
 
-// The testament of a session whose replica was killed is sent by each other replica, with one id.
+// When a replica is killed, each other replica sends its sessions' testaments to the webhook, with the same ID.
 func TestWebhookGetsTestamentOfKilledReplica(t *testing.T) {
 	t.Parallel()
 	b := newHTTPBackend(t)

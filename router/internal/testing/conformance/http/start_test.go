@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// slowDisk is the host of a router that gets its documents when the test calls apply.
+// slowDisk is a router host that delivers the documents only when the test calls apply.
 type slowDisk struct {
 	*memnet.Host
 	apply func(*config.Documents, error)

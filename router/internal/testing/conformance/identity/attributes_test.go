@@ -48,7 +48,7 @@ func newWitnesses(t *testing.T, c *routertest.Cluster, at int) *witnesses {
 	return w
 }
 
-// saw checks the next report. Without a tenant, there must be no attributes.
+// saw checks that the next reported attributes name tenant, or are absent if tenant is empty.
 func (w *witnesses) saw(what, tenant string) {
 	w.t.Helper()
 	var want any
@@ -80,7 +80,7 @@ func forgery(random *rand.Rand, base dict) dict {
 	return forged
 }
 
-// user is a way to log in, and the tenant that it proves.
+// user holds the credentials of a login, and the tenant that they prove.
 type user struct{ authID, ticket, tenant string }
 
 func users() []user {
@@ -94,7 +94,7 @@ func users() []user {
 	}
 }
 
-// Whatever a client writes, others get exactly the attributes that its log-in proves, and only where it is disclosed.
+// A client cannot forge attributes. Others receive exactly the attributes that its login proves, and only where it is disclosed.
 func TestNoClientCanSetAnAttribute(t *testing.T) {
 	t.Parallel()
 	for seed, dialect := range []string{"WAMP", "Crossbar"} {

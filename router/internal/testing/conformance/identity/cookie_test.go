@@ -59,7 +59,7 @@ func dialWith(t *testing.T, c *routertest.Cluster, at int, header http.Header) t
 	return conn
 }
 
-// visit joins a realm with ann's cookie and her name, from a page.
+// visit joins a realm as a browser page from origin does, with ann's cookie and authid.
 func visit(t *testing.T, c *routertest.Cluster, at int, realm, origin string) (*wamptest.Client, error) {
 	return wamptest.LogIn(t, dialWith(t, c, at, http.Header{"Cookie": {cookies}, "Origin": {origin}}), realm, &wamptest.Login{AuthID: "ann"})
 }

@@ -64,8 +64,8 @@ func TestKillDuringALogin(t *testing.T) {
 			name     string
 			logIn    func() bool
 			killer   *wamptest.Client
-			kill     string // the procedure and its argument
-			validFor int32  // calls of the authenticator
+			kill     string // the kill procedure and its argument
+			validFor int32  // how many calls of the authenticator admit the client
 			want     string
 		}{
 			{"log-out", page, backend, "kill_by_authid ann", 1, "open false, calls 2"},
@@ -96,7 +96,8 @@ func TestKillDuringALogin(t *testing.T) {
 	})
 }
 
-// The authenticator is at the page's router, so its answer can also come while the kill is between the routers.
+// A logout ends the session at whatever moment of the login it happens. The authenticator is at the page's router, so its
+// answer can also arrive while the kill travels between the routers.
 func TestLogoutAtAnyMomentOfALogin(t *testing.T) {
 	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
 		const latency = 10 * time.Millisecond
@@ -120,7 +121,8 @@ func TestLogoutAtAnyMomentOfALogin(t *testing.T) {
 	})
 }
 
-// Events with many subscribers are queued between routers, where the authenticator's answer could overtake its kill.
+// An authenticator that kills a user's earlier sessions does not kill the one that it admits. Events with many subscribers are
+// queued between routers, where the authenticator's answer could overtake its kill.
 func TestAuthenticatorThatKillsAdmitsInABusyRealm(t *testing.T) {
 	run(t, shopConfig(), func(t *testing.T, c *routertest.Cluster) {
 		for range 300 {

@@ -1,4 +1,4 @@
-// Package identity_test checks what a log-in proves: attributes, the authid, and how long a token lasts.
+// Package identity_test tests the identity that a login establishes: its attributes, its authid, and the lifetime of its token.
 package identity_test
 
 import (
@@ -29,8 +29,8 @@ const (
 	customers = "https://customers.example"
 )
 
-// documents declares a realm in which each way of logging in has attributes. Users are always disclosed below named.,
-// and the authorizer decides below asked.
+// documents declares a realm in which each login method has attributes. Users are always disclosed for URIs with the prefix
+// "named.", and the authorizer decides for those with the prefix "asked.".
 var documents = routertest.OpenRealm + `    - name: user
       authorizer: {procedure: auth.authorize}
       permissions:

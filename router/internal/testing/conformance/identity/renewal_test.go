@@ -80,7 +80,7 @@ func TestRenewalKeepsSessionLeaseAndStream(t *testing.T) {
 
 func TestRenewedSessionEndsWithItsLatestToken(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		// Without registrations, a session can still renew when a callee would be on its way out.
+		// A session without registrations can still renew at a time when a callee would already be leaving.
 		for _, after := range []time.Duration{time.Second, 95 * time.Second} {
 			client := must(logIn(t, c, "", token(life, nil)))
 			time.Sleep(after)
@@ -154,7 +154,7 @@ func TestRenewalIsTooLateOnceTheSessionIsEnding(t *testing.T) {
 	})
 }
 
-// authorizer allows all but the URIs with the word revoked once it revokes. Its answers may be cached for ever.
+// authorizer allows everything until revokes is set, and then denies URIs that contain "revoked". Its answers may be cached forever.
 type authorizer struct{ revokes, silent atomic.Bool }
 
 func newAuthorizer(c *routertest.Cluster) *authorizer {

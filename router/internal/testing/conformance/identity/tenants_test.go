@@ -37,7 +37,7 @@ func received(events <-chan *wamptest.Message) (all []string) {
 	return all
 }
 
-// stored returns the events below open. that a client gets as retained ones, and from the history.
+// stored returns the events with the prefix open.t that a client receives as retained events, and from the history.
 func stored(client *wamptest.Client) (retained, history []string) {
 	events := make(chan *wamptest.Message, 100)
 	id := must(client.SubscribeWith("open.t", dict{"match": "prefix", "get_retained": true}, func(m *wamptest.Message) { events <- m }))
@@ -50,7 +50,7 @@ func stored(client *wamptest.Client) (retained, history []string) {
 
 func TestEventsSelectByVerifiedAttributes(t *testing.T) {
 	acme := []any{"acme"}
-	// The member belongs to acme, and says globex in HELLO. The rival does the opposite. The guest says acme.
+	// The member belongs to acme but claims globex in HELLO. The rival does the opposite. The guest claims acme.
 	publications := []struct {
 		options   dict
 		receivers string
@@ -168,7 +168,8 @@ func TestProposedPermissionOpensNoTenantToOthers(t *testing.T) {
 	})
 }
 
-// The users of a tenant count together, although each of them retains less than the other tenant's only user.
+// A tenant that fills the store of retained events evicts only its own. Its users count together, although each of them retains
+// less than the other tenant's only user.
 func TestTenantDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 	if testing.Short() {
 		t.Skip("fills the store of retained events")

@@ -15,8 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// What breaks the protocol ends that connection with an ABORT that says why, and disturbs
-// nobody else.
+// A protocol violation ends its connection with an ABORT that gives the reason. Other clients are not affected.
 func TestMessagesOutOfOrder(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
@@ -111,7 +110,7 @@ func TestOversizedFrame(t *testing.T) {
 			}
 			err = conn.SendEncoded(make([]byte, 100<<10))
 			if name == "rawsocket" {
-				if err == nil { // the client knows from the handshake what the router takes
+				if err == nil { // the client knows the router's size limit from the handshake
 					t.Error("the router did not say what it takes")
 				}
 				return
@@ -150,7 +149,7 @@ func TestGarbageStreams(t *testing.T) {
 		garbage := make([]byte, 4096)
 		_, _ = rand.Read(garbage)
 		switch i % 4 {
-		case 1: // beyond the handshake
+		case 1: // garbage after a valid handshake
 			copy(garbage, []byte{0x7f, 0xf2, 0, 0})
 		case 2:
 			copy(garbage, "GET /ws HTTP/1.1\r\nHost: x\r\n")

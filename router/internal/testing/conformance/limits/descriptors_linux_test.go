@@ -17,7 +17,7 @@ import (
 const (
 	fewFilesChild = "ROUTER_TEST_FEW_FILES"
 	fewFiles      = 320
-	// ownFiles bounds what a lone router has open by itself, together with its reserve.
+	// ownFiles bounds the file descriptors that a single router needs for itself, including its reserve.
 	ownFiles = 48
 )
 

@@ -31,27 +31,26 @@ var (
 )
 
 const (
-	// floodMemory is that of the container which the router could be in.
+	// floodMemory is the memory limit of the router's assumed container.
 	floodMemory = 256 << 20
-	// floodCap is how much address space for data the router gets, so that one that fills the memory of
-	// the machine is ended before. Go reserves more than it uses.
+	// floodCap limits the router's data address space, so that the router is ended before it fills the machine's memory. Go
+	// reserves more than it uses.
 	floodCap = 3 * floodMemory
-	// floodClients is how many there are at most, and floodBytes about how much all of them send in a round:
-	// more than the router has memory.
+	// floodClients is the maximum number of clients. floodBytes is about how much they send together in a round, which is more than
+	// the router's memory.
 	floodClients = 48
 	floodBytes   = 2 * floodMemory
-	floodRound   = 4 * time.Second // at most
-	// floodLimit is how long an answer may take for others. Time for which the machine had no processor for the
-	// router or for this test does not count.
+	floodRound   = 4 * time.Second // the maximum duration of a round
+	// floodLimit is the longest time that another client's call may take. Time in which the router or this test waited for a CPU
+	// does not count.
 	floodLimit = time.Second
-	// floodLeft is how much more memory the router may have when all is over.
+	// floodLeft is how much the router's memory may have grown after the flood.
 	floodLeft = 32 << 20
 
 	floodChild = "ROUTER_TEST_FLOOD"
 )
 
-// A router that is flooded is a process of its own: it has a hard limit, and collects its garbage when it
-// gets SIGUSR1.
+// init prepares the child process of a flooded router. It sets a hard memory limit, and collects garbage on SIGUSR1.
 func init() {
 	if os.Getenv(floodChild) == "" {
 		return
@@ -85,8 +84,8 @@ spec: {clusterRef: {name: dev}, realm: realm1, uri: ` + floodDeaf + `, invoke: r
 ---
 `
 
-// Whatever clients send, and however many of them at once, a router stays below the memory of its container
-// and answers others; and when they are gone, so is what it kept for them. A round that fails is repeated with
+// A router stays below its container's memory limit and answers other clients, whatever many clients send at once. It frees
+// their memory when they disconnect. Repeat a failed round with
 // TEST_SEED=SEED go test ./router/internal/testing/conformance/limits -run 'TestFlood$' -args -flood.from=ROUND -flood.time=1s
 func TestFlood(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
@@ -123,7 +122,7 @@ func TestFlood(t *testing.T) {
 		}
 	}
 	t.Logf("%d MiB sent; the longest call took %v; memory: %d MiB before, %d MiB at most", sent>>20, longest, before>>20, peak(t, r)>>20)
-	// A connection that takes nothing is dropped after its time for that.
+	// A connection that reads nothing is dropped only after its write timeout.
 	var after, stored int
 	defer func() { t.Logf("%d MiB after, with %d MiB of stored events", after>>20, stored>>20) }()
 	suite.Eventually(t, "the memory is back", func() bool {
@@ -133,12 +132,12 @@ func TestFlood(t *testing.T) {
 	})
 }
 
-// plansOf returns what the clients do in a round.
+// plansOf returns the clients' plans for a round.
 func plansOf(round int, random *rand.Rand) (plans []plan) {
 	switch {
 	case round < len(known):
 		return known[round : round+1]
-	case round%2 == 0: // all do the same
+	case round%2 == 0: // all clients follow one plan
 		return []plan{anyPlan(random, 20<<20)}
 	}
 	for range 8 {
@@ -155,7 +154,7 @@ func listPlans(plans []plan) string {
 	return s.String()
 }
 
-// floodWith lets clients carry out the plans at the same time. The channel is closed when the last has gone.
+// floodWith starts clients that run the plans concurrently. The channel is closed when the last client has disconnected.
 func floodWith(r *suite.Process, plans []plan, seed uint64) (*wave, <-chan struct{}) {
 	type way struct {
 		plan   int
@@ -187,7 +186,7 @@ func floodWith(r *suite.Process, plans []plan, seed uint64) (*wave, <-chan struc
 	return w, over
 }
 
-// pair joins a callee, which answers, and its caller.
+// pair connects a callee and a caller, and returns the caller.
 func pair(t *testing.T, r *suite.Process) (caller *wamptest.Client) {
 	t.Helper()
 	callee := wamptest.Join(t, r.Address, "realm1", wamp.MessagePack)
@@ -225,20 +224,20 @@ func callUntil(t *testing.T, r *suite.Process, caller *wamptest.Client, over <-c
 	}
 }
 
-// delays is for how long threads of processes could have run and there was no processor for them.
+// delays records how long each thread of some processes has waited for a CPU.
 type delays struct {
 	pids    []int
 	threads []map[string]time.Duration
 }
 
-// starved reads them from /proc/PID/task/TID/schedstat, see sched-stats.rst of the kernel.
+// starved reads the delays of processes from /proc/PID/task/TID/schedstat. See the kernel's sched-stats.rst.
 func starved(pids ...int) delays {
 	d := delays{pids: pids}
 	for _, pid := range pids {
 		threads := map[string]time.Duration{}
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 		for _, file := range files {
-			content, _ := os.ReadFile(file) // it may have ended
+			content, _ := os.ReadFile(file) // the thread may have ended
 			if fields := strings.Fields(string(content)); len(fields) == 3 {
 				waited, _ := strconv.ParseInt(fields[1], 10, 64)
 				threads[file] = time.Duration(waited)
@@ -249,7 +248,7 @@ func starved(pids ...int) delays {
 	return d
 }
 
-// since returns how much longer the thread of each process has waited that waited longest.
+// since returns the CPU wait since d was read. It takes the thread with the longest wait in each process, and sums those waits.
 func (d delays) since() (sum time.Duration) {
 	for i, threads := range starved(d.pids...).threads {
 		longest := time.Duration(0)
@@ -308,13 +307,13 @@ func procStatus(t *testing.T, r *suite.Process, name string) int {
 	return 0
 }
 
-// peak returns how much memory the router had at most, without its program: a container may forget that.
+// peak returns the router's peak resident memory without file-backed pages, which the kernel can evict in a container.
 func peak(t *testing.T, r *suite.Process) int {
 	t.Helper()
 	return procStatus(t, r, "VmHWM") - procStatus(t, r, "RssFile")
 }
 
-// resident returns how much memory the router has without garbage.
+// resident returns the router's resident memory after a garbage collection.
 func resident(t *testing.T, r *suite.Process) int {
 	t.Helper()
 	if err := r.Signal(syscall.SIGUSR1); err != nil {

@@ -34,7 +34,7 @@ func confine(t *testing.T, r *suite.Process) {
 		return os.WriteFile(filepath.Join(dir, file), []byte(strconv.Itoa(value)), 0o600)
 	}
 	if write("memory.max", floodMemory) == nil {
-		_ = write("memory.swap.max", 0) // it is missing without swap
+		_ = write("memory.swap.max", 0) // the file is missing without swap
 	} else if err := write("memory.limit_in_bytes", floodMemory); err == nil {
 		_ = write("memory.memsw.limit_in_bytes", floodMemory)
 	} else {

@@ -20,21 +20,21 @@ import (
 )
 
 const (
-	// floodPatience is how long a client waits for a router that takes nothing from it.
+	// floodPatience is how long a client waits for a router that does not read from it.
 	floodPatience = 500 * time.Millisecond
 	floodPiece    = 256 << 10
 )
 
-// flooder is a client that does what a plan says, whatever the router answers.
+// flooder is a client that follows a plan, whatever the router answers.
 type flooder struct {
 	net.Conn
 	format wamp.Format
 	web    bool
 	tag    string
-	// The last ids that the router gave, so that some requests are about something that exists.
+	// given and invoked are the latest IDs from the router, so that some requests refer to something that exists.
 	given, invoked atomic.Uint64
 	request        uint64
-	sent           *atomic.Int64 // by all clients
+	sent           *atomic.Int64 // bytes sent by all clients
 	got            func(m *wamp.Message)
 }
 
@@ -63,7 +63,7 @@ func (w *wave) flood(p *plan, encoded *bodies, f wamp.Format, web bool, tag stri
 	defer nc.Close()
 	defer time.AfterFunc(time.Until(w.end), func() { _ = nc.Close() }).Stop()
 	if p.deaf {
-		_ = nc.(*net.TCPConn).SetReadBuffer(4 << 10) // or the system takes much for it
+		_ = nc.(*net.TCPConn).SetReadBuffer(4 << 10) // keeps the kernel from buffering much for this client
 	} else {
 		read := make(chan struct{})
 		go func() { defer close(read); c.read() }()
@@ -76,7 +76,7 @@ func (w *wave) flood(p *plan, encoded *bodies, f wamp.Format, web bool, tag stri
 		return
 	}
 	sent()
-	if p.stays > 0 { // so that the router has what all of them sent
+	if p.stays > 0 { // stay, so that the router holds the data of all clients at once
 		w.sending.Wait()
 		time.Sleep(min(p.stays, time.Until(w.end)))
 	}
@@ -91,7 +91,7 @@ func (w *wave) count(m *wamp.Message) {
 	w.got[strings.TrimSpace(m.Type.String()+" "+m.URI)]++
 }
 
-// open is the handshake of the transport.
+// open sends the transport's handshake.
 func (c *flooder) open() error {
 	opening := string([]byte{0x7f, 0xf0 | byte(c.format), 0, 0})
 	if c.web {
@@ -129,7 +129,7 @@ func (c *flooder) send(p *plan, encoded *bodies, r *rand.Rand) error {
 	return nil
 }
 
-// id returns that of a request, which is the next one, or of what the client answers or cancels.
+// id returns the request ID for a message: a new one for a request, or an existing one for an answer or CANCEL.
 func (c *flooder) id(kind wamp.MessageType, r *rand.Rand) uint64 {
 	switch kind {
 	case wamp.Yield, wamp.Error:
@@ -141,7 +141,7 @@ func (c *flooder) id(kind wamp.MessageType, r *rand.Rand) uint64 {
 	return c.request
 }
 
-// write sends a message, or the first nine tenths of one. It fails when the router takes nothing for a while.
+// write sends a message, or only its first nine tenths if cut is true. It fails if the router reads nothing for floodPatience.
 func (c *flooder) write(parts net.Buffers, cut bool) error {
 	all := append(net.Buffers{frame(c.format, c.web, size(parts))}, parts...)
 	left := size(all)
@@ -168,7 +168,7 @@ func (c *flooder) write(parts net.Buffers, cut bool) error {
 	return nil
 }
 
-// read takes all that comes, and notes ids.
+// read consumes all messages from the router, and records their IDs.
 func (c *flooder) read() {
 	in := bufio.NewReader(c.Conn)
 	if c.web {
@@ -210,7 +210,7 @@ func (c *flooder) read() {
 	}
 }
 
-// length reads the header of a frame.
+// length reads a frame header and returns the length of the payload.
 func (c *flooder) length(in *bufio.Reader) (int, error) {
 	var b [8]byte
 	if !c.web {

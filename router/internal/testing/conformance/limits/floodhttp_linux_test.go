@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// floodRealms are a realm that HTTP clients flood, one that admits no client, and one that must stay served.
+// floodRealms declares a realm that HTTP clients flood, one that admits no client, and one that must stay available.
 const floodRealms = `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: web}

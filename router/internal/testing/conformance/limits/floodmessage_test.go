@@ -21,13 +21,12 @@ var layouts = map[wamp.MessageType]string{
 	wamp.Invocation: "ridp", wamp.Interrupt: "rd", wamp.Yield: "rdp",
 }
 
-// body is what many messages have in common. Its large parts are encoded once and written from there by
-// all clients, so that these take little memory.
+// body is the content that many messages share. Its large parts are encoded once for all clients, which keeps the clients' memory small.
 type body struct {
 	kind       wamp.MessageType
-	uri        string // a URI begins with this and a tag of its own
-	tail       []byte // and ends with this
-	dict, args []byte // encoded; nil: {} and none
+	uri        string // the prefix of the URI, which a tag follows
+	tail       []byte // the suffix of the URI
+	dict, args []byte // encoded; nil means {} and no arguments
 }
 
 // message returns a message in parts.
@@ -83,7 +82,7 @@ const (
 	array
 )
 
-// appendHead begins a string or an array.
+// appendHead appends the header of a string or an array of length n.
 func appendHead(dst []byte, f wamp.Format, m major, n int) []byte {
 	switch f {
 	case wamp.JSON:
@@ -113,7 +112,7 @@ func size(parts net.Buffers) (n int) {
 	return n
 }
 
-// frame returns what stands before a message of n bytes. A RawSocket frame cannot say more than 24 bits.
+// frame returns the frame header for a message of n bytes. RawSocket truncates the length to 24 bits.
 func frame(f wamp.Format, web bool, n int) []byte {
 	if !web {
 		return binary.BigEndian.AppendUint32(nil, uint32(n)&0xffffff)
@@ -135,7 +134,7 @@ func frame(f wamp.Format, web bool, n int) []byte {
 	return append(header, 0, 0, 0, 0) // a mask that changes nothing
 }
 
-// A flood that sent garbage only would show little.
+// The messages of a flood are well-formed WAMP. A flood of garbage alone would test little.
 func TestFloodMessagesAreMessages(t *testing.T) {
 	t.Parallel()
 	for kind := range layouts {

@@ -13,8 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The procedures of floods. Nobody registers held; deaf has a callee among those who flood, which answers
-// nothing.
+// These are the URIs that floods use. floodHeld has no callee. floodDeaf is registered by a flooding client that never answers.
 const (
 	floodPrefix  = "com.example.flood."
 	floodHeld    = floodPrefix + "held"
@@ -24,17 +23,17 @@ const (
 	floodWill    = "wamp.session.add_testament"
 )
 
-// floodStay is how long clients stay that want the router to keep something.
+// floodStay is how long clients stay connected to make the router hold their data.
 const floodStay = 300 * time.Millisecond
 
-// plan is what a client does.
+// plan describes the behavior of one flooding client.
 type plan struct {
 	hello   int  // bytes of details in HELLO
-	strange bool // no HELLO, or one in the middle: the order is broken
+	strange bool // HELLO is missing, or comes in the middle
 	steps   []step
 	cut     bool          // the last message is sent in part
 	deaf    bool          // the client reads nothing
-	stays   time.Duration // after the last message
+	stays   time.Duration // how long the client stays after its last message
 }
 
 // step is a number of messages of one kind.
@@ -42,9 +41,9 @@ type step struct {
 	kind    wamp.MessageType
 	count   int
 	uri     string
-	same    bool // all have the same URI, which is uri
-	dots    int  // components that the URI ends in
-	letters int  // letters that it ends in
+	same    bool // all messages use uri unchanged
+	dots    int  // dots at the end of the URI
+	letters int  // extra letters at the end of the URI
 	options map[string]any
 	more    int // bytes of one more option
 	args    int // bytes of arguments
@@ -65,7 +64,7 @@ func (p plan) String() string {
 	return s.String()
 }
 
-// bytes returns about how many the client sends.
+// bytes returns the approximate number of bytes that the client sends.
 func (p *plan) bytes() int {
 	n := p.hello
 	for _, s := range p.steps {
@@ -76,7 +75,7 @@ func (p *plan) bytes() int {
 
 var wildcard = map[string]any{"match": "wildcard"}
 
-// known are plans that every run begins with: each has ended a router, or filled one.
+// known lists the plans that every run begins with. Each can crash or exhaust a router that lacks the matching limit.
 var known = []plan{
 	{steps: []step{{kind: wamp.Subscribe, count: 1, dots: 8 << 20, options: wildcard}}},
 	{steps: []step{{kind: wamp.Subscribe, count: 20, dots: 100 << 10, options: wildcard}}, stays: floodStay},
@@ -103,10 +102,10 @@ var known = []plan{
 	}},
 }
 
-// floodEdges are sizes at which something changes.
+// floodEdges are the sizes of buffers and limits, at which the router's behavior changes.
 var floodEdges = []int{128, 4 << 10, 64 << 10, 1 << 20, 16 << 20}
 
-// anySize returns a size from nothing to most, as often small as large, and often one next to a limit.
+// anySize returns a log-uniform random size from 0 to most. A quarter of the sizes lie next to one of floodEdges.
 func anySize(r *rand.Rand, most int) int {
 	n := int(math.Exp(r.Float64()*math.Log(float64(most)+1))) - 1
 	if r.IntN(4) == 0 {
@@ -115,17 +114,17 @@ func anySize(r *rand.Rand, most int) int {
 	return min(n, most)
 }
 
-// floodURIs are beginnings of URIs, good ones more often.
+// floodURIs are URI prefixes. The valid one is repeated so that it is chosen more often.
 var floodURIs = []string{"", ".", "com..example.", "wamp.", "com.example.flood.Ünï.", "com.example.# ", floodPrefix, floodPrefix, floodPrefix, floodPrefix}
 
-// floodOptions fit some of the messages that they are sent with.
+// floodOptions are chosen regardless of the message type, so they are valid for only some messages.
 var floodOptions = []map[string]any{
 	nil, nil, wildcard, wildcard, {"match": "prefix"}, {"match": "nonsense"}, {"invoke": "roundrobin"}, {"invoke": "first", "match": "wildcard"},
 	{"acknowledge": true}, {"retain": true}, {"get_retained": true}, {"exclude_me": false, "acknowledge": true}, {"eligible": []any{1, 2, 3}},
 	{"receive_progress": true}, {"progress": true}, {"timeout": 1}, {"timeout": -1}, {"mode": "kill"}, {"concurrency": 1}, {"disclose_me": true},
 }
 
-// anyPlan returns a plan in which no message has many more bytes than most.
+// anyPlan returns a random plan whose messages are not much larger than most bytes.
 func anyPlan(r *rand.Rand, most int) plan {
 	p := plan{strange: r.IntN(6) == 0, cut: r.IntN(4) == 0, deaf: r.IntN(5) == 0, stays: time.Duration(r.IntN(1000)) * time.Millisecond}
 	if r.IntN(4) == 0 {
@@ -136,7 +135,7 @@ func anyPlan(r *rand.Rand, most int) plan {
 		kinds = append(kinds, kind)
 	}
 	slices.Sort(kinds)
-	// What clients send, more often than what only routers do.
+	// Choose the message types of clients more often than those that only routers send.
 	often := []wamp.MessageType{wamp.Call, wamp.Register, wamp.Subscribe, wamp.Publish, wamp.Yield, wamp.Unregister, wamp.Unsubscribe, wamp.Cancel}
 	for range 1 + r.IntN(4) {
 		s := step{kind: often[r.IntN(len(often))], uri: floodURIs[r.IntN(len(floodURIs))], options: floodOptions[r.IntN(len(floodOptions))]}
@@ -162,7 +161,7 @@ func anyPlan(r *rand.Rand, most int) plan {
 	return p
 }
 
-// bodies are the steps of a plan in a serialization.
+// bodies holds the steps of a plan, encoded in one serialization.
 type bodies struct {
 	hello []byte // details
 	steps []body
@@ -208,7 +207,7 @@ func (p *plan) encode(f wamp.Format) bodies {
 	return all
 }
 
-// many returns an array of so many small values that it has about n bytes.
+// many returns an encoded array of small values with a size of about n bytes.
 func many(f wamp.Format, n int) []byte {
 	if f == wamp.JSON {
 		return append(append([]byte("[0"), bytes.Repeat([]byte(",0"), n/2)...), ']')

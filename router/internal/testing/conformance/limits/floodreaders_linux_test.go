@@ -79,7 +79,7 @@ func floodByReaders(t *testing.T, r *suite.Process) {
 				t.Errorf("a reader of the history was disconnected: %v", err)
 			case len(answer) > 10<<20:
 				histories.Add(1)
-			case !strings.Contains(string(answer), wamp.ErrUnavailable): // its turn may not come on a slow machine
+			case !strings.Contains(string(answer), wamp.ErrUnavailable): // the request may be refused on a slow machine
 				t.Errorf("a reader of the history got %.200s", answer)
 			}
 		})

@@ -22,7 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Each kind of nonsense ends its own connection, in the words that fit it, and no other.
+// Each kind of malformed input ends its own connection with the matching error. Other connections are not affected.
 func TestNonsenseEndsItsOwnConnection(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
@@ -81,7 +81,7 @@ func TestNonsenseEndsItsOwnConnection(t *testing.T) {
 	suite.Eventually(t, "only the good session is left", func() bool { return dev.Routers[0].State().Sessions == 1 })
 }
 
-// impatient starts replicas that drop a client that takes nothing for three seconds, and hold little for it.
+// impatient runs a test on one replica and on three, with a small send buffer and a write timeout of three seconds.
 func impatient(t *testing.T, test func(t *testing.T, dev *router.Dev)) {
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
@@ -97,7 +97,7 @@ func impatient(t *testing.T, test func(t *testing.T, dev *router.Dev)) {
 	}
 }
 
-// deaf is a client that joins, sends a request, reads its answer and nothing after it.
+// deaf returns a connection that has joined, sent request and read the answer. It reads nothing after that.
 func deaf(t *testing.T, dev *router.Dev, i int, request *wamp.Message) transport.Conn {
 	t.Helper()
 	conn := suite.Dial(t, dev.Routers[i%len(dev.Routers)], wamp.MessagePack)
@@ -112,7 +112,7 @@ func deaf(t *testing.T, dev *router.Dev, i int, request *wamp.Message) transport
 	return conn
 }
 
-// stalls sums what the replicas counted as dropped for taking nothing.
+// stalls returns how many connections all replicas have dropped because the client stopped reading.
 func stalls(t *testing.T, dev *router.Dev) (n int) {
 	t.Helper()
 	for _, r := range dev.Routers {
@@ -128,8 +128,7 @@ func stalls(t *testing.T, dev *router.Dev) (n int) {
 	return n
 }
 
-// A callee that stops reading is dropped after the time that is stated, and whoever called it gets an
-// answer; those who called another are not held up.
+// A callee that stops reading is dropped after the write timeout, and its callers get an error. Calls of other callees are not delayed.
 func TestCalleeThatStopsReading(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -178,8 +177,7 @@ func TestCalleeThatStopsReading(t *testing.T) {
 	})
 }
 
-// A subscriber that stops reading is dropped after the time that is stated; the publisher and other
-// subscribers lose nothing.
+// A subscriber that stops reading is dropped after the write timeout. The publisher and other subscribers lose nothing.
 func TestSubscriberThatStopsReading(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -204,7 +202,7 @@ func TestSubscriberThatStopsReading(t *testing.T) {
 	})
 }
 
-// What floods make the router keep is bounded, and goes with those who flood.
+// The memory that a flood makes the router hold is bounded, and is freed when the flooding clients disconnect.
 func TestFloodsLeaveNothing(t *testing.T) {
 	dev := suite.Start(t, 1)
 	r := dev.Routers[0]

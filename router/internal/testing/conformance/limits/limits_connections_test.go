@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A client too many is told so on either transport, whoever is there goes on, and metrics tell.
+// A connection above the limit is refused with a reason on either transport, and counted in a metric. Existing sessions continue.
 func TestConnectionLimitOfConfiguration(t *testing.T) {
 	t.Parallel()
 	dev := suite.Limited(t, v1alpha1.RouterLimits{Connections: new(int32(2))})
@@ -33,7 +33,7 @@ func TestConnectionLimitOfConfiguration(t *testing.T) {
 	suite.Metric(t, r, `wamp_router_connections_refused_total{reason="full"} 2`)
 }
 
-// A message above the limit ends its connection and no other, and metrics tell.
+// A message above the size limit ends only its own connection, and is counted in a metric.
 func TestMessageSizeOfConfiguration(t *testing.T) {
 	t.Parallel()
 	dev := suite.Limited(t, v1alpha1.RouterLimits{MessageSize: new(resource.MustParse("64Ki"))})
@@ -57,8 +57,7 @@ func exchangeSmall(t *testing.T, a, b *wamptest.Client) {
 	}
 }
 
-// Whoever says nothing valid is gone when the time for it is over: before the transport's handshake and
-// before HELLO.
+// A connection that does not complete the transport's handshake or its HELLO is closed after the handshake timeout.
 func TestHandshakeTimeoutOfConfiguration(t *testing.T) {
 	t.Parallel()
 	dev := suite.Limited(t, v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 2 * time.Second}})
@@ -86,7 +85,7 @@ func TestHandshakeTimeoutOfConfiguration(t *testing.T) {
 	suite.Metric(t, r, `wamp_router_connections_refused_total{reason="timeout"} 3`)
 }
 
-// A flood beyond the rate is read more slowly, loses nothing, and disturbs nobody beside it.
+// A client above the message rate is read more slowly. It loses no message, and other clients are not affected.
 func TestMessageRateOfConfiguration(t *testing.T) {
 	t.Parallel()
 	dev := suite.Limited(t, v1alpha1.RouterLimits{MessagesPerSecond: new(int32(500)), MessageBurst: new(int32(50))})
@@ -107,11 +106,10 @@ func TestMessageRateOfConfiguration(t *testing.T) {
 	})
 }
 
-// Slow bytes, one a second, do not hold a place for longer than a handshake may take, and those who
-// behave notice nothing.
+// A client that sends one byte a second is disconnected at the handshake timeout. Other clients are not affected.
 func TestSlowBytesAreCutOff(t *testing.T) {
 	t.Parallel()
-	dev := suite.Limited(t, v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 5 * time.Second}}) // in which a and b join
+	dev := suite.Limited(t, v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 5 * time.Second}}) // long enough for a and b
 	r := dev.Routers[0]
 	a, b := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
 	ended := make(chan error, 20)
@@ -155,7 +153,7 @@ func TestSlowBytesAreCutOff(t *testing.T) {
 	suite.Exchange(t, a, b, "com.example.still.there")
 }
 
-// Text that is no UTF-8 ends the session that sent it with a reason.
+// A text message with invalid UTF-8 ends its connection with an ABORT.
 func TestInvalidUTF8(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// badURIs are URIs that no message may carry with the limits of smallURIs, and what the answer says.
+// badURIs lists URIs that the limits of smallURIs forbid, with the expected error text.
 var badURIs = []struct{ name, uri, says string }{
 	{"too long", "com." + strings.Repeat("x", 300), "has 304 bytes, and this router allows 300 (limits.uriLength)"},
 	{"too many components", "com" + strings.Repeat(".x", 8), "has 9 components, and this router allows 8 (limits.uriComponents)"},
@@ -26,8 +26,7 @@ func smallURIs(c *router.DevConfig) {
 	}
 }
 
-// Whatever carries a URI is refused when the URI is too long, has too many components or characters that
-// cannot be seen; the session goes on.
+// Any request is refused if its URI is too long, has too many components, or contains invisible characters. The session continues.
 func TestURILimits(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, smallURIs)
@@ -72,7 +71,7 @@ func TestURILimits(t *testing.T) {
 
 func match(how string) map[string]any { return map[string]any{"match": how} }
 
-// Outside of a session, and at its end, the answer is ABORT.
+// An invalid URI in HELLO or GOODBYE is answered with ABORT.
 func TestURILimitsWithoutSession(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, smallURIs)

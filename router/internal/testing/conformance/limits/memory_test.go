@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// Large calls that wait for a callee, or that may have to be sent again, are kept up to limits.callMemory.
-// The others wait with their client, and none is lost.
+// The router stores large calls that wait for a callee, or that it may have to send again, up to limits.callMemory. Further
+// calls wait at their client, and none is lost.
 func TestLargeCallsAreBoundedInBytes(t *testing.T) {
 	t.Parallel()
 	const calls, size, most = 200, 80 << 10, 320 << 10
@@ -50,7 +50,7 @@ func TestLargeCallsAreBoundedInBytes(t *testing.T) {
 			suite.Eventually(t, "calls are kept", func() bool { return int64(suite.ClientMemory(t, dev.Routers[0])) > most*2/3 })
 			time.Sleep(100 * time.Millisecond)
 			for i, r := range dev.Routers {
-				if used := int64(suite.ClientMemory(t, r)); used > most+3*size+1<<20 { // and the call that exceeds it, what is being read, and the session's inbox
+				if used := int64(suite.ClientMemory(t, r)); used > most+3*size+1<<20 { // plus one call over the limit, one being read, and the inbox
 					t.Errorf("replica %d keeps %d bytes", i, used)
 				}
 			}
@@ -72,7 +72,7 @@ func TestLargeCallsAreBoundedInBytes(t *testing.T) {
 				}
 			}
 			for _, r := range dev.Routers {
-				suite.Eventually(t, "all given back", func() bool { return int64(suite.ClientMemory(t, r)) < size/10 }) // but for URIs
+				suite.Eventually(t, "all given back", func() bool { return int64(suite.ClientMemory(t, r)) < size/10 }) // only URIs remain
 			}
 		})
 	}

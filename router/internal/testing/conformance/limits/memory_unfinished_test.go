@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// A hundred clients that each send most of a message of 15 MB, before they have logged in and after, do not fill
-// a router, and others get their answers meanwhile.
+// A hundred clients that each send most of a 15 MB message, before or after login, do not exhaust a router's memory. Other
+// clients get their answers meanwhile.
 func TestUnfinishedMessagesDoNotFillARouter(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const clients, promised, sent, limit = 100, 15<<20 + 1000, 15 << 20, 32 << 20
@@ -46,7 +46,7 @@ func TestUnfinishedMessagesDoNotFillARouter(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer nc.Close()
-				_ = nc.SetDeadline(time.Now().Add(5 * time.Second)) // as long as they keep at it
+				_ = nc.SetDeadline(time.Now().Add(5 * time.Second)) // how long the clients keep sending
 				hostile.Go(func() {
 					_, err := io.WriteString(nc, opening)
 					for n := 0; err == nil && n < sent; n += len(chunk) {
@@ -74,12 +74,12 @@ func TestUnfinishedMessagesDoNotFillARouter(t *testing.T) {
 				if now := heldMemory(); now > start {
 					most = max(most, now-start)
 				}
-				if n := suite.ClientMemory(t, r); n > 1.25*limit+promised { // one message may have more than there is
+				if n := suite.ClientMemory(t, r); n > 1.25*limit+promised { // one message may exceed the limit
 					t.Fatalf("%.0f bytes are kept for clients", n)
 				}
 			}
 			t.Logf("%d MiB sent, at most %d MiB held", took.Load()>>20, most>>20)
-			if most > 4*limit { // which includes garbage of the moment
+			if most > 4*limit { // includes uncollected garbage
 				t.Errorf("%d MiB were held for clients", most>>20)
 			}
 			suite.Eventually(t, "the memory is back", func() bool { return suite.ClientMemory(t, r) == before && heldMemory() < start+8<<20 })

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// rateLimited returns a router with two open realms, which allows ten messages a second.
+// rateLimited returns the configuration of a router with two open realms and a limit of ten messages a second.
 func rateLimited(exempt ...v1alpha1.RealmRole) routertest.Config {
 	const realm = routertest.OpenRealm + "  http: {}\n"
 	return routertest.Config{
@@ -28,7 +28,8 @@ func rateLimited(exempt ...v1alpha1.RealmRole) routertest.Config {
 	}
 }
 
-// Both realms have the role all, which is exempt in realm1 only. All sessions use one connection.
+// A rate exemption applies to one role of one realm. Both realms have the role all, which is exempt in realm1 only. All
+// sessions use one connection.
 func TestRateExemptionHoldsForOneRoleOfOneRealm(t *testing.T) {
 	t.Parallel()
 	cfg := rateLimited(v1alpha1.RealmRole{Realm: "realm1", Role: "all"}, v1alpha1.RealmRole{Realm: "realm2", Role: "other"})

@@ -17,14 +17,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// proxyPiece and proxyPieces are the buffer of a proxy. It accepts more only when that is nearly empty, as a
-// socket is writable again only when much of its buffer is free.
+// proxyPiece and proxyPieces give the size of a proxy's buffer. The proxy accepts more data only when its buffer is nearly
+// empty, as a socket is writable again only when much of its buffer is free.
 const (
 	proxyPiece  = 32 << 10
 	proxyPieces = 48
 )
 
-// line is the way from a router to a client that reads at a limited rate.
+// line is a connection from a router to a client that reads at a limited rate.
 type line struct {
 	net.Conn
 	rate    int // bytes a second
@@ -59,7 +59,7 @@ func (l *line) receive(b []byte) (int, error) {
 	return n, nil
 }
 
-// fillProxy waits for data, and then reads for as long as more comes and fits.
+// fillProxy waits for data, and then reads until no more arrives or the proxy's buffer is full.
 func (l *line) fillProxy() error {
 	piece := make([]byte, proxyPiece)
 	_ = l.SetReadDeadline(time.Time{})
@@ -106,15 +106,15 @@ func serveDownload(t *testing.T, callee *wamptest.Client, size int) {
 	}
 }
 
-// slowTransfer is a client on a line, and the channel that is closed or gets a value when all has arrived.
+// slowTransfer is a client on a slow line. done is closed or receives a value when all data has arrived.
 type slowTransfer struct {
 	name   string
 	client *wamptest.Client
 	done   <-chan *wamptest.Message
 }
 
-// Clients that read steadily stay connected, with the default limits, though they accept nothing for minutes
-// and their pings wait behind the data.
+// Clients that read steadily stay connected with the default limits, although their proxy accepts nothing for minutes and their
+// pings wait behind the data.
 func TestSlowReadersStay(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -186,12 +186,12 @@ func slowCallee(t *testing.T, c *routertest.Cluster, caller *wamptest.Client, si
 	return slowTransfer{"invocation", client, caller.StartCall("com.example.upload", strings.Repeat("x", size))}
 }
 
-// The time that a client has earned by reading does not keep it for long when it freezes.
+// Reading extends a client's write deadline, but only up to a cap. A client that stops reading is still dropped soon.
 func TestFrozenReadersAreDropped(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		callee bool
-		within time.Duration // the network holds 512 KiB, which earn 64 s
+		within time.Duration // the network holds 512 KiB, which extend the deadline by 64 s
 	}{
 		"callee":     {true, 100 * time.Second},
 		"subscriber": {false, 160 * time.Second},
@@ -211,7 +211,7 @@ func TestFrozenReadersAreDropped(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				for i := range 80 { // 6 MB are read, which would earn 12 minutes
+				for i := range 80 { // 6 MB are read, which would add 12 minutes without the cap
 					l.frozen.Store(i >= 63)
 					send()
 					time.Sleep(time.Second)

@@ -98,7 +98,7 @@ func (s *stream) next() v1alpha1.RouterState {
 	return v1alpha1.RouterState{}
 }
 
-// until reads lines until one says what is waited for.
+// until reads states until one satisfies wanted, and returns that state.
 func (s *stream) until(wanted func(v1alpha1.RouterState) bool) v1alpha1.RouterState {
 	s.t.Helper()
 	for {
@@ -147,7 +147,7 @@ func TestStateStream(t *testing.T) {
 	})
 }
 
-// With procedures=declared a stream has the procedures that a WampProcedure declares, from the moment that it does.
+// With procedures=declared, the state stream includes a procedure only from the moment that a WampProcedure declares it.
 func TestStateStreamOfDeclaredProcedures(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, "", func(t *testing.T, dev *router.Dev, rewrite func(string)) {

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Who runs a router reads, without changing the level of the log, which clients it ended or refused, and why.
+// The log names the clients that the router refused or disconnected, and the reason, without a more verbose log level.
 func TestLogNamesClientsThatAreEnded(t *testing.T) {
 	t.Parallel()
 	var log suite.Logbook

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
 
-// pageMessage is what the tests read of a message to the page.
+// pageMessage holds the fields of a message to the development page that the tests read.
 type pageMessage struct {
 	Page    string
 	Cluster struct {
@@ -70,7 +70,7 @@ func watchPage(t *testing.T, r *router.Router) (address string, next func() page
 	}
 }
 
-// The page gets callees, turns and take-overs as they happen.
+// The development page receives callees, round-robin turns and takeovers as they happen.
 func TestPageOfDevelopmentCluster(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 3)
@@ -85,7 +85,7 @@ func TestPageOfDevelopmentCluster(t *testing.T) {
 			break
 		}
 	}
-	// The page gets the undeclared procedures that it says it shows.
+	// The page receives an undeclared procedure only after it asks to watch it.
 	watch := func(fields string) {
 		t.Helper()
 		response, err := http.Post(address+"/watch", "application/json", strings.NewReader(fmt.Sprintf(`{"page":%q,%s}`, id, fields)))

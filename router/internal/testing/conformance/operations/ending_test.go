@@ -22,10 +22,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// spoken is a transport as it is written by hand, with JSON.
+// spoken describes how to write the frames of a transport by hand, with JSON as the serialization.
 type spoken struct {
 	name, open string
-	// head is the header of a message of n bytes; what follows is the message as it is.
+	// head returns the frame header for a message of n bytes. The message follows it unchanged.
 	head func(n int) string
 	// broken is a frame that the transport forbids.
 	broken string
@@ -59,15 +59,15 @@ func (s *spoken) ping(t *testing.T, nc net.Conn) {
 
 const helloInJSON = `[1,"realm1",{"roles":{"caller":{},"subscriber":{}}}]`
 
-// Whoever's connection the router ends is told why: by ABORT or GOODBYE, and on a WebSocket by its close code,
-// which stands alone where libraries would take a message for the end of the application.
+// The router gives a reason whenever it ends a connection: by ABORT or GOODBYE, and on a WebSocket by a close code. It sends
+// only the close code where a message would make client libraries end the application.
 func TestConnectionsEndWithAReason(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	type ending struct {
 		name   string
 		limits v1alpha1.RouterLimits
-		send   func(s *spoken) string // behind the handshake of the transport
+		send   func(s *spoken) string // sent after the transport's handshake
 		then   func(t *testing.T, r *router.Router)
 		says   []string
 		code   transport.CloseCode
@@ -134,7 +134,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 			send: joined(func(s *spoken) string { return s.head(16<<20-1) + strings.Repeat("x", 16<<20-100) }),
 			then: func(t *testing.T, r *router.Router) {
 				suite.Eventually(t, "the message has the memory", func() bool { return suite.ClientMemory(t, r) >= 16<<20-100 })
-				for range 2 { // one gets memory all the same, and the other waits
+				for range 2 { // one connection gets memory despite the limit, and the other waits
 					other, err := net.Dial("tcp", r.Address())
 					if err != nil {
 						t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// After GOODBYE a client may open another session on the same connection, which has nothing of the first.
+// After GOODBYE a client may open another session on the same connection. The new session inherits nothing from the previous one.
 func TestSessionsOneAfterTheOther(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -36,7 +36,7 @@ func TestSessionsOneAfterTheOther(t *testing.T) {
 	})
 }
 
-// A client on RawSocket that takes no message as large as WELCOME is told so.
+// A RawSocket client whose size limit is too small for WELCOME gets an ABORT with payload_size_exceeded.
 func TestWelcomeLargerThanTheClientTakes(t *testing.T) {
 	t.Parallel()
 	realm := strings.Repeat("x", 250)

@@ -63,7 +63,7 @@ func incidentsAfter(t *testing.T, c *routertest.Cluster, after time.Time) string
 	return strings.Join(lines, "\n")
 }
 
-// Each fault is one incident, which the routers that remain still know much later.
+// The history records each fault as one incident, which the remaining routers still report much later.
 func TestHistoryHasOneIncidentForAFault(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	var uris []string

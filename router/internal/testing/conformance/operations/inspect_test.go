@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// Every replica names the others, with links that stand.
+// Every replica reports a direct, established link to each other replica.
 func TestLinksAreTold(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -28,8 +28,7 @@ func TestLinksAreTold(t *testing.T) {
 	})
 }
 
-// Whoever asks for a procedure learns who the callees are from any replica, and from the one that
-// deals the turns who had the last.
+// Every replica reports the callees of a procedure. The replica that owns the rotation also reports which callee had the last turn.
 func TestCalleesAreTold(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

@@ -28,8 +28,8 @@ func needIPv6(t *testing.T) {
 	}
 }
 
-// On a machine with IPv6 alone replicas meet, call one another and take over, whether they listen on one
-// address or, as in a pod, on all and are told what theirs is.
+// With IPv6 alone, replicas form a cluster, route calls and fail over. They may listen on one address or, as in a pod, on all
+// addresses with a configured address to advertise.
 func TestReplicasOverIPv6(t *testing.T) {
 	t.Parallel()
 	needIPv6(t)
@@ -78,7 +78,7 @@ func TestReplicasOverIPv6(t *testing.T) {
 
 func name3(i int) string { return suite.Name(i % 3) }
 
-// A load balancer that connects over IPv6 tells of clients over IPv6.
+// The router accepts a PROXY header with IPv6 addresses from a load balancer that connects over IPv6.
 func TestProxyOverIPv6(t *testing.T) {
 	t.Parallel()
 	needIPv6(t)

@@ -38,7 +38,7 @@ func (f keyFile) text(t *testing.T, content string) {
 	}
 }
 
-// reports waits until a replica reports these keys, and no trouble with the file.
+// reports waits until a replica reports these keys and no error about its key file.
 func reports(t *testing.T, r *router.Router, keys ...[]byte) {
 	t.Helper()
 	suite.Eventually(t, fmt.Sprintf("%d keys in use", len(keys)), func() bool {
@@ -69,9 +69,8 @@ func keyed(t *testing.T, dev *router.Dev, name string, key []byte, log *slog.Log
 	return suite.LateReplica(t, dev, name, log, func(c *v1alpha1.RouterConfiguration) { c.Cluster.KeyFile = string(file) })
 }
 
-// The key of the cluster is replaced while calls go from every replica to every other: none fails.
-// The replicas take each step at a time of their own. Afterwards a replica with the new key can
-// join, and one with the old key cannot.
+// No call fails while the cluster's key is rotated under calls between all replicas. Each replica takes each step at a
+// different time. Afterwards a replica with the new key can join, and one with the old key cannot.
 func TestKeysAreReplacedUnderLoad(t *testing.T) {
 	// Not parallel: other tests can delay heartbeats until a link is closed.
 	old, fresh := []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210")
@@ -135,7 +134,7 @@ func TestKeysAreReplacedUnderLoad(t *testing.T) {
 	}
 }
 
-// A file that cannot be used leaves the keys as they were, and the replica says what is wrong.
+// An unusable key file leaves the current keys in place, and the replica's state reports the error.
 func TestKeysThatCannotBeUsedStayOut(t *testing.T) {
 	t.Parallel()
 	old := []byte("0123456789abcdef")

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// The lease is longer than the quiet period that ends an incident.
+// An incident names the lease that calls waited for, although the lease is longer than the quiet period that ends an incident.
 func TestIncidentNamesTheLeaseThatCallsWaitedFor(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const lease = "calls of orders waited for the lease of the previous instance"

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A storm of failed log-ins is counted whole and logged in part, and the log says how many lines it lacks.
+// The metrics count every login of a storm of failures. The log samples them, and reports how many lines it omitted.
 func TestLoginsAreLoggedInMeasure(t *testing.T) {
 	t.Parallel()
 	var log suite.Logbook

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// Prometheus sees no increase in a series that begins above 0.
+// The series of each outcome starts at 0, because Prometheus sees no increase in a series that begins above 0.
 func TestEachOutcomeBeginsAtZero(t *testing.T) {
 	runShop(t, routertest.Config{}, "standbys: 0", func(s *shop) {
 		s.instance(0, "only", answers)

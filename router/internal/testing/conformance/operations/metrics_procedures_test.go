@@ -82,7 +82,7 @@ func awaitCounted(t *testing.T, dev *router.Dev, n int) {
 	})
 }
 
-// Each call of a declared procedure is counted once, by how it ended, wherever its callee is.
+// Each call of a declared procedure is counted once under its outcome, whichever replica has the callee.
 func TestProcedureCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -140,7 +140,7 @@ func TestProcedureCalls(t *testing.T) {
 		if last := duration.Bucket[len(duration.Bucket)-1]; int(last.GetCumulativeCount()) != calls {
 			t.Errorf("%d of %d calls took at most %v s", last.GetCumulativeCount(), calls, last.GetUpperBound())
 		}
-		// A callee answered three of them, and one found none.
+		// A callee answered three of the calls, and one call found no callee.
 		if wait.GetSampleCount() != 4 {
 			t.Errorf("%d calls waited", wait.GetSampleCount())
 		}

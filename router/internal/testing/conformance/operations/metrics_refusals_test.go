@@ -22,7 +22,7 @@ func TestRefusalsOutliveTheirRealm(t *testing.T) {
 			t.Fatal("the second registration was accepted")
 		}
 		c.Declare(strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "realm2"))
-		for minute := range 4 { // the router forgets the realm after two
+		for minute := range 4 { // the router forgets the realm after two minutes
 			time.Sleep(time.Minute)
 			if got := c.Metrics().Sum("refused_total", `limit="registrations"`); got != 1 {
 				t.Errorf("%d min after the deletion, the counter is %v", minute+1, got)
@@ -48,7 +48,7 @@ func TestFullRouterIsReportedAfterARealmWasDeleted(t *testing.T) {
 		}
 		fill("before")
 		c.Declare(strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "realm2"))
-		time.Sleep(3 * time.Minute) // the router forgets the realm after two
+		time.Sleep(3 * time.Minute) // the router forgets the realm after two minutes
 		c.Declare(routertest.OpenRealm)
 		fill("after")
 	})

@@ -57,7 +57,8 @@ func TestBacklogIsANoticeAndNoProblem(t *testing.T) {
 	})
 }
 
-// Five workers would be needed, and a short queue hides four of them from the running and waiting calls.
+// Calls that the queue refuses are reported as unmet demand. Five workers would be needed, but with a short queue the running
+// and waiting calls show the need for only one.
 func TestRefusedCallsAreReportedAsDemand(t *testing.T) {
 	const fields = "invoke: roundrobin, enforcement: Override, standbys: 0, instanceConcurrency: 1, queue: {timeout: 100ms}"
 	runShop(t, routertest.Config{Replicas: 2}, fields, func(s *shop) {

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// A replica that is told of others waits for them and says so, until it is told that there are none.
+// A replica whose peers file lists other replicas waits for them and reports that, until the file lists no others.
 func TestReplicaWaitsForTheOthers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -26,7 +26,7 @@ func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
 		if _, err := callee.Register("orders.list", map[string]any{"invoke": "first"}, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {
 			s.t.Fatal(err)
 		}
-		// Of each round, orders.get gets so many good calls and bad ones. Most calls of the service succeed.
+		// In each round, orders.get gets good successful calls and bad failing calls. Most calls of the service succeed.
 		call := func(rounds, good, bad int, errorURI string) {
 			for range rounds {
 				for range good {
@@ -68,7 +68,7 @@ func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
 		s.expectProblems("")
 		time.Sleep(10 * time.Second)
 		s.expectProblems("")
-		call(1, 0, 1, wamp.ErrInvalidArgument) // the run has lasted
+		call(1, 0, 1, wamp.ErrInvalidArgument) // the failures have now lasted long enough
 		s.expectProblems("CallsFail: .*")
 		s.instance(0, "earlier", answers)
 		stop(callee)

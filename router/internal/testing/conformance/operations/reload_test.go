@@ -76,7 +76,7 @@ func TestRealmsComeAndGo(t *testing.T) {
 	}
 }
 
-// A broken file keeps the last good one, and the state says which line is wrong.
+// With a broken file, the router keeps serving the last valid documents, and its state names the faulty line.
 func TestBrokenDocumentsKeepTheLastGoodOnes(t *testing.T) {
 	t.Parallel()
 	good := suite.RealmYAML("realm1", suite.Everything)

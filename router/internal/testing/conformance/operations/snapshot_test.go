@@ -14,8 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// snapshot is what an operator publishes, in parts of 1500 bytes: the procedure uri with the policy, and n
-// others.
+// snapshot returns an operator's snapshot in parts of 1500 bytes. It declares suite.URI with the policy, and n other procedures.
 func snapshot(policy string, n int, fields ...string) [][]byte {
 	var b strings.Builder
 	b.WriteString(v1alpha1.SnapshotHeader + "\n---\n" + suite.RealmYAML("realm1", suite.Everything))
@@ -26,8 +25,7 @@ func snapshot(policy string, n int, fields ...string) [][]byte {
 	return v1alpha1.SplitSnapshot([]byte(strings.TrimSuffix(b.String(), "---\n")), 1500)
 }
 
-// A snapshot whose parts arrive one after the other changes nothing before it is whole, and the state says
-// what is waited for.
+// A snapshot whose parts arrive one by one takes effect only when it is complete. Meanwhile the state reports what is missing.
 func TestPartsOfASnapshotAreServedTogether(t *testing.T) {
 	t.Parallel()
 	for _, replicas := range []int{1, 3} {
@@ -98,8 +96,7 @@ func TestPartsOfASnapshotAreServedTogether(t *testing.T) {
 	}
 }
 
-// A router that is older than the operator serves what it knows of the procedures, and says what it does
-// not.
+// A router that is older than the operator applies the fields of a procedure that it knows, and warns about the unknown ones.
 func TestSnapshotOfALaterVersion(t *testing.T) {
 	t.Parallel()
 	for _, replicas := range []int{1, 3} {

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
 
-// What a router tells of itself when it starts is what whoever runs it has to know: that the
-// administration port is open to others, that nobody can join yet, and which port is taken.
+// A starting router reports what its administrator must know: that the admin port is reachable without a token, that no realm
+// is served yet, and which port is already in use.
 func TestWhatARouterTellsWhenItStarts(t *testing.T) {
 	t.Parallel()
 	const open, nobody = "requires no token", "no realm is served until they are corrected"

@@ -108,7 +108,7 @@ func TestSpansOfCalls(t *testing.T) {
 		t.Error("the second call did not fail")
 	}
 	names := []string{uri + " server dev-2", uri + " client dev-1", uri + " queued internal dev-2"}
-	for i, name := range names { // those of the call that failed come last
+	for i, name := range names { // the spans of the failed call come last
 		suite.Eventually(t, name, func() bool {
 			span := got.get(name)
 			return span != nil && (i == 2 || span.Status.Code == otlp.Status_STATUS_CODE_ERROR)
@@ -143,7 +143,7 @@ func TestSpansOfCalls(t *testing.T) {
 		t.Errorf("the callee gets the context %q, not that of its span", sent)
 	}
 
-	// The spans of a call that its callee returns end as well.
+	// The spans of a call that its callee declines end as well.
 	if _, err := caller.Await(call("01", wamp.ErrUnavailable)); err == nil {
 		t.Error("a call without an available callee did not fail")
 	}

@@ -25,7 +25,7 @@ type way struct {
 	dial func(t *testing.T, r *router.Router, i int, f wamp.Format) transport.Conn
 }
 
-// withEverything makes replicas serve all that is off by default.
+// withEverything returns an option that enables Unix sockets, long polling and WebSocket compression, and the sockets' paths.
 func withEverything(t *testing.T) (sockets []string, change func(*router.DevConfig)) {
 	dir := t.TempDir()
 	for i := range 3 {
@@ -51,8 +51,7 @@ func dialWith(d *transport.Dialer, url func(r *router.Router, i int) string) fun
 	}
 }
 
-// Every way to connect carries calls, events and large payloads between clients that use different
-// ways, on different replicas.
+// Every transport carries calls, events and large payloads to a client that uses another transport, also on another replica.
 func TestEveryTransportReachesEveryOther(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -95,7 +94,7 @@ func enter(t *testing.T, conn transport.Conn, f wamp.Format) *wamptest.Client {
 
 // pollConn is the client's side of a long-poll session.
 type pollConn struct {
-	transport.Conn // nil: nothing else is called
+	transport.Conn // nil, since its other methods are never called
 	format         wamp.Format
 	client         *http.Client
 	url            string

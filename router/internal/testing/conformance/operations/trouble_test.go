@@ -115,7 +115,7 @@ func (s *shop) expectIncidents(after time.Time, pattern string) {
 	s.expect("incidents", incidentsAfter(s.t, s.Cluster, after), pattern)
 }
 
-// settled waits until earlier changes belong to no later incident, and returns the time.
+// settled waits until earlier changes can no longer join a new incident, and returns the current time.
 func settled() time.Time {
 	time.Sleep(afterIncident)
 	return time.Now()
@@ -254,7 +254,7 @@ func TestRefusedResultsAreListedWithTheirError(t *testing.T) {
 	})
 }
 
-// Whatever a client calls, and however it logs in, it raises no alarm.
+// Calls of wrong or forbidden URIs and failed logins are reported as notices, never as problems or incidents.
 func TestMistakesOfClientsAreNotices(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	runShop(t, routertest.Config{}, "standbys: 0, latencyTarget: 1s", func(s *shop) {
@@ -464,7 +464,7 @@ func TestStreamThatARegroupingEndsHasFailed(t *testing.T) {
 		one.On(wamp.Interrupt, func(m *wamptest.Message) { one.Fail(m, wamp.ErrCanceled) })
 		began := settled()
 		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
-		time.Sleep(2 * time.Minute) // a younger stream runs on
+		time.Sleep(2 * time.Minute) // a younger stream would keep running
 		s.Declare(routertest.OpenRealm + strings.Replace(routertest.Service("orders", "standbys: 0"), "{name: orders}", "{name: sales}", 1))
 		settled()
 		s.expectIncidents(began, `(?s:.*)failure: .*sales: routers ended open calls; .*1 call failed(?s:.*)`)
@@ -558,7 +558,7 @@ func askLease(callee *wamptest.Client, procedure, uri string, keywords map[strin
 func TestJobs(t *testing.T) {
 	const lease, release = "wamp.service.lease", "wamp.service.release"
 	for name, tc := range map[string]struct {
-		// second is what the active instance does once a second, while the standby waits for the lease.
+		// second runs once a second on the active instance, while the standby waits for the lease.
 		second func(active *wamptest.Client)
 		want   string
 	}{
@@ -584,7 +584,7 @@ func TestJobs(t *testing.T) {
 				for range 15 {
 					tc.second(active)
 					askLease(standby, lease, "orders.get", nil)
-					askLease(s.caller, lease, "orders.get", map[string]any{"failed": true}) // it is no instance
+					askLease(s.caller, lease, "orders.get", map[string]any{"failed": true}) // the caller is not an instance of the service
 					time.Sleep(time.Second)
 				}
 				s.expectProblems(tc.want)

@@ -34,7 +34,7 @@ func TestDeadServiceWithoutStandbysIsANotice(t *testing.T) {
 	})
 }
 
-// coldEntry is a service that sets the hold for a cold start in its entry.
+// coldEntry declares a service whose procedure entry sets the hold for a cold start.
 const coldEntry = `
 ---
 apiVersion: wamp-operator.io/v1alpha1

@@ -16,13 +16,14 @@ import (
 
 func liveHeap() float64 {
 	runtime.GC()
-	runtime.GC() // the first one only moves pools to their victim caches
+	runtime.GC() // the first collection only moves pools to their victim caches
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return float64(m.HeapAlloc)
 }
 
-// The test measures the heap of the process, so it is not parallel.
+// The memory that a router counts for its clients matches the live heap within a factor. The test measures the heap of the
+// process, so it is not parallel.
 func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const (
@@ -67,7 +68,7 @@ func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
 							Type: kind.request, URI: fmt.Sprintf("%s.%d.%d.%s", kind.prefix, s, n, padding),
 							Dict: wamp.MustDict(wamp.MessagePack, kind.options),
 						}
-						if kind.request == wamp.Call { // the client must keep nothing for it
+						if kind.request == wamp.Call { // the client must keep no state for the call
 							m.Request = wamp.ID(n + 1)
 							_ = client.Send(m)
 						} else if _, err := client.Await(client.Start(m)); err != nil {

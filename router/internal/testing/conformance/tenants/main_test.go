@@ -1,4 +1,4 @@
-// Package tenants_test checks what the clients of one realm can take from a router, and what is left for others.
+// Package tenants_test tests how much of a router's resources the clients of one realm can use, and what is left for other realms.
 package tenants_test
 
 import (
@@ -44,7 +44,8 @@ func join(t *testing.T, c *routertest.Cluster, replica int, realm string) *wampt
 
 func ignore(*wamptest.Message) {}
 
-// subscribeUntilRefused subscribes to long URIs, and returns the refusal and the bytes that the replica then counts more.
+// subscribeUntilRefused subscribes to long URIs until one is refused. It returns the growth of the replica's counted memory,
+// and the refusal.
 func subscribeUntilRefused(c *routertest.Cluster, replica int, client *wamptest.Client) (counted int, refusal error) {
 	before := c.Metrics(replica).Sum("client_memory_bytes")
 	for i := 0; refusal == nil; i++ {

@@ -44,7 +44,8 @@ func TestRealmHasItsShareWhenAnotherTookEverything(t *testing.T) {
 	})
 }
 
-// A router cannot refuse what others have admitted, so a realm can hold more than its part.
+// A realm keeps its share of memory when another realm exceeds its own. That can happen because a router cannot refuse what
+// other routers have admitted.
 func TestRealmHasItsShareWhenAnotherExceedsItsPart(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: twoRealms, Configure: withSmallMemory}, func(t *testing.T, c *routertest.Cluster) {

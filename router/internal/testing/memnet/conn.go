@@ -11,12 +11,11 @@ import (
 	"time"
 )
 
-// window is how many bytes of a connection are sent before the other side must have
-// acknowledged some.
+// window is the number of unacknowledged bytes at which a write to a connection blocks.
 const window = 512 << 10
 
-// flow is one direction of a connection: bytes in order, each with the time it arrives. One
-// goroutine reads and one writes. All fields belong to the lock of the network.
+// flow is one direction of a connection: a queue of segments, each with its arrival time. One goroutine reads and one writes. Net.mu
+// guards all fields.
 type flow struct {
 	net      *Net
 	from, to *Host
@@ -25,7 +24,7 @@ type flow struct {
 	unread   int       // bytes sent that were not read
 	unacked  int       // bytes read whose acknowledgement does not get through
 	broken   *reset
-	stopped  bool // the network drops this direction for good
+	stopped  bool // the network drops this direction permanently
 	aborted  bool // the network has reset both ends
 	// sourcePort and dialedPort are set in the direction from the side that dialed.
 	sourcePort, dialedPort int
@@ -36,8 +35,7 @@ type flow struct {
 	back                     *flow         // the other direction
 }
 
-// reset is word of a machine that it does not know the connection, or does not read it
-// any more.
+// reset is a TCP reset. A host sends one if it does not know the connection or has closed its end.
 type reset struct {
 	by, to *Host
 	at     time.Time
@@ -45,11 +43,11 @@ type reset struct {
 
 type segment struct {
 	at      time.Time
-	bytes   []byte // none: the end of the stream
+	bytes   []byte // empty at the end of the stream
 	dropped bool   // too large for the path
 }
 
-// newFlows makes a connection.
+// newFlows creates the two directions of a connection.
 func (n *Net) newFlows(from, to *Host) (there, back *flow) {
 	add := func(from, to *Host) *flow {
 		f := &flow{net: n, from: from, to: to, readable: make(chan struct{}, 1), room: make(chan struct{}, 1)}
@@ -68,7 +66,7 @@ func wake(c chan struct{}) {
 	}
 }
 
-// hold delays all that is on its way until a time.
+// hold delays all segments in transit until at least the given time.
 func (f *flow) hold(until time.Time) {
 	for i := range f.segments {
 		if f.segments[i].at.Before(until) {
@@ -81,13 +79,13 @@ func (f *flow) hold(until time.Time) {
 	wake(f.readable)
 }
 
-// credit: acknowledgements get through again.
+// credit frees the part of the window that lost acknowledgments had used up, and wakes the writer.
 func (f *flow) credit() {
 	f.unacked = 0
 	wake(f.room)
 }
 
-// reset breaks both directions for a host, which another tells so.
+// reset sends a TCP reset from the host by to the host to. It breaks both directions for the receiver.
 func (f *flow) reset(by, to *Host) {
 	for _, f := range []*flow{f, f.back} {
 		if f.broken == nil {
@@ -98,7 +96,7 @@ func (f *flow) reset(by, to *Host) {
 	}
 }
 
-// failed tells one end whether it has been told that the connection is broken, or when it will be.
+// failed reports whether a reset has reached the host end. If a reset is in transit, failed also returns its arrival time.
 func (f *flow) failed(end *Host) (bool, time.Time) {
 	if f.aborted {
 		return true, time.Time{}
@@ -122,7 +120,7 @@ func (f *flow) push(b []byte) {
 	wake(f.readable)
 }
 
-// take gives what has arrived, or how long to wait for the next (0: until woken).
+// take copies bytes that have arrived into b. If there are none, it returns how long to wait; 0 means until the reader is woken.
 func (f *flow) take(b []byte) (n int, wait time.Duration, err error) {
 	now := time.Now()
 	later := func(at time.Time) bool {
@@ -205,7 +203,7 @@ func (f *flow) write(b []byte) (int, error) {
 	return done, nil
 }
 
-// put sends what there is room for, or says how long to wait for room (0: until woken).
+// put sends as much of b as fits in the window. If nothing fits, it returns how long to wait; 0 means until the writer is woken.
 func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 	broken, at := f.failed(f.from)
 	switch {
@@ -231,7 +229,7 @@ func (f *flow) put(b []byte) (n int, wait time.Duration, err error) {
 	f.push(append([]byte(nil), b[:n]...))
 	f.unread += n
 	f.net.sent[direction{f.from.ip, f.to.ip}] += n
-	// A machine answers for a connection that nobody has there, one that was started again does.
+	// The receiving host answers with a reset if it has restarted or has closed its end of the connection.
 	if now := f.net.hosts[f.to.ip]; f.broken == nil && (now != f.to && f.net.passes(f.from, now) || f.readEnd && f.passes()) {
 		f.reset(now, f.from)
 	}
@@ -265,7 +263,7 @@ func (c *endpoint) PeerClosed() bool {
 	return f.writeEnd && !f.last.After(time.Now()) && f.passes()
 }
 
-// Close sends the end of the stream behind what was written.
+// Close sends the end of the stream after the bytes already written, or a reset if received bytes are unread.
 func (c *endpoint) Close() error {
 	err := net.ErrClosed
 	c.once.Do(func() {
@@ -310,7 +308,7 @@ func (c *endpoint) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// listener takes connections at one port of a host.
+// listener accepts connections on one port of a host.
 type listener struct {
 	host  *Host
 	port  int
@@ -363,8 +361,8 @@ func (l *listener) Close() error {
 
 func (l *listener) Addr() net.Addr { return l.host.address(l.port) }
 
-// connect opens a connection. When nothing answers it tries again after 1 s, then after 2 s, and so
-// on, as TCP does, until the context is over.
+// connect opens a connection. If the peer does not answer, connect retries after 1 s, then after 2 s, and so on, as TCP does, until
+// the context ends.
 func (h *Host) connect(ctx context.Context, address string) (net.Conn, error) {
 	again := time.Second
 	for {
@@ -390,8 +388,8 @@ func (h *Host) connect(ctx context.Context, address string) (net.Conn, error) {
 	}
 }
 
-// tryConnect gives a connection or an error, which is there after a while; a negative one: nothing
-// comes back.
+// tryConnect makes one connection attempt. It returns a connection or an error, and the delay after which the dialer learns that
+// outcome. A negative delay means that the peer does not answer.
 func (h *Host) tryConnect(address string) (conn net.Conn, after time.Duration, err error) {
 	n := h.net
 	n.mu.Lock()

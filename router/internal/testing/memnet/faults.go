@@ -11,12 +11,12 @@ const narrowSegment = 4 << 10
 
 // Path describes the faults of one direction between two hosts. The zero value has none.
 type Path struct {
-	// MTU is the size above which packets are dropped. TCP repeats such a packet unchanged, so its connection delivers
-	// nothing from the first larger write on.
+	// MTU is the size above which packets are dropped. TCP retransmits such a packet unchanged, so a connection stalls at its first
+	// larger write.
 	MTU int
-	// Delay is added to the time that everything takes.
+	// Delay is added to the latency of each packet and segment.
 	Delay time.Duration
-	// BytesPerSecond limits each connection by itself, as a fair queue does.
+	// BytesPerSecond limits the bandwidth of each connection separately, as a fair queue does.
 	BytesPerSecond int
 }
 
@@ -39,7 +39,7 @@ func (n *Net) SetPath(from, to string, path Path) {
 
 func (n *Net) path(from, to *Host) Path { return n.paths[direction{from.ip, to.ip}] }
 
-// healPaths ends the faults of all paths, and delivers what they have dropped.
+// healPaths removes the faults of all paths, and delivers the segments that they have dropped.
 func (n *Net) healPaths() {
 	clear(n.paths)
 	for f := range n.flows {
@@ -68,8 +68,7 @@ func (n *Net) Connections(from, to string, port int) []Connection {
 	return open
 }
 
-// StopOutbound drops everything from the side that dialed, as a firewall does that has forgotten the connection. Heal
-// does not end that.
+// StopOutbound drops all data from the side that dialed, like a firewall that has lost the connection's state. Heal does not undo it.
 func (c Connection) StopOutbound() { c.outbound.stop() }
 
 // StopInbound is StopOutbound for the other direction.
@@ -92,7 +91,7 @@ func (c Connection) Reset() {
 	}
 }
 
-// passes reports whether what is sent in this direction now arrives.
+// passes reports whether data sent in this direction can currently arrive.
 func (f *flow) passes() bool { return !f.stopped && f.net.passes(f.from, f.to) }
 
 // towards returns the direction of the connection that leads to one of its ends.

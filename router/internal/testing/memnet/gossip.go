@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// transport is what memberlist of one node needs of the network.
+// transport implements memberlist.Transport for one host.
 type transport struct {
 	host    *Host
 	streams *listener

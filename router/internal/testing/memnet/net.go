@@ -22,49 +22,47 @@ import (
 const (
 	GossipPort = 7946
 	LinksPort  = 7947
-	// RoutersName is resolved to every address that has, or had, a replica, as the name of a
-	// headless Service is that publishes addresses which are not ready.
+	// RoutersName resolves to every address that has or had a replica, like the name of a headless Service with publishNotReadyAddresses.
 	RoutersName = "routers"
 )
 
-// Net is a network in memory for whole nodes: hosts with an IP address each, connections
-// like those of TCP, and packets. All that waits in it waits on channels and timers, so that in
-// a bubble of testing/synctest its time is virtual.
+// Net is an in-memory network for whole cluster nodes. It has hosts with one IP address each, TCP-like connections, and packets. It
+// blocks only on channels and timers, so its time is virtual in a bubble of testing/synctest.
 //
-// Delays, losses and so on come from the seed; but which goroutine asks first is decided by the
-// scheduler, so a world goes the same way twice only roughly.
+// Delays and losses come from the seed. The Go scheduler decides which goroutine draws first, so two runs with one seed are similar
+// but not identical.
 type Net struct {
 	mu    sync.Mutex
 	rng   *rand.Rand
-	hosts map[string]*Host // by IP: the one that has it now
+	hosts map[string]*Host // the current host of each IP address
 	names []string         // IPs that RoutersName resolves to
-	// cut directions, and since when.
+	// cuts holds the time at which each blocked direction was cut.
 	cuts  map[direction]time.Time
 	flows map[*flow]struct{}
 	sent  map[direction]int
 	paths map[direction]Path
 
-	// delay is the shortest time that anything takes; jitter is added, evenly distributed.
+	// delay is the minimum latency. A uniformly distributed time of up to jitter is added to it.
 	delay, jitter time.Duration
-	// loss and twice are the parts of gossip's packets that get lost, or arrive twice; late is the
-	// part that takes up to a second, and so arrives behind others.
+	// loss and twice are the fractions of gossip packets that are lost or duplicated. late is the fraction that is delayed by up to a
+	// second, and so arrives out of order.
 	loss, twice, late float64
 	packets, lost     int
-	// Balance, if set, gives the address of a host in place of one that stands for several. It is called
-	// with the lock.
+	// Balance, if set, acts as a load balancer: it maps a dialed address to the address of a host. It is called with the network's
+	// lock held.
 	Balance func(from *Host, address string) (string, error)
 }
 
-// direction is a direction between two hosts.
+// direction is an ordered pair of IP addresses.
 type direction struct{ from, to string }
 
-// Host is a machine with one process on it. A restart is another host, perhaps at the same
-// IP: connections of the earlier one do not reach it.
+// Host is a machine that runs one process. A restart creates a new Host, possibly with the same IP address. Connections to the
+// earlier Host do not reach the new one.
 type Host struct {
 	net *Net
 	ip  string
-	// gone: the process is not there any more, and the machine answers for it with a reset.
-	// dark: neither is the machine, and nothing answers. paused: the process does not run.
+	// gone means that the process has exited, so the machine answers with resets. dark means that the machine is down too, so nothing
+	// answers. paused means that the process is suspended.
 	gone, dark, paused bool
 	ports              map[int]*listener
 	udp                *transport
@@ -82,7 +80,7 @@ func New(seed uint64) *Net {
 	}
 }
 
-// Host adds a host, or starts the machine at this IP again.
+// Host adds a host with the given IP address. It replaces an earlier host with that address, as a reboot does.
 func (n *Net) Host(ip string) *Host {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -94,15 +92,14 @@ func (n *Net) Host(ip string) *Host {
 	return h
 }
 
-// Withdraw takes an address out of the name.
+// Withdraw removes an IP address from those that RoutersName resolves to.
 func (n *Net) Withdraw(ip string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.names = slices.DeleteFunc(n.names, func(s string) bool { return s == ip })
 }
 
-// Cut lets nothing through in one direction any more. Connections stay: what is sent on them
-// waits, as TCP sends again what is not acknowledged. Packets are lost.
+// Cut blocks one direction until Heal. Packets are lost. Connections stay open and their data is delayed, because TCP retransmits it.
 func (n *Net) Cut(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -123,8 +120,8 @@ func (n *Net) Split(groups ...[]string) {
 	}
 }
 
-// Heal mends everything. TCP notices when it sends again: the longer the cut, the longer that may
-// take, here up to two seconds.
+// Heal removes all cuts and path faults. Connections resume at their next retransmission, after a random delay of up to the duration
+// of the cut or two seconds, whichever is shorter.
 func (n *Net) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -143,7 +140,7 @@ func (n *Net) Heal() {
 	}
 }
 
-// SetDelay sets the shortest time that anything takes, and the most that is added to it.
+// SetDelay sets the minimum latency and the maximum random time that is added to it.
 func (n *Net) SetDelay(delay, jitter time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -157,16 +154,15 @@ func (n *Net) Sent(from, to string) int {
 	return n.sent[direction{from, to}]
 }
 
-// Weather sets which parts of gossip's packets get lost, arrive twice, and come late.
+// Weather sets the fractions of gossip packets that are lost, duplicated and delayed.
 func (n *Net) Weather(loss, twice, late float64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.loss, n.twice, n.late = loss, twice, late
 }
 
-// Pause stops what a process hears: what is sent to it waits in the machine, and what it sends
-// itself does not leave. Its goroutines go on, in a bubble nothing else can be had; a process that
-// is really stopped is for tests with processes.
+// Pause stops the traffic of a host until Resume. Incoming data is buffered, and outgoing data does not leave. The host's goroutines
+// keep running, because a synctest bubble cannot suspend them. A test that needs SIGSTOP must use real processes.
 func (h *Host) Pause() {
 	h.net.mu.Lock()
 	defer h.net.mu.Unlock()
@@ -190,8 +186,7 @@ func (h *Host) Resume() {
 	h.parked = nil
 }
 
-// Kill ends a process. Of a dark machine nothing more is heard; else the machine resets the
-// connections.
+// Kill ends the process of a host. If dark is true, the host goes silent. If not, it resets its connections.
 func (h *Host) Kill(dark bool) {
 	n := h.net
 	n.mu.Lock()
@@ -206,13 +201,13 @@ func (h *Host) Kill(dark bool) {
 	}
 }
 
-// passes tells whether what is sent now arrives.
+// passes reports whether data sent from one host to the other can currently arrive.
 func (n *Net) passes(from, to *Host) bool {
 	_, cut := n.cuts[direction{from.ip, to.ip}]
 	return !cut && !from.dark && !to.dark && !from.paused && !to.paused
 }
 
-// transit draws the time that something takes.
+// transit returns a random latency for one packet or segment.
 func (n *Net) transit() time.Duration { return n.delay + n.upTo(n.jitter) }
 
 func (n *Net) upTo(most time.Duration) time.Duration {
@@ -232,7 +227,7 @@ func (n *Net) IntN(most int) int { return n.rng.IntN(most) }
 // Chance reports true with probability p. The lock must be held.
 func (n *Net) Chance(p float64) bool { return p > 0 && n.rng.Float64() < p }
 
-// A host is the fabric of the node on it.
+// A Host provides the network for the cluster node that runs on it.
 var _ fabric.Network = (*Host)(nil)
 
 func (h *Host) Listen(address string) (net.Listener, error) {
@@ -280,7 +275,7 @@ func (h *Host) address(port int) net.Addr {
 	return &net.TCPAddr{IP: net.ParseIP(h.ip), Port: port}
 }
 
-// at gives the host that has an address now.
+// at returns the current host at an address, or nil, and the port of the address.
 func (n *Net) at(address string) (h *Host, port int) {
 	ip, p, err := net.SplitHostPort(address)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // ClientIP is the address from which NetDial, Dial and Join connect.
 const ClientIP = "10.0.1.1"
 
-// ClientHost adds a machine for clients that a test pauses or cuts off by themselves.
+// ClientHost adds a separate host for clients, so that a test can pause or cut off those clients alone.
 func (c *Cluster) ClientHost(ip string) *memnet.Host {
 	defer c.Net.Withdraw(ip)
 	return c.Net.Host(ip)
@@ -27,7 +27,7 @@ func (c *Cluster) ClientHost(ip string) *memnet.Host {
 // Address returns host and port at which a replica serves clients.
 func (c *Cluster) Address(i int) string { return c.IP(i) + clientPort }
 
-// NetDial connects to an address of the network in memory.
+// NetDial connects from ClientIP to an address of the in-memory network.
 func (c *Cluster) NetDial(ctx context.Context, _, address string) (net.Conn, error) {
 	return c.clients.Dial(ctx, address)
 }
@@ -38,7 +38,7 @@ func (c *Cluster) Dial(i int, f wamp.Format) transport.Conn {
 	return c.DialFrom(c.clients, "ws://"+c.Address(i)+"/ws", f)
 }
 
-// DialFrom is Dial from any machine to any URL.
+// DialFrom is like Dial but connects from the given host to the given URL.
 func (c *Cluster) DialFrom(from *memnet.Host, url string, f wamp.Format) transport.Conn {
 	c.t.Helper()
 	dialer := transport.Dialer{NetDial: func(ctx context.Context, _, address string) (net.Conn, error) { return from.Dial(ctx, address) }}
@@ -69,12 +69,12 @@ func (c *Cluster) JoinWith(i int, details map[string]any) *wamptest.Client {
 	return client
 }
 
-// HTTP returns a client for the network in memory.
+// HTTP returns an HTTP client that uses the in-memory network.
 func (c *Cluster) HTTP() *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: c.NetDial, DisableKeepAlives: true, DisableCompression: true}}
 }
 
-// Admin returns the body of a path of the administration port.
+// Admin sends a GET request to the admin port of replica i and returns the body. Any status but 200 fails the test.
 func (c *Cluster) Admin(i int, path string) string {
 	c.t.Helper()
 	response, err := c.HTTP().Get("http://" + c.IP(i) + adminPort + path)
@@ -89,10 +89,10 @@ func (c *Cluster) Admin(i int, path string) string {
 	return string(body)
 }
 
-// Metrics has the value of each series, named without wamp_router_: sessions{realm="realm1"}.
+// Metrics maps each series to its value. Keys lack the prefix wamp_router_, as in sessions{realm="realm1"}.
 type Metrics map[string]float64
 
-// Metrics returns the sums over some replicas, by default over all that run.
+// Metrics returns the metrics summed over the given replicas, or over all running replicas if none is given.
 func (c *Cluster) Metrics(replicas ...int) Metrics {
 	c.t.Helper()
 	if len(replicas) == 0 {
@@ -107,7 +107,7 @@ func (c *Cluster) Metrics(replicas ...int) Metrics {
 	return sums
 }
 
-// Add adds the values of a router's page of metrics.
+// Add parses a router's /metrics response and adds its values to m.
 func (m Metrics) Add(page string) error {
 	for line := range strings.SplitSeq(page, "\n") {
 		line, ok := strings.CutPrefix(line, "wamp_router_")

@@ -24,7 +24,7 @@ import (
 type Config struct {
 	// Replicas is the number of routers. Default 1.
 	Replicas int
-	// Documents is what the routers serve, as YAML. Default OpenRealm.
+	// Documents holds the YAML documents that the routers serve. Default OpenRealm.
 	Documents string
 	// Configure changes the configuration of a replica before each start.
 	Configure func(replica int, c *v1alpha1.RouterConfiguration)
@@ -49,15 +49,15 @@ type Cluster struct {
 
 	mu        sync.Mutex
 	documents string
-	replicas  []*replica // the latest run of each
+	replicas  []*replica // the most recent run of each replica
 }
 
-// beginning is the virtual time at which a test starts. Routers measure from the start of the process,
-// which must be in the past.
+// beginning is the virtual time at which a test starts. Routers measure time from the real start of the process, so the virtual
+// clock must be later than that.
 var beginning = time.Date(2080, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// Run starts a cluster in a bubble of testing/synctest, runs the test when all replicas are ready, and
-// stops them. A goroutine that remains fails the test.
+// Run starts a cluster in a bubble of testing/synctest, runs the test when all replicas are ready, and stops them. A leaked
+// goroutine fails the test.
 func Run(t *testing.T, cfg Config, test func(t *testing.T, c *Cluster)) {
 	t.Helper()
 	if cfg.Documents == "" {
@@ -100,7 +100,7 @@ func (c *Cluster) stop() {
 	}
 	c.clients.Kill(false)
 	c.running.Wait()
-	time.Sleep(2 * time.Minute) // memberlist does not wait for its probes, nor a transport for its watcher
+	time.Sleep(2 * time.Minute) // lets memberlist's probes and the transports' watchers end; shutdown does not wait for them
 }
 
 // Size returns the number of replicas, including those that have stopped.
@@ -125,7 +125,7 @@ func (c *Cluster) Ready() []int {
 	})
 }
 
-// Settle waits until the running replicas are ready, see just each other and have equal lists.
+// Settle waits until the running replicas are ready, list only each other as members, and agree on the registrations.
 func (c *Cluster) Settle() {
 	c.t.Helper()
 	c.Eventually("the replicas are one cluster", func() bool {
@@ -147,7 +147,8 @@ func (c *Cluster) Eventually(what string, condition func() bool) {
 	}
 }
 
-// Declare replaces the documents of the given replicas, or else of all. Replicas that start later get them too.
+// Declare replaces the documents of the given replicas, or of all running replicas if none is given. Replicas that start later also
+// get the new documents.
 func (c *Cluster) Declare(documents string, replicas ...int) {
 	c.t.Helper()
 	c.mu.Lock()

@@ -24,7 +24,7 @@ type replica struct {
 	ended, paused atomic.Bool
 }
 
-// host is the network and the documents of a router.
+// host provides a router with its in-memory network and its documents.
 type host struct {
 	*memnet.Host
 	first *config.Documents
@@ -43,7 +43,7 @@ func (c *Cluster) replica(i int) *replica {
 	return c.replicas[i%c.Size()]
 }
 
-// Router returns the latest run of a replica. Its name is r0, r1 and so on.
+// Router returns the most recently started router of replica i. Replicas are named r0, r1 and so on.
 func (c *Cluster) Router(i int) *router.Router { return c.replica(i).Router }
 
 // IP returns the address of a replica.
@@ -71,7 +71,7 @@ func (c *Cluster) start(i int) {
 	c.replicas[i] = &replica{Router: r, host: h}
 }
 
-// Start starts a replica again that was drained or killed, and waits until it is ready.
+// Start restarts a replica that was drained or killed, and waits until it is ready.
 func (c *Cluster) Start(i int) {
 	c.t.Helper()
 	if !c.replica(i).ended.Load() {
@@ -106,7 +106,7 @@ func (c *Cluster) Restart(i int) {
 // Kill ends a replica as SIGKILL does: its connections are reset.
 func (c *Cluster) Kill(i int) { c.kill(i, false) }
 
-// PowerOff ends a replica with its machine: its connections fall silent.
+// PowerOff ends a replica as a power failure does: its peers get no reset and no further data.
 func (c *Cluster) PowerOff(i int) { c.kill(i, true) }
 
 func (c *Cluster) kill(i int, silently bool) {

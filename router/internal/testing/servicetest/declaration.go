@@ -14,16 +14,16 @@ import (
 // procedures are those of the application. Three are enough to split, merge and move.
 var procedures = []string{"svc.a", "svc.b", "svc.c"}
 
-// serviceNames are few, so that a name often returns with other procedures.
+// serviceNames is short, so that scenarios often reuse a name for other procedures.
 var serviceNames = []string{"red", "green", "blue", "black"}
 
-// A procedure's home is the name of its WampService, or one of these.
+// The home of a procedure says where it is declared. It is the name of a WampService, or one of these constants.
 const (
 	undeclared    = ""
 	wampProcedure = "(WampProcedure)"
 )
 
-// Settings whose edit must disturb nothing.
+// An edit of these settings must not disturb calls or jobs.
 const (
 	notExclusive  = "exclusive: false"
 	available     = "partitionPolicy: Available"
@@ -34,7 +34,7 @@ var otherSettings = []string{notExclusive, available, longerSilence}
 
 // declaration is one version of the WampServices and WampProcedures. All have the same settings.
 type declaration struct {
-	// homes has the home of each of procedures. It is not changed after a step has it.
+	// homes has the home of each element of procedures. Steps share the slice, so an edit must clone it.
 	homes []string
 	// byPattern makes a service that has all procedures select them by their prefix.
 	byPattern     bool
@@ -44,19 +44,19 @@ type declaration struct {
 	drained, canary, preferred string
 	// optional is the procedure that a successor need not have, or empty.
 	optional string
-	// setting is the one of otherSettings that differs from the first declaration, or empty.
+	// setting is the element of otherSettings that this version applies, or empty.
 	setting string
 }
 
 // pool reports whether all instances serve calls.
 func (d declaration) pool() bool { return d.invoke == "roundrobin" || d.invoke == "random" }
 
-// elects reports whether the procedures with a home have a lease and a term.
+// elects reports whether the procedures with the given home have an election, and thus a lease and a term.
 func (d declaration) elects(home string) bool {
 	return home != undeclared && (home != wampProcedure || !d.pool())
 }
 
-// proceduresOf returns the procedures with a home.
+// proceduresOf returns the procedures with the given home.
 func (d declaration) proceduresOf(home string) (uris []string) {
 	for i, uri := range procedures {
 		if d.homes[i] == home {
@@ -76,7 +76,7 @@ func (d declaration) unusedName(random *rand.Rand) string {
 	return pick(random, slices.DeleteFunc(slices.Clone(serviceNames), func(name string) bool { return slices.Contains(d.homes, name) }))
 }
 
-// moved returns the declaration in which some procedures have another home.
+// moved returns a copy of the declaration in which the procedures uris have the given home.
 func (d declaration) moved(uris []string, home string) declaration {
 	d.homes = slices.Clone(d.homes)
 	for _, uri := range uris {

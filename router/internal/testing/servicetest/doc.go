@@ -1,4 +1,4 @@
-// Package servicetest generates what users do to a WampService, plays the clients, and judges what they observe. The
+// Package servicetest generates random operations on a WampService, runs its clients, and checks their observations. The
 // simulation and the oracle run it, each as a [Driver].
 //
 // A [Scenario] comes from a seed. It has an invocation policy, a partition policy, two complete instances, often an
@@ -9,7 +9,7 @@
 // docs/wamp.md describes. Some also serve streams and long calls, with each value of duringHandover. They know nothing
 // but WAMP messages. The rules are:
 //
-//   - P8 holds for each procedure (judge.Fence). Only in a split does it need partitionPolicy: Majority.
+//   - The guarantee P8 of docs/guarantees.md holds for each procedure (judge.Fence). In a split it needs partitionPolicy: Majority.
 //   - Unless something fails, no call fails, and no job loses its lease before it was asked to finish and did so.
 //   - Edits alone move no procedure to another instance, unless they change the invocation policy.
 //   - In the end, one complete instance that is not drained serves each service and runs its job, in one term.

@@ -2,8 +2,8 @@ package servicetest
 
 import "math/rand/v2"
 
-// addEditsOfInvoke changes the policy in some scenarios. It leaves out those with deletions, after which the policy is the
-// one that the instances have asked for.
+// addEditsOfInvoke changes the invocation policy in some scenarios. It skips scenarios with deletions, because an undeclared
+// procedure gets the policy from the instances' REGISTER.
 func (s *Scenario) addEditsOfInvoke(random *rand.Rand) {
 	policies := []string{"first", "last", "roundrobin", "random"}
 	quarter := 0
@@ -25,8 +25,8 @@ func (s *Scenario) addEditsOfOptional(random *rand.Rand) {
 	}
 }
 
-// addDrainsOfSingle drains instances in some scenarios of single. The last step ends the drain, because without a standby
-// the drained instance keeps serving.
+// addDrainsOfSingle drains instances in some scenarios with the policy single. The last step ends the drain, because without a
+// standby the drained instance keeps serving.
 func (s *Scenario) addDrainsOfSingle(random *rand.Rand) {
 	if s.invoke != "single" || s.Kind == Edits || random.IntN(2) == 0 {
 		return
@@ -36,7 +36,8 @@ func (s *Scenario) addDrainsOfSingle(random *rand.Rand) {
 	s.steps = append(s.steps, step{at: Warmup + Busy, action: edit, edited: last, what: "drain", lag: someLag(random)})
 }
 
-// addEditsOfSettings edits otherSettings in some scenarios. It leaves out those with faults, in which P8 depends on them.
+// addEditsOfSettings edits otherSettings in some scenarios. It skips scenarios with faults, because the guarantee P8 depends on
+// those settings during a fault.
 func (s *Scenario) addEditsOfSettings(random *rand.Rand) {
 	if s.Kind < Crashes && random.IntN(4) == 0 {
 		s.interleave(random, "setting", append([]string{"", ""}, otherSettings...), func(d *declaration) *string { return &d.setting })

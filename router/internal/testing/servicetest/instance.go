@@ -16,7 +16,7 @@ const (
 	reconnectWithin = 800 * time.Millisecond
 )
 
-// instance is one session of a program. The program connects again when it ends.
+// instance is one session of a program. When the session ends, the program reconnects as a new instance.
 type instance struct {
 	*session
 	program program
@@ -24,19 +24,19 @@ type instance struct {
 	registrations map[string]wamp.ID
 	// registering is the number of REGISTER and UNREGISTER without an answer.
 	registering int
-	// working has the calls that it has not answered, by request.
+	// working has the invocations that the instance has not answered, by request ID.
 	working map[wamp.ID]*judge.Work
-	// calling is the number of its own calls without an answer.
+	// calling is the number of unanswered calls that the instance has made.
 	calling int
 	jobs    []*job
-	// stopping reports that the program has got SIGTERM, and unregistering that its jobs have ended since.
+	// stopping is true once the program has received SIGTERM. unregistering is true once its jobs have ended after that.
 	stopping, unregistering bool
-	// leaving reports that it has asked for a handover, and hasLeft that the request has its answer.
+	// leaving is true once the instance has called wamp.service.leave, and hasLeft once that call is answered.
 	leaving, hasLeft bool
 	// streams has a function that ends each stream.
 	streams []func()
-	// begins, unless it is nil, is called for each invocation and each start of a job. For an invocation, it reports whether the
-	// handler never answers.
+	// begins, if set, is called for each invocation and each start of a job. If it returns true for an invocation, the handler never
+	// answers.
 	begins func(*judge.Work) (hangs bool)
 	// confirmsInterrupts reports that the instance answers INTERRUPT with an error.
 	confirmsInterrupts bool
@@ -55,7 +55,7 @@ func (w *World) newInstance(p program) *instance {
 // ConnOf returns the connection on which work began.
 func ConnOf(work *judge.Work) Conn { return work.Callee.(callee).conn }
 
-// callee is an instance as the judge gets it. It keeps the connection after the end of the session.
+// callee identifies an instance in a judge.Work. It keeps the connection after the session has ended.
 type callee struct {
 	*instance
 	conn Conn
@@ -71,7 +71,7 @@ func (i *instance) start() {
 	}
 }
 
-// register tries until the procedure is registered, as a standby of single has to.
+// register retries until the procedure is registered, as a standby must do with the policy single.
 func (i *instance) register(uri string) {
 	if i.stopping {
 		return
@@ -118,7 +118,7 @@ func (i *instance) receive(m *wamp.Message) {
 	}
 }
 
-// invoked works on a call, and answers with the instance and the term.
+// invoked handles an invocation, and answers with the instance name and the term.
 func (i *instance) invoked(uri string, m *wamp.Message) {
 	w := i.w
 	term, _ := m.Dict.Uint("_term")
@@ -128,7 +128,7 @@ func (i *instance) invoked(uri string, m *wamp.Message) {
 	work := i.newWork(uri, term)
 	w.driver.Logf("%v gets a call of %s in term %d for %v %s", i, uri, term, takes, nested)
 	i.working[m.Request] = work
-	if !w.scenario.isWaitedFor(uri) { // P8 covers only its beginning
+	if !w.scenario.isWaitedFor(uri) { // P8 covers only the start of such a call
 		work.Life.To = work.Life.From
 	}
 	if !w.isCallOfPool(work) {
@@ -182,8 +182,9 @@ func (i *instance) endCall(request wamp.ID) bool {
 	return true
 }
 
-// stop ends the program as docs/shutdown.md says: it finishes its jobs, unregisters, and finishes its calls.
-// It does not call its own service once it unregisters: only its successor could answer, in a term that ends its own.
+// stop shuts the program down as docs/shutdown.md describes: it finishes its jobs, unregisters, and finishes its calls. After
+// unregistering, the instance does not call its own service. Only its successor could answer, and the successor's term would end the
+// term of this instance.
 func (i *instance) stop() {
 	if !i.open || i.stopping {
 		return
@@ -204,7 +205,7 @@ func (i *instance) continueStopping() {
 		i.unregistering = true
 		i.unregister()
 	case len(i.working) == 0:
-		i.after(inTransit, i.close) // its last answers arrive first
+		i.after(inTransit, i.close) // lets the last answers arrive first
 		return
 	}
 	i.after(10*time.Millisecond, i.continueStopping)
@@ -244,7 +245,7 @@ func (i *instance) endWork() {
 	}
 }
 
-// has reports whether the instance has registered all of some procedures.
+// has reports whether the session is open and has registered all the given procedures.
 func (i *instance) has(uris []string) bool {
 	return i.open && !slices.ContainsFunc(uris, func(uri string) bool { return i.registrations[uri] == 0 })
 }

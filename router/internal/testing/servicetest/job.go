@@ -16,9 +16,9 @@ type job struct {
 	work *judge.Work
 	// finishing reports that the running job was asked to finish.
 	finishing bool
-	// releases counts the calls of wamp.service.release. An answer to a request from before a release is void.
+	// releases counts the calls of wamp.service.release. The job ignores the answer to a lease request sent before a release.
 	releases int
-	// failures counts the failures in a row. pause is the one after the last of them, and ends at due.
+	// failures counts consecutive failures. pause is the backoff after the last failure, and due is when that backoff ends.
 	failures   int
 	pause, due time.Duration
 }
@@ -134,7 +134,7 @@ func (j *job) fail() time.Duration {
 	return j.pause
 }
 
-// finish ends a running job in order, which takes a while.
+// finish stops a running job gracefully, which takes up to 500 ms.
 func (j *job) finish() {
 	if j.work == nil || j.finishing {
 		return
@@ -151,7 +151,7 @@ func (j *job) finish() {
 	})
 }
 
-// lose reports a job that cannot finish in order.
+// lose records that the job has lost its lease before it could finish. In a scenario without faults, that fails the test.
 func (j *job) lose(why string) {
 	w := j.instance.w
 	w.driver.Logf("%v loses the lease of %s: %s", j.instance, j.uri, why)

@@ -15,11 +15,12 @@ const (
 	addedProcedure = "svc.x"
 	// longestCall is how long a long call takes at most.
 	longestCall = 3 * time.Second
-	// lastStream is when streams end by themselves. One that is open at the first steps outlasts finishWithin before then.
+	// lastStream is when open streams end by themselves. It is late enough for a stream that is open during the first steps to outlast
+	// finishWithin.
 	lastStream = Warmup + Busy + 2*time.Second
 )
 
-// addOrdinaryDay gives some scenarios long work, and an instance of another release.
+// addOrdinaryDay adds long calls, streams and an instance of another release to some scenarios.
 func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 	if random.IntN(4) != 0 {
 		return
@@ -33,7 +34,7 @@ func (s *Scenario) addOrdinaryDay(random *rand.Rand) {
 	renamed := program{"renamed", append(slices.Delete(slices.Clone(procedures), dropped, dropped+1), addedProcedure)}
 	extended := program{"extended", append(slices.Clone(procedures), addedProcedure)}
 	switch {
-	case random.IntN(2) == 0 && s.Kind != Edits: // it takes over, which edits alone must not cause
+	case random.IntN(2) == 0 && s.Kind != Edits: // the extended release takes over, which a scenario of kind Edits forbids
 		s.programs = append(s.programs, extended)
 	case s.excludesRenamedRelease():
 		s.programs = append(s.programs, renamed)
@@ -56,15 +57,15 @@ func (s *Scenario) isWaitedFor(uri string) bool {
 	return s.duringHandover[uri] != "Overlap" && s.duringHandover[uri] != "End"
 }
 
-// endedAsDeclared reports whether a handover has ended a call whose procedure asks for that.
+// endedAsDeclared reports whether a handover has canceled a call whose procedure has duringHandover: End.
 func (w *World) endedAsDeclared(c *call, m *wamp.Message) bool {
 	ended := m != nil && m.URI == wamp.ErrCanceled && strings.Contains(fmt.Sprint(arguments(m)), "duringHandover")
 	return ended && w.scenario.duringHandover[c.uri] == "End"
 }
 
-// excludesRenamedRelease reports whether the rules keep a release that has renamed a procedure from becoming active. Such a
-// release is as good as the others where routers do not know what the service has served: if they all start anew, or if a
-// pool loses its election for a while. With the policy last, it also wins each tie, such as in a merge with the added procedure.
+// excludesRenamedRelease reports whether routers must keep a release that has renamed a procedure from becoming active. Routers
+// cannot do so if they forget which procedures the service has served, which happens if they all restart or if a pool has no
+// election for a while. With the policy last, such a release also wins each tie, for example in a merge with the added procedure.
 func (s *Scenario) excludesRenamedRelease() bool {
 	endsElection := func(next step) bool {
 		return slices.ContainsFunc(next.edited.homes, func(home string) bool { return !next.edited.elects(home) })
@@ -72,7 +73,7 @@ func (s *Scenario) excludesRenamedRelease() bool {
 	return s.Kind < Crashes && s.invoke != "last" && (s.hasStandbys() || !slices.ContainsFunc(s.steps, endsElection))
 }
 
-// keepStreaming opens a stream, and another one when that has ended.
+// keepStreaming keeps one stream open until the callers stop. It opens a new stream after the previous one has ended.
 func (w *World) keepStreaming() {
 	if w.driver.Now() >= w.lastCall {
 		return
@@ -96,7 +97,7 @@ func (i *instance) endStreams() {
 	i.streams = nil
 }
 
-// leave asks for a handover, and reports whether that is over.
+// leave calls wamp.service.leave once, and reports whether the answer has arrived.
 func (i *instance) leave() bool {
 	if !i.leaving {
 		i.leaving = true

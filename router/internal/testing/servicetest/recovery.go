@@ -30,7 +30,7 @@ var (
 	renamedRelease  = []string{mainURI, secondURI, addedProcedure}
 )
 
-// preferences are the values of failover.prefer.
+// preferences are the values that a Recovery uses for failover.prefer.
 var preferences = [][]string{nil, nil, {"east-*"}, {"east-*"}, {"east-*", "west*"}, {"east-1*", "east-0*"}, {"east-0*"}, {"west*"}, {"*"}}
 
 const (
@@ -42,7 +42,7 @@ const (
 	defaultFinishWithin = 20 * time.Second
 )
 
-// Recovery is a scenario in which one instance stays healthy, while edits, orders and faults come and go.
+// Recovery is a scenario in which one instance stays healthy during edits, switchovers and faults.
 type Recovery struct {
 	// Scenario has the programs and policies. It has no steps.
 	Scenario *Scenario
@@ -52,9 +52,9 @@ type Recovery struct {
 
 	// healthy is the program that is never drained or replaced, and never hangs or crashes.
 	healthy string
-	// renames reports that a program has another instance name after each restart.
+	// renames reports that a program gets a new instance name at each restart.
 	renames bool
-	// failsWithin bounds the time from the beginning of work to a failure, and restartsWithin that from a crash to the restart.
+	// failsWithin is the longest time from the start of work to a failure. restartsWithin is the longest time from a crash to the restart.
 	failsWithin, restartsWithin time.Duration
 	// byPrefix and byList report how the main service selects its procedures. At least one is set.
 	byPrefix, byList bool
@@ -66,8 +66,8 @@ type manifest struct {
 	main, second settings
 	// listsFuture reports that the main service lists futureURI.
 	listsFuture bool
-	// permitsPrefix reports that workerRole may register the prefix of the main service, and revokes that it may not register
-	// revocableURI.
+	// permitsPrefix reports that workerRole may register the prefix of the main service. revokes reports that workerRole may not
+	// register revocableURI.
 	permitsPrefix, revokes bool
 	// until is, for a manifest that was replaced, the last time at which it may have an effect at some router.
 	until time.Duration
@@ -82,7 +82,7 @@ type settings struct {
 	drained, canary                                          string
 	percent                                                  int
 	finishWithin, failbackAfter, leaseDuration, returnWithin time.Duration
-	// ejection is 0 without timeout and outlierDetection.
+	// ejection is how long outlierDetection ejects a callee. If it is 0, the declaration has no timeout and no outlierDetection.
 	ejection time.Duration
 }
 
@@ -123,7 +123,8 @@ func GenerateRecovery(seed uint64) *Recovery {
 	return r
 }
 
-// someTime returns a duration from least to usual. With HasLongTimers it goes up to most, and is sometimes exactly that.
+// someTime returns a random duration between least and usual. With HasLongTimers the upper bound is most, and the result is
+// sometimes exactly most.
 func (r *Recovery) someTime(random *rand.Rand, least, usual, most time.Duration) time.Duration {
 	if r.HasLongTimers {
 		return min(anyMagnitude(random, least, 2*most), most)
@@ -131,7 +132,8 @@ func (r *Recovery) someTime(random *rand.Rand, least, usual, most time.Duration)
 	return anyMagnitude(random, least, usual)
 }
 
-// someSettings draws finishWithin, the ejection and failbackAfter from one range, so that they come in each order.
+// someSettings returns random settings. It draws finishWithin, ejection and failbackAfter from the same range, so that any of them
+// can be the shortest or the longest.
 func (r *Recovery) someSettings(random *rand.Rand, home string) settings {
 	s := settings{home: home, finishWithin: defaultFinishWithin, percent: 10}
 	if r.Scenario.first.pool() {

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// RouterFault is something that happens to one router.
+// RouterFault is a kind of fault that affects one router.
 type RouterFault int
 
 // The faults of a router. It starts again after a crash or an orderly restart.
@@ -22,7 +22,7 @@ const (
 const (
 	// rejoinTime is how long routers may need after a fault to find each other and to merge their registrations.
 	rejoinTime = 3 * time.Second
-	// GracePeriod is how long an instance or a router may take to stop in order.
+	// GracePeriod is how long an instance or a router may take to shut down gracefully.
 	GracePeriod = 3 * time.Second
 )
 
@@ -33,8 +33,8 @@ type disruption struct {
 	isAtRouter func(Conn) bool
 }
 
-// disturbances are the things that happen in a round. Each function reports false if it does not apply. A name that is listed
-// twice is twice as frequent.
+// disturbances lists the events that a round chooses from. Each function returns false if its event does not apply to the scenario.
+// An event that is listed twice is twice as frequent.
 var disturbances = []struct {
 	name  string
 	cause func(*RecoveryWorld) bool
@@ -78,12 +78,12 @@ func (w *RecoveryWorld) disturb() {
 // someURI returns a procedure of either declaration.
 func (w *RecoveryWorld) someURI() string { return pick(w.random, w.Scenario.programs[0].uris) }
 
-// expendable returns the programs beside the healthy one.
+// expendable returns all programs but the healthy one.
 func (w *RecoveryWorld) expendable() []program {
 	return slices.DeleteFunc(slices.Clone(w.Scenario.programs), func(p program) bool { return p.name == w.healthy })
 }
 
-// drain drains an instance in place of the drained one, or none. With single there is no standby that could take over.
+// drain edits which instance is drained, possibly to none. It does not apply to the policy single, which has no standby to take over.
 func (w *RecoveryWorld) drain() bool {
 	return w.Scenario.invoke != "single" && w.edit(func(m *manifest) {
 		m.settingsOf(w.someURI()).drained = pick(w.random, append(w.expendable(), program{})).name
@@ -102,7 +102,7 @@ func (w *RecoveryWorld) editRanks() bool {
 	})
 }
 
-// visit has a session of another role register one procedure and leave.
+// visit starts a session of another role that registers one procedure and soon disconnects.
 func (w *RecoveryWorld) visit() bool {
 	uri := pick(w.random, []string{mainURI, debugURI})
 	if len(w.visited) > 1 || w.wasDisrupted(w.driver.Now()) || (uri == debugURI && !w.byPrefix) || w.Scenario.invoke == "single" {
@@ -116,7 +116,7 @@ func (w *RecoveryWorld) visit() bool {
 	return true
 }
 
-// release stops an instance in order, and starts another release in its place.
+// release stops an instance gracefully, and starts another release in its place.
 func (w *RecoveryWorld) release() bool {
 	m := w.latest[pick(w.random, w.expendable()).name]
 	if !m.open || !w.byPrefix || w.Scenario.invoke == "single" {
@@ -129,7 +129,7 @@ func (w *RecoveryWorld) release() bool {
 	return true
 }
 
-// spread gives one of some defects to most of the expendable programs.
+// spread gives most of the expendable programs one of the given defects.
 func (w *RecoveryWorld) spread(defects ...defect) (applies bool) {
 	for _, p := range w.expendable() {
 		if w.random.IntN(6) > 0 {
@@ -178,7 +178,7 @@ func (w *RecoveryWorld) switchOver() bool {
 	return true
 }
 
-// disrupt gives a router a fault, unless another fault lasts. A single router can only pause.
+// disrupt causes a fault of one router, if no earlier fault is still in effect. In a cluster of one router, only a pause applies.
 func (w *RecoveryWorld) disrupt(fault RouterFault) bool {
 	if w.wasDisrupted(w.driver.Now()) || (w.Replicas == 1 && fault != RouterPauses) {
 		return false
@@ -198,8 +198,8 @@ func (w *RecoveryWorld) wasDisrupted(since time.Duration) bool {
 	return len(w.disruptions) > 0 && w.disruptions[len(w.disruptions)-1].until > since
 }
 
-// wasAffected reports whether the router of m has had one of some faults since a time. Two routers with partitionPolicy: Majority
-// lose their majority by any fault, so each fault counts as a split for both.
+// wasAffected reports whether the router of m has had one of the given faults since the given time. With two routers and
+// partitionPolicy: Majority, any fault ends the majority, so each fault counts as a split for both routers.
 func (w *RecoveryWorld) wasAffected(m *member, since time.Duration, faults ...RouterFault) bool {
 	return slices.ContainsFunc(w.disruptions, func(d disruption) bool {
 		losesMajority := w.Scenario.Majority && w.Replicas == 2 && slices.Contains(faults, RouterIsCutOff)

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// defect is how a program keeps failing.
+// defect is the way in which a program fails repeatedly.
 type defect string
 
 const (
@@ -19,11 +19,11 @@ const (
 	jobFails       defect = "job fails"
 )
 
-// awaitedFailures is for how many failures the rounds of a scenario wait. They are enough for failbackAfter to double twice, and for
-// a job to pass through two workers.
+// awaitedFailures is the number of failures for which a scenario extends its rounds. It is enough for failbackAfter to double twice,
+// and for a job to pass through two workers.
 const awaitedFailures = 6
 
-// process is what an instance keeps when it reconnects.
+// process holds the state that an instance keeps when it reconnects.
 type process struct {
 	// suffix follows the name of the program in the instance name.
 	suffix    string
@@ -36,7 +36,7 @@ type process struct {
 type member struct {
 	*instance
 	process
-	// joinedOn is the connection, also after its end.
+	// joinedOn is the connection of the session. It stays set after the session has ended.
 	joinedOn Conn
 	// endedAt is when the session ended, and hungAt when it last left a call unanswered. Each is 0 until then.
 	joinedAt, endedAt, hungAt time.Duration
@@ -44,7 +44,7 @@ type member struct {
 	crashed, doomed bool
 }
 
-// start connects a process of a program. A new one has only the field next.
+// start connects a process of a program. For a newly started process, only running.next is set.
 func (w *RecoveryWorld) start(p program, running process) *member {
 	m := &member{instance: w.world.newInstance(p), process: running}
 	m.startedAt = cmp.Or(m.startedAt, w.driver.Now())
@@ -71,7 +71,7 @@ func (w *RecoveryWorld) restart(m *member) {
 	w.noteEnd(m)
 	m.endWork()
 	next := process{next: m.next}
-	if w.wasDisrupted(m.endedAt) && !w.renames { // a router that is cut off takes a restart for a reconnect
+	if w.wasDisrupted(m.endedAt) && !w.renames { // a router that is cut off would mistake a restart for a reconnect
 		next = m.process
 	}
 	switch {
@@ -97,8 +97,8 @@ func (m *member) job() *job {
 	return m.jobs[0]
 }
 
-// begin shows the judge a call or a running job of m, and lets the defect of m act. It reports whether the call gets no answer.
-// The calls of a pool go to all instances, so only its job counts.
+// begin records a call or a running job of m, and triggers the defect of m. It reports whether the call stays unanswered. The calls
+// of a pool go to all instances, so begin ignores them.
 func (w *RecoveryWorld) begin(m *member, work *judge.Work) bool {
 	if w.Scenario.first.pool() && !work.Job {
 		return false
@@ -120,7 +120,7 @@ func (w *RecoveryWorld) begin(m *member, work *judge.Work) bool {
 	return false
 }
 
-// doom schedules a failure of m within a time, unless one is scheduled. A repair calls it off.
+// doom schedules a failure of m within the given time, if none is scheduled yet. A repair cancels the failure.
 func (w *RecoveryWorld) doom(m *member, within time.Duration, fail func()) {
 	if m.doomed {
 		return
@@ -148,7 +148,7 @@ func (w *RecoveryWorld) failJob(m *member) {
 	}
 }
 
-// watchMembers reports the running jobs as work, and schedules the crashes that need no work.
+// watchMembers records the running jobs as work, and schedules the crashes of programs with the defect crashesAnyTime.
 func (w *RecoveryWorld) watchMembers() {
 	for _, p := range w.Scenario.programs {
 		m := w.latest[p.name]

@@ -12,31 +12,31 @@ import (
 // when another session gets a call or begins the job. The routers have decided on it at some time since the last work of the old
 // session, so a reason counts if it held at any moment of that time, at any router.
 
-// These are the manual's figures.
+// These constants repeat values that the manual documents.
 const (
 	probation       = 5 * time.Second
 	maxFailbackWait = 15 * time.Minute
 	// stableAfter is how long an instance or a job must work for its earlier failures to be forgotten.
 	stableAfter = 5 * time.Minute
-	// movingFailure is the failure in a row after which the job of a pool moves.
+	// movingFailure is the number of consecutive failures after which the job of a pool moves to another instance.
 	movingFailure = 3
 )
 
 // The results of cmp.Compare for two ranks.
 const same, higher = 0, 1
 
-// service is what the clients have seen of one WampService or WampProcedure.
+// service holds the clients' observations of one WampService or WampProcedure.
 type service struct {
 	// uri is one of its procedures.
 	uri string
 	// settings are part of the latest manifest.
 	*settings
-	// active is the session that got work last, first at activeSince. It is nil before any work.
+	// active is the session that got the most recent work, or nil before any work. activeSince is when that session became active.
 	active      *member
 	activeSince time.Duration
 	// since is the earliest time at which routers can have decided to replace active.
 	since time.Duration
-	// term is that of the last work.
+	// term is the term of the most recent work, and largestTerm is the largest term of any work.
 	term, largestTerm uint64
 	// formers has all sessions that have been active.
 	formers []*member
@@ -44,7 +44,7 @@ type service struct {
 	crashes map[string]int
 	// ejections counts how often a session was replaced only for an ejection. Routers lose that count in a reconnect.
 	ejections map[*member]int
-	// callsDue and jobDue are from when on a result and a running job are due.
+	// callsDue is the time from which calls must get results, and jobDue is the time from which the job must run.
 	callsDue, jobDue time.Duration
 }
 
@@ -76,7 +76,7 @@ func (w *RecoveryWorld) noteWork(m *member, work *judge.Work) {
 	s.largestTerm = max(s.largestTerm, work.Term)
 }
 
-// noteEnd allows for the waits that follow the end of a session, and counts a crash of the active instance.
+// noteEnd extends the deadlines for the waits that follow the end of a session, and counts a crash of the active instance.
 func (w *RecoveryWorld) noteEnd(m *member) {
 	w.excuseAll(0)
 	for _, s := range w.services {
@@ -84,7 +84,7 @@ func (w *RecoveryWorld) noteEnd(m *member) {
 		if slices.Contains(w.Scenario.jobs, s.uri) && (s.active == nil || s.active.job() == nil) {
 			w.excuseLease(s)
 		}
-		// Clients cannot tell whether an instance that another one may replace was still active.
+		// If another instance was allowed to replace m, clients cannot tell whether m was still active.
 		mayReplace := func(other *member) bool { return other != m && other.open && w.mayReplace(s, other) }
 		if m != s.active || w.mayBeReplacedByAny(s) || slices.ContainsFunc(w.members, mayReplace) {
 			continue
@@ -101,8 +101,8 @@ func (w *RecoveryWorld) noteEnd(m *member) {
 // judgeMove checks the move from the active instance of s to another session.
 func (w *RecoveryWorld) judgeMove(s *service, to *member) {
 	from := s.active
-	// Another instance can have been active in between, without any work. It has ended since, or has yielded to one that another
-	// version of the manifest prefers.
+	// A third instance may have been active in between without getting any work. It has since ended, or has yielded to an instance
+	// that another version of the manifest prefers.
 	hasReplaced := func(m *member) bool {
 		hasYielded := m.open && (m.stopping || (w.wasEdited(s.since) && w.mayRank(s, to, m, higher)))
 		return m != from && (m == to || m.endedAt > s.since || hasYielded) && w.mayReplace(s, m)
@@ -123,8 +123,8 @@ func (w *RecoveryWorld) judgeMove(s *service, to *member) {
 	}
 }
 
-// mayBeReplacedByAny reports whether the active instance may have been replaced in a way that leaves the successor open: by a
-// switchover, for its permissions, or because its router was lost.
+// mayBeReplacedByAny reports whether any instance is a valid successor of the active one. That is the case after a switchover, a
+// loss of permissions, or the loss of the active instance's router.
 func (w *RecoveryWorld) mayBeReplacedByAny(s *service) bool {
 	isLost := w.wasAffected(s.active, s.since, RouterPauses, RouterIsCutOff, RouterCrashes)
 	isMerging := s.home == plainProcedure && w.wasDisrupted(s.since) // without an election, each router uses the callees that it knows
@@ -209,7 +209,7 @@ func (w *RecoveryWorld) judgeSuccessor(s *service, to *member) {
 }
 
 // mayPrecede reports whether the policy may choose m rather than other. A process that reconnects may keep its position or lose it.
-// An instance that was twice replaced for an ejection is last in line, and so is a worker whose job has kept failing.
+// An instance that was replaced twice because of an ejection comes last, and so does a worker whose job has kept failing.
 func (w *RecoveryWorld) mayPrecede(s *service, m, other *member) bool {
 	switch {
 	case w.Scenario.invoke == "single":
@@ -232,8 +232,8 @@ func (w *RecoveryWorld) isFailbackDue(s *service) bool {
 	return s.rank(healthy.name) > s.rank(s.active.name) && hasWaited && !isHeldOff
 }
 
-// isReleaseDue reports whether m has to replace the active instance because it has more procedures. The probation of a release
-// that has failed is too long to wait for.
+// isReleaseDue reports whether m has to replace the active instance because m has more procedures. It returns false once the release
+// has failed, because its probation is then longer than the test can wait.
 func (w *RecoveryWorld) isReleaseDue(s *service, m *member) bool {
 	hasFailed := func(m *member) bool {
 		return slices.Contains(m.program.uris, addedProcedure) && (!m.open || w.defects[m.name] != "" || m.hungAt > 0)

@@ -20,7 +20,7 @@ import (
 //   - Within a bound after the disturbances of a round, calls are answered, the job runs, and each switchover and drain has ended.
 //   - When all is undone, no callee is barred, and only a declaration makes a procedure exclusive. The driver checks the timers.
 
-// These are the manual's figures.
+// These constants repeat values that the manual documents.
 const (
 	// maxWait is how long a handover may hold back a short call or the job while a long call is open.
 	maxWait        = 3 * time.Second
@@ -36,7 +36,7 @@ const (
 	steadyTime = time.Second
 	// turnsPerDefect is how often a faulty instance may become active. By then a failbackAfter of 0 has grown to a minute.
 	turnsPerDefect = 8
-	// arrivalGap is the time after which a long call no longer counts as one that keeps arriving.
+	// arrivalGap is the time after the start of a stream during which short calls of its procedure may be paused.
 	arrivalGap = 10 * time.Second
 )
 
@@ -44,8 +44,8 @@ const (
 type probe struct {
 	// answeredAt is when a short call last had a result.
 	answeredAt time.Duration
-	// servedSince is when the latest series of results from undrained instances began, or 0 if the last call ended that series.
-	// servedAt is when the last call of the series was sent.
+	// servedSince is when the current unbroken series of results from undrained instances began. It is 0 if the last call broke the
+	// series. servedAt is when the last answered call was sent.
 	servedSince, servedAt time.Duration
 	// streamedAt is when a stream was last opened, or 0.
 	streamedAt time.Duration
@@ -85,7 +85,7 @@ func (w *RecoveryWorld) bound() time.Duration {
 	return time.Duration(2+turnsPerDefect*len(w.defects))*w.handoverTime() + maxJobPause
 }
 
-// excuseAll allows the calls and the job of both declarations to wait for a time from now.
+// excuseAll allows the calls and the job of both declarations to wait for d from now.
 func (w *RecoveryWorld) excuseAll(d time.Duration) {
 	for _, s := range w.services {
 		s.callsDue = max(s.callsDue, w.driver.Now()+d)
@@ -93,7 +93,7 @@ func (w *RecoveryWorld) excuseAll(d time.Duration) {
 	}
 }
 
-// excuseLease allows the job of s, and the calls unless it is a pool, to wait until a lease from now has expired.
+// excuseLease allows the job of s to wait until a lease granted now would expire. The calls may wait as long, if s is not a pool.
 func (w *RecoveryWorld) excuseLease(s *service) {
 	expiry := w.driver.Now() + s.leaseDuration + min(s.leaseDuration/10, maxLeaseMargin)
 	s.jobDue = max(s.jobDue, expiry)
@@ -167,7 +167,7 @@ func (w *RecoveryWorld) judgeWaits(s *service) {
 	w.await("(stale term) the active instance lacks the largest term of "+s.uri, s.hasStaleTerm(), max(s.jobDue, w.calmAt), w.finishWithin()+slack)
 }
 
-// await fails if a state lasts for longer than limit. The time before excusedUntil does not count.
+// await fails the test if a state lasts for longer than limit. The time before excusedUntil does not count.
 func (w *RecoveryWorld) await(state string, lasts bool, excusedUntil, limit time.Duration) {
 	now := w.driver.Now()
 	if !lasts || w.waits[state] == 0 {
@@ -186,7 +186,8 @@ func (w *RecoveryWorld) judgeOverlap(v judge.Violation) {
 	}
 }
 
-// mayBeBarred reports whether a manifest may bar the instances in favor of the visitors' role.
+// mayBeBarred reports whether routers may bar the instances under manifest m, because the visitors' role may register procedures of
+// the service that workerRole may not.
 func (w *RecoveryWorld) mayBeBarred(m *manifest) bool {
 	lacksListed := m.listsFuture || (m.revokes && w.byList)
 	lacksRegistered := slices.Contains(w.visited, debugURI) && !m.permitsPrefix

@@ -28,8 +28,8 @@ type RecoveryDriver interface {
 	Marks(uri string) (exclusive, barred bool)
 }
 
-// RecoveryWorld is a Recovery that is being played. Each round has a few disturbances, and lasts until the rules of
-// recoveryverdict.go are met. Edits and defects stay until a later disturbance undoes them.
+// RecoveryWorld is a running Recovery. Each round has a few disturbances, and lasts until the rules of recoveryverdict.go are met.
+// Edits and defects stay until a later disturbance undoes them.
 type RecoveryWorld struct {
 	// Stats counts each kind of disturbance, and the failures, the take-overs, and the replacements of healthy instances.
 	Stats map[string]int
@@ -46,7 +46,7 @@ type RecoveryWorld struct {
 	// members has all sessions of instances that have joined, and latest the newest one of each program.
 	members []*member
 	latest  map[string]*member
-	// defects are by the name of the program.
+	// defects has the current defect of each faulty program, by program name.
 	defects map[string]defect
 	// visited has the procedures that visitors have registered.
 	visited     []string
@@ -60,13 +60,13 @@ type RecoveryWorld struct {
 	calmAt, restsUntil time.Duration
 	// progressAt is when the first rule of P9 last held.
 	progressAt time.Duration
-	// waits has, for each thing that the judge is waiting for, since when.
+	// waits has the start time of each state that await is timing, by the description of the state.
 	waits map[string]time.Duration
-	// probes are by procedure.
+	// probes has the outcomes of the calls, by procedure.
 	probes map[string]*probe
 }
 
-// Start begins to play the recovery, on routers that serve r.Documents().
+// Start begins to run the recovery on routers that serve r.Documents().
 func (r *Recovery) Start(driver RecoveryDriver) *RecoveryWorld {
 	world := New(r.Scenario, driver, r.Replicas)
 	w := &RecoveryWorld{
@@ -121,10 +121,11 @@ func (w *RecoveryWorld) beginRound() {
 	}
 }
 
-// disturbFor postpones the end of the round until a time from now.
+// disturbFor keeps the round from ending for at least d from now.
 func (w *RecoveryWorld) disturbFor(d time.Duration) { w.calmAt = max(w.calmAt, w.driver.Now()+d) }
 
-// undoAll restores the first documents and repairs the instances. It applies the manual's remedy for a visitor's bar.
+// undoAll restores the first documents and repairs the instances. If a visitor has registered debugURI, undoAll also lets workerRole
+// register the whole prefix, which is the manual's remedy for barred instances.
 func (w *RecoveryWorld) undoAll() {
 	w.driver.Logf("UNDO")
 	w.round = max(w.round, recoveryRounds+1)
@@ -152,7 +153,7 @@ func (w *RecoveryWorld) anyManifest(since time.Duration, holds func(*manifest) b
 	return holds(&w.declared) || slices.ContainsFunc(w.replaced, func(m *manifest) bool { return m.until > since && holds(m) })
 }
 
-// wasEdited reports whether an edit was on its way at any time since the given one.
+// wasEdited reports whether an edit was still propagating to the routers at any time since the given one.
 func (w *RecoveryWorld) wasEdited(since time.Duration) bool {
 	return w.anyManifest(since, func(m *manifest) bool { return m != &w.declared })
 }

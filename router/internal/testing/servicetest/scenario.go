@@ -13,15 +13,15 @@ const (
 	Warmup = 3 * time.Second
 	// Busy is the time of the steps, the calls and the faults.
 	Busy = 9 * time.Second
-	// Quiet is the time from the end of the last fault to World.Probe. It is enough for the last edit to arrive, for
-	// routers to merge, and for a lease and a kept place to run out.
+	// Quiet is the time from the end of the last fault to World.Probe. It is enough for the last edit to arrive, for routers to merge,
+	// and for a lease and returnWithin to expire.
 	Quiet = 12 * time.Second
 )
 
 const (
 	// finishWithin is far more than any call or job of a scenario needs.
 	finishWithin = 8 * time.Second
-	// overdue is finishWithin by the clock of the fastest router.
+	// overdue is the shortest real duration of finishWithin, as measured by the router with the fastest clock.
 	overdue = finishWithin * 99 / 100
 )
 
@@ -35,13 +35,13 @@ const (
 	Planned
 	// Crashes adds instances that are killed. The driver kills routers.
 	Crashes
-	// Splits has all faults of the driver, also those that keep living routers apart.
+	// Splits adds all other faults of the driver, including network partitions between running routers.
 	Splits
 )
 
 func (k Kind) String() string { return []string{"edits", "planned", "crashes", "splits"}[k] }
 
-// Scenario is an application and what is done to it.
+// Scenario describes an application and the edits, switchovers and restarts that it undergoes.
 type Scenario struct {
 	Kind Kind
 	// Majority reports that the cluster has partitionPolicy: Majority.
@@ -52,7 +52,7 @@ type Scenario struct {
 	invoke string
 	// programs start in this order.
 	programs []program
-	// jobs are the procedures through which an instance takes a lease, each for a job of its own.
+	// jobs are the procedures whose lease an instance requests. The instance runs one job for each.
 	jobs  []string
 	first declaration
 	steps []step
@@ -60,25 +60,25 @@ type Scenario struct {
 	mayDelete bool
 	// editsInvoke reports that steps change the declared policy.
 	editsInvoke bool
-	// longWork reports that callers also open streams and make long calls, and that instances announce their end.
+	// longWork reports that callers also open streams and make long calls, and that instances call wamp.service.leave before they stop.
 	longWork bool
 	// duringHandover has the value of that field for the procedures that set it. No edit changes it.
 	duringHandover map[string]string
 }
 
-// program is what each session of an instance registers.
+// program is the name of an instance and the procedures that each of its sessions registers.
 type program struct {
 	name string
 	uris []string
 }
 
-// step is something that a user does.
+// step is one action of a user at a given time.
 type step struct {
 	at     time.Duration
 	action action
 	// target is the instance of stop and kill, and the procedure of switchOver.
 	target string
-	// edited is the declaration after an edit, and what names that edit. Each router gets it within lag.
+	// edited is the declaration after an edit, and the field what is the name of the edit. Each router gets the declaration within lag.
 	edited declaration
 	what   string
 	lag    time.Duration
@@ -109,7 +109,7 @@ func Generate(seed uint64) *Scenario {
 	s.first = declaration{homes: []string{"red", "red", pick(random, []string{"red", "red", "green"})}, byPattern: true, leaseDuration: 2 * time.Second}
 	s.first.invoke = s.invoke
 	s.generateSteps(random)
-	// Sources of their own keep the other steps of each seed.
+	// Each addition has its own random source, so that it does not change the other steps of a seed.
 	s.addEditsOfInvoke(rand.New(rand.NewPCG(seed, 51)))
 	s.addEditsOfOptional(rand.New(rand.NewPCG(seed, 165156)))
 	s.addDrainsOfSingle(rand.New(rand.NewPCG(seed, 165238)))
@@ -135,7 +135,7 @@ func (s *Scenario) generatePrograms(random *rand.Rand) {
 
 func (s *Scenario) generateSteps(random *rand.Rand) {
 	if s.hasStandbys() && !s.mayDelete && random.IntN(2) == 0 {
-		// The active instance is then not the one that a new election would choose.
+		// After these switchovers, the active instance differs from the instance that a new election would choose.
 		for _, uri := range slices.Compact([]string{procedures[0], s.first.proceduresOf(s.first.homes[2])[0]}) {
 			s.steps = append(s.steps, step{at: Warmup - 1500*time.Millisecond, action: switchOver, target: uri})
 		}
@@ -148,7 +148,7 @@ func (s *Scenario) generateSteps(random *rand.Rand) {
 		if next.action == edit {
 			current = next.edited
 		}
-		// Half of the steps meet the previous one while it is carried out.
+		// Half of the steps start while the previous step is still in progress.
 		at += between(random, 0, pick(random, []time.Duration{400 * time.Millisecond, 2500 * time.Millisecond}))
 	}
 }
@@ -186,7 +186,7 @@ func someLag(random *rand.Rand) time.Duration {
 	return pick(random, []time.Duration{10 * time.Millisecond, 400 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second})
 }
 
-// hasStandbys reports whether instances that are not active are registered.
+// hasStandbys reports whether the invocation policy keeps inactive instances registered as standbys.
 func (s *Scenario) hasStandbys() bool { return s.invoke == "first" || s.invoke == "last" }
 
 // Documents returns what the routers serve at the start.

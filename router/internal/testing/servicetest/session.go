@@ -37,7 +37,7 @@ func (w *World) newSession(name string) *session {
 
 func (s *session) String() string { return fmt.Sprintf("%s#%d", s.name, s.number) }
 
-// connect tries until a router is ready.
+// connect retries until a ready router accepts the session.
 func (s *session) connect(instance string) {
 	conn, ok := s.w.driver.Connect(instance, s)
 	if !ok {

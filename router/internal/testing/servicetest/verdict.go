@@ -25,9 +25,9 @@ func (w *World) judgeSameInstance(uri string, i *instance) {
 	}
 }
 
-// Restarting reports whether an instance has not ended after SIGTERM, or has ended too recently to have its place again. That
-// can outlast Quiet, because its handlers wait for held calls, or because it has failed and has to wait before it replaces an
-// incomplete instance again. The driver then lets Quiet pass once more before Probe.
+// Restarting reports whether an instance is still stopping after SIGTERM, or ended too recently to have regained its role. That can
+// take longer than Quiet: its handlers may wait for held calls, or it has failed and must wait before it replaces an incomplete
+// instance again. The driver then waits for Quiet once more before it calls Probe.
 func (w *World) Restarting() bool {
 	for _, i := range w.instances {
 		if i.stopping {
@@ -41,7 +41,7 @@ func (w *World) Restarting() bool {
 	return w.driver.Now()-w.stoppedAt < Quiet/2
 }
 
-// Probe calls each procedure, when the world has been quiet.
+// Probe calls each procedure once, for Judge. Call it after the period Quiet.
 func (w *World) Probe() {
 	w.driver.Logf("PROBE")
 	for _, uri := range procedures {

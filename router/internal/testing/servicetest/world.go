@@ -10,16 +10,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Driver is a cluster and its clock. It runs the functions that it is given, and the methods of the World, one at a
-// time.
+// Driver provides the cluster and the clock for a World. It runs the scheduled functions and the methods of the World one at a time.
 type Driver interface {
 	Now() time.Duration
 	After(d time.Duration, f func())
 	// Connect begins a session at a ready router, or reports false. The session of a caller, whose instance is
 	// empty, must be at a router that no orderly restart ends.
 	Connect(instance string, client Client) (Conn, bool)
-	// Declare gives documents to each router at a time of its own within lag, unless it has newer ones by then. It
-	// calls loaded when no router has older ones.
+	// Declare delivers documents to each router at a separate time within lag. It skips a router that has newer documents by then. It
+	// calls loaded when no router has older documents.
 	Declare(documents string, lag time.Duration, loaded func())
 	Logf(format string, args ...any)
 	Failf(format string, args ...any)
@@ -32,7 +31,7 @@ type Conn interface {
 	Close()
 }
 
-// Client receives what happens on a Conn, beginning with WELCOME.
+// Client receives the messages of a Conn, beginning with WELCOME.
 type Client interface {
 	Receive(m *wamp.Message)
 	// Ended reports that the session or its connection has ended.
@@ -48,9 +47,9 @@ type Login struct {
 	LacksInterrupt bool
 }
 
-// World is a scenario that is being played.
+// World is a running Scenario.
 type World struct {
-	// Fence is the judge of P8. The driver may set the exceptions CutOff and Forgotten.
+	// Fence checks the guarantee P8 of docs/guarantees.md. The driver may set the exceptions CutOff and Forgotten.
 	Fence judge.Fence
 	Stats Stats
 
@@ -58,16 +57,16 @@ type World struct {
 	driver   Driver
 	replicas int
 	random   *rand.Rand
-	// logins are by the name of the instance.
+	// logins has the Login of each instance, by name.
 	logins map[string]Login
 
 	// lastCall is when the callers stop.
 	lastCall time.Duration
 	// declared is the latest declaration.
 	declared declaration
-	// gaps are by procedure.
+	// gaps has, by procedure, the periods in which the procedure may have no election.
 	gaps map[string][]*gap
-	// pools has, by procedure, the times in which it may be served by a pool. Each ends like a gap, but only with a call.
+	// pools has, by procedure, the periods in which a pool may serve the procedure. Each ends like a gap, but only a call can end it.
 	pools map[string][]*gap
 	// instances has the latest session of each instance, by name.
 	instances map[string]*instance
@@ -77,15 +76,15 @@ type World struct {
 	open map[*call]bool
 	// servedBy has, by procedure, the session that got its first call.
 	servedBy map[string]*instance
-	// severalActive reports that these differ, so that a merge has to move a procedure.
+	// severalActive reports that servedBy has different sessions, so that a merge of services has to move a procedure.
 	severalActive bool
-	// probes are the last calls, by procedure.
+	// probes has the calls that Probe made, by procedure.
 	probes map[string]*call
 	// stoppedAt is when an instance last ended after SIGTERM, and failedAt when one last ended without it, or 0.
 	stoppedAt, failedAt time.Duration
 }
 
-// Stats counts what a world went through.
+// Stats counts the events of a World.
 type Stats struct {
 	Edits, Calls, NestedCalls, Jobs, FinishedJobs, Switchovers int
 	// EndedStreams are the Streams that a handover has ended.
@@ -170,8 +169,8 @@ func (w *World) take(s step) {
 // inTransit bounds the time from a router's decision to its arrival at a client, when nothing fails.
 const inTransit = 50 * time.Millisecond
 
-// gap is a time in which a procedure may have no election. It begins with the edit that removes the election. It ends
-// with the first term after all routers have one again, since the calls from before are finished first.
+// gap is a period in which a procedure may have no election. It begins with the edit that removes the election. It ends with the
+// first term after all routers have an election again, because earlier calls finish before that term.
 type gap struct {
 	judge.Span
 	// redeclared is when the last router got the new election, or judge.Forever.
@@ -237,7 +236,7 @@ func (w *World) noteSwitchover() {
 	}
 }
 
-// begin reports work to the judge. For a split, P8 covers only exclusive procedures with Majority.
+// begin reports work to Fence. In scenarios with splits it reports only exclusive procedures with Majority, because P8 covers no others.
 func (w *World) begin(work *judge.Work) {
 	exclusive := w.scenario.Majority
 	for _, g := range w.gaps[work.Procedure] {
@@ -283,15 +282,15 @@ func (w *World) keepCalling(caller int) {
 // call is a call of the application.
 type call struct {
 	uri string
-	// takes is how long its callee works. The callee then calls nested, if it has that procedure itself.
+	// takes is how long the callee works. The callee then calls the procedure nested, if it has registered that procedure itself.
 	takes  time.Duration
 	nested string
-	// stream reports that it accepts progressive results.
+	// stream reports that the caller accepts progressive results.
 	stream bool
 
 	by   *session
 	sent time.Duration
-	// instance and term are those of its answer. instance is empty after an error, which failure describes.
+	// instance and term come from the result. After an error, instance is empty and failure describes the error.
 	instance string
 	term     uint64
 	failure  string

@@ -20,19 +20,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Login is how a client says and proves who it is.
+// Login describes how a client authenticates.
 type Login struct {
 	AuthID  string
 	Methods []string
 	// Extra is HELLO.Details.authextra.
 	Extra map[string]any
-	// Answer makes AUTHENTICATE of CHALLENGE; nil: nothing is asked.
+	// Answer returns the signature and extra of AUTHENTICATE for a CHALLENGE. It is nil if no challenge is expected.
 	Answer func(conn transport.Conn, challenge *Message) (signature string, extra map[string]any)
-	// Check looks at WELCOME.Details.
+	// Check, if set, verifies WELCOME.Details.
 	Check func(welcome map[string]any) error
 }
 
-// LogIn says HELLO on a connection and answers the challenge.
+// LogIn sends HELLO on a connection and answers the challenge.
 func LogIn(t testing.TB, conn transport.Conn, realm string, l *Login) (*Client, error) {
 	t.Helper()
 	details := map[string]any{}
@@ -62,14 +62,14 @@ func (l *Login) authenticate(conn transport.Conn) func(*Message) *wamp.Message {
 	}
 }
 
-// WithTicket logs in with a ticket.
+// WithTicket returns a Login for ticket authentication.
 func WithTicket(authID, ticket string) *Login {
 	return &Login{AuthID: authID, Methods: []string{auth.Ticket}, Answer: func(transport.Conn, *Message) (string, map[string]any) {
 		return ticket, nil
 	}}
 }
 
-// WithCRA logs in with a shared secret.
+// WithCRA returns a Login for WAMP-CRA with a shared secret.
 func WithCRA(authID, secret string) *Login {
 	return &Login{AuthID: authID, Methods: []string{auth.WampCRA}, Answer: func(_ transport.Conn, challenge *Message) (string, map[string]any) {
 		return SignCRA(secret, Details(challenge)), nil
@@ -97,13 +97,13 @@ func sum(key []byte, message string) []byte {
 	return h.Sum(nil)
 }
 
-// WithSCRAM logs in with a password, over a channel binding if one is named.
+// WithSCRAM returns a Login for WAMP-SCRAM. It uses channel binding if binding is not empty.
 func WithSCRAM(authID, password, binding string) *Login {
 	return withSCRAM(auth.SCRAM, authID, password, binding)
 }
 
-// WithCrossbarSCRAM logs in with a password as Autobahn|Python does: what it calls scram binds no
-// channel, and has names of its own.
+// WithCrossbarSCRAM returns a Login for the SCRAM variant of Autobahn|Python. That variant has the method name "scram", no channel
+// binding, and its own field names.
 func WithCrossbarSCRAM(authID, password string) *Login {
 	return withSCRAM("scram", authID, password, "")
 }
@@ -166,8 +166,8 @@ func scramKeys(password string, extra map[string]any) auth.ScramKeys {
 	return keys
 }
 
-// WithCryptosign logs in with a key, over a channel binding if one is named. An empty authID
-// leaves the name to the key.
+// WithCryptosign returns a Login for cryptosign. It uses channel binding if binding is not empty. If authID is empty, the router
+// identifies the client by its public key.
 func WithCryptosign(authID string, key ed25519.PrivateKey, binding string) *Login {
 	l := &Login{AuthID: authID, Methods: []string{auth.Cryptosign}, Extra: map[string]any{
 		"pubkey": hex.EncodeToString(key.Public().(ed25519.PublicKey)), "channel_binding": nil,
@@ -191,12 +191,12 @@ func WithCryptosign(authID string, key ed25519.PrivateKey, binding string) *Logi
 	return l
 }
 
-// WithCertificate logs in with what was shown when the connection began.
+// WithCertificate returns a Login that relies on the client certificate of the TLS handshake.
 func WithCertificate(authID string) *Login {
 	return &Login{AuthID: authID, Methods: []string{auth.Certificate}}
 }
 
-// Binding is the channel binding of this side of a connection; random bytes when there is none.
+// Binding returns the client's channel binding data of the named type, or random bytes if the connection has none.
 func Binding(conn transport.Conn, name string) []byte {
 	info := conn.Info()
 	get := info.TLSExporter
@@ -211,7 +211,7 @@ func Binding(conn transport.Conn, name string) []byte {
 	return data
 }
 
-// Offering is the login with other methods in HELLO.
+// Offering returns a copy of the Login that offers the given authentication methods in HELLO.
 func (l *Login) Offering(methods ...string) *Login {
 	other := *l
 	other.Methods, other.Extra = methods, maps.Clone(l.Extra)

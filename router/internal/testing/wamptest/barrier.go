@@ -8,8 +8,8 @@ import (
 
 var barriers atomic.Int64
 
-// Barrier returns when receiver has handled what sender has sent to it so far. It sends an event behind
-// those messages, so the realm must allow topics below "wamptest.". Calls that wait in a router are overtaken.
+// Barrier returns when receiver has handled all messages that sender has sent to it so far. It publishes an event after those
+// messages, so the realm must allow topics below "wamptest.". Barrier does not wait for calls that are queued in a router.
 func Barrier(t testing.TB, sender, receiver *Client) {
 	t.Helper()
 	topic := fmt.Sprintf("wamptest.barrier%d", barriers.Add(1))
@@ -27,7 +27,7 @@ func Barrier(t testing.TB, sender, receiver *Client) {
 	}
 }
 
-// Nothing fails the test if from, which receiver fills, has a message after a Barrier.
+// Nothing runs a Barrier and then fails the test if the channel from holds a message. A handler of receiver must fill that channel.
 func Nothing(t testing.TB, from <-chan *Message, sender, receiver *Client) {
 	t.Helper()
 	Barrier(t, sender, receiver)

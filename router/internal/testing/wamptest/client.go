@@ -1,5 +1,4 @@
-// Package wamptest is a WAMP client for tests: small, strict, and close to the messages. It can
-// also say what no good client would.
+// Package wamptest is a small, strict, message-level WAMP client for tests. It can also send messages that violate the protocol.
 package wamptest
 
 import (
@@ -14,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Timeout is how long a test waits for what must come.
+// Timeout is how long a test waits for an expected message.
 const Timeout = time.Minute
 
 // closeWithin is how long the client reads after GOODBYE if the router does not close the connection.
@@ -28,7 +27,7 @@ type Client struct {
 	ID   wamp.ID
 	// Welcome is WELCOME.Details.
 	Welcome map[string]any
-	// finishes is set for the agent of the project's Go client, which gets answers after GOODBYE.
+	// finishes is true if HELLO names the project's Go client as agent. Routers still send answers to that client after GOODBYE.
 	finishes bool
 
 	mu       sync.Mutex
@@ -42,7 +41,7 @@ type Client struct {
 	done     chan struct{}
 }
 
-// Message is a decoded message that outlives its frame.
+// Message is a decoded message that owns its bytes, so it stays valid after the next read.
 type Message struct {
 	wamp.Message
 	Args   []any
@@ -57,7 +56,7 @@ type Err struct {
 
 func (e *Err) Error() string { return fmt.Sprintf("%s %v", e.URI, e.Args) }
 
-// URI of an error that a request ended in; empty when it did not.
+// URI returns the WAMP error URI of err, the text of any other error, or "" for nil.
 func URI(err error) string {
 	var e *Err
 	if errors.As(err, &e) {
@@ -69,7 +68,7 @@ func URI(err error) string {
 	return ""
 }
 
-// Dial connects without saying anything.
+// Dial opens a connection without sending HELLO. The connection is closed at the end of the test.
 func Dial(t testing.TB, url string, f wamp.Format) transport.Conn {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
@@ -95,13 +94,13 @@ func Join(t testing.TB, url, realm string, f wamp.Format) *Client {
 	return c
 }
 
-// TryJoin is Join where the router may refuse with ABORT.
+// TryJoin is like Join but returns an error if the router answers with ABORT.
 func TryJoin(t testing.TB, url, realm string, f wamp.Format) (*Client, error) {
 	t.Helper()
 	return Enter(t, Dial(t, url, f), Hello(realm, f), nil)
 }
 
-// Enter says HELLO on a connection and answers what the router asks with authenticate.
+// Enter sends HELLO on a connection and returns the session. It calls authenticate, if not nil, to answer a CHALLENGE.
 func Enter(t testing.TB, conn transport.Conn, hello *wamp.Message, authenticate func(challenge *Message) *wamp.Message) (*Client, error) {
 	t.Helper()
 	if err := conn.Send(hello); err != nil {
@@ -142,7 +141,7 @@ func Details(m *Message) map[string]any {
 	return details
 }
 
-// Read reads one message from a connection that no client reads.
+// Read reads one message from a connection. The connection must not belong to a Client, which has its own reader.
 func Read(t testing.TB, conn transport.Conn) *Message {
 	t.Helper()
 	stuck := time.AfterFunc(Timeout, conn.Abort)
@@ -215,7 +214,7 @@ func (c *Client) dispatch(m *Message) {
 		return
 	case wamp.Interrupt:
 		if handle = c.aside[m.Type]; handle == nil {
-			handle = func(*Message) {} // a client may well take no notice
+			handle = func(*Message) {} // a callee may ignore INTERRUPT
 		}
 	default:
 		if (m.Type == wamp.Unregistered || m.Type == wamp.Unsubscribed) && m.Request == 0 {
@@ -245,10 +244,10 @@ func (c *Client) dispatch(m *Message) {
 	handle(m)
 }
 
-// Start sends a request and gives the channel of its answer.
+// Start sends a request and returns a channel that receives the answer.
 func (c *Client) Start(m *wamp.Message) <-chan *Message { return c.start(m, nil) }
 
-// start also runs a function on the answer, before the next message is looked at.
+// start is like Start but also calls then with a successful answer, before the client handles the next message.
 func (c *Client) start(m *wamp.Message, then func(*Message)) <-chan *Message {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -272,8 +271,8 @@ func (c *Client) startLocked(m *wamp.Message, then func(*Message)) <-chan *Messa
 	return answer
 }
 
-// StartOptions calls a procedure with options, and hands progressive results to a function in the
-// goroutine that reads. It also gives the id of the request, for Cancel and More.
+// StartOptions calls a procedure with options. The client's reader goroutine calls progress for each progressive result.
+// StartOptions returns the request ID, for Cancel and More, and a channel that receives the final answer.
 func (c *Client) StartOptions(uri string, options map[string]any, progress func(*Message), args ...any) (wamp.ID, <-chan *Message) {
 	m := &wamp.Message{Type: wamp.Call, Dict: c.dict(options), URI: uri, Payload: c.Payload(args...)}
 	c.mu.Lock()
@@ -285,7 +284,7 @@ func (c *Client) StartOptions(uri string, options map[string]any, progress func(
 	return m.Request, answer
 }
 
-// More sends a further piece of a progressive call.
+// More sends the next chunk of a progressive call.
 func (c *Client) More(request wamp.ID, uri string, last bool, args ...any) {
 	_ = c.conn.Send(&wamp.Message{
 		Type: wamp.Call, Request: request, Dict: c.dict(map[string]any{"progress": !last}), URI: uri, Payload: c.Payload(args...),
@@ -297,8 +296,8 @@ func (c *Client) Cancel(request wamp.ID, options map[string]any) {
 	_ = c.conn.Send(&wamp.Message{Type: wamp.Cancel, Request: request, Dict: c.dict(options)})
 }
 
-// On sets what to do with an INTERRUPT, or with the UNREGISTERED or UNSUBSCRIBED of what was
-// revoked, in the goroutine that reads.
+// On sets the handler for INTERRUPT, or for the UNREGISTERED or UNSUBSCRIBED of a revocation. The handler runs in the client's
+// reader goroutine.
 func (c *Client) On(of wamp.MessageType, handle func(*Message)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -344,8 +343,8 @@ func (c *Client) Payload(args ...any) wamp.Payload {
 	return wamp.MustPayload(c.conn.Format(), args, nil)
 }
 
-// Register registers a procedure. The handler runs in the goroutine that reads, so invocations
-// are handled in their order; it answers with Yield or Fail.
+// Register registers a procedure. The handler runs in the client's reader goroutine, so it gets invocations in order. It answers
+// with Yield or Fail.
 func (c *Client) Register(uri string, options map[string]any, handle func(*Message)) (wamp.ID, error) {
 	c.t.Helper()
 	got, err := c.Await(c.StartRegister(uri, options, handle))
@@ -372,14 +371,14 @@ func (c *Client) Subscribe(topic string, handle func(*Message)) (wamp.ID, error)
 	return got.ID, nil
 }
 
-// Unregister takes a registration back.
+// Unregister sends UNREGISTER and waits for the answer.
 func (c *Client) Unregister(id wamp.ID) error {
 	c.t.Helper()
 	_, err := c.Await(c.Start(&wamp.Message{Type: wamp.Unregister, ID: id}))
 	return err
 }
 
-// Unsubscribe takes a subscription back.
+// Unsubscribe sends UNSUBSCRIBE and waits for the answer.
 func (c *Client) Unsubscribe(id wamp.ID) error {
 	c.t.Helper()
 	_, err := c.Await(c.Start(&wamp.Message{Type: wamp.Unsubscribe, ID: id}))
@@ -392,7 +391,7 @@ func (c *Client) Call(uri string, args ...any) (*Message, error) {
 	return c.Await(c.StartCall(uri, args...))
 }
 
-// StartCall calls a procedure.
+// StartCall calls a procedure and returns a channel that receives the answer.
 func (c *Client) StartCall(uri string, args ...any) <-chan *Message {
 	return c.Start(&wamp.Message{Type: wamp.Call, URI: uri, Payload: c.Payload(args...)})
 }
@@ -426,17 +425,16 @@ func (c *Client) Fail(invocation *Message, uri string, args ...any) {
 	_ = c.conn.Send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: invocation.Request, URI: uri, Payload: c.Payload(args...)})
 }
 
-// Send sends anything.
+// Send sends a message as it is, without assigning a request ID or expecting an answer.
 func (c *Client) Send(m *wamp.Message) error { return c.conn.Send(m) }
 
-// Kill drops the connection without a word.
+// Kill drops the connection without sending GOODBYE.
 func (c *Client) Kill() {
 	c.conn.Abort()
 	<-c.done
 }
 
-// End waits for the end of the session and gives the ABORT or GOODBYE that it ended with; nil
-// when there was none.
+// End waits for the session to end and returns the router's ABORT or GOODBYE, or nil if the router sent neither.
 func (c *Client) End() *Message {
 	c.t.Helper()
 	select {
@@ -449,7 +447,7 @@ func (c *Client) End() *Message {
 	return c.end
 }
 
-// Tell publishes without waiting for anything.
+// Tell publishes an event without asking for an acknowledgment.
 func (c *Client) Tell(topic string, args ...any) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -457,7 +455,7 @@ func (c *Client) Tell(topic string, args ...any) error {
 	return c.conn.Send(&wamp.Message{Type: wamp.Publish, Request: c.next, URI: topic, Payload: c.Payload(args...)})
 }
 
-// Receive waits for a message that a handler passes on.
+// Receive returns the next message from a channel, and fails the test after Timeout.
 func Receive(t testing.TB, from <-chan *Message) *Message {
 	t.Helper()
 	select {

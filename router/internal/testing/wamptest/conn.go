@@ -11,8 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Conn is a connection in memory, as a session sees it: what the test feeds is read, what the
-// session sends is kept.
+// Conn is a fake session.Conn. The session reads the frames that the test feeds, and Conn records the messages that the session sends.
 type Conn struct {
 	format wamp.Format
 	frames chan []byte
@@ -27,30 +26,30 @@ type Conn struct {
 	room   chan struct{} // not nil while full; closed when there is room
 }
 
-// NewConn makes a connection for one session, by RawSocket as it looks.
+// NewConn returns a Conn that reports RawSocket as its transport.
 func NewConn(f wamp.Format) *Conn {
 	return NewConnOf(f, transport.Info{Protocol: transport.RawSocket, Subprotocol: "wamp.2." + f.String()})
 }
 
-// NewConnOf makes a connection for one session that came in as info says.
+// NewConnOf returns a Conn that reports info as its transport.
 func NewConnOf(f wamp.Format, info transport.Info) *Conn {
 	return &Conn{format: f, frames: make(chan []byte, 1024), wake: make(chan struct{}, 1), info: info}
 }
 
-// Feed lets the session read frames; Hangup ends them.
+// Feed queues frames for the session to read.
 func (c *Conn) Feed(frames ...[]byte) {
 	for _, f := range frames {
 		c.frames <- f
 	}
 }
 
-// FeedMessage lets the session read a message.
+// FeedMessage encodes a message and queues it for the session to read.
 func (c *Conn) FeedMessage(m *wamp.Message) { c.Feed(wamp.Append(nil, c.format, m)) }
 
-// Hangup is the peer's end of the connection.
+// Hangup simulates that the peer closes the connection. The session reads io.EOF after the queued frames.
 func (c *Conn) Hangup() { close(c.frames) }
 
-// Sent gives what the session sent since the last call.
+// Sent returns the messages that the session has sent since the last call of Sent.
 func (c *Conn) Sent() []*Message {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +58,7 @@ func (c *Conn) Sent() []*Message {
 	return sent
 }
 
-// SetFull makes the connection full, or not.
+// SetFull sets whether the connection reports a full send buffer.
 func (c *Conn) SetFull(full bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -105,7 +104,7 @@ func (c *Conn) Joined() {}
 // Left implements session.Conn.
 func (c *Conn) Left() {}
 
-// OnEnd implements session.Conn: the connection ends by the session or the test alone.
+// OnEnd implements session.Conn. It does nothing, because only the session or the test ends this connection.
 func (c *Conn) OnEnd(func(error) *wamp.Message) {}
 
 // Via implements session.Conn.
@@ -138,7 +137,7 @@ func (c *Conn) SendEncoded(message []byte) error {
 	return c.keep(kept)
 }
 
-// keep takes note of a message that was sent.
+// keep records a sent message for Sent.
 func (c *Conn) keep(m *Message) (err error) {
 	if m.Args, m.Kwargs, err = m.Payload.Decode(); err != nil {
 		return err
@@ -190,14 +189,14 @@ func (c *Conn) CloseWith(code transport.CloseCode, _ string) {
 	}
 }
 
-// CloseCode is what the connection was closed with first.
+// CloseCode returns the code of the first call of Close or CloseWith.
 func (c *Conn) CloseCode() transport.CloseCode {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.code
 }
 
-// Closed tells whether the session closed the connection.
+// Closed reports whether the session has closed the connection.
 func (c *Conn) Closed() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

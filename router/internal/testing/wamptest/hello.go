@@ -6,11 +6,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Hello is what a good client says, which has every role and every feature.
+// Hello returns a valid HELLO that announces all roles and features.
 func Hello(realm string, f wamp.Format) *wamp.Message { return HelloWith(realm, f, nil) }
 
-// HelloWith is Hello with details of its own; those of the same name take the place of the
-// usual ones.
+// HelloWith is like Hello but adds details, which replace default details of the same name.
 func HelloWith(realm string, f wamp.Format, details map[string]any) *wamp.Message {
 	all := map[string]any{"roles": Roles()}
 	for name, value := range details {
@@ -19,8 +18,7 @@ func HelloWith(realm string, f wamp.Format, details map[string]any) *wamp.Messag
 	return &wamp.Message{Type: wamp.Hello, URI: realm, Dict: wamp.MustDict(f, all)}
 }
 
-// Roles are HELLO.Details.roles of a client that has every feature, except for those that are
-// named like "callee.call_reroute".
+// Roles returns HELLO.Details.roles with all features but those in without, which are written like "callee.call_reroute".
 func Roles(without ...string) map[string]any {
 	roles := map[string]any{}
 	for role, names := range features {

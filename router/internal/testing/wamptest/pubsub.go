@@ -20,7 +20,7 @@ func (c *Client) StartSubscribe(topic string, options map[string]any, handle fun
 	return c.start(m, func(got *Message) { c.events[got.ID] = handle })
 }
 
-// Listen subscribes with options and gives what comes.
+// Listen subscribes with options and returns a channel that receives the events.
 func (c *Client) Listen(topic string, options map[string]any) <-chan *Message {
 	c.t.Helper()
 	got := make(chan *Message, 4096)

@@ -29,7 +29,7 @@ func Get(t *testing.T, r *router.Router, path string) (int, string) {
 	return response.StatusCode, string(body)
 }
 
-// ReadyWith tells whether a replica that is another process is ready with n members.
+// ReadyWith reports whether the metrics at the given URL show a ready replica whose cluster has n members.
 func ReadyWith(metrics string, n int) bool {
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Get(metrics)
@@ -42,7 +42,7 @@ func ReadyWith(metrics string, n int) bool {
 		strings.Contains(string(body), fmt.Sprintf("wamp_router_cluster_members %d\n", n))
 }
 
-// Logbook is a log that can be read while it is written.
+// Logbook collects log output. It is safe to read while other goroutines write to it.
 type Logbook struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -54,7 +54,7 @@ func (l *Logbook) Write(p []byte) (int, error) {
 	return l.text.Write(p)
 }
 
-// Has reports whether some line has all words.
+// Has reports whether one line of the log contains all the words.
 func (l *Logbook) Has(words ...string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -82,7 +82,7 @@ func Inspect[T any](t *testing.T, r *router.Router, path string) (out T) {
 	return out
 }
 
-// Metric wants a line of a replica's metrics.
+// Metric waits until the metrics of a replica contain the given line.
 func Metric(t *testing.T, r *router.Router, line string) {
 	t.Helper()
 	Eventually(t, line, func() bool {
@@ -108,7 +108,7 @@ func LoadOf(t *testing.T, dev *router.Dev) (sum v1alpha1.RouterProcedureLoad) {
 	return sum
 }
 
-// ClientMemory returns what a replica keeps for its clients, of what limits.memory allows.
+// ClientMemory returns the bytes that a replica holds for its clients, which count against limits.memory.
 func ClientMemory(t *testing.T, r *router.Router) (n float64) {
 	t.Helper()
 	_, body := Get(t, r, "/metrics")

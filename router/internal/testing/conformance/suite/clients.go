@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Taker registers uri and keeps its invocations.
+// Taker joins replica i and registers URI without answering calls. It returns the client, its invocations and its interrupts.
 func Taker(t *testing.T, dev *router.Dev, i int, invoke string) (*wamptest.Client, Inbox, Inbox) {
 	t.Helper()
 	c, invocations, interrupts := Join(t, dev, i), NewInbox(), NewInbox()
@@ -24,7 +24,7 @@ func Taker(t *testing.T, dev *router.Dev, i int, invoke string) (*wamptest.Clien
 	return c, invocations, interrupts
 }
 
-// Provide registers a procedure whose calls run in goroutines of their own.
+// Provide registers a procedure that runs answer in a new goroutine for each call.
 func Provide(t *testing.T, callee *wamptest.Client, uri string, answer func(*wamptest.Message) any) {
 	t.Helper()
 	if _, err := callee.Register(uri, nil, func(m *wamptest.Message) { go func() { callee.Yield(m, answer(m)) }() }); err != nil {
@@ -32,7 +32,7 @@ func Provide(t *testing.T, callee *wamptest.Client, uri string, answer func(*wam
 	}
 }
 
-// Call calls a procedure of the meta API and gives the first result.
+// Call calls a procedure of the meta API and returns the first positional result, or nil. An error fails the test.
 func Call(t *testing.T, c *wamptest.Client, procedure string, args []any, kwargs map[string]any) any {
 	t.Helper()
 	m, err := c.CallWith(procedure, args, kwargs)
@@ -45,7 +45,7 @@ func Call(t *testing.T, c *wamptest.Client, procedure string, args []any, kwargs
 	return m.Args[0]
 }
 
-// IDs makes what a list of ids looks like.
+// IDs sorts the ids and returns them as a decoded WAMP list, for comparison with a result of the meta API.
 func IDs(ids ...wamp.ID) []any {
 	slices.Sort(ids)
 	list := []any{}
@@ -57,7 +57,7 @@ func IDs(ids ...wamp.ID) []any {
 
 const URI = "com.example.whoami"
 
-// Callee registers uri and answers with its name.
+// Callee joins replica i and registers URI with a handler that returns Name(i).
 func Callee(t testing.TB, dev *router.Dev, i int, invoke string) (*wamptest.Client, wamp.ID) {
 	t.Helper()
 	c := Join(t, dev, i)
@@ -70,7 +70,7 @@ func Callee(t testing.TB, dev *router.Dev, i int, invoke string) (*wamptest.Clie
 
 func Name(i int) string { return fmt.Sprintf("callee-%d", i) }
 
-// Who calls uri and gives the name of the callee that answered.
+// Who calls URI and returns the name of the callee that answered.
 func Who(t testing.TB, caller *wamptest.Client) string {
 	t.Helper()
 	m, err := caller.Call(URI)
@@ -80,7 +80,7 @@ func Who(t testing.TB, caller *wamptest.Client) string {
 	return m.Args[0].(string)
 }
 
-// Listed gives the sessions on the list of uri as a replica sees it.
+// Listed returns the session IDs of the callees of URI that a replica knows.
 func Listed(r *router.Router) []uint64 {
 	var sessions []uint64
 	for _, c := range r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: URI}).Callees {
@@ -96,7 +96,7 @@ var (
 
 const Topic = "com.example.news"
 
-// Inbox collects messages in the goroutine that reads.
+// Inbox buffers the messages that a client's handler receives, so that the test can read them in order.
 type Inbox chan *wamptest.Message
 
 func NewInbox() Inbox { return make(Inbox, 1000) }
@@ -108,8 +108,7 @@ func (b Inbox) Next(t testing.TB) *wamptest.Message {
 	return wamptest.Receive(t, b)
 }
 
-// FreshURI gives a procedure that no callee was on the list of: one that left may be on it for a
-// moment.
+// FreshURI returns a procedure URI that was never registered. A reused URI could still list a callee that has just left.
 func FreshURI() string { return fmt.Sprintf("com.example.fresh%d", freshURIs.Add(1)) }
 
 var freshURIs atomic.Int64
@@ -121,7 +120,8 @@ func Fails(t testing.TB, c *wamptest.Client, answer <-chan *wamptest.Message, wa
 	}
 }
 
-// Answering gives a client that registers procedures which tell its session.
+// Answering joins a replica and returns the client, a function that registers procedures, and an inbox for revocations. The
+// procedures return the client's session ID.
 func Answering(t *testing.T, dev *router.Dev, at int) (c *wamptest.Client, register func(uri string, options map[string]any) error, revoked Inbox) {
 	t.Helper()
 	c, revoked = Join(t, dev, at), NewInbox()
@@ -132,7 +132,7 @@ func Answering(t *testing.T, dev *router.Dev, at int) (c *wamptest.Client, regis
 	}, revoked
 }
 
-// Exchange lets b call a and publish to it.
+// Exchange checks that calls and events from b reach a intact, with empty, small and large payloads.
 func Exchange(t *testing.T, a, b *wamptest.Client, uri string) {
 	t.Helper()
 	events := make(chan *wamptest.Message, 10)

@@ -21,16 +21,16 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// Password is alice's, by whatever method she logs in.
+// Password is the password of the user alice in each authentication method that takes one.
 const Password = "open sesame"
 
-// AliceKey is alice's for cryptosign, malloryKey nobody's.
+// AliceKey is the cryptosign key of the user alice. MalloryKey belongs to no user.
 var (
 	AliceKey   = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, 32))
 	MalloryKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{2}, 32))
 )
 
-// Certificate is one with its key; signed by itself without an authority.
+// Certificate is an X.509 certificate with its private key. It is self-signed if NewCertificate gets no issuer.
 type Certificate struct {
 	DER []byte
 	key *ecdsa.PrivateKey
@@ -88,7 +88,7 @@ func (c *Certificate) Write(t *testing.T, dir, name string) (certFile, keyFile s
 	return filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
 }
 
-// Trust adds the certificate to a file of authorities.
+// Trust appends the certificate to a CA bundle.
 func (c *Certificate) Trust(t *testing.T, caFile string) {
 	t.Helper()
 	authorities, err := os.ReadFile(caFile)

@@ -12,13 +12,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Declaration is a WampProcedure for uri; a line of spec is a field and its value.
+// Declaration returns a WampProcedure for URI. Each element of spec is one line of YAML, such as "invoke: first".
 func Declaration(spec ...string) string {
 	return strings.Replace(ProcedureYAML("single", "Override"), "  invoke: single\n", "  "+strings.Join(spec, "\n  ")+"\n", 1)
 }
 
-// Declared runs a test on one replica and on three that serve a declaration; rewrite replaces it
-// everywhere.
+// Declared runs a test on one replica and on three, which serve realm1 and the documents in content. The test can call rewrite to
+// replace content and wait until all replicas have loaded the change.
 func Declared(t *testing.T, content string, test func(t *testing.T, dev *router.Dev, rewrite func(string))) {
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
@@ -58,7 +58,7 @@ spec:
     - {uri: wamp.session.kill, match: prefix, allow: []}
 `
 
-// Documents makes the replicas of a test serve these.
+// Documents returns an option for Start that makes the replicas serve the YAML documents in content.
 func Documents(t *testing.T, content string) func(*router.DevConfig) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "docs.yaml")
@@ -68,7 +68,7 @@ func Documents(t *testing.T, content string) func(*router.DevConfig) {
 	return func(c *router.DevConfig) { c.Documents = []string{path} }
 }
 
-// RecheckYAML is a realm in which a guest may do everything but what the permissions take away.
+// RecheckYAML returns a realm that allows a guest everything, followed by the given permissions, which can restrict that.
 func RecheckYAML(permissions ...string) string {
 	content := RealmYAML("realm1", Everything)
 	for _, p := range permissions {
@@ -112,7 +112,7 @@ func ProcedureYAML(invoke, enforcement string) string {
 	return strings.NewReplacer("INVOKE", invoke, "ENFORCEMENT", enforcement).Replace(procedureDocument)
 }
 
-// Served is a folder of documents and the replica that serves it.
+// Served is a single replica together with the file of documents that it watches.
 type Served struct {
 	T      *testing.T
 	Path   string
@@ -139,7 +139,7 @@ func (s *Served) Write(content string) {
 	}
 }
 
-// Rewrite writes and waits until the replica has seen it.
+// Rewrite replaces the documents and waits until the replica's state reflects the change.
 func (s *Served) Rewrite(content string) {
 	s.T.Helper()
 	before := s.Router.State().Documents

@@ -20,7 +20,7 @@ type Stream struct {
 	LastID string
 }
 
-// Listen opens a stream, after the event with the id lastID.
+// Listen opens a stream of server-sent events. If lastID is not empty, the stream resumes after that event.
 func (w *Web) Listen(path, lastID string) *Stream {
 	w.T.Helper()
 	ctx, cancel := context.WithCancel(w.T.Context())
@@ -88,7 +88,7 @@ func NewWeb(t *testing.T, r *router.Router, realm string) *Web {
 	return &Web{T: t, Client: client, Base: "http://" + r.Address() + "/" + realm + "/"}
 }
 
-// Reply is the answer to a request.
+// Reply is an HTTP response. Text is its body, and Body is the same decoded as a JSON object.
 type Reply struct {
 	Status int
 	Header http.Header

@@ -21,10 +21,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// childConfig makes the test binary a replica: it names the configuration.
+// childConfig is the environment variable that makes the test binary run as a replica. Its value is the path of the configuration.
 const childConfig = "ROUTER_TEST_CHILD"
 
-// serveAsChild is what a replica that is a process of its own does.
+// serveAsChild runs a replica in this process until SIGTERM.
 func serveAsChild(path string) error {
 	cfg, err := config.LoadRouter(path)
 	if err != nil {
@@ -39,13 +39,13 @@ func serveAsChild(path string) error {
 	return r.Run(ctx)
 }
 
-// Process is a replica that can be killed.
+// Process is a replica that runs as a child process, so that a test can send it signals.
 type Process struct {
-	// Process is the latest run.
+	// Process is the most recently started child process.
 	*routerproc.Process
 	Address string
 	Metrics string
-	Path    string // of the configuration
+	Path    string // the configuration file
 }
 
 // Start runs the test binary as the replica, until the test ends.
@@ -59,7 +59,7 @@ func (r *Process) Start(t testing.TB) {
 	t.Cleanup(func() { _ = run.Kill() })
 }
 
-// Restart stops the replica gently and starts it again.
+// Restart stops the replica with SIGTERM, starts it again, and waits until it is ready and sees the given number of replicas.
 func (r *Process) Restart(t *testing.T, replicas int) {
 	t.Helper()
 	if err := r.Signal(syscall.SIGTERM); err != nil {
@@ -70,8 +70,8 @@ func (r *Process) Restart(t *testing.T, replicas int) {
 	Eventually(t, "the replica ready", func() bool { return ReadyWith(r.Metrics, replicas) })
 }
 
-// Processes starts replicas as processes of their own, with a key, and waits until all are ready. They
-// serve realm1 and the documents.
+// Processes starts n replicas as child processes with a shared cluster key, and waits until all are ready. They serve realm1 and the
+// documents.
 func Processes(t testing.TB, n int, documents ...string) []Process {
 	t.Helper()
 	dir := t.TempDir()
@@ -107,7 +107,7 @@ func FreePorts(t *testing.T, n int) []int {
 	return ports
 }
 
-// Visitor is a client that goes to the next replica when its session ends.
+// Visitor is a client that reconnects to the next replica whenever its session ends.
 type Visitor struct {
 	t        *testing.T
 	ctx      context.Context
@@ -115,12 +115,12 @@ type Visitor struct {
 	next     int
 }
 
-// NewVisitor returns a Visitor that begins with the replica next, and stops when ctx ends.
+// NewVisitor returns a Visitor that first connects to the replica after next, and stops when ctx ends.
 func NewVisitor(t *testing.T, ctx context.Context, replicas []Process, next int) *Visitor {
 	return &Visitor{t, ctx, replicas, next}
 }
 
-// session opens a session somewhere; nil when the test is over.
+// session tries the replicas in turn until one accepts a session. It returns nil when the Visitor's context has ended.
 func (v *Visitor) session() transport.Conn {
 	for ; v.ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		v.next++
@@ -139,7 +139,7 @@ func (v *Visitor) session() transport.Conn {
 	return nil
 }
 
-// read gives the next message; nil when the session is over.
+// read returns the next message, or nil when the session has ended.
 func (v *Visitor) read(conn transport.Conn) *wamp.Message {
 	frame, err := conn.ReadMessage()
 	m := &wamp.Message{}
@@ -153,7 +153,7 @@ func (v *Visitor) read(conn transport.Conn) *wamp.Message {
 	return m
 }
 
-// Serve is a callee.
+// Serve registers URI with the given invocation policy in each session and echoes calls, until the Visitor's context ends.
 func (v *Visitor) Serve(policy string) {
 	for conn := v.session(); conn != nil; conn = v.session() {
 		_ = conn.Send(&wamp.Message{Type: wamp.Register, Request: 1, URI: URI, Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": policy})})
@@ -169,8 +169,8 @@ func (v *Visitor) Serve(policy string) {
 	}
 }
 
-// Call is a caller. A call that crosses the end of its session is made again, whether the router has refused it
-// for that reason or has not read it any more.
+// Call calls URI in a loop, counts the answers in calls, and fails the test on an error. If the router refuses or ignores a call
+// because it is ending the session, Call repeats the call in the next session.
 func (v *Visitor) Call(calls *atomic.Int64) {
 	for conn := v.session(); conn != nil; conn = v.session() {
 		for request := wamp.ID(1); ; request++ {

@@ -1,5 +1,5 @@
-// Package suite starts routers and clients for the conformance tests in the folders beside it.
-// They use a router as clients and administrators do, on one replica and on three.
+// Package suite starts routers and clients for the conformance tests in the sibling packages. Those tests use a router as clients
+// and administrators do, on one replica and on three.
 package suite
 
 import (
@@ -23,7 +23,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Main runs the tests of a topic, and fails on leaked goroutines and on waits in the event loop.
+// Main is the TestMain of each conformance package. It fails if a goroutine leaks or if code blocks the event loop.
 func Main(m *testing.M) {
 	if path := os.Getenv(childConfig); path != "" {
 		if err := serveAsChild(path); err != nil {
@@ -33,13 +33,11 @@ func Main(m *testing.M) {
 		return
 	}
 	testrun.Parallel(6)
-	// memberlist does not wait for a probe under way when it shuts down; it ends by itself
-	// within the timeout of a connection.
+	// memberlist does not wait for a running probe when it shuts down. The probe ends within the connection timeout.
 	goleak.VerifyTestMain(looptest.Main{M: m}, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
-// Patience is how long a test waits for what has to happen. No outcome depends on it, so it is long enough for a
-// machine that is busy.
+// Patience is how long a test waits for an expected event. No outcome depends on the value, so it is long enough for a busy machine.
 const Patience = time.Minute
 
 func Logger() *slog.Logger {
@@ -49,7 +47,7 @@ func Logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// Start starts replicas and waits until they have met.
+// Start starts replicas in this process and waits until they form a ready cluster. They stop at the end of the test.
 func Start(t testing.TB, replicas int, change ...func(*router.DevConfig)) *router.Dev {
 	t.Helper()
 	cfg := router.DevConfig{Replicas: replicas, Listen: "127.0.0.1:0", Version: "test", Logger: Logger()}
@@ -93,7 +91,7 @@ func RawSocket(r *router.Router) string { return "tcp://" + r.Address() }
 
 func WebSocket(r *router.Router) string { return "ws://" + r.Address() + "/ws" }
 
-// Join gives a client on replica i modulo the number of replicas.
+// Join returns an anonymous session of realm1 on replica i modulo the number of replicas.
 func Join(t testing.TB, dev *router.Dev, i int) *wamptest.Client {
 	t.Helper()
 	if c, ok := virtualClusters.Load(dev); ok {
@@ -107,7 +105,7 @@ func Dial(t testing.TB, r *router.Router, f wamp.Format) transport.Conn {
 	return wamptest.Dial(t, RawSocket(r), f)
 }
 
-// Eventually waits for a condition that other goroutines bring about.
+// Eventually polls condition until it is true, and fails the test after Patience.
 func Eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	for began := time.Now(); !condition(); {
@@ -119,7 +117,7 @@ func Eventually(t testing.TB, what string, condition func() bool) {
 	}
 }
 
-// LateReplica starts one more replica, which joins the others.
+// LateReplica starts one more replica, which joins the running cluster dev.
 func LateReplica(t *testing.T, dev *router.Dev, name string, log *slog.Logger, change func(*v1alpha1.RouterConfiguration)) *router.Router {
 	t.Helper()
 	var join []string
@@ -141,7 +139,7 @@ func LateReplica(t *testing.T, dev *router.Dev, name string, log *slog.Logger, c
 	return r
 }
 
-// Limited starts one replica with limits from its configuration.
+// Limited starts one replica with the given limits.
 func Limited(t *testing.T, limits v1alpha1.RouterLimits) *router.Dev {
 	t.Helper()
 	return Start(t, 1, func(c *router.DevConfig) {

@@ -8,11 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// virtualClusters has the *routertest.Cluster behind each *router.Dev in virtual time, for join.
+// virtualClusters maps each *router.Dev that runs in virtual time to its *routertest.Cluster, so that Join can connect to it.
 var virtualClusters sync.Map
 
-// DeclaredVirtually is declared in virtual time, for tests that a slow machine would fail. Only join
-// reaches these routers.
+// DeclaredVirtually is like Declared but runs in virtual time, for tests that would fail on a slow machine. The routers have no real
+// sockets, so clients must connect with Join.
 func DeclaredVirtually(t *testing.T, content string, test func(t *testing.T, dev *router.Dev, rewrite func(string))) {
 	realm := RealmYAML("realm1", Everything)
 	routertest.Everywhere(t, routertest.Config{Documents: realm + content}, func(t *testing.T, c *routertest.Cluster) {
@@ -26,7 +26,8 @@ func DeclaredVirtually(t *testing.T, content string, test func(t *testing.T, dev
 	})
 }
 
-// ApartVirtually is apart in virtual time.
+// ApartVirtually runs a test in virtual time, on one replica and on three. It passes replica 0 for the caller and each replica in
+// turn for the callee.
 func ApartVirtually(t *testing.T, test func(t *testing.T, dev *router.Dev, callee, caller int)) {
 	DeclaredVirtually(t, "", func(t *testing.T, dev *router.Dev, _ func(string)) {
 		for callee := range dev.Routers {

@@ -11,12 +11,12 @@ import (
 
 func RawHead(n int) string { return string([]byte{0, byte(n >> 16), byte(n >> 8), byte(n)}) }
 
-// RawFrame is a message of RawSocket.
+// RawFrame returns the message with its RawSocket length prefix.
 func RawFrame(message string) string {
 	return string(binary.BigEndian.AppendUint32(nil, uint32(len(message)))) + message
 }
 
-// Hello is HELLO of the caller, in MessagePack, after the handshake of RawSocket.
+// Hello holds the bytes of a RawSocket handshake for MessagePack, followed by the HELLO of a caller for realm1.
 var Hello = "\x7f\xf2\x00\x00" + RawFrame("\x93\x01\xa6realm1\x81\xa5roles\x81\xa6caller\x80")
 
 const UpgradeToJSON = "GET /ws HTTP/1.1\r\nHost: router\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n" +

@@ -1,4 +1,4 @@
-# A tag vX.Y.Z makes a release of what `make release` makes of its commit. docs/publishing.md has the one-time steps.
+# A tag vX.Y.Z makes a release of what `make release` makes of its commit. hack/release/README.md has the one-time steps.
 name: release
 on:
   push:

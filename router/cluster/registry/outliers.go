@@ -32,6 +32,9 @@ func (which ejectionFilter) include(e *Entry) bool {
 // At least one callee must still get calls. Ejections for outlierDetection.errors are all ignored once more than half of the
 // callees are ejected. One caller's bad arguments can cause these errors at every callee, so merely capping the ejections at
 // half would let that caller halve the pool.
+//
+// With spec.traffic, all callees are counted when a call's group is chosen, so an ejected canary loses its share. When a
+// callee is chosen within the group, only that group is counted.
 func (d *Declaration) effectiveEjections(s *calleeSummary, callees int) ejectionFilter {
 	switch {
 	case d == nil || d.Outliers == nil || s.ejected == 0:

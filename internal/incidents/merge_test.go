@@ -153,7 +153,7 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// Among any three changes of a service, the summary of a failure has words for a failure.
+// For any three changes of a service, the summary of an incident that counts as a failure describes the failure.
 func TestSummaryNamesWhatMadeTheFailure(t *testing.T) {
 	leaves := func(ending ExitKind) func(float64, string) []Change {
 		return func(seconds float64, name string) []Change {

@@ -26,7 +26,8 @@ func TestSeriesEndAndRoutersAreForgotten(t *testing.T) {
 	})
 }
 
-// With a long linkTimeout, the link to a lost process can outlast the start of its successor.
+// The end of a link to an earlier process of a peer is not counted as a loss. With a long linkTimeout, that link can outlast the start
+// of the successor.
 func TestEndOfAnEarlierProcessIsIgnored(t *testing.T) {
 	var tracker Tracker
 	tracker.RecordLinkUp("a", "a.1")

@@ -2,7 +2,7 @@ package majority
 
 import "testing"
 
-// isMajority is the rule in the words of the comment of Side.
+// isMajority is a direct implementation of the rule in the comment of Side.
 func isMajority(own int64, voters []Voter) bool {
 	largest := own
 	for _, v := range voters {

@@ -25,8 +25,8 @@ import (
 
 const repository = "../.."
 
-// apiServer validates the objects of one kind with the API server's own code, in the order in which that creates an
-// object. It is many times faster than a request.
+// apiServer validates the objects of one kind with the API server's own code, in the order that the server uses on creation. It is
+// many times faster than a request.
 type apiServer struct {
 	structural *schema.Structural
 	openAPI    validation.SchemaValidator

@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// plainNo stands for the word no without quotes, which JSON cannot express. It is a boolean for kubectl.
+// plainNo is a placeholder for the unquoted YAML word no, which JSON cannot express. kubectl reads that word as a boolean.
 const plainNo = "plain no"
 
 // wrongTypes are tried in every field.
@@ -40,7 +40,7 @@ func isRestricted(f schematest.Field) bool {
 		s.MaxLength != nil || s.Pattern != nil || s.Minimum != nil || s.Maximum != nil
 }
 
-// wrongValues returns what is tried in a field. Most of it is wrong there.
+// wrongValues returns the values to try in a field. Most of them are invalid there.
 func wrongValues(f schematest.Field) []any {
 	s := f.Schema()
 	values := slices.Concat(wrongTypes, s.Enum)
@@ -74,8 +74,8 @@ func wrongValues(f schematest.Field) []any {
 	return values
 }
 
-// compare checks that wamp-router check refuses a file if the API server does. Of the files that a router serves, it
-// may refuse no others. It reports whether the file is served with a warning.
+// compare checks that wamp-router check and the API server refuse the same files, among those that a router can load. It reports
+// whether the router serves the file with a warning.
 func compare(t *testing.T, server *apiServer, what string, file []byte) bool {
 	t.Helper()
 	docs, err := config.ParseDocuments("file.yaml", file)
@@ -139,7 +139,7 @@ func smallExample(t *testing.T, server *apiServer, examples []schematest.Documen
 	if server.create(t.Context(), small.JSON()) == nil {
 		return small
 	}
-	// A rule needs another part of the spec, as that about the role of a principal does.
+	// A validation rule needs another part of the spec. For example, the role of a principal must be defined.
 	spec := whole["spec"].(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(spec)) {
 		larger := schematest.Clone(small)
@@ -151,8 +151,8 @@ func smallExample(t *testing.T, server *apiServer, examples []schematest.Documen
 	return whole
 }
 
-// compareTestData covers the rules that concern several fields. controllers/envtest sends the same documents to a real
-// API server, so this also shows that apiServer judges as that one does.
+// compareTestData covers the rules that concern several fields. controllers/envtest sends the same documents to a real API server, so
+// this also shows that apiServer agrees with the real one.
 func compareTestData(t *testing.T, server *apiServer, kind string) {
 	for name, valid := range map[string]bool{"accepted.yaml": true, "refused.yaml": false} {
 		content, err := os.ReadFile(filepath.Join(repository, "api", "v1alpha1", "testdata", name))

@@ -10,8 +10,8 @@ import (
 func TestConcentrations(t *testing.T) {
 	for name, c := range map[string]struct {
 		members   string
-		sessions  map[string]int // of the routers that responded
-		instances string         // a router for each
+		sessions  map[string]int // session count of each router that responded
+		instances string         // one letter for each instance, which names its router
 		want      []string
 	}{
 		"all at one router":                      {"abc", map[string]int{"a": 6, "b": 0, "c": 0}, "aa", []string{"All clients depend on a", "Service orders in shop: all instances depend on a"}},

@@ -16,7 +16,7 @@ import (
 )
 
 // Registrations beyond the state machine's limit block the goroutines that submit them. All are granted, and both replicas have the
-// same lists, also after the sessions have closed.
+// same lists, also while the sessions close one by one.
 func TestRegistrationsWaitForRoom(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

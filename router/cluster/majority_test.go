@@ -12,7 +12,7 @@ import (
 )
 
 // In Majority mode, an isolated replica refuses registrations, stops its rotations and becomes unready. It still serves the calls that
-// need no other replica, and recovers when the others return.
+// need no other replica, and recovers when it has a majority again.
 func TestMinorityRefuses(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 3)
@@ -55,7 +55,7 @@ func TestMinorityRefuses(t *testing.T) {
 	}
 }
 
-// unless returns nil if is is true, and otherwise an error that names the expectation.
+// unless returns an error that names the expectation if the condition is false, and nil if it is true.
 func unless(is bool, expected string) error {
 	if is {
 		return nil

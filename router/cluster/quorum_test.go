@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// withSize plays a cluster of a configured size in Majority mode.
+// withSize runs a scenario on a cluster of the given size in Majority mode.
 func withSize(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newBubbleKube(t, 1, registry.FlawNone)
@@ -27,7 +27,7 @@ func withSize(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
 	})
 }
 
-// withUncounted plays such a cluster, to which one more replica has been added.
+// withUncounted is like withSize, but adds one more replica that the configured size does not count.
 func withUncounted(t *testing.T, size int, play func(t *testing.T, k *bubbleKube)) {
 	withSize(t, size, func(t *testing.T, k *bubbleKube) {
 		k.create(size)
@@ -49,7 +49,8 @@ func keepsMandate(t *testing.T, pod *bubblePod, d time.Duration) {
 	}
 }
 
-// Each half has more than half of the configured size. Only the one whose replicas are all counted may decide.
+// A replica beyond the configured size creates no second majority. Each side of the split has more than half of that size, but only
+// the side whose replicas are all counted may decide.
 func TestUncountedReplicaMakesNoSecondMajority(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -88,8 +89,8 @@ func TestUncountedReplicaMayVanish(t *testing.T) {
 	}
 }
 
-// The cluster grows from three to five while demo-2 is lost. Then demo-2 returns with the size three, and reaches only
-// demo-0. These two must not decide beside the three others.
+// A replica with an outdated cluster size creates no second majority. The cluster grows from three to five while demo-2 is lost. Then
+// demo-2 returns with the size three, and reaches only demo-0. These two must not decide beside the three others.
 func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 	t.Parallel()
 	withSize(t, 3, func(t *testing.T, k *bubbleKube) {
@@ -134,7 +135,7 @@ func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 	})
 }
 
-// A replica that has missed the shrinking of the cluster takes the majority from no other.
+// A replica that has missed a scale-down, and still has the larger size, does not cost the other replicas their majority.
 func TestLargerSizeOfAMinorityIsIgnored(t *testing.T) {
 	t.Parallel()
 	withSize(t, 3, func(t *testing.T, k *bubbleKube) {

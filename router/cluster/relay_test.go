@@ -24,11 +24,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// walls are between nodes whose links cannot cross; gossip goes on.
+// walls is a test firewall that blocks link connections between nodes. Gossip is not affected.
 type walls struct {
 	mu     sync.Mutex
-	of     map[string]string  // link addresses: the node there, once it has started
-	shut   map[[2]string]bool // from, to
+	of     map[string]string  // node name by link address, once the node has started
+	shut   map[[2]string]bool // blocked pairs of dialing and dialed node
 	dialed []dialedConn
 }
 
@@ -59,7 +59,7 @@ func (f wallFabric) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	f.w.mu.Lock()
 	f.w.dialed = append(f.w.dialed, dialedConn{f.name, addr, conn})
 	f.w.mu.Unlock()
-	if f.w.between(f.name, addr) { // built in the meantime
+	if f.w.between(f.name, addr) { // the wall was built during the dial
 		_ = conn.Close()
 		return nil, errWall
 	}
@@ -131,7 +131,7 @@ func startWalled(t *testing.T, n int, keys ...[]byte) ([]*Node, *walls) {
 	return nodes, w
 }
 
-// via gives the relay between two nodes, "" for none, as the side that dialed knows it.
+// via returns the replica that relays between two nodes, as seen by the dialing side. It returns "" for a direct link.
 func via(from, to *Node) (replica string, linked bool) {
 	l := from.links.LinkTo(to.self.ID)
 	if l == nil {
@@ -143,7 +143,7 @@ func via(from, to *Node) (replica string, linked bool) {
 	return l.RelayedBy, true
 }
 
-// asOne checks that registrations on all nodes are confirmed fast, and called in turn from all.
+// asOne checks that registrations on all nodes are confirmed quickly, and that calls from all nodes follow one rotation.
 func asOne(t *testing.T, uri string, nodes ...*Node) {
 	t.Helper()
 	for i, n := range nodes {
@@ -170,9 +170,8 @@ func inTurn(t *testing.T, uri string, nodes []*Node) error {
 	return nil
 }
 
-// asOneAtLast is asOne where time is real: a machine that is so busy that heartbeats are late makes
-// replicas avoid each other for a moment, rightly, and so gets a second and a third try. In virtual
-// time there is no such excuse.
+// asOneAtLast is the variant of asOne for tests in real time. It tries up to three times, because late heartbeats on a busy machine
+// correctly make replicas avoid each other for a moment. Tests in virtual time need no retry.
 func asOneAtLast(t *testing.T, uri string, nodes ...*Node) {
 	t.Helper()
 	var err error
@@ -191,9 +190,8 @@ func asOneAtLast(t *testing.T, uri string, nodes ...*Node) {
 	t.Fatal(err)
 }
 
-// Two replicas that cannot reach each other are one cluster with those that both reach: their
-// link goes through one of them, through another when that one is lost, and by the direct
-// way when that is mended, which loses no call.
+// Two replicas that cannot reach each other stay in the cluster through a relay. The link moves to another relay when the first one is
+// lost. It becomes direct again when the network recovers, and that move loses no call.
 func TestRelay(t *testing.T) {
 	t.Parallel()
 	for name, keys := range map[string][][]byte{"clear": nil, "encrypted": {[]byte("0123456789abcdef")}} {
@@ -262,7 +260,7 @@ func TestRelay(t *testing.T) {
 	}
 }
 
-// relayOf waits until a link stands that is relayed, by another than the one that is lost.
+// relayOf waits until the link between two nodes is relayed by a replica other than lost, and returns that replica.
 func relayOf(t *testing.T, from, to *Node, lost string) (replica string) {
 	t.Helper()
 	start := time.Now()
@@ -278,8 +276,8 @@ func relayOf(t *testing.T, from, to *Node, lost string) (replica string) {
 	return replica
 }
 
-// A way that swallows everything in one direction, and says nothing, is found and gone round in two
-// seconds, whichever direction it is; and the link moves back when it works again.
+// A path that silently drops all packets in either direction is detected and replaced by a relay within two seconds. The link becomes
+// direct again when the path works.
 func TestRelayRoundOneWayCut(t *testing.T) {
 	t.Parallel()
 	for name, way := range map[string][2]int{"to the one that dials": {2, 1}, "from the one that dials": {1, 2}} {

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// alone starts a node without others; in a bubble, on its clock.
+// alone starts a standalone node. In a synctest bubble, the node uses the bubble's clock.
 func alone(t *testing.T) *Node {
 	t.Helper()
 	n, err := Start(Config{Cluster: "test", Replica: "alone", Logger: testLogger(), Host: silentHost{}})
@@ -21,12 +21,12 @@ func alone(t *testing.T) *Node {
 	return n
 }
 
-// A call that was lost waits for the next callee, and not for ever; then its caller is told that it
-// may have been executed.
+// A lost call waits a limited time for the next callee. If none registers, the call fails with wamp.error.canceled, because it may
+// have been executed.
 func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		comes time.Duration // the next callee; 0: none does
+		comes time.Duration // when the next callee registers; 0 for never
 		want  string
 		after time.Duration
 	}{

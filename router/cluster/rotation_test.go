@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// In Majority mode a replica that is cut off refuses the rotation of the cluster at once, and serves
-// what needs no owner: other policies, and a rotation of its own. What was lost there counts as lost.
+// In Majority mode, an isolated replica at once refuses calls that need the cluster-wide rotation. It still serves the calls that need
+// no owner: other policies, and local rotations. A call that was already lost is still reported as lost.
 func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -59,8 +59,8 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 	})
 }
 
-// A call waits for callees that are on the list and cannot be reached, for the hold or as long as
-// without one, and does not hold up its caller.
+// If all listed callees are unreachable, a call waits for its hold or for calls.RouteWait, whichever is longer. The wait does not
+// block the caller.
 func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The timeout of a call is that of the procedure that it goes to: patterns have theirs, and nobody is
-// bound by the declaration of a pattern that does not get the call.
+// A call gets the declared timeout of the procedure or pattern that receives it. The declaration of another matching pattern does not
+// apply.
 func TestTimeoutIsThatOfTheProcedureThatGetsTheCall(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

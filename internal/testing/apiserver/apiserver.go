@@ -3,7 +3,8 @@ package apiserver
 
 import "sigs.k8s.io/controller-runtime/pkg/envtest"
 
-// UseLoopback lets an API server start on a machine without a default route, from which it would take its address.
+// UseLoopback makes an API server advertise the loopback address. By default the server takes its address from the default route, and
+// fails to start on a machine without one.
 func UseLoopback(environment *envtest.Environment) {
 	flags := environment.ControlPlane.GetAPIServer().Configure()
 	flags.Set("advertise-address", "127.0.0.1")

@@ -7,10 +7,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// credits are the numbers of failed calls that have not excused anybody yet, ascending.
+// credits holds, in ascending order, the numbers of the failed calls that have not yet excused a skipped callee.
 type credits struct{ calls []int64 }
 
-// maxCredits bounds them: who was passed over more failed calls ago than that is not excused.
+// maxCredits bounds the number of credits. When it is reached, the older half is dropped, and excuses no skipped callee.
 const maxCredits = 1 << 16
 
 func (c *credits) add(call int64) {
@@ -20,8 +20,8 @@ func (c *credits) add(call int64) {
 	c.calls = append(c.calls, call)
 }
 
-// use takes the earliest failed call between two others. When those who ask are asked about in the
-// order of to, this excuses as many as can be excused.
+// use consumes the earliest failed call between the calls from and to, and reports whether there was one. If it is called in ascending
+// order of to, this greedy choice excuses the largest possible number of skips.
 func (c *credits) use(from, to int64) bool {
 	i, _ := slices.BinarySearch(c.calls, from+1)
 	if i == len(c.calls) || c.calls[i] >= to {
@@ -31,8 +31,8 @@ func (c *credits) use(from, to int64) bool {
 	return true
 }
 
-// byEnd sorts operations as an online judge gets them: in the order in which they ended, the end of
-// a registration that nobody confirmed when it began, and times of trouble before all else.
+// byEnd sorts operations by their end, the order in which a judge gets them during a run. An unanswered Unregister is sorted by its
+// start, and all Trouble operations come first.
 func byEnd(ops []history.Op) []history.Op {
 	at := func(op *history.Op) int64 {
 		switch {

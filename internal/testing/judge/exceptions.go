@@ -1,7 +1,7 @@
 package judge
 
-// Exceptions is what a test knows about its faults and its clients. Each field stands for an exception in
-// docs/guarantees.md, and reports whether that may apply. A field that is nil never applies.
+// Exceptions describes a test's faults and clients to the judge. Each field corresponds to an exception in docs/guarantees.md, and
+// reports whether that exception may apply. A nil field never applies.
 type Exceptions struct {
 	// Unreachable: the router of the caller may not have reached a callee, or known of it, at some time in a span.
 	Unreachable func(c *Call, r *Registration, during Span) bool

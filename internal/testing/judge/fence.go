@@ -28,10 +28,10 @@ func (w *Work) String() string {
 	return fmt.Sprintf("%s of %v in term %d from %v", kind, w.Callee, w.Term, w.Life.From)
 }
 
-// Fence checks P8 for each procedure, as a database sees it that refuses the writes of earlier terms. It knows
-// nothing of services, so no edit of a declaration hides a violation from it.
+// Fence checks P8 for each procedure, from the view of a database that refuses writes of earlier terms. It knows nothing of services,
+// so no edit of a declaration can hide a violation.
 //
-// Each field but Report stands for an exception in docs/guarantees.md, and never applies if it is zero.
+// Each field other than Report corresponds to an exception in docs/guarantees.md, and never applies if it is zero.
 type Fence struct {
 	Report func(Violation)
 
@@ -46,7 +46,7 @@ type Fence struct {
 	// LeaseLost: all routers that knew the lease of a job were lost.
 	LeaseLost func(job *Work) bool
 
-	// open has the work of each procedure that had not ended when the last one began.
+	// open holds, for each procedure, the work that had not ended when the latest work began.
 	open map[string][]*Work
 	// latest has the first work in the largest term of each procedure.
 	latest map[string]*Work

@@ -10,7 +10,7 @@ type Judge struct {
 	Exceptions
 	// Report receives each broken rule.
 	Report func(Violation)
-	// Slack is how long something may take that waits only for the network. The rules about promptness need it.
+	// Slack is the time allowed for a step that waits only for the network. The promptness rules use it.
 	Slack time.Duration
 	// Transit is how far the time at which a client sees an event may be from the time at which routers act on it.
 	Transit time.Duration

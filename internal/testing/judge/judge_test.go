@@ -78,7 +78,7 @@ func swapped(s *scene) {
 	s.serve(first, r)
 }
 
-// brokenHistories each break one rule. excuse, if there is one, sets the exception that makes the history right.
+// brokenHistories each break one rule. excuse, if it is not nil, sets the exception that makes the history valid.
 var brokenHistories = []struct {
 	name   string
 	want   string

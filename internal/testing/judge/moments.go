@@ -7,14 +7,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// moment is the begin or the end of an operation.
+// moment is the start or the end of an operation.
 type moment struct {
 	at     int64
 	begins bool
 	op     *history.Op
 }
 
-// moments are the begins and ends of operations in the order of time. What was not answered has no end.
+// moments returns the starts and ends of operations in chronological order. An unanswered operation has no end.
 func moments(ops []history.Op) []moment {
 	var all []moment
 	for i := range ops {

@@ -159,7 +159,7 @@ type Invocation struct {
 	previousOfKey *Invocation
 }
 
-// End records that the callee has stopped working on the invocation. It reports false if it had before.
+// End records that the callee has stopped working on the invocation. It returns false if the invocation had already ended.
 func (inv *Invocation) End(now time.Duration, answer string) bool {
 	if inv.Life.To != Forever {
 		return false

@@ -8,53 +8,48 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// Rotation judges P2 for one roundrobin procedure that one caller calls, one call at a time: a call
-// goes to the callee that registered next after the one that answered the call before.
+// Rotation checks P2 for one roundrobin procedure with one caller that makes one call at a time: each call goes to the callee that
+// registered next after the callee of the previous call.
 //
-// It is told what happened, one operation after the other, in the order in which they ended, with Add; it keeps
-// some numbers for each callee that is there and none for those that left, and a call costs the
-// same however many there are while the list is stable. Faults tells what came of it.
+// Pass the operations to Add in the order in which they ended, and read the result with Faults. Rotation keeps a few numbers for each
+// registered callee, and none for callees that have left. While the list is stable, the cost of a call does not depend on the number
+// of callees.
 //
-// What counts as a fault. A callee is *certainly there* for a call when REGISTERED was read before
-// the call was sent, and the end of the registration began after the answer was read. Such a callee was
-//   - passed over, when another callee had two turns and it had none between them, or when it is known
-//     to have registered after the callee of one call and before that of the next (one REGISTERED was
-//     read before the other REGISTER was sent);
-//   - repeated, when it was called twice in a row although another one was certainly there. That other
-//     one was passed over, so this is counted with those as well.
+// A callee is "certainly there" for a call if its REGISTERED was read before the call was sent, and the end of its registration began
+// after the answer was read. Such a callee is passed over if another callee has two turns and it has none between them. It is also
+// passed over if it is known to have registered after the callee of one call and before that of the next (one REGISTERED was read
+// before the other REGISTER was sent). A call is repeated if it goes to the callee of the previous call although another callee is
+// certainly there. That other callee also counts as passed over.
 //
-// What does not count. A call that ended in an error, or was not answered, may or may not have used
-// the turn of one callee: each such call excuses one callee that was passed over since that callee had
-// its last turn. A callee whose replica was in trouble (history.Trouble) at some time between the two
-// turns may be passed over. When its session was lost, its client tells so by an Unregister that
-// starts when it last knew that the registration was there; what was passed over before that counts.
+// Some skips are excused. A failed or unanswered call may have used a turn, so each such call excuses one skip of a callee whose last
+// turn was before that call. A callee may also be skipped if its replica had a fault (history.Trouble) between the two turns. If a
+// session is lost, its client reports an Unregister that starts at the last moment at which the registration was known to exist. Skips
+// before that moment count.
 //
-// A fault is not counted before the callee that was passed over has shown that it was there, by
-// answering another call, or by an Unregister that began later, or when Finish is called: until then it
-// might turn out that its session had ended.
+// A skip counts as a fault only when the callee proves to have been registered: it answers another call, its Unregister starts later,
+// or Finish is called. Until then, its session might turn out to have ended.
 //
-// The zero value is ready for use. It is for one goroutine.
+// The zero value is ready for use. Rotation is not safe for concurrent use.
 type Rotation struct {
 	callees map[int64]*callee
 	order   list.List // of *callee that are certainly there, by mark, latest first
 	arrived *callee   // REGISTERED was read after the last call ended; linked by next
 	trouble map[string][]span
-	changes int     // of the list of callees
-	calls   int64   // how many ended
-	last    *callee // that answered the last call; nil when that call failed
+	changes int     // number of changes of the callee list
+	calls   int64   // number of ended calls
+	last    *callee // the callee of the last call; nil if that call failed
 	errors  credits
-	// suspected is judged in the order of calls, so that failed calls excuse as many as they can.
+	// suspected is judged in the order of calls, so that failed calls excuse as many skips as possible.
 	suspected []*suspicion
 	repeated  int64 // the last call that was suspected to go to the callee of the call before
 	faults    Faults
 }
 
-// Faults is what was found.
+// Faults is the result of a Rotation check.
 type Faults struct {
 	// Calls is how many calls ended, Answered how many of them with a result.
 	Calls, Answered int64
-	// PassedOver is how often a callee was passed over, Repeated how many calls that passed over
-	// callees went to the callee of the call before.
+	// PassedOver counts the skips of callees. Repeated counts the calls with a skip that went to the callee of the previous call.
 	PassedOver, Repeated int64
 	// Excused is how often a callee was passed over because a call had failed or its replica was
 	// in trouble.
@@ -65,8 +60,8 @@ type Faults struct {
 
 // Fault is a callee that was passed over.
 type Fault struct {
-	Callee int64 // that was passed over
-	For    int64 // that answered instead
+	Callee int64 // the callee that was passed over
+	For    int64 // the callee that answered instead
 	Call   int64 // number of the call, from 1
 	At     int64 // when its answer was read
 }
@@ -79,8 +74,8 @@ func (f Fault) String() string {
 // maxFirst is how many faults are kept in full.
 const maxFirst = 20
 
-// maxSuspected is how many faults wait for proof that the callee was there. One that is lost is
-// suspected to be passed over once a round for as long as nobody says that it is gone.
+// maxSuspected bounds the skips that wait for proof that the callee was registered. A lost callee adds one in each round until its
+// Unregister is reported.
 const maxSuspected = 1 << 16
 
 type span struct{ start, end int64 }
@@ -89,25 +84,25 @@ type span struct{ start, end int64 }
 type callee struct {
 	id         int64
 	replica    string
-	start, end int64 // of the Register; 0, history.Never when that has not been told yet
+	start, end int64 // times of the Register; 0 and history.Never until it is added
 	certain    int64 // number of the first call for which it was certainly there; 0: none yet
 	turn       int64 // number of the last call that it answered; 0: none
 	turnStart  int64 // when that call began
-	// mark is the number of the last call after which nothing is owed to it: its last turn, the
-	// call before the first for which it was certainly there, or the last for which it was excused.
+	// mark is the number of the last call up to which the callee is owed no turn: its last turn, the call before the first for which
+	// it was certainly there, or the last call for which its skip was excused.
 	mark      int64
 	place     *list.Element
 	next      *callee // in Rotation.arrived
-	follower  *callee // that was called next after it without fault, as long as changes is agreed
+	follower  *callee // the callee that correctly followed this one; valid while agreed equals Rotation.changes
 	agreed    int
 	suspected []*suspicion
 }
 
-// suspicion is a fault if the callee was there.
+// suspicion is a skip, which counts as a fault if the callee turns out to have been registered.
 type suspicion struct {
 	Fault
 	callee      *callee
-	repeated    bool  // the first of its call, which went to the callee of the call before
+	repeated    bool  // the first skip of a call that went to the callee of the previous call
 	owedSince   int64 // mark of the callee
 	windowStart int64
 	verdict     verdict
@@ -226,8 +221,8 @@ func (r *Rotation) call(op history.Op) {
 	r.last = c
 }
 
-// arrive makes callees part of the order whose REGISTERED was read before call n was sent. Those
-// for which it was read during the call are there from the next one.
+// arrive adds to r.order the callees whose REGISTERED was read before call n was sent. If it was read during the call, the callee is
+// added for the next call.
 func (r *Rotation) arrive(n, start int64) {
 	var later *callee
 	for c := r.arrived; c != nil; {
@@ -247,7 +242,7 @@ func (r *Rotation) arrive(n, start int64) {
 	r.arrived = later
 }
 
-// mark says that nothing is owed to a callee up to call n.
+// mark records that a callee is owed no turn up to call n.
 func (r *Rotation) mark(c *callee, n int64) {
 	c.mark = n
 	if c.place != nil {
@@ -283,7 +278,8 @@ func (r *Rotation) suspect(c, by *callee, windowStart, n int64, op history.Op) {
 	r.mark(c, n)
 }
 
-// inOrder looks for callees that registered between two that were called one after the other.
+// inOrder suspects a skip of each callee that registered between a and b, which answered consecutive calls. It reports whether there
+// was none.
 func (r *Rotation) inOrder(a, b *callee, n int64, op history.Op) bool {
 	fine := true
 	for _, c := range r.callees {
@@ -295,10 +291,10 @@ func (r *Rotation) inOrder(a, b *callee, n int64, op history.Op) bool {
 	return fine
 }
 
-// before says that a is known to have registered before b.
+// before reports whether a is known to have registered before b.
 func before(a, b *callee) bool { return a.end <= b.start }
 
-// between says that c is known to come after a and before b on the ring.
+// between reports whether c is known to come after a and before b on the ring.
 func between(a, c, b *callee) bool {
 	switch {
 	case a == b:
@@ -310,8 +306,8 @@ func between(a, c, b *callee) bool {
 	}
 }
 
-// prove says that a callee was there until some time, so that what it is suspected to have missed
-// before is a fault, unless it is excused.
+// prove records that a callee was registered until a time. Its suspected skips before that time become faults, unless they are
+// excused.
 func (r *Rotation) prove(c *callee, until int64) {
 	if len(c.suspected) == 0 {
 		return
@@ -328,7 +324,7 @@ func (r *Rotation) prove(c *callee, until int64) {
 	r.judge()
 }
 
-// judge judges the suspicions that are not open any more, in the order of calls.
+// judge counts the decided suspicions as faults or as excused, in the order of calls.
 func (r *Rotation) judge() {
 	for len(r.suspected) > 0 && r.suspected[0].verdict != open {
 		s := r.suspected[0]
@@ -359,7 +355,7 @@ func (r *Rotation) inTrouble(c *callee, from, to int64) bool {
 	return false
 }
 
-// Finish says that all callees that have not left were there until the end.
+// Finish records that all callees without an Unregister were registered until the end.
 func (r *Rotation) Finish() {
 	for _, c := range r.callees {
 		if c.certain != 0 {
@@ -368,7 +364,7 @@ func (r *Rotation) Finish() {
 	}
 }
 
-// Faults is what was found so far.
+// Faults returns the result so far.
 func (r *Rotation) Faults() Faults { return r.faults }
 
 // RotationOf judges a history that was saved.

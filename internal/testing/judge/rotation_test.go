@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// tape writes histories by hand: one operation after the other, each taking one unit of time.
+// tape builds a history of sequential operations, each of which takes one unit of time.
 type tape struct {
 	now int64
 	ops []history.Op
@@ -34,7 +34,7 @@ func (t *tape) ends(ids ...int64) {
 	}
 }
 
-// calls are calls that were answered by registrations; 0 is one that ended in an error.
+// calls adds one call for each id, answered by that registration. The id 0 adds a failed call.
 func (t *tape) calls(ids ...int64) {
 	for _, id := range ids {
 		op := history.Op{Kind: history.Call, Callee: id}
@@ -96,7 +96,7 @@ func TestRotationFinds(t *testing.T) {
 			h.registers(1, 2)
 			h.calls(1, 2)
 			h.registers(3)
-			h.calls(1, 3, 2, 1) // each of them passes one over
+			h.calls(1, 3, 2, 1) // each of these calls skips one callee
 		}},
 		{name: "a rotation that starts anew when the list changes", passed: 3, play: func(h *tape) {
 			h.registers(1, 2, 3)
@@ -186,7 +186,7 @@ func TestFaultSaysWhatHappened(t *testing.T) {
 	}
 }
 
-// rotation is a dealer that is right, unless it is told to err.
+// rotation is a correct round-robin dealer. A test makes it skip a callee by discarding a turn.
 type rotation struct {
 	callees []int64
 	next    int
@@ -209,8 +209,7 @@ func (r *rotation) leave(i int) int64 {
 	return id
 }
 
-// A dealer that is right is never found to err, and one that errs once is found out, whatever else
-// happens.
+// In random runs, the judge reports no fault for a correct dealer, and exactly one for a dealer that skips one callee.
 func TestRotationOfRandomRuns(t *testing.T) {
 	for seed := range uint64(400) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -237,7 +236,7 @@ func TestRotationOfRandomRuns(t *testing.T) {
 				h.calls(0)
 			default:
 				if i >= wrongAt && wrongAt > 0 && errs == 0 {
-					r.turn() // nobody is called
+					r.turn() // skip one callee
 					errs++
 				}
 				h.calls(r.turn())
@@ -254,7 +253,7 @@ func TestRotationOfRandomRuns(t *testing.T) {
 
 func TestLongRotation(t *testing.T) { judgeRotation(t, 2_000_000) }
 
-// Ten million calls have to be judged while they are made.
+// BenchmarkRotation measures the cost of judging a call. The judge must keep up with a run of ten million calls.
 func BenchmarkRotation(b *testing.B) { judgeRotation(b, int64(b.N)) }
 
 func judgeRotation(t testing.TB, calls int64) {

@@ -2,21 +2,21 @@ package judge
 
 import "github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 
-// Spread is the largest difference of calls received between any two callees of one roundrobin
-// procedure while its list was stable, however many callers there were: one rotation gives at most 1.
+// Spread returns the largest difference in the number of calls between any two callees of one roundrobin procedure, while its list was
+// stable. A single rotation gives at most 1, with any number of callers.
 //
-// A stretch of a history counts from the end of a Register or Unregister to the start of the next,
-// with all calls that began and ended in it, up to the last moment at which no call was in flight; a
-// call without a result ends the stretch, because it may have used a turn. Callees that had no call
-// in a stretch count as well, when their REGISTERED was read before it began. Counted is how many
-// calls were in such stretches: 0 says that nothing was judged.
+// A stable period lasts from the end of a Register or Unregister to the start of the next. It includes the calls that began and ended
+// in it, up to the last moment at which no call was in flight. A call without a result ends the period, because it may have used a
+// turn. Callees without a call in the period count too, if their REGISTERED was read before it began.
+//
+// counted is the number of calls in such periods. If it is 0, nothing was judged.
 func Spread(ops []history.Op) (difference, counted int64) {
 	var (
 		listed  = map[int64]bool{}
 		counts  = map[int64]int64{}
 		flying  int
 		broken  bool
-		settled int64 // of the calls in counts
+		settled int64 // how many of the calls in counts have been added to counted
 	)
 	settle := func() {
 		if broken || len(counts) == 0 {

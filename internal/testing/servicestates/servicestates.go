@@ -24,7 +24,7 @@ var routers = []string{"r0", "r1", "r2"}
 type Case struct {
 	Service *v1alpha1.WampService
 	States  map[string]*v1alpha1.RouterState
-	// Truth is the state that the reports stand for.
+	// Truth is the actual state of the service, from which the reports are derived.
 	Truth v1alpha1.RouterServiceState
 	// Roles are those of the instances of Truth, and Problems its problems, the most severe first.
 	Roles    []string

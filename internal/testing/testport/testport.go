@@ -88,7 +88,7 @@ func (p *pool) openBlock() {
 	p.next = p.end - blockSize + 1
 }
 
-// areFree reports whether nothing listens on n ports, as a program that knows nothing of blocks might.
+// areFree reports whether nothing listens on n consecutive ports. A program that does not use this package might.
 func areFree(first, n int) bool {
 	for port := first; port < first+n; port++ {
 		listener, err := listen(port)

@@ -2,7 +2,7 @@ package testport
 
 import "testing"
 
-// newPool stands for another test program.
+// newPool returns a separate pool, which simulates another test program.
 func newPool(t *testing.T) *pool {
 	p := &pool{}
 	t.Cleanup(func() {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// recorder notes how a test would have ended.
+// recorder records whether a test would have failed or been skipped.
 type recorder struct {
 	testing.TB
 	end string

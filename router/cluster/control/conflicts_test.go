@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The survivor may have left during the split. If its rival were revoked before that news arrives, no callee would remain.
+// A rival is revoked only after the survivor's router has answered a probe. The survivor may have left during the split, and revoking
+// its rival before that is known would leave no callee.
 func TestRivalIsRevokedOnlyAfterTheSurvivorsRouterHasAnswered(t *testing.T) {
 	t.Parallel()
 	m := aloneWith(nil)

@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// What another replica passes on from a client may be as deep and as long as a message: reading it takes
-// little stack, and what is long is read as it is.
+// Data that another replica forwards from a client may be as deeply nested and as long as a message. Parsing rejects deep nesting with
+// little stack, and preserves long values.
 func TestDeepAndLongMessages(t *testing.T) {
-	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // to go beyond it ends the process
+	defer debug.SetMaxStack(debug.SetMaxStack(4 << 20)) // exceeding this limit crashes the process
 	const levels = 1_000_000
 	for _, open := range []string{"\x81", "\x9f", "\xa1\x61a", "\xc1", "\x82\x01"} {
 		deep := bytes.Repeat([]byte(open), levels)

@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Two of three are a majority. With a fourth router that has not stopped yet, the lost one may have had a majority too.
+// A lost router's lease must be honored if a surplus router may have backed it. Two of three routers are a majority, so with a fourth
+// router that has not stopped yet, the lost one may have had a majority too.
 func TestLostRouterKeepsItsLeaseThroughASurplusRouter(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)

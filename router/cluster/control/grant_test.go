@@ -6,8 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The list of a service's candidates outlives the declaration. With the policy of a pool it would then have no election, and
-// calls would lose their term. An owner that an edit has not reached yet may declare any policy.
+// A candidacy in a service is never granted with the policy of a pool. The list of candidates outlives the declaration. With such a
+// policy it would then have no election, and calls would lose their term. An owner that an edit has not reached yet may declare any
+// policy.
 func TestCandidacyIsNeverGrantedWithThePolicyOfAPool(t *testing.T) {
 	t.Parallel()
 	service := registry.ServiceKey("r", "s")

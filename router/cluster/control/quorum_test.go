@@ -35,7 +35,8 @@ func expectMandate(t *testing.T, m *Machine, when string, want bool) {
 	}
 }
 
-// The cluster may have grown while r0 and r1 were paused. Their links to r2 then stand for another linkTimeout.
+// The cluster size that a silent peer announced does not count. The cluster may have grown while r0 and r1 were paused, and their
+// links to r2 stay up for another linkTimeout.
 func TestSizeOfASilentPeerDoesNotCount(t *testing.T) {
 	t.Parallel()
 	m := newFirstOfThree()

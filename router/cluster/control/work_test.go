@@ -39,7 +39,7 @@ func addCallee(m *Machine, session wamp.ID, uris ...string) {
 	}
 }
 
-// workOf returns how many callees an input derives and how many lists it changes. Each may read a whole list.
+// workOf returns the number of callee evaluations and list changes that an input causes. Each of them may read a whole list.
 func workOf(m *Machine, input func()) int {
 	before := m.election.Evaluations + int(m.Table.ListChanges.Load())
 	input()
@@ -100,7 +100,8 @@ func TestWorkOfATakeOverDoesNotGrowWithTheProcedures(t *testing.T) {
 	}
 }
 
-// The first callee of a procedure that has only traffic rules is derived at each change, and needs no state afterwards.
+// An idle tick evaluates no callee. The first callee of a procedure that has only traffic rules is evaluated at each change, and needs
+// no state afterwards.
 func TestIdleMachineDerivesNothing(t *testing.T) {
 	key := registry.ProcedureKey{Realm: "r", URI: "a.b"}
 	m := aloneWith(map[registry.ProcedureKey]registry.Declaration{

@@ -19,7 +19,7 @@ func TestMayServe(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		s    Candidate
-		why  string // part of it; empty: it may
+		why  string // part of the reason to wait; empty if the candidate may serve
 	}{
 		{"one serves", Candidate{Serving: true, Findings: dns(peers(3))}, ""},
 		{"one of one", Candidate{Replica: "demo-0", Findings: knocked(peers(1))}, ""},

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// A replica knows until when the other one has heard it, and is not told too much when only its own
-// messages are lost: an owner in Majority mode relies on it.
+// Heartbeats tell a replica up to which time its peer has heard it. That time does not advance while the replica's own messages are
+// lost. An owner in Majority mode relies on this.
 func TestBeatsTellWhatWasHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var deaf atomic.Bool
@@ -46,7 +46,7 @@ func TestBeatsTellWhatWasHeard(t *testing.T) {
 	})
 }
 
-// A heartbeat that does not fit ends the link: the other side is not what it says.
+// A malformed heartbeat ends the link, because the peer does not follow the protocol.
 func TestBeatRefused(t *testing.T) {
 	for name, b := range map[string][]byte{
 		"short":          appendBeat(nil, beat{sent: 1})[:beatSize-1],
@@ -73,7 +73,7 @@ func FuzzBeat(f *testing.F) {
 	})
 }
 
-// linkPair is a link between two members, one of whom may be made deaf.
+// linkPair returns both ends of a link. wrap is applied to the connections of there, for example to drop their input.
 func linkPair(wrap func(net.Conn) net.Conn) (here, there *Link) {
 	a, b := net.Pipe()
 	c, d := net.Pipe()
@@ -94,7 +94,7 @@ func (l *Link) isClosed() bool {
 	}
 }
 
-// deafConn loses what arrives.
+// deafConn discards all input while deaf is set.
 type deafConn struct {
 	net.Conn
 	deaf *atomic.Bool

@@ -54,7 +54,7 @@ func TestMoveKeepsOrder(t *testing.T) {
 	if err := b.switchTo(y); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(2 * time.Millisecond) // the marker of one side may be there before the other knows of the move
+	time.Sleep(2 * time.Millisecond) // one side's switch marker may arrive before the other side knows of the move
 	if err := a.switchTo(x); err != nil {
 		t.Fatal(err)
 	}

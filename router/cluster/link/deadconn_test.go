@@ -37,7 +37,8 @@ func pinging(l *Link, handler Handler) Handler {
 	return handler
 }
 
-// In each case, heartbeats arrive and the reader of the connection for calls gets nothing.
+// A link ends if its connection for calls is dead, but not if that connection is only slow. In each case, heartbeats arrive and the
+// reader of the connection for calls gets nothing.
 func TestDeadConnectionIsToldFromASlowOne(t *testing.T) {
 	const never = time.Minute
 	backlogged := socket.TCPState{SinceData: never, WindowOpen: true, InFlight: true, Unsent: true}
@@ -119,7 +120,8 @@ func TestBusyReaderBreaksNoLink(t *testing.T) {
 	})
 }
 
-// A reader that has queued a frame flushes it after its batch, in which it may wait for a lock.
+// Pings do not wait for a sender that has queued a frame without flushing it. A reader flushes only after its batch, in which it may
+// wait for a lock.
 func TestPingsDoNotWaitForABlockedSender(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		peer, busy := linkPair(func(c net.Conn) net.Conn { return c })

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Frames come out as they went in, however large they are and however the network cuts them.
+// Frames of any size arrive unchanged, however the network fragments them.
 func TestFramesOfAllSizes(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	here, there := net.Pipe()

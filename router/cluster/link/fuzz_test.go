@@ -10,8 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// What a stranger says first on a connection is read without a crash, and never believed to speak a
-// version that it did not name.
+// Parsing an arbitrary hello does not panic, and never yields a protocol version that the hello did not offer.
 func FuzzLinkHello(f *testing.F) {
 	for _, h := range []Hello{
 		{Least: 3, Most: 4, Cluster: "test", From: "a.1", Replica: "a", To: "b.1", Link: 1, Calls: true},

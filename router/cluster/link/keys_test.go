@@ -13,7 +13,7 @@ import (
 
 var oldKey, newKey, thirdKey = []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210"), []byte("a third key here")
 
-// shake makes both sides of a link meet.
+// shake runs a TLS handshake between two keyrings, and returns the errors of both sides.
 func shake(t *testing.T, a, b *Keyring) error {
 	t.Helper()
 	one, other := net.Pipe()
@@ -25,13 +25,13 @@ func shake(t *testing.T, a, b *Keyring) error {
 		refused <- err
 	}()
 	err := client.Handshake()
-	_, _ = client.Read(make([]byte, 1)) // what the other side says to it
+	_, _ = client.Read(make([]byte, 1)) // read the server's response, so that its write does not block
 	_ = other.Close()
 	return errors.Join(err, <-refused)
 }
 
-// Replicas that are a step of a replacement apart link with one another, either side dialing; those
-// without a key in common do not, and neither do those that use what the other has taken away.
+// Replicas that are one step of a key rotation apart can link, whichever side dials. A link fails unless each side has the other's
+// primary key.
 func TestKeysAStepApartLink(t *testing.T) {
 	steps := [][][]byte{{oldKey}, {oldKey, newKey}, {newKey, oldKey}, {newKey}}
 	for i, a := range steps {
@@ -55,8 +55,8 @@ func TestKeysAStepApartLink(t *testing.T) {
 	}
 }
 
-// The ring of gossip ends up with the keys that are asked for, the first in use, whatever it held,
-// while others read it.
+// The gossip keyring ends up with exactly the requested keys, with the first as the primary key. That holds for any previous content,
+// and during concurrent reads.
 func TestRingFollowsKeys(t *testing.T) {
 	k, err := NewKeyring([][]byte{oldKey}, "test")
 	if err != nil {

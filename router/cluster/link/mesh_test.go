@@ -60,8 +60,7 @@ func TestLinkRefused(t *testing.T) {
 	}
 }
 
-// A member that introduces itself again, before the connection for calls is there, leaves no
-// connection behind that nobody closes.
+// If a member repeats its hello before its connection for calls arrives, no connection is leaked.
 func TestLinkIntroducedTwice(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -86,10 +85,10 @@ func TestLinkIntroducedTwice(t *testing.T) {
 	}
 }
 
-// The versions that the tests speak.
+// The range of protocol versions in these tests.
 const leastTested, mostTested = 3, 4
 
-// tcp dials by the operating system.
+// tcp dials real TCP connections.
 type tcp struct{}
 
 func (tcp) Dial(ctx context.Context, address string) (net.Conn, error) {

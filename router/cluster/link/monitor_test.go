@@ -16,7 +16,7 @@ import (
 type kernelConn struct {
 	deafConn
 	stopped time.Time
-	// acknowledges and receives are whether the other host still answers, and its data still reaches this one.
+	// acknowledges is true if the peer's host still acknowledges data. receives is true if its data still reaches this host.
 	acknowledges, receives bool
 }
 
@@ -142,7 +142,7 @@ func TestOnePauseIsNoStarvation(t *testing.T) {
 	}
 }
 
-// pausing returns a handler that holds up every fourth check of its link.
+// pausing returns a handler that delays every fourth check of its link.
 func pausing(pause time.Duration) Handler {
 	handler := quiet(func(time.Time) {})
 	checks := 0
@@ -184,7 +184,8 @@ func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
 	}
 }
 
-// Each pause breaks a link on which the starvation has not been announced, so no single link sees two of them.
+// A new link announces a starvation that the router has already detected. Each pause breaks a link without that announcement, so no
+// single link would see two pauses.
 func TestNewLinkAnnouncesAKnownStarvation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mesh := &Mesh{ctx: t.Context(), relays: newRelays(), active: map[*Link]struct{}{}}

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// A step queues its messages under a lock, and may be held up before it flushes them.
+// Heartbeats do not wait for queued control messages. A step queues its messages under a lock, and may be delayed before it flushes
+// them.
 func TestHeartbeatsDoNotWaitForAFlush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sender, observer := linkPair(func(c net.Conn) net.Conn { return c })
@@ -32,7 +33,8 @@ func TestHeartbeatsDoNotWaitForAFlush(t *testing.T) {
 	})
 }
 
-// The other side reads nothing until all is flushed, and that is more than the sockets hold.
+// Flushing control messages neither blocks nor reorders them when the socket is full. The peer reads nothing until all are flushed,
+// and they exceed the socket buffers.
 func TestFlushOfControlMessagesKeepsTheirOrderAndDoesNotBlock(t *testing.T) {
 	t.Run("unencrypted", func(t *testing.T) { testFlushToFullSocket(t, tcpStreams) })
 	t.Run("encrypted", func(t *testing.T) { testFlushToFullSocket(t, encryptedStreams) })

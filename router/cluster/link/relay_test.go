@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 )
 
-// Relays are bounded, and those of a member end with the links to it, whichever side it is on.
+// The number of relayed connections is bounded. Those from or to a member are closed when the links to that member end.
 func TestRelaysAreBounded(t *testing.T) {
 	rs := newRelays()
 	var others []net.Conn

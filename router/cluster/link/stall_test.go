@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// A link whose other side stopped reading is given up after a stated time; one whose other side
-// is slow but reads is not.
+// A link is given up after writeWait if the peer has stopped reading, but not if the peer reads slowly.
 func TestStallOfAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		here, there := net.Pipe()

@@ -10,8 +10,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// A replica that listens on every address is reached by one that others can reach, also where there is no
-// IPv4.
+// A replica that listens on all interfaces advertises an address that its peers can reach, even on a host without IPv4.
 func TestOwnAddress(t *testing.T) {
 	for _, c := range []struct {
 		of   []string
@@ -39,8 +38,8 @@ func TestOwnAddress(t *testing.T) {
 	}
 }
 
-// Pods of two families have two addresses, and are not looked for at both; one family alone is taken as it
-// is, in the spelling that members use.
+// With dual-stack pods, a replica uses only the addresses of its own IP family. If all addresses are of the other family, it uses
+// those. Addresses are returned in the canonical form that members use.
 func TestAddressesOfOneFamily(t *testing.T) {
 	both := []string{"10.0.0.1", "fd00:0:0::1", "10.0.0.2", "fd00::2"}
 	for _, c := range []struct {

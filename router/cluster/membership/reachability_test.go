@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// An ordinary rollout makes no warning; what lasts does, once.
+// A brief outage of a replica, as in a rollout, is logged as information. A lasting one causes one warning for each distinct error.
 func TestUnreachedReplicasAreAWarningWhenThatLasts(t *testing.T) {
 	var out bytes.Buffer
 	u := reachabilityLog{logger: slog.New(slog.NewTextHandler(&out, nil))}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The longest hold of all that match counts.
+// If several declarations match a URI, the longest hold applies.
 func TestLongestHoldCounts(t *testing.T) {
 	declared := map[ProcedureKey]*Declaration{
 		{Realm: "r", URI: "a.b"}:                  {Hold: time.Second},

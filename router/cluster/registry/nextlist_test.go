@@ -44,7 +44,7 @@ func randomDeclaration(random *rand.Rand) *Declaration {
 	return d
 }
 
-// observable returns a copy of all that readers can learn from a list and its groups.
+// observable returns a copy of everything that readers can observe of a list and its groups.
 func observable(v *CalleeList) []any {
 	stampOf := func(e *Entry) uint64 {
 		if e == nil {

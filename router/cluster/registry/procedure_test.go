@@ -23,15 +23,15 @@ func testMember(up, draining bool) *Member {
 	return m
 }
 
-// Each policy chooses by the order of registration, passes over callees that cannot be
-// reached, and takes those of replicas that are leaving only when there are no others.
+// Each policy chooses by the order of registration and skips unreachable callees. Callees at leaving replicas are chosen only if there
+// are no others.
 func TestChoose(t *testing.T) {
 	up, down, leaving := testMember(true, false), testMember(false, false), testMember(true, true)
 	for name, test := range map[string]struct {
 		view   *CalleeList
 		cursor uint64
 		skip   Skip
-		want   uint64 // stamp; 0: nobody
+		want   uint64 // stamp of the chosen callee; 0 for none
 	}{
 		"first":                        {testView(First, up, up, up), 0, Skip{}, 10},
 		"first, unreachable":           {testView(First, down, up, up), 0, Skip{}, 20},
@@ -80,8 +80,8 @@ func TestSingleChoosesTheSurvivorAfterASplit(t *testing.T) {
 	}
 }
 
-// Whoever joins and leaves between two turns, the next turn goes to the callee that registered
-// next after the last one, or to the oldest when there is none.
+// Each turn goes to the callee that registered next after the previous one, or else to the oldest, even if callees join and leave
+// between turns.
 func TestRotationUnderChange(t *testing.T) {
 	up := testMember(true, false)
 	rapid.Check(t, func(t *rapid.T) {
@@ -119,7 +119,8 @@ func TestRotationUnderChange(t *testing.T) {
 	})
 }
 
-// An overriding declaration holds for the list as it is, a requiring one only refuses.
+// A declared policy with Override applies to the existing callees. Without Override it only refuses registrations, and leaves the
+// list's policy unchanged.
 func TestDeclaredPolicy(t *testing.T) {
 	v := testView(First, testMember(true, false))
 	for _, test := range []struct {
@@ -136,8 +137,7 @@ func TestDeclaredPolicy(t *testing.T) {
 	}
 }
 
-// A declaration makes the rotation that of each replica only where there is a rotation, and while it
-// stands.
+// A declared LocalRotation applies only if the effective policy is roundrobin.
 func TestDeclaredRotation(t *testing.T) {
 	up := testMember(true, false)
 	for _, test := range []struct {

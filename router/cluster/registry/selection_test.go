@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// When a callee comes or goes, only its own share of the keys moves, and that is an even one.
+// Keys are spread evenly over the callees. When a callee joins or leaves, only its share of the keys moves.
 func TestKeysMoveWithTheirCallee(t *testing.T) {
 	const callees, keys = 10, 50_000
 	declared := &Declaration{Invoke: Random, Selection: ByKey}
@@ -44,7 +44,7 @@ func TestKeysMoveWithTheirCallee(t *testing.T) {
 	}
 }
 
-// The neighbour of skipped callees gets no more calls than the others.
+// The random policy draws evenly: a callee next to skipped callees gets no more calls than the others.
 func TestRandomDrawsEvenly(t *testing.T) {
 	const drawsEach = 1000
 	for reason, exclude := range map[string]func(*Entry, *Skip){
@@ -78,7 +78,7 @@ func TestRandomDrawsEvenly(t *testing.T) {
 	}
 }
 
-// A callee here is chosen before others, unless it has no room or its replica is leaving.
+// A local callee is chosen before remote ones, unless it has no room or its replica is leaving.
 func TestLocalFirst(t *testing.T) {
 	up, here, leaving := testMember(true, false), testMember(true, false), testMember(true, true)
 	for _, policy := range []Policy{Random, RoundRobin} {

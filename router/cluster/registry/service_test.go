@@ -12,7 +12,8 @@ type idleCallee struct{}
 
 func (idleCallee) WaitRoom(context.Context) error { return nil }
 
-// Records at other routers name a renamed service for a while after the router of a callee has left it.
+// A callee of an exclusive procedure gets calls only in a term of its own service. Records at other routers name a renamed service for
+// a while after the callee's router has left it.
 func TestExclusiveProcedureNeedsATermOfItsService(t *testing.T) {
 	active := standing.Tenure{Phase: standing.Active, Term: 5}
 	for _, test := range []struct {

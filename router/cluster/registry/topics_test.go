@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Audience skips its lookups by two counters. They must follow every subscriber that comes and goes.
+// The audience of a topic follows every subscriber that joins or leaves. Audience uses two counters to skip lookups, and those must
+// stay correct.
 func TestAudienceFollowsSubscribers(t *testing.T) {
 	all := &New().Topics
 	here := NewMember("a.1", "a")
@@ -41,7 +42,8 @@ func TestAudienceFollowsSubscribers(t *testing.T) {
 	}
 }
 
-// Subscribers that have left stay in the list for a while, and may return with the same stamp.
+// A topic lists only its current subscribers. Internally, subscribers that have left stay in the list for a while, and may return with
+// the same stamp.
 func TestTopicListsOnlyPresentSubscribers(t *testing.T) {
 	all := &New().Topics
 	there := NewMember("b.1", "b")

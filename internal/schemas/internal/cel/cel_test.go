@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Package schemas compares the rules of the CRDs with the API server. These are the cases that no rule reaches.
+// Errors propagate through operators as in CEL. The tests of package schemas compare the CRDs' rules with the API server, and this
+// test covers the cases that no rule reaches.
 
 func TestErrorsAreAbsorbedAsInCEL(t *testing.T) {
 	t.Parallel()

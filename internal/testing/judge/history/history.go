@@ -1,5 +1,5 @@
-// Package history is what clients did to a cluster and what they were answered, in the words that the
-// judges understand. A history that was saved can be judged again.
+// Package history records the requests of clients and the cluster's answers, in the form that the judges read. A saved history can be
+// judged again.
 package history
 
 import (
@@ -15,21 +15,20 @@ import (
 	"sync"
 )
 
-// Kind is what an operation does.
+// Kind is the type of an operation.
 type Kind uint8
 
 const (
 	// Register is a REGISTER and its answer.
 	Register Kind = iota + 1
-	// Unregister is the end of a registration, however it came: UNREGISTER, the session of the
-	// callee closed, or its replica was lost. When the client learns it from nobody but the
-	// connection that broke, Start is the last moment at which it knew that the registration was
-	// there, and End is math.MaxInt64 until the replica is known to be dead.
+	// Unregister is the end of a registration for any reason: UNREGISTER, the end of the callee's session, or the loss of its replica.
+	// If the client only sees a broken connection, Start is the last moment at which it knew that the registration existed, and End is
+	// math.MaxInt64 until the replica is known to be dead.
 	Unregister
 	// Call is a CALL and its answer.
 	Call
-	// Trouble is not an operation of a client: from Start to End the Replica may not have been
-	// reached by others, because it was stopped, cut off, killed, or was leaving.
+	// Trouble is a fault, not an operation of a client. From Start to End the Replica may have been unreachable, because it was
+	// stopped, cut off, killed, or leaving.
 	Trouble
 )
 
@@ -42,10 +41,10 @@ func (k Kind) String() string {
 	return kindNames[k]
 }
 
-// MarshalText gives the name of a kind.
+// MarshalText returns the name of a kind.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// UnmarshalText finds the kind that has the name.
+// UnmarshalText parses the name of a kind.
 func (k *Kind) UnmarshalText(name []byte) error {
 	i := slices.Index(kindNames[:], string(name))
 	if i < int(Register) {
@@ -65,18 +64,18 @@ type Op struct {
 	Procedure string `json:"procedure,omitempty"`
 	// Policy is the invocation policy that a Register asked for.
 	Policy string `json:"policy,omitempty"`
-	// Client is the number of the client that did it, Replica the one that it was connected to.
+	// Client is the number of the client that made the request, and Replica is the router that it was connected to.
 	Client  int    `json:"client"`
 	Replica string `json:"replica,omitempty"`
-	// Start and End are nanoseconds since the run began, by one monotonic clock for all clients:
-	// right before the request was written, and right after the answer was read. End is Never
-	// when no answer came: it may have happened at any time since Start, or not at all.
+	// Start and End are nanoseconds since the run began, on one monotonic clock for all clients. Start is taken right before the
+	// request is written, and End right after the answer is read. End is Never if no answer came. The operation may then have taken
+	// effect at any time since Start, or not at all.
 	Start int64 `json:"start"`
 	End   int64 `json:"end"`
-	// Callee is the number of the registration, unique in the run and never 0. Of a Call it is the
-	// registration that answered, 0 when that is unknown.
+	// Callee is the number of the registration, unique in the run and never 0. For a Call it is the registration that answered, or 0
+	// if that is unknown.
 	Callee int64 `json:"callee,omitempty"`
-	// Error is the URI of the ERROR; empty when it succeeded, or was not answered.
+	// Error is the URI of the ERROR. It is empty if the operation succeeded or was not answered.
 	Error string `json:"error,omitempty"`
 }
 
@@ -93,7 +92,7 @@ func (r *Recorder) Append(op Op) {
 	r.ops = append(r.ops, op)
 }
 
-// Ops is a copy of what was recorded so far, sorted by Start.
+// Ops returns a copy of the operations recorded so far, sorted by Start.
 func (r *Recorder) Ops() []Op {
 	r.mu.Lock()
 	ops := slices.Clone(r.ops)
@@ -138,7 +137,7 @@ func Load(path string) (*Recorder, error) {
 	return &Recorder{ops: ops}, nil
 }
 
-// Read reads what Write wrote.
+// Read parses operations in the format of Write.
 func Read(r io.Reader) (ops []Op, err error) {
 	lines := json.NewDecoder(bufio.NewReader(r))
 	for {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A failed run is of use only if what was saved is what happened.
+// Saving and loading a history preserves every operation, so that a failed run can be judged again.
 func TestSavedHistoryIsTheSame(t *testing.T) {
 	var r Recorder
 	want := []Op{

@@ -1,6 +1,6 @@
 //go:build !race
 
-// With the race detector, a sync.Pool drops some of its values.
+// This file is excluded from race builds, because there a sync.Pool drops some of its values.
 
 package calls
 

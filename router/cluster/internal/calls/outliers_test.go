@@ -9,8 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// Failures in a row eject a callee for a time that doubles while it does not work, and becomes shorter
-// while it does.
+// Consecutive failures eject a callee. The ejection time doubles while the callee keeps failing, and shrinks while it is healthy.
 func TestEjectionTimes(t *testing.T) {
 	t.Parallel()
 	d := &registry.OutlierDetection{Failures: 3, Base: 10 * time.Second, Most: time.Minute}
@@ -33,7 +32,7 @@ func TestEjectionTimes(t *testing.T) {
 	fail(0)
 	before := h.Period()
 	fail(10 * time.Second)
-	fail(0) // of a call that it had already
+	fail(0) // a call that the callee got before the ejection
 	back(10 * time.Second)
 	if got := h.recordFailure(before, d, now); got != 0 {
 		t.Errorf("ejected for %v because of a call from before", got)
@@ -47,7 +46,7 @@ func TestEjectionTimes(t *testing.T) {
 	now = now.Add(35 * time.Second)
 	fail(0)
 	fail(0)
-	fail(40 * time.Second) // 5 ejections, of which it made up for 3
+	fail(40 * time.Second) // 5 ejections, of which the healthy time has canceled 3
 	back(time.Minute)
 	h.Answered(h.Period())
 	now = now.Add(time.Hour)
@@ -56,7 +55,7 @@ func TestEjectionTimes(t *testing.T) {
 	fail(10 * time.Second)
 }
 
-// After a pause of the process, timers that are due run in any order.
+// An ejection is never ended before it has begun, although due timers run in any order after a pause of the process.
 func TestEjectionEndsAfterItHasBegun(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(0)

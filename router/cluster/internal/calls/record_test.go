@@ -21,7 +21,7 @@ func emptyFields(c *Call) (names []string) {
 	return names
 }
 
-// A new field of Call must reach the call that has waited, and the one that is sent again.
+// Every field of a Call survives a wait in a queue and a resend. The test fails if a new field is not carried over.
 func TestEveryFieldOfACallSurvives(t *testing.T) {
 	c := &Call{
 		Via:      new(backlog.Via),

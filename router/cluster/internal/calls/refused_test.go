@@ -16,8 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// refusing is the link to a router that refuses every call after a millisecond on a clock of
-// its own.
+// refusing is a link to a router that refuses every call after a millisecond. It also is the fake clock of the router under test.
 type refusing struct {
 	calls  *Router
 	member *registry.Member
@@ -63,7 +62,7 @@ func (r *refusing) Send(f *wire.Frame) bool {
 	return true
 }
 
-// run answers what was sent, for a minute.
+// run advances the clock by a minute, fires the due timers, and refuses each frame that was sent.
 func (r *refusing) run() {
 	for end := r.now.Add(time.Minute); r.now.Before(end); r.now = r.now.Add(time.Millisecond) {
 		for _, f := range r.timers[r.now.UnixMilli()] {
@@ -92,7 +91,7 @@ func (o *outcome) Answer(a *Answer) {
 	o.lost = a.Lost
 }
 
-// A call does not go round for ever between callees that are on the list here and gone there.
+// A call fails instead of looping forever if its callees are still listed here but gone at their own router.
 func TestCallAmongGoneCalleesEnds(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(waiting.Gone)
@@ -109,7 +108,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 	}
 }
 
-// Whichever router says that there is no such procedure, the sentence names it.
+// The error no_such_procedure names the procedure, even if another router found that it has no callee.
 func TestUnknownProcedureIsNamed(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(waiting.NoCallee)
@@ -122,7 +121,8 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 	}
 }
 
-// While a split heals, an owner forwards every attempt of a call to a router that is not known here yet.
+// A repeated attempt that the owner forwards to an unknown router fails only after a delay. While a split heals, the owner forwards
+// every attempt to a router that is not known here yet.
 func TestAttemptsBeyondTheLinksAreDelayed(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusing(0), &outcome{}
@@ -137,7 +137,7 @@ func TestAttemptsBeyondTheLinksAreDelayed(t *testing.T) {
 	}
 }
 
-// Whatever keeps a lost call from its next callee, the caller is told that it was lost.
+// A call that was lost once fails with wamp.error.canceled, even if another error keeps it from its next callee.
 func TestLostCallSaysSo(t *testing.T) {
 	t.Parallel()
 	for lost, want := range map[int]string{0: wamp.ErrNoAvailableCallee, 1: wamp.ErrCanceled} {
@@ -150,7 +150,7 @@ func TestLostCallSaysSo(t *testing.T) {
 	}
 }
 
-// A callee can go on with a stream after the router of its caller is gone.
+// Progressive results for a lost router hold no memory. A callee can continue a stream after the router of its caller is gone.
 func TestResultsForALostRouterKeepNoMemory(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(0)
@@ -165,7 +165,7 @@ func TestResultsForALostRouterKeepNoMemory(t *testing.T) {
 	}
 }
 
-// plainCaller is embedded by callers that wait for their answer, whatever comes.
+// plainCaller is embedded by callers that never stop waiting for their answer.
 type plainCaller struct{ freeCaller }
 
 func (plainCaller) Open() bool { return true }
@@ -200,7 +200,7 @@ func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
 	}
 }
 
-// settle answers recalls until the router sends something else.
+// settle acknowledges path probes until the router sends another kind of frame.
 func (r *refusing) settle() {
 	for len(r.queue) > 0 && r.queue[0].Kind == wire.KindPathProbe {
 		recall := r.queue[0].PathProbe()
@@ -218,7 +218,8 @@ func TestWaitOverheadCoversItsStructs(t *testing.T) {
 	}
 }
 
-// A router of another release forwards a refusal that its callee has passed on with the mark in place.
+// The mark of a router's refusal is removed from a callee's error that arrives from another router. A router of another release leaves
+// the mark in place when its callee passes a refusal on.
 func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(0)

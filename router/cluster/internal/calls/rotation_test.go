@@ -21,7 +21,7 @@ type pool struct {
 	invoked []uint64
 }
 
-// poolWorker is a callee that speaks MessagePack.
+// poolWorker is a callee that uses MessagePack.
 type poolWorker struct {
 	Callee
 	basicCallee
@@ -135,8 +135,8 @@ func TestRotationGoesOnWhileACallIsWritten(t *testing.T) {
 	}
 }
 
-// The first callee has had its turn and is not listed when the two others refuse a call. So the last turn that this
-// call tries is not the one at which the rotation stood.
+// A call that all callees refuse leaves the rotation where it was. The first callee has had its turn and is not listed when the two
+// others refuse the call. So the last turn that this call tries differs from the rotation's earlier position.
 func TestRefusedTurnIsTakenBack(t *testing.T) {
 	t.Parallel()
 	canary := &registry.Traffic{Rules: []registry.TrafficRule{{Instances: "canary-*", Percent: 100}}}
@@ -169,7 +169,8 @@ func TestRefusedTurnIsTakenBack(t *testing.T) {
 	}
 }
 
-// The fence of an owner that hands its slot over follows a hold of the lock, and must be behind all turns.
+// A turn is sent before the rotation is unlocked. An owner that hands its slot over takes that lock before it sends its fence, and the
+// fence must follow all turns.
 func TestTurnIsOnItsLinkBeforeTheRotationIsUnlocked(t *testing.T) {
 	t.Parallel()
 	l := newPool(t, false)

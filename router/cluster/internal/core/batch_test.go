@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// loneRounds is what a REGISTER takes: the ask, the grant, the change and the ack.
+// loneRounds is the number of rounds that a single REGISTER takes: the request, the grant, the change and the acknowledgment.
 const loneRounds = 4
 
 type idleCallee struct{}
@@ -32,7 +32,7 @@ func newFleet(t *testing.T) *fleet {
 	return &fleet{roundNet: net, home: net.routers[0]}
 }
 
-// ticket is a request. rounds is how many its answer took, or -1.
+// ticket tracks a request. rounds is the number of rounds until its answer, or -1 while it has none.
 type ticket struct {
 	key    registry.RecordKey
 	rounds int

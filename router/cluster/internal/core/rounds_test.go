@@ -40,7 +40,7 @@ type roundRouter struct {
 // roundLink is one direction of a link.
 type roundLink struct {
 	from, to *roundRouter
-	// The first flushed of the messages were written.
+	// flushed is the number of leading messages that have been flushed.
 	messages []control.Message
 	flushed  int
 	// changes counts the changes of the list that were sent.
@@ -91,7 +91,7 @@ func (net *roundNet) tick() {
 	}
 }
 
-// run plays some rounds. In each, routers admit what is due, and then get the messages that are under way.
+// run plays some rounds. In each, the routers admit the due requests, and then receive the messages in flight.
 func (net *roundNet) run(rounds int) {
 	for range rounds {
 		for _, r := range net.routers {
@@ -123,7 +123,7 @@ func (net *roundNet) takeChanges() (most int) {
 	return most
 }
 
-// admitDue does what the goroutine of a node does: it admits requests if the intake has signaled.
+// admitDue mirrors the goroutine of a node: it admits requests if the request queue has signaled.
 func (r *roundRouter) admitDue() {
 	select {
 	case <-r.Submitted():

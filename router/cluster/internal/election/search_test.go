@@ -19,7 +19,7 @@ import (
 // States that differ only in the absolute time count once. The search is breadth-first, so the trace of a violation has
 // the fewest events. At the end it checks that each repaired state leads to one instance that serves and runs the job.
 
-// event is something that the search lets happen.
+// event is an action that the search can choose.
 type event struct {
 	name  string
 	fault bool
@@ -77,7 +77,7 @@ func routerEvents(i int) []event {
 	}}
 }
 
-// starvationEvents returns the events of a router that is short of CPU for at most one tick, which no lease runs out in.
+// starvationEvents returns the events of a router that is short of CPU for at most one tick, which is too short for a lease to expire.
 func starvationEvents(i int) []event {
 	return []event{{
 		name: fmt.Sprintf("r%d becomes slow", i), fault: true, harmless: true,
@@ -179,8 +179,8 @@ const (
 type state struct {
 	parent int32
 	choice int8
-	// unfinished reports that the world is repaired and has not reached its goal. after is the state that follows when
-	// only time passes, or 0.
+	// unfinished is true if all faults are repaired but the world has not reached its goal. after is the state that follows if only
+	// time passes, or 0.
 	unfinished bool
 	after      int32
 }
@@ -224,7 +224,7 @@ func (s *search) start(trace *[]string) *world {
 	return w
 }
 
-// choices returns what can happen next in a world that is loaded.
+// choices returns the possible next steps of a loaded world.
 func (s *search) choices(w *world) (choices []int8) {
 	quiet := w.isQuiet()
 	if !quiet {
@@ -241,7 +241,7 @@ func (s *search) choices(w *world) (choices []int8) {
 	return choices
 }
 
-// apply makes a choice, and goes on until there is another one.
+// apply executes a choice, and continues until the next choice is needed.
 func (s *search) apply(w *world, choice int8) {
 	if choice != chooseNext && !w.isQuiet() {
 		w.deviations--
@@ -274,7 +274,7 @@ func (s *search) run() (trace string) {
 		id    int32
 		world *world
 	}
-	s.states = []state{{}, {}} // 0 stands for none
+	s.states = []state{{}, {}} // state 0 is unused, and means none
 	queue := []open{{1, s.start(nil)}}
 	if queue[0].world.failure != "" {
 		return s.traceOf(nil, 0)
@@ -323,7 +323,7 @@ func (s *search) visit(w *world, parent int32, choice int8) (id int32, added boo
 	return id, true
 }
 
-// findStuck returns the trace of a repaired state that is unfinished and to which the mere passing of time returns, or "".
+// findStuck looks for a livelock: a repaired but unfinished state that recurs when only time passes. It returns the trace, or "".
 func (s *search) findStuck() string {
 	walkedFrom := make([]int32, len(s.states))
 	for first := range int32(len(s.states)) {

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// history is what the judge remembers.
+// history holds the facts about the past that the judge needs.
 type history struct {
 	// fences has the largest term in which each procedure has been served.
 	fences [len(procedures)]uint64
@@ -16,7 +16,7 @@ type history struct {
 	split, disturbed, switched bool
 }
 
-// promises reports whether P8 holds in this world. Without a majority it holds until the first split.
+// promises reports whether P8 applies in this world. Without Majority mode it applies only until the first split.
 func (w *world) promises() bool { return w.stage.scenario.majority || !w.split }
 
 // admitted returns whether the router of an instance would deliver a call of a procedure to it now, and the term.
@@ -81,7 +81,7 @@ func (w *world) judgeCall(index, procedure int, term uint64) {
 		}
 		w.judgeStreams(index, other, procedure)
 		running := w.instances[other].job.term
-		// A router without the declaration honors the leases that it knows, and asks no majority for others.
+		// A router without the declaration honors the leases that it knows, but does not ask a majority about other leases.
 		if procedure == 0 && running != 0 && running != term && (term != 0 || (!w.split && w.crashes == 0)) {
 			w.fail("%s gets a call of %s in term %s, while a job runs in term %s", name, uri, termName(term), termName(running))
 		}
@@ -160,7 +160,7 @@ func (w *world) isRepaired() bool {
 	return w.delayed == 0 && !w.instances[0].offline && !w.instances[1].offline
 }
 
-// unfinished returns what a repaired world has yet to reach, or "".
+// unfinished describes the goal that a repaired world has not reached yet, or returns "".
 func (w *world) unfinished() string {
 	version := w.routers[0].version
 	want, insists := w.stage.scenario.holder(version, w.switched)

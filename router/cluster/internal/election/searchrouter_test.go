@@ -41,7 +41,7 @@ type stage struct {
 	trace *[]string
 }
 
-// member returns what one router knows about a run of a router.
+// member returns one router's record of a run of another router. at is the index of the first router, and of is that of the second.
 func (s *stage) member(at, of, run int) *registry.Member {
 	m := s.members[[3]int{at, of, run}]
 	if m == nil {
@@ -66,11 +66,11 @@ type router struct {
 	slowTicks int
 	links     [maxRouters]link
 	records   []record
-	// changes are those of its own records that are not sent yet.
+	// changes are the changes of its own records that have not been sent yet.
 	changes []record
 }
 
-// link is what a router knows about its link to another one.
+// link is a router's state of its link to another router.
 type link struct {
 	run, count int
 	up, synced bool
@@ -80,7 +80,7 @@ type link struct {
 	silentTicks int
 }
 
-// record is an entry in a list. In a packet, removed tells the removal of one.
+// record is an entry in a list. In a packet, removed marks the removal of the entry.
 type record struct {
 	key     Key
 	entry   registry.Entry
@@ -107,7 +107,7 @@ func (r *router) peer(index int) *registry.Member {
 	return r.stage.member(r.index, index, r.links[index].run)
 }
 
-// clock returns the time at the router. That of router 1 is behind, so its terms cannot rely on it.
+// clock returns the time at the router. The clock of router 1 is an hour behind, to check that terms do not depend on clocks.
 func (r *router) clock() time.Time {
 	if r.index == 1 && !r.stage.scenario.quickRestart {
 		return r.stage.world.now.Add(-time.Hour)
@@ -175,8 +175,7 @@ func (r *router) loadDeclarations() {
 	}
 }
 
-// loadMembers sets the members from the links. Each link that stands has just confirmed a heartbeat, unless one of
-// its routers is slow.
+// loadMembers sets the members from the links. Each link that is up has just confirmed a heartbeat, unless one of its routers is slow.
 func (r *router) loadMembers() {
 	r.self().Up.Store(true)
 	for i, l := range r.links {
@@ -275,7 +274,7 @@ func (r *router) send(to int, p *packet) {
 	}
 }
 
-// greet sends what a new link begins with.
+// greet sends the initial messages of a new link, and the router's whole list.
 func (r *router) greet(to int) {
 	for _, message := range r.machine.InitialSyncMessages() {
 		r.send(to, &packet{message: message})
@@ -432,7 +431,7 @@ func (r *router) register(session wamp.ID, stamp uint64) {
 	}
 }
 
-// The rest of Host concerns reports and returns, which the search leaves to the simulation.
+// The remaining methods of Host concern reports and returning callees. The simulation covers those, so the search uses stubs.
 
 func (*router) IsReconnectingAfterPause(*registry.CalleeList) bool                      { return false }
 func (*router) Version() uint64                                                         { return 0 }

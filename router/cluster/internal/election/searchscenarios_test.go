@@ -73,7 +73,7 @@ type scenario struct {
 	// given has parts of the names of events that happen in this order before the search begins.
 	given []string
 	bound
-	// only restricts the faults to those whose names contain one of its elements, unless it is nil.
+	// only, unless it is nil, restricts the faults to those whose names contain one of its elements.
 	only []string
 	// finds has the flaws with which the search must fail.
 	finds []flaw.Flaw
@@ -85,7 +85,7 @@ type scenario struct {
 func gate() []*scenario {
 	first := scenario{invoke: registry.First}
 	return slices.Concat(first.combine(bothPolicies), []*scenario{
-		// One for each flaw.
+		// One scenario for each flaw.
 		{finds: finds(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a prefix")},
 		{finds: finds(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge into a prefix")},
 		{
@@ -144,7 +144,8 @@ func gate() []*scenario {
 			given: []string{"r0 becomes slow"}, bound: bound{faults: 1, window: 1},
 		},
 
-		// Routers that wait for a silent one for different times. The holder's router is the last to notice, or the first.
+		// The routers have different timeouts for a silent peer. The holder's router is the first to notice the isolation, or the
+		// last.
 		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{longestWait}, given: []string{"r0 is isolated"}},
 		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{0, 1, longestWait}, given: []string{"r0 is isolated"}},
 
@@ -210,8 +211,8 @@ func everyWait() (scenarios []*scenario) {
 	return scenarios
 }
 
-// divided returns a scenario in which B holds svc.b at the start. The tenure of A can then outlast that of B in a merge, so
-// that A stands in.
+// divided returns a scenario in which B holds svc.b at the start. In a merge, the tenure of A can then outlast that of B, so that A
+// takes over temporarily.
 func divided(b bound) scenario {
 	return scenario{invoke: registry.First, slowJob: true, given: []string{"switchover", "tick", "tick", "tick"}, bound: b}
 }
@@ -242,8 +243,8 @@ func (s *scenario) size() int { return cmp.Or(s.routers, 3) }
 
 func (s *scenario) isPool() bool { return isPoolPolicy(s.invoke) }
 
-// holder returns the instance that a version of the declarations leads to. insists reports that it does so after faults too.
-// A switchover overrides the preference.
+// holder returns the instance that must be active under a version of the declarations. insists is true if that also holds after
+// faults. A switchover overrides the preference.
 func (s *scenario) holder(version int, switched bool) (name string, insists bool) {
 	switch {
 	case strings.HasSuffix(s.edit.versions[version], "!"):

@@ -32,13 +32,14 @@ var shared = map[reflect.Type]bool{
 // notCopied are the fields that a copy shares or rebuilds.
 var notCopied = map[string]bool{"logger": true}
 
-// notCompared are the fields that follow from others, or only count.
+// notCompared are the fields that are derived from other fields, or are only statistics.
 var notCompared = map[string]bool{
 	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "stage": true,
 	"Evaluations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "callee": true,
 }
 
-// memory is how far back the election can tell the times in a field apart. Older ones are equal for the search.
+// memory holds, for each time field, the age beyond which its value no longer affects the election. The search treats older times as
+// equal.
 var memory = map[string]time.Duration{
 	"lastAddedAt": registrationQuietPeriod, "retryAt": 0, "started": 4 * time.Second, "since": tenure.VoteWait, "claimedAt": tenure.VoteWait,
 	"previouslyServed": 0, "heldSince": 0, "failedAt": 0, // these matter only after minutes
@@ -94,7 +95,7 @@ func (r *reflection) fieldsOf(t reflect.Type) []structField {
 	return fields
 }
 
-// isFlat reports whether an assignment copies a value of a type deeply enough.
+// isFlat reports whether a plain assignment suffices to copy a value of a type.
 func (r *reflection) isFlat(t reflect.Type) bool {
 	flat, ok := r.flat[t]
 	if ok {
@@ -121,7 +122,7 @@ func (r *reflection) copyOf(w *world) *world {
 	return w
 }
 
-// deepen replaces what a value refers to by copies.
+// deepen replaces everything that a value refers to with copies.
 func (r *reflection) deepen(v reflect.Value) {
 	t := v.Type()
 	switch t.Kind() {

@@ -13,7 +13,7 @@ import (
 // asking for the lease of the first. An instance that is admitted always has an open call, which ends at the next tick.
 
 const (
-	// tick is the unit of time. It is VoteTTL, and just longer than a heartbeat backs a holder.
+	// tick is the unit of time. It equals VoteTTL, and is just longer than the time for which a heartbeat keeps a vote valid.
 	tick = time.Second
 	// searchLease is the leaseDuration, and the finishWithin too.
 	searchLease = 3 * tick
@@ -39,7 +39,7 @@ type world struct {
 	cut [maxRouters][maxRouters]bool
 	// delayed is the link whose packets wait, as packet.link returns it, or 0. delayedTicks counts the ticks since then.
 	delayed, delayedTicks int
-	// bound is what is left of it.
+	// bound holds the remaining faults, deviations and window.
 	bound
 	history
 	failure string
@@ -47,12 +47,12 @@ type world struct {
 
 // instance is a client.
 type instance struct {
-	// session is 0 while it has none. sessions counts them, and offline reports that it does not try to connect.
+	// session is 0 while the instance has no session. sessions counts its sessions, and offline is true if it does not try to connect.
 	session  wamp.ID
 	sessions int
 	offline  bool
-	// askedAt is when its open lease request was sent, or zero. After an error, and while a slow job stops, it rests
-	// until the next tick.
+	// askedAt is when the instance sent its open lease request, or zero. rests makes it wait for the next tick: after an error, and
+	// while a slow job stops.
 	askedAt  time.Time
 	rests    bool
 	releases bool
@@ -124,7 +124,7 @@ func newWorld(s *stage) *world {
 // all returns the routers of the scenario.
 func (w *world) all() []router { return w.routers[:w.stage.scenario.size()] }
 
-// load makes the world the one on its stage.
+// load puts the state of the world into the shared tables of the stage.
 func (w *world) load() {
 	w.stage.world = w
 	for i := range w.all() {
@@ -175,7 +175,7 @@ func (w *world) settle() {
 	}
 }
 
-// isQuiet reports whether only the search can make the next step.
+// isQuiet reports whether no packet can arrive and no instance wants to act, so that only an event can follow.
 func (w *world) isQuiet() bool {
 	flows := slices.ContainsFunc(w.packets, func(p *packet) bool { return p.link() != w.delayed })
 	return !flows && !w.wantsToAct(0) && !w.wantsToAct(1)
@@ -308,7 +308,7 @@ func (w *world) tick() {
 	}
 }
 
-// isGone reports whether neither a router nor one that it is linked to has a link to a member.
+// isGone reports whether a member has no link to the router r, nor to any router that r is linked to.
 func (w *world) isGone(r *router, m *registry.Member) bool {
 	of := int(m.Replica[1] - '0')
 	if of == r.index || m.Up.Load() {
@@ -368,8 +368,8 @@ func (w *world) cutLink(first, second int, late bool) {
 	w.breakLink(first, second, late)
 }
 
-// breakLink loses the packets between two routers. Both notice at once, unless late is set. Then only the first one does,
-// and only if it has the default wait for a silent router.
+// breakLink drops the packets between two routers. Both notice at once, unless late is set. Then only the first router does, and only
+// if it has the default timeout for a silent peer.
 func (w *world) breakLink(first, second int, late bool) {
 	w.packets = slices.DeleteFunc(w.packets, func(p *packet) bool {
 		return (p.from == first && p.to == second) || (p.from == second && p.to == first)

@@ -47,7 +47,7 @@ func (e *end) Send(f *wire.Frame) bool {
 	return true
 }
 
-// passTo passes on all that was sent, and returns its size.
+// passTo delivers all sent frames to another end, and returns their total size.
 func (e *end) passTo(t *testing.T, to *end) (size int) {
 	synctest.Wait()
 	e.mu.Lock()

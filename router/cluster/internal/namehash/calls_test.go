@@ -70,7 +70,8 @@ func TestHeldCallsWaitForTheirOwnProcedure(t *testing.T) {
 	})
 }
 
-// Calls that wait for room use tickets, credits and recalls, which name the procedure between replicas.
+// Calls that wait for room keep their procedure and their order. The credit requests, credits and path probes between replicas must
+// identify the procedure despite hash collisions.
 func TestQueuedCallsKeepTheirProcedureAndOrder(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {

@@ -1,5 +1,5 @@
-// These tests run routers whose hash of names has two bits, so that nearly all procedures and topics
-// collide. Different names must stay different things.
+// These tests run routers whose name hash has two bits, so that nearly all procedures and topics collide. Colliding names must still
+// be separate procedures and topics.
 
 package namehash_test
 

@@ -19,7 +19,8 @@ func (stoppedClock) Now() time.Time { return time.Time{} }
 
 func (stoppedClock) AfterFunc(time.Duration, func()) {}
 
-// A paused owner delays thousands of calls. A router that looks at all of them for each mark never catches up.
+// An order marker wakes only the calls that wait for it. A paused owner delays thousands of calls, and a router that checked all of
+// them for each marker would never catch up.
 func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
 	const here, paused, other = 1, 2, 3
 	self := &registry.Member{Hash: here}
@@ -77,7 +78,8 @@ func (l *countingLink) Send(*wire.Frame) bool {
 	return true
 }
 
-// A queue can send a call of a session while the session's reader is between Depart and its frame.
+// An order marker that was sent ahead of its call is sent again behind it. A queue can send a call of a session while the session's
+// reader is between BeginSend and its frame.
 func TestMarkAheadOfItsCallIsRepeated(t *testing.T) {
 	k := NewSequencer(&registry.Member{Hash: 1}, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
 	marks := &countingLink{}

@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A large cluster forms, registers procedures, loses a tenth of its members at once, and settles again. Each phase must end within a
-// bound, and the simulation itself must stay affordable at this size.
+// A large cluster forms, registers procedures, loses a tenth of its members at once, and settles again.
+// Each phase must end within a bound of simulated time that is the same for every cluster size.
 func TestManyMembers(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -201,8 +201,8 @@ type simReign struct {
 	epoch uint64
 }
 
-// merged reports whether the turn b continues the rotation of another side of a split than the one that dealt the turn after. When a
-// split heals, the rotation of either side may continue. In Majority mode only one side has a rotation.
+// merged reports whether the turn b continues the rotation of another side of a split than the side that dealt the latest earlier turn
+// (after). When a split heals, the rotation of either side may continue. In Majority mode only one side has a rotation.
 func (w *simWorld) merged(uri string, turns []*simTurn, after, b *simTurn) bool {
 	s := w.net
 	if s.quorum > 0 {

@@ -7,9 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A starved member pauses again and again, as under a CPU limit. It announces that, so the others keep their direct links
-// to it. The delay of each confirmation matters then, so its links carry real heartbeats and link checks in place of the
-// estimate of simNode.echoes.
+// A starved member pauses again and again, as under a CPU limit. It announces that, so the others keep their direct links to it. The
+// delay of each confirmation matters then, so its links carry real heartbeats and link checks instead of the estimate of
+// simNode.echoes.
 
 const (
 	// simPatience is slowGracePeriod of package link. No pause of a starved member is that long.
@@ -26,16 +26,17 @@ const (
 
 // simBeats is the state of the heartbeats at one side of a link. Each time is by the clock of the heartbeat's sender.
 type simBeats struct {
-	// sent is the time of the last own heartbeat, and confirmed that of the last one that the other side has confirmed.
+	// sent is the time of this side's last heartbeat, and confirmed the time of the last one that the peer has confirmed.
 	sent, confirmed time.Time
-	// slowSince is the time of the heartbeat from which on all have announced a starvation, or zero.
+	// slowSince is the time of the first heartbeat that announced the current starvation, or zero.
 	slowSince time.Time
 	// peerSent and peerSlow are from the last heartbeat of the other side.
 	peerSent time.Time
 	peerSlow bool
 }
 
-// carriesBeats reports whether a member of the link is starved or the link is impaired, or has been.
+// carriesBeats reports whether the link simulates individual heartbeats. It does so once a member has been starved or the link
+// impaired.
 func (l *simLink) carriesBeats() bool {
 	return l.pair.isImpaired() || l.from.starved || l.to.starved || !l.beats.sent.IsZero() || !l.beats.peerSent.IsZero()
 }
@@ -53,7 +54,7 @@ func (l *simLink) breakAfter() time.Duration {
 	return l.from.linkTimeout()
 }
 
-// PatientUntil is the method of link.Link.
+// PatientUntil mirrors link.Link.PatientUntil.
 func (l *simLink) PatientUntil() time.Time {
 	b := &l.beats
 	if b.slowSince.IsZero() || b.confirmed.Before(b.slowSince) || l.pair.via != nil || !l.from.starved {
@@ -104,7 +105,7 @@ func (l *simLink) onBeat(sent, echo time.Time, slow bool) {
 type simStarvation struct {
 	// offset delays the first pause. Then the member stops and runs in turn.
 	offset, stop, run time.Duration
-	// varies makes each of these two times between a half and one and a half times as long.
+	// varies multiplies each stop and run by a random factor between 0.5 and 1.5.
 	varies bool
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// simTerms checks the terms of exclusive procedures and services, with the exception of P8: if all routers that know the
-// latest term are lost or cut off, the next one follows a clock that may be behind.
+// simTerms checks the terms of exclusive procedures and services. It allows the exception that P8 states: if all routers that know the
+// latest term are lost or cut off, the next term is taken from a clock that may be behind.
 type simTerms struct {
 	count int
 	// judges and latest are by the name of the procedure or service.
@@ -66,7 +66,7 @@ func (t *simTerms) observe(name string, active []simActivation) error {
 	return t.judges[name].Observe(name, active...)
 }
 
-// unknownAt reports whether clocks differ, and a router reaches none that has listed a term.
+// unknownAt reports whether clocks are skewed, and a router reaches no router that has listed a term.
 func (t *simTerms) unknownAt(n *simNode, term uint64) bool {
 	s := n.net
 	return s.skew > 0 && !slices.ContainsFunc(t.witnesses[term], func(witness *simNode) bool {
@@ -74,7 +74,7 @@ func (t *simTerms) unknownAt(n *simNode, term uint64) bool {
 	})
 }
 
-// withinSkew reports whether a term was chosen after a former one, and so soon that clocks can differ by that time.
+// withinSkew reports whether the term next was chosen after the term former, by no more than the possible difference between clocks.
 func (t *simTerms) withinSkew(s *simNet, former, next uint64) bool {
 	gap := t.listed[next].Sub(t.listed[former])
 	drift := s.now.Sub(simEpoch) / 50

@@ -25,13 +25,13 @@ type simWorld struct {
 	seed     uint64
 	size     int
 	trouble  simTrouble
-	end      time.Time // of the trouble
+	end      time.Time // end of the fault phase
 	started  int
 	session  wamp.ID
 	callees  []*simCallee
 	of       map[string][]*simCallee // by URI
 	turns    map[string][]*simTurn   // by URI
-	via      *simLink                // that the last turn was sent on, and its call: the owner tells of it next
+	via      *simLink                // link and call of the last turn that was sent; observe reads them next
 	carried  *simCall
 	calls    []*simCall
 	cuts     []*simCut
@@ -43,12 +43,12 @@ type simWorld struct {
 	judge    *judge.Judge
 	records  map[*simProcedure]*judge.Procedure
 	dealers  map[*simNode]*dealer.Dealer
-	sessions map[*simNode][]*simSession // those that are open
+	sessions map[*simNode][]*simSession // the open sessions
 	byCaller map[cluster.Caller]*simCall
 	// policies and features are the procedures of simPolicies and simFeatures that get load.
 	policies []*simProcedure
 	features []*simProcedure
-	// endEvery is the mean time between two callees that leave.
+	// endEvery is the mean interval at which callees leave.
 	endEvery time.Duration
 	// tight reports that routers have memory for only a few waiting calls.
 	tight bool
@@ -61,11 +61,11 @@ type simWorld struct {
 	// stallOnceIn is the same for a connection that stays full for longer than routers keep the order.
 	stallOnceIn int
 
-	// equip gives a router that has started its dealer. draining and killed end its sessions.
+	// equip sets up the dealer of a new router. draining and killed end the sessions of a router that drains or was killed.
 	equip, draining, killed func(*simNode)
 }
 
-// simStats counts what a world went through.
+// simStats counts the operations, faults and outcomes of a run.
 type simStats struct {
 	Seeds, Members, Calls, Turns, Registrations, Refused, Unregistered, Ownerships   int
 	Canceled, GivenUp, Interrupted, Declined, Limited, Minority, Revoked, Majorities int
@@ -128,7 +128,7 @@ func (w *simWorld) start() *simNode {
 	return w.adopt(w.net.start(fmt.Sprintf("r%d", w.started)))
 }
 
-// startAs starts the replica of a member that ended again.
+// startAs restarts the replica of an ended member.
 func (w *simWorld) startAs(n *simNode) *simNode {
 	if w.net.flaw == registry.FlawReusedName {
 		return w.adopt(w.net.startAs(n.replica, n.id))
@@ -167,7 +167,7 @@ func (w *simWorld) equipForCalls(n *simNode) {
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
 }
 
-// play runs the world: a while of trouble, then quiet, then the verdict.
+// play runs the world: a phase with faults, a quiet phase, and the final checks.
 func (w *simWorld) play(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w.net.bubble = &simBubble{net: w.net, ctx: t.Context(), synced: w.net.now, shown: time.Now(), idle: make(chan func())}
@@ -192,7 +192,7 @@ func (w *simWorld) playInBubble() {
 	quiet := w.healedAt()
 	s.run(quiet)
 	if s.quorum > 0 {
-		for _, n := range s.live() { // one that has just started promises nobody anything
+		for _, n := range s.live() { // a member that has just started makes no promises yet
 			quiet = maxTime(quiet, n.born.Add(control.LeaseExpiry+settling))
 		}
 		s.run(quiet)
@@ -215,7 +215,7 @@ func (w *simWorld) playInBubble() {
 // healedAt returns when the routers must have recovered from all trouble.
 func (w *simWorld) healedAt() time.Time { return w.end.Add(healed + w.net.lateNotice) }
 
-// awaitLateCalls runs on while a router that was out of memory reads the calls that its clients have sent meanwhile.
+// awaitLateCalls continues the run while a router that was out of memory reads the backlog of calls from its clients.
 func (w *simWorld) awaitLateCalls() {
 	s := w.net
 	late := func(c *simCall) bool {
@@ -225,7 +225,7 @@ func (w *simWorld) awaitLateCalls() {
 	for s.failed == nil && s.now.Before(limit) && slices.ContainsFunc(w.calls, late) {
 		s.run(s.now.Add(calls.RouteWait))
 		if !slices.ContainsFunc(w.calls, late) {
-			s.run(s.now.Add(audited)) // for what is left of the last call
+			s.run(s.now.Add(audited)) // time to clean up after the last call
 		}
 	}
 }
@@ -239,7 +239,7 @@ func (w *simWorld) every(mean time.Duration, end time.Time, f func()) {
 	})
 }
 
-// ready are the members that serve clients.
+// ready returns the members that serve clients.
 func (w *simWorld) ready() []*simNode {
 	var ready []*simNode
 	for _, n := range w.net.nodes {
@@ -258,7 +258,7 @@ func (w *simWorld) pick() *simNode {
 	return ready[w.net.random.IntN(len(ready))]
 }
 
-// idle is pick for what needs a step of the machine at once.
+// idle is like pick, but returns nil if the member's state machine is busy.
 func (w *simWorld) idle() *simNode {
 	if n := w.pick(); n != nil && !n.toils() {
 		return n

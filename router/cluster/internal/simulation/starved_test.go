@@ -17,11 +17,11 @@ import (
 // starvedFor is longer than a lease, and than a call waits for an owner.
 const starvedFor = 16 * time.Second
 
-// TestSimulationOfStarvedRouters plays repeated pauses that break no link: alone, where they may cost neither a term nor
-// a call, and beside the other faults, where they may break no promise.
+// TestSimulationOfStarvedRouters simulates repeated pauses that break no link. Without other faults, no term may change and no call
+// may fail. With other faults, all guarantees must hold.
 func TestSimulationOfStarvedRouters(t *testing.T) {
 	t.Parallel()
-	seeds := testrun.Seeds(t, 6, 6, 25) // six have each kind of starvedScene
+	seeds := testrun.Seeds(t, 6, 6, 25) // six seeds cover each kind of starvedScene
 	for name, play := range map[string]func(*testing.T, uint64, ...simOption) *simWorld{
 		"term": playStarvedTerm, "rotation": playStarvedRotation, "failover": playStarvedFailover,
 		"edits": playStarvedEdits, "calls": playStarvedCalls,
@@ -35,7 +35,7 @@ func TestSimulationOfStarvedRouters(t *testing.T) {
 	}
 }
 
-// withStarvation is a simOption.
+// withStarvation is a simOption that adds starvation to the faults.
 func withStarvation(w *simWorld) { w.trouble.starve = time.Second }
 
 func playStarvedFailover(_ *testing.T, seed uint64, options ...simOption) *simWorld {
@@ -60,7 +60,7 @@ func playStarvedEdits(t *testing.T, seed uint64, options ...simOption) *simWorld
 	return w
 }
 
-// starvedScene is a cluster in which the seed selects who is starved, and whether routers are added meanwhile.
+// starvedScene is a cluster in which the seed selects the starved routers, and whether routers are added meanwhile.
 type starvedScene struct {
 	*leaseScene
 	// onlyFirst reports that only the first router is starved. inTurn reports that all are, and that no two run at once.
@@ -231,7 +231,7 @@ func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWo
 	return s.simWorld
 }
 
-// When a starved owner runs again it deals at once, but grants nothing. With Majority it does neither.
+// A starved owner that resumes deals turns at once, but grants no registration. In Majority mode it does neither.
 func TestStarvedOwnerDealsBeforeItsCheck(t *testing.T) {
 	t.Parallel()
 	for _, quorum := range []int{0, 3} {
@@ -256,7 +256,7 @@ func TestStarvedOwnerDealsBeforeItsCheck(t *testing.T) {
 	}
 }
 
-// A slot claim takes several round trips, each of which spans a pause.
+// Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
 func TestStarvedRoutersTakeTheSlotsOfALostOne(t *testing.T) {
 	t.Parallel()
 	s := newStarvedScene(1, available, nil)

@@ -9,8 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An owner that was asleep for so long that the others may have replaced it grants nothing
-// before it has claimed its slots again.
+// An owner that was paused for long enough to have been replaced grants no registration until it has claimed its slots again.
 func TestAsleepOwnerGrantsNothing(t *testing.T) {
 	t.Parallel()
 	s := newSimNet(1)

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The callee at b is active and healthy throughout. Only the links of a fail.
+// A router whose own links fail reports no takeover. The callee at b is active and healthy throughout, and only the links of a fail.
 func TestOwnLinksMakeNoTakeOver(t *testing.T) {
 	t.Parallel()
 	key := registry.ProcedureKey{Realm: "realm1", URI: "p"}
@@ -23,7 +23,7 @@ func TestOwnLinksMakeNoTakeOver(t *testing.T) {
 				a, b, c := s.start("a"), s.start("b"), s.start("c")
 				s.run(s.now.Add(2 * time.Second))
 				hosts := []*simNode{b, c, a}
-				if fault == "stopping" { // its sessions have ended
+				if fault == "stopping" { // a stopping router has no sessions left
 					hosts = hosts[:2]
 				}
 				for i, n := range hosts {

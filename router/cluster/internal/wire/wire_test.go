@@ -164,7 +164,8 @@ func TestGoldenBytes(t *testing.T) {
 	}
 }
 
-// These fields use slots that routers of 0.7.0 ignore, so they need no protocol of their own.
+// Credit requests and credits carry the fields of a queue. These use parts of the frame that older routers ignore, so they need no new
+// protocol version.
 func TestTicketsAndCreditsCarryTheFieldsOfAQueue(t *testing.T) {
 	for _, message := range []Message{
 		CreditRequest{Callee: 1, Request: waiting.CreditRequest{Calls: 7, Flows: 5, Occupancy: waiting.Unconfirmed}},
@@ -202,7 +203,8 @@ func TestRefusalKeepsTheKeyUnlessItIsOfATurn(t *testing.T) {
 	}
 }
 
-// The URI of an ERROR refers to the read buffer of the callee's connection, like its payload.
+// A copy of a frame does not refer to the read buffer of the callee's connection. The URI of an ERROR points into that buffer, like
+// its payload.
 func TestCopyOutlivesTheMessageOfAClient(t *testing.T) {
 	buffer := []byte("com.example.error{}[]")
 	answer := Answer{
@@ -238,7 +240,7 @@ func TestLongFrame(t *testing.T) {
 	}
 }
 
-// checkBytes checks that any bytes are either refused, or have a content that survives being sent on.
+// checkBytes checks that arbitrary bytes are either rejected, or decode to a message that survives another encoding and decoding.
 func checkBytes(t *testing.T, b []byte) {
 	var parsed Frame
 	if Parse(b, &parsed) != nil {

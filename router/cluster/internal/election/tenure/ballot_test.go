@@ -215,7 +215,7 @@ func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
 	b.answer(b.r2, true, true)
 	b.count(Pending)
 	b.pass(1)
-	b.count(Won) // the two others have told it of all leases
+	b.count(Won) // the two other routers have reported all leases
 
 	linkDown(b.r2)
 	b.claim()

@@ -11,13 +11,13 @@ import (
 )
 
 var (
-	// ours is a seat at the router under test. theirs and third are seats in the same election at its two peers.
+	// ours is a candidate at the router under test. theirs and third are candidates in the same election at its two peers.
 	ours   = CandidateID{serviceOne, 100}
 	theirs = CandidateID{serviceOne, 200}
 	third  = CandidateID{serviceOne, 300}
 )
 
-// bench is one of three routers in a strict election. The test plays the other two, r1 and r2.
+// bench is the router under test, one of three in an exclusive election. The test plays the other two, r1 and r2.
 type bench struct {
 	*router
 	t      *testing.T
@@ -76,7 +76,7 @@ func (b *bench) term() uint64 {
 
 func (b *bench) claim() { b.list(ours, b.self, standing.Claiming, b.BeginVoting(ours, scopeA)) }
 
-// count counts the claim of ours, checks the result, and publishes a new term.
+// count counts the votes for ours and checks the result. If the claim has restarted, it publishes the new term.
 func (b *bench) count(want Progress) {
 	b.t.Helper()
 	got, term := b.CountVotes(ours, false)
@@ -86,7 +86,7 @@ func (b *bench) count(want Progress) {
 	}
 }
 
-// answer passes a vote for ours, and reports whether it backs a holder.
+// answer delivers a vote for ours, and reports whether the vote backs a holder.
 func (b *bench) answer(from *registry.Member, granted, binding bool) bool {
 	request := VoteRequest{Election: ours.Election, Stamp: uint64(ours.Session), Term: b.term()}
 	_, backs := b.OnVote(from, &Vote{Request: request, Granted: granted, Binding: binding})
@@ -103,7 +103,7 @@ func (b *bench) win() {
 	b.list(ours, b.self, standing.Active, b.term())
 }
 
-// ask returns the answer to a request for a vote. The messages ahead of it stay in sent.
+// ask sends a vote request to the router and returns its answer. Any messages sent before the answer stay in b.sent.
 func (b *bench) ask(seat CandidateID, from *registry.Member, term uint64) *Vote {
 	b.OnVoteRequest(from, &VoteRequest{Election: seat.Election, Stamp: uint64(seat.Session), Term: term})
 	last := b.sent[len(b.sent)-1]
@@ -123,7 +123,7 @@ func take[T any](b *bench) (messages []T) {
 	return messages
 }
 
-// leaseNews returns a lease of a seat with the scope svc.a.
+// leaseNews returns a LeaseUpdate for a candidate with the scope svc.a.
 func leaseNews(seat CandidateID, term, serial uint64, remaining time.Duration) *LeaseUpdate {
 	return &LeaseUpdate{CandidateID: seat, Term: term, Serial: serial, Remaining: remaining, Scope: ScopeOf(procedureA)}
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	realm = "r"
-	// testLease is the declared duration of leases, and honored the time for which routers honor such a lease.
+	// testLease is the declared duration of leases, and honored is how long routers honor such a lease.
 	testLease = 2 * time.Second
 	honored   = testLease * 11 / 10
 )
@@ -32,7 +32,7 @@ var (
 	scopePrefix = NewScope(nil, []Key{{Realm: realm, Match: registry.Prefix, URI: "svc."}}).Encode()
 )
 
-// router is a ledger with a host that records what the ledger asks of it.
+// router is a Ledger with a fake host that records the ledger's requests.
 type router struct {
 	*Ledger
 	peers []*registry.Member
@@ -80,7 +80,7 @@ func linkDown(m *registry.Member) {
 	m.LastConfirmed.Store(0)
 }
 
-// recordOf returns the record of a seat. Its stamp is the number of its session.
+// recordOf returns the record of a candidate. Its RegistrationSeq is the number of its session.
 func recordOf(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) Record {
 	r := Record{Member: at, Session: seat.Session, RegistrationSeq: uint64(seat.Session)}
 	if phase != standing.Standby {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// entry is a procedure or a pattern, with the procedures of sample that it stands for.
+// entry is a procedure or a pattern, with the procedures of sample that it matches.
 type entry struct {
 	match   registry.Match
 	uri     string
@@ -19,7 +19,7 @@ type entry struct {
 	members []string
 }
 
-// entries have a member in common exactly if they overlap.
+// Two entries overlap if and only if their members have a procedure in common.
 var (
 	sample  = []string{"a.b", "a.b.c", "a.c", "a.c.c", "b.b", "b.c.c"}
 	entries = []entry{

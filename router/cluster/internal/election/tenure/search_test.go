@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/flaw"
 )
 
-// advance makes the step that a sensible policy would make for a candidate.
+// advance takes the next step that a correct election would take for a candidate.
 func (w *world) advance(c *candidate) {
 	switch {
 	case c.phase == standing.Standby:
@@ -32,7 +32,7 @@ func (w *world) advance(c *candidate) {
 	c.node.flush()
 }
 
-// misbehave makes any step for a candidate, whatever its state.
+// misbehave takes a random step for a candidate, regardless of its state.
 func (w *world) misbehave(c *candidate, random *rand.Rand) {
 	switch random.IntN(10) {
 	case 0:
@@ -147,7 +147,7 @@ func (w *world) replaceUnnoticed(random *rand.Rand, relinks bool) {
 	}
 }
 
-// randomWait returns how long a router waits for a silent one: the default, which release 0.8.0 has too, or up to 5 s.
+// randomWait returns a router's timeout for a silent peer: the default, or a random value of up to 5 s.
 func randomWait(random *rand.Rand) time.Duration {
 	if random.IntN(3) == 0 {
 		return voteValidAfterHeartbeat
@@ -196,8 +196,8 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	return w
 }
 
-// Any session claims any scope at any time, and publishes whatever it likes, while links pause or break, and routers slow down,
-// restart or are removed.
+// The ledger keeps P8 even if sessions claim any scope at any time and publish arbitrary records, while links pause or break, and
+// routers slow down, restart or are removed.
 func TestSearchWithArbitraryClaims(t *testing.T) {
 	t.Parallel()
 	table := registry.New()
@@ -273,7 +273,7 @@ func newRace(table *registry.Table, linked bool) *race {
 	return r
 }
 
-// react lets a candidate do all that it can. The second one gives up when its router knows the claim of the first.
+// react takes all possible steps for a candidate. The second candidate gives up when its router knows the claim of the first.
 func (r *race) react(i int) {
 	c := r.seats[i]
 	for range 5 { // a new term, a count, the activation, a renewal and its answer

@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// shrink removes one router after the other, until only the first is left. Each router learns the sizes at its own
-// time, may skip some, and need not have noticed that any link is broken.
+// shrink removes one router after the other, until only the first is left. Each router learns the sizes at different times, may skip
+// some, and need not have noticed that any link is broken.
 func (w *world) shrink(m mix, random *rand.Rand) {
 	const maxSteps = 40
 	if random.IntN(2) == 0 { // frozen routers

@@ -12,10 +12,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A world has some ledgers, and stands in for package control. Each link keeps its order, but links are independent and a
-// packet may take any time. Each side of a broken link notices that when it likes, and drops the other's records VoteTTL
-// later. A slow router keeps its links, but their confirmations are late. A link in an outage carries nothing, and goes on
-// afterwards unless a side has given it up. The judge knows nothing of the ledger but what a callee is told.
+// A world holds several ledgers, and replaces package control. Each link keeps its order, but links are independent and a packet may
+// take any time. Each side of a broken link notices the break at an arbitrary time, and drops the peer's records VoteTTL later. A slow
+// router keeps its links, but their confirmations are late. A link in an outage carries nothing, and resumes afterwards unless a side
+// has given it up. The judge sees only the answers that callees get, not the state of the ledger.
 
 // ground is an election with a scope. procedures has a bit for each procedure in it, so that the judge needs no index.
 type ground struct {
@@ -36,10 +36,10 @@ func (g ground) overlaps(other ground) bool {
 type world struct {
 	table *registry.Table
 	now   time.Time
-	// nodes has the routers by their index. removed has those that the cluster has shrunk by.
+	// nodes holds the routers by index. removed holds the routers that a scale-down has removed.
 	nodes, removed []*node
 	seats          []*candidate
-	// jobs has what callees believe, even those whose session has ended.
+	// jobs holds the leases that callees believe they have, including callees whose session has ended.
 	jobs []job
 	// fences has the largest term in which each procedure has been served.
 	fences [2]uint64
@@ -60,7 +60,7 @@ type node struct {
 	index, run int
 	// behind is how far its clock is behind.
 	behind time.Duration
-	// slow reports that it is short of CPU. impatient reports that it ends a suspended term at once, as release 0.7.0 does.
+	// slow is true if the router is short of CPU. impatient is true if it ends a suspended term at once, as older releases do.
 	slow, impatient bool
 	// wait is how long it keeps a link that is in an outage.
 	wait  time.Duration
@@ -101,7 +101,8 @@ type candidate struct {
 	won bool
 	// suspendedIn is the term in which it was last seen suspended, until it gets calls again.
 	suspendedIn uint64
-	// servedIn is the last term in which it got calls, and replacedIn the last such term that another session has followed.
+	// servedIn is the last term in which the candidate got calls. replacedIn is the last such term after which another session got
+	// calls.
 	servedIn, replacedIn uint64
 	// renewal is the one that the callee waits for, and askedAt the time of its request.
 	renewal Renewal

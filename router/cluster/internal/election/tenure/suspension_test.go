@@ -67,7 +67,8 @@ func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
 	expect(t, "it keeps its term for too long", b.KeepsMajority(ours), false)
 }
 
-// Routers that take turns on a processor never answer within voteValidAfterHeartbeat, so their holder is never backed at present.
+// A late heartbeat confirmation makes a deferred vote count. Routers that share a processor never answer within
+// voteValidAfterHeartbeat, so at no moment does their holder have fresh confirmations.
 func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
 	for _, relinks := range []bool{false, true} {
 		b := suspendedBench(t)

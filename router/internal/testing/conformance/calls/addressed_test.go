@@ -33,7 +33,8 @@ func poolDocuments(fields string) string {
 	return routertest.OpenRealm + routertest.Procedure(poolURI, "enforcement: Override, "+fields)
 }
 
-// poolWorker answers with its name. It keeps a call with the argument "keep", and declines one with "decline".
+// poolWorker is a callee that answers with its name. It leaves a call with the argument "keep" unanswered, and fails a call with the
+// argument "decline" with wamp.error.unavailable.
 type poolWorker struct {
 	*wamptest.Client
 	name         string
@@ -42,7 +43,7 @@ type poolWorker struct {
 	kept         chan *wamptest.Message
 }
 
-// pool has the workers a, b and c, each at another replica, and a caller at the first.
+// pool has the workers a, b and c, each on a different replica, and a caller on the first replica.
 type pool struct {
 	t       *testing.T
 	cluster *routertest.Cluster
@@ -89,7 +90,7 @@ func (p *pool) join(replica int, name string) *poolWorker {
 	return w
 }
 
-// send begins an addressed call. It has a key, which must not matter.
+// send starts a call that is addressed to a session. The call also has a routing key, which the router must ignore.
 func (p *pool) send(session wamp.ID, order string) <-chan *wamptest.Message {
 	_, answer := p.caller.StartOptions(poolURI, map[string]any{addressed.Option: uint64(session), "rkey": "key"}, nil, order)
 	return answer
@@ -102,7 +103,8 @@ func (p *pool) answeredBy(w *poolWorker, answer <-chan *wamptest.Message) {
 	}
 }
 
-// refusedAtOnce expects a refusal with the mark, long before a hold would end.
+// refusedAtOnce checks that a call fails within a second, with the error uri and a message that contains text. If uri is a refusal,
+// the error must be marked as not executed.
 func (p *pool) refusedAtOnce(answer <-chan *wamptest.Message, uri, text string) {
 	p.t.Helper()
 	began := time.Now()
@@ -308,7 +310,7 @@ func TestFindCalleesByName(t *testing.T) {
 			t.Errorf("with an unknown keyword: %v", err)
 		}
 
-		// The routers keep the place of b while it is between two sessions.
+		// While b is between two sessions, the routers keep its entry in the pool, but must not list it.
 		p.b.Kill()
 		time.Sleep(100 * time.Millisecond)
 		p.lists(p.find(poolURI), p.a, p.c, unnamed, twin)
@@ -389,7 +391,7 @@ func TestAddressedCallsInASplit(t *testing.T) {
 				} {
 					p.refusedAtOnce(request(), wamp.ErrUnavailable, "Majority")
 					next := c.Join(0)
-					p.caller.End() // the router sends the caller to the majority
+					p.caller.End() // the router ends the session, so that the caller can reconnect to the majority
 					p.caller = next
 				}
 			})

@@ -13,22 +13,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// mostGrowth is how many times the CPU time for 100 workers the routers may need for 1,000.
+// mostGrowth is the largest allowed ratio of the routers' CPU time for 1,000 workers to that for 100 workers.
 const mostGrowth = 15
 
 // BenchmarkCallAll measures the CPU time of three router processes for one call to all workers of a pool with a concurrency of 1:
 //
 //	go test ./router/internal/testing/conformance/calls -run '^$' -bench CallAll -benchtime 50x
 //
-// In a busy pool, each worker has an ordinary call and as many wait when the calls to all arrive. The time then includes the
-// answers to those.
+// In a busy pool, each worker already has an unaddressed call, and as many calls are waiting, when the addressed calls arrive.
+// The measured time then includes the answers to those earlier calls.
 func BenchmarkCallAll(b *testing.B) {
 	for _, state := range []string{"idle", "busy"} {
 		var small time.Duration
 		for _, workers := range []int{100, 1000} {
 			b.Run(fmt.Sprint(state, "/", workers), func(b *testing.B) {
 				p := newMeasuredPool(b, workers)
-				p.callAll(state == "busy") // connections and tables grow at first
+				p.callAll(state == "busy") // warms up the connections and tables
 				var used time.Duration
 				for b.Loop() {
 					used += p.callAll(state == "busy")
@@ -55,7 +55,7 @@ type measuredPool struct {
 	// callers has a session at each router. The first one calls all workers.
 	callers []*wamptest.Client
 	workers int
-	// kept has a function that answers each call with the argument "keep".
+	// kept receives, for each call with the argument "keep", a function that answers the call.
 	kept chan func()
 }
 
@@ -120,7 +120,7 @@ func (p *measuredPool) callAll(busy bool) time.Duration {
 	return p.processorTime() - began
 }
 
-// callOrdinarily begins as many calls as there are workers, from all routers.
+// callOrdinarily starts as many unaddressed calls as there are workers, spread over all routers.
 func (p *measuredPool) callOrdinarily(order string) (answers []<-chan *wamptest.Message) {
 	for i := range p.workers {
 		answers = append(answers, p.callers[i%3].StartCall(suite.URI, order))
@@ -131,13 +131,13 @@ func (p *measuredPool) callOrdinarily(order string) (answers []<-chan *wamptest.
 // awaitRouting returns when the routers have read all calls so far.
 func (p *measuredPool) awaitRouting() {
 	for _, caller := range p.callers {
-		_ = caller.Unsubscribe(wamp.MaxID) // the error follows the earlier requests
+		_ = caller.Unsubscribe(wamp.MaxID) // this request fails, but only after the earlier ones were read
 	}
 }
 
 func (p *measuredPool) processorTime() (sum time.Duration) {
 	for _, r := range p.routers {
-		clock := ^int32(r.Pid)<<3 | 2 // as clock_getcpuclockid(3) makes it
+		clock := ^int32(r.Pid)<<3 | 2 // the clock ID that clock_getcpuclockid(3) returns
 		var used unix.Timespec
 		p.must(unix.ClockGettime(clock, &used))
 		sum += time.Duration(used.Nano())

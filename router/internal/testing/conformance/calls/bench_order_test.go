@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// BenchmarkCallOverOwners has one caller call 30 procedures in turn, whose rotations are dealt by three replicas. Calls
-// that go different ways must not overtake each other, which costs something here. Clients are in the same process.
+// BenchmarkCallOverOwners measures the cost of keeping calls in order when they take different paths. One caller calls 30 roundrobin
+// procedures in turn, whose owners are spread over three replicas. Clients are in the same process.
 func BenchmarkCallOverOwners(b *testing.B) {
 	const procedures = 30
 	for _, inFlight := range []int{1, 16} {

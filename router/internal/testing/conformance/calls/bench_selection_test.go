@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// Ten callees take one call at a time, for 5 ms each, and one of them for ten times as long. Calls come in bursts, in all
-// three fifths of what the callees can do.
+// Ten callees each handle one call at a time. A call takes 5 ms, or ten times as long at one slow callee. Calls come in bursts, and
+// use three fifths of the callees' capacity on average.
 const (
 	selectionCallees = 10
 	selectionTime    = 5 * time.Millisecond
@@ -31,8 +31,8 @@ func selectionWork(callee int) time.Duration {
 	return selectionTime
 }
 
-// BenchmarkSelection compares how long calls take with each way to choose a callee, on three replicas, and with one queue that
-// all callees take their work from, which is the best that is possible:
+// BenchmarkSelection compares the latency of calls with each way to choose a callee, on three replicas. The baseline is one
+// shared queue for all callees, which is the best possible result:
 //
 //	go test ./router/internal/testing/conformance/calls -run '^$' -bench Selection -benchtime 5000x
 func BenchmarkSelection(b *testing.B) {
@@ -87,7 +87,7 @@ func BenchmarkSelection(b *testing.B) {
 	})
 }
 
-// inBursts makes b.N calls and reports how long they took.
+// inBursts makes b.N calls in bursts, and reports the 50th and 99th percentiles of their durations.
 func inBursts(b *testing.B, call func(i int)) {
 	took := make([]time.Duration, b.N)
 	var all sync.WaitGroup

@@ -35,7 +35,7 @@ func benchCallee(b *testing.B, address, uri string, f wamp.Format) {
 	}()
 }
 
-// benchCaller makes n calls with a number of them in flight.
+// benchCaller makes n calls, and keeps inFlight of them open at a time.
 func benchCaller(b *testing.B, conn transport.Conn, uri string, n, inFlight int, payload wamp.Payload) {
 	var m wamp.Message
 	call := &wamp.Message{Type: wamp.Call, URI: uri, Payload: payload}
@@ -61,9 +61,8 @@ func benchCaller(b *testing.B, conn transport.Conn, uri string, n, inFlight int,
 	}
 }
 
-// BenchmarkCall is the whole way of a call over sockets. Clients are in the same process, so
-// allocations and time are those of client and router together; both sides of the clients are
-// written so that they allocate nothing.
+// BenchmarkCall measures the round trip of a call over sockets. Clients run in the same process, so time and allocations include
+// theirs. The caller and the callee are written to allocate nothing.
 func BenchmarkCall(b *testing.B) {
 	for _, c := range []struct {
 		replicas, callers, inFlight, callees, size int

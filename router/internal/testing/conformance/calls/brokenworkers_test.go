@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// raisingPool registers four workers that announce no feature. The first ones answer each call with an error.
+// raisingPool registers four workers that announce no feature. The first raising workers answer each call with the error uri.
 func raisingPool(t *testing.T, c *routertest.Cluster, procedure string, raising int, uri string, kwargs map[string]any) {
 	t.Helper()
 	for i := range 4 {
@@ -150,7 +150,7 @@ func TestRerouteLetsAnyWorkerDecline(t *testing.T) {
 		expect("alone.loading", nil)
 		raisingPool(t, c, "pool.down", 4, wamp.ErrUnavailable, nil)
 		expect("pool.down", map[string]int{wamp.ErrNoAvailableCallee: 24})
-		// A handler whose nested call was refused has begun its work.
+		// A handler whose nested call was refused has already begun its work, so its call must not be rerouted.
 		raisingPool(t, c, "pool.nested", 1, wamp.ErrUnavailable, map[string]any{"refused_by_router": true})
 		expect("pool.nested", map[string]int{wamp.ErrRuntime: 6})
 
@@ -159,7 +159,8 @@ func TestRerouteLetsAnyWorkerDecline(t *testing.T) {
 	})
 }
 
-// A hung instance gets no further call that it could fail, and neither procedure fills its limit alone.
+// A standby replaces an instance whose hung calls of two procedures together fill instanceConcurrency. The instance gets no further
+// call that could count as a failure, and neither procedure reaches the limit alone.
 func TestStandbyReplacesAnInstanceThatHangsInTwoProcedures(t *testing.T) {
 	for name, test := range map[string]struct {
 		fields  string
@@ -194,7 +195,8 @@ func TestStandbyReplacesAnInstanceThatHangsInTwoProcedures(t *testing.T) {
 	}
 }
 
-// With these timeouts, an interrupted call loses its place at the moment at which it counts as a further failure.
+// A hung callee is ejected before it gets another call. With these timeouts, an interrupted call stops counting against the
+// concurrency limit at the same moment at which it counts as a further failure.
 func TestKeptPlaceDoesNotDelayAnEjection(t *testing.T) {
 	for _, timeout := range []time.Duration{15 * time.Second, 30 * time.Second, 31 * time.Second} {
 		t.Run(timeout.String(), func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 const combinedURI = "app.work"
 
-// combined returns three routers that declare combinedURI with some fields.
+// combined returns the configuration of three routers that declare combinedURI with the given fields.
 func combined(fields string) routertest.Config {
 	return routertest.Config{Replicas: 3, Documents: routertest.OpenRealm + routertest.Procedure(combinedURI, "enforcement: Override, "+fields)}
 }
@@ -108,7 +108,8 @@ func TestLeastBusyDeclaredAgainForgetsOldLoads(t *testing.T) {
 	})
 }
 
-// At two of the routers, the first piece comes back from the owner of the rotation.
+// The chunks of a progressive call reach a callee on the caller's router without delay. At two of the three routers, the first chunk
+// travels through the owner of the rotation and back.
 func TestPiecesForALocalCalleeDoNotPause(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, combined("invoke: roundrobin"), func(t *testing.T, c *routertest.Cluster) {
@@ -148,7 +149,8 @@ func TestTimeoutOfAResentCallAdmitsThatItRan(t *testing.T) {
 	}
 }
 
-// As JSON, the argument would be too large for the link on its way back.
+// A call that a JSON callee declines returns to the caller's router in its original serialization. As JSON, the argument would be
+// too large for the link.
 func TestDeclinedCallKeepsItsSerialization(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

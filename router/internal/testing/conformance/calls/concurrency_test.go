@@ -12,12 +12,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// holding is a callee that answers when it is told to.
+// holding is a callee that keeps its invocations until the test calls answer.
 type holding struct {
 	*wamptest.Client
 	mu   sync.Mutex
 	got  []*wamptest.Message
-	most int // invocations that were open at a time
+	most int // the largest number of invocations open at the same time
 }
 
 func (h *holding) take(m *wamptest.Message) {
@@ -33,7 +33,7 @@ func (h *holding) open() int {
 	return len(h.got)
 }
 
-// answer answers the oldest invocation; false when there is none.
+// answer answers the oldest open invocation, and reports whether there was one.
 func (h *holding) answer() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -62,8 +62,8 @@ func holdings(t *testing.T, dev *router.Dev, invoke string, asked ...int) []*hol
 	return callees
 }
 
-// Each callee has as many calls at once as is declared, or as it asked for when that is less, by every
-// policy, and all calls are answered.
+// With every policy, a callee's open calls are limited to the declared concurrency, or to its own lower value from REGISTER. All
+// calls are answered.
 func TestDeclaredConcurrency(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -106,7 +106,7 @@ func TestDeclaredConcurrency(t *testing.T) {
 	}
 }
 
-// A change of the declared concurrency holds for the callees that are there, without a new REGISTER.
+// A change of the declared concurrency applies to callees that are already registered.
 func TestDeclaredConcurrencyChanges(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("concurrency: 2"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
@@ -149,7 +149,7 @@ func TestDeclaredConcurrencyChanges(t *testing.T) {
 	})
 }
 
-// Calls that come faster than their callee may have them are all answered, whatever replica they come from.
+// Calls from any replica that exceed a callee's concurrency wait and are answered. None is refused.
 func TestDeclaredConcurrencyRefusesNothing(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

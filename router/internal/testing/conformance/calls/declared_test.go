@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// With rotation: Replica each replica takes the callees in turn for its own callers, whatever the
-// others do, nobody is skipped when the list changes, and it can be switched while the list lives.
+// With rotation: Replica, each replica keeps its own rotation for its callers. No callee is skipped when callees join or leave, and
+// the setting can be changed while callees are registered.
 func TestRotationOfEachReplica(t *testing.T) {
 	t.Parallel()
 	suite.DeclaredVirtually(t, suite.Declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
@@ -58,7 +58,7 @@ func TestRotationOfEachReplica(t *testing.T) {
 	})
 }
 
-// Concurrent calls of one replica take one turn each.
+// With rotation: Replica, concurrent calls at one replica are divided exactly evenly among the callees.
 func TestRotationOfAReplicaUnderLoad(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -99,7 +99,7 @@ func TestRotationOfAReplicaUnderLoad(t *testing.T) {
 	})
 }
 
-// A callee at its concurrency is passed over, and calls wait when all are.
+// With rotation: Replica, a callee at its concurrency limit is skipped. Calls wait if all callees are at their limits.
 func TestRotationOfAReplicaMindsConcurrency(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: roundrobin", "rotation: Replica"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -119,7 +119,7 @@ func TestRotationOfAReplicaMindsConcurrency(t *testing.T) {
 		if m, err := caller.Await(second); err != nil || m.Args[0] != "1" {
 			t.Fatalf("the second call: %v, %v", m, err)
 		}
-		for range 3 { // every other turn is that of the callee that is busy
+		for range 3 { // every second turn would go to the busy callee
 			answer := caller.StartCall(suite.URI)
 			clients[1].Yield(boxes[1].Next(t), "1")
 			if _, err := caller.Await(answer); err != nil {

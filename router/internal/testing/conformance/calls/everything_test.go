@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The empty prefix matches everything: for a gateway that answers what no other callee does, and for a logger.
-// That a permission keeps clients from procedures of the router does not stand in their way.
+// The empty prefix matches every URI, as a catch-all gateway or a logger needs. A permission that denies some of the router's own
+// procedures does not prevent registering or subscribing with it.
 func TestEmptyPrefix(t *testing.T) {
 	t.Parallel()
 	for _, replicas := range []int{1, 3} {
@@ -71,7 +71,7 @@ func TestEmptyPrefix(t *testing.T) {
 	}
 }
 
-// Everything is more than a role may register, or subscribe to, that may not for one URI.
+// A role that is denied any application URI may neither register nor subscribe to the empty prefix.
 func TestEmptyPrefixNeedsAllPermissions(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, suite.WithDocument(t, narrow))

@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// Each HTTP request has a session. If each were a flow, one HTTP client could take nearly all turns.
+// With fairness by Session, HTTP requests share one flow. Each request has its own session, so one HTTP client could take nearly all
+// turns if each session were a flow.
 func TestHTTPRequestsShareOneFlow(t *testing.T) {
 	withJobs(t, "  http: {}", "invoke: roundrobin, concurrency: 1, queue: {fairness: {by: Session}}", func(t *testing.T, c *routertest.Cluster) {
 		worker, invocations := manualWorker(t, c, 0, queuedURI)

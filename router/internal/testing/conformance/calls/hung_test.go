@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The declared timeout is 30 s, and every caller gives up sooner.
+// A hung callee is ejected although every caller gives up before the declared timeout of 30 s. A callee that is only slow, or that
+// shows progress, is not ejected.
 func TestHungCalleeOfImpatientCallers(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -22,7 +23,7 @@ func TestHungCalleeOfImpatientCallers(t *testing.T) {
 		// cancel is the mode of CANCEL, or empty if the calls have a timeout.
 		cancel string
 		handle func(*wamptest.Client, *wamptest.Message)
-		// ejectedAfter is 0 for a callee that stays.
+		// ejectedAfter is when the callee must be ejected, or 0 if it must not be.
 		ejectedAfter time.Duration
 	}{
 		"timeouts":                {every: second, patience: 10 * second, handle: never, ejectedAfter: 30 * second},

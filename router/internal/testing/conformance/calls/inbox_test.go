@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An authorizer decides on everything but free.*.
+// partlyAuthorized has a realm in which a dynamic authorizer decides on all URIs but those below "free.".
 var partlyAuthorized = routertest.Config{Documents: `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -64,7 +64,8 @@ func subscribeInto(t *testing.T, subscriber *wamptest.Client, topic string) <-ch
 	return events
 }
 
-// endsIn checks the outcome of a call, and the virtual time until then to a tenth of a second.
+// endsIn checks that a call ends with errorURI, or with a result if that is empty. It also checks the virtual time until the answer,
+// rounded to 100 ms.
 func endsIn(t *testing.T, caller *wamptest.Client, answer <-chan *wamptest.Message, errorURI string, after time.Duration) {
 	t.Helper()
 	began := time.Now()
@@ -94,7 +95,7 @@ func TestAnswersPassARequestThatWaitsForTheAuthorizer(t *testing.T) {
 		endsIn(t, user, waitingAnswer, wamp.ErrCanceled, 0)
 		endsIn(t, user, expiring, wamp.ErrTimeout, 500*time.Millisecond)
 		endsIn(t, user, decided, wamp.ErrNoSuchProcedure, 1500*time.Millisecond)
-		endsIn(t, user, behind, wamp.ErrTimeout, time.Second) // its wait counts
+		endsIn(t, user, behind, wamp.ErrTimeout, time.Second) // the wait behind the earlier request counts toward the timeout
 	})
 }
 
@@ -112,7 +113,8 @@ func TestAnswersPassARequestThatWaitsForAChange(t *testing.T) {
 	})
 }
 
-// The burst is several times the size of the inbox, and the authorizer answers out of order.
+// The router asks the authorizer about several requests of a session at once, and still handles them in order. The burst is several
+// times the size of the session's inbox, and the authorizer answers out of order.
 func TestAuthorizerIsAskedAheadAndOrderIsKept(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, partlyAuthorized, func(t *testing.T, c *routertest.Cluster) {
@@ -174,7 +176,8 @@ func TestPiecesWaitForTheAuthorizer(t *testing.T) {
 	})
 }
 
-// The authorizer needs an answer of the session that is behind more calls than the inbox holds.
+// A deadlocked session has its newest calls refused. The authorizer waits for a YIELD of that session, which is stuck behind more
+// calls than the session's inbox holds.
 func TestDeadlockedInboxRefusesTheNewestCalls(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, partlyAuthorized, func(t *testing.T, c *routertest.Cluster) {
@@ -240,7 +243,7 @@ func TestMessagesArriveBetweenJoinAndLeave(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.Net.SetDelay(0, 20*time.Millisecond) // each link often overtakes the other
+		c.Net.SetDelay(0, 20*time.Millisecond) // messages on one link often overtake those on another
 		for range 30 {
 			conn := c.Dial(1, wamp.JSON)
 			for _, m := range []*wamp.Message{
@@ -257,7 +260,8 @@ func TestMessagesArriveBetweenJoinAndLeave(t *testing.T) {
 	})
 }
 
-// The events of a subscription are kept until its SUBSCRIBED, which waits for a paused replica here.
+// wamp.session.on_leave does not overtake the last event of the leaving session. The router buffers that event until it sends
+// SUBSCRIBED, which waits for a paused replica here.
 func TestOnLeaveStaysBehindEventsThatWaitForSubscribed(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {

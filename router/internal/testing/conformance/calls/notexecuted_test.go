@@ -60,7 +60,7 @@ func TestTimeoutOfACallThatReachedACalleeIsNotMarked(t *testing.T) {
 	})
 }
 
-// answerOrNil returns the answer to a request of a session that has ended.
+// answerOrNil returns the answer to a request if it has arrived, or nil.
 func answerOrNil(answer <-chan *wamptest.Message) *wamptest.Message {
 	if len(answer) == 0 {
 		return nil
@@ -68,7 +68,7 @@ func answerOrNil(answer <-chan *wamptest.Message) *wamptest.Message {
 	return <-answer
 }
 
-// untilClosed calls f again and again.
+// untilClosed calls f at each interval until done is closed.
 func untilClosed(done <-chan struct{}, every time.Duration, f func()) {
 	for {
 		f()
@@ -80,7 +80,8 @@ func untilClosed(done <-chan struct{}, every time.Duration, f func()) {
 	}
 }
 
-// The stream keeps its session until the deadline. Each short call is answered, or known not to be executed.
+// At a stopping router, each short call is either answered or known not to have been executed, even if a stream keeps the caller's
+// session open until the deadline.
 func TestShortCallsBesideAStreamAtAStoppingRouter(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {

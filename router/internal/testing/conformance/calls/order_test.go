@@ -11,11 +11,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The clients here send one request behind the other and do not wait for answers, or act on what they have just heard.
+// The clients in this file send requests without waiting for the previous answers, or react at once to a message.
 
-const pipelined = 40 // times
+// pipelined is how often a test repeats its sequence of requests.
+const pipelined = 40
 
-// spread joins a client at each replica, or three at the only one.
+// spread returns three clients, each on a different replica if there are three replicas.
 func spread(t *testing.T, dev *router.Dev) (a, b, c *wamptest.Client) {
 	t.Helper()
 	return suite.Join(t, dev, 0), suite.Join(t, dev, 1), suite.Join(t, dev, 2)
@@ -47,7 +48,7 @@ func TestPublishBehindSubscribe(t *testing.T) {
 	})
 }
 
-// The callee publishes from another replica.
+// A subscription is in effect before the session's next call arrives, even if the callee then publishes from another replica.
 func TestCallBehindSubscribe(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -88,7 +89,7 @@ func TestCallBehindRegisterAndUnregister(t *testing.T) {
 	})
 }
 
-// A service publishes the first value of a topic when it learns that somebody has subscribed.
+// A new subscriber gets an event that a service publishes in reaction to wamp.subscription.on_create.
 func TestFirstValueForNewSubscribers(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -107,7 +108,7 @@ func TestFirstValueForNewSubscribers(t *testing.T) {
 	})
 }
 
-// A standby registers a procedure when it learns that it is free.
+// A standby can register a procedure as soon as it receives wamp.registration.on_delete for that procedure.
 func TestRegisterAfterOnDelete(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -136,7 +137,7 @@ func TestRegisterAfterOnDelete(t *testing.T) {
 	})
 }
 
-// Whoever has its WELCOME is known to all replicas.
+// As soon as a session has received WELCOME, the meta API finds it from every replica.
 func TestSessionsAreKnownAtOnce(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -155,7 +156,7 @@ func TestSessionsAreKnownAtOnce(t *testing.T) {
 	})
 }
 
-// One caller, one callee, and procedures that are dealt by different replicas or by none.
+// The calls of one caller reach one callee in order, even across procedures that have different owners or need no owner.
 func TestCallsArriveInOrder(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

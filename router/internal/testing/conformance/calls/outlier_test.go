@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// unsteady is a callee whose answers can be changed: to an error URI, to silence, or back to its name.
+// unsteady is a callee whose behavior the test sets in answer: an error URI, the constant silence, or "" to return its name.
 type unsteady struct {
 	*wamptest.Client
 	answer atomic.Value
@@ -62,8 +62,8 @@ func everywhereEjected(t *testing.T, dev *router.Dev, want ...*unsteady) {
 	}
 }
 
-// A callee that fails one call after another gets no more from any replica, whatever chooses the
-// callees, until its time is over.
+// With every policy and selection, a callee that fails several calls in a row is ejected at all replicas. It gets no calls until the
+// ejection ends. Errors of the application do not eject it.
 func TestFailingCalleeIsEjected(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -137,7 +137,7 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 	}
 }
 
-// When all callees are ejected, none is, and a single callee never is.
+// Ejections are ignored while they would leave a procedure without any callee, and apply again when a healthy callee registers.
 func TestLastCalleeIsNotEjected(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: roundrobin", "outlierDetection: {consecutiveFailures: 1, baseEjectionTime: 1h}"),

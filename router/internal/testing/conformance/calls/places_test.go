@@ -19,11 +19,11 @@ func TestPlaceOfACallThatWasNotInterrupted(t *testing.T) {
 	)
 	for name, test := range map[string]struct {
 		fields string
-		// skips cancels the call with the mode skip. Otherwise it times out at a callee without call_canceling.
+		// skips makes the caller cancel the call with the mode skip. If it is false, the call times out at a callee without call_canceling.
 		skips bool
 		// streams makes the callee send a progressive result after the call has ended.
 		streams bool
-		// freed is 0 for a place that stays.
+		// freed is when the ended call stops counting against the concurrency limit, or 0 if it counts until the callee answers.
 		freed time.Duration
 	}{
 		"stays without a timeout":   {fields: pool + ", queue: {}"},

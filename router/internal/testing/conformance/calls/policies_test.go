@@ -25,7 +25,7 @@ func TestRoundRobinIsOneRotation(t *testing.T) {
 				t.Fatalf("call %d went to %s", i, got)
 			}
 		}
-		// The cursor is at callee 2. When callee 0 leaves and another comes, nobody is skipped.
+		// The last call went to callee 2. When callee 0 leaves and another callee joins, the rotation skips no callee.
 		callees[0].Kill()
 		suite.Eventually(t, "callee 0 off the list", func() bool { return len(suite.Listed(dev.Routers[len(dev.Routers)-1])) == 2 })
 		suite.Callee(t, dev, 3, "roundrobin")
@@ -115,7 +115,7 @@ func TestSingleIsGrantedOnce(t *testing.T) {
 	})
 }
 
-// Two replicas are asked at the same instant: one wins.
+// When several sessions register a procedure with the policy single at the same time, exactly one succeeds.
 func TestSingleAtTheSameInstant(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// After an edit of invoke alone, each refusal names the way out. The steps of docs/procedures.md then fail no call.
+// After an edit of invoke alone, each refused REGISTER names enforcement: Override as the remedy. Changing the policy with the steps
+// of docs/procedures.md then fails no call.
 func TestChangeOfPolicyUnderTraffic(t *testing.T) {
 	for _, change := range []struct{ from, to string }{{"first", "roundrobin"}, {"roundrobin", "first"}, {"single", "last"}} {
 		t.Run(change.from+" to "+change.to, func(t *testing.T) {

@@ -30,7 +30,7 @@ func withSmallLimits(t *testing.T, memory int64, fields string, test func(*testi
 	}, test)
 }
 
-// promptly fails the test if f waits for more than the network, in virtual time.
+// promptly fails the test if f takes more than 50 ms of virtual time, which allows only for network delays.
 func promptly(t *testing.T, what string, f func()) {
 	t.Helper()
 	began := time.Now()
@@ -159,7 +159,7 @@ func TestWaitForMemoryUsesNoHoldWhileThereIsACallee(t *testing.T) {
 			}
 			return w
 		}
-		uris := make([]string, 200) // without a callee, no call waits behind one to another URI
+		uris := make([]string, 200) // distinct URIs, so that held calls do not queue behind each other
 		for i := range uris {
 			uris[i] = fmt.Sprint(suite.URI, ".", i)
 		}
@@ -169,7 +169,7 @@ func TestWaitForMemoryUsesNoHoldWhileThereIsACallee(t *testing.T) {
 		busy.Kill()
 		time.Sleep(500 * time.Millisecond)
 		register(0)
-		allEndIn(t, "", (<-flood)[1:]...) // the first was lost with its callee
+		allEndIn(t, "", (<-flood)[1:]...) // the first call was lost with its callee
 	})
 }
 
@@ -177,7 +177,7 @@ func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
 	withLines(t, "invoke: roundrobin, hold: 1s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		w, caller := newLineWorker(t, c, 0, 0, spreadURIs...), c.Join(0)
 		c.Split(0)
-		for n := 0; c.Metrics(0).Sum("calls_held") == 0; n++ { // until the owners are found to be lost
+		for n := 0; c.Metrics(0).Sum("calls_held") == 0; n++ { // until the router detects the loss of the owners
 			if n == 100 {
 				t.Fatal("no call waits for an owner")
 			}
@@ -195,7 +195,8 @@ func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
 	})
 }
 
-// The callee's router needs a copy of a call in order to return it, although others have used up its memory for calls.
+// A declined call is rerouted even if other calls have used up the memory of the callee's router. That router needs a copy of the
+// call in order to return it.
 func TestDeclinedCallIsReroutedWhileOthersUseUpTheMemory(t *testing.T) {
 	withSmallLimits(t, smallMemory, "invoke: first, hold: 1m", func(t *testing.T, c *routertest.Cluster) {
 		first := map[string]any{"invoke": "first"}

@@ -32,7 +32,7 @@ func manualWorker(t *testing.T, c *routertest.Cluster, replica int, uris ...stri
 	return worker, invocations
 }
 
-// wantPending checks the number of messages that have arrived once the network is quiet.
+// wantPending waits for messages in transit, and then checks how many messages the channel holds.
 func wantPending(t *testing.T, messages <-chan *wamptest.Message, want int, what string) {
 	t.Helper()
 	time.Sleep(30 * time.Millisecond)
@@ -98,7 +98,7 @@ func TestQueueWithoutAWaitUsesEveryPlace(t *testing.T) {
 func TestInterruptedCallKeepsItsPlace(t *testing.T) {
 	for name, test := range map[string]struct {
 		fields, mode string
-		// answers is when the callee answers the INTERRUPT, or 0 for never.
+		// answers is when the callee answers the INTERRUPT, or 0 for never. freed is when the callee can get the next call.
 		answers, freed time.Duration
 	}{
 		"not without queue":           {fields: "concurrency: 1", mode: "killnowait"},
@@ -145,7 +145,8 @@ metadata: {name: login}
 stringData: {ticket: ticket of the test}
 `
 
-// joinAsTenant returns a session at replica 1. An authid that is no principal of queueTenants is not verified.
+// joinAsTenant returns a session at replica 1. It logs in with a ticket if authID is a principal of queueTenants, and joins
+// anonymously with that authid if not.
 func joinAsTenant(t *testing.T, c *routertest.Cluster, authID string) *wamptest.Client {
 	if !strings.Contains("abc", authID) {
 		return c.JoinWith(1, map[string]any{"authid": authID})
@@ -189,7 +190,8 @@ func TestFlowsTakeTurns(t *testing.T) {
 	}
 }
 
-// One tenant fills the memory through many sessions, none of which reaches limits.callMemory.
+// When memory runs short, the router slows down the largest flow and keeps reading the small one. One tenant fills the memory
+// through many sessions, none of which reaches limits.callMemory.
 func TestLargestFlowLacksMemoryFirst(t *testing.T) {
 	withSmallLimits(t, smallMemory, "invoke: random", func(t *testing.T, c *routertest.Cluster) {
 		c.Declare(routertest.OpenRealm + queueTenants + routertest.Service("jobs", "invoke: random, concurrency: 1, queue: {fairness: {by: AuthID}}"))

@@ -51,7 +51,7 @@ func TestRefusalsAreMarked(t *testing.T) {
 			expectError(t, caller.StartCall("absent"), wamp.ErrNoSuchProcedure, refusalMark)
 			expectError(t, caller.StartCall("held"), wamp.ErrNoSuchProcedure, refusalMark)
 			expectError(t, caller.StartCall("declines"), wamp.ErrNoAvailableCallee, refusalMark)
-			for range 4 { // times limits.callsInFlight
+			for range 4 { // a session may have four times limits.callsInFlight open
 				caller.StartCall("hangs")
 			}
 			expectError(t, caller.StartCall("hangs"), wamp.ErrUnavailable, refusalMark)
@@ -59,7 +59,7 @@ func TestRefusalsAreMarked(t *testing.T) {
 	})
 }
 
-// A callee may choose the URI of a refusal for an error of its own.
+// An error of a callee is not marked as refused by the router, even if it has the URI of a refusal.
 func TestErrorOfACalleeIsNotMarked(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -74,7 +74,8 @@ func TestErrorOfACalleeIsNotMarked(t *testing.T) {
 	})
 }
 
-// A handler that passes a refusal on has run. Neither its caller nor the router may repeat the call.
+// If a handler passes on the refusal of a nested call, its caller gets an unmarked runtime error. The handler has run, so neither
+// the caller nor the router may repeat the call.
 func TestRefusalThatIsPassedOn(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// plain joins a client that has not announced the features that are named like "callee.call_reroute".
+// plain joins a client that announces all features but those in without, which are written like "callee.call_reroute".
 func plain(t testing.TB, dev *router.Dev, i int, without ...string) *wamptest.Client {
 	t.Helper()
 	url := suite.RawSocket(dev.Routers[i%len(dev.Routers)])
@@ -22,7 +22,7 @@ func plain(t testing.TB, dev *router.Dev, i int, without ...string) *wamptest.Cl
 	return c
 }
 
-// silent registers a procedure at a client that keeps its invocations and its interrupts.
+// silent registers a new procedure that never answers. It returns the URI and the inboxes of the invocations and interrupts.
 func silent(t testing.TB, c *wamptest.Client, options map[string]any) (uri string, invocations, interrupts suite.Inbox) {
 	t.Helper()
 	uri = suite.FreshURI()
@@ -43,7 +43,7 @@ func apart(t *testing.T, test func(t *testing.T, dev *router.Dev, callee, caller
 	})
 }
 
-// A canceled call ends at once, and its callee learns that nobody waits for it.
+// With the mode killnowait, which is the default, a canceled call ends at once and its callee gets INTERRUPT.
 func TestCancelKillNoWait(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -60,14 +60,14 @@ func TestCancelKillNoWait(t *testing.T) {
 				if interrupt.Request != invocation.Request || details["mode"] != "killnowait" || details["reason"] != wamp.ErrCanceled {
 					t.Errorf("INTERRUPT of %d: %v", interrupt.Request, details)
 				}
-				callee.Yield(invocation) // it crossed the INTERRUPT
+				callee.Yield(invocation) // simulates a YIELD that crosses the INTERRUPT
 			}
 			callee.Kill()
 		}
 	})
 }
 
-// With kill the callee has the last word.
+// With the mode kill, a canceled call stays open until the callee answers the INTERRUPT, and the caller gets that answer.
 func TestCancelKill(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -90,7 +90,7 @@ func TestCancelKill(t *testing.T) {
 	})
 }
 
-// With skip the callee is left alone, and what it answers goes nowhere.
+// With the mode skip, the callee gets no INTERRUPT, and its later answer is dropped.
 func TestCancelSkip(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -113,8 +113,7 @@ func TestCancelSkip(t *testing.T) {
 	})
 }
 
-// A callee that did not announce call canceling is not sent what it does not know; its caller
-// gets its answer all the same.
+// A callee that has not announced call_canceling gets no INTERRUPT. The canceled call still ends at once in every mode.
 func TestCancelAtACalleeThatCannot(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -136,7 +135,7 @@ func TestCancelAtACalleeThatCannot(t *testing.T) {
 	})
 }
 
-// Work for a caller that left is stopped.
+// When a caller disconnects, its callee gets INTERRUPT for each open call.
 func TestCallerLeavesDuringACall(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -163,7 +162,7 @@ func TestCallerLeavesDuringACall(t *testing.T) {
 	})
 }
 
-// Nonsense in CANCEL is refused, and what is not open is not canceled.
+// A CANCEL with an unknown mode is refused and leaves the call open. A CANCEL for a call that is not open is ignored.
 func TestCancelOfNothing(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
@@ -191,7 +190,7 @@ func TestCancelOfNothing(t *testing.T) {
 	say(&wamp.Message{Type: wamp.Cancel, Request: 1})
 }
 
-// A call ends when its time is over, and its callee is told.
+// A call fails when its timeout expires, and its callee gets INTERRUPT.
 func TestCallTimeout(t *testing.T) {
 	t.Parallel()
 	suite.ApartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -222,8 +221,8 @@ func TestCallTimeout(t *testing.T) {
 	})
 }
 
-// A callee that minds timeouts itself is told how long it has; if it forgets, the call ends a
-// little later.
+// A callee that registers with forward_timeout gets the timeout in the INVOCATION. If the callee does not enforce it, the router
+// ends the call a little later.
 func TestForwardedTimeout(t *testing.T) {
 	t.Parallel()
 	suite.ApartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {

@@ -9,8 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// The context of a trace, and other options of applications, reach the callee as they are. Options that
-// are not known do not.
+// The trace context and other custom options of a call reach the callee unchanged. Other unknown options are dropped.
 func TestCustomOptions(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// Of the callees that share a procedure, those are told who calls who asked for it, and no others,
-// wherever they are; all are when it is the caller who wants it.
+// In a shared registration, only the callees that asked for disclose_caller learn the caller's identity, on any replica. With
+// disclose_me, every callee learns it.
 func TestCallerIdentificationIsPerCallee(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {

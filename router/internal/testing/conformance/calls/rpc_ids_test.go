@@ -23,7 +23,8 @@ func enterRaw(t *testing.T, r *router.Router) transport.Conn {
 	return conn
 }
 
-// Clients draw the ids of their requests at random, count for each type of message, or leave ids out.
+// The router accepts request IDs that are not sequential. Existing clients choose them at random, count separately for each message
+// type, or skip numbers.
 func TestRequestIDsOfClientsInUse(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -59,8 +60,8 @@ func TestRequestIDsOfClientsInUse(t *testing.T) {
 	})
 }
 
-// Two calls that are open at once cannot have one id: the answers could not be told apart. The second is
-// refused, the first and the session go on.
+// A call that reuses the request ID of an open call is refused, because their answers could not be told apart. The open call and the
+// session are not affected.
 func TestRequestIDOfAnOpenCall(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -71,7 +72,7 @@ func TestRequestIDOfAnOpenCall(t *testing.T) {
 		}
 		conn := enterRaw(t, dev.Routers[len(dev.Routers)-1])
 		call := wamp.Message{Type: wamp.Call, Request: 9, URI: suite.URI}
-		for range 2 { // the id is free again afterwards
+		for range 2 { // the second round checks that the ID can be used again
 			_ = conn.Send(&call)
 			first := wamptest.Receive(t, invoked)
 			_ = conn.Send(&call)

@@ -16,8 +16,7 @@ var passthru = map[string]any{
 	"ppt_scheme": "x_mine", "ppt_serializer": "cbor", "ppt_cipher": "xsalsa20poly1305", "ppt_keyid": "4711",
 }
 
-// What peers say of a payload that only they understand reaches the other side, in CALL, YIELD
-// and ERROR, also piece by piece.
+// The ppt_ options and the payload of payload passthru mode reach the other peer unchanged, in calls, results and progressive results.
 func TestPayloadPassthru(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -53,7 +52,8 @@ func TestPayloadPassthru(t *testing.T) {
 	})
 }
 
-// Nobody gets such a payload who did not announce that he knows what to do with it.
+// A call fails with wamp.error.feature_not_supported if it would deliver a passthru payload to a peer that has not announced
+// payload_passthru_mode.
 func TestPayloadPassthruToThoseWhoCannot(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -74,7 +74,7 @@ func TestPayloadPassthruToThoseWhoCannot(t *testing.T) {
 	})
 }
 
-// Whoever uses it without having announced it broke the protocol.
+// A peer that uses payload passthru mode without having announced it is aborted for a protocol violation.
 func TestPayloadPassthruUnannounced(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
@@ -94,11 +94,12 @@ func TestPayloadPassthruUnannounced(t *testing.T) {
 	}
 }
 
-// Each piece has the details of the first one, and a callee cannot decode a transparent payload without enc_algo.
+// A progressive call fails if a later chunk has a transparent payload but the first chunk had no enc_algo. Each chunk is delivered
+// with the details of the first, and the callee could not decode the payload without enc_algo.
 func TestTransparentPieceNeedsATransparentCall(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		callee := c.Dial(0, wamp.JSON) // a wamptest.Client takes no transparent payload
+		callee := c.Dial(0, wamp.JSON) // wamptest.Client cannot decode a transparent payload
 		expect := func(want wamp.MessageType) {
 			t.Helper()
 			var m wamp.Message

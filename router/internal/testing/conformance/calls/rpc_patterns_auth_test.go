@@ -27,7 +27,7 @@ spec:
     - {uri: org.example, allow: [register]}
 `
 
-// Nobody gets the calls of a URI by a pattern that he may not register by its name.
+// A pattern registration is refused if the pattern matches any URI that the role may not register.
 func TestPatternIsRefusedWhereOneOfItsURIsIs(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")
@@ -68,7 +68,7 @@ spec:
     - {uri: com.shop..private, match: wildcard, allow: []}
 `
 
-// A wildcard permission takes away what a prefix allows, for every action and at every replica.
+// A wildcard permission can deny URIs that a prefix permission allows, for every action and at every replica.
 func TestWildcardPermissionTakesAway(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "realm.yaml")

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The most specific registration gets the call: the exact one, the longest prefix, then the
-// wildcard pattern with the longest literal head; and its callee is told what was called.
+// The most specific registration gets a call: the exact match, then the longest prefix, then the wildcard pattern with the longest
+// literal beginning. The callee of a pattern gets the called URI in the details.
 func TestPatternRegistrations(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -70,7 +70,7 @@ func TestPatternRegistrations(t *testing.T) {
 	})
 }
 
-// A pattern has a list of callees and a rotation as any procedure has.
+// Several callees can share a pattern registration, and take turns as they do for an exact URI.
 func TestSharedPatternRegistration(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -104,7 +104,7 @@ func TestSharedPatternRegistration(t *testing.T) {
 	})
 }
 
-// disclosing is a realm in which sessions may name themselves on com.open. and not elsewhere.
+// disclosing is a realm that permits disclosing the caller only for URIs below "com.open.".
 const disclosing = `apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata:
@@ -127,8 +127,8 @@ spec:
           allow: [call, register, disclose]
 `
 
-// A callee is told who calls when the caller or the callee asks for it and may; and always how
-// much the caller is trusted.
+// A callee learns the caller's identity if either of them asks for it and has the permission. The callee always gets the caller's
+// trust level.
 func TestCallerIdentification(t *testing.T) {
 	t.Parallel()
 	for _, replicas := range []int{1, 3} {

@@ -31,7 +31,7 @@ func TestProgressiveResults(t *testing.T) {
 					callee.YieldOptions(m, map[string]any{"progress": true}, i)
 				}
 				callee.Yield(m, "done")
-				callee.YieldOptions(m, map[string]any{"progress": true}, "late") // goes nowhere
+				callee.YieldOptions(m, map[string]any{"progress": true}, "late") // dropped, because the call has ended
 			}); err != nil {
 				t.Fatal(err)
 			}
@@ -51,8 +51,8 @@ func TestProgressiveResults(t *testing.T) {
 	})
 }
 
-// Progress that nobody asked for, or from a callee that did not announce what it takes, does not
-// reach the caller, who would take it for the result.
+// A progressive result is dropped if the caller did not ask for progress, or if the callee has not announced the feature. The caller
+// would mistake it for the final result.
 func TestProgressThatNobodyAskedFor(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -77,7 +77,7 @@ func TestProgressThatNobodyAskedFor(t *testing.T) {
 	})
 }
 
-// The timeout of a call with progressive results is for each gap between them.
+// Each progressive result restarts the timeout of its call.
 func TestTimeoutBetweenProgressiveResults(t *testing.T) {
 	t.Parallel()
 	suite.ApartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -102,8 +102,7 @@ func TestTimeoutBetweenProgressiveResults(t *testing.T) {
 	})
 }
 
-// A callee is not faster than its caller: what is on the way is bounded, and nobody is dropped for
-// it.
+// A slow caller slows down a callee that streams results to it. The buffered data stays bounded, and neither session is dropped.
 func TestProgressToASlowCaller(t *testing.T) {
 	t.Parallel()
 	limits := func(_ int, c *v1alpha1.RouterConfiguration) {
@@ -125,7 +124,7 @@ func TestProgressToASlowCaller(t *testing.T) {
 		got := 0
 		_, answer := caller.StartOptions(uri, map[string]any{"receive_progress": true}, func(*wamptest.Message) {
 			if got++; got%20 == 0 {
-				time.Sleep(20 * time.Millisecond) // the caller takes its time
+				time.Sleep(20 * time.Millisecond) // the caller reads slowly
 			}
 		})
 		if _, err := caller.Await(answer); err != nil || got != pieces {
@@ -238,7 +237,7 @@ func TestProgressiveInvocations(t *testing.T) {
 	})
 }
 
-// A stream in both directions at once.
+// A call can send progressive invocations and receive progressive results at the same time.
 func TestProgressBothWays(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -264,7 +263,7 @@ func TestProgressBothWays(t *testing.T) {
 	})
 }
 
-// A progressive call to a callee that cannot take it is refused, once.
+// A progressive call to a callee without progressive_call_invocations is refused. Its later chunks cause no further error.
 func TestProgressiveInvocationOfACalleeThatCannot(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -285,7 +284,7 @@ func TestProgressiveInvocationOfACalleeThatCannot(t *testing.T) {
 	})
 }
 
-// A callee that got a part of a call is told when its caller leaves.
+// A callee that has received part of a progressive call gets INTERRUPT when the caller disconnects.
 func TestCallerLeavesDuringAProgressiveCall(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {

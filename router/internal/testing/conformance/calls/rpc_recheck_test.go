@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Whoever may not call a procedure any more gets no call through that has not reached a callee yet, no
-// further piece of one that has, and no further part of a result; and a callee that may not know who
-// calls is not told. What a callee has, it answers.
+// Removing the permission to call a procedure ends the calls that have not reached a callee, and the calls that send another chunk
+// or progressive result. A call that a callee already has still gets its final result. Removing the permission to disclose hides the
+// caller from the callee.
 func TestPermissionTakenAwayEndsCalls(t *testing.T) {
 	t.Parallel()
 	procedure := func(uri, spec string) string {

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call to a callee that is not available goes on by the rules of its policy; the caller does
-// not notice.
+// If a callee answers with wamp.error.unavailable, the call goes to the next callee in the order of the policy. The caller sees only
+// the final result.
 func TestReroute(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -52,7 +52,7 @@ func TestReroute(t *testing.T) {
 	})
 }
 
-// Policies that rotate or choose ask each callee at most once.
+// With roundrobin and random, a call that callees decline is rerouted until it reaches the available callee.
 func TestRerouteOfARotation(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -79,7 +79,7 @@ func TestRerouteOfARotation(t *testing.T) {
 	})
 }
 
-// When no callee is available, the caller learns that.
+// If all callees answer with wamp.error.unavailable, the caller gets wamp.error.no_available_callee.
 func TestNoCalleeIsAvailable(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -104,7 +104,7 @@ func TestNoCalleeIsAvailable(t *testing.T) {
 	})
 }
 
-// A callee that did not announce rerouting means its caller with wamp.error.unavailable.
+// If a callee has not announced call_reroute, its wamp.error.unavailable goes to the caller as an ordinary error.
 func TestUnavailableWithoutReroute(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -121,8 +121,7 @@ func TestUnavailableWithoutReroute(t *testing.T) {
 	})
 }
 
-// No callee has more open invocations than it asked for; what is more waits its turn, and goes to
-// a callee that is free where there is one.
+// No callee has more open invocations than the concurrency that it registered with. Further calls wait, and go to a callee that has room.
 func TestConcurrency(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -133,7 +132,7 @@ func TestConcurrency(t *testing.T) {
 				c := suite.Join(t, dev, i)
 				callees = append(callees, c)
 				if _, err := c.Register(uri, map[string]any{"invoke": policy, "concurrency": 2}, func(m *wamptest.Message) {
-					m.Publication = wamp.ID(i) // which callee it is
+					m.Publication = wamp.ID(i) // records which callee got the invocation
 					all.Put(m)
 				}); err != nil {
 					t.Fatal(err)
@@ -182,8 +181,7 @@ func TestConcurrency(t *testing.T) {
 	})
 }
 
-// Calls that wait for a callee find another when it leaves, or get their answer; those that are
-// canceled meanwhile are not delivered.
+// Queued calls go to another callee when their callee leaves. A call that is canceled while it is queued is not delivered.
 func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -196,7 +194,7 @@ func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 			ids, answers = append(ids, id), append(answers, answer)
 		}
 		first := invocations.Next(t)
-		suite.Metric(t, dev.Routers[callerAt], `wamp_router_calls_queued{realm="realm1"} 3`) // on their way, they may be delivered before CANCEL
+		suite.Metric(t, dev.Routers[callerAt], `wamp_router_calls_queued{realm="realm1"} 3`) // a call in transit could outrun its CANCEL
 		for i, mode := range []string{"killnowait", "kill"} {
 			caller.Cancel(ids[i+1], map[string]any{"mode": mode})
 			suite.Fails(t, caller, answers[i+1], wamp.ErrCanceled)
@@ -213,7 +211,7 @@ func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 		if _, err := other.Register(uri, map[string]any{"invoke": "last"}, func(m *wamptest.Message) { other.Yield(m, "other") }); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := caller.Call(uri); err != nil { // by now the fifth waits at the first callee
+		if _, err := caller.Call(uri); err != nil { // after this call, the fifth is queued at the first callee
 			t.Error(err)
 		}
 		callee.Kill()
@@ -224,7 +222,8 @@ func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 	})
 }
 
-// The cancellation and the declined call cross on the link between two routers.
+// A call that was canceled with the mode kill is not rerouted, even if the cancellation and the declined call cross on the link
+// between two routers.
 func TestKilledCallIsNotRerouted(t *testing.T) {
 	withLines(t, "invoke: first", []string{trafficURI}, func(t *testing.T, c *routertest.Cluster) {
 		first := c.Join(1)

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A registration that an administrator takes away: the client is told when it announced that it
-// wants to be, gets no further call, and still answers those that it has.
+// When an administrator removes a callee, the callee gets no further calls but can still answer its open ones. It gets UNREGISTERED
+// only if it has announced registration_revocation.
 func TestRegistrationRevocation(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -18,7 +18,7 @@ func TestRegistrationRevocation(t *testing.T) {
 		revoked := suite.NewInbox()
 		callee.On(wamp.Unregistered, revoked.Put)
 		uri, invocations, _ := silent(t, callee, map[string]any{"invoke": "first"})
-		deaf := plain(t, dev, calleeAt, "callee.registration_revocation") // complains when it is told
+		deaf := plain(t, dev, calleeAt, "callee.registration_revocation") // fails the test if it gets UNREGISTERED
 		if _, err := deaf.Register(uri, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { deaf.Yield(m, "deaf") }); err != nil {
 			t.Fatal(err)
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Whatever callers and callees do at once, every call ends exactly once: the test client complains
-// of an answer to a request that is not open, and waits for each that is.
+// Every call ends exactly once under a random mix of concurrent actions by callers and callees. The test client fails on an answer
+// to a request that is not open, and waits for the answer to each open request.
 func TestEveryCallEndsOnce(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -50,10 +50,10 @@ func TestEveryCallEndsOnce(t *testing.T) {
 	})
 }
 
-// moody is a callee that does everything that a callee may do with an invocation.
+// moody registers a callee that answers at random with results, progressive results or errors, or does not answer.
 func moody(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Rand, steady bool) {
 	c.On(wamp.Interrupt, func(m *wamptest.Message) {
-		if wamptest.Details(m)["mode"] == "kill" { // perhaps before the last piece has come
+		if wamptest.Details(m)["mode"] == "kill" { // may arrive before the last chunk
 			c.Fail(m, wamp.ErrCanceled)
 		}
 	})
@@ -66,7 +66,7 @@ func moody(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Ra
 		switch mood := random.IntN(10); {
 		case details["progress"] == true:
 			c.YieldOptions(m, map[string]any{"progress": true})
-		case m.Args[0] == true: // forgotten: the caller will cancel, or has little time
+		case m.Args[0] == true: // no answer: the caller cancels this call or has a short timeout
 		case mood == 0 && !steady:
 			c.Fail(m, wamp.ErrUnavailable)
 		case mood == 1:
@@ -82,7 +82,7 @@ func moody(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Ra
 	}
 }
 
-// demanding is a caller that does everything that a caller may do with a call.
+// demanding makes calls with a random mix of progressive chunks, progressive results, timeouts and cancellations.
 func demanding(t *testing.T, c *wamptest.Client, uri string, random *rand.Rand) {
 	type open struct {
 		id     wamp.ID

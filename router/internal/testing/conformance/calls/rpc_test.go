@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Peers with different serializations understand one another.
+// Arguments and results arrive unchanged between peers with any two serializations.
 func TestSerializationsMeet(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -37,7 +37,7 @@ func TestSerializationsMeet(t *testing.T) {
 	})
 }
 
-// What one serialization lacks has a form in it, whichever way a value goes.
+// Infinity and NaN, which JSON lacks, reach a JSON peer as null. A NaN that a peer writes into JSON reaches a binary peer as NaN.
 func TestForeignValuesArrive(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
@@ -84,7 +84,7 @@ func TestErrorOfACallee(t *testing.T) {
 				t.Errorf("error %q reached the caller as %v", sent, err)
 			}
 		}
-		// YIELDs that answer nothing do no harm.
+		// A YIELD for an invocation that is not open is ignored.
 		_ = c.Send(&wamp.Message{Type: wamp.Yield, Request: 1})
 		_ = c.Send(&wamp.Message{Type: wamp.Yield, Request: 4711})
 		if _, err := caller.Call(suite.URI, "com.example.broken"); wamptest.URI(err) != "com.example.broken" {
@@ -99,12 +99,12 @@ func TestErrorOfACallee(t *testing.T) {
 	})
 }
 
-// Registrations come and go under load: REGISTERED comes before the first INVOCATION and none
-// comes after UNREGISTERED (the test client complains), and every call is answered.
+// While a callee repeatedly registers and unregisters under load, every call is answered. The test client also fails on an
+// INVOCATION that comes before REGISTERED.
 func TestRegistrationChurnUnderLoad(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
-		suite.Callee(t, dev, 0, "roundrobin") // one is always there
+		suite.Callee(t, dev, 0, "roundrobin") // this callee stays registered
 		stop := make(chan struct{})
 		var load sync.WaitGroup
 		for i := range 3 {
@@ -138,7 +138,7 @@ func TestRegistrationChurnUnderLoad(t *testing.T) {
 	})
 }
 
-// A client that calls without end is slowed down, not refused.
+// A caller with many large calls in flight is slowed down, and none of its calls is refused.
 func TestManyLargeCallsInFlight(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -16,8 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Calls with one key reach one callee, from every replica and in every serialization; when a callee
-// leaves, only its keys go to others.
+// Calls with the same key reach the same callee, from every replica and in every serialization. When a callee leaves, only its keys
+// move to other callees.
 func TestSelectionByKey(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -75,7 +75,7 @@ func TestSelectionByKey(t *testing.T) {
 	}
 }
 
-// A callee that is connected to the caller's replica gets its calls, until it is gone.
+// With LocalFirst, calls go to a callee on the caller's replica. Without such a callee, they go to the callees on other replicas.
 func TestSelectionLocalFirst(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"random", "roundrobin"} {
@@ -109,8 +109,8 @@ func TestSelectionLocalFirst(t *testing.T) {
 	}
 }
 
-// Calls go to the callee that has the fewest, whichever replica they come from; when all are full they wait for the first one
-// that has room, and none is left behind a slow one.
+// With LeastBusy, calls from any replica go to the callee with the fewest open calls. If all callees are full, a call waits for the
+// first callee that has room, and never behind a slow one.
 func TestSelectionLeastBusy(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: roundrobin", "selection: {by: LeastBusy}", "concurrency: 2"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -126,7 +126,7 @@ func TestSelectionLeastBusy(t *testing.T) {
 			answers = append(answers, callers[i%3].StartCall(suite.URI, i))
 		}
 		var slow []*wamptest.Message
-		for i := range boxes { // two calls for each, and 24 that wait
+		for i := range boxes { // each callee gets two calls, and 24 calls wait
 			for range 2 {
 				m := boxes[i].Next(t)
 				if i == 0 {
@@ -165,8 +165,8 @@ func TestSelectionLeastBusy(t *testing.T) {
 	})
 }
 
-// Without a concurrency, calls are dealt evenly from the first one on, and later ones avoid a callee that
-// keeps its calls, wherever it is.
+// With LeastBusy and no concurrency limit, calls are spread evenly from the start. Later calls avoid a callee that leaves its calls
+// unanswered, on any replica.
 func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -191,7 +191,7 @@ func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 			}
 			for i, messages := range got {
 				for k, m := range messages {
-					if i != slow || k == 0 { // it reports its other calls when one ends
+					if i != slow || k == 0 { // the slow callee's load is reported when one of its calls ends
 						callees[i].Yield(m)
 					}
 				}
@@ -217,7 +217,7 @@ func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 				if _, err := callers[call%3].Await(answer); err != nil {
 					t.Fatal(err)
 				}
-				if avoided++; at == slow { // until the others have reported that their calls ended
+				if avoided++; at == slow { // may happen until the other callees' loads are reported
 					avoided = 0
 				}
 				return avoided == 20
@@ -235,11 +235,11 @@ func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 	}
 }
 
-// Calls that wait for the least busy callee are at their callers' replicas: none is lost when the replica that chooses the
-// callees leaves.
+// With LeastBusy, no waiting call is lost when the replica that chooses the callees leaves, because calls wait at their callers'
+// replicas.
 func TestLeastBusyOwnerLeaves(t *testing.T) {
 	t.Parallel()
-	const procedures, calls = 6, 40 // each replica chooses for some
+	const procedures, calls = 6, 40 // enough procedures for each replica to own some
 	uriOf := func(i int) string { return fmt.Sprintf("%s.p%d", suite.URI, i) }
 	var content strings.Builder
 	content.WriteString(suite.RealmYAML("realm1", suite.Everything))
@@ -289,7 +289,7 @@ func TestCancelWhileAllAreBusy(t *testing.T) {
 			caller := suite.Join(t, dev, 0)
 			first := caller.StartCall(suite.URI, "first")
 			m := box.Next(t)
-			for i := range 60 { // calls that are over must not keep room from others
+			for i := range 60 { // canceled calls must not use up the callee's capacity
 				mode := []string{"kill", "killnowait", "skip"}[i%3]
 				request, answer := caller.StartOptions(suite.URI, nil, nil, mode)
 				caller.Cancel(request, map[string]any{"mode": mode})

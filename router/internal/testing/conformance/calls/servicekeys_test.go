@@ -14,7 +14,7 @@ import (
 
 // joinWorker joins a router with an instance name, unless that is empty.
 func joinWorker(c *routertest.Cluster, router int, name string) *wamptest.Client {
-	time.Sleep(time.Millisecond) // sessions differ in age
+	time.Sleep(time.Millisecond) // gives the sessions different start times
 	if name == "" {
 		return c.Join(router)
 	}
@@ -29,7 +29,7 @@ func serveInPool(t *testing.T, worker *wamptest.Client, uri string, handle func(
 	}
 }
 
-// keyOwners returns the answer for each of some keys.
+// keyOwners calls a procedure with 100 keys, and returns the worker that answered for each key.
 func keyOwners(t *testing.T, caller *wamptest.Client, uri string) map[int]string {
 	t.Helper()
 	owners := map[int]string{}

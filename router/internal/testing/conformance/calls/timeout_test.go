@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ends checks how a call of a callee that does not answer ends, and that the callee is told to stop.
+// ends calls a callee that does not answer. It checks that the call times out no sooner than atLeast, and that the callee gets INTERRUPT.
 func ends(t *testing.T, caller *wamptest.Client, uri string, options map[string]any, interrupts suite.Inbox, atLeast time.Duration) {
 	t.Helper()
 	began := time.Now()
@@ -31,8 +31,8 @@ func ends(t *testing.T, caller *wamptest.Client, uri string, options map[string]
 	}
 }
 
-// A declared timeout ends the calls of a procedure wherever caller and callee are, unless they ask for
-// a shorter one; a change holds from the next call on.
+// A declared timeout ends the calls of a procedure, with callers and callees on any replica. A caller can ask for a shorter timeout,
+// but not for a longer one. A change of the timeout applies only to new calls.
 func TestDeclaredTimeout(t *testing.T) {
 	t.Parallel()
 	suite.DeclaredVirtually(t, suite.Declaration("timeout: 100ms"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
@@ -49,7 +49,7 @@ func TestDeclaredTimeout(t *testing.T) {
 			ends(t, caller, suite.URI, map[string]any{"timeout": 20}, interrupts, 20*time.Millisecond)
 		}
 		for len(invocations) > 0 {
-			callee.Yield(invocations.Next(t)) // they cross their INTERRUPTs
+			callee.Yield(invocations.Next(t)) // simulates answers that cross their INTERRUPTs
 		}
 		caller := suite.Join(t, dev, 1)
 		unbound := caller.StartCall(other)
@@ -72,7 +72,7 @@ func TestDeclaredTimeout(t *testing.T) {
 	})
 }
 
-// With progressive results a declared timeout is the time for each gap.
+// Each progressive result restarts the declared timeout of its call.
 func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
 	t.Parallel()
 	suite.DeclaredVirtually(t, suite.Declaration("timeout: 1s"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -98,8 +98,8 @@ func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
 	})
 }
 
-// The declaration of a pattern bounds the calls that go to it, and no others. Calls that wait for a
-// callee are bounded as well.
+// The declared timeout of a pattern applies to the calls that its registration serves, and to calls that wait for a callee. It does
+// not apply to a matching URI with its own exact registration.
 func TestDeclaredTimeoutOfAPattern(t *testing.T) {
 	t.Parallel()
 	pattern := strings.NewReplacer("com.example.whoami", "com.example.", "match: exact", "match: prefix")

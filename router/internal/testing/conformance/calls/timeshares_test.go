@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A caller with one call at a time does not wait while that call runs, and must be charged for it nevertheless.
+// With share: Time, a caller that makes one slow call at a time leaves room for quick calls. That caller has no waiting call while
+// its call runs, but must still be charged for the time.
 func TestOneSlowCallAtATimeLeavesRoomForQuickOnes(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

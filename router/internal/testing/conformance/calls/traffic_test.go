@@ -35,7 +35,7 @@ func trafficInstance(t *testing.T, c *routertest.Cluster, replica int, name stri
 	return calls
 }
 
-// callFromAllReplicas makes 1,000 calls at each of three replicas, with some of them open at a time.
+// callFromAllReplicas makes 1,000 calls at each of three replicas, and keeps open calls in flight at each.
 func callFromAllReplicas(t *testing.T, c *routertest.Cluster, open int) {
 	t.Helper()
 	var callers sync.WaitGroup
@@ -98,7 +98,7 @@ func TestDrainUnderLoadFailsNoCall(t *testing.T) {
 				var before atomic.Int64
 				time.AfterFunc(100*time.Millisecond, func() {
 					c.Declare(trafficDocuments(fields, "{instances: a, percent: 0}"))
-					time.Sleep(10 * time.Millisecond) // for invocations on their way to the callee
+					time.Sleep(10 * time.Millisecond) // lets invocations in transit reach the callee
 					before.Store(drained.Load())
 				})
 				callFromAllReplicas(t, c, 10)
@@ -147,7 +147,7 @@ func TestReturnedCallIsDisclosedToANewCallee(t *testing.T) {
 	})
 }
 
-// "*@authid" selects a callee without an instance name too, with every policy.
+// A traffic entry "*@authid" also drains a callee that has no instance name, with every policy.
 func TestTrafficDrainsAPrincipal(t *testing.T) {
 	realm := strings.Replace(routertest.OpenRealm, "  roles:", "  principals: [{authid: alice, role: all, ticket: {secretRef: {name: tickets, key: alice}}}]\n  roles:", 1) +
 		"---\n{apiVersion: v1, kind: Secret, metadata: {name: tickets}, stringData: {alice: ticket}}\n"

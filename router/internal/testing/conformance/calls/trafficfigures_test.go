@@ -86,7 +86,7 @@ func TestLargeServiceCountsTrafficByProcedure(t *testing.T) {
 
 func TestTrafficOfAServiceAddsUpBeyondItsLimits(t *testing.T) {
 	t.Parallel()
-	const procedures, entries = 40, 24 // more than the room for counts, and than 10,000 series
+	const procedures, entries = 40, 24 // exceeds both the memory for counters and the limit of 10,000 series
 	smallest := func(_ int, c *v1alpha1.RouterConfiguration) {
 		c.Limits.Memory = resource.NewQuantity(16<<20, resource.BinarySI)
 	}

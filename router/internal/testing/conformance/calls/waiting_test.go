@@ -24,12 +24,13 @@ type lineWorker struct {
 	mu         sync.Mutex
 	got        []int
 	interrupts int
-	stall      time.Duration // for which it does not read after the next invocation
+	stall      time.Duration // how long the worker stops reading after the next invocation
 }
 
 const neverAnswers = -1
 
-// newLineWorker registers procedures whose calls take some time. The pieces of a call take none.
+// newLineWorker registers procedures that answer after the time takes, or never for neverAnswers. A progressive call is answered
+// only after its last chunk.
 func newLineWorker(t *testing.T, c *routertest.Cluster, replica int, takes time.Duration, uris ...string) *lineWorker {
 	t.Helper()
 	w := &lineWorker{Client: c.Join(replica)}
@@ -77,7 +78,7 @@ func (w *lineWorker) gotInOrder(t *testing.T, n int) {
 	}
 }
 
-// numberedCalls starts n calls, of the procedures in turn.
+// numberedCalls starts n calls that cycle through uris. The arguments of each call are its index and a string of size bytes.
 func numberedCalls(caller *wamptest.Client, n, size int, uris ...string) (answers []<-chan *wamptest.Message) {
 	for i := range n {
 		answers = append(answers, caller.StartCall(uris[i%len(uris)], i, strings.Repeat("x", size)))
@@ -85,7 +86,7 @@ func numberedCalls(caller *wamptest.Client, n, size int, uris ...string) (answer
 	return answers
 }
 
-// allEndIn waits for answers with an error URI, or for results if that is empty.
+// allEndIn checks that each call ends with the error URI want, or with a result if want is empty.
 func allEndIn(t *testing.T, want string, answers ...<-chan *wamptest.Message) {
 	t.Helper()
 	for i, answer := range answers {
@@ -100,7 +101,7 @@ func allEndIn(t *testing.T, want string, answers ...<-chan *wamptest.Message) {
 	}
 }
 
-// withLines runs a test on three replicas, with procedures that have the same fields.
+// withLines runs a test on three replicas that declare each of uris as a WampProcedure with the given fields.
 func withLines(t *testing.T, fields string, uris []string, test func(*testing.T, *routertest.Cluster)) {
 	t.Parallel()
 	documents := routertest.OpenRealm
@@ -176,7 +177,7 @@ func TestSessionCallsItselfBeyondItsConcurrency(t *testing.T) {
 	})
 }
 
-// A drain pauses the callee for other sessions. Its own calls pass the pause, but not one another.
+// During a drain, the calls of a session to its own procedure stay in order. The drain pauses only the calls of other sessions.
 func TestSessionCallsItselfInOrderDuringADrain(t *testing.T) {
 	withLines(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		w := newLineWorker(t, c, 0, 15*time.Millisecond, suite.URI)
@@ -209,7 +210,7 @@ func TestWaitingCallsOutliveTheReplicaOfTheirCallee(t *testing.T) {
 	withLines(t, "concurrency: 1, hold: 2s", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		newLineWorker(t, c, 0, neverAnswers, suite.URI)
 		answers := numberedCalls(c.Join(1), 10, 0, suite.URI)
-		time.Sleep(3 * time.Second) // this is not part of the hold
+		time.Sleep(3 * time.Second) // waiting for a busy callee does not use up the hold
 		c.Kill(0)
 		time.Sleep(time.Second)
 		next := newLineWorker(t, c, 2, time.Second, suite.URI)
@@ -256,7 +257,7 @@ func TestEveryInvocationIsInterruptedOnce(t *testing.T) {
 					request, answer := caller.StartOptions(uri, nil, nil, 0)
 					calls[request] = answer
 				}
-				time.Sleep(3 * time.Second) // audits leave open calls alone
+				time.Sleep(3 * time.Second) // the routers' periodic audits must not interrupt open calls
 				if _, n := w.seen(); n != 0 {
 					t.Fatalf("%d INTERRUPTs without a cause", n)
 				}
@@ -275,7 +276,8 @@ func TestEveryInvocationIsInterruptedOnce(t *testing.T) {
 	}
 }
 
-// The owner of a procedure can know its first callee before the router of a caller does.
+// The first callee of a procedure learns the caller's identity exactly if it asks for it. That holds even when the owner of the
+// procedure knows the callee before the caller's router does.
 func TestFirstCalleeGetsTheCallerOnlyIfItAsks(t *testing.T) {
 	withLines(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		caller := c.Join(0)
@@ -466,7 +468,8 @@ func TestHeldCallsOfAPatternKeepTheirOrder(t *testing.T) {
 	})
 }
 
-// Calls without a key pass the owner. Meanwhile those with a key fill the callee, and it gets room again.
+// Calls without a key stay in order beside calls with a key. Calls without a key travel through the owner of the procedure.
+// Meanwhile, calls with a key fill the callee's concurrency, and the callee then gets room again.
 func TestCallsWithoutAKeyKeepTheirOrderBesideKeys(t *testing.T) {
 	withLines(t, "invoke: roundrobin, selection: {by: Key}, concurrency: 3", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(10*time.Millisecond, 0)
@@ -500,7 +503,7 @@ func TestCallsWithoutAKeyKeepTheirOrderBesideKeys(t *testing.T) {
 	})
 }
 
-// The full connection of a key's callee has returned some calls. Then the router of that callee stops, and the key moves.
+// Calls that a full connection has returned to the caller's router follow their key, in order, when the router of the key's callee stops.
 func TestReturnedCallsMoveWithTheirKey(t *testing.T) {
 	fields := "invoke: random, selection: {by: Key, key: {argument: 1}}"
 	withLines(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// In a split, the cut-off router makes its own standby active, in a larger term. When the split ends, that instance yields,
-// and the instance that has been active all along needs a still larger term.
+// In a split, the cut-off router makes its own standby active, in a larger term. When the split ends, that instance yields, and the
+// instance that stayed active on the other side needs a still larger term.
 
 // splitBriefly cuts a replica off for long enough that it makes its own standby active.
 func (f *fenced) splitBriefly(replica int) {
@@ -47,7 +47,8 @@ func TestNewTermAfterASplitPausesNoShortCallAndEndsNoStream(t *testing.T) {
 	})
 }
 
-// The fenced database refuses the writes of a long call once a call in a larger term has begun.
+// A long call finishes before the active instance gets its new term after a split. A fenced database would refuse the writes of the
+// long call once a call in a larger term has begun.
 func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withFenced(t, "first", routertest.Service("svc", ""), func(t *testing.T, f *fenced) {
@@ -92,7 +93,8 @@ func TestWaitingFailbackDelaysNoNewTermAfterASplit(t *testing.T) {
 	})
 }
 
-// The cut-off router makes east-0 active, while east-1 stays its standby for longer than failbackAfter.
+// After a split, every preferred instance waits for failbackAfter again. That includes east-1, which was the standby of east-0 on
+// the cut-off router for longer than failbackAfter.
 func TestEveryPreferredInstanceWaitsAgainAfterASplit(t *testing.T) {
 	withFenced(t, "first", routertest.Service("svc", "failover: {prefer: ['east-*'], failbackAfter: 10s}"), func(_ *testing.T, f *fenced) {
 		f.start(1, "west")

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// These tests ask when a role is barred, and when that ends.
+// These tests check when routers bar a role from serving a service because it lacks permissions, and when the bar ends.
 
 const (
 	mayRegisterAAndB = mayRegisterA + ", {uri: svc.b, allow: [register]}"
@@ -16,7 +16,7 @@ const (
 	listsFuture      = ", {uri: svc.future}"
 )
 
-// startOwner starts an instance with the role owner and a job, and lets it settle.
+// startOwner starts an instance with the role owner and a job, and waits for the election.
 func (f *fenced) startOwner(replica int, name string) *job {
 	owner := f.logIn(replica, "owner", name)
 	owner.register("svc.a", "svc.b")
@@ -31,14 +31,14 @@ func (f *fenced) declareRoles(permissions, entries string, replicas ...int) {
 	time.Sleep(7 * time.Second)
 }
 
-// visit registers a procedure for a moment, with a role that may register everything.
+// visit registers a procedure for one second, from a session whose role may register everything.
 func (f *fenced) visit(uri string) {
 	visitor := f.start(2, "visitor", uri)
 	time.Sleep(time.Second)
 	visitor.Kill()
 }
 
-// reportsLimitation checks that each router names a limitation with a text, or none if the text is empty.
+// reportsLimitation checks that each router reports a limitation that contains want, or no limitation if want is empty.
 func (f *fenced) reportsLimitation(want string) {
 	f.t.Helper()
 	for replica := range 3 {
@@ -85,7 +85,8 @@ func TestActiveRoleServesWithoutAListedPermission(t *testing.T) {
 	}
 }
 
-// Until the edit has reached the second router, the standby keeps a registration that the active instance may not have.
+// Removing the permission for one procedure does not stop the other procedures or the job. Until the edit reaches the second router,
+// the standby keeps a registration that the active instance is no longer permitted to have.
 func TestRemovedPermissionStopsNoOtherProcedure(t *testing.T) {
 	t.Parallel()
 	for name, entries := range map[string]string{"list": listsAAndB, "prefix": belowSvc} {

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A replica is killed without a word while its callee is the active one: the standby on another
-// replica takes over in a moment, and every call is answered.
+// When the replica of the active callee is killed, the standby on another replica takes over. Every call gets an answer, and at most
+// the call in flight fails.
 func TestStandbyTakesOverWhenAReplicaIsKilled(t *testing.T) {
 	t.Parallel()
 	replicas := suite.Processes(t, 3)
@@ -40,7 +40,7 @@ func TestStandbyTakesOverWhenAReplicaIsKilled(t *testing.T) {
 		case m.Args[0] == suite.Name(1):
 			took := time.Since(killed)
 			t.Logf("the standby answered %v after the kill; %d calls were canceled", took, failed)
-			if failed > 1 { // how soon it answers is for TestBubbleDeath, whose time is virtual
+			if failed > 1 { // TestBubbleDeath checks the take-over time, in virtual time
 				t.Errorf("%d calls failed, want at most the 1 in flight", failed)
 			}
 			return

@@ -36,7 +36,8 @@ func TestRestartedPreferredInstanceWaitsForFailback(t *testing.T) {
 	})
 }
 
-// After the first crash, failbackAfter is over before the lease. After the second, it has doubled and is not.
+// Each crash doubles failbackAfter. After the first crash, failbackAfter ends before the lease expires, so east takes over again.
+// After the second crash, the lease expires first, so the standby takes over.
 func TestFailbackAfterDoublesWhileTheLeaseRunsOut(t *testing.T) {
 	withEastActive(t, "prefer: [east], leaseDuration: 10s, failbackAfter: 7s", func(t *testing.T, f *fenced, east, west *job) {
 		east = east.crashAndRestart()
@@ -107,7 +108,8 @@ func TestWorkerThatGaveUpTheJobIsLastInLine(t *testing.T) {
 	})
 }
 
-// The standby has run since before the failure, so it is no restart of the failed instance.
+// An unrelated edit during a take-over does not change the successor. The standby has run since before the failure, so routers must
+// not treat it as a restart of the failed instance.
 func TestUnrelatedEditDuringATakeOverKeepsTheSuccessor(t *testing.T) {
 	service := routertest.Service("svc", "")
 	withFenced(t, "first", service, func(_ *testing.T, f *fenced) {

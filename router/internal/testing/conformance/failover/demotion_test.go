@@ -56,7 +56,7 @@ func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
 		for _, ending := range endings {
 			t.Run(kind+"/"+ending.name, func(t *testing.T) {
 				withFenced(t, "first", documents, func(_ *testing.T, f *fenced) {
-					// With a subscriber of on_leave, a router removes a session in two steps.
+					// If wamp.session.on_leave has a subscriber, a router removes a session in two steps.
 					f.caller.Listen("wamp.session.on_leave", nil)
 					east := []*instance{f.start(0, "east-0"), f.start(1, "east-1")}
 					f.start(2, "west")
@@ -66,7 +66,7 @@ func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
 						ending.end(east[i])
 						east[i].Kill()
 						time.Sleep(2 * time.Second)
-						if ending.demotes && step == 3 { // each has ended twice
+						if ending.demotes && step == 3 { // each preferred instance has crashed twice
 							f.servedBy("west", "svc.a")
 							return
 						}

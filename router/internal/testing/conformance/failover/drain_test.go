@@ -69,12 +69,12 @@ func TestDrainFinishesCalls(t *testing.T) {
 	})
 }
 
-// A replica with a drainDelay serves as before until that is over: clients that come join, and those that are there
-// stay. It says at once that it is stopping.
+// A stopping replica keeps serving during drainDelay: new clients can join, and existing sessions stay open. The replica reports at
+// once that it is draining and not ready.
 func TestDrainDelayAdmitsClients(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	const delay = 5 * time.Second // in which clients have to join
+	const delay = 5 * time.Second // long enough for the clients to join
 	dev := suite.Start(t, 2, func(cfg *router.DevConfig) {
 		cfg.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.DrainDelay = &metav1.Duration{Duration: delay} }
 	})
@@ -112,8 +112,8 @@ func TestDrainDelayAdmitsClients(t *testing.T) {
 	}
 }
 
-// Clients that would never connect again after a GOODBYE, as the libraries for JavaScript, see their
-// connection end instead, whether they are there when the replica stops or come while it does.
+// JavaScript libraries do not reconnect after GOODBYE, so a stopping replica closes their connections with "going away" instead.
+// That applies to existing sessions and to clients that connect during the drain.
 func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
@@ -144,7 +144,7 @@ func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 	if m := wamptest.Read(t, there); m.Type != wamp.Welcome {
 		t.Fatalf("got %v", m.Type)
 	}
-	busy := suite.Join(t, dev, 0) // holds the drain up, so that there is somebody to come to
+	busy := suite.Join(t, dev, 0) // prolongs the drain, so that a new client can connect during it
 	invoked := make(chan *wamptest.Message, 1)
 	if _, err := busy.Register(suite.URI, nil, func(m *wamptest.Message) { invoked <- m }); err != nil {
 		t.Fatal(err)
@@ -167,7 +167,7 @@ func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 	}
 }
 
-// While a replica drains and stops, calls through the others go on without a failure.
+// While a replica drains and stops, calls through the other replicas do not fail.
 func TestDrainMovesCallsElsewhere(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

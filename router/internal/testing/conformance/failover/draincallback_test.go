@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// A stream keeps the callee at a stopping router until the deadline. One of its calls always waits for another service
-// that calls back, also when the last pause begins.
+// A drain lets callbacks through while it pauses the other calls of a callee. A stream keeps the callee at the stopping router until
+// the deadline. At all times, one of the callee's calls is waiting for another service that calls back.
 func TestCallbackPassesTheLastPauseOfADrain(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Service("orders", "invoke: first")
@@ -26,7 +26,7 @@ func TestCallbackPassesTheLastPauseOfADrain(t *testing.T) {
 			return func(m *wamptest.Message) {
 				running.Go(func() {
 					time.Sleep(after)
-					_, _ = callee.Call(uri) // the caller of m notices a failure that matters
+					_, _ = callee.Call(uri) // the test checks only the outer call
 					callee.Yield(m)
 				})
 			}

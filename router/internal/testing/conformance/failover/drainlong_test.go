@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A stream keeps the only callee at a stopping router until the deadline. A long call that would be cut waits
-// for the callee's next session, and short calls go on.
+// A stream keeps the only callee at a stopping router until the deadline. A long call that could not finish by then waits for the
+// callee's next session, while short calls are still delivered.
 func TestLongCallAtACalleeThatAStreamKeeps(t *testing.T) {
 	t.Parallel()
 	const long = 15 * time.Second

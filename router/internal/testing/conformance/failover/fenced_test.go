@@ -17,8 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// fenced is an application whose calls and jobs write to a fenced database. A write that the database would refuse
-// fails the test, and so do two jobs for one procedure.
+// fenced simulates an application whose calls and jobs write to a database that checks terms as fencing tokens. The test fails if
+// the database would refuse a write, or if two jobs run for one procedure.
 type fenced struct {
 	*standbyService
 	// caller is a session at the last replica.
@@ -69,7 +69,7 @@ func (f *fenced) switchOver(uri string) {
 	f.must(err)
 }
 
-// hostOf returns the machine of an instance.
+// hostOf returns the network host of the named instance, and creates it on first use.
 func (f *fenced) hostOf(name string) *memnet.Host {
 	if f.hosts[name] == nil {
 		f.hosts[name] = f.c.ClientHost(fmt.Sprint("10.0.3.", len(f.hosts)+1))
@@ -81,7 +81,7 @@ func (f *fenced) dial(replica int, name string) transport.Conn {
 	return f.c.DialFrom(f.hostOf(name), "ws://"+f.c.Address(replica)+"/ws?instance="+name, wamp.MessagePack)
 }
 
-// instance is one session of an instance.
+// instance is one session of an instance of the fenced application.
 type instance struct {
 	*wamptest.Client
 	f    *fenced
@@ -112,8 +112,8 @@ func (i *instance) register(uris ...string) {
 	}
 }
 
-// tryRegister registers a procedure that works for as many milliseconds as its argument has, and answers with the
-// instance and the term.
+// tryRegister registers a procedure whose first argument is the duration of its work in milliseconds. The procedure returns the
+// instance name and the term.
 func (i *instance) tryRegister(uri string) error {
 	f := i.f
 	_, err := i.Register(uri, map[string]any{"invoke": f.invoke}, func(m *wamptest.Message) {
@@ -173,7 +173,7 @@ func (c fencedCall) await() fencedAnswer {
 	return fencedAnswer{instance: result.Args[0].(string), term: uint64(wholeNumber(result.Args[1]))}
 }
 
-// answeredBy checks that an instance answers the call in a term, and returns the term.
+// answeredBy checks that the named instance answers the call with a nonzero term, and returns the term.
 func (c fencedCall) answeredBy(want string) uint64 {
 	c.f.t.Helper()
 	answer := c.await()
@@ -183,7 +183,7 @@ func (c fencedCall) answeredBy(want string) uint64 {
 	return answer.term
 }
 
-// servedBy checks that an instance serves some procedures in one term, and returns the term.
+// servedBy checks that the named instance serves all the given procedures in the same term, and returns the term.
 func (f *fenced) servedBy(want string, uris ...string) uint64 {
 	f.t.Helper()
 	var terms []uint64
@@ -242,9 +242,9 @@ type job struct {
 type jobState struct {
 	// term is 0 unless the job runs.
 	term uint64
-	// starts counts its runs, finished those that ended in order, and cutOff those that lost the lease.
+	// starts counts the runs of the job, finished the runs that ended gracefully, and cutOff the runs that lost the lease.
 	starts, finished, cutOff int
-	// renewed is when the last request was sent that got the lease.
+	// renewed is when the last successful lease request was sent.
 	renewed time.Time
 }
 
@@ -276,7 +276,7 @@ func (i *instance) runJob(uri string, finishing time.Duration) *job {
 	return j
 }
 
-// answered handles the answer to a request for the lease, which is nil after an error.
+// answered handles the answer to a lease request. lease is nil if the request failed.
 func (j *job) answered(sent time.Time, lease map[string]any) {
 	f := j.f
 	f.mu.Lock()

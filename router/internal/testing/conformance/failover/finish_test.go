@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// relay starts a service that makes a call before each answer.
+// relay registers uri with a handler that calls the procedure calls before it answers.
 func (s *standbyService) relay(replica int, uri, calls string, args ...any) {
 	s.t.Helper()
 	callee := s.c.Join(replica)
@@ -26,7 +26,7 @@ func (s *standbyService) relay(replica int, uri, calls string, args ...any) {
 	}
 }
 
-// stream starts a call at each interval for some time. wait returns the duration of the longest.
+// stream starts a call at each interval for the time total. The returned function waits for all calls and returns the longest duration.
 func (s *standbyService) stream(every, total time.Duration, uri string, args ...any) (wait func() time.Duration) {
 	var calls sync.WaitGroup
 	var longest time.Duration
@@ -82,7 +82,8 @@ func TestHandoverWithCallbacks(t *testing.T) {
 	}
 }
 
-// Calls of a gateway look like callbacks to a callee that waits for a slow service.
+// Calls through a gateway do not prolong a handover indefinitely, although routers cannot tell them from callbacks while the callee
+// waits for a slow service.
 func TestGatewayDoesNotProlongAHandoverForEver(t *testing.T) {
 	withStandbys(t, "first", "", "", func(t *testing.T, s *standbyService) {
 		s.start(0, "a")
@@ -138,7 +139,7 @@ func TestRegisteringAgainWithAnOpenCall(t *testing.T) {
 
 func TestCallThatIsNeverAnswered(t *testing.T) {
 	withStandbys(t, "first", "timeout: 1s, failover: {finishWithin: 2s}", "", func(t *testing.T, s *standbyService) {
-		a := s.c.JoinWith(0, map[string]any{"roles": map[string]any{"callee": map[string]any{}}}) // it gets no INTERRUPT
+		a := s.c.JoinWith(0, map[string]any{"roles": map[string]any{"callee": map[string]any{}}}) // this callee gets no INTERRUPT
 		if _, err := a.Register("svc.a", map[string]any{"invoke": "first"}, func(*wamptest.Message) {}); err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// abandonCalls leaves the callee of jobs.hang with calls that have ended for their caller, without an INTERRUPT.
+// abandonCalls makes n calls of jobs.hang and cancels them with mode skip, so that they stay open at the callee.
 func abandonCalls(caller *wamptest.Client, n int) {
 	requests := make([]wamp.ID, n)
 	for i := range requests {
@@ -33,7 +33,7 @@ func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
 	const ago = 25 * time.Second
 	for name, test := range map[string]struct {
 		fields string
-		// drainTimeout is 0 for the default. works is how long another call of the callee takes.
+		// drainTimeout is 0 for the default. works is how long another call of the callee takes. waits is how long the stop must take.
 		drainTimeout, works, waits time.Duration
 	}{
 		"in a pool":             {fields: "invoke: roundrobin"},
@@ -78,7 +78,7 @@ func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
 func TestForgottenCallsDoNotKeepASessionUntilItsTokenExpires(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + standbyTokens()}, func(t *testing.T, c *routertest.Cluster) {
-		const valid = 50 * time.Second // the session of a callee begins to end at least a tenth earlier
+		const valid = 50 * time.Second // the router starts to end a callee's session at least a tenth of this before the expiry
 		token, err := suite.LoginToken(valid)
 		if err != nil {
 			t.Fatal(err)

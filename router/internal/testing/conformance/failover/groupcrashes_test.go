@@ -94,7 +94,8 @@ func TestCrashingGroupYieldsToAHealthyInstanceUntilItRecovers(t *testing.T) {
 	})
 }
 
-// The instances of a rolling release are busy and send no GOODBYE, so each active one ends like a crash.
+// A rolling release does not move the job out of the favored group. The old instances are busy and send no GOODBYE, so routers count
+// the end of each active instance as a crash.
 func TestRollingReleaseWithoutGoodbyeStaysInTheGroup(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -126,7 +127,8 @@ func TestRollingReleaseWithoutGoodbyeStaysInTheGroup(t *testing.T) {
 	}
 }
 
-// The instances of a StatefulSet keep their names, so each name ends like a crash in each release.
+// Rolling releases of a StatefulSet do not move the job to the canary. The instances keep their names, so routers count a crash of
+// each name in each release.
 func TestRollingReleasesUnderTheSameNamesKeepTheJobFromTheCanary(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	pool := favoredGroups["stable instances of a pool"]
@@ -148,7 +150,8 @@ func TestRollingReleasesUnderTheSameNamesKeepTheJobFromTheCanary(t *testing.T) {
 	})
 }
 
-// After a failure of the job, a client releases the lease, and pauses before it asks again.
+// The canary gets a job that keeps failing in all stable instances. A client shows a failure of the job by releasing the lease and
+// pausing before its next request.
 func TestCanaryGetsAJobThatKeepsFailingInTheStableInstances(t *testing.T) {
 	pool := favoredGroups["stable instances of a pool"]
 	withFenced(t, pool.invoke, routertest.Service("svc", pool.fields), func(t *testing.T, f *fenced) {

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// These tests ask how an active instance ends its calls and its job.
+// These tests check how an active instance ends its calls and its job.
 
 func TestCallsHaveTheTermOfTheLease(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
@@ -27,7 +27,8 @@ func TestCallsHaveTheTermOfTheLease(t *testing.T) {
 	})
 }
 
-// The fence reports a job that begins while the lease of another one lasts.
+// After a fault, the successor starts its job only when the old lease has expired, also with partitionPolicy: Available. The fence
+// fails the test if the two jobs overlap.
 func TestSuccessorWaitsForTheLeaseWithTheDefaultPartitionPolicy(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*fenced, *instance){
@@ -59,7 +60,8 @@ func TestSuccessorWaitsForTheLeaseWithTheDefaultPartitionPolicy(t *testing.T) {
 	}
 }
 
-// The active instance stops as docs/shutdown.md says: it ends its job, unregisters, and finishes its open calls.
+// A handler may call its own service while its instance stops. The active instance stops as docs/shutdown.md says: it unregisters,
+// and then finishes its open calls.
 func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
@@ -99,7 +101,8 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 	})
 }
 
-// The active instance keeps svc.b, whose handler calls svc.a. Only the standby can answer that call.
+// A handler may call a procedure that its own instance has unregistered. The active instance keeps svc.b and unregisters svc.a, so
+// only the standby can answer a nested call of svc.a.
 func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 	t.Parallel()
 	for name, procedures := range map[string]string{"pattern": belowSvc, "listed": "{uri: svc.a}, {uri: svc.b}"} {
@@ -125,7 +128,8 @@ func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 	}
 }
 
-// The services swap their names while a handler of one is about to call the other, which has no active instance yet.
+// A nested call does not stall when two services swap their names. The swap happens while a handler of one service is about to call
+// the other service, which has no active instance yet.
 func TestHandlerMayCallTheServiceThatTakesItsName(t *testing.T) {
 	documents := func(a, b string) string { return serviceOf(a, "{uri: svc.a}") + serviceOf(b, "{uri: svc.b}") }
 	withStandbys(t, "first", "", documents("red", "green"), func(t *testing.T, s *standbyService) {
@@ -144,7 +148,7 @@ func TestHandlerMayCallTheServiceThatTakesItsName(t *testing.T) {
 	})
 }
 
-// The job needs more than half of the router's drainTimeout of 20 s.
+// A stopping router lets a job finish, even if the job needs more than half of the drainTimeout of 20 s.
 func TestJobFinishesWhenItsRouterStops(t *testing.T) {
 	documents := majorityOfThree + routertest.Service("svc", "failover: {finishWithin: 60s}")
 	withFenced(t, "first", documents, func(t *testing.T, f *fenced) {
@@ -189,7 +193,8 @@ func TestRevokedCalleeGetsNoRenewal(t *testing.T) {
 	})
 }
 
-// Two processes of a pod have one instance name. One of them answers no ping while its handler blocks.
+// A busy session is not ended because another session has the same instance name. Two processes of one pod share a name, and one of
+// them answers no ping while its handler blocks.
 func TestBusySessionIsNotEndedForItsName(t *testing.T) {
 	t.Parallel()
 	for name, documents := range map[string]string{

@@ -16,9 +16,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call of a procedure with a hold waits for a callee, wherever that registers, and other calls of
-// its session go on meanwhile. The calls come in their order, but in a rotation, whose owner may know
-// the callee a moment later than the caller's replica.
+// A call of a procedure with a hold waits until a callee registers on any replica. Other calls of the same session proceed
+// meanwhile. Held calls arrive in order, except with roundrobin, where the replica that owns the rotation may learn of the callee
+// later than the caller's replica.
 func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 	t.Parallel()
 	for _, policy := range []string{"single", "roundrobin", "random"} {
@@ -56,8 +56,8 @@ func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 	}
 }
 
-// When the hold is over, the answer names it; a call with less time ends before, and a canceled one at
-// once.
+// A held call fails when the hold expires, with an error that names the hold. A call with a shorter timeout fails earlier, and a
+// canceled call fails at once.
 func TestHeldCallEnds(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -96,7 +96,7 @@ func TestHeldCallEnds(t *testing.T) {
 	})
 }
 
-// What a session has left behind is not sent to the callee that comes.
+// A held call is dropped when its caller's session ends, so a callee that registers later does not get it.
 func TestHeldCallEndsWithItsSession(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: single", "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -118,8 +118,7 @@ func TestHeldCallEndsWithItsSession(t *testing.T) {
 	})
 }
 
-// A hold of a pattern is for all that it matches, and a call that is sent on has all that it was made
-// with.
+// The hold of a pattern applies to every URI that the pattern matches. A held call keeps its options and arguments.
 func TestPatternHoldsACall(t *testing.T) {
 	t.Parallel()
 	content := strings.Replace(suite.Declaration("invoke: single", "match: prefix", "hold: 1m"), suite.URI, "com.example.", 1)
@@ -143,8 +142,8 @@ func TestPatternHoldsACall(t *testing.T) {
 	})
 }
 
-// Calls that wait at a callee for its concurrency go to the next when it leaves, also when there is
-// none yet.
+// Calls that are queued behind a callee's concurrency limit go to the next callee when the first one unregisters. They are held if
+// there is no next callee yet.
 func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: single", "hold: 1m"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -178,8 +177,7 @@ func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
 	})
 }
 
-// All replicas are restarted one after the other, and with them the connections of all callees: with a
-// hold no call fails.
+// With a hold, no call fails while all replicas restart one after another and all callees reconnect.
 func TestRollingRestartFailsNoHeldCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -203,7 +201,7 @@ func TestRollingRestartFailsNoHeldCall(t *testing.T) {
 				suite.Eventually(t, "calls going on", func() bool { return calls.Load() > before+100 })
 			}
 			stopCalling()
-			callers.Wait() // before the callees, whose end would fail calls
+			callers.Wait() // callers stop first, because stopping the callees would fail calls
 			stopServing()
 			servers.Wait()
 			t.Logf("%d calls", calls.Load())

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A call of an idempotent procedure whose callee is lost goes to the next one by the policy, as it
-// was, wherever caller and callees are connected; its turn is used.
+// When a callee is lost, its open call of an idempotent procedure goes with the same arguments to the next callee that the policy
+// selects. That works for callers and callees on any replica.
 func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -67,7 +67,7 @@ func invoked(t *testing.T, boxes map[int]suite.Inbox) (who int, m *wamptest.Mess
 	return who, m
 }
 
-// A callee that registers after the only one was lost gets the call, too.
+// If the only callee of an idempotent procedure is lost, its open call goes to a callee that registers later.
 func TestLostCallWaitsForACallee(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: single", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -90,7 +90,8 @@ func TestLostCallWaitsForACallee(t *testing.T) {
 	})
 }
 
-// A callee that was told to leave answers too late: the answer of the next one counts, once.
+// After a call was sent to another callee, a late answer of the killed callee is ignored. The caller gets only the answer of the
+// second callee.
 func TestLateAnswerOfALostCallee(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -115,7 +116,7 @@ func TestLateAnswerOfALostCallee(t *testing.T) {
 	})
 }
 
-// What is done to a call after it was sent again reaches the callee that has it.
+// After a call was sent again, a CANCEL, a timeout or the loss of the caller interrupts the call at its new callee.
 func TestCallThatWasSentAgainEnds(t *testing.T) {
 	t.Parallel()
 	suite.DeclaredVirtually(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -152,7 +153,7 @@ func TestCallThatWasSentAgainEnds(t *testing.T) {
 	})
 }
 
-// When the caller has a part of the result, the whole of another callee is not for it.
+// A call is not sent again once its caller has received a progressive result, because another callee would start from the beginning.
 func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: first", "idempotent: true"), func(t *testing.T, dev *router.Dev, _ func(string)) {
@@ -176,8 +177,7 @@ func TestCallWithAPartOfItsResultIsNotSentAgain(t *testing.T) {
 	})
 }
 
-// A replica is killed without a word, with calls in flight at its callees: no call of an idempotent
-// procedure fails.
+// No call of an idempotent procedure fails when a replica is killed while its callees have calls in flight.
 func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -187,7 +187,7 @@ func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
 			for i := range 3 {
 				c := wamptest.Join(t, replicas[i].Address, "realm1", wamp.MessagePack)
 				if _, err := c.Register(suite.URI, map[string]any{"invoke": policy}, func(m *wamptest.Message) {
-					time.AfterFunc(time.Millisecond, func() { c.Yield(m, suite.Name(i)) }) // so that some are in flight
+					time.AfterFunc(time.Millisecond, func() { c.Yield(m, suite.Name(i)) }) // keeps some calls in flight
 				}); err != nil {
 					t.Fatal(err)
 				}

@@ -8,9 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// An election begins or ends while a callee is serving.
+// In these tests, an election begins or ends while a callee is serving.
 
-// The failover is deleted during a call, and declared again when a newer callee has registered.
+// An open call finishes before a newer callee becomes active, even if failover is deleted during the call and then declared again.
 func TestDeletedFailoverWaitsForOpenCalls(t *testing.T) {
 	procedure := routertest.Procedure("svc.a", "invoke: last, failover: {}")
 	withFenced(t, "last", procedure, func(_ *testing.T, f *fenced) {
@@ -26,7 +26,8 @@ func TestDeletedFailoverWaitsForOpenCalls(t *testing.T) {
 	})
 }
 
-// Without failover there is no promise about terms, so no call has to wait for an open one.
+// Draining a standby delays no call of a procedure without failover. Such a procedure has no guarantee about terms, so new calls
+// need not wait for open ones.
 func TestDrainOfAStandbyWithoutFailoverDelaysNoCall(t *testing.T) {
 	plain := routertest.Procedure("svc.a", "invoke: first")
 	drained := routertest.Procedure("svc.a", "invoke: first, traffic: [{instances: b, percent: 0}]")

@@ -19,13 +19,14 @@ spec: {clusterRef: {name: test}, realm: realm1, invoke: %s, procedures: [{uri: s
 `, invoke, entries, fields)
 }
 
-// The state names what an instance lacks and what a drain takes away, in a pool as with a standby.
+// The service state lists the procedures that an instance lacks, and those that a drain leaves unserved. It does so for pools and
+// for services with standbys.
 func TestStateNamesLackedProcedures(t *testing.T) {
 	t.Parallel()
 	const drain = "traffic: [{instances: old, percent: 0}]"
 	for _, test := range []struct {
 		name, invoke, entries, fields string
-		// want is what the instance new lacks of the served and of the listed procedures, and what is missing.
+		// want has the served procedures that the instance "new" lacks, the listed procedures that it lacks, and the missing procedures.
 		want string
 	}{
 		{"a standby", "first", "{uri: svc.a}", "", "[svc.b] [] []"},
@@ -51,7 +52,8 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 	}
 }
 
-// The readiness gate needs what an instance lacks of each other one, whichever of them is active.
+// The service state says which procedures each instance lacks compared with each other instance, whichever is active. The readiness
+// gate needs that comparison.
 func TestStateComparesInstances(t *testing.T) {
 	documents := majorityOfThree + listing("first", "{uri: svc.extra, optional: true}", "")
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {

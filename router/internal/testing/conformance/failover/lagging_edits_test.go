@@ -10,10 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// An edit has reached only some routers when the next edit or a fault occurs.
+// In these tests, an edit has reached only some routers when the next edit or a fault occurs.
 
-// An instance of a service with invoke single registers while the other routers still declare a pool. One of them decides
-// on the candidacy, unless the instance's own router does.
+// An instance keeps its term while its job finishes for a rename, even if a router with an outdated declaration granted its
+// candidacy. The instance registers with invoke single while the other routers still declare a pool. One of those routers decides on
+// the candidacy, unless the instance's own router does.
 func TestCandidacyThatARouterWithAPoolGrantsKeepsItsTermInARename(t *testing.T) {
 	t.Parallel()
 	for replica := range 3 {
@@ -39,7 +40,8 @@ func TestCandidacyThatARouterWithAPoolGrantsKeepsItsTermInARename(t *testing.T) 
 	}
 }
 
-// The callee of svc.b is at a router that lacks the new service, so it serves without a term.
+// The job of a new service starts only when the routers of all its callees have the declaration. Until then, the callee of svc.b
+// serves without a term.
 func TestJobOfANewServiceWaitsForACalleeWithoutTheDeclaration(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		service := serviceOf("svc", "{uri: svc.a}, {uri: svc.b}")
@@ -55,7 +57,8 @@ func TestJobOfANewServiceWaitsForACalleeWithoutTheDeclaration(t *testing.T) {
 	})
 }
 
-// Only the router of a standby declares svc.a as a part of the service, whose active instance is a standby of svc.a too.
+// The active callee of svc.a stays active when only the router of a standby declares svc.a as part of a service. The active instance
+// of that service is another standby of svc.a.
 func TestHolderOfAServiceDoesNotDisplaceTheHolderOfAProcedureOutsideIt(t *testing.T) {
 	small := serviceOf("svc", "{uri: svc.b}")
 	withFenced(t, "first", small, func(_ *testing.T, f *fenced) {
@@ -75,7 +78,8 @@ func TestHolderOfAServiceDoesNotDisplaceTheHolderOfAProcedureOutsideIt(t *testin
 	})
 }
 
-// The drain of all instances of svc.b's service ends. The oldest one still collects votes when the services are merged.
+// A claim that a merge has made obsolete does not win the merged service. The drain of all instances of svc.b's service ends, and
+// the oldest instance is still collecting votes when the services are merged.
 func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
 	drained := serviceWith("two", "{uri: svc.b}", "traffic: [{instances: a, percent: 0}, {instances: older, percent: 0}]")
 	withFenced(t, "first", serviceOf("one", "{uri: svc.a}")+drained, func(_ *testing.T, f *fenced) {
@@ -85,7 +89,7 @@ func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
 		f.switchOver("svc.a")
 		f.servedBy("a", "svc.a")
 
-		f.c.Pause(2) // its vote is late
+		f.c.Pause(2) // delays this router's vote
 		f.c.Declare(routertest.OpenRealm + separateServices)
 		time.Sleep(50 * time.Millisecond)
 		f.c.Declare(routertest.OpenRealm + serviceOf("merged", belowSvc))
@@ -96,8 +100,9 @@ func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
 	})
 }
 
-// The active instance claims the renamed service of svc.a when a merge outdates that claim. It cannot bring svc.a into the
-// merged service before its job there has finished. The router of the standby has only the rename.
+// A procedure stays with its active instance while that instance finishes a job for a merge. The instance is claiming the renamed
+// service of svc.a when the merge makes that claim obsolete. It cannot bring svc.a into the merged service until its job there has
+// finished. The router of the standby has received only the rename.
 func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T) {
 	withFenced(t, "first", separateServices, func(_ *testing.T, f *fenced) {
 		job := f.start(0, "a").runJob("svc.b", 3*time.Second)
@@ -105,7 +110,7 @@ func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T)
 		time.Sleep(2 * time.Second)
 
 		merged := serviceOf("two", belowSvc)
-		f.c.Pause(2) // its vote is late
+		f.c.Pause(2) // delays this router's vote
 		f.c.Declare(routertest.OpenRealm + serviceOf("renamed", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}"))
 		time.Sleep(50 * time.Millisecond)
 		f.c.Declare(routertest.OpenRealm+merged, 0)
@@ -121,8 +126,9 @@ func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T)
 	})
 }
 
-// An instance is active in two services. One is renamed, and its handler calls svc.c. The other has no calls, and is merged
-// with the service of svc.c, which loses its active instance meanwhile.
+// A nested call does not stall when the service that it calls loses its active instance during a merge. The calling instance is
+// active in two services. The first is renamed while its handler calls svc.c. The second has no calls, and is merged with the
+// service of svc.c.
 func TestMergeAppointsAStandInForTheCallsOfAnotherServiceOfTheSession(t *testing.T) {
 	t.Parallel()
 	t.Run("short call", func(t *testing.T) { mergeBesideCall(t, 200*time.Millisecond) })

@@ -30,7 +30,7 @@ const (
 	exclusiveProcedure = "invoke: first, failover: {exclusive: true}"
 )
 
-// declarationChanges are what follows the WampService svc, one declaration after the other.
+// declarationChanges are sequences of declarations that replace the WampService svc.
 var declarationChanges = map[string][]string{
 	"renamed":            {serviceOf("renamed", belowSvc)},
 	"renamed and back":   {serviceOf("renamed", belowSvc), serviceOf("svc", belowSvc)},
@@ -53,7 +53,7 @@ func (s *standbyService) declareInTurn(declarations []string, order ...int) {
 	}
 }
 
-// hasNever checks that a callee has never had the lease.
+// hasNever checks that the callee has never held the lease.
 func (h *leaseHolder) hasNever(t *testing.T) {
 	t.Helper()
 	h.mu.Lock()
@@ -63,7 +63,8 @@ func (h *leaseHolder) hasNever(t *testing.T) {
 	}
 }
 
-// The job may be asked to finish, and starts again in a new term unless its procedure has no election any more.
+// A change of the declaration keeps the active instance and never cuts off its job. The job may be asked to finish. It then starts
+// again in a new term, if its procedure still has an election.
 func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -129,7 +130,8 @@ func TestLeaseOfALostHolderOutlastsItsDeclaration(t *testing.T) {
 	}
 }
 
-// The deletion of a service reaches only the router of the standby, which is split off and misses the renewals of the lease.
+// A standby in a minority gets no calls while the majority grants the lease to another instance. The deletion of the service reaches
+// only the router of the standby, which is cut off and misses the renewals of the lease.
 func TestDeletionInAMinorityHonorsTheLeaseOfTheMajority(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
 		active := f.start(0, "a")
@@ -150,8 +152,8 @@ func TestDeletionInAMinorityHonorsTheLeaseOfTheMajority(t *testing.T) {
 	})
 }
 
-// A router returns from a pause with a declaration that the others have deleted. Its record begins the election again, while the
-// active callee has a call from its last term.
+// An election that another router begins waits for the open calls of the active callee. That router returns from a pause with a
+// declaration that the others have deleted, while the callee still has a call from its last term.
 func TestElectionThatAnotherRouterBeginsWaitsForOpenCalls(t *testing.T) {
 	procedure := routertest.Procedure("svc.a", "invoke: first, failover: {exclusive: true}")
 	withFenced(t, "first", majorityOfThree+procedure, func(_ *testing.T, f *fenced) {
@@ -173,8 +175,8 @@ func TestElectionThatAnotherRouterBeginsWaitsForOpenCalls(t *testing.T) {
 	})
 }
 
-// Each of two services has another active instance with a lease. The one that loses the merged service finishes its
-// job first, and no procedure gets a smaller term than it had.
+// Two services with different active instances and leases are merged. The instance that loses the merged service finishes its job
+// first, and no procedure gets a smaller term than it had.
 func TestMergedServicesHandTheirLeasesOver(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"one", "two", "merged"} {

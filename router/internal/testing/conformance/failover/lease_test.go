@@ -17,7 +17,7 @@ import (
 // leaseHolder renews the lease of a callee, as the helpers of the examples do.
 type leaseHolder struct {
 	mu sync.Mutex
-	// first is when it first had the lease, and until is when the last renewal runs out by its own clock.
+	// first is when the callee first got the lease. until is when its last renewal expires, by the callee's clock.
 	first, until time.Time
 	recalledAt   time.Time
 	// term is that of the lease while it is held. losses counts the leases that ended without a release.
@@ -25,7 +25,7 @@ type leaseHolder struct {
 	losses int
 }
 
-// keepLease renews a lease until the session ends. When it is recalled, it is released after finishing.
+// keepLease renews the lease of svc.a until the session ends. After a recall, it waits for the time finishing and releases the lease.
 func keepLease(callee *wamptest.Client, finishing time.Duration) *leaseHolder {
 	return keepLeaseOf(callee, "svc.a", finishing)
 }
@@ -45,7 +45,7 @@ func keepLeaseOf(callee *wamptest.Client, procedure string, finishing time.Durat
 				return
 			}
 			if h.note(sent, result.Args[0].(map[string]any), finishing) {
-				_, _ = callee.Call("wamp.service.release", procedure) // a failure ends the next renewal
+				_, _ = callee.Call("wamp.service.release", procedure) // after an error the next renewal fails too, which ends the loop
 			}
 		}
 	}()
@@ -164,7 +164,7 @@ func TestSwitchoverFailsWhileTheLeaseIsKept(t *testing.T) {
 	})
 }
 
-// The role of a callee allows nothing below wamp., since a lease concerns only the callee's own registrations.
+// A callee can take and release a lease without any permission below "wamp.", because a lease concerns only its own registrations.
 func TestLeaseNeedsNoPermission(t *testing.T) {
 	t.Parallel()
 	const realm = `
@@ -220,8 +220,8 @@ func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
 	})
 }
 
-// A holder whose router has lost the majority for a moment gets a new term. A call that wrote in that term would make
-// the fence refuse a job that still has the lease of the old one.
+// A holder whose router briefly lost the majority gets a new term only after the lease of its old term has ended. A call in the new
+// term would make a fenced database refuse the job that still runs in the old term.
 func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 	withService(t, "first", "failover: {leaseDuration: 20s}", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
@@ -231,7 +231,7 @@ func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 		leased := wholeNumber(result.Args[0].(map[string]any)["term"])
 		activeTerm := func() int64 { return wholeNumber(s.meta(active, "wamp.registration.get_active", nil)["term"]) }
 
-		// No vote stands after that. A pause that breaks the links would also end the session.
+		// Restarting the other routers voids their votes. A pause long enough to break the links would also end the session.
 		s.c.Kill(1)
 		s.c.Kill(2)
 		s.c.Start(1)
@@ -252,7 +252,8 @@ func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 	})
 }
 
-// Autobahn|Python takes a RESULT after GOODBYE for a protocol error, and a standby always has an open request for the lease.
+// An open lease request gets no answer after GOODBYE. A standby always has such a request, and Autobahn|Python treats a RESULT after
+// GOODBYE as a protocol error.
 func TestOpenLeaseRequestIsNotAnsweredAfterGoodbye(t *testing.T) {
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
 		active := s.start(0, "a")
@@ -306,7 +307,8 @@ func TestReleaseOfAServiceKeepsTheLeasesOfOthers(t *testing.T) {
 	})
 }
 
-// A RawSocket client that has sent no ping gets none.
+// A holder that releases its lease just before the expiry keeps its session. That includes a RawSocket client that has sent no ping,
+// which the router therefore does not ping.
 func TestHolderThatReleasesLateKeepsItsSession(t *testing.T) {
 	t.Parallel()
 	for scheme, path := range map[string]string{"ws": "/ws", "tcp": ""} {
@@ -333,7 +335,8 @@ func TestHolderThatReleasesLateKeepsItsSession(t *testing.T) {
 // maxJobs is how many jobs may share a lease without a registration.
 const maxJobs = 1024
 
-// Any URI that a pattern of the service selects names a job, and the router remembers each one that runs.
+// A session can run at most maxJobs jobs without a registration. The limit is needed because any URI that a pattern of the service
+// matches can name a job, and the router remembers each running job.
 func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withService(t, "first", "", func(t *testing.T, s *standbyService) {
@@ -351,7 +354,7 @@ func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
 			t.Errorf("a further job got %v, want %s", err, wamp.ErrUnavailable)
 		}
 		s.must(ask("svc.job0"))
-		s.must(ask("svc.b"))        // it is registered
+		s.must(ask("svc.b"))        // svc.b is registered, so the limit does not apply
 		time.Sleep(6 * time.Second) // the leases of these jobs run out
 		s.must(ask("svc.further"))
 	})

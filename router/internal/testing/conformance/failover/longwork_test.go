@@ -15,18 +15,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// These tests cross each kind of long work with each planned step, beside short calls and a job, with default durations.
+// These tests combine each kind of long work with each kind of planned handover. Short calls and a job run alongside, and the
+// declarations have default durations.
 
 const (
 	workURI = "svc.work"
 	forever = time.Hour
-	// packageTimeout is the default timeout of the packages.
+	// packageTimeout is the default call timeout of the client packages.
 	packageTimeout = 10 * time.Second
 )
 
 // longWork is the traffic of svc.work.
 type longWork struct {
-	// A call begins at each multiple of every, and takes between least and most.
+	// A call begins once in each interval every. Its duration is between least and most.
 	every, least, most time.Duration
 	timeout            time.Duration
 	streams            bool
@@ -50,19 +51,19 @@ type workday struct {
 	active *instance
 	jobs   []*job
 	done   chan struct{}
-	// running counts the goroutines of callers and the watch of the jobs.
+	// running tracks the goroutines of the callers and of watchJobs.
 	running sync.WaitGroup
 
 	// The fields below are guarded by standbyService.mu.
 	errors []*wamptest.Message
-	// longestWait is that of a short call, and jobIdle the longest time without a job.
+	// longestWait is the longest wait of a short call, and jobIdle is the longest time in which no job ran.
 	longestWait, jobIdle time.Duration
-	// working counts the open calls of svc.work, by instance, and overlapped reports that two instances had some.
+	// working counts the open calls of svc.work, by instance. overlapped reports that two instances had such calls at the same time.
 	working    map[string]int
 	overlapped bool
 }
 
-// withWorkday runs a test in which svc.work has a value of duringHandover.
+// withWorkday runs a test in which svc.work has the given duringHandover policy.
 func withWorkday(t *testing.T, cluster, policy string, test func(*testing.T, *workday)) {
 	procedures := belowSvc + ", {uri: svc.work, duringHandover: " + policy + "}"
 	withFenced(t, "first", cluster+serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
@@ -117,7 +118,7 @@ func (w *workday) workAt(name string) int {
 	return w.working[name]
 }
 
-// repeat calls f at once and then at each interval, until the day is over.
+// repeat calls f at once and then at each interval, until end is called.
 func (w *workday) repeat(every time.Duration, f func()) {
 	for {
 		f()
@@ -150,7 +151,7 @@ func (w *workday) call(uri string, takes, timeout time.Duration, stream bool) <-
 	return reply
 }
 
-// expect notes how a call ends. A short call takes no time.
+// expect records an error of a call. For a short call it also records the duration, all of which counts as waiting.
 func (w *workday) expect(reply <-chan *wamptest.Message, short bool) {
 	began := time.Now()
 	w.running.Go(func() {
@@ -172,7 +173,7 @@ func (w *workday) callShort(uri string) {
 	})
 }
 
-// begin starts long work, and returns when it is in full swing.
+// begin starts the long work, and returns after about 30 s, when the load is steady.
 func (w *workday) begin(work longWork) {
 	random := rand.New(rand.NewPCG(1, 1))
 	if work.besideShort {
@@ -218,7 +219,7 @@ func (w *workday) awaitJobAt(name string) time.Duration {
 	return time.Since(began)
 }
 
-// plannedSteps begin a handover away from a, and return its successor.
+// plannedSteps start a handover away from the instance a, and return the name of its successor.
 var plannedSteps = map[string]func(w *workday) string{
 	"switchover": func(w *workday) string {
 		w.expect(w.c.Join(1).StartCall(switchoverURI, "svc.a"), false)
@@ -238,7 +239,7 @@ var plannedSteps = map[string]func(w *workday) string{
 	},
 	"release": func(w *workday) string {
 		w.startInstance(1, "c", "svc.added")
-		time.Sleep(5 * time.Second) // its probation
+		time.Sleep(5 * time.Second) // the probation of the new release
 		return "c"
 	},
 }
@@ -313,7 +314,7 @@ func TestStandbyTakesOverFromAStoppingRouterBesideOverlappingWork(t *testing.T) 
 	})
 }
 
-// wasEnded checks that a call has ended as one that may have been executed, with a text.
+// wasEnded checks that a call was canceled with a message that contains text, and is not marked as not executed.
 func (w *workday) wasEnded(reply <-chan *wamptest.Message, text string) {
 	w.t.Helper()
 	if len(reply) == 0 {
@@ -460,7 +461,8 @@ func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
 	})
 }
 
-// These are the two ways to have the caller of an old stream reach the successor at once.
+// With duringHandover: End, or in an exclusive service, a handover ends an old stream at once, so that its caller can reach the
+// successor.
 func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -490,7 +492,8 @@ func TestHungInstanceGetsNoRunOut(t *testing.T) {
 	})
 }
 
-// The usual calls of the procedure would time out if they waited for the outlier, whenever it has begun.
+// One unusually long call pauses the other calls of its procedure only briefly, whenever it began. Those calls would time out if
+// they waited for it to end.
 func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -507,7 +510,7 @@ func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
 	}
 }
 
-// Calls that would time out while they wait are not paused for a failback.
+// A failback does not pause calls that would time out during the pause.
 func TestFailbackFailsNoLongCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
@@ -519,7 +522,7 @@ func TestFailbackFailsNoLongCall(t *testing.T) {
 	})
 }
 
-// The long calls could afford a pause, but the previews among them could not.
+// A failback does not pause a procedure if the calls with the shortest timeout would fail, even if its other calls could wait.
 func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
@@ -535,7 +538,8 @@ func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
 	})
 }
 
-// While the job stops, the calls of the first pause are delivered with what is left of their timeouts.
+// A failback pauses long calls a second time after a slow job has stopped. While the job stops, the calls of the first pause are
+// delivered with the rest of their timeouts.
 func TestFailbackPausesAgainAfterASlowJob(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
@@ -548,7 +552,7 @@ func TestFailbackPausesAgainAfterASlowJob(t *testing.T) {
 	})
 }
 
-// The next call of 25 s would end after the instance has been killed.
+// An instance that is leaving gets no new call of a slow procedure. A call of 25 s would still run when the instance is killed.
 func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.expect(w.call(workURI, 25*time.Second, 0, false), false)
@@ -567,7 +571,7 @@ func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
 	})
 }
 
-// Calls of 4 s would time out if they also waited for the job.
+// Paused calls are delivered while a slow job finishes. Calls of 4 s would time out if they also waited for the job.
 func TestPausedCallsDoNotWaitForASlowJob(t *testing.T) {
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.mu.Lock()
@@ -580,7 +584,7 @@ func TestPausedCallsDoNotWaitForASlowJob(t *testing.T) {
 	})
 }
 
-// Each call of the paused procedure calls back into it, through another service.
+// A handover lets callbacks through to a paused procedure. Each call of that procedure calls back into it through another service.
 func TestCallbackPassesAPausedProcedure(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", belowSvc), func(_ *testing.T, f *fenced) {
 		f.standbyService.start(0, "a")
@@ -595,7 +599,8 @@ func TestCallbackPassesAPausedProcedure(t *testing.T) {
 	})
 }
 
-// Workers make one long call after another, of a procedure that also gets short calls. They leave no gap by themselves.
+// A handover completes although workers make long calls back to back, without a gap. Short calls of the same procedure wait only for
+// a bounded time.
 func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -634,14 +639,15 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 	}
 }
 
-// A call that began soon after one that has ended may be far longer. The short calls of its procedure do not wait for that.
+// A handover gives up its pause if a call that began soon after a finished call turns out to be far longer. The short calls of that
+// procedure do not wait for it.
 func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
 		w.callShort(workURI)
 		first := 5 * time.Second
 		if step == "release" {
-			first += 5 * time.Second // its probation
+			first += 5 * time.Second // the probation of the new release
 		}
 		w.expect(w.call(workURI, first, 0, false), false)
 		time.Sleep(time.Second)
@@ -692,7 +698,8 @@ func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
 	})
 }
 
-// A long call that began well before one that has ended is known to take longer, so it is no reason for a short pause.
+// A handover does not pause short calls for a long call that began well before another call that has already ended. Such a call is
+// known to take longer, so a short pause would not be enough.
 func TestNoShortPauseBesideAnEarlierCall(t *testing.T) {
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.callShort(workURI)

@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The caller shares the router of the active instance, so no broken link ends its stream when the standby takes over.
+// When the active instance loses its term, only its calls with duringHandover: End are ended. The caller shares the router of that
+// instance, so no broken link ends a stream when the standby takes over.
 func TestLostTermEndsOnlyCallsWithEnd(t *testing.T) {
 	t.Parallel()
 	procedures := belowSvc + ", {uri: svc.watch, duringHandover: End}, {uri: svc.report, duringHandover: Overlap}"

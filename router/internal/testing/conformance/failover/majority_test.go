@@ -18,10 +18,9 @@ func clusterYAML(policy string) string {
 	return "apiVersion: wamp-operator.io/v1alpha1\nkind: WampCluster\nmetadata: {name: dev}\nspec: {replicas: 3, partitionPolicy: " + policy + "}\n---\n"
 }
 
-// A WampCluster document with partitionPolicy Majority makes a replica that is left alone refuse
-// registrations and rotations, and say so in its probe and its state; calls that need nobody else go on.
-// It is ready again when enough others are there, and also when the document asks for no majority
-// any more.
+// With partitionPolicy: Majority, a replica that is left alone refuses registrations and roundrobin calls, and reports the minority
+// in /readyz and in its state. Calls that need no other replica still succeed. The replica becomes ready again when a majority is
+// back, or when the policy changes to Available.
 func TestMajorityByDocument(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -63,7 +62,7 @@ func TestMajorityByDocument(t *testing.T) {
 	if _, err := c.Register("com.example.late", nil, nil); wamptest.URI(err) != wamp.ErrUnavailable || !strings.Contains(err.Error(), "partitionPolicy is Majority") {
 		t.Errorf("a registration in the minority: %v", err)
 	}
-	// The minority sends a caller away that it has refused, so this one is not used again.
+	// A replica in the minority ends the session of a caller that it has refused, so this call uses a new session.
 	if _, err := suite.Join(t, dev, 0).Call("com.example.rotate"); wamptest.URI(err) != wamp.ErrUnavailable {
 		t.Errorf("a rotation in the minority: %v", err)
 	}

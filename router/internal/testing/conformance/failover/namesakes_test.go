@@ -12,7 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// These tests keep the default timeouts where they can: with unresponsiveAfter, a silent session ends anyway. A paused host
+// These tests cover sessions that share an instance name. A ghost is the old, silent session of an instance that has reconnected.
+// The tests keep the default timeouts where they can, because unresponsiveAfter would end a silent session anyway. A paused host
 // still acknowledges TCP, as a proxy does.
 
 // expectOpen checks whether the router has kept a session.
@@ -29,7 +30,7 @@ func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		invoke, fields string
-		// ended reports that the ghost keeps the instance out.
+		// ended reports that the router must end the ghost, because the ghost blocks the registrations of the new session.
 		ended bool
 	}{
 		{"single", "", true},
@@ -68,7 +69,7 @@ func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 func TestBusyNamesakeGetsCallsAgain(t *testing.T) {
 	withStandbys(t, "roundrobin", "", "", func(t *testing.T, s *standbyService) {
 		busy, host := s.startOn("10.0.2.1", 0, "a")
-		// A procedure that the other process does not want keeps nothing out.
+		// A procedure that the second process does not register causes no conflict, so it is no reason to end the busy session.
 		_, err := busy.Register("own", nil, nil)
 		s.must(err)
 		host.Pause()
@@ -205,7 +206,7 @@ func TestRequestsThatWaitForAGhostBlockNoOtherRealm(t *testing.T) {
 		twin := s.join(1, "a")
 		other, err := wamptest.Enter(t, s.c.Dial(1, wamp.MessagePack), wamptest.Hello("other", wamp.MessagePack), nil)
 		s.must(err)
-		for _, requests := range []int{10, 5000} { // a router works on 4096 at a time
+		for _, requests := range []int{10, 5000} { // a router handles 4096 requests at a time
 			for range requests {
 				twin.StartRegister("svc.a", nil, nil)
 			}

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// afterAnswerInDrain runs a test when a caller with some details of HELLO has got a result from a router that stops.
-// The caller's messages take delay to reach the router.
+// afterAnswerInDrain runs a test just after a caller has got a result from a stopping router. details are added to the caller's
+// HELLO. The caller's messages take the time delay to reach the router.
 func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duration, test func(*testing.T, *routertest.Cluster, *wamptest.Client)) {
 	t.Helper()
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
@@ -46,7 +46,8 @@ func TestStoppingRouterRefusesTheNextCall(t *testing.T) {
 	}
 }
 
-// Each bound includes the delay of the answer to GOODBYE, up to 100 ms.
+// A stopping router waits only briefly for a caller's next call before it ends the session. Each bound includes up to 100 ms for the
+// delayed answer to GOODBYE.
 func TestWaitForTheNextCallIsShort(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -69,7 +70,8 @@ func TestWaitForTheNextCallIsShort(t *testing.T) {
 	}
 }
 
-// A program that blocks its event loop after the first pong sends nothing meanwhile. A delay on its path has the same effect.
+// A stopping router also refuses the next call of a program that blocks its event loop after the first pong. Such a program sends
+// nothing meanwhile, which the test simulates with a network delay.
 func TestStoppingRouterRefusesTheNextCallOfABusyProgram(t *testing.T) {
 	t.Parallel()
 	for _, busy := range []time.Duration{40 * time.Millisecond, 160 * time.Millisecond} {

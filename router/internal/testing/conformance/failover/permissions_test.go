@@ -13,11 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// These tests ask what permissions mean for the lease.
+// These tests check how permissions affect the lease.
 
 const mayRegisterA = "{uri: svc.a, allow: [register]}"
 
-// ownerHasStopped shows the routers an instance with the role owner, and ends that instance.
+// ownerHasStopped starts an instance with the role owner and then kills it, so that the routers know that role.
 func (f *fenced) ownerHasStopped() {
 	owner := f.logIn(0, "owner", "owner-0")
 	owner.register("svc.a")
@@ -76,7 +76,7 @@ func TestRoleNeedNotCoverThePatternOfItsService(t *testing.T) {
 	}
 }
 
-// wasNotRenewedAfter checks that the job has stopped, and that no request since a time got the lease.
+// wasNotRenewedAfter checks that the job has stopped, and that no lease request sent after the time revoked succeeded.
 func (j *job) wasNotRenewedAfter(revoked time.Time) {
 	j.f.t.Helper()
 	state := j.state()
@@ -85,7 +85,8 @@ func (j *job) wasNotRenewedAfter(revoked time.Time) {
 	}
 }
 
-// The job names the procedure that the instance keeps, and there is no standby.
+// A callee that loses the permission for one procedure of its service gets no renewal of its lease. That holds although its job
+// names a procedure that it keeps, and there is no standby.
 func TestPartlyRevokedCalleeGetsNoRenewal(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"first", "roundrobin"} {
@@ -121,8 +122,8 @@ func TestPartlyRevokedCalleeGetsNoRenewal(t *testing.T) {
 	}
 }
 
-// authorizeOwner lets an authorizer decide for the principal owner. It allows everything until revoke is called, and
-// then no URI with the given prefix.
+// authorizeOwner adds a dynamic authorizer to the role owner. The authorizer allows everything until revoke is called, and then
+// denies the URIs with the given prefix.
 func (f *fenced) authorizeOwner(service string) (revoke func(prefix string)) {
 	f.t.Helper()
 	f.c.Declare(strings.Replace(rolesRealm(""), "{name: owner, ", "{name: owner, authorizer: {procedure: auth.decide}, ", 1) + service)

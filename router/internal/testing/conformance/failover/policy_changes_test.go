@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// The younger instance has the job of a pool, and its router is the last to get the edit.
+// When a pool changes to invoke first, the instance that runs the job becomes active. Here that is the younger instance, and its
+// router is the last to get the edit.
 func TestPoolThatGetsStandbysActivatesTheInstanceWithTheJob(t *testing.T) {
 	t.Parallel()
 	// The URIs sort before and after the list of the service.
@@ -31,7 +32,7 @@ func TestPoolThatGetsStandbysActivatesTheInstanceWithTheJob(t *testing.T) {
 	}
 }
 
-// The job of the pool gets a new term, which must wait for a call in the old one. Other calls go on.
+// When an edit creates a pool, the job gets a new term only after the calls of the old term have ended. Other calls do not wait.
 func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
 	t.Parallel()
 	sources := map[string]string{
@@ -60,7 +61,8 @@ func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
 	}
 }
 
-// With Require, callees keep their policy after an edit. The service must still have one job, which a drain moves.
+// With enforcement: Require, callees keep their policy after an edit. The service must still run exactly one job, and a drain must
+// move that job.
 func TestServiceKeepsItsJobWhileCalleesHaveAnotherPolicy(t *testing.T) {
 	t.Parallel()
 	for from, to := range map[string]string{"roundrobin": "first", "first": "roundrobin"} {

@@ -28,7 +28,7 @@ func withPool(t *testing.T, fields string, test func(t *testing.T, f *fenced, de
 	})
 }
 
-// answeredByAll checks which instances answer many calls.
+// answeredByAll makes 100 calls and checks that exactly the given instances answer them.
 func (f *fenced) answeredByAll(want ...string) {
 	f.t.Helper()
 	answered := map[string]bool{}
@@ -104,7 +104,8 @@ func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
 	})
 }
 
-// The canary has registered before the stable standby, and gets as many calls as the stable instances together.
+// A canary gets the lease only when no stable instance is left. That holds although it registered before the stable standby, and
+// gets as many calls as all stable instances together.
 func TestCanaryGetsTheLeaseLast(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	withPool(t, "traffic: [{instances: canary, percent: 50}]", func(t *testing.T, f *fenced, _ func(string)) {
@@ -130,7 +131,7 @@ func TestCanaryGetsTheLeaseLast(t *testing.T) {
 	})
 }
 
-// The fence reports a second job on the other side of the split.
+// With partitionPolicy: Majority, a pool runs only one job during a split. The fence fails the test if both sides run one.
 func TestPoolHasOneJobInASplit(t *testing.T) {
 	withFenced(t, "roundrobin", majorityOfThree+routertest.Service("svc", "invoke: roundrobin"), func(t *testing.T, f *fenced) {
 		jobs := map[string]*job{"a": f.start(0, "a").runJob("svc.a", 0)}

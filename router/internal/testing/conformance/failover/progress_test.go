@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// These tests ask whether the right instance serves after faults, and after edits that were undone.
+// These tests check that the right instance serves after faults, and after edits that were undone.
 
 func TestCrashingPreferredInstancesYieldToAHealthyStandby(t *testing.T) {
 	t.Parallel()
@@ -140,7 +140,8 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 	}
 }
 
-// P6 lets a router in the minority deliver calls to its own callee, unless the procedure is exclusive.
+// After a drain is undone, a procedure without failover is not exclusive. By the guarantee P6, a router in the minority then still
+// delivers calls to its own callee.
 func TestUndoneDrainLeavesAProcedureNonExclusive(t *testing.T) {
 	plain := majorityOfThree + routertest.Procedure("svc.a", "invoke: first")
 	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+drainOf("a"))

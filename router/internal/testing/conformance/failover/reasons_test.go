@@ -113,7 +113,7 @@ func TestForcedSwitchoverOutlastsAnEjection(t *testing.T) {
 	withEjectedRelease(t, func(f *fenced, _ *instance) {
 		f.forceSwitchover()
 		f.servedBy("v1", "svc.a")
-		time.Sleep(30 * time.Second) // the ejection, and then a probation of 5 s
+		time.Sleep(30 * time.Second) // the ejection of 20 s, and then a probation of 5 s
 		f.servedBy("v1", "svc.a")
 	})
 }
@@ -129,7 +129,8 @@ func TestSwitchoverWithoutANameTakesTheStandbyWithTheMostProcedures(t *testing.T
 	})
 }
 
-// Each edit changes the numbers by which routers rank the instances, but not their order.
+// An edit that has reached only some routers does not move the job. Each edit here changes the numbers by which routers rank the
+// instances, but not the order of the instances.
 func TestEditInTransitMovesNothing(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -177,7 +178,8 @@ func TestOptionalProceduresDelayNoRelease(t *testing.T) {
 	})
 }
 
-// After the undone edit, b stays active although the invocation policy would choose a.
+// After an edit is undone, a procedure without failover changes its callee without waiting for open calls. Until b unregisters, it
+// stays active although the invocation policy would choose a.
 func TestProcedureWithoutFailoverWaitsForNoCallAfterAnUndoneEdit(t *testing.T) {
 	t.Parallel()
 	plain := routertest.Procedure("svc.a", "invoke: first")

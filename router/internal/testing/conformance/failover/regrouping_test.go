@@ -12,11 +12,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Regrouping is an edit that gives procedures another election. It is a planned handover to the same instance.
+// These tests cover edits that move procedures to another election, such as a merge, split or rename of services. Routers treat such
+// an edit as a planned handover to the same instance.
 
 var separateServices = serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}")
 
-// A standby waits for the lease of svc.a. That procedure moves to another service, and the standby takes over the rest.
+// A waiting lease request follows its procedure to another service. The standby waits for the lease of svc.a, and must not get that
+// lease when it takes over the rest of the old service.
 func TestWaitingLeaseRequestFollowsItsProcedure(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
 		a := f.start(0, "a")
@@ -37,7 +39,8 @@ func TestWaitingLeaseRequestFollowsItsProcedure(t *testing.T) {
 	})
 }
 
-// The service is divided while a request of the standby waits, and then the active instance is lost.
+// A lease has the term of the service that its procedure belongs to now. The service is split while a request of the standby waits,
+// and then the active instance is lost.
 func TestLeaseAfterASplitHasTheTermOfItsProcedure(t *testing.T) {
 	const long = "failover: {leaseDuration: 30s}"
 	withFenced(t, "first", majorityOfThree+routertest.Service("svc", long), func(_ *testing.T, f *fenced) {
@@ -113,7 +116,7 @@ func TestJobsOfMergedServicesFinishOneByOne(t *testing.T) {
 	})
 }
 
-// A handler of svc.a calls svc.b while their services are merged. The service of svc.b has nothing to finish.
+// A merge of two services does not stall a nested call from svc.a to svc.b. The service of svc.b has no work to finish.
 func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 	t.Parallel()
 	for _, other := range []string{"a", "b"} {
@@ -140,7 +143,7 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 	}
 }
 
-// A handler of svc.a calls svc.b, whose active instance has stopped during the merge of the two services.
+// A nested call from svc.a to svc.b does not stall when the active instance of svc.b is lost during the merge of the two services.
 func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -173,7 +176,8 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 	})
 }
 
-// A handler of svc.a calls svc.b during a merge. The active instance of the other service lacks svc.b, and keeps b from serving it.
+// During a merge, a held nested call of svc.b proceeds as soon as the calling instance registers svc.b. The active instance of the
+// other service lacks svc.b, and must not block the call.
 func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T) {
 	services := serviceOf("one", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}, {uri: svc.c}")
 	withStandbys(t, "first", "", majorityOfThree+services, func(t *testing.T, s *standbyService) {
@@ -198,7 +202,8 @@ func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T)
 	})
 }
 
-// The service of svc.b takes in svc.a. Its active instance lacks svc.a, and has a procedure that the other one lacks.
+// A merged service goes to the instance that has the procedures of both services. The active instance of svc.b's service lacks
+// svc.a, and so loses, although it has a procedure that the other instance lacks.
 func TestMergeRemembersTheProceduresOfBothServices(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+separateServices, func(_ *testing.T, f *fenced) {
 		f.start(0, "renamed", "svc.b", "svc.x")
@@ -212,7 +217,8 @@ func TestMergeRemembersTheProceduresOfBothServices(t *testing.T) {
 	})
 }
 
-// A new service drains the standby, and reaches its router first. The active callee has a call from before the service.
+// A drained standby does not take over when a new service reaches its router first. The active callee, which has a call from before
+// the service, keeps serving without a term.
 func TestDrainedStandbyOfANewServiceWaitsForTheActiveCallee(t *testing.T) {
 	withFenced(t, "first", majorityOfThree, func(t *testing.T, f *fenced) {
 		f.fence.Undeclared = func(*judge.Work) bool { return true }
@@ -228,7 +234,8 @@ func TestDrainedStandbyOfANewServiceWaitsForTheActiveCallee(t *testing.T) {
 	})
 }
 
-// The standbys have moved to the renamed service, while the active instance still finishes its job.
+// A switchover during a rename fails with wamp.error.unavailable, and succeeds later. During the rename, the standbys have moved to
+// the new service while the active instance is still finishing its job.
 func TestSwitchoverDuringARenameAsksToTryAgain(t *testing.T) {
 	withFenced(t, "first", serviceOf("svc", belowSvc), func(t *testing.T, f *fenced) {
 		f.start(0, "a").runJob("svc.a", 5*time.Second)
@@ -297,7 +304,8 @@ func manyServices(prefix string, count int) (documents string, uris []string) {
 	return documents, uris
 }
 
-// Computing takes no virtual time, so this shows what the protocol does. Package growth bounds the work.
+// Creating and renaming many services does not disturb the calls or the job of another service. Computation takes no virtual time,
+// so this test covers only waits in the protocol. The tests in package growth bound the processor work.
 func TestChangesOfManyServicesLeaveAnotherAlone(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	untouched := majorityOfThree + routertest.Service("svc", "")

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// These tests ask which instance is active while the instances belong to releases with different procedures.
+// These tests check which instance is active while the instances belong to releases with different procedures.
 
 // withReleases runs a test for the service svc with some fields, under each partition policy.
 func withReleases(t *testing.T, procedures, fields string, test func(*testing.T, *fenced)) {
@@ -90,7 +90,8 @@ func (i *instance) unregister(uris ...string) {
 	}
 }
 
-// The instance that restores the procedure must keep the service, although the other one then has a lost procedure too.
+// A substitute that lacks a procedure yields to an instance that restores it. That instance then stays active, although it lacks a
+// procedure that the substitute served.
 func TestSubstituteYieldsToAnInstanceThatRestoresAProcedure(t *testing.T) {
 	withReleases(t, belowSvc, "", func(_ *testing.T, f *fenced) {
 		old := f.start(0, "old-0", "svc.a", "svc.old")
@@ -154,7 +155,8 @@ func TestProcedureThatTheActiveInstanceUnregisteredIsNotLost(t *testing.T) {
 	})
 }
 
-// Each start has a new name, and comes while the lease of the one before still lasts.
+// A release that keeps crashing takes over the service at most once. Each restart has a new instance name, and happens before the
+// lease of the previous instance has expired.
 func TestCrashingReleaseTakesTheServiceAtMostOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for life, want := range map[time.Duration]int{2 * time.Second: 0, 9 * time.Second: 1} {

@@ -38,7 +38,7 @@ func TestFirstHolderIsAnnouncedWithItsCause(t *testing.T) {
 		for replica := range 3 {
 			all = append(all, s.c.Join(replica).Listen("wamp.registration.on_active", nil))
 		}
-		s.c.Net.Cut(s.c.IP(0), s.c.IP(2)) // the claim overtakes the release
+		s.c.Net.Cut(s.c.IP(0), s.c.IP(2)) // the claim of b reaches replica 2 before the release of a
 		time.AfterFunc(200*time.Millisecond, s.c.Heal)
 		s.meta(b, switchoverURI, nil)
 		for replica, events := range all {

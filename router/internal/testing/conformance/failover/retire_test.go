@@ -20,13 +20,13 @@ type rollout struct {
 	caller *wamptest.Client
 	over   atomic.Bool
 	calls  sync.WaitGroup
-	// longest is the most that a call took beyond its work.
+	// longest is the longest time that a call took beyond the duration of its work.
 	longest           atomic.Int64
 	executed, results atomic.Int64
 }
 
-// service serves procedures, and moves to replica 1 when it is sent away. Each procedure calls the one
-// that it is mapped to, if any.
+// service starts a callee of the procedures. A callee on replica 0 reconnects to replica 1 when the drain ends its session. Each
+// procedure calls the procedure that it is mapped to, if any.
 func (r *rollout) service(replica int, procedures map[string]string) *wamptest.Client {
 	s := r.Join(replica)
 	for uri, next := range procedures {
@@ -86,7 +86,7 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 		documents += routertest.Procedure(uri, "hold: 1s")
 	}
 	for name, test := range map[string]struct {
-		drain, wait int // the most seconds that the drain takes, and that a call waits
+		drain, wait int // upper bounds in seconds for the drain and for the wait of a call
 		load        func(r *rollout)
 	}{
 		"always invoked": {3, 1, func(r *rollout) {

@@ -26,7 +26,7 @@ func (i *instance) offerStream(uri string) {
 	i.f.must(err)
 }
 
-// openStream returns the channel of the answer that ends a stream.
+// openStream calls a procedure with receive_progress, and returns a channel that receives the final answer.
 func (f *fenced) openStream(replica int, uri string) <-chan *wamptest.Message {
 	_, end := f.c.Join(replica).StartOptions(uri, map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
 	return end
@@ -45,7 +45,8 @@ func (f *fenced) succeeded(what string, reply <-chan *wamptest.Message) {
 	}
 }
 
-// plannedHandover starts a handover away from the instance a. It returns the request that the handover answers, or nil.
+// plannedHandover describes a handover away from the instance a. start returns the channel of the request that completes with the
+// handover, or nil if there is no such request.
 type plannedHandover struct {
 	start     func(f *fenced, cluster string, active *instance) <-chan *wamptest.Message
 	successor string
@@ -166,7 +167,8 @@ func wasEndedByHandover(t *testing.T, stream <-chan *wamptest.Message) {
 	}
 }
 
-// Each visitor of a web page opens the same endless stream, so one of them is always within finishWithin.
+// New calls of an endless stream do not delay a handover. Each visitor of a web page opens the same stream, so some stream is always
+// younger than finishWithin.
 func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachPlannedHandover(t, func(t *testing.T, f *fenced, _ *job, handOver func() func()) {
@@ -187,7 +189,8 @@ func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
 	}, "failback", "leave") // these end no stream
 }
 
-// Each pattern keeps a long call open at all times. The fence fails the test if a term changes under one of them.
+// A handover completes under traffic that keeps a long call open at all times. The fence fails the test if the term changes during
+// such a call.
 func TestHandoverBetweenLongCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -222,7 +225,8 @@ func TestHandoverBetweenLongCalls(t *testing.T) {
 	}
 }
 
-// No pause that is short enough for the waiting calls can succeed here. Calls of two procedures hide that from the estimate.
+// A failback waits for a gap between long calls if no acceptably short pause would let them finish. With long calls of two
+// procedures the router cannot foresee that, so a few failed pauses are allowed.
 func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -276,7 +280,8 @@ func TestFailbackBetweenCallsThatFollowEachOther(t *testing.T) {
 	})
 }
 
-// The handover stays due when the drain is withdrawn, and must lose the right to a last pause.
+// When a drain is withdrawn while a failback is due, the handover continues as an ordinary failback. It must not force a final pause
+// of all calls, as a drain may.
 func TestWithdrawnDrainLeavesAnOrdinaryFailback(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const failback = "failover: {prefer: [b], failbackAfter: 1s}"
@@ -295,7 +300,8 @@ func TestWithdrawnDrainLeavesAnOrdinaryFailback(t *testing.T) {
 	})
 }
 
-// Kubernetes kills an instance 30 s after SIGTERM, with the calls that it has accepted since.
+// A leaving instance completes its handover within the grace period. Kubernetes kills it 30 s after SIGTERM, together with any calls
+// that it has accepted since.
 func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -327,7 +333,8 @@ func TestLeavingInstanceEndsWithinTheGracePeriod(t *testing.T) {
 	}
 }
 
-// Without the run-out the second call would have gone to the successor.
+// A call that starts while a switchover waits for earlier calls does not fail the switchover by outlasting finishWithin. Without
+// that wait, the call would have gone to the successor.
 func TestLateCallThatOutlastsFinishWithinFailsNoSwitchover(t *testing.T) {
 	withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {finishWithin: 4s}"), func(_ *testing.T, f *fenced) {
 		f.start(0, "a")

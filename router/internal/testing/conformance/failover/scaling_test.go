@@ -14,8 +14,8 @@ import (
 
 var scaleTo = flag.Int("scale.to", 4, "to how many routers TestScalingInStepsFailsNoCall grows")
 
-// The steps are those of the operator (controllers/internal/scaling), and routers get each count at different moments.
-// The exclusive service keeps its instance and its term, and the rotation continues without a hold.
+// No call fails while the cluster is scaled in the operator's steps (controllers/internal/scaling), although routers learn each
+// replica count at different times. The exclusive service keeps its instance and its term, and roundrobin calls need no hold.
 func TestScalingInStepsFailsNoCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -98,7 +98,7 @@ func TestStandbyOfAServiceServesNothing(t *testing.T) {
 		if state := s.state(2); !slices.Equal(state.Missing, []string{"svc.a"}) {
 			t.Errorf("state: %+v", state)
 		}
-		s.must(s.register(standby, "b", "svc.c")) // it now has more than the active instance
+		s.must(s.register(standby, "b", "svc.c")) // the standby now has more procedures than the active instance
 		time.Sleep(6 * time.Second)
 		s.answers(2, "b")
 		if _, err := active.CallWith(switchoverURI, nil, map[string]any{"service": "svc"}); wamptest.URI(err) != wamp.ErrNoAvailableCallee {

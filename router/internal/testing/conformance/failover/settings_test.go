@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// payService is idempotent, with exceptions of each kind of entry.
+// payService is an idempotent service whose exact, prefix and wildcard entries override its settings.
 const payService = `
 ---
 apiVersion: wamp-operator.io/v1alpha1
@@ -118,7 +118,7 @@ func TestDeclaredMaxAttemptsOverridesTheGuess(t *testing.T) {
 	})
 }
 
-// The call whose answer is too large fails once. The older call that its callee had too is sent again.
+// A call whose answer exceeds limits.messageSize fails and is not sent again. Another open call of the same callee is sent again.
 func TestAnswerAboveTheLimitFailsItsCallOnce(t *testing.T) {
 	t.Parallel()
 	for _, format := range []wamp.Format{wamp.JSON, wamp.MessagePack, wamp.CBOR} {

@@ -26,7 +26,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// joinOverLine returns a session, and a function that makes its socket drop all segments, or accept them again.
+// joinOverLine returns a session on a real socket, and a function that makes the socket drop all incoming segments, or accept them again.
 func joinOverLine(t *testing.T, r *router.Router, scheme string) (c *wamptest.Client, cut func(bool)) {
 	t.Helper()
 	suite.NeedTCPState(t)
@@ -97,7 +97,8 @@ func TestCallsThatHangAtALostCalleeAreAProblem(t *testing.T) {
 	}
 }
 
-// The callee is the only one when its line fails, and the standby comes later.
+// Calls go to the standby while the first callee is unreachable, and return to that callee when it recovers. Open calls move only if
+// they are idempotent. The standby registers only after the connection has failed.
 func TestUnreachableCalleeIsPassedOver(t *testing.T) {
 	t.Parallel()
 	for _, idempotent := range []string{"true", "false"} {
@@ -146,7 +147,8 @@ func TestIdleUnreachableCalleeGetsNoCall(t *testing.T) {
 	wantAnswerOf(t, caller, caller.StartCall(suite.URI), "primary")
 }
 
-// No further call reaches the callee, so only pings or probes can show that its host is gone.
+// An idempotent call moves to the standby if the callee's host fails during the call. No further call reaches that callee, so only
+// pings or TCP probes can detect the failure.
 func TestUnreachableDuringALongCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -186,7 +188,8 @@ func TestUnreachableAfterFreesAnIdleSingle(t *testing.T) {
 	})
 }
 
-// These clients are not pinged. One is idle, and the other has an event in flight, which stops TCP keep-alive.
+// The router drops the RawSocket clients of a dead host, although it does not ping them. One client is idle. The other has an event
+// in flight, which suspends TCP keep-alive.
 func TestRawSocketClientsOfADeadHostAreDropped(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -210,7 +213,7 @@ func TestRawSocketClientsOfADeadHostAreDropped(t *testing.T) {
 	}
 }
 
-// startDeclaring starts two replicas on real sockets that declare uri with these fields.
+// startDeclaring starts two replicas on real sockets that declare suite.URI with the given fields.
 func startDeclaring(t *testing.T, fields string) *router.Dev {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "documents.yaml")
@@ -219,6 +222,6 @@ func startDeclaring(t *testing.T, fields string) *router.Dev {
 	}
 	return suite.Start(t, 2, func(c *router.DevConfig) {
 		c.Documents = []string{path}
-		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.KeepAlive = &metav1.Duration{} } // must not help
+		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.KeepAlive = &metav1.Duration{} } // detection must work without it
 	})
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// registerBlocking registers a callee of policy first that answers with its name. Its first call blocks it for
-// a time, in which it answers no ping.
+// registerBlocking registers a callee with the policy first that answers with its name. Its first call blocks the client for the
+// time block, during which the client answers no ping.
 func registerBlocking(t *testing.T, c *wamptest.Client, name string, block time.Duration) {
 	t.Helper()
 	if _, err := c.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) {
@@ -76,8 +76,8 @@ func TestSilentCalleeStaysEjected(t *testing.T) {
 	})
 }
 
-// Each callee that gets the call ends, and the next one registers only afterwards. A call whose callees end at
-// once is suspected of crashing them, and is given up sooner.
+// An idempotent call is delivered at most maxAttempts times. Each callee that gets the call is killed, and the next one registers
+// only afterwards. Without maxAttempts, a call whose callees end at once is suspected of crashing them, and is given up sooner.
 func TestMaxAttempts(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -11,7 +11,7 @@ import (
 
 var fiveProcedures = []string{"svc.p0", "svc.p1", "svc.p2", "svc.p3", "svc.p4"}
 
-// keepRegistering asks for each procedure again and again, as the client packages do after a refusal or a revocation.
+// keepRegistering repeats REGISTER for each procedure, as the client packages do after a refusal or a revocation.
 func (i *instance) keepRegistering(pause time.Duration, uris ...string) {
 	for _, uri := range uris {
 		go func() {
@@ -27,7 +27,8 @@ func (i *instance) keepRegistering(pause time.Duration, uris ...string) {
 	}
 }
 
-// The first instance asks for its procedures more often than the complete one, and must not get them back.
+// With invoke single, a complete instance replaces an instance that has only some of the procedures. The partial instance repeats
+// REGISTER more often, and must not get its procedures back.
 func TestCompleteInstanceOfSingleReplacesAnyPart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -61,7 +62,8 @@ func TestPartRegisteredBeforeAnEditToSingleKeepsNoInstanceOut(t *testing.T) {
 	})
 }
 
-// The stray callee has an optional procedure, which does not count for the size of an instance.
+// An edit to invoke single keeps a complete standby registered beside a stray callee. The stray callee has only an optional
+// procedure, which does not count when routers compare instances.
 func TestEditToSingleKeepsAStandbyBesideAStrayCallee(t *testing.T) {
 	const procedures = belowSvc + ", {uri: svc.extra, optional: true}"
 	withFenced(t, "first", serviceWith("svc", procedures, "invoke: first"), func(_ *testing.T, f *fenced) {
@@ -79,7 +81,8 @@ func TestEditToSingleKeepsAStandbyBesideAStrayCallee(t *testing.T) {
 	})
 }
 
-// An instance that asks only once would serve two procedures instead of three.
+// With invoke single, an instance that does not repeat a refused REGISTER does not replace the active instance. It would serve two
+// procedures instead of three.
 func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
 	withFenced(t, "single", majorityOfThree+routertest.Service("svc", "invoke: single"), func(_ *testing.T, f *fenced) {
 		job := f.start(0, "partial", fiveProcedures[:3]...).runJob("svc.p0", 0)

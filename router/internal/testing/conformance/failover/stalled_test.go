@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/conformance/suite"
 )
 
-// blockingLog is a log that nobody reads: once it is armed, it blocks the writer of a certain line until it is released.
+// blockingLog simulates a log pipe that is not being read. Once armed, it blocks any write that contains line until released is closed.
 type blockingLog struct {
 	line     []byte
 	armed    atomic.Bool
@@ -26,8 +26,8 @@ func (l *blockingLog) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A router logs within a step that it has taken over the slots of a router that is gone. This test runs on the real
-// clock, because virtual time stands still while goroutines wait for the lock of that step.
+// A router is not ready while its control step is stalled. The test stalls the step in which the router logs that it has taken over
+// the slots of a lost router. It uses the real clock, because virtual time stops while goroutines wait for the lock of that step.
 func TestRouterWhoseControlStepStallsIsNotReady(t *testing.T) {
 	t.Parallel()
 	log := &blockingLog{line: []byte("took ownership of slots"), released: make(chan struct{})}
@@ -44,7 +44,7 @@ func TestRouterWhoseControlStepStallsIsNotReady(t *testing.T) {
 
 	log.armed.Store(true)
 	var closing sync.WaitGroup
-	closing.Go(dev.Routers[1].Close) // it shares the log, so it may block too
+	closing.Go(dev.Routers[1].Close) // this router shares the log, so Close may block too
 	suite.Eventually(t, "the stalled router not ready", readiness(http.StatusServiceUnavailable))
 
 	release()

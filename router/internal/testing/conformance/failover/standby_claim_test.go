@@ -11,10 +11,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The second callee hands over in the step in which it becomes active, so the first one's replica never sees it hold.
+// Two handovers in quick succession delay no call. The second callee hands over in the same step in which it becomes active, so the
+// replica of the first callee never sees it as the holder.
 func TestHandoversInQuickSuccession(t *testing.T) {
 	t.Parallel()
-	for slow := range 3 { // one of them owns the procedure, and delays the registrations instead
+	for slow := range 3 { // if the paused replica owns the procedure, it delays the registrations instead
 		t.Run(fmt.Sprint(slow), func(t *testing.T) {
 			withStandbys(t, "last", "failover: {}", "", func(t *testing.T, s *standbyService) {
 				s.uris = s.uris[:1]
@@ -50,7 +51,7 @@ func TestStartingRouterDelaysNoTakeOver(t *testing.T) {
 			t.Errorf("the take-over took %v", took)
 		}
 		time.Sleep(2 * time.Second)
-		s.c.Kill(0) // the new replica backs the holder by now
+		s.c.Kill(0) // by now the new replica has voted for the holder
 		time.Sleep(2 * time.Second)
 		if s.answers(1, "b"); len(s.terms) != 1 {
 			t.Errorf("terms: %v", s.terms)
@@ -58,7 +59,8 @@ func TestStartingRouterDelaysNoTakeOver(t *testing.T) {
 	})
 }
 
-// The replica of the last callee has not seen the term before, and its voter has restarted.
+// The term still grows after a majority of the routers was lost. The replica of the last callee has not seen the previous term, and
+// the replica that votes for it has restarted.
 func TestTermGrowsWhenTheMajorityIsLost(t *testing.T) {
 	withStandbys(t, "first", "failover: {exclusive: true}", majorityOfThree, func(t *testing.T, s *standbyService) {
 		active := s.start(1, "a")
@@ -97,7 +99,8 @@ func TestSwitchoverToAStandbyThatIsDrainedMeanwhile(t *testing.T) {
 	})
 }
 
-// The standby becomes active, but the old callee's replica cannot know that.
+// A switchover fails with wamp.error.unavailable if a split hides its outcome. The standby becomes active, but the old callee's
+// replica cannot know that.
 func TestSwitchoverWhoseOutcomeIsUnknown(t *testing.T) {
 	withStandbys(t, "first", "failover: {}", "", func(t *testing.T, s *standbyService) {
 		admin := s.start(0, "a")

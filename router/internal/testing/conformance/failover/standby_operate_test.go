@@ -29,14 +29,14 @@ const (
 type operated struct {
 	t   *testing.T
 	c   *routertest.Cluster
-	ctx context.Context // ends with the changes
+	ctx context.Context // ends when the test stops making changes
 	all sync.WaitGroup
 
 	invoke, match                string
 	fields, failover             []string
 	returns, majority            bool
 	tokens, nested, keyed, parts bool
-	crashes                      bool // of callees and routers
+	crashes                      bool // whether callees and routers crash
 
 	mu     sync.Mutex
 	random *rand.Rand
@@ -117,7 +117,7 @@ func (o *operated) documents() string {
 	return documents
 }
 
-// serve runs an instance like Autobahn does: after the end of a session it waits, and begins a new one.
+// serve runs an instance that reconnects as Autobahn does: after the end of a session it waits, and begins a new one.
 func (o *operated) serve(instance string, stop <-chan struct{}) {
 	host := o.c.ClientHost("10.0.2.1" + instance[1:])
 	for {
@@ -169,7 +169,7 @@ func (o *operated) countAway(n int) {
 	o.away, o.active = o.away+n, time.Now()
 }
 
-// stalled reports whether a call has waited for maxStall, while all instances were there and idle.
+// stalled reports whether a call has waited for maxStall while all instances were connected and idle.
 func (o *operated) stalled(since time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

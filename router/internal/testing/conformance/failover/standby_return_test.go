@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// standbyTokens continues the spec of routertest.OpenRealm with the issuer of loginToken.
+// standbyTokens returns YAML that continues the spec of routertest.OpenRealm with the issuer of suite.LoginToken.
 func standbyTokens() string {
 	keys, _ := json.Marshal(jose.JSONWebKeySet{Keys: []jose.JSONWebKey{{Key: suite.LoginKey.Public()}}})
 	return `  tokens: [{issuer: "https://login.example.com", audience: wamp, role: all, keysRef: {name: login, key: keys}}]
@@ -68,7 +68,7 @@ func TestInstanceKeepsItsPlace(t *testing.T) {
 				if tc.invoke == "last" {
 					older, younger = younger, older
 				}
-				// They return in the order that would change the active callee.
+				// The instances reconnect in the reverse order, which would change the active callee without returnWithin.
 				comeBack := func(replica int) {
 					callees[older].End()
 					callees[younger].End()
@@ -108,7 +108,7 @@ func TestPlaceIsKeptForItsPrincipalAndItsTime(t *testing.T) {
 		if got, err := standby.Call("wamp.registration.count_callees", s.registration(standby)); err != nil || wholeNumber(got.Args[0]) != 1 {
 			t.Errorf("count_callees: %v, %v", got, err)
 		}
-		s.start(2, "a") // anonymous
+		s.start(2, "a") // the same instance name, but another principal
 		if took := s.answers(2, "b"); took.Round(time.Second) != 12*time.Second {
 			t.Errorf("the standby answered after %v", took)
 		}

@@ -25,7 +25,7 @@ spec: {replicas: 3, partitionPolicy: Majority}
 `
 )
 
-// standbyService is a service with several instances. It records which of them work.
+// standbyService is a service with several instances. It records which instances get calls, and in which terms.
 type standbyService struct {
 	t      *testing.T
 	c      *routertest.Cluster
@@ -36,11 +36,12 @@ type standbyService struct {
 	mu       sync.Mutex
 	open     map[string]int // invocations by instance
 	overlaps int
-	order    []string // the instances that got calls, without repetitions
-	terms    []int64  // the same for terms
+	order    []string // the instances that got calls, without consecutive duplicates
+	terms    []int64  // the terms of the calls, without consecutive duplicates
 }
 
-// withStandbys runs a test on three replicas that declare svc.a and svc.b, unless fields is empty.
+// withStandbys runs a test on three replicas that serve the documents in more. If fields is not empty, they also declare svc.a and
+// svc.b as WampProcedures with those fields.
 func withStandbys(t *testing.T, invoke, fields, more string, test func(*testing.T, *standbyService)) {
 	t.Helper()
 	t.Parallel()
@@ -73,8 +74,8 @@ func (s *standbyService) start(replica int, instance string) *wamptest.Client {
 	return callee
 }
 
-// register answers each call with the instance, after as many milliseconds as the first argument has. A second
-// argument names a procedure to call before the answer.
+// register registers procedures that answer with the instance name. The first argument of a call is the duration of its work in
+// milliseconds. An optional second argument names a procedure to call before the answer.
 func (s *standbyService) register(callee *wamptest.Client, instance string, uris ...string) error {
 	if len(uris) == 0 {
 		uris = s.uris
@@ -156,7 +157,7 @@ func (s *standbyService) load(keys int, replicas ...int) (stop func()) {
 	return stop
 }
 
-// answers checks the instance or the error that answers a call at a replica, and returns how long that took.
+// answers calls svc.a at a replica, checks that the answering instance or the error URI is want, and returns how long the call took.
 func (s *standbyService) answers(replica int, want string) time.Duration {
 	s.t.Helper()
 	caller, began := s.c.Join(replica), time.Now()

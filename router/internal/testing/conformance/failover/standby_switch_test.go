@@ -133,7 +133,7 @@ func TestPlannedChangesDoNotOverlap(t *testing.T) {
 
 func TestFailback(t *testing.T) {
 	withStandbys(t, "first", "failover: {prefer: [x@worker, a, b], failbackAfter: 2s}", "", func(t *testing.T, s *standbyService) {
-		admin := s.start(2, "x") // not of that principal
+		admin := s.start(2, "x") // anonymous, so it does not match x@worker
 		stop := s.load(0, 2)
 		preferred := s.start(0, "a")
 		s.start(1, "b")

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// These tests ask which instance becomes active.
+// These tests check which instance becomes active.
 
 func drainOf(instances string) string {
 	return fmt.Sprintf("traffic: [{instances: %s, percent: 0}]", instances)
@@ -96,7 +96,8 @@ func (f *fenced) logIn(replica int, principal, name string) *instance {
 	return &instance{Client: session, f: f, name: name}
 }
 
-// Routers know the other procedures of a service from its manifest, or from an instance that has registered them.
+// A role that may register only part of a service gets neither the lease nor a term. Routers know the other procedures of the
+// service from its manifest, or from an instance that has registered them.
 func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 	t.Parallel()
 	const listed = belowSvc + ", {uri: svc.a}"
@@ -136,7 +137,8 @@ func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 	}
 }
 
-// Nothing has shown the routers that the service has more procedures than the plugin's, until an instance registers one.
+// A role that may register only part of a service yields as soon as the owner of the service registers. Until then, routers cannot
+// know that the service has more procedures than the plugin's.
 func TestRoleWithPartOfAServiceYieldsToItsOwner(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "first"} {
@@ -221,7 +223,7 @@ func TestDrainWithoutASuccessorIsReported(t *testing.T) {
 		f.declareInTurn(majorityOfThree+routertest.Service("svc", "hold: 1s, "+drainOf("a")), 0, 1, 2)
 		time.Sleep(25 * time.Second)
 
-		// The instance may go on serving or not, but the state must agree with what callers see.
+		// The instance may keep serving or stop, but the reported state must agree with the outcome of calls.
 		answer := f.startCall("svc.a", 0).await()
 		state := f.state(2)
 		serves := answer.err == nil
@@ -234,7 +236,8 @@ func TestDrainWithoutASuccessorIsReported(t *testing.T) {
 	})
 }
 
-// The switch from blue to green is one edit, which reaches the router of one of them much later.
+// Calls are served while routers disagree on which instance is drained. One edit switches from blue to green, and it reaches one
+// router much earlier than the others.
 func TestRoutersThatDisagreeOnADrainCauseNoGap(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -262,7 +265,8 @@ func TestRoutersThatDisagreeOnADrainCauseNoGap(t *testing.T) {
 	})
 }
 
-// A release removes svc.obsolete, so its instance has fewer procedures than the active one.
+// An instance that lacks a procedure can take over once that procedure is marked optional. Here a release removes svc.obsolete, so
+// its instance has fewer procedures than the active one.
 func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 	t.Parallel()
 	const (
@@ -297,7 +301,8 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 	}
 }
 
-// A switchover overrides what the instances have at that time, and not what a later edit adds to the service.
+// An instance that a switchover made active is replaced when a later edit adds procedures that it lacks. The switchover overrides
+// only the comparison of procedures at the time of the order.
 func TestSwitchoverDoesNotKeepAnInstanceThatBecomesIncomplete(t *testing.T) {
 	withFenced(t, "first", majorityOfThree+serviceOf("svc", "{uri: svc.a}"), func(_ *testing.T, f *fenced) {
 		f.start(0, "complete")

@@ -43,12 +43,12 @@ func startCounter(t *testing.T, callee *wamptest.Client, handle func(*wamptest.M
 	}
 }
 
-// A call that ends the session of each callee is given up early. The calls that were open beside it are answered.
+// An idempotent call that ends the session of each callee is given up early. The other open calls of those callees are answered.
 func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		argument string
-		work     time.Duration // of the other calls
+		work     time.Duration // the duration of the other calls
 		ends     int32
 		cause    string
 	}{
@@ -102,7 +102,7 @@ func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 	}
 }
 
-// A long call whose callees are killed one after the other, as in a rollout, is not the cause of that.
+// A long call is sent again while its callees are killed one after another, as in a rollout. It is not suspected of crashing them.
 func TestLongCallSurvivesManyCallees(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, routertest.Config{Documents: countDocuments}, func(t *testing.T, c *routertest.Cluster) {

@@ -17,7 +17,7 @@ func force(invoke string) map[string]any {
 	return map[string]any{"invoke": invoke, "force_reregister": true}
 }
 
-// callees are the sessions on the list of a procedure.
+// callees returns the session IDs of the callees of a procedure.
 func callees(t *testing.T, c *wamptest.Client, uri string) []any {
 	t.Helper()
 	id := suite.Call(t, c, "wamp.registration.lookup", []any{uri}, nil)
@@ -27,8 +27,8 @@ func callees(t *testing.T, c *wamptest.Client, uri string) []any {
 	return suite.Call(t, c, "wamp.registration.list_callees", []any{id}, nil).([]any)
 }
 
-// A service that comes back, before anybody noticed that its connection was lost, takes its procedure
-// over, wherever it was; who had it is told.
+// With force_reregister, a callee takes over a procedure from a session on any replica, as a service must when it reconnects before
+// its old connection is known to be lost. The previous callee gets UNREGISTERED.
 func TestForceReregister(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -54,7 +54,7 @@ func TestForceReregister(t *testing.T) {
 							t.Errorf("the call went to %v", got)
 						}
 					}
-					if err := after(uri, force(invoke)); err != nil { // from itself
+					if err := after(uri, force(invoke)); err != nil { // replaces its own registration
 						t.Error(err)
 					}
 					if got := callees(t, caller, uri); !slices.Equal(got, suite.IDs(next.ID)) {
@@ -66,7 +66,8 @@ func TestForceReregister(t *testing.T) {
 	}
 }
 
-// Another policy may come with it, unless one is declared: then nobody is taken anything from.
+// force_reregister may change the invocation policy of an undeclared procedure. If a declaration requires another policy, the
+// request fails and the existing callees stay registered.
 func TestForceReregisterWithAnotherPolicy(t *testing.T) {
 	t.Parallel()
 	documents := filepath.Join(t.TempDir(), "docs.yaml")
@@ -94,7 +95,7 @@ func TestForceReregisterWithAnotherPolicy(t *testing.T) {
 	}
 }
 
-// It needs the permission for what it does.
+// force_reregister needs the permission to remove callees, and its value must be a boolean.
 func TestForceReregisterIsForThoseWhoMay(t *testing.T) {
 	t.Parallel()
 	dev := &router.Dev{Routers: []*router.Router{suite.Serve(t, `apiVersion: wamp-operator.io/v1alpha1
@@ -119,8 +120,8 @@ spec:
 	}
 }
 
-// Of many who take over at the same instant one is left in the end, and every one was told that it
-// had the procedure.
+// When several callees use force_reregister at the same time, all requests succeed and one callee remains. Each of the others gets
+// UNREGISTERED.
 func TestForceReregisterAtOnce(t *testing.T) {
 	t.Parallel()
 	for _, invoke := range []string{"single", "roundrobin"} {

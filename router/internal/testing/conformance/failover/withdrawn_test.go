@@ -70,8 +70,9 @@ func TestEndedSessionLearnsWhichCallsNeverRan(t *testing.T) {
 	}
 }
 
-// Released packages repeat a call that is refused with the mark, that is open at wamp.close.drained, or whose id is above
-// x_last_request. The Go client also repeats those that are open at a second GOODBYE.
+// A killed session gets no signal that would make a client package repeat its calls. Released packages repeat a call that is marked
+// as not executed, that is open at wamp.close.drained, or whose ID is above x_last_request. The Go client also repeats the calls
+// that are open at a second GOODBYE.
 func TestKilledSessionGetsNoCauseToRepeatCalls(t *testing.T) {
 	t.Parallel()
 	documents := routertest.OpenRealm + routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s")
@@ -97,7 +98,7 @@ func TestKilledSessionGetsNoCauseToRepeatCalls(t *testing.T) {
 	})
 }
 
-// The interruption of a running call frees its callee, which must not get the caller's next call.
+// The waiting calls of a killed session reach no callee, although interrupting its running call frees the callee.
 func TestWaitingCallsOfAKilledSessionReachNoCallee(t *testing.T) {
 	t.Parallel()
 	for _, fields := range []string{"invoke: first", "invoke: random", "invoke: roundrobin", "invoke: roundrobin, queue: {timeout: 1m}"} {
@@ -133,7 +134,7 @@ func registerHanging(t *testing.T, callee *wamptest.Client, uri string) wamp.ID 
 	return id
 }
 
-// isRefused reports whether a call has got the router's refusal.
+// isRefused reports whether a call has failed with wamp.error.unavailable and is marked as not executed.
 func isRefused(answer <-chan *wamptest.Message) bool {
 	select {
 	case m := <-answer:

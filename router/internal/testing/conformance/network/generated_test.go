@@ -59,7 +59,7 @@ var linkFaults = []linkFault{
 	}},
 }
 
-// routerFaults are over when they return.
+// routerFaults are faults of one router. Each play function returns when its fault has ended.
 var routerFaults = []struct {
 	name string
 	// endsSessions reports that the callers at the router get no answers, which P5 allows.
@@ -134,7 +134,7 @@ func TestFaultOfALinkIsSurvivedAndNamed(t *testing.T) {
 		w.expectNotices(fmt.Sprintf(`The link between r%d and r%d broke \d times?: .*`, a, b))
 		w.expectService()
 
-		// The new link lasts, and becomes direct without a loss when the path works again.
+		// The new link does not break again, and becomes direct without losing a message when the path works again.
 		breaks := w.breaks()
 		l = w.newLoad()
 		time.Sleep(5 * time.Second)
@@ -161,7 +161,7 @@ func TestFaultOfALinkDuringAFaultOfARouter(t *testing.T) {
 		l.send(large)
 		l.sendFor(between(rng, 0, mendedWithin))
 		other.play(w, router, between(rng, 100*time.Millisecond, 3*time.Second))
-		// A new process learns of a wrong MTU only from a large message.
+		// A restarted router detects a wrong MTU only when it sends a large message.
 		time.Sleep(mendedWithin)
 		later := w.newLoad()
 		later.send(large)

@@ -1,4 +1,4 @@
-// Package network_test runs whole routers on networks that are broken in other ways than by a clean cut.
+// Package network_test runs whole routers on networks with partial faults, such as one-way failures, wrong MTUs and slow paths.
 package network_test
 
 import (

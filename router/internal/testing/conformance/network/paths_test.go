@@ -21,7 +21,8 @@ func TestDeadConnectionOfARelayedLink(t *testing.T) {
 	})
 }
 
-// Only the link to the caller's router carries a large message. The other one must not keep the instance active.
+// A standby takes over from an instance whose node has a wrong MTU. Only the link to the caller's router carries large messages. The
+// other link still works, but must not keep the instance active.
 func TestStandbyTakesOverFromANodeWithAWrongMTU(t *testing.T) {
 	for broken := range 3 {
 		t.Run(fmt.Sprint("r", broken), func(t *testing.T) {
@@ -51,7 +52,8 @@ func TestStandbyTakesOverFromANodeWithAWrongMTU(t *testing.T) {
 	}
 }
 
-// An idle link falls silent when its control connection drops a large list, and each new link would send that list again.
+// The cluster recovers if a wrong MTU stalls only the control connection of an idle link. That connection drops a large list of
+// registrations, which each new link would send again.
 func TestWrongMTUStopsOnlyTheControlConnection(t *testing.T) {
 	setup{routers: 3}.run(t, func(w *world) {
 		time.Sleep(15 * time.Second)

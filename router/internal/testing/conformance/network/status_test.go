@@ -38,7 +38,7 @@ func (w *world) problems() *view.Problems {
 	return view.MergeProblems(answers)
 }
 
-// expectNotices checks the notices about links, one on each line.
+// expectNotices checks that the notices about links, joined with newlines, match a regular expression.
 func (w *world) expectNotices(pattern string) {
 	w.t.Helper()
 	var lines []string
@@ -117,7 +117,8 @@ func TestPlannedStopOfARelayIsNoBreak(t *testing.T) {
 	})
 }
 
-// With such a round trip, no router has a mandate, although all links stay up.
+// A link with a round trip of 900 ms is reported as slow. With that delay no router gets the majority's mandate, although all links
+// stay up.
 func TestLongDelayIsNamed(t *testing.T) {
 	setup{routers: 2, majority: true}.run(t, func(w *world) {
 		w.setPaths(0, 1, memnet.Path{Delay: 450 * time.Millisecond})

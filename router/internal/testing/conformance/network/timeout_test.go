@@ -55,7 +55,8 @@ func TestLinkTimeoutRidesOutAnOutage(t *testing.T) {
 	})
 }
 
-// The operator takes a router out of the Service when the others stop listing it.
+// linkTimeout delays a take-over only if a router goes silent, and not if its connections are reset. The test also waits for the
+// router to leave the member list, because the operator then removes it from the Service.
 func TestLinkTimeoutDelaysOnlySilentLosses(t *testing.T) {
 	for _, timeout := range []time.Duration{v1alpha1.DefaultLinkTimeout, 2 * time.Second, v1alpha1.MaxLinkTimeout} {
 		for _, silent := range []bool{false, true} {
@@ -84,8 +85,9 @@ func TestLinkTimeoutDelaysOnlySilentLosses(t *testing.T) {
 	}
 }
 
-// The other routers publish a testament when they lose the session's router. That router publishes it again when it ends the
-// session, because its own subscribers have not got it.
+// A testament that is published twice because of a split has the same publication ID both times. The other routers publish it when
+// they lose the session's router. That router publishes it again when it ends the session, because its own subscribers have not
+// received it.
 func TestTestamentOfARouterThatReturnsKeepsItsPublicationID(t *testing.T) {
 	setup{routers: 3}.withEachPolicy(t, func(w *world) {
 		w.device(0)
@@ -96,7 +98,7 @@ func TestTestamentOfARouterThatReturnsKeepsItsPublicationID(t *testing.T) {
 		w.Heal()
 		later := []*wamptest.Message{wamptest.Receive(w.t, near)}
 		time.Sleep(time.Second)
-		if len(far) > 0 { // unless the session ended before the link to r1 was back
+		if len(far) > 0 { // far gets no second event if the session ended before the link to r1 was back
 			later = append(later, <-far)
 		}
 		for _, got := range later {

@@ -77,7 +77,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// connections returns those that a has opened to b for links. Of each link, the control connection comes first.
+// connections returns the link connections that router a has opened to router b. The control connection of a link comes first.
 func (w *world) connections(a, b int) []memnet.Connection {
 	return w.Net.Connections(w.IP(a), w.IP(b), memnet.LinksPort)
 }
@@ -109,7 +109,7 @@ type load struct {
 	routers int
 	callers []*wamptest.Client
 	calls   []<-chan *wamptest.Message
-	// missingEvents counts the deliveries that are due.
+	// missingEvents counts the expected events that have not arrived yet.
 	missingEvents atomic.Int64
 }
 

@@ -14,7 +14,7 @@ import (
 // work is the procedure of a program with POOL=1. It has the arguments of charge.
 const work = "com.pool.work"
 
-// poolDocument has all that would send an ordinary call to another worker, or make it wait for one.
+// poolDocument enables each setting that would send an ordinary call to another worker, or make the call wait for one.
 const poolDocument = `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService
@@ -64,7 +64,7 @@ func expectRefusal(t *testing.T, answer event, uri string) {
 	}
 }
 
-// A call that names an instance reaches that one or fails.
+// A call that names an instance reaches that instance or fails.
 func oneWorker(t *testing.T, w *world) {
 	w.start(setup{documents: poolDocument})
 	one := w.worker("one")
@@ -97,7 +97,7 @@ func oneWorker(t *testing.T, w *world) {
 	expectRefusal(t, caller.do(callOf("no-pool", charge, "no-pool", 0).at("active")), wamp.ErrInvalidArgument)
 }
 
-// A call of all workers has an entry for each, also for one that is drained, freezes or leaves.
+// A call to all workers returns an entry for each worker, including one that is drained, freezes or leaves.
 func allWorkers(t *testing.T, w *world) {
 	w.start(setup{documents: poolDocument})
 	caller := w.caller()
@@ -135,8 +135,8 @@ func allWorkers(t *testing.T, w *world) {
 	}
 }
 
-// callBesideFrozen calls all workers with a timeout, which a frozen one uses up. A slow machine may miss that timeout with the
-// list, or with the first worker, which runs. The call is then repeated with a longer one.
+// callBesideFrozen calls all workers with a timeout, which expires for the frozen worker. On a slow machine, listing the workers or
+// calling the healthy one may time out too. The call is then repeated with a longer timeout.
 func callBesideFrozen(t *testing.T, caller *process) []outcome {
 	t.Helper()
 	const attempts = 8
@@ -151,8 +151,8 @@ func callBesideFrozen(t *testing.T, caller *process) []outcome {
 	return nil
 }
 
-// fitsFrozen reports whether an entry is one that the frozen worker "two" may have. The router may end its session while it
-// has the call, or may have noticed its silence before.
+// fitsFrozen reports whether o is a valid outcome for the frozen worker "two". Besides a timeout, the router may end the worker's
+// session during the call, or may have found the worker unresponsive before the call.
 func fitsFrozen(o outcome) bool {
 	return slices.Contains([]outcome{
 		{Instance: "two", Error: wamp.ErrTimeout},

@@ -36,7 +36,7 @@ type command struct {
 	Custom     map[string]string `json:"custom,omitempty"` // of a publication
 }
 
-// callOf returns a call whose timeout does not run out before the test's patience.
+// callOf returns a call command whose timeout is longer than patience.
 func callOf(id, uri string, args ...any) command {
 	return command{Do: "call", ID: id, URI: uri, Args: append([]any{}, args...), Kwargs: map[string]any{}, Timeout: 2 * patience.Seconds()}
 }
@@ -62,7 +62,7 @@ func (p *process) begin(c command) {
 	must(p.t, json.NewEncoder(p.stdin).Encode(c))
 }
 
-// do returns the answer to a command.
+// do sends a command and waits for its answer.
 func (p *process) do(c command) event {
 	p.t.Helper()
 	p.begin(c)
@@ -95,7 +95,7 @@ func (p *process) probe(uri string) receipt {
 	return p.receipt(id)
 }
 
-// load keeps calls of a caller open that are not idempotent. It makes progress while the test waits in until.
+// load keeps several non-idempotent calls in flight. It starts new calls only while the test waits in its method until.
 type load struct {
 	caller *process
 	begun  int

@@ -114,7 +114,7 @@ func handlerErrors(t *testing.T, w *world) {
 	}
 }
 
-// A timeout ends a call in the dialect whose unit is seconds too, and the session goes on.
+// A timeout also ends a call in the Crossbar dialect, which counts in seconds. The session stays open.
 func timeout(t *testing.T, w *world) {
 	w.start(setup{realm: "dialect: Crossbar"})
 	one := w.service("one")

@@ -9,8 +9,8 @@ import (
 var scenarios = []struct {
 	name string
 	run  func(*testing.T, *world)
-	// library reports that the scenario depends much on the library below a package. Below LEVEL=long, only these run
-	// with a second version of Autobahn.
+	// library is true if the scenario depends heavily on the WAMP library that a client package uses. Below LEVEL=long, only these
+	// scenarios also run with a second version of Autobahn.
 	library bool
 }{
 	{"Rollout", rollout, false},

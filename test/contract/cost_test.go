@@ -11,7 +11,7 @@ import (
 
 var cost = flag.Bool("cost", false, "measure the CPU time of a call beside bare Autobahn")
 
-// maxCost is how many times the CPU time of bare Autobahn a small call may take.
+// maxCost is the highest allowed ratio of a small call's CPU time with the client package to that with bare Autobahn.
 const maxCost = 1.3
 
 // TestCost is a benchmark: make bench-clients. Both sides use JSON. They run at the same time, because the load of the

@@ -33,7 +33,7 @@ func (p *postgres) command(name string, arguments ...string) []string {
 	return command
 }
 
-// while runs the server during a function. Its stop ends all connections.
+// while starts the server, runs do, and stops the server, which closes all its connections.
 func (p *postgres) while(do func()) {
 	p.t.Helper()
 	server := startProcess(p.t, "postgres", p.command("postgres", "-k", p.dir, "-h", "", "-F"))
@@ -54,7 +54,7 @@ func (p *process) awaitLog(pattern string) string {
 	return wanted.FindString(p.log())
 }
 
-// expectBody expects a text as the answer to a GET.
+// expectBody checks that a GET of url returns the body want.
 func expectBody(t *testing.T, url, want string) {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)

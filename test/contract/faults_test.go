@@ -144,8 +144,8 @@ func killedRouter(t *testing.T, w *world) { lostRouter(t, w, syscall.SIGKILL) }
 
 func frozenRouter(t *testing.T, w *world) { lostRouter(t, w, syscall.SIGSTOP) }
 
-// lostRouter ends or freezes the router of service and caller. Both move to another one. The caller cannot know the
-// fate of its open calls, so it repeats only the idempotent one.
+// lostRouter kills or freezes the router that the service and the caller use. Both move to another router. The caller cannot know
+// whether its open calls were executed, so it repeats only the idempotent one.
 func lostRouter(t *testing.T, w *world, signal syscall.Signal) {
 	t.Helper()
 	w.start(setup{routers: 3, lease: "2s"})
@@ -219,7 +219,7 @@ func resume(t *testing.T, w *world) {
 	follower.first("gap", "")
 }
 
-// Programs with the same list of addresses do not all use the first. The chance of a false alarm is 3 to the -19.
+// Programs with the same list of addresses do not all connect to the same one. The test fails by chance with a probability of 3^-19.
 func spread(t *testing.T, w *world) {
 	w.start(setup{})
 	lines := []*line{w.line(0), w.line(0), w.line(0)}

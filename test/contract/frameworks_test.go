@@ -34,7 +34,7 @@ func pythonProject(t *testing.T, name string) (project, interpreter string) {
 	return project, interpreter
 }
 
-// Each test of an application enters its lifespan anew, in another event loop.
+// A Service works in a FastAPI application whose tests each enter the lifespan again, in a new event loop.
 func TestFastAPI(t *testing.T) {
 	t.Parallel()
 	project, interpreter := pythonProject(t, "fastapi")
@@ -51,7 +51,7 @@ func TestFastAPI(t *testing.T) {
 	}
 }
 
-// Workers that are forked from a process with a running Service make their own calls, also the one that replaces another.
+// Gunicorn workers that are forked from a process with a running Service can make calls. So can a worker that replaces another.
 func TestFlask(t *testing.T) {
 	t.Parallel()
 	project, interpreter := pythonProject(t, "flask")

@@ -33,7 +33,7 @@ func guestProbe(t *testing.T, router netip.AddrPort) func() bool {
 	return func() bool { return exec.CommandContext(t.Context(), command[0], command[1:]...).Run() == nil }
 }
 
-// The test acts as the kubelet: it restarts the program when the probe fails.
+// The manual's liveness probe fails once a program has lost its router. The test acts as the kubelet and restarts the program.
 func TestProbeFindsAGuestThatHasLostItsRouter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -72,7 +72,8 @@ func tryApplication(t *testing.T, command, env []string) {
 	must(t, <-answered)
 }
 
-// In the JavaScript example of docs/periodic-jobs.md, a standby makes up for the run of a paused instance, which then discards its own.
+// In the JavaScript example of docs/periodic-jobs.md, a standby repeats the run of a paused instance. When the paused instance resumes,
+// it discards its own run.
 func TestPeriodicJobsGuide(t *testing.T) {
 	t.Parallel()
 	const (

@@ -35,7 +35,8 @@ func TestPrintedNpmInstallOutlastsLaterCommands(t *testing.T) {
 	}
 }
 
-// Autobahn, pip and setuptools come from the system, so that the test needs no package index.
+// The manual's pip command installs a package that still works after the checkout is removed. Autobahn, pip and setuptools come from the
+// system, so that the test needs no package index.
 func TestPrintedPipInstallOutlastsTheCheckout(t *testing.T) {
 	t.Parallel()
 	project := t.TempDir()

@@ -17,8 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// startWithTokens starts a router that accepts tokens. The function that it returns writes a token to the file that its
-// result names.
+// startWithTokens starts a router that accepts tokens. The returned function writes a new token to a file, and returns the environment
+// setting that names the file.
 func (w *world) startWithTokens(lease string) func(subject string, lifetime time.Duration) string {
 	const issuer = "https://issuer.invalid"
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -89,7 +89,7 @@ func renewedToken(t *testing.T, w *world) {
 	t.Error("the session or the job has ended with each first token")
 }
 
-// A callee gets the attributes of a caller that has any.
+// A callee receives the caller's attributes, or none if the caller has none.
 func attributes(t *testing.T, w *world) {
 	w.start(setup{
 		realm: `- {name: known, permissions: [{uri: com., match: prefix, allow: [call], disclose: Always}]}

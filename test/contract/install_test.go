@@ -108,7 +108,7 @@ func javascriptProject(t *testing.T, source string) string {
 	return project
 }
 
-// installed returns the path of something in the newest modules.
+// installed returns the absolute path of name in newestModules.
 func installed(t *testing.T, name string) string {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join(newestModules, name))

@@ -144,7 +144,8 @@ metadata: {name: search}
 spec: {clusterRef: {name: contract}, realm: realm1, invoke: roundrobin, procedures: [{uri: com.search., match: prefix}]}
 `
 
-// An instance that is refused its first procedure does not run the job with the lease of its second one, which is in a pool.
+// If an instance cannot register its first procedure, it does not run the job under the lease of its second procedure, which belongs to
+// a pool.
 func refusedProcedure(t *testing.T, w *world) {
 	w.start(setup{documents: ledgerAndSearch})
 	one := w.active("one", "steady", "LEDGER=1")

@@ -20,7 +20,7 @@ var (
 	pythonNewest = flag.String("python-newest", os.Getenv("TEST_NEWEST_PYTHON"), "a Python with the newest Autobahn")
 )
 
-// scratch holds what is built once for all tests.
+// scratch is the temporary directory for programs and packages that are built once for all tests.
 var scratch string
 
 func TestMain(m *testing.M) {
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// language is a way to run the program of the suite.
+// language describes how to run the suite's test program with one client package.
 type language struct {
 	name string
 	// variant reports that another entry runs the same program with another version of its library.

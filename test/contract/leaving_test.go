@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// A caller always has a call open, since each is answered only when the next one has arrived. It leaves a stopping router
-// without losing one, although its principal may have only one session.
+// A caller leaves a stopping router without losing a call, although its principal may have only one session. The caller always has a
+// call open, because each call is answered only when the next one has arrived.
 func busyCaller(t *testing.T, w *world) {
 	w.start(setup{
 		routers:   3,

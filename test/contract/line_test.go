@@ -12,7 +12,7 @@ import (
 type line struct {
 	address  string
 	accepted atomic.Int64
-	// down cuts new connections too.
+	// down is true while new connections are cut too.
 	down atomic.Bool
 	// cutUpTo is the number of the last connection that is cut.
 	cutUpTo atomic.Int64

@@ -22,7 +22,7 @@ func (w *world) serveInner(handler client.Handler) *client.Client {
 	return peer
 }
 
-// A caller that gives up cancels the handler's own call too, and a handler is told when its session ends.
+// Canceling a call also cancels the nested call that its handler has made. A handler is also notified when its session ends.
 func cancellation(t *testing.T, w *world) {
 	w.start(setup{})
 	one := w.service("one")
@@ -93,7 +93,7 @@ func slowReader(t *testing.T, w *world) {
 	}
 }
 
-// After SIGTERM the job ends at once, and the instance serves the call back that its open call waits for.
+// After SIGTERM the job ends at once, but the instance still serves a callback that one of its open calls depends on.
 func callBackAtSIGTERM(t *testing.T, w *world) {
 	w.start(setup{})
 	one := w.active("one", "steady")

@@ -9,10 +9,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// oddities are encoded values that routers accept in one serialization.
+// oddities holds unusual encoded values that routers accept in one serialization format.
 type oddities struct {
 	format wamp.Format
-	// keys serve as values too.
+	// keys are map keys, which are also used as values.
 	keys, values []string
 	bytes        string
 	// pair returns a list of two values, and entry a map with one.

@@ -69,7 +69,7 @@ func (w *world) openPage(bundler string, routers ...int) *page {
 	source, err := os.ReadFile(script)
 	must(t, err)
 	source = bytes.Replace(source, []byte("8080, 8090, 8100"), []byte(strings.Join(ports, ", ")), 1)
-	// In the order of the addresses, so that the test knows the page's router.
+	// Make the page try its addresses in order, so that the test knows which router the page uses.
 	source = bytes.Replace(source, []byte("new Service({"), []byte("new Service({ spread: false,"), 1)
 	must(t, os.WriteFile(script, source, 0o600))
 	bundlers[bundler](t, project)

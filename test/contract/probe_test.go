@@ -16,7 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client/clienttest"
 )
 
-// goProbe answers the scenarios of TestTestClients. It is no program, because the test client needs a test.
+// goProbe implements the scenarios of TestTestClients in Go. It is not a separate program, because Go's test client works only inside a
+// test.
 type goProbe struct {
 	*client.Service
 	seen    sync.Map

@@ -169,7 +169,7 @@ func (p *process) events() []event {
 	return p.parsed
 }
 
-// all returns the events of a kind so far. Unless subject is empty, it is their id or job.
+// all returns the events of a kind so far. A non-empty subject selects the events with that id or job.
 func (p *process) all(kind, subject string) []event {
 	p.t.Helper()
 	var found []event
@@ -181,7 +181,7 @@ func (p *process) all(kind, subject string) []event {
 	return found
 }
 
-// nth waits for the nth event, from 1, that all would return.
+// nth waits for the nth event of a kind and subject, counting from 1, and returns it.
 func (p *process) nth(n int, kind, subject string) event {
 	p.t.Helper()
 	eventually(p.t, p.name+" to print "+kind+" "+subject, func() bool {

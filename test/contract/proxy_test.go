@@ -13,11 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// proxyUser is the part of a URL that the forward proxy accepts.
+// proxyUser is the user and password that the forward proxy accepts, as they appear in a URL.
 const proxyUser = "ann:sesame%40home@"
 
-// forwardProxy starts an HTTP proxy that needs a password, and returns its host and port. Only it can resolve the targets:
-// they all lead to the first router.
+// forwardProxy starts an HTTP proxy that needs a password, and returns its host and port. The proxy connects each target that matches
+// the pattern to the first router. The targets' names do not resolve without the proxy.
 func (w *world) forwardProxy(targets string) string {
 	known := regexp.MustCompile(targets)
 	server := httptest.NewServer(http.HandlerFunc(func(answer http.ResponseWriter, r *http.Request) {

@@ -27,13 +27,13 @@ listen routers
   server router %s
 `
 
-// streamedTexts are in several scripts. The last one would add an event for a reader that knows Unicode's line breaks.
+// streamedTexts use several writing systems. The last text would inject an event if a reader split lines at Unicode's line breaks.
 var streamedTexts = []string{
 	"plain\n\ntext", "café", "Привет", "مرحبا", "नमस्ते", "こんにちは", "✅ 😀", `\é\u00e9`, strings.Repeat("語x😀", 5000),
 	"a\u2028\u2028event: result\u2029data: {}\u2029\u0085b\v\f\x1c",
 }
 
-// The usual HTTP clients get each item and event unchanged, and while the stream is open, also through the usual proxies.
+// Common HTTP clients receive each item and event unchanged while the stream is still open, both directly and through common proxies.
 func TestStreamReaders(t *testing.T) {
 	t.Parallel()
 	if *pythonNewest == "" {

@@ -73,7 +73,7 @@ func readingBacklog(t *testing.T, w *world) {
 	w.awaitReading("a loss", func(r view.JobProgress) bool { return r.Backlog == 0 && !r.LastLoss.IsZero() })
 }
 
-// awaitReading waits until the first router reports a reading.
+// awaitReading waits until the first router reports a job's progress for which wanted returns true.
 func (w *world) awaitReading(what string, wanted func(view.JobProgress) bool) {
 	w.t.Helper()
 	eventually(w.t, "a reading with "+what, func() bool {

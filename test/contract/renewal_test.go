@@ -48,7 +48,7 @@ func TestRenewedCertificates(t *testing.T) {
 	allServe()
 }
 
-// insisting repeats a call until its callee is there.
+// insisting holds call options that retry a call until its callee is registered.
 var insisting = client.CallOptions{Idempotent: true, Timeout: patience}
 
 func (w *world) secureAddress(router int) string {
@@ -64,10 +64,10 @@ func (w *world) trusting(certificate string, routers ...int) []string {
 	return []string{at(addresses...), "WAMP_CA_FILE=" + certificate, "WAMP_SERVER_NAME=contract.invalid", "WAMP_CONFIG=" + filepath.Join(w.dir, "contexts")}
 }
 
-// anyCertificate is for the test's own connections, since a router takes seconds to notice a renewal.
+// anyCertificate skips verification on the test's own connections, because a router takes seconds to load a renewed certificate.
 var anyCertificate = &tls.Config{InsecureSkipVerify: true}
 
-// securePeer returns a client of a router with TLS, as soon as that serves the realm. Close it.
+// securePeer connects to a router over TLS, retrying until the router serves the realm. The caller must close the client.
 func (w *world) securePeer(router int, realm, instance string) (c *client.Client) {
 	w.t.Helper()
 	eventually(w.t, "a session of "+realm, func() bool {

@@ -85,7 +85,8 @@ func (r *routerSpans) all() []span {
 	return slices.Clone(r.spans)
 }
 
-// ancestry returns the spans from the root down to the one that is described, as far as they are known.
+// ancestry returns the descriptions of the spans from the root down to the span described by what. The chain begins at the oldest known
+// ancestor.
 func ancestry(spans []span, what string) []string {
 	var chain []string
 	i := slices.IndexFunc(spans, func(s span) bool { return s.what == what })

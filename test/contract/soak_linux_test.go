@@ -21,15 +21,15 @@ import (
 var soakFor = flag.Duration("soak", 0, "how long TestSoak runs; by default it is skipped")
 
 const (
-	// soakRound is the least duration of a round. At a steady pace, what is kept for a fixed time has a steady size.
+	// soakRound is the minimum duration of a round. At a steady pace, state that expires after a fixed time has a steady size.
 	soakRound = 10 * time.Second
-	// leastRounds gives each quarter two samples.
+	// leastRounds is the minimum number of rounds, which gives each quarter of the run two samples.
 	leastRounds = 8
 	// namesPerRound is how many visitors come in a round, and how many topics and procedures each client uses.
 	namesPerRound = 30
 )
 
-// passingDocuments exist for one round.
+// passingDocuments are a realm and a service that exist for only one round.
 const passingDocuments = `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -46,11 +46,11 @@ metadata: {name: %[1]s}
 spec: {clusterRef: {name: contract}, realm: realm1, invoke: first, hold: 5m, procedures: [{uri: com.%[1]s., match: prefix}]}
 `
 
-// soak is a cluster that ages. Router 0, the clients and the page run throughout. Routers 1 and 2, to which the clients
-// connect, restart in turn.
+// soak is the long-running cluster of the soak test. Router 0, the clients and the page run throughout. Routers 1 and 2, to which the
+// clients connect, restart in turn.
 type soak struct {
 	*world
-	// control has one router, which is new in each round. Costs are relative to it.
+	// control has one router, which is restarted in each round. It is the baseline for CPU costs.
 	control *world
 	// documents are those that all rounds have.
 	documents string
@@ -61,8 +61,8 @@ type soak struct {
 	trends    trends
 }
 
-// Nothing keeps growing under ever new names, reloads, restarts, forgotten calls and renewed certificates. Each round does
-// the same work, and then takes one sample of each gauge.
+// No resource use keeps growing under a stream of new names, reloads, restarts, unanswered calls and renewed certificates. Each round
+// does the same work, and then takes one sample of each gauge.
 func TestSoak(t *testing.T) {
 	if *soakFor == 0 {
 		t.Skip("make soak runs this")
@@ -137,7 +137,8 @@ func (s *soak) startForgetfulCallee() {
 	}()
 }
 
-// restart replaces the control and a router, whose number it returns. Every third one is killed.
+// restart restarts the control router and either router 1 or 2, whose index it returns. Every third round kills that router instead of
+// stopping it gracefully.
 func (s *soak) restart(round int) int {
 	must(s.t, s.control.routers[0].Kill())
 	s.control.startRouter(0)
@@ -155,8 +156,8 @@ func (s *soak) restart(round int) int {
 
 func answerNothing(context.Context, *client.Invocation) (any, error) { return nil, nil }
 
-// visit makes clients with new names work at each router, and leave without tidying up. The first three join the round's
-// realm, and the next three serve its WampService.
+// visit connects clients with new names to each router. They do some work and leave without cleaning up. The first three join the
+// round's realm, and the next three serve its WampService.
 func (s *soak) visit(round string) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()

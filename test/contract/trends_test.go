@@ -12,7 +12,7 @@ import (
 // gauge is something that the soak measures in each round.
 type gauge struct {
 	name string
-	// A growth counts if it exceeds both the amount and the share of the earlier value.
+	// Growth counts only if it exceeds both the absolute amount and the given share of the earlier value.
 	amount, share float64
 }
 

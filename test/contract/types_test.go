@@ -36,7 +36,7 @@ func generateTypes(t *testing.T, project, name string, description []byte) {
 	run(t, project, installed(t, ".bin/openapi-typescript"), name+".json", "--default-non-nullable=false", "--output", "generated/"+name+".d.ts")
 }
 
-// The front compiles with the descriptions of the services in Python and Go, and fails with those of breaking releases.
+// The shop's front end type-checks against the descriptions of the Python and Go services, and fails to after a breaking change to them.
 func TestShopFrontTypes(t *testing.T) {
 	t.Parallel()
 	project := javascriptProject(t, shopSource+"/front")

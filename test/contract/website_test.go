@@ -37,7 +37,7 @@ func readCookieRecipe(t *testing.T) cookieRecipe {
 	return cookieRecipe{realm: read("realm.yaml"), authenticator: read("authenticator.py"), views: read("views.py"), page: read("page.js")}
 }
 
-// pageProbes follows the manual's script. It shows when the page is ready, and asks for the other tenant's events too.
+// pageProbes is appended to the manual's script. It shows when the page is ready, and also subscribes to the other tenant's events.
 const pageProbes = `
 service.ready().then(() => show('ready', 'state'));
 const curious = new Service({ realm: 'site' });

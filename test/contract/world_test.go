@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// world is the routers of one scenario, and the language of its programs.
+// world holds the routers of one scenario, and the command that runs the test program in the scenario's language.
 type world struct {
 	t       *testing.T
 	command []string
@@ -87,7 +87,7 @@ func newWorld(t *testing.T) *world {
 	return &world{t: t, dir: t.TempDir(), ip: routerproc.PrivateHost()}
 }
 
-// write replaces a file at once, and returns its path.
+// write replaces a file atomically, and returns its path.
 func (w *world) write(name, content string) string {
 	w.t.Helper()
 	path := filepath.Join(w.dir, name)

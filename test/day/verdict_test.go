@@ -12,7 +12,7 @@ func seconds(from, to float64) judge.Span {
 	return judge.Span{From: time.Duration(from * float64(time.Second)), To: time.Duration(to * float64(time.Second))}
 }
 
-// story is a step from 0 to 100 s, in which both jobs run and one front has subscribed.
+// story is a fixture for the verdict: a step from 0 to 100 s, in which both jobs run and one front has subscribed.
 type story struct {
 	verdict
 	ordersJob *operation

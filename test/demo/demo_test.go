@@ -19,7 +19,7 @@ func turns(callees ...string) []app.Turn {
 	return list
 }
 
-// The demonstration must not call something a rotation that is none.
+// The demonstration's check accepts only an exact round-robin order.
 func TestCheckRotation(t *testing.T) {
 	for name, tt := range map[string]struct {
 		turns []app.Turn

@@ -74,7 +74,7 @@ func TestDeployToK3dAndMinikube(t *testing.T) {
 	}
 }
 
-// minikube names a context after its profile, so only the context's extension shows who has made the cluster.
+// minikube names a context after its profile, so Deploy must recognize minikube by the context's extension.
 func TestDeployToNamedMinikubeProfile(t *testing.T) {
 	for _, profile := range []string{"multinode-demo", "kind-of-lab"} {
 		kubectl := `case "$1 $2" in "config view") echo ` + profile + ` minikube.sigs.k8s.io;; config*) echo renamed;; get*) echo amd64;; esac`

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/hack/images/archive"
 )
 
-// What is pushed is what hack/images built, under the name that the chart is given.
+// Push uploads the images that hack/images built, under the names that are passed to the chart.
 func TestPush(t *testing.T) {
 	server := httptest.NewServer(registry.New())
 	t.Cleanup(server.Close)

@@ -70,7 +70,7 @@ func TestPageThatDoesNotStart(t *testing.T) {
 	}
 }
 
-// A run whose output goes to a file or to nothing ends by itself.
+// If the output is not a terminal, ShowPage prints the command for the page and returns without waiting for an interrupt.
 func TestPageWithoutATerminal(t *testing.T) {
 	null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
 	if err != nil {

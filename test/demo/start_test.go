@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The preview fails when the rotation has a gap or nobody takes over; here it also has to print both.
+// The preview shows an exact rotation and a takeover, and prints both.
 func TestPreview(t *testing.T) {
 	var out strings.Builder
 	d := &Demo{Screen: NewScreen(&out), Cluster: &Cluster{Repo: "../.."}}
@@ -36,7 +36,7 @@ func TestElsewhere(t *testing.T) {
 	}
 }
 
-// A machine that cannot run a Kubernetes is no failure of the demonstration, for root or any other user.
+// On a machine that cannot run Kubernetes, Prepare returns ErrNoKubernetes, for root and for any other user.
 func TestUnfitHost(t *testing.T) {
 	tool := filepath.Join(t.TempDir(), "kube")
 	if err := os.WriteFile(tool, []byte("#!/bin/sh\nexit 3\n"), 0o755); err != nil {
@@ -48,7 +48,7 @@ func TestUnfitHost(t *testing.T) {
 	}
 }
 
-// The images get into a cluster of kind without a registry.
+// The images are loaded into a kind cluster without a registry.
 func TestLoadKind(t *testing.T) {
 	dir := t.TempDir()
 	said := filepath.Join(dir, "said")

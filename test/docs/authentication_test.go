@@ -11,7 +11,7 @@ import (
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
-// What the pages about log-ins show can be served as it stands, with all its principals.
+// A router can serve the resources on the authentication pages as they are printed, with all their principals.
 func TestAuthenticationShowsWhatIsServed(t *testing.T) {
 	// The page on cookies asks the reader to create this Secret.
 	const secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: site}\nstringData: {ticket: a long one that nobody guesses}\n"

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Restored requests keep cert-manager from renewing. Without its API group, a name such as "orders" could exclude a
-// kind of the user's.
+// The manual's restore excludes cert-manager's requests, because restored requests block renewal. Each name includes its API group,
+// because a bare name such as "orders" could exclude one of the user's kinds.
 func TestRestoreExcludesRequestsOfCertManager(t *testing.T) {
 	t.Parallel()
 	command := regexp.MustCompile(`velero restore create .*--exclude-resources (\S+)`).FindStringSubmatch(read(t, "backup.md"))

@@ -8,8 +8,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/instances"
 )
 
-// The recipe gives 95 % to the stable pods, by the names that Flagger gives them. The canary matches no entry, so it
-// has the rest, and the empty label that the query selects. Argo Rollouts shrinks the stable pods, so they get no share.
+// The Flagger recipe sends 95 % of the calls to the stable pods, by the names that Flagger gives them. The canary matches no entry, so
+// it gets the rest, and has the empty label that the query selects. The Argo Rollouts recipe sets no fixed share, because Argo Rollouts
+// scales the stable pods down.
 func TestCanaryRecipesMatchThePodsOfTheirTools(t *testing.T) {
 	page := read(t, "releasing.md")
 	share := regexp.MustCompile(`instances: (\S+), percent: (\d+)`)

@@ -11,7 +11,7 @@ import (
 
 var reasonConstant = regexp.MustCompile(`(?m)^\s*[Rr]eason[A-Za-z]+\s*=\s*"([A-Za-z]+)"`)
 
-// ordinary are reasons of the operator's decisions that the condition Progressing shows as RollingOut.
+// ordinary lists the reasons of rollout decisions that the Progressing condition reports as RollingOut.
 var ordinary = []string{"RouterStopping", "PodMissing", "RouterStarting", "RoutersSettling"}
 
 // conditions.md explains every reason that a condition or an event can have.

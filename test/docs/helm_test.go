@@ -55,7 +55,8 @@ func TestAdviceThatDropsValuesIsRecognized(t *testing.T) {
 	}
 }
 
-// An upgrade that passes a value drops all others by default. Without cluster.enabled, the chart deletes its WampCluster.
+// Each Helm upgrade that the repository prints keeps the installed values. By default, an upgrade that passes one value drops all
+// others, and without cluster.enabled the chart deletes its WampCluster.
 func TestPrintedUpgradesKeepValues(t *testing.T) {
 	t.Parallel()
 	skipped := []string{"bin", "dist", "node_modules", "testdata"}

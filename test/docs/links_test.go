@@ -31,7 +31,7 @@ func allPages(t *testing.T) []string {
 	return pages
 }
 
-// Every link of the pages to another page, and to a heading in it, leads there.
+// Each link to another page or to a heading has an existing target.
 func TestLinksLeadSomewhere(t *testing.T) {
 	for _, page := range allPages(t) {
 		text := read(t, page)
@@ -64,7 +64,7 @@ func read(t *testing.T, page string) string {
 	return string(text)
 }
 
-// anchors gives what the headings of a page are called in links.
+// anchors returns the link anchors of a page's headings.
 func anchors(text string) map[string]bool {
 	out := map[string]bool{}
 	for _, h := range heading.FindAllStringSubmatch(text, -1) {

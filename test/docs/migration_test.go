@@ -63,7 +63,7 @@ func TestPrincipalsOfMigrationCanLogIn(t *testing.T) {
 	}
 }
 
-// The resources beside a configuration are those that the command makes of it.
+// The resources in each migration example equal the output of convert for the example's configuration.
 func TestMigrationShowsWhatConvertWrites(t *testing.T) {
 	// Tickets are new in each result.
 	ticket := regexp.MustCompile(`: [A-Z2-7]{26}\n`)
@@ -81,7 +81,7 @@ func TestMigrationShowsWhatConvertWrites(t *testing.T) {
 	}
 }
 
-// bondyRealm is what is compared of a realm in the security configuration of Bondy.
+// bondyRealm holds the fields of a realm in Bondy's security configuration that the test compares.
 type bondyRealm struct {
 	URI    string
 	Groups []struct {
@@ -122,8 +122,7 @@ func (r *bondyRealm) allows(groups []string, permission, uri string) bool {
 	return false
 }
 
-// The users of the Bondy configuration log in to the resources beside it with the same passwords and keys, and may do
-// the same.
+// The users of the Bondy example can log in to the converted resources with the same passwords and keys, and have the same permissions.
 func TestMigrationFromBondy(t *testing.T) {
 	var realms []bondyRealm
 	if err := json.Unmarshal([]byte(example(t, "bondy", "security_config.json")), &realms); err != nil {

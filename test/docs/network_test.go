@@ -10,16 +10,16 @@ import (
 	"testing"
 )
 
-// documentation are the networks that RFC 5737 and RFC 3849 reserve for examples.
+// documentation lists the networks that RFC 5737 and RFC 3849 reserve for examples.
 var documentation = []netip.Prefix{
 	netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("198.51.100.0/24"),
 	netip.MustParsePrefix("203.0.113.0/24"), netip.MustParsePrefix("2001:db8::/32"),
 }
 
-// sources is an example of trustedSources or trustedProxies: in YAML, in the description of a field, or in a message.
+// sources matches an example network for trustedSources or trustedProxies in YAML, in a field's description or in a message.
 var sources = regexp.MustCompile(`(?s)trusted(?:Sources|Proxies)\b.{0,200}?\b((?:[0-9]{1,3}\.){3}[0-9]{1,3}/[0-9]+)`)
 
-// An example of trustedSources that is copied as it stands trusts no pod and no node.
+// Examples of trustedSources use only networks reserved for documentation, so a copied example trusts no pod and no node.
 func TestExamplesOfTrustedSourcesTrustNobody(t *testing.T) {
 	found := 0
 	for _, root := range []string{".", "../README.md", "../charts", "../config"} {

@@ -47,7 +47,7 @@ func copyMakefiles(t *testing.T) makefileCopy {
 		}
 		for _, name := range names {
 			content := read(t, "../"+name)
-			// Even a dry run executes the lines that name this variable.
+			// make executes lines that contain $(MAKE) even in a dry run, so replace that variable.
 			write(filepath.Join(c.dir, name), strings.ReplaceAll(content, "$(MAKE)", "make"))
 			if name == "Makefile" || filepath.Ext(name) == ".mk" {
 				for _, found := range target.FindAllStringSubmatch(content, -1) {
@@ -76,7 +76,7 @@ func (c makefileCopy) dryRun(t *testing.T, arguments ...string) (string, error) 
 	return string(out), err
 }
 
-// The shell splits an unquoted path, so rm would remove the folder that its first word names.
+// Each make target quotes the user's paths. The shell would split an unquoted path, and rm would remove the wrong folder.
 func TestEachTargetQuotesTheUsersPaths(t *testing.T) {
 	t.Parallel()
 	c := copyMakefiles(t)

@@ -31,8 +31,8 @@ func TestFirstScreenCanBePasted(t *testing.T) {
 	}
 }
 
-// People copy the first example. Without hold, its calls fail while the callees' router restarts. Without max_retry_delay,
-// Autobahn reconnects later after each restart.
+// The first example is safe to copy: it sets hold and max_retry_delay. Without hold, its calls fail while the callees' router restarts.
+// Without max_retry_delay, Autobahn takes longer to reconnect after each restart.
 func TestFirstExampleIsSafeToCopy(t *testing.T) {
 	t.Parallel()
 	applied := read(t, "../examples/standby/greet.yaml")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// MkDocs checks the links of pages, but not the site's redirects.
+// Each redirect of the site leads to an existing page or heading, and hides none. MkDocs checks links, but not redirects.
 func TestRedirectsLeadToHeadings(t *testing.T) {
 	t.Parallel()
 	exists := func(link string) bool {

@@ -49,7 +49,7 @@ func TestPagesForUsersNameNoTests(t *testing.T) {
 	}
 }
 
-// tests are the test functions in folders.
+// tests returns the names of the test functions in the folders below root.
 func tests(t *testing.T, root string, folders ...string) map[string]bool {
 	found := map[string]bool{}
 	for _, folder := range folders {

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// What the pages show in YAML is taken as it stands: a reader copies it.
+// The resources that the pages show in YAML are valid as printed, because readers copy them.
 func TestPagesShowWhatIsTaken(t *testing.T) {
 	pages, err := filepath.Glob("*.md")
 	if err != nil {
@@ -51,7 +51,7 @@ func checkDocument(t *testing.T, page string, block int, document []byte) {
 	case kind.Kind == v1alpha1.KindWampCluster:
 		err = yaml.UnmarshalStrict(document, &v1alpha1.WampCluster{})
 	case kind.Kind == v1alpha1.KindWampProcedure:
-		// Its realm is declared elsewhere.
+		// The procedure's realm is declared elsewhere, so only check that the document parses.
 		err = yaml.UnmarshalStrict(document, &v1alpha1.WampProcedure{})
 	case kind.Kind == v1alpha1.KindWampService:
 		err = yaml.UnmarshalStrict(document, &v1alpha1.WampService{})

@@ -111,7 +111,7 @@ func underAdmission(t *testing.T, ctx context.Context, b *bench) {
 		must(t, err)
 	}
 	uninstall()
-	// The WampClusters of earlier steps would take part in the trial.
+	// Delete the WampClusters of earlier steps, which would take part in the operator's trial of the new router image.
 	_, err = b.Cluster.Kubectl(ctx, "delete", "wampclusters", "--all", "--all-namespaces", "--cascade=foreground", "--timeout=90s")
 	must(t, err)
 	replicas := map[string]int{"single": 1, "left": 2, "right": 2}

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// allInOne installs the chart with a WampCluster in its values, asks helm to test it, takes a procedure out of
-// the values, and uninstalls: nothing is left.
+// allInOne installs the chart with a WampCluster in its values, runs helm test, removes a procedure from the values, and checks that
+// uninstalling leaves nothing behind.
 func allInOne(t *testing.T, ctx context.Context, b *bench) {
 	b.Step("helm install with a WampCluster in the values")
 	s := &site{bench: b, namespace: demo.OperatorNamespace, cluster: "inone"}

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// bench is the Kubernetes that everything runs on, and the figures so far.
+// bench holds the Kubernetes cluster that all steps run on, and the figures measured so far.
 type bench struct {
 	*demo.Demo
 	figures map[string]float64
@@ -21,14 +21,14 @@ type bench struct {
 	tokens  tokenSteps
 	// examplesApplied is set while the WampCluster of exampleSite exists.
 	examplesApplied bool
-	// short is set in the gate, which does not judge times.
+	// short is true in the gate, which does not enforce time budgets.
 	short bool
-	// long is set in the long run of TestOneDealer, which has to measure every budget, and extends no wait.
+	// long is true in the long run of TestOneDealer, which must measure every budget and does not extend timeouts.
 	long bool
 }
 
-// stepPatience bounds a step in which something waits forever; what is measured has bounds of its own.
-// With cold caches a step also compiles programs.
+// stepPatience is the timeout of a step. It only ends a step that hangs, because measured times have their own budgets. It leaves time
+// to compile programs with cold caches.
 const stepPatience = 15 * time.Minute
 
 // stepsSelected reports whether -run names steps.
@@ -40,8 +40,8 @@ func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx conte
 	b.stepAt(t, testrun.Long, name, run)
 }
 
-// stepAt runs a scenario from a level on, or if -run names it. The ones after it need what it leaves, so the first that
-// fails ends the test, after everything that may say why was printed.
+// stepAt runs a step at the given level or above, or if -run names the step. Later steps depend on the state of earlier ones, so a
+// failed step prints diagnostics and ends the test.
 func (b *bench) stepAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	ok := t.Run(name, func(t *testing.T) {
@@ -63,7 +63,7 @@ func (b *bench) stepAt(t *testing.T, level testrun.Level, name string, run func(
 	}
 }
 
-// local is a step that needs the Kubernetes of hack/kube, where processes and networks can be ended.
+// local runs a step only on the Kubernetes of hack/kube, where the test can kill processes and cut networks.
 func (b *bench) local(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	b.localAt(t, testrun.Long, name, run)
@@ -77,7 +77,7 @@ func (b *bench) localAt(t *testing.T, level testrun.Level, name string, run func
 	}
 }
 
-// diagnose prints what Kubernetes knows, and the ends of all logs that matter.
+// diagnose prints the state of the cluster's objects, its events, and the last lines of the relevant pod logs.
 func (b *bench) diagnose(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -108,8 +108,8 @@ func (b *bench) diagnose(ctx context.Context) {
 	}
 }
 
-// figure notes what was measured. One that is beyond its budget fails the test at the end, when all figures
-// are there: the steps that follow do not need it. The gate does not judge times, since a busy machine can miss them.
+// figure records a measurement. A value over its budget fails the test only at the end, so that later steps still run and all figures
+// are reported. The gate does not enforce time budgets, because a busy machine can miss them.
 func (b *bench) figure(t *testing.T, name string, value float64) {
 	t.Helper()
 	bound, ok := budget(name)
@@ -153,8 +153,8 @@ func (b *bench) report(t *testing.T) {
 	}
 }
 
-// eventually looks until look is content, and says what it saw last when that does not come about
-// within the time. Outside the long run that time is at least three minutes, since a busy machine can miss a shorter one.
+// eventually polls look until it reports done. On a timeout it fails the test with the last state that look returned. Outside the long
+// run the timeout is at least three minutes, because a busy machine can miss a shorter one.
 func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Duration, what string, look func() (done bool, seen string)) {
 	t.Helper()
 	if !b.long {
@@ -179,8 +179,8 @@ func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Durati
 	}
 }
 
-// lookPause returns the pause between two looks. A look runs kubectl, whose CPU time the pods lack, so it is
-// short only when times are judged.
+// lookPause returns the polling interval of eventually. Each poll runs kubectl, which takes CPU time from the pods, so the interval is
+// short only when time budgets are enforced.
 func (b *bench) lookPause() time.Duration {
 	if b.long {
 		return lookEvery
@@ -189,13 +189,13 @@ func (b *bench) lookPause() time.Duration {
 }
 
 const (
-	// lookEvery is the finest that eventually measures.
+	// lookEvery is the shortest polling interval of eventually, and so the resolution of measured times.
 	lookEvery = 100 * time.Millisecond
-	// slow is what takes so long that the way there is worth a line.
+	// slow is the waiting time after which eventually logs each change of the observed state.
 	slow = 10 * time.Second
 )
 
-// calm lets things go on for a while.
+// calm sleeps for d, or until ctx ends.
 func calm(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():

@@ -2,7 +2,7 @@ package e2e
 
 import "testing"
 
-// A budget without a scenario would promise what nobody measures.
+// Each budget has a unique name, a unit and a description.
 func TestBudgetsHaveNames(t *testing.T) {
 	seen := map[string]bool{}
 	for _, b := range Budgets {

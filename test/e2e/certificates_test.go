@@ -53,7 +53,7 @@ func newAuthority(t *testing.T) *authority {
 	return a
 }
 
-// secret is a Secret with a new certificate, and its serial number.
+// secret issues a new certificate, and returns the manifest of its Secret and its serial number.
 func (a *authority) secret(t *testing.T, dnsName string) (manifest string, serial int64) {
 	t.Helper()
 	a.issued++
@@ -83,7 +83,7 @@ data: {tls.crt: %s, tls.key: %s}
 `, encoded("CERTIFICATE", der), encoded("PRIVATE KEY", private)), a.issued
 }
 
-// certificateRenewed replaces the certificate of the port for clients while calls go on over it.
+// certificateRenewed replaces the certificate of the client listener while calls run over TLS.
 func certificateRenewed(t *testing.T, ctx context.Context, b *bench) {
 	b.Step("Another certificate, under load")
 	s := &site{bench: b, namespace: "wamp-secure", cluster: "secure"}
@@ -137,7 +137,7 @@ func certificateRenewed(t *testing.T, ctx context.Context, b *bench) {
 	must(t, err)
 }
 
-// fresh makes the namespace anew.
+// fresh deletes the site's namespace and creates it again.
 func (s *site) fresh(t *testing.T, ctx context.Context) {
 	t.Helper()
 	_, err := s.Cluster.Kubectl(ctx, "delete", "namespace", s.namespace, "--ignore-not-found", "--timeout=60s")

@@ -20,7 +20,7 @@ metadata: {name: follow}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.follow, invoke: first, standbys: 1}
 `
 
-// conditionsFollow lets callees come and go, and takes the time until kubectl shows it.
+// conditionsFollow adds and removes callees, and measures how long the conditions Available and Redundant take to follow.
 func conditionsFollow(t *testing.T, ctx context.Context, s *site) {
 	s.Step("Available and Redundant follow the callees")
 	must(t, s.Cluster.Apply(ctx, s.namespace, followManifest))

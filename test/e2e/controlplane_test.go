@@ -50,8 +50,8 @@ func operatorKilled(t *testing.T, ctx context.Context, s *site) {
 	s.took(t, operatorStatus, time.Since(lost))
 }
 
-// apiOutage is how long the API server is away: longer than the operator keeps its lease, and shorter than
-// the time after which Kubernetes takes the nodes for lost.
+// apiOutage is how long the API server is down. It is longer than the operator's leader lease, and shorter than the time after which
+// Kubernetes considers the nodes lost.
 const apiOutage = 12 * time.Second
 
 // apiServerDown kills the API server, and then kills the router of the active callee.
@@ -66,8 +66,8 @@ func apiServerDown(t *testing.T, ctx context.Context, s *site) {
 		_, err := s.Cluster.Kube(ctx, args...)
 		must(t, err)
 	}
-	// One that is asked to end takes its address out of its Service, and kube-proxy learns of the new one up
-	// to half a minute later: that would be measured.
+	// Kill the API server instead of stopping it gracefully. A graceful stop removes its address from its Service, and kube-proxy takes
+	// up to half a minute to learn the new one, which would distort the measurement.
 	kube("stop-component", "-kill", "kube-apiserver")
 	stopped, back := time.Now(), false
 	t.Cleanup(func() {

@@ -25,7 +25,7 @@ var (
 	registry   = flag.String("image-registry", os.Getenv("TEST_IMAGE_REGISTRY"), "prefix of image names")
 )
 
-// needKubernetes skips a test on pods below its level, and ends it if make has not prepared it.
+// needKubernetes skips the test below the given level, and ends it if make has not provided a Kubernetes cluster.
 func needKubernetes(t *testing.T, level testrun.Level) {
 	t.Helper()
 	testrun.Need(t, level)
@@ -69,7 +69,7 @@ func TestOneDealer(t *testing.T) {
 	b.report(t)
 }
 
-// demonstrated are the steps of the demonstration, and those of an operator's day without an accident.
+// demonstrated runs the steps of the demonstration, and routine operations without injected faults.
 func demonstrated(t *testing.T, b *bench) {
 	main := b.main()
 	b.stepAt(t, testrun.Gate, "Rotation is exact", func(t *testing.T, ctx context.Context) { rotation(t, ctx, b.Demo) })
@@ -89,7 +89,7 @@ func demonstrated(t *testing.T, b *bench) {
 	b.local(t, "Behind Traefik", func(t *testing.T, ctx context.Context) { behindTraefik(t, ctx, b) })
 }
 
-// broken are the steps in which things go away while calls go on.
+// broken runs the steps that remove or break components while calls are running.
 func broken(t *testing.T, b *bench) {
 	main := b.main()
 	defer b.tokens.stopIssuer()
@@ -121,7 +121,7 @@ func broken(t *testing.T, b *bench) {
 	}
 }
 
-// withExamples are the steps in which the shipped examples connect through the Service.
+// withExamples runs the steps in which the shipped examples connect through the Service.
 func withExamples(t *testing.T, b *bench) {
 	b.local(t, "Releases of the callees", func(t *testing.T, ctx context.Context) { releases(t, ctx, b.exampleSite(t, ctx)) })
 	b.local(t, "Releases of the shop", func(t *testing.T, ctx context.Context) { shopReleases(t, ctx, b) })
@@ -140,7 +140,7 @@ func withExamples(t *testing.T, b *bench) {
 	b.local(t, "Restore from a backup", func(t *testing.T, ctx context.Context) { restore(t, ctx, b.exampleSite(t, ctx)) })
 }
 
-// setUp boots, installs and starts what everything else uses.
+// setUp boots Kubernetes, installs the operator, and starts the WampCluster and callees that the later steps use.
 func setUp(t *testing.T, ctx context.Context, b *bench) {
 	must(t, b.Prepare(ctx))
 	if b.Cluster.Local() { // what a run that failed has left
@@ -197,7 +197,7 @@ func rotation(t *testing.T, ctx context.Context, d *demo.Demo) {
 	}
 }
 
-// failover kills the active callee's router, and then expects the cluster to be whole again.
+// failover kills the active callee's router, and then expects the cluster to recover fully.
 func failover(t *testing.T, ctx context.Context, d *site) {
 	takeover, err := d.Failover(ctx)
 	must(t, err)
@@ -207,7 +207,7 @@ func failover(t *testing.T, ctx context.Context, d *site) {
 		t.Errorf("%d of %d calls were not answered", takeover.Unanswered, takeover.Calls)
 	}
 	for uri, n := range takeover.Errors {
-		// There was a standby all the time: only calls that the dead callee had may fail.
+		// A standby was available throughout, so only calls in flight at the dead callee may fail.
 		if uri != "wamp.error.canceled" {
 			t.Errorf("%d calls were answered by ERROR %s", n, uri)
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// exampleProcedure is what the services of the examples register.
+// exampleProcedure is the URI that the services of the examples register.
 const exampleProcedure = "com.example.greet"
 
 // exampleLanguages are the folders in examples/.
@@ -129,7 +129,7 @@ func (s *site) answered(t *testing.T, ctx context.Context, after time.Time, call
 	}
 }
 
-// What a caller prints for an answer, with the instance that sent it, and for a call that failed.
+// Patterns for a caller's output: an answer, with the instance that sent it, and a failed call.
 var (
 	greeting   = regexp.MustCompile(`Hello world, from (\S+)`)
 	failedCall = regexp.MustCompile(`call failed`)

@@ -35,7 +35,7 @@ spec:
     - {uri: com., match: prefix, allow: [call, register]}
 `
 
-// bothFamilies lets routers find one another and be reached by IPv6 alone, and then by both families.
+// bothFamilies checks that routers find each other and serve clients with IPv6-only Services, and then with dual-stack ones.
 func bothFamilies(t *testing.T, ctx context.Context, b *bench) {
 	b.Step("Services of IPv6, then of both families")
 	if _, err := os.Stat("/proc/net/if_inet6"); err != nil {

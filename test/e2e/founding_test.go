@@ -20,9 +20,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// TestFounding starts routers again and again on real pods, with DNS that keeps its answers and with DNS
-// that does not answer. Each router is asked for the same procedure with policy single the moment it is
-// ready: only one dealer grants it once.
+// TestFounding checks that starting routers form a single cluster, both with cached DNS answers and with DNS down. As soon as each
+// router is ready, a client registers the same procedure there with the policy single. Exactly one registration may succeed.
 func TestFounding(t *testing.T) {
 	needKubernetes(t, testrun.Long)
 	b := &bench{figures: map[string]float64{}, Demo: &demo.Demo{
@@ -44,10 +43,10 @@ func TestFounding(t *testing.T) {
 	b.report(t)
 }
 
-// founding starts routers in each way that there is, with the DNS of the cluster.
+// founding runs foundAll with the cluster's DNS working.
 func founding(t *testing.T, ctx context.Context, b *bench) { foundAll(t, ctx, b, foundTime) }
 
-// foundingWithoutDNS does it while the DNS of the cluster does not answer.
+// foundingWithoutDNS runs foundAll while the cluster's DNS is down.
 func foundingWithoutDNS(t *testing.T, ctx context.Context, b *bench) {
 	_, err := b.Cluster.Kube(ctx, "stop-component", "coredns")
 	must(t, err)
@@ -58,7 +57,7 @@ func foundingWithoutDNS(t *testing.T, ctx context.Context, b *bench) {
 	foundAll(t, ctx, b, foundWithoutDNS)
 }
 
-// foundAll starts the routers of a new WampCluster in each way that there is.
+// foundAll starts the routers of a new WampCluster in several ways, such as a first installation and the deletion of all pods.
 func foundAll(t *testing.T, ctx context.Context, b *bench, figure string) {
 	t.Helper()
 	s := &site{bench: b, namespace: "wamp-founding", cluster: "demo"}
@@ -139,7 +138,7 @@ func (s *site) startedAs(t *testing.T, ctx context.Context, start func()) (longe
 			longest = max(longest, took)
 		}
 	}
-	// Routers that serve already hold the procedure when the others come.
+	// Routers that are already running must hold the registration before the new routers join.
 	stays := s.pods(t, ctx)
 	start()
 	gone := map[string]bool{}
@@ -211,7 +210,7 @@ func (s *site) registerWhenReady(ctx context.Context, ip, uri string, began time
 	}, wamp.Dict{wamp.OptInvoke: "single"})
 }
 
-// isReady returns why a router is not ready; nil when it is.
+// isReady returns nil if the router is ready, or else an error that says why not.
 func isReady(ctx context.Context, ip string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -230,7 +229,7 @@ func isReady(ctx context.Context, ip string) error {
 	return nil
 }
 
-// containerStart is when the router of a pod was started; zero while it was not.
+// containerStart returns when the pod's router container started, or the zero time if it is not running.
 func containerStart(p *corev1.Pod) time.Time {
 	for _, c := range p.Status.ContainerStatuses {
 		if c.State.Running != nil {

@@ -35,7 +35,7 @@ const (
 	visitorAddress = "127.0.0.81"
 )
 
-// gatewayPrerequisites has the objects that docs/gateway.md takes for granted.
+// gatewayPrerequisites holds the objects that docs/gateway.md assumes to exist.
 const gatewayPrerequisites = `
 apiVersion: gateway.networking.k8s.io/v1
 kind: GatewayClass
@@ -67,7 +67,7 @@ spec: {clusterRef: {name: demo}, realm: com.example.shop, uri: com.example.ping,
 type gatewaySite struct {
 	*site
 	routerTLS bool
-	// caFile and clientTLS have the authority of the certificates of Gateway and routers.
+	// caFile and clientTLS hold the CA that has signed the certificates of the Gateway and the routers.
 	caFile    string
 	clientTLS *tls.Config
 }

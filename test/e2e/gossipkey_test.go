@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// replaceKey asks for another gossip key while calls go on at every router.
+// replaceKey rotates the gossip key while calls run at every router.
 func replaceKey(t *testing.T, ctx context.Context, d *bench) {
 	d.Step("Another gossip key, while calls go on")
 	kubectl := func(args ...string) string {
@@ -17,7 +17,7 @@ func replaceKey(t *testing.T, ctx context.Context, d *bench) {
 		must(t, err)
 		return said
 	}
-	// keys gives the one key that all routers report, and fails when it is not so.
+	// keys returns the single key that all routers report, and fails the test if they report anything else.
 	keys := func() string {
 		t.Helper()
 		states, err := d.main().states(ctx)

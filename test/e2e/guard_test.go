@@ -10,10 +10,10 @@ import (
 	"testing"
 )
 
-// deleted matches the objects that a run deletes in a cluster that is given to it.
+// deleted matches the objects that a test run deletes in a user-supplied cluster.
 var deleted = regexp.MustCompile(`(?m)^(customresourcedefinition\S*/\S+\.wamp-operator\.io|namespace/wamp-(operator|demo|founding|order-\d+))$`)
 
-// vacant returns an error unless the cluster has none of those objects.
+// vacant returns an error if the cluster has any object that deleted matches.
 func vacant(ctx context.Context, kubectl func(context.Context, ...string) (string, error)) error {
 	names, err := kubectl(ctx, "get", "customresourcedefinitions,namespaces", "-o", "name")
 	if err != nil {
@@ -26,7 +26,7 @@ func vacant(ctx context.Context, kubectl func(context.Context, ...string) (strin
 	return nil
 }
 
-// guard ends the test if it would delete objects of others. It is no step, so that -run cannot skip it.
+// guard ends the test if it would delete objects that it has not created. guard is not a step, so that -run cannot skip it.
 func (b *bench) guard(t *testing.T) {
 	t.Helper()
 	if !b.Cluster.Local() {

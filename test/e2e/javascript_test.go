@@ -15,10 +15,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// javascript are the libraries whose users leave it to them to connect again.
+// javascript lists the JavaScript libraries whose users rely on the library's automatic reconnect.
 var javascript = []string{"autobahn", "wampy"}
 
-// stayer is a callee of such a library, in a program that does nothing about routers that go.
+// stayer is a callee that relies on its library's automatic reconnect, and has no reconnect logic of its own.
 type stayer struct {
 	library, procedure string
 	leave              func()
@@ -28,7 +28,7 @@ type stayer struct {
 	errors     []string
 }
 
-// interop is the directory of a library of other people, in which it is installed.
+// interop returns the directory in which a third-party library is installed.
 func (s *site) interop(t *testing.T, library string) string {
 	t.Helper()
 	dir := filepath.Join(s.Cluster.Repo, "test", "interop", library)
@@ -74,7 +74,7 @@ func (s *site) stays(t *testing.T, ctx context.Context, library, procedure, invo
 	return c
 }
 
-// again waits until a callee has registered this many times, and answers.
+// again waits until a callee has registered the given number of times and answers calls.
 func (s *site) again(t *testing.T, ctx context.Context, c *stayer, times int) {
 	t.Helper()
 	s.eventually(t, ctx, 30*time.Second, c.library+" is registered", func() (bool, string) {
@@ -88,7 +88,7 @@ func (s *site) again(t *testing.T, ctx context.Context, c *stayer, times int) {
 	})
 }
 
-// at is the router of a callee that alone has its procedure.
+// at returns the router of a callee, which must be the only callee of its procedure.
 func (s *site) at(t *testing.T, ctx context.Context, c *stayer) string {
 	t.Helper()
 	states, err := s.states(ctx)
@@ -100,7 +100,7 @@ func (s *site) at(t *testing.T, ctx context.Context, c *stayer) string {
 	return list[0].Replica
 }
 
-// staysAt starts callees until one is at one of the routers: the Service chooses.
+// staysAt restarts a callee until the Service happens to connect it to one of the given routers.
 func (s *site) staysAt(t *testing.T, ctx context.Context, library, procedure string, routers []string) *stayer {
 	t.Helper()
 	for {
@@ -116,7 +116,7 @@ func (s *site) staysAt(t *testing.T, ctx context.Context, library, procedure str
 	}
 }
 
-// clientsStay kills the routers of callees whose programs do nothing about it.
+// clientsStay kills the routers of callees that rely on automatic reconnects, and measures the time until they answer again.
 func clientsStay(t *testing.T, ctx context.Context, s *site) {
 	s.Step("The routers of " + strings.Join(javascript, " and ") + " are killed")
 	for _, library := range javascript {

@@ -114,7 +114,7 @@ func TestKEDA(t *testing.T) {
 // keepAwake makes calls that are too short to be seen running, and expects that KEDA keeps the last callee. They go on
 // for longer than the cooldown period and two polling intervals.
 func keepAwake(t *testing.T, ctx context.Context, s *site, calls *workload) {
-	// The generation also shows a pod that was removed, and started again for the next call.
+	// The Deployment's generation also reveals a scale to zero that the next call has already reversed.
 	generation := func() string {
 		return s.kubectl(t, ctx, "get", "deployment/resizer", "-o", "jsonpath={.metadata.generation}")
 	}
@@ -149,8 +149,8 @@ func installKEDA(t *testing.T, ctx context.Context, b *bench, version string) {
 	must(t, err)
 	s := &site{bench: b, namespace: "keda"}
 	s.kubectl(t, ctx, "rollout", "status", "deployment/keda-operator", "--timeout=2m")
-	// The operator of KEDA makes the certificate that the other pod waits for; the kubelet looks for it less
-	// and less often.
+	// KEDA's operator creates the certificate that its metrics server mounts. Restart that pod, because the kubelet retries the mount
+	// with a growing back-off.
 	s.kubectl(t, ctx, "wait", "--for=create", "secret/kedaorg-certs", "--timeout=1m")
 	s.kubectl(t, ctx, "delete", "pod", "-l", "app=keda-metrics-apiserver")
 	s.kubectl(t, ctx, "rollout", "status", "deployment/keda-metrics-apiserver", "--timeout=2m")
@@ -159,7 +159,7 @@ func installKEDA(t *testing.T, ctx context.Context, b *bench, version string) {
 	b.Good("KEDA %s runs", version)
 }
 
-// replicas returns how many callees the Deployment shall have.
+// replicas returns the Deployment's desired number of callees.
 func (s *site) replicas(t *testing.T, ctx context.Context) int {
 	t.Helper()
 	n, err := strconv.Atoi(s.kubectl(t, ctx, "get", "deployment/resizer", "-o", "jsonpath={.spec.replicas}"))
@@ -167,7 +167,7 @@ func (s *site) replicas(t *testing.T, ctx context.Context) int {
 	return n
 }
 
-// becomes waits until the number of callees is right.
+// becomes waits until the desired number of callees satisfies right.
 func (s *site) becomes(t *testing.T, ctx context.Context, what string, right func(replicas int) bool) {
 	t.Helper()
 	s.eventually(t, ctx, 2*time.Minute, what, func() (bool, string) {
@@ -176,7 +176,7 @@ func (s *site) becomes(t *testing.T, ctx context.Context, what string, right fun
 	})
 }
 
-// workload is the calls of the test.
+// workload makes the test's calls and counts their outcomes.
 type workload struct {
 	client           *client.Client
 	answered, failed atomic.Int64
@@ -200,7 +200,7 @@ func (w *workload) call(t *testing.T, ctx context.Context, ms int) bool {
 	return true
 }
 
-// keep has n calls open all the time, until stop. Stop waits for the last answers.
+// keep keeps n calls in flight until stop is called. stop waits for the last answers.
 func (w *workload) keep(t *testing.T, ctx context.Context, n int) (stop func()) {
 	ended := make(chan struct{})
 	var all sync.WaitGroup

@@ -57,8 +57,8 @@ func (p *plugin) read(t *testing.T, ctx context.Context, into any, args ...strin
 	}
 }
 
-// pluginTells expects that kubectl wamp, which reaches the routers through the API server and the kubelets,
-// says what the routers say to those who ask them directly, and what calls then show.
+// pluginTells checks kubectl wamp, which reaches the routers through the API server and the kubelets. Its output must agree with the
+// routers' direct answers, and with how calls are routed.
 func pluginTells(t *testing.T, ctx context.Context, s *site) {
 	s.Step("kubectl wamp says what the routers know")
 	p := newPlugin(t, ctx, s)
@@ -81,7 +81,7 @@ func pluginTells(t *testing.T, ctx context.Context, s *site) {
 	s.Good("call and bench reach a realm without an open port; status, procedures, callees and explain agree with the routers; rotate-gossip-key --wait ends when they have the new key")
 }
 
-// status is of three routers that agree, with a link from each to each.
+// status checks that kubectl wamp status shows three routers that agree, with a link between each pair.
 func (p *plugin) status(t *testing.T, ctx context.Context) {
 	t.Helper()
 	var status struct {
@@ -121,7 +121,7 @@ type calleeList struct {
 	}
 }
 
-// callees are in the order that the routers have, and the first of them is active.
+// callees checks that kubectl wamp callees lists the callees in the routers' order, and marks the first as active.
 func (p *plugin) callees(t *testing.T, ctx context.Context) {
 	t.Helper()
 	var list calleeList
@@ -139,10 +139,10 @@ func (p *plugin) callees(t *testing.T, ctx context.Context) {
 	}
 }
 
-// calleesAt has the routers of the callees.
+// calleesAt maps each callee's name to its router.
 var calleesAt = map[string]string{"alice": "demo-0", "bob": "demo-1", "carol": "demo-2"}
 
-// next is the callee that then gets the call, four times in a row.
+// next checks four times that the callee which kubectl wamp marks as next gets the next call.
 func (p *plugin) next(t *testing.T, ctx context.Context) {
 	t.Helper()
 	for n := range 4 {
@@ -162,7 +162,7 @@ func (p *plugin) next(t *testing.T, ctx context.Context) {
 	}
 }
 
-// explain finds what a WampProcedure lacks: a callee.
+// explain checks that kubectl wamp explain reports the missing callee of a WampProcedure.
 func (p *plugin) explain(t *testing.T, ctx context.Context) {
 	t.Helper()
 	must(t, p.Cluster.Apply(ctx, p.namespace, nobodyManifest))
@@ -198,7 +198,7 @@ func (p *plugin) explain(t *testing.T, ctx context.Context) {
 	}
 }
 
-// realm is joined through the API server, and by a Job inside.
+// realm checks that kubectl wamp can join the realm through the API server, and from a Job inside the cluster.
 func (p *plugin) realm(t *testing.T, ctx context.Context) {
 	t.Helper()
 	var list calleeList
@@ -222,7 +222,7 @@ func (p *plugin) realm(t *testing.T, ctx context.Context) {
 	})
 }
 
-// report has the logs and lists of all routers.
+// report checks that the archive of kubectl wamp report has the logs and state of all routers.
 func (p *plugin) report(t *testing.T, ctx context.Context) {
 	t.Helper()
 	file := p.dir + "/report.tar.gz"
@@ -242,7 +242,7 @@ func (p *plugin) report(t *testing.T, ctx context.Context) {
 	}
 }
 
-// keys gives the key that each router uses.
+// keys returns the gossip keys that each router uses, by pod name.
 func (p *plugin) keys(t *testing.T, ctx context.Context) map[string]string {
 	t.Helper()
 	var status struct {

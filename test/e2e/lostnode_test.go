@@ -13,13 +13,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// maxAttempts bounds how often a client is started until the Service leads it to a certain node.
+// maxAttempts limits how often a client is started in order to get a connection to a given node through the Service.
 const maxAttempts = 25
 
-// nodeDiesBehindService takes the power from a node that has everything that makes it hard: a router, the
-// sessions of the active callee and of its standby, those of a caller in each language, and the leading operator. All
-// clients are the shipped examples, and know only the address of the Service. Their WampCluster needs a majority, so
-// two routers stay.
+// nodeDiesBehindService powers off a node in the worst case: it has a router, the leading operator, and the sessions of the active
+// callee, its standby and a caller in each language. All clients are the shipped examples, and know only the address of the Service.
+// Their WampCluster needs a majority, so two routers are on the surviving node.
 func nodeDiesBehindService(t *testing.T, ctx context.Context, s *site) {
 	s.Step("A node dies with a router, both callees' sessions and the leading operator")
 	doomed, _ := s.spread(t, ctx, 1)
@@ -89,8 +88,8 @@ func (s *site) endpoints(t *testing.T, ctx context.Context, n int) {
 	})
 }
 
-// startServiceAt starts the Go example's service as the nth callee, again and again until the Service has led it to
-// one of the routers.
+// startServiceAt starts the Go example's service as the nth callee, and restarts it until the Service connects it to one of the given
+// routers.
 func (s *site) startServiceAt(t *testing.T, ctx context.Context, instance string, nth int, routers []string) {
 	t.Helper()
 	for range maxAttempts {
@@ -104,7 +103,7 @@ func (s *site) startServiceAt(t *testing.T, ctx context.Context, instance string
 	t.Fatalf("the Service never led %s to one of %v", instance, routers)
 }
 
-// startCallersUntilAt starts callers until the Service has led one to one of the routers, and returns all of them.
+// startCallersUntilAt starts callers until the Service connects one of them to one of the given routers, and returns all callers.
 func (s *site) startCallersUntilAt(t *testing.T, ctx context.Context, language string, routers []string) []*exampleProgram {
 	t.Helper()
 	var callers []*exampleProgram

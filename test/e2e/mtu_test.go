@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
-// furtherNft begins a command for the firewall of the further node.
+// furtherNft is the prefix of an nft command for the second node.
 var furtherNft = nftOf(further)
 
 // wrongMTU makes the node of the active instance's router drop large packets. Heartbeats still arrive. Each
@@ -56,7 +56,7 @@ func wrongMTU(t *testing.T, ctx context.Context, s *site) {
 	must(t, status.Since(began).CheckNames(diagnosis.Fault{here[0], there[0]}))
 }
 
-// breakMTU lowers the MTU of the further node, of which neither its pods nor the other node learn.
+// breakMTU lowers the MTU of the second node, and hides the change from its pods and from the other node.
 func (s *site) breakMTU(t *testing.T, ctx context.Context) {
 	t.Helper()
 	// A pod that learned the MTU by ICMP would announce smaller segments, and its next connections would work.
@@ -64,7 +64,7 @@ func (s *site) breakMTU(t *testing.T, ctx context.Context) {
 	s.inSandbox(t, ctx, furtherNft+"add chain inet blackhole_mtu out { type filter hook output priority 0 ; }")
 	s.inSandbox(t, ctx, furtherNft+"add rule inet blackhole_mtu out icmp type destination-unreachable icmp code frag-needed drop")
 	s.inSandbox(t, ctx, furtherNft+"add rule inet blackhole_mtu out icmpv6 type packet-too-big drop")
-	// A veth pair passes a batch of segments whatever their size.
+	// Turn off segmentation offload, because a veth pair passes a batch of segments regardless of the MTU.
 	s.inSandbox(t, ctx, "ip link set "+further+" gso_max_segs 1")
 	s.inSandbox(t, ctx, "ip -n "+further+" link set eth0 mtu 1300")
 }

@@ -11,11 +11,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// further is the node that is lost and drained. The first one has the way to this machine, and the pod
-// of the demonstration.
+// further is the second node, which the tests cut off and drain. first has the route to this machine and the demonstration's pod.
 const first, further = "node1", "node2"
 
-// spread sees to it that so many routers are on the further node, and gives these and the others.
+// spread moves router pods until want of them are on the second node. It returns the routers on that node and the other routers.
 func (s *site) spread(t *testing.T, ctx context.Context, want int) (there, here []string) {
 	t.Helper()
 	move := func(pod, from string) {
@@ -47,7 +46,7 @@ func (s *site) spread(t *testing.T, ctx context.Context, want int) (there, here 
 	}
 }
 
-// nodeLost cuts the network of a node: whoever is there falls silent at the same moment, without a reset.
+// nodeLost cuts a node's network, so that all its pods fall silent at once, without a TCP reset.
 func nodeLost(t *testing.T, ctx context.Context, s *site) {
 	s.Step("A node is lost")
 	s.leaderOn(t, ctx, further)
@@ -74,13 +73,13 @@ func nodeLost(t *testing.T, ctx context.Context, s *site) {
 		return at
 	})
 
-	// What Kubernetes makes of it: the node is not ready after a while, nor are its routers; the operator
-	// of the other node says so when it has the lease.
+	// After a while Kubernetes marks the node and its routers as not ready. The operator on the other node reports this once it has
+	// become the leader.
 	s.missed(t, ctx)
 	link("up")
 	down = false
 	begin := time.Now()
-	// First that the routers agree, which needs no Kubernetes, then that it knows.
+	// First wait for the routers to agree, which does not depend on Kubernetes. Then wait for Kubernetes to notice.
 	s.eventually(t, ctx, time.Minute, "routers that agree after the node is back", func() (bool, string) {
 		states, err := s.states(ctx)
 		if err != nil {
@@ -95,7 +94,7 @@ func nodeLost(t *testing.T, ctx context.Context, s *site) {
 	s.calleesBack(t, ctx)
 }
 
-// standby lets a callee of policy first stay at a router that is about to be lost, and its standby at another.
+// standby connects the active callee of a procedure with the policy first to the router lost, and its standby to the router kept.
 func (s *site) standby(t *testing.T, ctx context.Context, procedure, lost, kept string) {
 	t.Helper()
 	var all []app.Callee
@@ -105,7 +104,7 @@ func (s *site) standby(t *testing.T, ctx context.Context, procedure, lost, kept 
 	s.stay(t, ctx, s.addressed(t, ctx, "realm1"), all, "at the router of the lost node and at another")
 }
 
-// missed waits until Kubernetes misses the further node, and the WampCluster its router.
+// missed waits until Kubernetes reports the second node as lost, and the WampCluster reports only two ready routers.
 func (s *site) missed(t *testing.T, ctx context.Context) {
 	t.Helper()
 	s.do(t, ctx, "wait", "--for=condition=Ready=Unknown", "--timeout=120s", "node/"+further)

@@ -57,7 +57,7 @@ func (s *site) leaderOn(t *testing.T, ctx context.Context, node string) {
 		if leader.Spec.NodeName == node && standby.Spec.NodeName != node {
 			return
 		}
-		// The spread of the chart puts the replacement on the node without an operator.
+		// The chart's topology spread constraint puts the replacement on the node without an operator.
 		replaced := leader
 		if leader.Spec.NodeName == standby.Spec.NodeName {
 			replaced = standby

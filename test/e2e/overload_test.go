@@ -33,7 +33,7 @@ spec:
 `
 
 const (
-	// Two instances of stock send four catalogs each at once, and a catalog takes at least 3.2 s.
+	// Each of the two instances of stock sends four catalogs concurrently, and a catalog takes at least 3.2 s.
 	catalogPlaces   = 2 * 4
 	catalogDuration = 3200 * time.Millisecond
 	// catalogTimeout leaves room for the longest wait that the manual allows. That is queue.timeout before and after a move,

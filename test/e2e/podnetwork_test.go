@@ -21,7 +21,7 @@ import (
 // kubeletPeriod is how often a kubelet corrects the condition Ready of its pods.
 const kubeletPeriod = 10 * time.Second
 
-// nftOf begins a command for the firewall of a node. The first node shares the network of the control plane.
+// nftOf returns the prefix of an nft command for a node. The first node shares the network of the control plane.
 func nftOf(node string) string {
 	if node == first {
 		return "nft "
@@ -29,7 +29,7 @@ func nftOf(node string) string {
 	return "nsenter --net=/run/netns/" + node + " -- nft "
 }
 
-// cutPodNetwork leaves the pods of a node only each other, their kubelet and the API server, until repair is called.
+// cutPodNetwork isolates a node's pods until repair is called. They can still reach each other, their kubelet and the API server.
 func (s *site) cutPodNetwork(t *testing.T, ctx context.Context, node string) (repair func()) {
 	t.Helper()
 	repair = sync.OnceFunc(func() { s.inSandbox(t, context.WithoutCancel(ctx), nftOf(node)+"delete table inet pod_network") })
@@ -45,12 +45,12 @@ func (s *site) cutPodNetwork(t *testing.T, ctx context.Context, node string) (re
 	return repair
 }
 
-// serviceLog follows which routers the Service of a WampCluster has while one node is cut off.
+// serviceLog records which routers are endpoints of a WampCluster's Service while one node is cut off.
 type serviceLog struct {
 	stop func()
 
 	mu sync.Mutex
-	// lacking reports that a router of a healthy node is out of the Service. lacked is when that last ended.
+	// lacking is true while a router on a healthy node is missing from the Service. lacked is when lacking last became false.
 	lacking bool
 	lacked  time.Time
 	// returned is when a router first came back into the Service, on any node.
@@ -98,8 +98,8 @@ func (l *serviceLog) end() time.Time {
 	return l.lacked
 }
 
-// podNetworkFails cuts off an operator together with two of three routers. It sees a majority, and the other node's
-// router as lost. Once a kubelet has undone a mark, that router must stay in the Service.
+// podNetworkFails cuts off an operator together with two of three routers. That operator sees a majority, and considers the other node's
+// router lost. Once a kubelet has marked that router as ready again, the router must stay in the Service.
 func podNetworkFails(t *testing.T, ctx context.Context, s *site) {
 	s.Step("The pod network of a node with an operator and two routers fails")
 	routers := map[string]int{}
@@ -214,8 +214,8 @@ func (s *site) awaitBothSides(t *testing.T, ctx context.Context) {
 	})
 }
 
-// placeOperators moves operators until the leader is on one of three nodes. With both, the other one is there too, and
-// otherwise it is elsewhere.
+// placeOperators moves operator pods until the leader is on the given node. If both is true, the standby operator ends up on that node
+// too. Otherwise it ends up on another node.
 func (s *site) placeOperators(t *testing.T, ctx context.Context, node string, both bool) {
 	t.Helper()
 	kubectl := func(args ...string) {

@@ -18,7 +18,7 @@ metadata: {name: policy}
 spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.policy, invoke: first, enforcement: Override}
 `
 
-// policyChanges changes the policy of a procedure whose callees asked for another one, without them.
+// policyChanges changes the invocation policy of a procedure whose callees have asked for another one. The callees stay connected.
 func policyChanges(t *testing.T, ctx context.Context, s *site) {
 	s.Step("Another policy for callees that did not ask for it: enforcement Override")
 	must(t, s.Cluster.Apply(ctx, s.namespace, policyManifest))
@@ -30,7 +30,7 @@ func policyChanges(t *testing.T, ctx context.Context, s *site) {
 			Procedures: []app.Procedure{{URI: "com.example.policy", Invoke: "single"}}})
 	}
 	s.stay(t, ctx, routers, all, "which ask for `single` under invoke: first, enforcement: Override")
-	// Who answers six calls from each router, one router after the other.
+	// answers makes six calls at each router in turn, and returns the names of the callees that answered.
 	answers := func() (text string) {
 		t.Helper()
 		for _, router := range routers.Names {

@@ -8,12 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
-// outOfService is how people tell Kubernetes that a node will not come back with its pods, so that those of
-// a StatefulSet are created elsewhere.
+// outOfService is the taint that tells Kubernetes that a node's pods are gone, so that a StatefulSet recreates them elsewhere.
 const outOfService = "node.kubernetes.io/out-of-service"
 
-// nodeKilled takes the power from a node: all of its processes end and nothing comes from it any more. Its
-// router is replaced on the other node, and then the node boots again.
+// nodeKilled simulates a node's power failure: all its processes end, and it sends no more packets. Its router is replaced on the other
+// node, and then the node boots again.
 func nodeKilled(t *testing.T, ctx context.Context, s *site) {
 	s.Step("A node loses its power, under load")
 	s.leaderOn(t, ctx, first)

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// principals lets people in by what is in a Secret, changes it, and takes it away.
+// principals checks log-ins with credentials from a Secret, and then changes and revokes the credentials.
 func principals(t *testing.T, ctx context.Context, d *bench) {
 	d.Step("A realm for people who prove who they are")
 	kubectl := func(args ...string) string {

@@ -22,7 +22,7 @@ const ownedKinds = "secrets,configmaps,serviceaccounts,services,statefulsets,pod
 // copyNamespace is where the namespace of the examples is restored under another name.
 const copyNamespace = "wamp-example-copy"
 
-// namespaceBackup has lists of objects, in the order in which Velero restores them.
+// namespaceBackup holds lists of objects, in the order in which Velero restores them.
 type namespaceBackup struct{ mounted, pods, workloads, resources string }
 
 // restore creates the objects of the examples again as Velero does: in another namespace, and then in their own after its

@@ -24,7 +24,7 @@ spec: {clusterRef: {name: demo}, realm: realm1, uri: com.example.foreign, invoke
 // nextImage is the tag of the image that routers are updated to: the same program under another name.
 const nextImage = "next"
 
-// rollout gives the routers another image, with calls of our own load and of other people's clients.
+// rollout updates the routers to another image while the test's own load and third-party clients make calls.
 func rollout(t *testing.T, ctx context.Context, s *site) {
 	s.Step("Another router image, under load")
 	image, archive, err := s.Images.BuildRouter(ctx, s.Cluster, nextImage)

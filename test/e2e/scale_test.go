@@ -28,8 +28,8 @@ func scale(t *testing.T, ctx context.Context, s *site) {
 	s.calleesBack(t, ctx)
 }
 
-// autoscaled lets a HorizontalPodAutoscaler bring the routers within its bounds: it does so by the scale
-// subresource alone, whether or not anybody measures pods.
+// autoscaled has a HorizontalPodAutoscaler scale the routers into its bounds. That needs only the scale subresource, and works without
+// pod metrics.
 func (s *site) autoscaled(t *testing.T, ctx context.Context) {
 	t.Helper()
 	var c v1alpha1.WampCluster
@@ -55,7 +55,7 @@ func (s *site) autoscaled(t *testing.T, ctx context.Context) {
 		for _, condition := range hpa.Status.Conditions {
 			reasons[condition.Type] = condition.Reason
 		}
-		// Nobody measures pods here; without a selector it would not have come to ask.
+		// This cluster has no pod metrics. The failure to get them proves that the autoscaler has found the selector.
 		ok := hpa.Status.CurrentReplicas == 4 && reasons[autoscalingv2.ScalingActive] == "FailedGetResourceMetric"
 		return ok, fmt.Sprintf("%d replicas, %v", hpa.Status.CurrentReplicas, reasons)
 	})

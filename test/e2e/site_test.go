@@ -24,7 +24,7 @@ type site struct {
 	namespace, cluster string
 }
 
-// main is the WampCluster of the demonstration.
+// main returns the WampCluster of the demonstration.
 func (b *bench) main() *site { return &site{bench: b, namespace: demo.Namespace, cluster: "demo"} }
 
 func (s *site) kubectl(t *testing.T, ctx context.Context, args ...string) string {
@@ -46,7 +46,7 @@ func (s *site) get(t *testing.T, ctx context.Context, object string, into any) {
 	must(t, json.Unmarshal([]byte(s.kubectl(t, ctx, "get", object, "-o", "json")), into))
 }
 
-// stay lets callees register, and keeps them until the test ends; they connect again when they have to.
+// stay registers callees and keeps them running until the test ends. They reconnect when necessary.
 func (s *site) stay(t *testing.T, ctx context.Context, routers app.Routers, callees []app.Callee, which string) {
 	t.Helper()
 	ctx, leave := context.WithCancel(ctx)
@@ -66,7 +66,7 @@ func (s *site) stay(t *testing.T, ctx context.Context, routers app.Routers, call
 	}
 }
 
-// pods are the router pods that are not about to go, by name.
+// pods returns the router pods that are not being deleted, sorted by name.
 func (s *site) pods(t *testing.T, ctx context.Context) []corev1.Pod {
 	t.Helper()
 	var list corev1.PodList
@@ -85,8 +85,8 @@ func ready(p *corev1.Pod) bool {
 	return false
 }
 
-// lives tells each router pod by its UID and how often its container was restarted: what is the same
-// twice was not restarted in between.
+// lives returns the UID and restart count of each router pod, by name. Equal values at two times mean that the router has not restarted
+// in between.
 func (s *site) lives(t *testing.T, ctx context.Context) map[string]string {
 	t.Helper()
 	lives := map[string]string{}
@@ -100,7 +100,7 @@ func (s *site) lives(t *testing.T, ctx context.Context) map[string]string {
 	return lives
 }
 
-// restarted counts the pods that are not those of before.
+// restarted counts the routers that were restarted or replaced between two results of lives. It ignores those named in but.
 func restarted(before, after map[string]string, but ...string) float64 {
 	n := 0
 	for name, life := range before {
@@ -111,7 +111,7 @@ func restarted(before, after map[string]string, but ...string) float64 {
 	return float64(n)
 }
 
-// addressed are the routers with these names, all when there is none, at the addresses of their pods.
+// addressed returns the named routers with the addresses of their pods. Without names, it returns all routers.
 func (s *site) addressed(t *testing.T, ctx context.Context, realm string, names ...string) app.Routers {
 	t.Helper()
 	routers, addresses := app.Routers{Names: names, Realm: realm}, map[string]string{}
@@ -125,24 +125,24 @@ func (s *site) addressed(t *testing.T, ctx context.Context, realm string, names 
 	return routers
 }
 
-// service is the address of the Service for clients.
+// service returns the address of the client Service.
 func (s *site) service(t *testing.T, ctx context.Context) string {
 	t.Helper()
 	return clientPort(s.kubectl(t, ctx, "get", "service", s.cluster, "-o", "jsonpath={.spec.clusterIP}"))
 }
 
-// clientPort is where clients connect to an address, of either family.
+// clientPort joins an IPv4 or IPv6 address with the routers' client port.
 func clientPort(address string) string { return net.JoinHostPort(address, "8080") }
 
-// through are routers that are reached through the Service: each connection is to any of them. The
-// names are for several attempts in a row.
+// through returns routers that all have the address of the Service, so each connection may reach any router. Pass several names to get
+// several connection attempts in a row.
 func (s *site) through(t *testing.T, ctx context.Context, realm string, names ...string) app.Routers {
 	t.Helper()
 	url := "ws://" + s.service(t, ctx) + "/ws"
 	return app.Routers{Names: names, Realm: realm, URL: func(string) string { return url }}
 }
 
-// states asks every router what it holds.
+// states fetches the state of every router.
 func (s *site) states(ctx context.Context) ([]v1alpha1.RouterState, error) {
 	token, err := s.Cluster.Kubectl(ctx, "get", "secret", "-n", s.namespace, s.cluster+"-admin", "-o", "go-template={{.data.token | base64decode}}")
 	if err != nil {
@@ -157,7 +157,7 @@ func (s *site) states(ctx context.Context) ([]v1alpha1.RouterState, error) {
 	return app.States(ctx, app.Routers{Names: strings.Fields(addresses), URL: func(address string) string { return "ws://" + net.JoinHostPort(address, "0") }}, "9090", token)
 }
 
-// disagree is what keeps routers from being one dealer; empty when they are.
+// disagree describes why the routers do not form one dealer, or returns "" if they do.
 func disagree(states []v1alpha1.RouterState, replicas int) string {
 	if len(states) != replicas {
 		return fmt.Sprintf("%d routers answer", len(states))
@@ -171,8 +171,8 @@ func disagree(states []v1alpha1.RouterState, replicas int) string {
 	return ""
 }
 
-// whole waits until there are this many routers, all ready, each sees all, and their lists are equal;
-// and until the WampCluster says so.
+// whole waits until the given number of routers are ready, see each other and have equal registration lists, and until the WampCluster's
+// status reports them as ready.
 func (s *site) whole(t *testing.T, ctx context.Context, replicas int, within time.Duration) {
 	t.Helper()
 	s.eventually(t, ctx, within, fmt.Sprintf("%d routers that agree, and a WampCluster %s that is Ready", replicas, s.cluster), func() (bool, string) {
@@ -183,7 +183,7 @@ func (s *site) whole(t *testing.T, ctx context.Context, replicas int, within tim
 	})
 }
 
-// disagreement is what keeps the routers from being one dealer; empty when they are.
+// disagreement checks the pods and fetches the routers' states. It describes why they do not form one dealer, or returns "" if they do.
 func (s *site) disagreement(t *testing.T, ctx context.Context, replicas int) string {
 	t.Helper()
 	pods := s.pods(t, ctx)
@@ -202,8 +202,7 @@ func (s *site) disagreement(t *testing.T, ctx context.Context, replicas int) str
 	return disagree(states, replicas)
 }
 
-// settled tells whether the status of the WampCluster speaks of its latest generation, and of that
-// many routers that are ready.
+// settled reports whether the WampCluster is Ready at its latest generation, with the given number of ready routers.
 func (s *site) settled(t *testing.T, ctx context.Context, replicas int) (bool, string) {
 	t.Helper()
 	var c v1alpha1.WampCluster

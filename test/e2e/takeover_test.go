@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// takeover has callers at some routers call a procedure of policy first all the time while lose takes the
-// active callee away; the first answer of the standby ends the time that is measured.
+// takeover keeps calling a procedure with the policy first while lose removes the active callee. It measures the time until the
+// standby's first answer.
 func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure string, callers app.Routers, lose func() time.Time) *demo.Takeover {
 	t.Helper()
 	newcomers, stop := make(chan string, 16), make(chan struct{})
@@ -66,7 +66,7 @@ func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure str
 	return &taken
 }
 
-// active is the router of the callee of com.example.primary that gets the calls, and the others.
+// active returns the router of the active callee of com.example.primary, and the other routers.
 func (s *site) active(t *testing.T, ctx context.Context) (active string, others []string) {
 	t.Helper()
 	var p v1alpha1.WampProcedure
@@ -80,7 +80,7 @@ func (s *site) active(t *testing.T, ctx context.Context) (active string, others 
 	return active, others
 }
 
-// statusRight tells whether the status of com.example.primary is what the routers hold, and complete.
+// statusRight reports whether the status of com.example.primary lists all three callees and matches the routers' state.
 func (s *site) statusRight(t *testing.T, ctx context.Context) (bool, string) {
 	t.Helper()
 	if seen := s.disagreement(t, ctx, 3); seen != "" {

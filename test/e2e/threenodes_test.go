@@ -15,7 +15,7 @@ import (
 
 var threeNodes = []string{first, further, "node3"}
 
-// onThreeNodes are the steps that need a node for each router. They come late, because they replace the Kubernetes.
+// onThreeNodes runs the steps that need one node for each router. They run late, because they replace the Kubernetes cluster.
 func onThreeNodes(t *testing.T, b *bench) {
 	started := false
 	start := func(t *testing.T, ctx context.Context) *site {
@@ -75,7 +75,7 @@ func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
 	if len(routers) != 3 {
 		t.Errorf("routers on each node: %v", routers)
 	}
-	// The first node has the way to this machine, and cannot be killed.
+	// The first node has the route to this machine, so it cannot be killed.
 	doomed := slices.MaxFunc(threeNodes[1:], func(a, b string) int { return routers[a] - routers[b] })
 	s.Command("go run ./hack/kube kill-node " + doomed)
 	died := time.Now()

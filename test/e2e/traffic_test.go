@@ -14,12 +14,12 @@ import (
 const (
 	trafficLanes = 12
 	trafficRate  = 400 // calls a second
-	// trafficLeast is how many calls there have to be for "none failed" to say something.
+	// trafficLeast is the minimum number of calls for a run without failures to be meaningful.
 	trafficLeast = 500
 )
 
-// trafficManifest declares what the traffic uses, as somebody would who wants to lose no call in a
-// rolling update: a hold for the time in which callees connect again.
+// trafficManifest returns the resources that the traffic uses. As a user would to lose no call in a rolling update, it sets a hold that
+// covers the time in which callees reconnect.
 func trafficManifest(cluster string) string {
 	var m strings.Builder
 	fmt.Fprintf(&m, `
@@ -51,15 +51,16 @@ spec: {clusterRef: {name: %s}, realm: %s, uri: %s, invoke: roundrobin, hold: 5s}
 	return m.String()
 }
 
-// traffic is calls through the Service, from callers and to callees that connect again as good clients
-// do. They do not rest while something is done to the cluster.
+// traffic is a continuous load of calls through the Service, which runs while a step changes the cluster. Its callers and callees
+// reconnect as well-behaved clients do.
 type traffic struct {
 	*site
 	world *load.World
 	lanes *load.Lanes
 }
 
-// traffic begins once the callees are registered. wrap, when there, makes more of a connection: TLS.
+// traffic starts the load, and returns once the callees are registered. If wrap is not nil, it wraps each connection, for example in
+// TLS.
 func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
 	t.Helper()
 	address := s.service(t, ctx)
@@ -70,7 +71,7 @@ func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Cont
 	return s.trafficAt(t, ctx, routers, wrap, options...)
 }
 
-// trafficAt is traffic whose callers and callees are at these routers.
+// trafficAt is like traffic, but connects the callers and callees to the given routers.
 func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Router, wrap func(context.Context, net.Conn) (net.Conn, error), options ...func(*load.LanesConfig)) *traffic {
 	t.Helper()
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -101,11 +102,10 @@ func (s *site) trafficAt(t *testing.T, ctx context.Context, routers []load.Route
 	return tr
 }
 
-// busyServices leaves each procedure one callee, which is a busy caller too.
+// busyServices gives each procedure a single callee, which also makes calls continuously.
 func busyServices(c *load.LanesConfig) { c.Callees, c.Services = 1, true }
 
-// end stops the calls, and notes how many failed: those that ended in an ERROR, were lost with a
-// connection, or had no answer.
+// end stops the load and records how many calls failed: those that ended in an ERROR, were lost with a connection, or got no answer.
 func (tr *traffic) end(t *testing.T, ctx context.Context, figure string) {
 	t.Helper()
 	calm(ctx, time.Second)

@@ -74,14 +74,13 @@ func deleteInAnyOrder(t *testing.T, ctx context.Context, d *demo.Demo) {
 	d.Good("namespaces go, also with everything in them")
 }
 
-// uninstall takes the operator away while its routers serve, then deletes what it would have
-// looked after.
+// uninstall removes the operator while its routers are serving, and then deletes the custom resources, namespaces and CRDs.
 func uninstall(t *testing.T, ctx context.Context, d *bench) {
 	d.Step("helm uninstall, then the custom resources, the namespaces, the definitions")
 	_, err := d.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--wait", "--timeout=60s")
 	must(t, err)
 
-	// The routers go on without it.
+	// The routers keep serving without the operator.
 	answers, err := d.Share(ctx, 10)
 	must(t, err)
 	if len(answers) != 3 {
@@ -115,7 +114,7 @@ func uninstall(t *testing.T, ctx context.Context, d *bench) {
 	d.Good("nothing is left in the cluster")
 }
 
-// eventuallyNothing waits for the garbage collector to take what a WampCluster owned.
+// eventuallyNothing waits until the garbage collector has deleted all objects that a WampCluster owned.
 func eventuallyNothing(t *testing.T, ctx context.Context, d *demo.Demo, namespace string) {
 	t.Helper()
 	var left string

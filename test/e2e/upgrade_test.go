@@ -35,14 +35,13 @@ type upgraded struct {
 	*site
 	// previousOperator and previousRouter are the images of the previous version.
 	previousOperator, previousRouter string
-	// resources is what stored returned before the first upgrade.
+	// resources is the result of stored before the first upgrade.
 	resources string
-	// fromValues is what ofValues returned before the first upgrade.
+	// fromValues is the result of ofValues before the first upgrade.
 	fromValues string
 }
 
-// upgrades are the steps from the previous version to this one and back. Both charts use their own image tags, as
-// they do for a user.
+// upgrades runs the steps from the previous version to this one and back. Both charts use their own image tags, as they do for a user.
 func upgrades(t *testing.T, b *bench) {
 	u := &upgraded{site: &site{bench: b, namespace: "wamp-upgrade", cluster: "demo"}}
 	b.localAt(t, testrun.Gate, "Upgrade from the previous version", func(t *testing.T, ctx context.Context) {
@@ -97,7 +96,7 @@ func (u *upgraded) upgradeOperator(t *testing.T, ctx context.Context) {
 	calls.end(t, ctx, upgradeFailed)
 }
 
-// keepsRouters waits until an operator with an image leads, and takes all routers as up to date.
+// keepsRouters waits until an operator with the given image is the leader and considers all routers up to date.
 func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string) {
 	t.Helper()
 	u.operatorIs(t, ctx, image)
@@ -257,7 +256,7 @@ func (s *site) helm(t *testing.T, ctx context.Context, chart string, values ...s
 	must(t, err)
 }
 
-// operatorIs waits until the operator that is ready has an image, and none with another is left.
+// operatorIs waits until all operator pods have the given image.
 func (s *site) operatorIs(t *testing.T, ctx context.Context, image string) {
 	t.Helper()
 	s.eventually(t, ctx, time.Minute, "only operators with the image "+image, func() (bool, string) {
@@ -268,7 +267,7 @@ func (s *site) operatorIs(t *testing.T, ctx context.Context, image string) {
 	})
 }
 
-// chartImage is the image that the chart takes when it is given no values.
+// chartImage returns the chart's default image for the named program.
 func chartImage(t *testing.T, b *bench, name string) string {
 	t.Helper()
 	chart, err := os.ReadFile(filepath.Join(b.Cluster.Repo, "charts/wamp-operator/Chart.yaml"))

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// watch is told of each change of some objects as it happens. Stop it with the function that it returns.
+// watch runs kubectl get --watch with args, and calls changed for each event until the returned function is called.
 func watch[T any](t *testing.T, ctx context.Context, s *site, changed func(event string, object *T), args ...string) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)
@@ -47,7 +47,7 @@ func watch[T any](t *testing.T, ctx context.Context, s *site, changed func(event
 	}
 }
 
-// unready follows the pods of the routers; worst gives the most that were not ready at the same time.
+// unready watches the router pods. worst returns the highest number of pods that were not ready at the same time.
 func (s *site) unready(t *testing.T, ctx context.Context, replicas int) (worst func() int) {
 	t.Helper()
 	type seen struct{ most, known int }

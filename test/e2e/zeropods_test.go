@@ -14,7 +14,7 @@ import (
 // printedPool is what docs/autoscaling.md prints for a pool that scales to zero.
 type printedPool struct {
 	service, scaledObject string
-	// call has the arguments of kubectl wamp.
+	// call holds the arguments of the page's kubectl wamp command.
 	call []string
 }
 

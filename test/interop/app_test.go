@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// The application of the demonstration shows the same without Kubernetes: one rotation from all
-// replicas, and a standby that takes over under load, with every call answered.
+// The demonstration's application also works without Kubernetes: calls from all replicas share one rotation, a standby takes over under
+// load, and every call is answered.
 func TestApplicationOfTheDemonstration(t *testing.T) {
 	routers := app.Routers{
 		Names: dev.replicas,

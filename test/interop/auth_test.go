@@ -80,7 +80,7 @@ func authScenarios() []scenario {
 	return all
 }
 
-// authenticator registers the procedure that is asked about users whom the realm does not name.
+// authenticator tests a dynamic authenticator, which the router calls for users that the realm does not list.
 func authenticator(r *run) {
 	authenticating.Lock() // there is one such procedure, and every run wants its own
 	defer authenticating.Unlock()
@@ -112,7 +112,7 @@ func (r *run) refuses(refusal *report, uri string) {
 	}
 }
 
-// Every library logs in with every method it knows, with every transport and serialization.
+// Each library logs in with each method that it supports, over each of its transports and serializations.
 func TestClientsLogIn(t *testing.T) {
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {

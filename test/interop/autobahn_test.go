@@ -55,8 +55,8 @@ func answersOf(t *testing.T, seen map[string]json.RawMessage, name string) []str
 	return l
 }
 
-// The five registrations of the text on shared registrations work as written there, with callees
-// and callers at different replicas.
+// The five example registrations of the text on shared registrations behave as that text says, with callees and callers at different
+// replicas.
 func TestAutobahnSharedRegistrations(t *testing.T) {
 	seen := node(t, "sharedregs.js", webSockets()...)
 
@@ -78,7 +78,7 @@ func TestAutobahnSharedRegistrations(t *testing.T) {
 		for _, callee := range answersOf(t, seen, "procedure2") {
 			count[callee]++
 		}
-		// 90 calls leave one of three callees out once in 10^15 runs.
+		// The chance that 90 random calls miss one of three callees is about 1 in 10^15.
 		if got := slices.Sorted(maps.Keys(count)); !slices.Equal(got, []string{"callee0", "callee1", "callee2"}) {
 			t.Errorf("90 random calls went to %v", count)
 		}

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// certificates are files: an authority, the routers' certificate from it, and one of a client.
+// certificates holds the paths of the test CA, the routers' certificate and a client certificate.
 var certificates struct {
 	ca, server, serverKey, client, clientKey string
 	clientFingerprint                        string

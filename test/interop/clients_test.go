@@ -13,23 +13,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// library is somebody else's WAMP client, with what it can.
+// library describes a third-party WAMP client and its capabilities.
 type library struct {
 	name   string
 	start  func() (*driver, error)
 	speaks []string // transport/serializer
-	// cannot gives the scenarios that the library cannot do, each with the reason; "… with json"
-	// when it can with another serialization. A test fails when a scenario is named that there
-	// is none of.
+	// cannot maps each scenario that the library does not support to the reason. A key such as "… with json" applies to only one
+	// serialization. TestExcusesNameScenarios checks that each key names a scenario.
 	cannot map[string]string
-	// noStreams: its callees do not announce progressive_call_results, so they are not asked for any.
+	// noStreams is true if the library's callees do not announce progressive_call_results, so the router asks them for none.
 	noStreams bool
-	// tellsReason: it tells why the router closed a session; tellsRevocation: it tells that a
-	// registration was taken away.
+	// tellsReason is true if the library reports why the router closed a session. tellsRevocation is true if it reports a revoked
+	// registration.
 	tellsReason, tellsRevocation bool
-	// hidesAbort: it tells the message of an ABORT after CHALLENGE, and not its URI.
+	// hidesAbort is true if the library reports only the message of an ABORT after CHALLENGE, and not its URI.
 	hidesAbort bool
-	// clearRawSocket: its RawSocket knows no TLS.
+	// clearRawSocket is true if the library does not support RawSocket over TLS.
 	clearRawSocket bool
 
 	once   sync.Once
@@ -68,7 +67,7 @@ var python = sync.OnceValues(func() (string, error) {
 	return "", fmt.Errorf("Autobahn|Python is not installed: run `make test-interop`, which installs it with apt-get (packages python3-autobahn, python3-argon2 and python3-cbor2)")
 })
 
-// use gives the running driver.
+// use returns the library's driver, and starts it on first use.
 func (l *library) use(t *testing.T) *driver {
 	t.Helper()
 	l.once.Do(func() { l.driver, l.err = l.start() })
@@ -78,26 +77,25 @@ func (l *library) use(t *testing.T) *driver {
 	return l.driver
 }
 
-// scenario is something that clients do with a router.
+// scenario is a named interaction of clients with the routers, which runs with each library.
 type scenario struct {
 	name string
 	run  func(r *run)
 }
 
-// run is one scenario with one library and one way to connect, at two places that are the same
-// replica or two.
+// run is one execution of a scenario, with one library, transport and serializer. Its clients use one replica or two.
 type run struct {
 	*testing.T
 	library *library
 	d       *driver
 	at      places
-	// transport and serializer are what the library connects with.
+	// transport and serializer are the library's connection settings.
 	transport, serializer string
-	// prefix is the beginning of URIs that no other run uses.
+	// prefix is a URI prefix that is unique to this run.
 	prefix string
 }
 
-// places are the routers that callers and publishers, and callees and subscribers, are connected to.
+// places selects the replicas of a run: near for callers and publishers, and far for callees and subscribers.
 type places struct {
 	name      string
 	cluster   *cluster
@@ -120,10 +118,10 @@ func (p places) url(transport string, replica int) string {
 	return scheme + "://" + p.cluster.replicas[replica] + "/"
 }
 
-// uri gives a URI of this run.
+// uri returns name with this run's prefix.
 func (r *run) uri(name string) string { return r.prefix + "." + name }
 
-// how is how this run connects to a replica and joins the open realm.
+// how returns this run's settings for joining the open realm at a replica.
 func (r *run) how(replica int) join {
 	how := join{URL: r.at.url(r.transport, replica), Serializer: r.serializer, Realm: "realm1"}
 	if r.at.cluster == &secure {
@@ -145,7 +143,8 @@ func (r *run) join(how join) *session {
 func (r *run) near() *session { r.Helper(); return r.join(r.how(r.at.near)) }
 func (r *run) far() *session  { r.Helper(); return r.join(r.how(r.at.far)) }
 
-// farNexus opens a session of nexus's client, for what the library at hand can do in one role only.
+// farNexus opens a session with nexus's client at the far replica. It serves features that the library under test supports in only one
+// role.
 func (r *run) farNexus() *session {
 	r.Helper()
 	s, refusal := tryJoin(r.T, nexusLibrary.use(r.T), r.how(r.at.far))
@@ -155,11 +154,10 @@ func (r *run) farNexus() *session {
 	return s
 }
 
-// scenarios are all of them.
+// scenarios returns the RPC, PubSub and meta API scenarios.
 func scenarios() []scenario { return slices.Concat(rpcScenarios, pubsubScenarios, metaScenarios) }
 
-// Every library goes through every scenario, with every transport and serialization it knows, on
-// one replica and across two.
+// Each library passes each scenario with each of its transports and serializations, on one replica and across two.
 func TestClients(t *testing.T) {
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
@@ -170,8 +168,8 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// runOnLayouts runs scenarios with each transport and serialization of a library. Below LEVEL=long, these take turns on
-// the layouts.
+// runOnLayouts runs scenarios with each transport and serialization of a library. Below LEVEL=long, each combination runs on only one
+// layout.
 func runOnLayouts(t *testing.T, l *library, d *driver, all []scenario) {
 	for i, at := range layouts {
 		for j, speech := range l.speaks {
@@ -209,7 +207,7 @@ func runAll(t *testing.T, l *library, d *driver, at places, speech string, all [
 	}
 }
 
-// What a library is excused from has to exist: a scenario that is renamed would be left out silently.
+// Each entry in a library's cannot map names an existing scenario, so that renaming a scenario leaves no stale entry.
 func TestExcusesNameScenarios(t *testing.T) {
 	names := map[string]bool{}
 	for _, s := range slices.Concat(scenarios(), authScenarios(), tlsScenarios()) {

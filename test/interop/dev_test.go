@@ -20,8 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// cluster is a `wamp-router dev` that all tests of the package share; each test has procedures and
-// topics of its own or leaves none behind.
+// cluster is a `wamp-router dev` that all tests of the package share. Each test uses its own procedures and topics, or cleans up.
 type cluster struct {
 	replicas []string // host:port
 }
@@ -133,7 +132,7 @@ func (c *cluster) readAddresses(out io.Reader, replicas int) error {
 // freePort reserves a port and the 21 above it, since three replicas listen on ports that are ten apart and one apart.
 func freePort() (int, error) { return testport.Reserve(22) }
 
-// webSocket and rawSocket give the URL of replica i.
+// webSocket and rawSocket return the URL of replica i.
 func webSocket(i int) string { return "ws://" + dev.replicas[i] + "/ws" }
 func rawSocket(i int) string { return "tcp://" + dev.replicas[i] + "/" }
 
@@ -145,7 +144,7 @@ func webSockets() []string {
 	return urls
 }
 
-// only fails a test that lists something unexpected.
+// only fails the test if got contains a value that is not in want.
 func only(t *testing.T, what string, got []string, want ...string) {
 	t.Helper()
 	for _, g := range got {

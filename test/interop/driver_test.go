@@ -12,25 +12,24 @@ import (
 	"time"
 )
 
-// patience is how long a test waits for anything to happen; only what is broken takes as long.
+// patience bounds each wait. It only ends a test that would otherwise hang.
 const patience = 4 * time.Minute
 
-// command is what a test tells a driver: a small program around one client library, which does
-// with the library what it is told and reports what comes of it. Both are lines of JSON. The
-// scenarios are written once, in Go; a driver knows its library and nothing of what is tested.
+// command is an instruction to a driver. A driver is a small program that executes commands with one client library and reports the
+// outcomes. Commands and reports are lines of JSON. The scenarios are written once, in Go, so a driver contains no test logic.
 type command struct {
-	// ID is that of the command. What a command makes (a session, a registration, a
-	// subscription, a call) is named by it from then on.
+	// ID identifies the command. Later commands use it to refer to the session, registration, subscription or call that this command
+	// creates.
 	ID int    `json:"id"`
 	Op string `json:"op"` // join, leave, call, cancel, register, unregister, answer, subscribe, unsubscribe, publish
-	// Of is the ID that the command is about: the session; for cancel, unregister, unsubscribe
-	// and answer the call, registration, subscription, registration.
+	// Of is the ID of the command's target: the call for cancel, the registration for unregister and answer, the subscription for
+	// unsubscribe, and the session for all other commands.
 	Of      int            `json:"of,omitempty"`
 	URI     string         `json:"uri,omitempty"`
 	Args    []any          `json:"args"`
 	Kwargs  map[string]any `json:"kwargs"`
 	Options map[string]any `json:"options"`
-	// Number, Progress and Error belong to answer: which invocation, and what it is answered.
+	// Number, Progress and Error are used by answer. They select the invocation and the kind of reply.
 	Number   int    `json:"number,omitempty"`
 	Progress bool   `json:"progress,omitempty"`
 	Error    string `json:"error,omitempty"`
@@ -42,7 +41,7 @@ type join struct {
 	URL        string `json:"url"`
 	Serializer string `json:"serializer"`
 	Realm      string `json:"realm"`
-	// Method is the authentication method to use; none: the HELLO names no method.
+	// Method is the authentication method. If it is empty, the HELLO names no method.
 	Method string `json:"method,omitempty"`
 	AuthID string `json:"authid,omitempty"`
 	// Secret is a ticket, a password, or a private key (32 octets in hexadecimal digits).
@@ -55,25 +54,23 @@ type join struct {
 	ChannelBinding string `json:"channelBinding,omitempty"`
 }
 
-// report is what a driver tells.
+// report is a message from a driver to the test.
 type report struct {
 	ID int `json:"id"` // of the command that it belongs to
-	// Kind is done or failed, the end of the command; progress (of a call), event (of a
-	// subscription), invocation and interrupt (of a registration), closed (a session, by the
-	// router) or revoked (a registration, by the router).
+	// Kind is "done" or "failed" when the command ends. The other kinds are "progress" for a call, "event" for a subscription,
+	// "invocation" and "interrupt" for a registration, and "closed" or "revoked" when the router ends a session or a registration.
 	Kind    string         `json:"kind"`
 	Args    []any          `json:"args"`
 	Kwargs  map[string]any `json:"kwargs"`
 	Details map[string]any `json:"details"`
-	// Number tells invocations apart.
+	// Number identifies an invocation.
 	Number int `json:"number"`
-	// URI is that of the ERROR or ABORT of a failed command, and empty when the library
-	// failed otherwise; Message says what it said.
+	// URI is the URI of the ERROR or ABORT that failed the command, or empty for any other failure. Message is the library's error text.
 	URI     string `json:"uri"`
 	Message string `json:"message"`
 }
 
-// driver is a driver that runs.
+// driver is the test's connection to a running driver.
 type driver struct {
 	name    string
 	writing sync.Mutex
@@ -85,7 +82,7 @@ type driver struct {
 	gone error // why it ended
 }
 
-// startProcess starts a driver that is a program.
+// startProcess starts a driver as a child process.
 func startProcess(name, dir string, environment []string, program string, args ...string) (*driver, error) {
 	cmd := exec.Command(program, args...)
 	cmd.Dir = dir
@@ -109,7 +106,7 @@ func startProcess(name, dir string, environment []string, program string, args .
 	return newDriver(name, in, out), nil
 }
 
-// atExit ends what was started for all tests.
+// atExit holds the functions that stop the shared processes after all tests.
 var atExit []func()
 
 func newDriver(name string, in io.Writer, out io.Reader) *driver {
@@ -164,7 +161,7 @@ func (c command) backlog() int {
 	return 16
 }
 
-// do gives a command; what it reports comes on the channel.
+// do sends a command to the driver, and returns the command's ID and the channel for its reports.
 func (d *driver) do(c command) (id int, reports chan *report) {
 	d.writing.Lock()
 	defer d.writing.Unlock()

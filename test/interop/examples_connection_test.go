@@ -30,7 +30,7 @@ func startDev(t *testing.T, flags ...string) string {
 	return routers.prints("/ws")
 }
 
-// Service and caller pass over an address that hangs, and leave a router that dies without a word.
+// The examples' service and caller skip an address that hangs, and leave a router that dies without closing its connections.
 func TestExamplesLeaveADeadRouter(t *testing.T) {
 	t.Parallel()
 	for _, language := range exampleLanguages {
@@ -62,7 +62,8 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 	}
 }
 
-// A call takes 4 s to reach the service, and its event and result take 8 s back. Pings wait behind them.
+// The examples keep a slow connection although pings queue behind their data. A call takes 4 s to reach the service, and its event and
+// result take 8 s to return.
 func TestExamplesStayOnASlowLine(t *testing.T) {
 	t.Parallel()
 	for _, language := range exampleLanguages {

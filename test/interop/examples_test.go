@@ -122,7 +122,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// readyTexts returns what the programs of a language print when they have registered or subscribed.
+// readyTexts returns the text that each of a language's programs prints once it has registered or subscribed.
 func readyTexts(language string) map[string]string {
 	if language == "go" {
 		return map[string]string{"service": "is standby", "subscriber": "subscribed"}

@@ -25,7 +25,7 @@ spec:
     permissions: [{uri: com.example.greeting, allow: [publish, subscribe]}, {uri: wamp., match: prefix, allow: [call]}]
 `
 
-// The recipes of docs/events.md get the events of a time without a session, or report a gap.
+// The recipes of docs/events.md receive the events that were published while they had no session, or report a gap.
 func TestFollowerExamples(t *testing.T) {
 	t.Parallel()
 	check := func(err error) {

@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// The guides on log-ins and permissions admit and refuse the clients that they say.
+// The guides on log-ins and permissions admit and refuse clients as their pages show.
 func TestAccessGuides(t *testing.T) {
 	t.Parallel()
 	for _, guide := range []struct {
@@ -40,7 +40,7 @@ func TestAccessGuides(t *testing.T) {
 	}
 }
 
-// The test stands in for the identity provider, and for the operator, which fetches the provider's keys.
+// The guide on identity providers works as printed. The test acts as the provider, and as the operator that fetches the provider's keys.
 func TestAccessGuideWithTokens(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
@@ -80,7 +80,7 @@ func accessToken(t *testing.T, key jose.JSONWebKey, subject, role string) string
 	return token
 }
 
-// accessStartRouters starts the page's routers, and puts the first in the place of the default address.
+// accessStartRouters starts the page's routers, and sets WAMP_ADDRESS to the first one.
 func accessStartRouters(w *walkthrough) {
 	w.t.Helper()
 	w.startRouters()

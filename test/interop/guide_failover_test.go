@@ -70,8 +70,8 @@ func (g failoverGuide) signal(instance *exampleProcess, signal syscall.Signal) {
 	}
 }
 
-// makePausable returns a function that stops a Python program at its next time.sleep, which stands for its work.
-// A SIGSTOP from outside could instead arrive between two steps, or while the program has locked its database.
+// makePausable returns a function that stops a Python program at its next time.sleep, which simulates its work. A SIGSTOP from outside
+// could instead arrive between two steps, or while the program has locked its database.
 func (g failoverGuide) makePausable(file string) (pause func()) {
 	g.t.Helper()
 	g.write("pausable.py", `import os, signal, time

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A stopping worker finishes its call while another takes the new ones. That call is shorter here, so the signal comes
-// before the second worker's start.
+// A stopping worker finishes its call while another worker takes the new ones. The test shortens that call, so it sends the signal
+// before it starts the second worker.
 func TestShutdownGuide(t *testing.T) {
 	t.Parallel()
 	inServiceLanguages(t, "videos", stopDuringACall)

@@ -10,7 +10,7 @@ func TestTestingGuide(t *testing.T) {
 	w := newWalkthrough(t)
 	w.copyExample("examples/guides/testing")
 	w.open("docs/testing.md")
-	// Both runners can succeed without finding a test.
+	// Check the output, because both test runners can succeed without finding a test.
 	if out := w.run(".venv/bin/python -m unittest"); !strings.Contains(out, "Ran 1 test") {
 		t.Errorf("unittest printed:\n%s", out)
 	}

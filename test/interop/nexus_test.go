@@ -16,7 +16,7 @@ import (
 	"github.com/gammazero/nexus/v3/wamp"
 )
 
-// speech is a way to connect.
+// speech is a combination of a transport and a serialization.
 type speech struct {
 	name          string
 	url           func(replica int) string
@@ -32,7 +32,7 @@ var speeches = []speech{
 	{"RawSocket/CBOR", rawSocket, serialize.CBOR},
 }
 
-// join opens a session that ends with the test.
+// connect opens a session that ends with the test.
 func connect(t *testing.T, s speech, replica int) *client.Client {
 	t.Helper()
 	c, err := client.ConnectNet(t.Context(), s.url(replica), client.Config{
@@ -51,7 +51,7 @@ func timeout(t *testing.T) context.Context {
 	return ctx
 }
 
-// Every way to connect calls every other, across replicas.
+// Calls work across replicas between each pair of transports and serializations.
 func TestNexusCalls(t *testing.T) {
 	for i, calleeSpeaks := range speeches {
 		callee := connect(t, calleeSpeaks, 2)
@@ -90,7 +90,7 @@ func echo(_ context.Context, i *wamp.Invocation) client.InvokeResult {
 	return client.InvokeResult{Args: i.Arguments, Kwargs: i.ArgumentsKw}
 }
 
-// Every way to connect gets the events of every other, across replicas.
+// Events arrive across replicas between each pair of transports and serializations.
 func TestNexusEvents(t *testing.T) {
 	events := make(chan string, 100)
 	for i, s := range speeches {
@@ -123,8 +123,8 @@ func TestNexusEvents(t *testing.T) {
 	}
 }
 
-// A session that several goroutines call from takes request ids and sends the calls in two
-// steps, so that they come out of order now and then; every call is answered all the same.
+// Every call is answered even if request ids arrive out of order. nexus allocates an id and sends the call in two steps, so that happens
+// when several goroutines share a session.
 func TestNexusCallsFromSeveralGoroutines(t *testing.T) {
 	callee, caller := connect(t, speeches[4], 0), connect(t, speeches[4], 1)
 	if err := callee.Register("com.myapp.nexus.concurrent", echo, nil); err != nil {

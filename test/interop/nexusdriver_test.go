@@ -53,7 +53,7 @@ type nexusSession struct {
 	leaving chan struct{}
 }
 
-// leave ends what the library would wait for: handlers that nobody answers any more.
+// leave releases the handlers that still wait for an answer command, because Close waits for them. Then it closes the session.
 func (s *nexusSession) leave() {
 	s.once.Do(func() { close(s.leaving) })
 	_ = s.Close()
@@ -86,7 +86,8 @@ func (n *nexus) done(c command, details dict, err error) {
 	n.tell(report{ID: c.ID, Kind: "done", Details: details})
 }
 
-// failed tells the URI of an ERROR or ABORT. The library puts it into the text but for calls.
+// failed reports a failed command with the URI of its ERROR or ABORT. Except for calls, the library has the URI only in the error's
+// text.
 func (n *nexus) failed(c command, err error) {
 	r := report{ID: c.ID, Kind: "failed", Message: err.Error()}
 	var answered client.RPCError
@@ -153,8 +154,7 @@ func (n *nexus) serve(commands io.Reader) {
 	}
 }
 
-// integers makes integers of numbers that are: JSON does not tell them apart, and an application in
-// Go does.
+// integers converts whole float64 values to int64, recursively. JSON does not distinguish the two, but a Go application does.
 func integers(v any) any {
 	switch v := v.(type) {
 	case float64:
@@ -265,8 +265,8 @@ func nexusCredentials(config *client.Config, j *join) error {
 	return nil
 }
 
-// call makes the call from a goroutine, but the next command only begins when it was sent: the
-// library takes ids of requests and sends them in two steps.
+// call makes the call in a goroutine, and returns only after it has been sent. The library allocates a request id and sends the request
+// in two steps, so the next command could otherwise overtake the call.
 func (n *nexus) call(c command, session *nexusSession) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var canceled atomic.Bool
@@ -305,8 +305,8 @@ func (n *nexus) call(c command, session *nexusSession) {
 		case err == nil:
 			n.tell(report{ID: c.ID, Kind: "done", Args: result.Arguments, Kwargs: result.ArgumentsKw, Details: result.Details})
 		case canceled.Load() && errors.Is(err, context.Canceled):
-			// The library waits for the ERROR to a CANCEL and keeps it to itself; without one it
-			// returns another error.
+			// The library waits for the ERROR that answers a CANCEL, but does not expose it. It returns a different error if none
+			// arrives.
 			n.tell(report{ID: c.ID, Kind: "failed", URI: "wamp.error.canceled"})
 		default:
 			n.failed(c, err)

@@ -59,8 +59,8 @@ documents: [%s]
 	return routers
 }
 
-// Programs that use the reconnect of their library survive a rollout and a kill of their router. With ids for
-// each session, they also do while another session keeps their procedures and their topic alive.
+// Programs that use their library's automatic reconnect survive a rollout and a kill of their router. With per-session ids, they also
+// survive while another session keeps their procedures and topic alive.
 func TestOwnReconnectOfAutobahn(t *testing.T) {
 	t.Parallel()
 	interpreter, err := python()
@@ -176,7 +176,8 @@ func (p *reconnectProbe) check(when string) {
 	}
 }
 
-// Autobahn|JS itself never ends a call whose connection closes. docs/wamp.md quotes the remedy from this program.
+// A call that is raced against the connection's close ends when the router dies. Autobahn|JS itself never ends such a call, and
+// docs/wamp.md quotes the remedy from this program.
 func TestAutobahnCallThatIsRacedAgainstTheCloseEnds(t *testing.T) {
 	t.Parallel()
 	router := newRestartedCluster(t, fmt.Sprintf(reconnectRealm, ""))[0]

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/crypto/argon2"
 )
 
-// realms are the documents that the routers of these tests serve: realm1 is open to everybody, and
-// com.myapp.users knows alice, bob and carol, who prove it in every way there is.
+// realms is the template of the documents that the routers serve. realm1 is open to all clients. com.myapp.users has the principals
+// alice, bob and carol, who together use every authentication method.
 var realms = template.Must(template.New("realms.yaml").Parse(`
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -93,8 +93,7 @@ func writeRealms(dir string) (string, error) {
 		return "", err
 	}
 	salt := []byte("0123456789abcdef")
-	// Autobahn|Python, like Crossbar.io, takes the hash as the text that stands in the encoded
-	// form of Argon2, and not the bytes that it stands for.
+	// Autobahn|Python, like Crossbar.io, uses the base64 text from Argon2's encoded form as the hash, instead of the raw bytes.
 	salted := []byte(base64.RawStdEncoding.EncodeToString(argon2.IDKey([]byte("password of alice"), salt, 2, 64, 1, 32)))
 	storedKey := sha256.Sum256(sign(salted, "Client Key"))
 	derived, err := pbkdf2.Key(sha256.New, "password of bob", []byte("salt-of-bob"), 1000, 32)

@@ -12,8 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
-// A router that stops takes no application with it: the libraries whose users leave it to them to connect
-// again do so, though the router went as gently as in a rolling update.
+// Libraries with automatic reconnect do reconnect after a router's graceful stop, such as in a rolling update.
 func TestClientsStayWhenTheRouterStops(t *testing.T) {
 	t.Parallel()
 	for _, library := range []string{"autobahn", "wampy"} {
@@ -68,7 +67,7 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 	}
 }
 
-// restarted is a `wamp-router serve` that can be stopped and started again where it was.
+// restarted is a `wamp-router serve` that can be stopped and started again on the same port.
 type restarted struct {
 	port    int
 	file    string

@@ -118,7 +118,7 @@ var rpcScenarios = []scenario{
 		}
 	}},
 	{"progressive invocations", func(r *run) {
-		// Only nexus's client says that it takes them as a callee.
+		// Only nexus's client announces progressive call invocations as a callee.
 		callee, caller := r.farNexus(), r.near()
 		pieces := make(chan *invocation, 5)
 		callee.register(r.uri("sum"), nil, func(i *invocation) { pieces <- i })
@@ -221,8 +221,7 @@ var rpcScenarios = []scenario{
 		same(r.T, "the sum of the answers 0 and 1", sum, 1)
 	}},
 	{"an unavailable callee", func(r *run) {
-		// None of the libraries says that its callees may be passed over (call_reroute), so the
-		// caller gets their ERROR.
+		// No library announces call_reroute for its callees, so the caller gets the callee's ERROR.
 		callee, caller := r.far(), r.near()
 		callee.register(r.uri("shared"), dict{"invoke": "first"}, func(i *invocation) { i.fail("wamp.error.unavailable", nil, nil) })
 		caller.refused("wamp.error.unavailable", r.uri("shared"))
@@ -272,8 +271,8 @@ func happens(r *run, what string, c <-chan struct{}) {
 	}
 }
 
-// cancels cancels a call in a mode: the caller gets ERROR wamp.error.canceled, and the callee is
-// interrupted unless the mode is skip. With kill the ERROR is that of the callee.
+// cancels tests one cancellation mode. The caller gets ERROR wamp.error.canceled, and the callee is interrupted unless the mode is skip.
+// In the mode kill, the ERROR comes from the callee.
 func cancels(r *run, mode string) {
 	callee, caller := r.far(), r.near()
 	began, interrupted, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})

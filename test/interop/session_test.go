@@ -18,8 +18,7 @@ type session struct {
 	d       *driver
 	id      int
 	reports chan *report
-	// details are session (the WAMP id), authid, authrole, authmethod, as far as the library
-	// tells them.
+	// details holds session (the WAMP id), authid, authrole and authmethod, as far as the library reports them.
 	details dict
 }
 
@@ -44,7 +43,7 @@ func (s *session) wampID() float64 {
 	return id
 }
 
-// leave closes the session, unless the router did; it is waited for.
+// leave closes the session if it is still open, and waits for the driver's report.
 func (s *session) leave() {
 	_, reports := s.d.do(command{Op: "leave", Of: s.id})
 	select {
@@ -64,7 +63,7 @@ func (s *session) closed() string {
 	}
 }
 
-// call is a CALL under way.
+// call is a CALL in flight.
 type call struct {
 	s       *session
 	id      int
@@ -77,13 +76,13 @@ func (s *session) begin(uri string, args list, kwargs, options dict) *call {
 	return &call{s: s, id: id, uri: uri, reports: reports}
 }
 
-// next is the next progressive result, or the end of the call.
+// next waits for the next progressive result, or for the end of the call.
 func (c *call) next() report {
 	c.s.t.Helper()
 	return await(c.s.t, "waiting for an answer of "+c.uri, c.reports)
 }
 
-// end skips progressive results.
+// end waits for the final result or error, and skips progressive results.
 func (c *call) end() report {
 	c.s.t.Helper()
 	for {
@@ -107,7 +106,7 @@ func (s *session) call(uri string, args list, kwargs, options dict) report {
 	return r
 }
 
-// ask makes a call without arguments that has to succeed, and returns the first result.
+// ask makes a call with positional arguments that has to succeed, and returns the first result.
 func (s *session) ask(uri string, args ...any) any {
 	s.t.Helper()
 	if r := s.call(uri, args, nil, nil); len(r.Args) > 0 {
@@ -126,7 +125,7 @@ func (s *session) refused(want, uri string, args ...any) report {
 	return r
 }
 
-// invocation is what a callee got.
+// invocation is an INVOCATION that a callee has received.
 type invocation struct {
 	report
 	s *session
@@ -151,7 +150,7 @@ type registration struct {
 	s       *session
 	id      int
 	details dict
-	// revoked gets the reason when the router takes the registration away.
+	// revoked receives the reason when the router revokes the registration.
 	revoked chan string
 	open    map[int]*invocation
 }
@@ -205,10 +204,10 @@ func (g *registration) unregister() {
 	}
 }
 
-// echoes answers with what came.
+// echoes answers an invocation with its own arguments.
 func echoes(i *invocation) { i.answer(i.Args, i.Kwargs) }
 
-// says answers with a name and the details of the invocation.
+// says returns a handler that answers with a name and the details of the invocation.
 func says(name string) func(*invocation) {
 	return func(i *invocation) { i.answer(list{name}, i.Details) }
 }
@@ -250,7 +249,7 @@ func (u *subscription) unsubscribe() {
 	}
 }
 
-// next is the next event.
+// next waits for the next event.
 func (u *subscription) next() report {
 	u.s.t.Helper()
 	return await(u.s.t, "waiting for an event of "+u.topic, u.reports)
@@ -286,7 +285,7 @@ func (s *session) publish(topic string, args list, kwargs, options dict) report 
 	return r
 }
 
-// same fails the test unless two values are the same as JSON has them.
+// same fails the test if got and want print differently. Numbers of different types can therefore be equal.
 func same(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {

@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// secure are two replicas that speak TLS and ask for client certificates. They are `wamp-router
-// serve`, each with a configuration of its own, as in production.
+// secure is a cluster of two replicas that use TLS and ask for client certificates. Each is a `wamp-router serve` with its own
+// configuration, as in production.
 var secure cluster
 
 func (c *cluster) serve(binary, dir, documents string, replicas int) (stop func(), err error) {
@@ -52,10 +52,10 @@ func (c *cluster) serve(binary, dir, documents string, replicas int) (stop func(
 	return stop, nil
 }
 
-// onlyErrors are the flags of a router that logs nothing else.
+// onlyErrors holds the flags that make a router log only errors.
 var onlyErrors = []string{"--log-level", "error"}
 
-// tlsScenarios are those that TLS makes a difference to.
+// tlsScenarios returns the scenarios that TLS can affect.
 func tlsScenarios() []scenario {
 	all := []scenario{{"client certificate", func(r *run) {
 		how := r.how(r.at.near)
@@ -76,7 +76,7 @@ func tlsScenarios() []scenario {
 	return all
 }
 
-// Every library goes on to work when the transport is encrypted, and shows a certificate if it can.
+// Each library works over TLS, and presents a client certificate if it supports one.
 func TestClientsOverTLS(t *testing.T) {
 	t.Parallel()
 	at := places{name: "two replicas", cluster: &secure, near: 0, far: 1}

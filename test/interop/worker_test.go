@@ -24,7 +24,7 @@ type worker struct {
 	ended      chan error
 }
 
-// process runs a callee as a program. It writes its first line when it is registered.
+// process runs a callee as a child process, which must print its first line once it is registered.
 func process(t *testing.T, dir, program string, args ...string) worker {
 	t.Helper()
 	w := worker{registered: make(chan struct{}), ended: make(chan error, 1)}
@@ -50,7 +50,7 @@ func process(t *testing.T, dir, program string, args ...string) worker {
 	return w
 }
 
-// goClient is a callee of the project's own client.
+// goClient starts a callee that uses this project's Go client.
 func goClient(t *testing.T, url, procedure string) worker {
 	t.Helper()
 	w := worker{registered: make(chan struct{}), ended: make(chan error, 1)}
@@ -72,7 +72,7 @@ func goClient(t *testing.T, url, procedure string) worker {
 	return w
 }
 
-// nexusClient is a callee of nexus's client.
+// nexusClient starts a callee that uses nexus's client.
 func nexusClient(t *testing.T, url, procedure string) worker {
 	t.Helper()
 	w := worker{registered: make(chan struct{}), ended: make(chan error, 1)}
@@ -106,8 +106,7 @@ func nexusClient(t *testing.T, url, procedure string) worker {
 	return w
 }
 
-// A callee that is stopped as docs/shutdown.md describes it gets no further call, and answers those that it
-// has.
+// A callee that stops as docs/shutdown.md describes gets no new calls, and answers its open ones.
 func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
 	t.Parallel()
 	r := newRestarted(t)

@@ -21,7 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// programs are the released programs, with the subcommands that their help lists in a way of its own.
+// programs maps each released program to the subcommands that its help does not list in the standard format.
 var programs = map[string][]string{
 	"wamp-operator": {"apply", "check"},
 	"wamp-router":   nil,
@@ -36,7 +36,7 @@ var kubectlFlags = []string{
 	"tls-server-name", "token", "user", "username",
 }
 
-// folder has the programs once they are built.
+// folder is the temporary directory with the built programs.
 var folder string
 
 // build builds the programs once for all tests.

@@ -55,7 +55,7 @@ func goAPI(t *testing.T) (api []string) {
 	return api
 }
 
-// qualified writes names with the path of their package below that of the API.
+// qualified is a types.Qualifier that names a package by its path relative to the API package.
 func qualified(p *types.Package) string {
 	if p.Path() == apiPackage {
 		return "v1alpha1"
@@ -108,7 +108,7 @@ func unnamed(t types.Type) types.Type {
 	return types.NewSignatureType(nil, nil, nil, strip(f.Params()), strip(f.Results()), f.Variadic())
 }
 
-// kind is the underlying type, without the fields of a struct: a struct may get more.
+// kind formats an underlying type. It omits a struct's fields, because a struct may gain fields.
 func kind(t types.Type, write func(types.Type) string) string {
 	if _, is := t.(*types.Struct); is {
 		return "struct"
@@ -116,8 +116,8 @@ func kind(t types.Type, write func(types.Type) string) string {
 	return write(t)
 }
 
-// renamed writes lines with the types that stand behind the aliases of now, so that a type that has got another
-// name and an alias for the released one is unchanged.
+// renamed replaces the type names in api with the targets of the aliases in now. A renamed type that keeps an alias for its released
+// name then compares as unchanged.
 func renamed(api, now []string) []string {
 	names := map[string]string{}
 	for _, line := range now {

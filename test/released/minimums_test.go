@@ -63,7 +63,8 @@ func TestUnannouncedMinimumsAreFound(t *testing.T) {
 	}
 }
 
-// A program that updates the Go client gets these versions too, and may no longer compile or start.
+// The changelog names each raised minimum version of a shared module. A program that updates the Go client gets these versions too, and
+// may no longer compile or start.
 func TestChangelogNamesRaisedMinimums(t *testing.T) {
 	text := func(path ...string) string {
 		content, err := os.ReadFile(filepath.Join(path...))

@@ -18,7 +18,7 @@ var write = flag.String("write", "", "write the interfaces of this source as tho
 // root is the root of the module.
 const root = "../.."
 
-// lists are the interfaces that are compared as lists of lines, by their files.
+// lists maps the file of each interface that is compared line by line to the function that returns its current lines.
 var lists = map[string]func(*testing.T) []string{
 	"commands.txt":    commands,
 	"environment.txt": environment,
@@ -28,8 +28,8 @@ var lists = map[string]func(*testing.T) []string{
 	"goapi.txt":       goAPI,
 }
 
-// documents are the interfaces that are compared value by value, by their files in a release: where they
-// are in this source, and how they are compared.
+// documents maps the release's file of each interface that is compared value by value to its path in this source and its comparison
+// function.
 var documents = map[string]struct {
 	path    string
 	compare func(released, now any) []string
@@ -77,7 +77,7 @@ func TestInterfaces(t *testing.T) {
 	}
 }
 
-// A CRD that is missing from documents would be left out of the next release's files.
+// Each CRD has an entry in documents. A missing one would be left out of the next release's files.
 func TestEveryCRDIsCompared(t *testing.T) {
 	const prefix = "wamp-operator.io_"
 	crds, err := filepath.Glob(filepath.Join(root, "config/crd", prefix+"*.yaml"))
@@ -160,7 +160,7 @@ func load(t *testing.T, path string) (document any) {
 	return document
 }
 
-// text writes a value for a message or a comparison.
+// text formats a value as JSON, for a message or a comparison.
 func text(value any) string {
 	out, err := json.Marshal(value)
 	if err != nil {

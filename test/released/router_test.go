@@ -43,7 +43,7 @@ spec:
 
 var insecure = &tls.Config{InsecureSkipVerify: true}
 
-// startRouter starts a router on loopback, with all that adds metrics and routes, and returns when it is ready.
+// startRouter starts a router on loopback with every feature that adds metrics or routes, and waits until it is ready.
 func startRouter(t *testing.T) *router.Router {
 	folder := t.TempDir()
 	documents := filepath.Join(folder, "documents.yaml")
@@ -159,7 +159,7 @@ func metric(name, kind string, labels []string) string {
 	return fmt.Sprintf("%s %s {%s}", name, kind, strings.Join(labels, ","))
 }
 
-// requests are made to the ports of a router; a release that has further routes adds them.
+// requests lists the HTTP requests whose statuses are recorded. A release that adds routes adds them here.
 var requests = []struct{ port, method, path, upgrade string }{
 	{port: "client", method: "GET", path: "/"},
 	{port: "client", method: "GET", path: "/ws"},

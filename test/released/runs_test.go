@@ -20,8 +20,8 @@ import (
 
 var recordFrom = flag.String("programs", "", "with -write: folder of the programs whose command lines are recorded; default: those of this source")
 
-// commandLines are what a release records. Each is a script for sh, in a folder with the files of
-// scriptFiles, and with a router at WAMP_ADDRESS that has the procedures echo, fail and hang.
+// commandLines lists the sh scripts whose results a release records. Each runs in a folder with the files of scriptFiles, against a
+// router at WAMP_ADDRESS that has the procedures echo, fail and hang.
 var commandLines = []string{
 	`wamp call echo 2 two '"2"' '[1, {"a": null}]' -3 -k n=1.5`,
 	`wamp call echo 'a<b' 9007199254740993 123e4567 -k n=1.5 -o json`,
@@ -76,7 +76,7 @@ spec: {clusterRef: {name: released}, realm: realm1, uri: com.example.add}
 `,
 }
 
-// run is a command line with what a script sees of it. Standard error is for people, and may be reworded.
+// run is a command line with its standard output and exit status. Standard error is not compared, because its wording may change.
 type run struct {
 	Command string `json:"command"`
 	Output  string `json:"output"`

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// compareCRDs returns what is changed or gone of a custom resource definition.
+// compareCRDs returns the incompatible changes and removals in a custom resource definition.
 func compareCRDs(released, now any) (problems []string) {
 	was, is := child(released, "spec"), child(now, "spec")
 	for _, key := range []string{"group", "names", "scope"} {
@@ -51,7 +51,8 @@ func defaultColumns(version map[string]any) (names []string) {
 	return names
 }
 
-// refinedPaths maps the field of a released column to one that names the same thing, and may know a better name.
+// refinedPaths maps the JSON path of a released printer column to an allowed replacement, which identifies the same thing by a better
+// name.
 var refinedPaths = map[any]any{".status.activeInstance": ".status.activeName"}
 
 func containsColumn(columns []any, released map[string]any) bool {
@@ -92,7 +93,7 @@ var aboutNestedField = []string{
 	"self.invoke == 'random' || self.invoke == 'roundrobin' || self.procedures.all(p, !has(p.outlierDetection) || !has(p.outlierDetection.errors) || size(p.outlierDetection.errors) == 0)",
 }
 
-// compareSchema returns what is changed in a schema, gone from it, or refused that was valid.
+// compareSchema returns the changes and removals in a schema, and the new constraints that reject previously valid values.
 func compareSchema(path string, released, now map[string]any) (problems []string) {
 	found := func(format string, args ...any) {
 		problems = append(problems, strings.TrimPrefix(path, ".")+": "+fmt.Sprintf(format, args...))
@@ -156,8 +157,7 @@ func compareSchema(path string, released, now map[string]any) (problems []string
 	return problems
 }
 
-// aboutNewField reports whether a rule holds for every object that lacks a field of which the release knew
-// nothing.
+// aboutNewField reports whether a rule applies only to objects that set a field which the release did not have.
 func aboutNewField(rule string, released, now map[string]any) bool {
 	for name := range now {
 		if _, known := released[name]; !known && strings.HasPrefix(rule, "!has(self."+name+") ||") {

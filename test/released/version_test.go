@@ -7,7 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/version"
 )
 
-// With the version of a release, helm upgrade would install new CRDs and keep that release's images.
+// The chart's version is newer than every release. With a release's version, helm upgrade would install new CRDs but keep that release's
+// images.
 func TestVersionIsNewerThanEveryRelease(t *testing.T) {
 	chart := load(t, filepath.Join(root, "charts/wamp-operator/Chart.yaml")).(map[string]any)
 	releases, err := filepath.Glob("testdata/v*")

@@ -26,7 +26,7 @@ func TestFilterKeepsAProcedureThatBeginsToFail(t *testing.T) {
 	}
 }
 
-// Routers count the running and waiting calls of such a procedure only for the prefix as a whole.
+// The page shows no load for a procedure below a prefix, because routers count running and waiting calls only for the prefix as a whole.
 func TestProcedureBelowAPrefixShowsNoLoad(t *testing.T) {
 	t.Parallel()
 	s := startServing(t, service("orders", "standbys: 0"))

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// A router is lost with the only worker of a pool. The first screen names the cause, and shows each subject once.
+// When a router is lost together with a pool's only worker, the first screen names the cause and shows each affected object once.
 func TestFirstScreenOfAFailure(t *testing.T) {
 	t.Parallel()
 	s := startServing(t, service("ocr", "invoke: roundrobin, timeout: 1s")+service("orders", ""))
@@ -46,5 +46,5 @@ func TestFirstScreenOfAFailure(t *testing.T) {
 	b.await(time.Now(), "the cause of the timeouts", text(".groups .badge", "timed out waiting for a callee")+" && "+fitsWidth)
 }
 
-// widestSpark is the width of the longest line in the routers' charts, which are 120 wide.
+// widestSpark is a JavaScript expression for the width of the longest line in the routers' charts, which are 120 wide.
 const widestSpark = `Math.max(...[...document.querySelectorAll(".spark path")].map(e => e.getBBox().width))`

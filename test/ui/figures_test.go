@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// The list and the view of a procedure show what becomes of its calls, in all and at each callee.
+// The procedure list and the procedure's view show the outcomes of its calls, in total and for each callee.
 func TestFiguresOfCalls(t *testing.T) {
 	t.Parallel()
 	s := start(t)

@@ -22,7 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/ui"
 )
 
-// replicaVariable has, in a process that runs one replica, its name and the replicas that it joins.
+// replicaVariable is the environment variable that makes the test binary run one replica. It holds the replica's settings as JSON.
 const replicaVariable = "UI_TEST_REPLICA"
 
 type replica struct {
@@ -124,7 +124,7 @@ func (s *site) replicas() replicas {
 	return all
 }
 
-// pageOf serves another page, which knows nothing but what the routers report from now on.
+// pageOf serves a new page without history, which knows only what the routers report from now on.
 func (s *site) pageOf(source ui.Source) string {
 	page := ui.New(source)
 	server := httptest.NewServer(page)
@@ -135,7 +135,7 @@ func (s *site) pageOf(source ui.Source) string {
 	return server.URL + "/"
 }
 
-// The process of a replica is killed, with no time to say goodbye.
+// The page shows the loss of a replica whose process is killed without a graceful shutdown.
 func TestReplicaIsKilled(t *testing.T) {
 	t.Parallel()
 	all := startReplicas(t, 3)

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// The active instance of a service and of a procedure disappears without releasing its leases.
+// The page explains why calls wait after the active instance of a service and of a procedure disappears without releasing its leases.
 func TestPageWhileALeaseRunsOut(t *testing.T) {
 	t.Parallel()
 	const notice = "Calls wait until the lease of the previous instance ends"

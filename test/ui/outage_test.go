@@ -23,8 +23,7 @@ func (s *site) joinAs(at int, instance string) *client.Client {
 	return c
 }
 
-// onScreen is whether elements fit the selector, and all of them are within the width of the window and of
-// their parents.
+// onScreen returns a JavaScript condition: the selector matches elements, and each fits within the width of the window and its parent.
 func onScreen(selector string) string {
 	return fmt.Sprintf(`(all => all.length > 0 && all.every(e => { const r = e.getBoundingClientRect();
 		return r.width > 0 && r.right <= Math.min(innerWidth, e.parentNode.getBoundingClientRect().right) + 1 }))([...document.querySelectorAll(%q)])`, selector)

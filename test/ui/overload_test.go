@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// A backlog is a notice on the first view and with its service, and needs no attention.
+// A backlog appears as a notice on the first view and with its service, and is not listed as needing attention.
 func TestBacklogIsShown(t *testing.T) {
 	t.Parallel()
 	s := startServing(t, troubledServices)

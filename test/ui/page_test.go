@@ -10,12 +10,12 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// text is whether an element that fits the selector contains a text.
+// text returns a JavaScript condition: an element that matches the selector contains the text.
 func text(selector, content string) string {
 	return fmt.Sprintf("[...document.querySelectorAll(%q)].some(e => e.textContent.includes(%q))", selector, content)
 }
 
-// The page shows what happens to callees and replicas while it happens.
+// The page shows changes to callees and replicas as they happen.
 func TestPageIsLive(t *testing.T) {
 	t.Parallel()
 	s := start(t)
@@ -67,7 +67,7 @@ func TestPageIsLive(t *testing.T) {
 	b.await(time.Now(), "the event", text(".incident.failure .what", "dev-0 lost")+" && "+text(".incident .clause", "com.shop.orders moved from alice"))
 }
 
-// Names that clients choose are text, wherever they are shown.
+// Names that clients choose are always rendered as text, never as HTML.
 func TestNamesAreText(t *testing.T) {
 	t.Parallel()
 	s := start(t)

@@ -49,13 +49,13 @@ func (s *site) instance(at int, name string, procedures int, handler client.Hand
 	return c
 }
 
-// inFirstScreen is whether an element that fits the selector and contains a text is visible without scrolling.
+// inFirstScreen returns a JavaScript condition: an element that matches the selector and contains the text is visible without scrolling.
 func inFirstScreen(selector, content string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll(%q)].some(e => e.textContent.includes(%q) && e.checkVisibility() &&
 		e.getBoundingClientRect().bottom + scrollY <= innerHeight)`, selector, content)
 }
 
-// reads is whether the elements that fit the selector have exactly these texts.
+// reads returns a JavaScript condition: the elements that match the selector have exactly these texts.
 func reads(selector string, texts ...string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll(%q)].map(e => e.textContent).join("|") === %q`, selector, strings.Join(texts, "|"))
 }
@@ -189,7 +189,7 @@ func TestViewOfAService(t *testing.T) {
 	}
 }
 
-// The procedures that matter are found among 2,000, although none of them is in the window at first.
+// The page's ranking finds the busy, slow and failing procedures among 2,000, although none of them is in the window at first.
 func TestRankingOfManyProcedures(t *testing.T) {
 	t.Parallel()
 	s := startServing(t, service("catalog", "standbys: 0"))

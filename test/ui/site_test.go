@@ -19,7 +19,7 @@ import (
 // people are the principals of the realm.
 var people = []string{"alice", "bob", "carol", "dora", "erik"}
 
-// patience bounds what has to happen soon. The tests print how long it took.
+// patience bounds each wait. The tests log how long a wait really took.
 const patience = 3 * time.Minute
 
 // site is a running cluster.
@@ -109,7 +109,7 @@ func (s *site) register(c *client.Client, uri, invoke string) {
 	}
 }
 
-// registerMany registers procedures, each with callees at so many replicas.
+// registerMany registers all procedures, each with one callee at each of the first replicas routers.
 func (s *site) registerMany(all, replicas int) {
 	s.Helper()
 	began := time.Now()
@@ -132,7 +132,7 @@ func (s *site) registerMany(all, replicas int) {
 	s.Logf("registered %d procedures with %d callees each in %v", all, replicas, time.Since(began))
 }
 
-// load calls a procedure so many times a second until the returned function is called.
+// load calls a procedure perSecond times a second until the returned function is called.
 func (s *site) load(c *client.Client, uri string, perSecond int) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})

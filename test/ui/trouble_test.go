@@ -37,7 +37,7 @@ metadata: {name: stock}
 spec: {clusterRef: {name: demo}, realm: shop, standbys: 0, procedures: [{uri: com.stock., match: prefix}]}
 `
 
-// Trouble that disconnects nothing is on the first view, and the list of calls has its cause.
+// Problems that disconnect no client appear on the first view, and the list of calls shows their cause.
 func TestTroubleWithoutADisconnect(t *testing.T) {
 	t.Parallel()
 	s := startServing(t, troubledServices)

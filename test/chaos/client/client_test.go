@@ -61,7 +61,7 @@ func join(t *testing.T, to client.Router, h client.Handler) *client.Session {
 	return s
 }
 
-// done waits for the answer of a request.
+// done sends a request and waits for its answer.
 func done(t *testing.T, request func(client.Receiver) bool) (answer client.Answer) {
 	t.Helper()
 	answered := make(chan client.Answer, 1)
@@ -86,7 +86,7 @@ func register(t *testing.T, s *client.Session, procedure string) wamp.ID {
 	return a.ID
 }
 
-// Every call has its own answer, however many are in flight.
+// Each call gets its own answer, even with thousands of calls in flight.
 func TestCallsInFlightGetTheirAnswers(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	routers, _ := cluster(t, 1)
@@ -145,7 +145,7 @@ type mute struct{ client.Silent }
 
 func (mute) Invoked(*client.Session, wamp.ID, []byte) {}
 
-// A client that is told to leave is at the next replica, and its connection to the first is closed.
+// A client whose replica stops connects to the next replica, and closes its connection to the first one.
 func TestClientMovesOnWhenItsReplicaStops(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	routers, all := cluster(t, 2)

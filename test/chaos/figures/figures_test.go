@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// What a table says must be what was measured.
+// The percentiles and durations in the tables are computed and formatted correctly.
 func TestSamples(t *testing.T) {
 	var s samples
 	for i := range 200 {
@@ -52,7 +52,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// There are no more clients than files may be open.
+// The number of clients is capped by the limit on open files.
 func TestDescriptors(t *testing.T) {
 	if n, err := descriptors(10); n != 10 || err != nil {
 		t.Errorf("10 clients: %d, %v", n, err)

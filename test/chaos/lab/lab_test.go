@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// newLab makes the network of three replicas without the routers.
+// newLab creates a network for three replicas, without starting their routers.
 func newLab(t *testing.T) *Lab {
 	t.Helper()
 	l, err := New(Config{Replicas: 3, Dir: t.TempDir(), Router: "/bin/false", Seed: 1})
@@ -26,7 +26,7 @@ func newLab(t *testing.T) *Lab {
 	return l
 }
 
-// echo answers on a port of a replica.
+// echo starts a TCP echo server in the network namespace of replica i.
 func echo(t *testing.T, l *Lab, i int, address string) {
 	t.Helper()
 	err := l.spaces[i].do(func() error {
@@ -54,7 +54,7 @@ func echo(t *testing.T, l *Lab, i int, address string) {
 	}
 }
 
-// says sends n bytes over a connection and waits until they are back.
+// says sends n bytes over a connection and waits until they are echoed.
 func says(c net.Conn, n int, limit time.Duration) error {
 	_ = c.SetDeadline(time.Now().Add(limit))
 	go func() { _, _ = c.Write(make([]byte, n)) }()
@@ -74,8 +74,7 @@ func dialFrom(t *testing.T, n *namespace, address string) (conn net.Conn, err er
 	return conn, err
 }
 
-// The faults between replicas are real only if there is no other way between them, and they must not
-// touch the clients.
+// Replicas reach each other only through the switch, so they cannot bypass an injected fault. The faults do not affect clients.
 func TestReplicasMeetOnlyOverTheSwitch(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	l := newLab(t)
@@ -108,7 +107,7 @@ func TestReplicasMeetOnlyOverTheSwitch(t *testing.T) {
 	}
 }
 
-// What tests make must not stay on the machine, nor be seen by it.
+// A lab adds no network interface to the host, and its clients cannot reach the host.
 func TestNothingIsVisibleOutside(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	before, err := net.Interfaces()

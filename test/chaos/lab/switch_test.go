@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// wire is a port of a switch whose other end is the test.
+// wire is a fake switch port. The test sends packets into it, and it records the packets that the switch delivers.
 type wire struct {
 	out  chan []byte // sent by the replica
 	mu   sync.Mutex
@@ -46,7 +46,7 @@ func (w *wire) Close() error {
 
 func address(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}) }
 
-// send makes replica from send packets to another, numbered on from first.
+// send sends n packets to the replica with the index to. Their sequence numbers start at first.
 func (w *wire) send(to, first, n int) {
 	for i := range n {
 		p := make([]byte, 24)
@@ -83,7 +83,7 @@ func numbers(n int) (all []uint32) {
 	return all
 }
 
-// TCP takes packets out of order for a loss: jitter must not add a fault that nobody asked for.
+// Jitter never reorders packets. TCP treats reordering as loss, which would add a fault that the scenario did not ask for.
 func TestOrderIsKeptWithJitterAndWhenTheDelayEnds(t *testing.T) {
 	between(t, 1, func(s *Switch, w []*wire) {
 		s.SetAll(Rule{Delay: 10 * time.Millisecond, Jitter: 20 * time.Millisecond})
@@ -115,7 +115,7 @@ func TestReorderLetsPacketsOvertake(t *testing.T) {
 	})
 }
 
-// The run of a seed can be had again only if the same packets are lost.
+// The same seed loses and duplicates the same packets, so that a run can be reproduced.
 func TestLossAndDuplicatesFollowTheSeed(t *testing.T) {
 	var runs [][]uint32
 	for _, seed := range []uint64{7, 7, 8} {
@@ -155,7 +155,7 @@ func TestDropIsOneWay(t *testing.T) {
 	})
 }
 
-// What was under way when a cable is cut does not arrive.
+// Packets that are in flight when a link is cut are never delivered.
 func TestCutLosesWhatIsUnderWay(t *testing.T) {
 	between(t, 1, func(s *Switch, w []*wire) {
 		s.SetAll(Rule{Delay: 100 * time.Millisecond})

@@ -249,7 +249,7 @@ func TestLinearizable(t *testing.T) {
 	}
 }
 
-// During a split each side has a rotation, a first and a single of its own.
+// During a network split, each side is checked as a separate dealer, with its own registrations and rotation.
 func TestLinearizablePerSide(t *testing.T) {
 	ops := script(t, `
 		1 2 a register 1 single
@@ -265,8 +265,7 @@ func TestLinearizablePerSide(t *testing.T) {
 	}
 }
 
-// Histories of the size that the chaos run makes are judged in time, and those of a dealer that is
-// right are never found wrong.
+// Histories as large as those of a chaos run are checked within the timeout, and those of a correct dealer are never rejected.
 func TestLinearizableOfRandomRuns(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	var ops []history.Op
@@ -281,8 +280,7 @@ func TestLinearizableOfRandomRuns(t *testing.T) {
 	t.Logf("%d operations of %d procedures in %v", v.Operations, v.Procedures, time.Since(begun))
 }
 
-// randomRun is what 12 clients see of a dealer that is right: each operation takes effect at its
-// turn, its Start is before and its End after that.
+// randomRun returns a random history of 12 clients and a correct dealer. Each operation takes effect between its Start and its End.
 func randomRun(seed uint64) (ops []history.Op) {
 	random := rand.New(rand.NewPCG(seed, 2))
 	policies := []string{"single", "first", "last", "random", "roundrobin"}
@@ -335,7 +333,7 @@ func randomRun(seed uint64) (ops []history.Op) {
 	return ops
 }
 
-// rotation is a dealer that is right, unless it is told to err.
+// rotation is a reference dealer for one procedure. It behaves correctly unless the test asks for a mistake.
 type rotation struct {
 	callees []int64
 	next    int

@@ -28,7 +28,7 @@ const (
 	heldLanes   = 12
 )
 
-// lateProxy is a load balancer that learns late of what becomes of its targets.
+// lateProxy is a load balancer that learns of changes to its targets with a delay.
 type lateProxy struct {
 	listener net.Listener
 	running  sync.WaitGroup
@@ -120,7 +120,7 @@ func (p *lateProxy) pass(from net.Conn) {
 	both.Wait()
 }
 
-// replica is a router as a pod runs it.
+// replica is an in-process router that is started and stopped like a pod.
 type replica struct {
 	*router.Router
 	stop  context.CancelFunc
@@ -158,8 +158,8 @@ func startReplica(t *testing.T, name, documents string, others []*replica) *repl
 	return r
 }
 
-// A rolling update of three replicas behind a load balancer that sends clients to the old ones for seconds after they
-// were told to stop: with drainDelay no connection is refused and no call fails.
+// A load balancer keeps sending clients to routers for seconds after they were told to stop. With drainDelay, a rolling update of three
+// replicas still refuses no connection and fails no call.
 func TestRollingUpdateBehindALateProxy(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	documents := t.TempDir() + "/documents.yaml"
@@ -222,7 +222,7 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 	}
 }
 
-// startNewcomers lets clients come and go until the function that it returns is called.
+// startNewcomers keeps opening and closing sessions until the returned function is called.
 func startNewcomers(t *testing.T, address string) (stop func() (joined int, refusals []error)) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

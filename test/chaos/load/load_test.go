@@ -24,7 +24,7 @@ const openRealm = `{apiVersion: wamp-operator.io/v1alpha1, kind: WampRealm, meta
   clusterRef: {name: dev}, realm: chaos, anonymous: {role: all},
   roles: [{name: all, permissions: [{uri: "", match: prefix, allow: [call, register]}]}]}}`
 
-// world is a world of routers in this process.
+// world starts routers in this process, and returns a World that connects to them.
 func world(t *testing.T, replicas int) (*World, *router.Dev) {
 	t.Helper()
 	path := t.TempDir() + "/realm.yaml"
@@ -52,7 +52,7 @@ func world(t *testing.T, replicas int) (*World, *router.Dev) {
 	return NewWorld(routers, d.DialContext, 1), dev
 }
 
-// awaitCalls waits until so many calls have ended.
+// awaitCalls waits until n calls have ended.
 func awaitCalls(t *testing.T, w *World, n int64) {
 	t.Helper()
 	for end := time.Now().Add(patience); w.Calls() < n; time.Sleep(time.Millisecond) {
@@ -62,7 +62,7 @@ func awaitCalls(t *testing.T, w *World, n int64) {
 	}
 }
 
-// The books must balance, and where nothing breaks nothing may be found broken.
+// Without injected faults, the load accounts for every call and reports no violation.
 func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	w, _ := world(t, 2)
@@ -97,8 +97,7 @@ func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
 	}
 }
 
-// Clients that lose their replica come back to another one, with their registrations, and each
-// call ends.
+// Clients that lose their replica reconnect to another one and register again. Every call ends.
 func TestLoadGoesOnWhenAReplicaIsLost(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	w, dev := world(t, 3)
@@ -149,7 +148,7 @@ func TestLoadGoesOnWhenAReplicaIsLost(t *testing.T) {
 	}
 }
 
-// A call that is delivered twice is found out, in whatever order the two come.
+// A duplicate delivery is detected, even if calls arrive out of order.
 func TestCallsThatAreDeliveredTwiceAreFound(t *testing.T) {
 	l := &lane{w: &World{}}
 	for _, call := range []uint64{1, 2, 4, 3, 5, 3, 70, 69, 70} {
@@ -160,7 +159,7 @@ func TestCallsThatAreDeliveredTwiceAreFound(t *testing.T) {
 	}
 }
 
-// What led to a fault is kept although millions of calls come later.
+// The operations that led to the first violation are kept, however many calls follow.
 func TestEvidenceOfTheFirstFaultIsKept(t *testing.T) {
 	w := &World{}
 	l := &lane{w: w, uri: "lane"}
@@ -193,7 +192,7 @@ func TestEvidenceOfTheFirstFaultIsKept(t *testing.T) {
 	}
 }
 
-// An answer that there is no procedure is held against the router only when there certainly was one.
+// A no_such_procedure error counts as a violation only if a callee was certainly registered during the call.
 func TestWhoIsKnownToBeThere(t *testing.T) {
 	var k laneRecords
 	certain := func(start int64) bool {

@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// A minority may answer calls of first by what it has; it may not rotate, and that must stay judged.
+// On the minority side of a split, calls with the policy first may use the local list, so the check skips them. Round-robin calls on
+// that side are still checked.
 func TestOnlyWhatAMinorityMayDoIsLeftOut(t *testing.T) {
 	register := func(procedure, policy string) history.Op {
 		return history.Op{Kind: history.Register, Procedure: procedure, Policy: policy, Start: 1, End: 2}

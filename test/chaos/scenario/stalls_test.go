@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
-// A machine that is too busy must not look like a router that breaks its promise, nor hide one that does.
+// A CPU stall excuses only the violations that happen around it. A busy machine must neither cause false failures nor hide real ones.
 func TestOnlyWhatHappensInAStallIsExcusedByIt(t *testing.T) {
 	dir := t.TempDir()
 	w := load.NewWorld(nil, nil, 1)

@@ -21,8 +21,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
-// Routers of the previous version and of this one are one dealer: each stage of a rolling update keeps
-// the lists equal and the rotation exact, and no call fails on the way, nor on the way back.
+// Routers of the previous version and of this one act as one dealer. At each stage of a rolling update and of its rollback, the
+// registration lists stay equal, the rotation stays exact, and no call fails.
 func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute) // most of it to build two routers, where nothing is cached
@@ -69,7 +69,7 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	defer world.Wait()
 	defer calls.Leave()
 
-	// Forward to this version, and back as after an update that somebody regrets.
+	// Update each replica to this version, then roll each one back.
 	for stage, program := range []string{new, new, new, old, old, old} {
 		r := l.Replicas[stage%3]
 		world.Begin(load.Trouble{Replica: r.Name})
@@ -132,7 +132,7 @@ func expectResumableStream(ctx context.Context, t *testing.T, l *lab.Lab, addres
 
 const historyTopic = "news"
 
-// documents are an open realm and the procedures of the lanes, with a hold.
+// documents returns an open realm, and a WampProcedure with a hold for each lane.
 func documents(lanes int) []any {
 	meta := func(kind string) metav1.TypeMeta {
 		return metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: kind}

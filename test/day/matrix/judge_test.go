@@ -19,7 +19,8 @@ func TestMisses(t *testing.T) {
 		// now and the releases are sums over three trials.
 		now      Figures
 		releases []Figures
-		// want is a part of the only miss, or empty. It is missed without Timed too if always is set.
+		// want is a substring of the only expected miss, or empty if there is none. If always is set, the miss is expected without Timed
+		// too.
 		want   string
 		always bool
 	}{

@@ -11,7 +11,7 @@ func TestWatch(t *testing.T) {
 	link := Fault{"r0", "r1"}
 	for _, test := range []struct {
 		name string
-		// A call fails at each multiple of every, until lasts.
+		// One call fails in each interval every, for the duration lasts.
 		every, lasts time.Duration
 		fault        Fault
 		status       string

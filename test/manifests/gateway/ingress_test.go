@@ -33,7 +33,7 @@ const page = "../../../docs/gateway.md"
 
 var yamlBlock = regexp.MustCompile("(?s)\n```yaml\n(.*?)\n```")
 
-// Every manifest of the page on Gateways is valid, and those that are shown together fit one another.
+// Each manifest of the page on Gateways is valid, and the references between manifests in the same block resolve.
 func TestManifests(t *testing.T) {
 	text, err := os.ReadFile(page)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/prometheus/prometheus/storage"
 )
 
-// A minute is the step of all series here; values are written as promtool has them: 1x9 is a one and nine more.
+// All series in this file have a step of one minute. Values use promtool's notation: 1x9 is a 1 followed by nine more.
 
-// good is an hour of an operator and a cluster of three routers that are as they should be.
+// good is an hour of metrics from a healthy operator and a healthy cluster of three routers.
 const good = `load 1m
   up{job="wamp-operator", namespace="sys", pod="op"} 1x60
   wamp_operator_ready{job="wamp-operator", namespace="sys", pod="op"} 1x60
@@ -96,7 +96,7 @@ const (
 	procedure = where + `, pod="demo-0", realm="r", procedure="p", match="exact"`
 )
 
-// faults has for each alert the series of an hour in which what it means is so.
+// faults maps each alert to an hour of series that must make it fire.
 var faults = map[string]string{
 	"WampOperatorDown":             `up{job="wamp-operator"} 1x9 0x50`,
 	"WampOperatorNotReady":         `wamp_operator_ready{job="wamp-operator", namespace="sys", pod="a"} 0x60`,
@@ -148,14 +148,14 @@ var faults = map[string]string{
 var others = map[string]string{
 	// There are no pods to read metrics of.
 	"WampClusterDown": `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 3x60`,
-	// The routers judge the calls themselves.
+	// The routers evaluate their calls themselves, and report these conditions as problems.
 	"WampProcedureHasNoCallee": problem("CallsUnserved"),
 	"WampProcedureFails":       problem("CallsFail"),
 	"WampProcedureSlow":        problem("CallsSlow"),
-	// A short queue has no old call.
+	// A short queue refuses calls before any call in it gets old.
 	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " + `wamp_router_procedure_queue_refusals_total{` + procedure + `} 0+5x60` + "\n  " +
 		`wamp_router_procedure_calls_total{` + procedure + `, outcome="timeout"} 0+5x60`,
-	// The list of one router stands still while the fleet grows.
+	// One router's callee list stops changing while the fleet grows.
 	"WampListsDiffer": `wamp_router_callees{` + where + `, pod="demo-0", realm="r"} 500x60` + "\n  " + `wamp_router_callees{` + where + `, pod="demo-1", realm="r"} 500+10x60`,
 	// A single event is lost.
 	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
@@ -176,7 +176,7 @@ var calm = map[string]string{
 	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " +
 		`wamp_router_procedure_queue_refusals_total{` + procedure + `} 0x20 500x39` + "\n  " + `wamp_router_procedure_backlog_age_seconds{` + procedure + `} 0.2x60`,
 	"WampJobFallsBehind": `wamp_router_job_history_usage_ratio{` + procedure + `, topic="t"} 0.4x60`,
-	// What the routers do not report as a problem is none.
+	// The alert does not fire if the routers report no problem.
 	"WampProcedureHasNoCallee": faults["WampProcedureHasNoCallee"] + "\n  " + `wamp_router_problems{` + where + `} 0x60`,
 	"WampClusterDown":          `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 0x60`,
 }

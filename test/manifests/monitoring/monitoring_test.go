@@ -19,13 +19,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
-// target are the labels that Prometheus adds to what it reads, by the ServiceMonitor and the PodMonitors.
+// target lists the labels that Prometheus adds to scraped series through the ServiceMonitor and the PodMonitors.
 var target = []string{"job", "namespace", "pod", "instance", "container", "endpoint", "service", "wamp_cluster"}
 
-// description has what a Desc tells only as a text.
+// description extracts a metric's name and labels from the text of a Desc, which has no accessors for them.
 var description = regexp.MustCompile(`fqName: "([^"]+)".*variableLabels: \{([^}]*)\}`)
 
-// exposed has the labels of every metric by name.
+// exposed returns the label names of every metric, by metric name.
 func exposed(t *testing.T) map[string][]string {
 	t.Helper()
 	registry, ok := metrics.Registry.(prometheus.Collector)
@@ -55,10 +55,10 @@ func exposed(t *testing.T) map[string][]string {
 	return known
 }
 
-// check parses an expression and looks for every name in it among those that there are.
+// check parses a PromQL expression, and checks that each metric and label in it is known.
 func check(t *testing.T, where, expression string, known map[string][]string) {
 	t.Helper()
-	// What Grafana puts in stands for a duration or a pattern.
+	// Replace Grafana's variables with a valid duration or pattern.
 	expression = strings.NewReplacer("$__rate_interval", "5m", "$namespace", ".*", "$cluster", ".*", "$procedure", ".*").Replace(expression)
 	parsed, err := parser.ParseExpr(expression)
 	if err != nil {
@@ -101,10 +101,10 @@ type rules struct {
 	}
 }
 
-// labelUse finds the labels that an annotation is filled with.
+// labelUse matches the labels that an annotation's template uses.
 var labelUse = regexp.MustCompile(`\$labels\.(\w+)`)
 
-// Every alert can fire, and says what it means and what to do.
+// Each alert uses only existing metrics and labels, and has a summary, a description and a runbook.
 func TestAlerts(t *testing.T) {
 	var file rules
 	read(t, "../../../charts/wamp-operator/files/alerts.yaml", &file)
@@ -138,7 +138,7 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-// remaining are the labels that the outermost aggregation leaves; nil when there is none.
+// remaining returns the labels that the outermost aggregation keeps, or nil if there is no aggregation.
 func remaining(t *testing.T, expression string) (names []string) {
 	t.Helper()
 	parsed, err := parser.ParseExpr(expression)
@@ -154,7 +154,7 @@ func remaining(t *testing.T, expression string) (names []string) {
 	return names
 }
 
-// Every panel of the dashboard can show something.
+// Each panel of the dashboard queries only existing metrics and labels.
 func TestDashboard(t *testing.T) {
 	data, err := os.ReadFile("../../../charts/wamp-operator/files/dashboard.json")
 	if err != nil {
@@ -204,7 +204,7 @@ func TestDashboard(t *testing.T) {
 	}
 }
 
-// Every metric of the routers and of the operator's own is looked at somewhere, or left out on purpose.
+// Each metric of the routers and the operator is used by the dashboard or an alert, or is listed as left out on purpose.
 func TestNothingForgotten(t *testing.T) {
 	var asked strings.Builder
 	for _, path := range []string{"../../../charts/wamp-operator/files/dashboard.json", "../../../charts/wamp-operator/files/alerts.yaml"} {

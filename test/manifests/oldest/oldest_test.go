@@ -63,8 +63,7 @@ func documents(t *testing.T, data []byte, visit func([]byte)) {
 	}
 }
 
-// The API server of 1.31 takes the definitions: every word of the schemas, and every rule, with what it
-// may cost, by that version's own code.
+// The validation code of Kubernetes 1.31 accepts the CRDs, including their schemas, their CEL rules and the rules' estimated costs.
 func TestDefinitions(t *testing.T) {
 	files, err := filepath.Glob("../../../config/crd/wamp-operator.io_*.yaml")
 	if err != nil || len(files) != 4 {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// renamedIdentifiers maps the private Go names that tests of a release use to their present names.
+// renamedIdentifiers maps the private Go names that a release's tests use to their current names.
 var renamedIdentifiers = map[string]string{
 	// internal/view
 	"AnsweringFor":     "RecentAnswerWindow",

@@ -88,18 +88,18 @@ func (s *suite) link(t *testing.T) {
 func (s *suite) command(t *testing.T, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), name, args...)
 	cmd.Dir = s.dir
-	// The tests would take these for the programs to test, and build them from the tree otherwise.
+	// Clear the variables that name prebuilt programs, so that the tests build the programs from the tree.
 	cmd.Env = append(cmd.Environ(), "WAMP_ROUTER=", "WAMP=", "GOWORK=off", "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"))
-	// They run as under a plain go test, whatever the level and the seeds of this run are. GOGC saves processor time.
+	// The tests run as under a plain go test, regardless of this run's level and seeds. GOGC saves processor time.
 	cmd.Env = append(cmd.Env, "TEST_LEVEL=", "TEST_SEED=", "TEST_SEEDS=", "GOGC=400")
 	return cmd
 }
 
-// wholeSuite stands for a failure outside of any test, such as a leaked goroutine.
+// wholeSuite is the name under which a failure outside of any test is reported, such as a leaked goroutine.
 const wholeSuite = "The suite"
 
-// failures runs tests, and returns the output of those that fail twice. The second run is without the others, because
-// a test of a release cannot be mended if it depends on an idle machine.
+// failures runs tests, and returns the output of those that fail twice. The second run has only the failed tests, because a released
+// test that needs an idle machine can no longer be fixed.
 func (s *suite) failures(t *testing.T, run, skip string) map[string]string {
 	s.link(t)
 	failed := s.run(t, run, skip)

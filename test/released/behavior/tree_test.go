@@ -17,13 +17,13 @@ import (
 
 const module = "github.com/wamp-operator/wamp-operator/"
 
-// fromRelease is what the tests of a release run or read, besides the product.
+// fromRelease lists the paths that a release's tests run or read, besides the product.
 var fromRelease = []string{"test", "examples", "docs", "README.md"}
 
 // supportPackages are the names of the internal packages that only tests import. They are taken from the release.
 var supportPackages = []string{"suite", "routertest", "wamptest", "memnet", "servicetest", "judge", "history", "routerproc", "testport", "testrun"}
 
-// renamed has the new folder of each internal package that tests of a release import under another name.
+// renamed maps the old folder of each renamed internal package that a release's tests import to its current folder.
 var renamed = map[string]string{
 	"cmd/internal/place":            "cmd/internal/connection",
 	"cmd/internal/report":           "cmd/internal/render",
@@ -31,7 +31,7 @@ var renamed = map[string]string{
 	"router/internal/base/namehash": "router/cluster/internal/namehash",
 }
 
-// movedSuites has the folder in which a suite of a release has to be to import a renamed package.
+// movedSuites maps a release's suite to the folder from which it can import a renamed internal package.
 var movedSuites = map[string]string{"router/internal/testing/conformance/names": "router/cluster/internal/namehash/names"}
 
 // readAsText are packages that the product no longer has, and in whose source a test looks for URIs.
@@ -123,7 +123,7 @@ func (x *tree) copyAll(t *testing.T, name string) {
 	}
 }
 
-// addSuite adds the tests of a folder. Those of a command join its code of today.
+// addSuite adds the release's tests from a folder. A command's tests are placed beside the command's current code.
 func (x *tree) addSuite(t *testing.T, dir string) {
 	for _, file := range filesBelow(t, x.release, dir) {
 		switch {
@@ -192,7 +192,8 @@ func (x *tree) resolve(t *testing.T, dir string) string {
 	return dir
 }
 
-// movedTo returns dir if it is among the packages, or else the only one with its name below the same folder internal.
+// movedTo returns dir if it is among the packages. Otherwise it returns the only package with the same name below the same internal
+// folder.
 func movedTo(dir string, packages []string) (string, bool) {
 	if slices.Contains(packages, dir) {
 		return dir, true

@@ -58,7 +58,8 @@ func (w *world) retainedOn(topic string) string {
 	return fmt.Sprint(got)
 }
 
-// stateBeside retains an event for everybody, one for the subscriber's role, and then some for another role.
+// stateBeside returns a play that retains one public event, one for the subscriber's role, and then the given number for another role.
+// The play returns the retained events that the subscriber gets.
 func stateBeside(others int) func(*world) string {
 	return func(w *world) string {
 		backend := w.join("backend")
@@ -117,8 +118,8 @@ func TestAccessFullRealmWithFewTestaments(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", long: true, outcome: "[][offline]", play: fillRealm(1)})
 }
 
-// killDuringLogin returns a scenario in which a user's sessions are killed at each call of the authenticator, for some
-// of which the cookie is valid.
+// killDuringLogin returns a scenario in which a user's sessions are killed during each call of the authenticator. The cookie is valid
+// for the first validFor calls.
 func killDuringLogin(validFor int32) scenario {
 	return scenario{release: "0.8.0", realm: "authenticators: [{methods: [ticket], procedure: com.login, cookie: id}]", play: func(w *world) string {
 		var calls atomic.Int32

@@ -54,13 +54,14 @@ func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.C
 	return fmt.Sprintf("%v arrived, %d failed", order, failed.Load())
 }
 
-// flush returns when the caller's router has its earlier calls.
+// flush waits until the caller's router has received the caller's earlier calls.
 func (r *stoppingRouter) flush(caller *client.Client) {
 	_, err := caller.Call(r.ctx, "wamp.session.count")
 	must(r.t, err)
 }
 
-// The Go client is that of this source in both runs. The release's router sends the calls behind those of others.
+// Queued calls keep their position when their caller moves to another router. The release's router puts them behind other callers'
+// calls. Both runs use the Go client of this source.
 func TestQueuedCallsKeepTheirPositionInAMove(t *testing.T) {
 	s := scenario{
 		release: "0.8.0", long: true, documents: service("jobs", "roundrobin, concurrency: 1, queue: {timeout: 15s}"),

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// A deployment script rolls back if the check fails. The new release rejects every call.
+// status --check fails for a service release that rejects every call, so that a deployment script can roll it back.
 func TestCheckFailsForAReleaseThatAnswersNoCall(t *testing.T) {
 	const procedure = `
 ---
@@ -86,7 +86,8 @@ func TestScriptRecognizesAnInvalidFlagValue(t *testing.T) {
 	}})
 }
 
-// An administrator stores the Secret of one conversion, and a pipeline applies the WampRealm of another.
+// Converting the same Bondy configuration twice gives the same output. An administrator may store the Secret of one conversion while a
+// pipeline applies the WampRealm of another.
 func TestTwoConversionsFromBondyFitTogether(t *testing.T) {
 	const configuration = `[{"uri": "shop", "authmethods": ["wampcra"], "users": [{"username": "ann", "password": "sesame"}],
 		"sources": [{"usernames": "all", "authmethod": "wampcra", "cidr": "0.0.0.0/0"}]}]`

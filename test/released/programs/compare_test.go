@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// product is what a scenario runs with: this source, or a release.
+// product holds the programs and client packages that a scenario runs with, from this source or from a release.
 type product struct {
 	// router and wamp are the paths of the programs.
 	router, wamp string
@@ -41,16 +41,16 @@ type scenario struct {
 	mixed bool
 	// peers is the number of further routers like the first.
 	peers int
-	// remedy has the fields of the realm with which this source behaves like the release. The release does not get them.
+	// remedy holds extra realm fields that make this source behave like the release. They are not passed to the release.
 	remedy string
 	// remedyDocuments replace documents for this source, if the remedy is not in the realm.
 	remedyDocuments string
 	// long leaves the scenario out of the gate.
 	long bool
-	// play returns what a user sees, which has to equal outcome.
+	// play runs the scenario and returns the behavior that a user observes, which must equal outcome.
 	play    func(*world) string
 	outcome string
-	// wrongOutcome is what the release gives instead, if this source corrects its result.
+	// wrongOutcome is the release's outcome, if this source deliberately corrects it.
 	wrongOutcome string
 }
 

@@ -8,7 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// abandonCall starts a worker that gets no INTERRUPT, and lets a call time out whose work takes some time.
+// abandonCall starts a worker that does not support INTERRUPT, and makes a call that times out. The worker stays busy with that call for
+// the duration takes.
 func (w *world) abandonCall(takes time.Duration) (worker *program) {
 	worker = w.start("forgetful.js", "worker")
 	if !worker.prints("registered") {
@@ -23,7 +24,8 @@ func (w *world) abandonCall(takes time.Duration) (worker *program) {
 	return worker
 }
 
-// callAfterUnansweredCall returns how a pool with one place treats a call, long after another one has timed out.
+// callAfterUnansweredCall reports whether a pool with a concurrency of 1 answers or refuses a call, long after another call has timed
+// out.
 func callAfterUnansweredCall(w *world) string {
 	w.abandonCall(time.Hour)
 	time.Sleep(33 * time.Second)
@@ -37,7 +39,7 @@ func callAfterUnansweredCall(w *world) string {
 
 const poolWithOnePlace = "roundrobin, concurrency: 1, queue: {timeout: 3s}"
 
-// A worker forgets to answer one call, and its pool recovers.
+// A pool with a timeout recovers after its worker never answers a call.
 func TestUnansweredCallInAPoolWithATimeout(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace+", timeout: 20s"),
@@ -45,7 +47,7 @@ func TestUnansweredCallInAPoolWithATimeout(t *testing.T) {
 	})
 }
 
-// A worker relies on its concurrency while it works on after its caller has given up.
+// In a pool without a timeout, an abandoned call keeps its concurrency slot, because the worker may still be working on it.
 func TestUnansweredCallInAPoolWithoutATimeout(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace), outcome: "refused", play: callAfterUnansweredCall})
 }
@@ -68,7 +70,7 @@ func TestUnansweredCallAtAStoppingRouter(t *testing.T) {
 	})
 }
 
-// A worker whose timeout says that its work is long finishes that work, although the caller has given up.
+// If a pool has a long timeout, a stopping router lets a worker finish a call although the caller has given up.
 func TestUnansweredCallWithALongTimeoutAtAStoppingRouter(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, documents: service("pool", "roundrobin, timeout: 1m"),

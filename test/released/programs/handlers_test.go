@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// resultOf returns a scenario's play that calls one procedure of a program.
+// resultOf returns a play that starts a program, calls one of its procedures, and returns the result.
 func resultOf(file, procedure string) func(*world) string {
 	return func(w *world) string {
 		w.start(file, "worker").awaitReady()

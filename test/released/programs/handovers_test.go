@@ -75,7 +75,8 @@ func (e export) endAfter(d time.Duration) string {
 // A stream of this service counts as endless from an age of 18 s.
 const finishWithin6s = "first, failover: {finishWithin: 6s}"
 
-// switchBesideOldStream returns a scenario's play with a stream that counts as endless, and has some time left at a switchover.
+// switchBesideOldStream returns a play that requests a switchover during a stream that is old enough to count as endless. The stream
+// then needs the duration left to finish.
 func switchBesideOldStream(left time.Duration) func(*world) string {
 	return func(w *world) string {
 		e := w.startExport(w.join("standby"))

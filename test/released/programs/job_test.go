@@ -62,7 +62,7 @@ func TestCheckPassesWithABacklogThatTheHistoryCovers(t *testing.T) {
 	compare(t, s)
 }
 
-// A program registers a procedure for each order, and runs a job for it.
+// Leases keep working for a program that registers a procedure and runs a job for each of many orders.
 func TestJobForEachOfManyOrders(t *testing.T) {
 	const orders = 1030 // more than the 1,024 names that a router remembers
 	play := func(w *world) string {

@@ -45,7 +45,7 @@ func TestCheckPassesAfterABrokenLink(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", mixed: true, play: play, outcome: "passes: true"})
 }
 
-// The older router sends nothing on the connection for calls unless it is asked.
+// An idle link to an older router is not considered dead, although that router sends nothing on the call connection unless it is asked.
 func TestIdleLinkToAnOlderRouterIsNotDead(t *testing.T) {
 	play := func(w *world) string {
 		return w.repeatWhileLogged(linkBroke, func() string {

@@ -159,7 +159,7 @@ func TestScalingByTheManualBesideAnOlderHolder(t *testing.T) {
 	scaleByTheManual(t, true, func(number int) bool { return number%2 == 0 })
 }
 
-// Four routers without numbers run with replicas: 3.
+// If four unnumbered routers run with replicas: 3, status --check names the surplus as a risk and still passes.
 func TestStatusNamesSurplusRoutersAndStillPasses(t *testing.T) {
 	play := func(w *world) string {
 		const surplus = "4 routers run, but replicas of the WampCluster is 3"
@@ -173,8 +173,8 @@ func TestStatusNamesSurplusRoutersAndStillPasses(t *testing.T) {
 	compare(t, scenario{release: "0.9.0", play: play, outcome: "named: true, logged: true", wrongOutcome: "named: false, logged: false"})
 }
 
-// Five numbered routers run with replicas: 3, and the first loses the two others that count. They could be a majority on the
-// other side of a split.
+// Routers whose numbers exceed replicas do not count toward a majority. Five routers run with replicas: 3, and the first loses the two
+// others that count. Those two could be a majority on the other side of a split.
 func TestRoutersThatAreLeftOutMakeNoMajority(t *testing.T) {
 	play := func(w *world) string {
 		c := newSizedCluster(w, "router-", 3)

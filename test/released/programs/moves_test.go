@@ -69,7 +69,7 @@ func (r *stoppingRouter) stopDuringCall(caller, callee *client.Client, options .
 	must(r.t, r.process.Signal(syscall.SIGTERM))
 }
 
-// whereabouts returns "moved" or "stayed". It is patient only if a move is expected.
+// whereabouts returns whether ann has "moved" or "stayed". It waits up to patience if a move is expected, and otherwise for staysFor.
 func (r *stoppingRouter) whereabouts(expectMove bool) string {
 	hasMoved := func() bool {
 		id := r.ann.Session().ID

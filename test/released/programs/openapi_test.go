@@ -17,7 +17,7 @@ metadata: {name: add}
 spec: {clusterRef: {name: test}, realm: realm1, uri: com.add}
 `
 
-// components is what a generator of clients reads in a router's OpenAPI document.
+// components holds the parts of a router's OpenAPI document that a client generator reads.
 type components struct {
 	Parameters map[string]struct{ Name, In string }
 	Responses  map[string]struct{ Content map[string]any }
@@ -38,7 +38,7 @@ func compareOpenAPI(t *testing.T, s scenario, read func(components) string) {
 	compare(t, s)
 }
 
-// Generators type a result as the union of all media types of its answer.
+// A result has only one media type in the OpenAPI document, because generators type it as the union of all its media types.
 func TestGeneratedClientReadsTheFieldsOfAResult(t *testing.T) {
 	s := scenario{outcome: "[application/json]", wrongOutcome: "[application/json text/event-stream]"}
 	compareOpenAPI(t, s, func(c components) string { return fmt.Sprint(slices.Sorted(maps.Keys(c.Responses["Result"].Content))) })

@@ -48,7 +48,7 @@ func TestKeysOfUnnamedWorkers(t *testing.T) {
 	compare(t, scenario{release: "0.7.0", mixed: true, documents: keyedCache, outcome: "hits", wrongOutcome: "misses", play: play})
 }
 
-// A cache relies on one worker for each key, whichever release the routers of caller and worker have.
+// Each key is routed to the same worker, whichever release the routers of the caller and the worker have.
 func TestKeysBesideAnOlderRouter(t *testing.T) {
 	play := func(w *world) string {
 		named := w.serveCache(w.joinSecond("named"), "named")

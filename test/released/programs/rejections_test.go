@@ -35,7 +35,7 @@ func (w *world) inspect(args ...string) (output string, status int) {
 	return w.runWamp(nil, append(args, "--address", w.replica.Address, "--admin", w.replica.Admin)...)
 }
 
-// checkAfter returns a scenario's play with some good calls, and then 12 that are rejected.
+// checkAfter returns a play that makes the given number of good calls and 12 rejected ones, and then runs status --check.
 func checkAfter(good int) func(*world) string {
 	return func(w *world) string {
 		w.startShop("shop", "good")

@@ -109,7 +109,8 @@ func compareDeclinedCall(t *testing.T, s scenario, judge func(time.Duration) str
 	}
 }
 
-// The four pauses take at most 0.3 s, and with the release at least 2 s.
+// A worker that declines a call below its concurrency limit is soon asked again. The four pauses take at most 0.3 s in total, compared
+// with at least 2 s in the release.
 func TestWorkerThatDeclinesBelowItsLimitIsAskedAgainSoon(t *testing.T) {
 	s := scenario{outcome: "done, idle for long: false", wrongOutcome: "done, idle for long: true"}
 	compareDeclinedCall(t, s, func(took time.Duration) string { return fmt.Sprint("idle for long: ", took > 1900*time.Millisecond) })

@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// The caller's router stops during the first call. The second call follows after a pause, and so belongs in the next session.
+// A plain caller loses no call when its router stops during the first of two calls. The second call follows after a pause, and so goes
+// to the next session.
 func TestPlainCallerThatPausesLosesNoCallAtAStop(t *testing.T) {
 	compare(t, scenario{release: "0.11.0", peers: 1, outcome: "first second", play: func(w *world) string {
 		idle := w.join("idle")
@@ -58,7 +59,8 @@ func (w *world) declareHTTPProcedure(url string) {
 	must(w.t, os.Rename(documents, filepath.Join(w.dir, "documents.yaml")))
 }
 
-// A proxy answers the first request with 502, and the next ones with 503 until the backend has restarted.
+// An idempotent call survives the restart of its HTTP service. A proxy answers the first request with 502, and the next ones with 503
+// until the backend is back.
 func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 	for _, file := range []string{"waiting.py", "waiting.js"} {
 		s := scenario{release: "0.11.0", outcome: "done", play: func(w *world) string {
@@ -83,7 +85,8 @@ func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 	}
 }
 
-// A script passes an order number as the transaction hash, and has its own fallback for a backend that stays down.
+// A transaction hash alone does not make the command retry through an outage. A script may pass an order number as the hash, and have
+// its own fallback for a backend that stays down.
 func TestCommandWithATransactionHashIsNotRetriedThroughAnOutage(t *testing.T) {
 	compare(t, scenario{release: "0.12.0", outcome: "6 requests", play: func(w *world) string {
 		var requests atomic.Int32

@@ -58,7 +58,7 @@ func TestCommandLogsInWithARotatedSecret(t *testing.T) {
 	})
 }
 
-// A script deletes its temporary file once the command runs.
+// The command keeps its secret after the file is deleted, as a script may do once the command is running.
 func TestCommandKeepsASecretWhoseFileIsDeleted(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", realm: rotatedPrincipal, documents: rotatedSecret, outcome: "serves: true",

@@ -16,7 +16,7 @@ func answers(f func(*client.Invocation) (any, error)) client.Handler {
 	return func(_ context.Context, call *client.Invocation) (any, error) { return f(call) }
 }
 
-// Two workers log in alike. Each leaves a retained testament on the same topic, and the first one ends.
+// A worker's retained testament is published although another worker with the same log-in has one on the same topic.
 func TestTestamentOfAWorkerBesideItsSibling(t *testing.T) {
 	const topic = "com.workers.state"
 	compare(t, scenario{release: "0.5.0", outcome: "one up, two up, one down", play: func(w *world) string {

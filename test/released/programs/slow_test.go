@@ -62,7 +62,8 @@ func (w *world) repeatWhileLogged(message string, attempt func() string) string 
 	return "in each attempt: " + message
 }
 
-// shortage returns n intervals, after some shorter ones by which a router notices that it is short of CPU, and announces that.
+// shortage returns n intervals of the given length, preceded by five shorter ones. The shorter ones let a router notice and announce
+// that it is short of CPU.
 func shortage(interval time.Duration, n int) []time.Duration {
 	return slices.Concat(slices.Repeat([]time.Duration{interval * 2 / 5}, 5), slices.Repeat([]time.Duration{interval}, n))
 }
@@ -110,8 +111,8 @@ func TestJobThatIsCutOffStopsSoon(t *testing.T) {
 	})
 }
 
-// callSlowRouters returns a scenario's play that makes roundrobin calls while the routers take turns on a processor.
-// The result states whether isBad holds for a call.
+// callSlowRouters returns a play that makes roundrobin calls while the routers take turns on a processor. The play's result states
+// whether isBad was true for any call.
 func callSlowRouters(timeout time.Duration, isBad func(took time.Duration, err error) bool) func(*world) string {
 	return func(w *world) string {
 		handler := answers(func(*client.Invocation) (any, error) { return nil, nil })

@@ -12,8 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// logInStorm connects devices at once, which try again after a second. The authenticator has every fifth in its cache, as well
-// as the visitors that keep coming. It calls lookUp for the others. The result states whether all devices get in within a time.
+// logInStorm connects many devices at once, each of which retries after a second. The authenticator has every fifth device in its cache,
+// as well as the visitors that keep arriving. It calls lookUp for the others. The result states whether all devices logged in within the
+// time limit.
 func logInStorm(w *world, devices int, within time.Duration, lookUp func(ctx context.Context, authID string)) string {
 	ctx, cancel := context.WithTimeout(w.ctx, within)
 	_, err := w.join("authenticator").Register(w.ctx, "com.login", answers(func(call *client.Invocation) (any, error) {
@@ -55,7 +56,8 @@ func logInStorm(w *world, devices int, within time.Duration, lookUp func(ctx con
 	return fmt.Sprint("all admitted: ", admitted.Load() == int64(devices))
 }
 
-// The authenticator has one connection to its database, and cancels no query. That is 20 s of work.
+// All devices of a log-in storm get in, although the authenticator has one database connection and cancels no query. The storm is 20 s
+// of work for it.
 func TestStormAtASerialAuthenticatorWithACache(t *testing.T) {
 	play := func(w *world) string {
 		database := make(chan struct{}, 1)
@@ -73,7 +75,8 @@ func TestStormAtASerialAuthenticatorWithACache(t *testing.T) {
 	})
 }
 
-// The first look-up of each device hangs, and further ones take 3 s in parallel. The devices must not take turns.
+// The router does not serialize log-ins at an authenticator that works in parallel. Each device's first look-up hangs, and later ones
+// take 3 s each.
 func TestStormAtAParallelAuthenticatorWithACache(t *testing.T) {
 	compare(t, scenario{release: "0.7.0", long: true, realm: ticketAuthenticator, outcome: "all admitted: true", play: func(w *world) string {
 		var asked sync.Map

@@ -20,8 +20,8 @@ func tenantScenario() scenario {
 	}
 }
 
-// subscribeWithHello subscribes to com.orders with details in HELLO, which the Go client cannot send. The result waits
-// for the event "end", and returns the earlier ones.
+// subscribeWithHello subscribes to com.orders with details in HELLO, which the Go client cannot send. The returned function waits for
+// the event "end", and returns the earlier events.
 func (w *world) subscribeWithHello(address string, details map[string]any) func() string {
 	conn, err := transport.Dial(w.ctx, "ws://"+address+"/ws", wamp.JSON)
 	must(w.t, err)

@@ -43,7 +43,7 @@ func crashOlderOfTwo(w *world) string {
 	return fmt.Sprintf("one %v, two %v", stateOf("one"), stateOf("two"))
 }
 
-// The second process is the first one after a restart.
+// The testament of a device's old process does not overwrite the retained state of its restarted process.
 func TestTestamentLeavesARestartedDeviceOnline(t *testing.T) {
 	compare(t, scenario{release: "0.7.0", outcome: "up", wrongOutcome: "down", play: func(w *world) string {
 		crashOlderOfTwo(w)

@@ -70,7 +70,7 @@ func TestWaitingCallOfAnEndedSession(t *testing.T) {
 	})
 }
 
-// A caller relies on a call not being repeated once a callee has got it.
+// A call that has reached a callee is not repeated after the caller's session ends.
 func TestRunningCallOfAnEndedSession(t *testing.T) {
 	for _, file := range []string{"waiting.py", "waiting.js"} {
 		play := func(w *world) string {

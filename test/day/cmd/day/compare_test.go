@@ -11,7 +11,7 @@ func TestComparisonOfSums(t *testing.T) {
 	const unreached = -1
 	for _, c := range []struct {
 		name string
-		// The numbers of failed calls in each day that is run.
+		// The number of failed calls in each successive run of the mixed day and of the previous release's day.
 		mixed, previous []int
 		want            int
 	}{

@@ -21,7 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// parsed returns a value that is written in YAML.
+// parsed decodes YAML text into a value of type T.
 func parsed[T any](w *world, text string) (value T) {
 	w.t.Helper()
 	w.Expect(yaml.UnmarshalStrict([]byte(text), &value)).To(Succeed())
@@ -38,7 +38,7 @@ func (w *world) quotaWith(name, spec, used string) *corev1.ResourceQuota {
 	return quota
 }
 
-// operatorClient returns a client with the rights of the world's operator, once these apply.
+// operatorClient returns a client that impersonates the world's operator. It waits until the operator's RBAC rules are in effect.
 func (w *world) operatorClient() client.Client {
 	w.t.Helper()
 	as := rest.CopyConfig(config)
@@ -49,7 +49,8 @@ func (w *world) operatorClient() client.Client {
 	return c
 }
 
-// routerAndSet creates a router with some resources and its revision, and returns it with a StatefulSet that has others.
+// routerAndSet creates a router pod and its ControllerRevision with the resources in before. It returns the pod, and a
+// StatefulSet whose template has the resources in after.
 func (w *world) routerAndSet(before, after string) (*corev1.Pod, *appsv1.StatefulSet) {
 	w.t.Helper()
 	with := func(resources string) *appsv1.StatefulSet {
@@ -65,7 +66,7 @@ func (w *world) routerAndSet(before, after string) (*corev1.Pod, *appsv1.Statefu
 	return router, with(after)
 }
 
-// The answer is the same by a dry run and by the estimate, wherever the estimate can know it.
+// A dry run and the operator's own estimate agree on whether a replacement pod is admitted, wherever the estimate has enough information.
 func TestAdmissionOfASuccessor(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -79,7 +80,7 @@ func TestAdmissionOfASuccessor(t *testing.T) {
 		before, after string
 		limitRange    bool
 		quota, used   string
-		// refusal is what the API server answers while the router exists, and want matches the obstacle.
+		// refusal is the API server's error while the old router pod exists. want is a pattern for the obstacle's message.
 		refusal, want string
 	}{
 		"room for two":         {small, small, false, "{hard: {requests.memory: 128Mi}}", "{requests.memory: 64Mi}", "", "^$"},
@@ -126,7 +127,8 @@ func TestAdmissionOfASuccessor(t *testing.T) {
 	}
 }
 
-// The API server names only the first exceeded quota, and that one may have room once the router is gone.
+// Every ResourceQuota is checked for the replacement pod. The API server names only the first exceeded quota, which may have
+// room once the old router is gone.
 func TestEveryQuotaMustAdmitTheSuccessor(t *testing.T) {
 	t.Parallel()
 	w := newQuietWorld(t)
@@ -154,7 +156,8 @@ func TestPodSecurityRefusesTheSuccessor(t *testing.T) {
 	w.Expect(pods.Items).To(HaveLen(1))
 }
 
-// The obstacle names a remedy, and that remedy works.
+// If an admission policy rejects the operator's dry run, the obstacle recommends rbac.updates=false, and that setting removes
+// the obstacle.
 func TestPolicyAgainstBarePods(t *testing.T) {
 	t.Parallel()
 	w := newQuietWorld(t)

@@ -57,8 +57,8 @@ func (w *world) grantAdoption() {
 	})
 }
 
-// After a restore the operator owns its objects again, with the same keys, and later changes arrive: also the removal
-// of a field that the backup tool has written.
+// After a restore from a backup, the operator adopts its objects and keeps their keys. Later changes of the spec are applied,
+// including the removal of a field that the backup tool wrote.
 func TestRestoredObjectsAreAdopted(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -109,7 +109,7 @@ func TestRestoredObjectsAreAdopted(t *testing.T) {
 	}).Should(BeEmpty())
 	w.Expect(all()).To(HaveEach(HaveField("ObjectMeta.Labels", HaveKey("velero.io/restore-name"))))
 
-	// An object that loses its owner while the operator runs.
+	// The operator also adopts an object that loses its owner reference while the operator runs.
 	w.patch(&corev1.Service{ObjectMeta: w.meta("demo")}, `{"metadata":{"ownerReferences":null}}`)
 	w.Eventually(all).Should(HaveEach(controlled))
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Of two procedures for the same key the older one is served; the younger one says which stands
-// in its way, and takes over when that goes.
+// Of two WampProcedures for the same procedure, the older one is accepted. The younger one names the older one in its Conflict
+// condition, and is accepted once the older one is deleted.
 func TestRivals(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -26,7 +26,7 @@ func TestRivals(t *testing.T) {
 	older := w.procedure("zzz-older", "com.example.add", "demo", v1alpha1.InvokeFirst)
 	w.create(older)
 	w.Eventually(w.condition(older, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
-	nextSecond(older) // ages have whole seconds
+	nextSecond(older) // creation timestamps have a resolution of one second
 	younger := w.procedure("aaa-younger", "com.example.add", "demo", v1alpha1.InvokeLast)
 	w.create(younger)
 	w.Eventually(w.condition(younger, v1alpha1.ConditionAccepted)).Should(And(
@@ -38,13 +38,13 @@ func TestRivals(t *testing.T) {
 	w.Eventually(w.condition(younger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
-// nextSecond returns when the clock shows a later second than that of the object's creation.
+// nextSecond waits until the second in which the object was created has passed.
 func nextSecond(o client.Object) {
 	<-time.After(time.Until(o.GetCreationTimestamp().Add(time.Second)))
 }
 
-// Whether an object of another namespace is let in is the cluster's decision, and it is made anew
-// when the cluster or the labels of the namespace change.
+// A WampCluster's allowedNamespaces decides whether an object in another namespace is accepted. The operator decides again when
+// the WampCluster or the namespace's labels change.
 func TestNamespaces(t *testing.T) {
 	t.Parallel()
 	other := newNamespace(t, nil)
@@ -77,7 +77,7 @@ func TestNamespaces(t *testing.T) {
 	w.Eventually(w.condition(stranger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
-// A cluster in a namespace that the operator does not look at is not there, as far as it can say.
+// A reference to a WampCluster in a namespace that the operator does not watch is reported as ClusterNotFound.
 func TestUnwatchedNamespace(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -88,8 +88,7 @@ func TestUnwatchedNamespace(t *testing.T) {
 		be(metav1.ConditionFalse, "ClusterNotFound"), HaveField("Message", ContainSubstring("kube-system/demo"))))
 }
 
-// Any of the objects can be deleted at any time: nothing waits for anything, and what is left says
-// what it misses.
+// Objects have no finalizers and can be deleted in any order. The conditions of the remaining objects name the missing reference.
 func TestDeletionInAnyOrder(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -111,8 +110,8 @@ func TestDeletionInAnyOrder(t *testing.T) {
 	w.Eventually(w.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
 
 	w.create(w.realm("realm1", "realm1", "demo"), w.cluster("again", 0))
-	// The objects of the first cluster stay here, for want of a garbage collector; one of the same
-	// name waits for them to go and says so, and is complete as soon as they are gone.
+	// Without a garbage collector, the objects of the deleted WampCluster remain. A new WampCluster of the same name reports
+	// that it waits for their deletion, and becomes ready once they are gone.
 	second := w.cluster("demo", 0)
 	w.create(second)
 	w.Eventually(w.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
@@ -125,7 +124,7 @@ func TestDeletionInAnyOrder(t *testing.T) {
 	gone(p)
 }
 
-// Many procedures applied in a row are a few snapshots, and each of them has a status soon after.
+// Many WampProcedures that are created in quick succession cause only a few snapshots, and each gets a status soon afterward.
 func TestManyProcedures(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -159,7 +158,7 @@ func TestManyProcedures(t *testing.T) {
 		return cluster.Status.Procedures
 	}).Should(BeEquivalentTo(n))
 	w.Eventually(func() (programmed int) {
-		w.kubelet("demo", 2) // snapshots are paced: the last may be yet to come
+		w.kubelet("demo", 2) // snapshots are rate-limited, so the last one may still be pending
 		var list v1alpha1.WampProcedureList
 		w.Expect(admin.List(w.ctx, &list, client.InNamespace(w.namespace))).To(Succeed())
 		for _, p := range list.Items {
@@ -176,7 +175,7 @@ func TestManyProcedures(t *testing.T) {
 		t.Errorf("%d snapshots were written, want at most %d", published.Load(), limit)
 	}
 
-	// One procedure more is one snapshot, and nothing is written to the others.
+	// One more WampProcedure causes one snapshot, and no write to the other WampProcedures.
 	versions, before := w.versions(), w.snapshot("demo")
 	w.create(w.procedure("one-more", "com.example.more", "demo", v1alpha1.InvokeRoundRobin))
 	one := w.procedure("one-more", "", "demo", "")
@@ -207,7 +206,7 @@ func (w *world) versions() map[string]string {
 	return out
 }
 
-// owned returns what a cluster owns, by name.
+// owned returns the objects that have the label of the named WampCluster.
 func owned(w *world, cluster string) []client.Object {
 	var out []client.Object
 	for _, list := range ownedLists() {
@@ -217,7 +216,8 @@ func owned(w *world, cluster string) []client.Object {
 	return out
 }
 
-// An annotation changes no generation. If the operator missed this edit, its next restart would change the snapshot.
+// The snapshot follows an edit of a realm's attributes annotation, although annotations do not change the generation. If the
+// operator missed the edit, its next restart would change the snapshot.
 func TestSnapshotFollowsTheAttributesAnnotation(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

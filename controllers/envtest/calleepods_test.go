@@ -41,7 +41,7 @@ func (w *world) runPod(pod *corev1.Pod, ip string) {
 	w.Expect(admin.Status().Patch(w.ctx, pod, patch)).To(Succeed())
 }
 
-// podMarks is what the operator can write to the pod of a callee.
+// podMarks holds the readiness gate, the active label and the deletion cost that the operator writes to a callee's pod.
 type podMarks struct{ gate, label, cost string }
 
 var (
@@ -67,7 +67,7 @@ func (w *world) marks(pod *corev1.Pod) func() podMarks {
 	}
 }
 
-// The gate opens at the registration and stays open. Label and deletion cost follow the active instance.
+// A pod's readiness gate opens when its callee registers, and stays open. The label and the deletion cost follow the active instance.
 func TestPodsOfAService(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -99,7 +99,7 @@ func TestPodsOfAService(t *testing.T) {
 	w.Eventually(w.marks(c)).Should(Equal(standbyMarks))
 	w.Eventually(redundant).Should(be(metav1.ConditionTrue, "StandbysThere"))
 
-	// From a router in a minority, or without a report of the routers, nothing is concluded.
+	// The marks stay unchanged while each router is either silent or in a minority.
 	w.routers.of("demo-1").setSilent(true)
 	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
 	w.Eventually(w.condition(billing, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
@@ -127,7 +127,8 @@ func TestPodsOfAService(t *testing.T) {
 	w.Eventually(w.marks(b)).Should(Equal(standbyMarks))
 }
 
-// A cluster without a serving router says nothing about the callees of another cluster in the namespace.
+// A WampCluster without a serving router does not keep the operator from updating the callee pods of another WampCluster in the
+// same namespace.
 func TestLabelMovesBesideAClusterThatDoesNotServe(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -156,8 +157,8 @@ func TestLabelMovesBesideAClusterThatDoesNotServe(t *testing.T) {
 	w.Expect(w.marks(a)()).To(Equal(standbyMarks))
 }
 
-// Only the address or the token of a callee connects it to a pod, and only a pod that opted in, in the namespace of
-// the declaration, is written.
+// The operator matches a callee to a pod only by its address or its token. It writes only to pods that have opted in and are in
+// the namespace of the declaration.
 func TestWhichPodsAreWritten(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

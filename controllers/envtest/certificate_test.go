@@ -33,8 +33,8 @@ func (w *world) issue(certificate *unstructured.Unstructured) {
 	w.Expect(admin.Apply(w.ctx, secret, client.FieldOwner("cert-manager-certificates-issuing"), client.ForceOwnership)).To(Succeed())
 }
 
-// From cert-manager that is not there to a certificate: each step says what is waited for, and no
-// router is started, nor restarted, for a certificate that does not exist.
+// From a missing cert-manager to an issued certificate, the conditions say at each step what the WampCluster waits for. No
+// router is started or restarted before the certificate exists.
 func TestCertificate(t *testing.T) {
 	w := newWorld(t)
 	cluster := w.cluster("demo", 1)
@@ -74,7 +74,8 @@ func TestCertificate(t *testing.T) {
 	w.Eventually(set).Should(Succeed())
 	secret := &corev1.Secret{}
 	w.Expect(admin.Get(w.ctx, w.key("demo-tls"), secret)).To(Succeed())
-	// By this label Argo CD takes objects for its own: getManagedLiveObjs in controller/cache of github.com/argoproj/argo-cd.
+	// Argo CD would treat the Secret as its own if it had the instance label: see getManagedLiveObjs in controller/cache of
+	// github.com/argoproj/argo-cd.
 	w.Expect(secret.Labels).To(And(HaveKeyWithValue("wamp-operator.io/cluster", "demo"), Not(HaveKey("app.kubernetes.io/instance"))))
 	w.Expect(secret.OwnerReferences).To(ConsistOf(And(HaveField("UID", cluster.UID), HaveField("Controller", HaveValue(BeFalse())))),
 		"it goes with the WampCluster")
@@ -83,19 +84,19 @@ func TestCertificate(t *testing.T) {
 	w.startPods("demo", 1)
 	w.Eventually(w.served("demo", 1, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 
-	// A renewal that fails is told while routers go on with what they have.
+	// A failed renewal is reported, and the routers keep serving with their current certificate.
 	certManager("False", "The certificate request has failed")
 	w.Eventually(ready).Should(And(be(metav1.ConditionFalse, "CertificateNotIssued"), HaveField("Message", ContainSubstring("request has failed"))))
 	w.Expect(w.condition(cluster, v1alpha1.ConditionAvailable)()).To(be(metav1.ConditionTrue, "RoutersReady"))
 	certManager("True", "")
 	w.Eventually(ready).Should(be(metav1.ConditionTrue, "Ready"))
 
-	// Back to a Secret of one's own: the Certificate goes.
+	// Switching to a user-provided Secret deletes the Certificate.
 	w.patch(cluster, `{"spec":{"listener":{"tls":{"secretName":"mine","certificate":null}}}}`)
 	w.Eventually(func() bool { return apierrors.IsNotFound(there()) }).Should(BeTrue())
 }
 
-// A running cluster goes on with the certificate that it has until the one that is asked for is there.
+// A running WampCluster keeps its current certificate until the newly requested one has been issued.
 func TestCertificateDoesNotBreakWhatRuns(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -142,7 +143,7 @@ func TestUnwritableCertificateBlocksNeitherScalingNorUpdates(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("Message", ContainSubstring("failed calling webhook")))
 }
 
-// The stored template mounts cert-manager's Secret, which has lost its certificate.
+// No router is replaced while the stored template mounts cert-manager's Secret and that Secret has lost its certificate.
 func TestUpdateWaitsForAReissuedCertificate(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -42,8 +42,8 @@ func (w *world) template(cluster string) corev1.PodTemplateSpec {
 	return set.Spec.Template
 }
 
-// Scaling, realms, procedures and a restarted operator leave the pod template as it is: no router
-// is restarted. A new image is the counterexample.
+// Scaling, new realms and procedures, and an operator restart leave the pod template unchanged, so no router restarts. A new
+// image does change the template.
 func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -87,7 +87,7 @@ func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
 	delete(versions, "StatefulSet demo")
 	delete(after, "StatefulSet demo")
 	for _, sizes := range []map[string]string{versions, after} {
-		delete(sizes, "ConfigMap demo-config") // it says how many routers there are
+		delete(sizes, "ConfigMap demo-config") // this ConfigMap contains the number of routers
 	}
 	w.Expect(after).To(Equal(versions), "a restarted operator wrote what was right already")
 
@@ -95,7 +95,7 @@ func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
 	w.Eventually(func() string { return w.template("demo").Spec.Containers[0].Image }).Should(Equal("example.com/wamp-router:2"))
 }
 
-// ownedVersions returns the resource versions of what a cluster owns.
+// ownedVersions returns the resource versions of a WampCluster's objects, by kind and name.
 func (w *world) ownedVersions(cluster string) map[string]string {
 	out := map[string]string{}
 	for _, list := range ownedLists() {
@@ -114,8 +114,7 @@ func (w *world) patch(o client.Object, merge string) {
 	w.Expect(admin.Patch(w.ctx, o, client.RawPatch("application/merge-patch+json", []byte(merge)))).To(Succeed())
 }
 
-// What somebody else changed or deleted comes back; the gossip key with the value that routers
-// have.
+// The operator restores owned objects that were edited or deleted. The gossip Secret is restored with the key that the routers use.
 func TestDriftIsUndone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -151,8 +150,8 @@ func TestDriftIsUndone(t *testing.T) {
 	w.Expect(secret.Data).To(Equal(key))
 }
 
-// A change by hand that contradicts what the operator applies is undone as well: server-side apply
-// by itself would keep both and be refused for ever.
+// The operator also reverts a manual edit that contradicts the applied fields. Server-side apply alone would merge both, and
+// the API server would reject the result every time.
 func TestContradictionIsUndone(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -177,7 +176,7 @@ func TestContradictionIsUndone(t *testing.T) {
 		return pdb.Spec
 	}).Should(And(HaveField("MinAvailable", BeNil()), HaveField("MaxUnavailable", Not(BeNil()))))
 
-	// Routers read every file of the snapshot's folder.
+	// Extra keys are removed, because routers read every file in the snapshot's directory.
 	snapshot := &corev1.ConfigMap{ObjectMeta: w.meta("demo-snapshot")}
 	w.patch(snapshot, `{"data":{"other.yaml":"kind: WampRealm"},"binaryData":{"more.yaml":"AAAA"}}`)
 	w.Eventually(func() *corev1.ConfigMap {
@@ -187,8 +186,8 @@ func TestContradictionIsUndone(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 }
 
-// What the schema lets pass and Kubernetes refuses is a condition that names it, and keeps nobody
-// from hearing the routers that run, an operator that has just started included.
+// If the CRD admits a spec but Kubernetes rejects an object built from it, a condition quotes the error. The operator still
+// reads the state of the running routers, even after a restart.
 func TestRefusedByKubernetes(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -224,7 +223,7 @@ func TestRefusedByKubernetes(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 }
 
-// A certificate that is not there is named; nothing else tells why no router starts.
+// The Ready condition names a missing certificate, because nothing else explains why no router starts.
 func TestMissingCertificate(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -252,8 +251,8 @@ func TestMissingCertificate(t *testing.T) {
 		ContainSubstring("ConfigMap "+w.namespace+"/authorities not found: create it with the CA certificates in ca.crt")))
 }
 
-// An object of somebody else is neither taken over nor overwritten; the condition says so, and the
-// cluster is complete once it is gone.
+// The operator neither adopts nor overwrites a foreign object that has the name of one of its own. It reports NameTaken, and
+// the WampCluster becomes ready once that object is deleted.
 func TestNameTaken(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -274,8 +273,8 @@ func TestNameTaken(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 }
 
-// Routers that nobody hears make status unknown, not false, after a time of grace; and an operator
-// that has just started writes nothing before it has heard them.
+// If no router reports its state, conditions become Unknown, not False, after a grace period. A restarted operator writes no
+// status before it has received the routers' state.
 func TestRoutersThatAreNotHeard(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -312,8 +311,7 @@ func TestRoutersThatAreNotHeard(t *testing.T) {
 	w.Eventually(w.condition(p, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 }
 
-// A restart of the operator is not seen in the status of a cluster: it stays as it was until every
-// router has been heard again.
+// An operator restart does not show in a WampCluster's status, which stays unchanged until every router has reported again.
 func TestRestartOfTheOperatorIsNotSeen(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -344,7 +342,7 @@ func TestRestartOfTheOperatorIsNotSeen(t *testing.T) {
 	}).WithTimeout(time.Second).Should(Equal(before), "a restarted operator wrote what it did not know")
 }
 
-// Routers that do not agree for a while are a condition that says what to look at.
+// If routers disagree about their members for a while, the Consistent condition names the missing connection.
 func TestDisagreement(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

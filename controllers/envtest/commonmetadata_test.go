@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Every object has spec.commonMetadata, and follows changes of it without waiting for a resync.
+// Every owned object gets the labels and annotations of spec.commonMetadata. Changes are applied without waiting for a resync.
 func TestCommonMetadata(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

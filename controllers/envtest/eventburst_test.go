@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// latencies keeps how long writes take, by resource.
+// latencies records the duration of write requests, by resource.
 type latencies struct {
 	mu   sync.Mutex
 	took map[string][]time.Duration
@@ -39,7 +39,7 @@ func (l *latencies) wrap(next http.RoundTripper) http.RoundTripper {
 	})
 }
 
-// since returns what was written since the last call.
+// since returns the number and the latency percentiles of the writes since the last call.
 func (l *latencies) since() (out []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -54,9 +54,9 @@ func (l *latencies) since() (out []string) {
 	return out
 }
 
-// When very many procedures change at once, because their only router is not heard any more, a bounded
-// number of events is written, one tells of the rest, and a metric counts it. The same event about the same
-// object, once more, is no other event. Times are printed and not judged.
+// When many procedures change status at once because their only router falls silent, the number of events is bounded. One event
+// reports that the rest were dropped, and a metric counts them. A repeated event about the same object does not create a new
+// Event. Durations are logged, not checked.
 func TestManyTransitionsAtOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -102,11 +102,11 @@ func TestManyTransitionsAtOnce(t *testing.T) {
 	}
 	t.Logf("%d events about %d transitions: %v and %v", count, 4*n, w.eventsOf("WampProcedure")(), w.eventsOf("WampCluster")())
 	w.Expect(count).To(And(BeNumerically(">=", conditions.Burst-1), BeNumerically("<=", bound)))
-	// Procedures that are reconciled before the pod starts use part of that half for NoRouters.
+	// Half of the burst is reserved for warnings. Procedures that are reconciled before the pod starts use some of it for NoRouters.
 	w.Expect(warnings).To(BeNumerically(">=", conditions.Burst/2-1), "half is kept for warnings")
 	w.Expect(w.eventsOf("WampProcedure")()).To(HaveKey("Warning RoutersSilent"))
 	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_events_left_out_total", BeNumerically(">=", 4*n-bound-1)))
-	// Clusters do not wait for it.
+	// Events about the WampCluster are not held back by the rate limit.
 	w.Expect(w.eventsOf("WampCluster")()).To(And(HaveKeyWithValue("Normal Ready", 1), HaveKeyWithValue("Warning RouterUnreachable", 1)),
 		"which have happened more than once")
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// events polls the events about an object: type, reason, action, and the pod that it is about.
+// events polls the events about an object. Each is formatted as its type, reason, action and related pod.
 func (w *world) events(o client.Object, kind string) func() []string {
 	return func() (out []string) {
 		var list eventsv1.EventList
@@ -40,7 +40,7 @@ func (w *world) events(o client.Object, kind string) func() []string {
 	}
 }
 
-// notes returns the notes of the events about an object that have a reason.
+// notes returns the notes of an object's events with the given reason.
 func (w *world) notes(o client.Object, reason string) (out []string) {
 	var list eventsv1.EventList
 	w.Expect(admin.List(w.ctx, &list, client.InNamespace(o.GetNamespace()))).To(Succeed())
@@ -52,8 +52,8 @@ func (w *world) notes(o client.Object, reason string) (out []string) {
 	return out
 }
 
-// Events tell of transitions of all kinds, once; an operator that is started anew repeats none; and what
-// is done to pods is told with the pod.
+// Each status transition of each kind causes one event, and a restarted operator repeats none. An event about an action on a
+// pod names that pod.
 func TestEventsTellOfTransitions(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -75,7 +75,7 @@ func TestEventsTellOfTransitions(t *testing.T) {
 	w.Eventually(w.events(orphan, "WampProcedure")).Should(Equal([]string{"Warning ClusterNotFound Accept"}))
 	w.Eventually(w.events(younger, "WampRealm")).Should(Equal([]string{"Warning Conflict Stall"}))
 
-	// Once more the same operator, and another one, find nothing to tell.
+	// Neither further reconciliations nor a restarted operator emit more events.
 	told := map[client.Object][]string{}
 	kinds := map[client.Object]string{cluster: "WampCluster", realm: "WampRealm", younger: "WampRealm", p: "WampProcedure", orphan: "WampProcedure"}
 	w.Consistently(func() int { return len(w.events(p, "WampProcedure")()) }).WithTimeout(time.Second).Should(Equal(len(w.events(p, "WampProcedure")())))

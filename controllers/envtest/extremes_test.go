@@ -20,7 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// someFields returns every nth of some fields that have extremes.
+// someFields returns a sample of the fields that have extreme values, or all such fields at the long test level.
 func someFields(fields []schematest.Field) (some []schematest.Field) {
 	fields = slices.DeleteFunc(fields, func(f schematest.Field) bool { return len(schematest.Extremes(f)) == 0 })
 	for group := range slices.Chunk(fields, testrun.ByLevel(12, 12, 1)) {
@@ -37,7 +37,7 @@ type extremes struct {
 	stored map[string]string
 }
 
-// Whatever the API server admits, the operator keeps serving the other objects, and starts while those are stored.
+// No extreme value that the API server admits keeps the operator from serving other objects, or from starting.
 func TestExtremesAffectOneObject(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -101,7 +101,7 @@ func (e *extremes) storeStatuses(kind string) {
 	}
 }
 
-// attached returns a document that belongs to the WampCluster demo and conflicts with no other.
+// attached returns a copy of example that refers to the WampCluster demo and conflicts with no other object.
 func (e *extremes) attached(example schematest.Document, field schematest.Field) schematest.Document {
 	document := schematest.Clone(example)
 	spec := document["spec"].(map[string]any)
@@ -162,7 +162,7 @@ func (e *extremes) unobserved(kind string) func() ([]string, error) {
 	}
 }
 
-// expectServed creates an ordinary object of each kind, and waits until the operator has served it.
+// expectServed creates an ordinary object of each kind, and waits until the operator has reconciled all of them.
 func (e *extremes) expectServed(name string) {
 	cluster := e.cluster(name, 0)
 	realm := e.realm(name, name, "demo")

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// bothFamilies returns a test an API server of its own, whose Services have IPv4 and, when they ask for it, IPv6.
+// bothFamilies gives the test its own dual-stack API server. Services get IPv4 by default, and IPv6 on request.
 func bothFamilies(t *testing.T) {
 	t.Helper()
 	environment := newEnvironment("10.0.0.0/24,fd00::/112")
@@ -38,8 +38,8 @@ func bothFamilies(t *testing.T) {
 	}
 }
 
-// What the spec says no more of IP families is undone: the second address is released, and a Service that had another
-// family first than others have is made anew.
+// Removing IP family settings from the spec restores the defaults. The second address is released, and a Service whose primary
+// family is not the default one is recreated.
 func TestFamiliesThatAreAskedForNoMore(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	bothFamilies(t)
@@ -53,7 +53,7 @@ func TestFamiliesThatAreAskedForNoMore(t *testing.T) {
 		for _, name := range services {
 			w.Eventually(func() []corev1.IPFamily {
 				service := &corev1.Service{}
-				_ = admin.Get(w.ctx, w.key(name), service) // it may be gone for a moment
+				_ = admin.Get(w.ctx, w.key(name), service) // the Service is briefly missing while it is recreated
 				return service.Spec.IPFamilies
 			}).Should(Equal(families), name)
 		}

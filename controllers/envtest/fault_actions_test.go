@@ -23,16 +23,16 @@ var (
 	lastURIs     = []string{"com.example.one", "com.example.two", "com.example.three", "com.example.four"}
 )
 
-// action is one thing that happens to a cluster.
+// action is a single change to a WampCluster or its environment.
 type action struct {
 	name string
-	// slow: what follows may take seconds. lag: it is to meet caches that are behind.
+	// slow is set if the operator's reaction may take seconds. lag is set if the operator's caches must be stale during the action.
 	slow, lag bool
 	do        func(cluster string)
 }
 
-// furnish makes clusters of two routers with a realm, a principal with a Secret, and procedures, one of them
-// in the other namespace; some of it is missing, so that it can be made later.
+// furnish creates WampClusters with two routers, a realm, a principal with a Secret, and procedures, one of them in the other
+// namespace. It leaves out some objects at random, so that actions can create them later.
 func (l *lasts) furnish() {
 	l.t.Helper()
 	for i, x := range lastClusters {
@@ -74,14 +74,14 @@ func (l *lasts) lastProcedure(x string, i int) *v1alpha1.WampProcedure {
 	return l.procedure(fmt.Sprintf("%s-%d", x, i), lastURIs[i], x, v1alpha1.InvokeFirst)
 }
 
-// elsewhere is a procedure in the other namespace.
+// elsewhere returns a WampProcedure in the other namespace that refers to the WampCluster x.
 func (l *lasts) elsewhere(x string) *v1alpha1.WampProcedure {
 	p := l.procedure(x, lastURIs[3], x, v1alpha1.InvokeFirst)
 	p.Spec.ClusterRef.Namespace, p.Namespace = l.namespace, l.other
 	return p
 }
 
-// actions returns all that may happen, each once.
+// actions returns every possible action once.
 func (l *lasts) actions() []action {
 	return []action{
 		{name: "a procedure changes", do: func(x string) {
@@ -151,7 +151,7 @@ func (l *lasts) actions() []action {
 	}
 }
 
-// other returns the one of two values that is not this one.
+// other returns b if the first argument equals a, and a otherwise.
 func other[T comparable](is, a, b T) T {
 	if is == a {
 		return b
@@ -159,7 +159,7 @@ func other[T comparable](is, a, b T) T {
 	return a
 }
 
-// change changes an object, which somebody else may write meanwhile.
+// change edits an object, and retries if a concurrent write causes a conflict.
 func change[T client.Object](l *lasts, o T, how func(T)) {
 	l.t.Helper()
 	l.Eventually(func() error {
@@ -176,7 +176,7 @@ func (l *lasts) spec(x string, how func(*v1alpha1.WampClusterSpec)) {
 	change(l, l.cluster(x, 0), func(c *v1alpha1.WampCluster) { how(&c.Spec) })
 }
 
-// toggle deletes what is there, and makes what is not.
+// toggle deletes the object if it exists, and creates it otherwise.
 func (l *lasts) toggle(o client.Object) {
 	l.t.Helper()
 	err := admin.Delete(l.ctx, o)
@@ -189,7 +189,7 @@ func (l *lasts) toggle(o client.Object) {
 	l.Expect(err).NotTo(HaveOccurred())
 }
 
-// have makes what is not there.
+// have creates the object if it does not exist.
 func (l *lasts) have(o client.Object) {
 	l.t.Helper()
 	if err := admin.Create(l.ctx, o); !apierrors.IsAlreadyExists(err) {
@@ -197,7 +197,7 @@ func (l *lasts) have(o client.Object) {
 	}
 }
 
-// callees lets all routers of a cluster lose their callee of a URI, or get it back.
+// callees toggles whether the routers of the WampCluster x report a callee for uri.
 func (l *lasts) callees(x, uri string) {
 	l.t.Helper()
 	key := x + " " + uri

@@ -40,8 +40,8 @@ var specChoices = [][]string{
 	{`drainDelay: 5s`, `limits: {connections: 10}`, `egress: {allow: [{host: example.com}]}`},
 }
 
-// A WampCluster that is edited from one spec to another gets the objects of one that is created with the latter.
-// The test installs OpenShift's API group, because the pods' user depends on the stored template only there.
+// Editing a WampCluster to a new spec yields the same objects as creating it with that spec. The test installs OpenShift's API
+// group, because the pods' user depends on the stored template only there.
 func TestEditsLeaveNoTrace(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	install(newQuietWorld(t), schema.GroupVersionKind{Group: "security.openshift.io", Version: "v1", Kind: "SecurityContextConstraint"})
@@ -69,7 +69,7 @@ func testEdits(w *world, dice *rand.Rand) {
 	}
 	w.awaitObjects(clusters)
 	for _, cluster := range clusters {
-		w.awaitPass(cluster) // it drops the configuration of the earlier template
+		w.awaitPass(cluster) // this pass drops the configuration of the earlier template
 	}
 	w.stop()
 	edited := w.takeOwnedObjects()
@@ -81,7 +81,7 @@ func testEdits(w *world, dice *rand.Rand) {
 	compare(w.t, "after the edit", edited, "without the earlier spec", w.takeOwnedObjects())
 }
 
-// drawSpec gives a WampCluster a spec without routers, in which about a share of specChoices is set.
+// drawSpec gives a WampCluster a random spec with zero replicas. Each part in specChoices is set with the probability share.
 func (w *world) drawSpec(cluster *v1alpha1.WampCluster, dice *rand.Rand, share float64) {
 	cluster.Spec = v1alpha1.WampClusterSpec{Replicas: new(int32(0))}
 	var parts []string

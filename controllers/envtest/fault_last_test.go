@@ -17,9 +17,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// testLastFaults lets one thing happen to each of a few clusters, and then nothing more: what is to be done
-// about it meets faults until it is done, and what is given up is mended by nothing that comes later. An
-// operator that begins anew, whose reads meet faults as well, must find nothing to do.
+// testLastFaults applies one action to each of a few WampClusters, and injects API faults until the operator has finished
+// reacting. No later change can repair a step that the operator abandoned. A restarted operator, whose reads also meet faults,
+// must then find nothing to change.
 func testLastFaults(t *testing.T, seed uint64) {
 	other := newNamespace(t, map[string]string{"team": "a"})
 	w, f := newQuietWorld(t), newFaults(seed)
@@ -40,7 +40,7 @@ func testLastFaults(t *testing.T, seed uint64) {
 	actions := l.actions()
 	l.Shuffle(len(actions), func(i, j int) { actions[i], actions[j] = actions[j], actions[i] })
 	var want map[string]string
-	rounds := testrun.ByLevel(1, 1, 7) // seven have all actions
+	rounds := testrun.ByLevel(1, 1, 7) // seven rounds cover all actions
 	for round := 1; len(actions) > 0 && round <= rounds; round++ {
 		patience := 1300 * time.Millisecond
 		f.narrow.Store(uint64(2 * round))
@@ -49,7 +49,7 @@ func testLastFaults(t *testing.T, seed uint64) {
 			a := actions[0]
 			actions = actions[1:]
 			if a.slow {
-				patience = 2600 * time.Millisecond // what is made up to be refused by a budget is tried again after 2 s
+				patience = 2600 * time.Millisecond // an eviction that meets an injected budget error is retried after 2 s
 			}
 			if a.lag {
 				f.lag.Store(400)
@@ -91,7 +91,7 @@ func testLastFaults(t *testing.T, seed uint64) {
 	l.note("compared")
 }
 
-// compare reports where two states of the world differ.
+// compare fails the test for each object that differs between got and want, and reports whether all are equal.
 func compare(t *testing.T, when string, got map[string]string, otherwise string, want map[string]string) bool {
 	same := true
 	for _, name := range slices.Sorted(maps.Keys(maps.Collect(both(got, want)))) {
@@ -103,14 +103,14 @@ func compare(t *testing.T, when string, got map[string]string, otherwise string,
 	return same
 }
 
-// lasts does single things to clusters.
+// lasts is a world that applies the actions of testLastFaults to its WampClusters.
 type lasts struct {
 	*world
 	*rand.Rand
 	other string
 	begin time.Time
 	did   []string
-	// secrets are the values that are made once, by the UID of the Secret.
+	// secrets holds the values that the operator generates only once, by the UID of their Secret.
 	secrets map[string]string
 }
 
@@ -118,8 +118,8 @@ func (l *lasts) note(format string, args ...any) {
 	l.did = append(l.did, fmt.Sprintf("%6.2f ", time.Since(l.begin).Seconds())+fmt.Sprintf(format, args...))
 }
 
-// secretsStay looks at what is made once: an operator that cannot read it must not make it anew, because
-// routers that run have the old one.
+// secretsStay checks that the admin token and the salt never change. An operator that cannot read them must not generate new
+// ones, because the running routers use the old ones.
 func (l *lasts) secretsStay() {
 	l.t.Helper()
 	for _, cluster := range lastClusters {

@@ -21,8 +21,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// The operator makes a cluster no worse at any moment of a lasting error. Three consecutive seeds have all faults, and the
-// rest is drawn. Package simulation tests updates that are held.
+// The operator never degrades a WampCluster while an API error persists. Three consecutive seeds cover all faults, and the
+// other choices are random. Package simulation tests held updates.
 func TestFaultsThatLast(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, seedsForAll, 4*seedsForAll) {
@@ -36,7 +36,7 @@ func TestFaultsThatLast(t *testing.T) {
 
 const seedsForAll = 3
 
-// shareOf returns the part of a list that a seed plays, in a drawn order.
+// shareOf returns the elements of list that the current seed covers, in random order.
 func shareOf[T any](m *moments, list []T) (share []T) {
 	for _, i := range m.Perm(len(list)) {
 		if uint64(i)%seedsForAll == m.faults.seed%seedsForAll {
@@ -46,7 +46,7 @@ func shareOf[T any](m *moments, list []T) (share []T) {
 	return share
 }
 
-// moments is a world in which each request of the operator is judged.
+// moments is a world that checks every request of the operator.
 type moments struct {
 	*world
 	*rand.Rand
@@ -54,7 +54,7 @@ type moments struct {
 	demo   *v1alpha1.WampCluster
 	// hasTicket is set once the routers have the ticket of Secret people.
 	hasTicket atomic.Bool
-	// mark is a text that is new in each round. Edits contain it, so that faults can tell new objects from stored ones.
+	// mark is a text that is unique to each round. Edits contain it, so that a fault can distinguish edited objects from stored ones.
 	mark string
 }
 
@@ -64,13 +64,13 @@ func newMoments(t *testing.T, seed uint64) *moments {
 	m := &moments{world: newQuietWorld(t), Rand: rand.New(rand.NewPCG(seed, 3)), faults: newFaults(seed)}
 	m.faults.judge = m.judge
 	m.transport = m.faults.wrap
-	m.resync = time.Hour // no 403 lasts long enough to count
+	m.resync = time.Hour // no 403 lasts long enough to be treated as permanent
 	m.startOperator()
 	m.startKubernetes(lastingURI)
 	return m
 }
 
-// judge fails the test for a request that withdraws the ticket.
+// judge fails the test if a request removes the ticket from the routers' credentials.
 func (m *moments) judge(request *http.Request) {
 	if m.hasTicket.Load() && request.Method == http.MethodPatch && strings.HasSuffix(request.URL.Path, "/"+resource.CredentialsName("demo")) {
 		var published corev1.Secret
@@ -115,11 +115,11 @@ func (m *moments) failReads(path string, err *apierrors.StatusError) *lastingFau
 // faultTarget is an object for which requests fail.
 type faultTarget struct {
 	path string
-	// readError is the answer to reads. Without it, writes fail.
+	// readError is the error for reads. If it is nil, writes fail instead.
 	readError *apierrors.StatusError
 	// invalid, in place of path, is a part of a spec that the CRD admits and the API server refuses in an owned object.
 	invalid string
-	// updates reports that the replacement of pods does not depend on the object.
+	// updates is true if pods can be replaced without this object.
 	updates bool
 }
 

@@ -21,15 +21,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Whatever an API server answers, or does not, while users change things: when it is well again, all
-// comes out as it does for an operator that begins afresh on the same objects and never sees a fault.
-// Users walk about for a while (walk); or one thing happens at a time, and faults meet all that is done
-// about it, its last step included (last).
+// API faults during users' changes leave no trace. Once the faults end, the objects equal those of a fresh operator that never
+// met a fault. In the subtest walk, users make random changes for a while. In the subtest last, one change is made at a time,
+// and faults hit every step of the operator's reaction, including the last.
 //
 // OPERATOR_LOG=1 shows the operator's log.
 func TestFaults(t *testing.T) {
 	t.Parallel()
-	// They wait for most of the time, so that more of them run at once than there are processors.
+	// The subtests mostly wait, so more of them run at once than there are processors.
 	const atOnce = 4
 	room := make(chan struct{}, atOnce)
 	var running sync.WaitGroup
@@ -55,7 +54,7 @@ func testFaults(t *testing.T, seed uint64) {
 	other := newNamespace(t, map[string]string{"team": "a"})
 	w, f := newQuietWorld(t), newFaults(seed)
 	w.transport = f.wrap
-	// Nothing is looked at again just because time has passed: what went wrong has to be known.
+	// No periodic resync occurs during the test, so the operator has to notice and retry each failure.
 	w.resync = 10 * time.Minute
 	w.startOperator(other)
 	k := w.startKubernetes(walkURIs...)
@@ -73,19 +72,19 @@ func testFaults(t *testing.T, seed uint64) {
 	for range 4 {
 		users.walk(testrun.ByLevel(3, 3, 10))
 		switch users.IntN(3) {
-		case 0: // an API server that is away for a while
+		case 0: // the API server is down for a while
 			f.down.Store(true)
 			users.walk(2)
 			f.down.Store(false)
-		case 1: // an operator that is replaced
+		case 1: // the operator restarts
 			w.stop()
 			users.walk(2)
-			f.on.Store(false) // it finds out which kinds there are before it works
+			f.on.Store(false) // the operator needs API discovery to succeed before it starts
 			w.startOperator(other)
 			f.on.Store(true)
 		}
 	}
-	// What is lost now is not made good by what comes after it.
+	// These are the last changes, so no later one can repair an update that is lost now.
 	f.hard.Store(true)
 	users.touchAll()
 	<-time.After(2 * time.Second)
@@ -105,8 +104,7 @@ func testFaults(t *testing.T, seed uint64) {
 	compare(t, "after faults", got, "without faults", want)
 }
 
-// startAfresh takes away all that an operator made and wrote, but for the Secrets, whose content is made
-// once.
+// startAfresh removes all objects and statuses that the operator wrote. It keeps the Secrets, whose content is generated only once.
 func (w *world) startAfresh(other string) {
 	w.t.Helper()
 	for _, list := range ownedLists() {
@@ -142,16 +140,16 @@ func userLists() []client.ObjectList {
 	return []client.ObjectList{&v1alpha1.WampClusterList{}, &v1alpha1.WampRealmList{}, &v1alpha1.WampProcedureList{}}
 }
 
-// quiet returns all that the operator made and wrote, once nothing of it has changed for a while.
+// quiet returns the result of everything once that has stopped changing.
 func (w *world) quiet(other string) map[string]string {
 	w.t.Helper()
-	const calm, limit = 6 * time.Second, 3 * patient // a name that is taken is tried again after 5 s
+	const calm, limit = 6 * time.Second, 3 * patient // the operator retries a taken name after 5 s
 	last, since := w.everything(other), time.Now()
 	for begin := time.Now(); time.Since(since) < calm; {
 		if time.Since(begin) > limit {
 			w.t.Fatalf("still changing after %s", limit)
 		}
-		<-time.After(time.Second) // each look takes twenty lists
+		<-time.After(time.Second) // each poll takes twenty list requests
 		if now := w.everything(other); !maps.Equal(now, last) {
 			last, since = now, time.Now()
 		}
@@ -159,8 +157,8 @@ func (w *world) quiet(other string) map[string]string {
 	return last
 }
 
-// everything returns what the operator made and wrote, by kind and name, without what is different each
-// time: versions, times, addresses, and random keys.
+// everything returns all objects and statuses that the operator wrote, by kind and name. It omits the values that differ
+// between runs: versions, times, addresses and random keys.
 func (w *world) everything(other string) map[string]string {
 	w.t.Helper()
 	out := map[string]string{}
@@ -198,7 +196,7 @@ func (w *world) essence(o client.Object, user bool) string {
 	if !user {
 		delete(m, "status")
 	}
-	if spec, ok := m["spec"].(map[string]any); ok { // of Services
+	if spec, ok := m["spec"].(map[string]any); ok { // the next fields belong to Services
 		for _, name := range []string{"clusterIP", "clusterIPs"} {
 			if spec[name] != "None" {
 				delete(spec, name)
@@ -206,7 +204,7 @@ func (w *world) essence(o client.Object, user bool) string {
 		}
 	}
 	if files, ok := m["data"].(map[string]any); ok {
-		if peers, ok := files[v1alpha1.RouterPeersFile].(string); ok { // it has the address of a Service
+		if peers, ok := files[v1alpha1.RouterPeersFile].(string); ok { // the file contains a Service's address
 			files[v1alpha1.RouterPeersFile] = regexp.MustCompile(`[0-9.]+:7946`).ReplaceAllString(peers, "ADDRESS:7946")
 		}
 	}

@@ -22,28 +22,27 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// faults stand between the operator and the API server. What becomes of a request follows from the
-// seed, the request and how often it was made before, so that a seed does much the same however
-// goroutines take turns.
+// faults injects errors between the operator and the API server. A request's outcome depends on the seed, the request and the
+// number of times it was made before, so a seed is largely reproducible under any goroutine scheduling.
 type faults struct {
 	seed uint64
-	// share of the requests that something happens to.
+	// share is the fraction of requests that meet a fault.
 	share float64
 	on    atomic.Bool
-	// hard: more of them.
+	// hard raises the fraction of requests that meet a fault.
 	hard atomic.Bool
-	// down: nothing gets through at all.
+	// down makes all requests fail.
 	down atomic.Bool
-	// narrow, when not 0, lets faults meet what is written, and what is read by name, and nothing else; each
-	// number makes others of them. None is met more than mostInARow times in a row.
+	// narrow, if not 0, limits faults to requests for a single named object. Each value selects different requests. No request
+	// fails more than mostInARow times in a row.
 	narrow atomic.Uint64
-	// lag is how much later, in milliseconds, caches learn what happens.
+	// lag is the delay of watch events, in milliseconds.
 	lag atomic.Int64
-	// last is when something was asked for last, watches apart, in nanoseconds since 1970.
+	// last is the time of the latest request other than a watch, in Unix nanoseconds.
 	last atomic.Int64
 	// lasting, if set, answers all requests of one kind with an error.
 	lasting atomic.Pointer[lastingFault]
-	// judge, if set, sees each request, whatever becomes of it.
+	// judge, if set, is called for every request, including those that meet a fault.
 	judge func(*http.Request)
 
 	mu    sync.Mutex
@@ -58,7 +57,7 @@ const mostInARow = 3
 type lastingFault struct {
 	err     *apierrors.StatusError
 	matches func(*http.Request) bool
-	// met is set by the first such request.
+	// met is set by the first matching request.
 	met atomic.Bool
 }
 
@@ -70,7 +69,7 @@ const webhookDenial = `admission webhook "policy.example.com" denied the request
 
 var (
 	errForbidden = statusError(http.StatusForbidden, metav1.StatusReasonForbidden, "forbidden: made up")
-	// writeErrors has a lasting answer of each kind that admission gives.
+	// writeErrors has one error of each kind that admission control can return persistently.
 	writeErrors = []*apierrors.StatusError{
 		errForbidden,
 		statusError(http.StatusUnprocessableEntity, metav1.StatusReasonInvalid, "ValidatingAdmissionPolicy denied request: made up"),
@@ -102,19 +101,19 @@ func (f roundTrip) RoundTrip(request *http.Request) (*http.Response, error) { re
 
 var errNetwork = errors.New("read tcp: connection reset by peer (made up)")
 
-// fate is what happens to one request.
+// fate is the fault that is injected into one request.
 type fate string
 
 const (
-	refused   fate = "refused"         // the answer is an error, and nothing was done
-	cut       fate = "cut"             // no answer, and nothing was done
-	doneError fate = "done, error"     // it was done, and the answer is an error
-	doneCut   fate = "done, no answer" // it was done, and there is no answer
-	doneLate  fate = "done, late"      // it was done, and the answer comes late
-	late      fate = "late"            // it takes a while
+	refused   fate = "refused"         // the request is not executed and returns an error
+	cut       fate = "cut"             // the request is not executed and gets no response
+	doneError fate = "done, error"     // the request is executed but returns an error
+	doneCut   fate = "done, no answer" // the request is executed but gets no response
+	doneLate  fate = "done, late"      // the request is executed and the response is delayed
+	late      fate = "late"            // the request is delayed
 	broken    fate = "watch broken"    // the watch ends after a while
-	behind    fate = "watch behind"    // what the watch tells comes late: the cache is stale
-	expired   fate = "watch expired"   // the watch begins too far back
+	behind    fate = "watch behind"    // watch events are delayed, so the cache is stale
+	expired   fate = "watch expired"   // the watch's resource version is too old
 )
 
 func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Response, error) {
@@ -180,7 +179,7 @@ func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Resp
 	return answer(request, refusal(dice, false)), nil
 }
 
-// meets reports whether something happens to a request.
+// meets reports whether a request gets a fault, and returns the random source for choosing that fault.
 func (f *faults) meets(request *http.Request) (*rand.Rand, bool) {
 	round := f.narrow.Load()
 	if round == 0 {
@@ -206,15 +205,15 @@ func (f *faults) meets(request *http.Request) (*rand.Rand, bool) {
 	return dice, true
 }
 
-// named reports whether a path is that of one object in a namespace, or of something of it.
+// named reports whether path refers to a single namespaced object or to one of its subresources.
 func named(path string) bool {
 	parts := strings.Split(strings.Trim(path, "/"), "/")
 	place := slices.Index(parts, "namespaces")
 	return place >= 0 && place+3 < len(parts)
 }
 
-// calm waits until nothing was asked for during that time. Kubernetes has to have looked around meanwhile as
-// often as it does in that time: on a machine that is busy nothing happens for a while, and is still to come.
+// calm waits until the operator has made no request for the given duration. The fake Kubernetes must also have run a matching
+// number of steps in that time, because on a busy machine a pause does not mean that the work is done.
 func (f *faults) calm(w *world, during time.Duration) {
 	w.t.Helper()
 	const limit = 3 * patient
@@ -241,11 +240,11 @@ func (f *faults) after(next http.RoundTripper, request *http.Request, wait time.
 	}
 }
 
-// maxWatchFaults is how often something may happen to the watches of a kind: after each the client waits
-// longer before the next one, and a test would wait with it.
+// maxWatchFaults limits the faults for the watches of one kind. The client's backoff grows with each fault, which would slow
+// down the test.
 const maxWatchFaults = 4
 
-// watch lets every other watch go wrong.
+// watch forwards a watch request, and injects a fault into about half of them.
 func (f *faults) watch(next http.RoundTripper, request *http.Request) (*http.Response, error) {
 	dice, n := f.dice(request, "")
 	what := fate("")
@@ -278,11 +277,11 @@ type lateBody struct {
 	io.ReadCloser
 	faults *faults
 	dice   *rand.Rand // Read is called by one goroutine
-	delay  int64      // milliseconds at most, while faults are on
-	until  time.Time  // when it was late last
+	delay  int64      // maximum delay in milliseconds while faults are on
+	until  time.Time  // end of the latest delay
 }
 
-// together is how long what comes after something that was late is not late as well: it waited as long.
+// together is the time after a delay in which events are not delayed again, because they have already waited as long.
 const together = 50 * time.Millisecond
 
 func (b *lateBody) Read(p []byte) (int, error) {
@@ -298,7 +297,7 @@ func (b *lateBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// dice are thrown for one request, which is made for the nth time in that round.
+// dice returns the random source for a request, and n, the number of times that the request has been made in the round.
 func (f *faults) dice(request *http.Request, round string) (dice *rand.Rand, n uint64) {
 	key := round + request.Method + " " + request.URL.Path + " " + request.URL.Query().Get("watch")
 	f.mu.Lock()
@@ -316,7 +315,7 @@ func (f *faults) note(what string) {
 	f.count[what]++
 }
 
-// String tells what happened, and how often.
+// String lists the injected faults with their counts.
 func (f *faults) String() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -332,7 +331,7 @@ func newFaults(seed uint64) *faults {
 	return &faults{seed: seed, share: share, made: map[string]uint64{}, row: map[string]int{}, count: map[string]int{}}
 }
 
-// refusal is an error as API servers answer with.
+// refusal returns a random transient API error.
 func refusal(dice *rand.Rand, write bool) *apierrors.StatusError {
 	things := schema.GroupResource{Resource: "things"}
 	errs := []*apierrors.StatusError{
@@ -348,7 +347,7 @@ func refusal(dice *rand.Rand, write bool) *apierrors.StatusError {
 	return errs[dice.IntN(len(errs))]
 }
 
-// answer makes a response of an error.
+// answer returns the HTTP response that an API server sends for err.
 func answer(request *http.Request, err *apierrors.StatusError) *http.Response {
 	status := err.Status()
 	status.TypeMeta = metav1.TypeMeta{APIVersion: corev1.SchemeGroupVersion.String(), Kind: "Status"}
@@ -360,7 +359,7 @@ func answer(request *http.Request, err *apierrors.StatusError) *http.Response {
 	}
 }
 
-// closeBody is what a RoundTripper owes to a request that it does not send.
+// closeBody closes the body of a request, as a RoundTripper must even if it does not send the request.
 func closeBody(request *http.Request) {
 	if request.Body != nil {
 		_ = request.Body.Close()

@@ -20,7 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// foreignCRD is as much of another project's CRD as these tests need: its names, and a status.
+// foreignCRD is a minimal CRD for another project's kind, with only its names and a status.
 const foreignCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -37,7 +37,7 @@ spec:
     schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
 `
 
-// install makes a kind of another project known, until the end of the test. All operators see it, so the test
+// install creates the CRD of another project's kind until the test ends. The operators of all tests see the CRD, so the test
 // must not be parallel.
 func install(w *world, kind schema.GroupVersionKind) {
 	w.t.Helper()
@@ -48,13 +48,13 @@ func install(w *world, kind schema.GroupVersionKind) {
 	w.t.Cleanup(func() { w.uninstall(kind) })
 }
 
-// uninstall removes the kind and returns when it is gone.
+// uninstall deletes the kind's CRD and waits until it is gone.
 func (w *world) uninstall(kind schema.GroupVersionKind) {
 	crd := &unstructured.Unstructured{}
 	crd.SetAPIVersion("apiextensions.k8s.io/v1")
 	crd.SetKind("CustomResourceDefinition")
 	crd.SetName(strings.ToLower(kind.Kind) + "s." + kind.Group)
-	ctx := context.WithoutCancel(w.ctx) // also when the test has ended
+	ctx := context.WithoutCancel(w.ctx) // uninstall also runs after the test's context has ended
 	w.Expect(client.IgnoreNotFound(admin.Delete(ctx, crd))).To(Succeed())
 	w.Eventually(func() bool {
 		return apierrors.IsNotFound(admin.Get(ctx, client.ObjectKeyFromObject(crd), crd))
@@ -67,8 +67,8 @@ func (w *world) foreign(kind schema.GroupVersionKind, name string, into *unstruc
 	return func() error { return admin.Get(w.ctx, w.key(name), into) }
 }
 
-// Without the Prometheus Operator a cluster lacks nothing; when it is installed later the PodMonitor is
-// made soon, and what somebody changes in it is undone.
+// A WampCluster is ready without the Prometheus Operator. If that is installed later, the PodMonitor is created soon, and
+// manual edits to the PodMonitor are reverted.
 func TestPodMonitor(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	w := newWorld(t)
@@ -105,7 +105,7 @@ func TestPodMonitor(t *testing.T) {
 	w.patch(cluster, `{"spec":{"monitoring":{"podMonitor":"Auto"}}}`)
 	w.Eventually(there).Should(Succeed())
 
-	// The kind goes and comes again, with an operator that knew it.
+	// The CRD is removed and installed again while the operator runs.
 	w.uninstall(resource.PodMonitorKind)
 	w.patch(cluster, `{"spec":{"service":{"port":81}}}`)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(
@@ -114,7 +114,7 @@ func TestPodMonitor(t *testing.T) {
 	w.Eventually(there).Should(Succeed())
 }
 
-// A PodMonitor of somebody else is left alone, and says no more than that: all else is there.
+// A foreign PodMonitor of the same name is left unchanged and reported as NameTaken. The other objects are still created.
 func TestPodMonitorOfSomebodyElse(t *testing.T) {
 	w := newWorld(t)
 	install(w, resource.PodMonitorKind)

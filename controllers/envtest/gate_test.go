@@ -51,7 +51,8 @@ func (w *world) gate(pod *corev1.Pod) func() string {
 	}
 }
 
-// In a pool, a later release must have what the earlier one serves, and a rollback only what the manifest lists.
+// In a pool, a pod of a later release passes the readiness gate only with all procedures that the earlier release serves. A pod
+// of a rollback needs only those that the manifest lists.
 func TestGateOfAPool(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

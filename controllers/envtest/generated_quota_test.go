@@ -22,7 +22,7 @@ const (
 	plenty = 10240
 )
 
-// memoryPolicy is a generated namespace with a quota on memory, and an edit of its three routers.
+// memoryPolicy describes a generated namespace with a memory quota, and an edit to the three routers in that namespace.
 type memoryPolicy struct {
 	// dryRuns reports whether the operator may create pods.
 	dryRuns bool
@@ -52,7 +52,8 @@ func generatePolicy(seed uint64) memoryPolicy {
 
 func (p memoryPolicy) applies() bool { return p.scope != corev1.ResourceQuotaScopeTerminating }
 
-// charge returns what a router counts for before the edit. It is 0 if the router lacks the value.
+// charge returns the memory that the quota charges for one router before the edit. It is 0 if the router does not set the
+// counted resource.
 func (p memoryPolicy) charge() int {
 	switch {
 	case !p.applies():
@@ -84,8 +85,8 @@ func (p memoryPolicy) admitsUpdate() bool {
 
 func mebibytes(n int) quantity.Quantity { return quantity.MustParse(fmt.Sprint(n, "Mi")) }
 
-// testGeneratedQuota lets the operator repair and update routers under a generated quota. No router may be lost, and
-// nothing may be held that the quota admits.
+// testGeneratedQuota lets the operator repair and update routers under a generated quota. The operator must not lose a router,
+// and must not hold back a step that the quota admits.
 func testGeneratedQuota(t *testing.T, seed uint64) {
 	t.Parallel()
 	policy := generatePolicy(seed)

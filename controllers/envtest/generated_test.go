@@ -21,7 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// slot is the resource of which each pod of these tests takes one.
+// slot is an extended resource. Each pod of these tests requests one.
 const slot corev1.ResourceName = "example.com/slot"
 
 func TestWithScheduler(t *testing.T) {
@@ -52,7 +52,7 @@ func (w *world) nodeWith(name, zone string, slots int, taints ...corev1.Taint) {
 	node.Status.Capacity = corev1.ResourceList{slot: *quantity.NewQuantity(int64(slots), quantity.DecimalSI), corev1.ResourcePods: quantity.MustParse("100")}
 	node.Status.Capacity[corev1.ResourceMemory] = quantity.MustParse("1Ti")
 	w.create(node)
-	node.Spec.Taints = taints // in place of the one for a node that is not ready
+	node.Spec.Taints = taints // replaces the not-ready taint of a new node
 	w.Expect(admin.Update(w.ctx, node)).To(Succeed())
 }
 
@@ -115,18 +115,19 @@ func testDefaultSpread(t *testing.T) {
 
 var countOfRouters = regexp.MustCompile(`(?m)^  replicas: (\d+)$`)
 
-// census follows the running routers of a generated cluster.
+// census tracks the running routers of a generated cluster.
 type census struct {
 	mu      sync.Mutex
 	running int
 	// seen has each pod that has run.
 	seen map[types.UID]bool
-	// judging is set when the cluster has started. fault is the first moment without a majority since then.
+	// judging is set once the cluster has started. fault describes the first loss of the majority after that.
 	judging bool
 	fault   string
 }
 
-// observe returns the function for startKubelets. The count is that of the round before, since it is read after the pods.
+// observe returns the callback for startKubelets. The callback compares the running pods with the snapshot's router count of
+// the previous round, because the snapshot is read after the pods.
 func (c *census) observe(w *world) func([]corev1.Pod) {
 	before := 0
 	return func(routers []corev1.Pod) {
@@ -199,7 +200,7 @@ func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 
 	w.patch(cluster, `{"spec":{"placementRepair":"None","image":"example.com/wamp-router:next"}}`)
 	progressing := w.condition(cluster, v1alpha1.ConditionProgressing)
-	// An update that is still going on would replace the only router after a step to one.
+	// Wait for the update to end. After scaling to one, an unfinished update would replace the only router.
 	w.Eventually(func() bool {
 		_, total := routers.count()
 		return total >= seen+replicas || progressing().Reason == "NoRoom"
@@ -217,7 +218,7 @@ func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 		least := min(desired, running())
 		w.patch(cluster, fmt.Sprintf(`{"spec":{"replicas":%d}}`, desired))
 		done := HaveField("Reason", "Settled")
-		// A new pod that finds no place ends the progress. So does a quota, which is reported only after some seconds.
+		// Scaling stops if a new pod cannot be scheduled or exceeds a quota. The quota is reported only after some seconds.
 		blocked := HaveField("Message", MatchRegexp(`cannot be scheduled|exceeded quota`))
 		w.Eventually(progressing).Should(And(HaveField("ObservedGeneration", cluster.Generation), Or(done, blocked)))
 		w.Eventually(running).Should(And(BeNumerically(">=", least), BeNumerically("<=", desired)), "scaling to %d", desired)

@@ -29,7 +29,7 @@ func (w *world) gossipKeys(cluster string) []string {
 	return v1alpha1.KeyFingerprints(keys)
 }
 
-// bringKeys lets these routers use the keys that are in the Secret now.
+// bringKeys makes the given routers report the gossip keys that are now in the Secret.
 func (w *world) bringKeys(cluster string, routers ...int) {
 	w.t.Helper()
 	keys := w.gossipKeys(cluster)
@@ -52,8 +52,8 @@ func (w *world) requestKey(cluster *v1alpha1.WampCluster, value string) {
 	w.patch(cluster, `{"metadata":{"annotations":{"`+v1alpha1.AnnotationRotateGossipKey+`":"`+value+`"}}}`)
 }
 
-// The key is replaced step by step, each when all routers have done the one before, across a restart
-// of the operator, an edit by hand, a pod that goes, and a second request; no pod is restarted for it.
+// The gossip key is rotated in steps, and each step waits until all routers have completed the previous one. The rotation
+// survives an operator restart, a manual edit, a deleted pod and a second request. It restarts no pod.
 func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -114,8 +114,8 @@ func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).ShouldNot(HaveField("Reason", "ReplacingGossipKey"))
 }
 
-// Where no router runs there is nobody to wait for; a cluster that is made with a request has a new key
-// anyway; and a pod whose router does not run is not waited for either.
+// A key rotation does not wait if there are no routers, or for a pod whose router is not running. A WampCluster that is created
+// with a rotation request needs no rotation, because its key is new.
 func TestGossipKeyWithoutRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -144,12 +144,12 @@ func TestGossipKeyWithoutRouters(t *testing.T) {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.ContainerName, Image: "x", ImageID: "x",
 		State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}}}
 	pod.Status.Conditions = nil
-	w.Expect(admin.Status().Patch(w.ctx, pod, client.MergeFrom(running))).To(Succeed()) // the operator annotates it meanwhile
+	w.Expect(admin.Status().Patch(w.ctx, pod, client.MergeFrom(running))).To(Succeed()) // the operator annotates the pod concurrently
 	w.requestKey(cluster, "past a pod that does not start")
 	w.Eventually(w.rotated(cluster)).Should(Equal("past a pod that does not start"))
 }
 
-// Routers whose keys are not those of the Secret are told of, with what to do.
+// The Consistent condition names the routers whose gossip keys differ from those in the Secret, and gives the remedy.
 func TestGossipKeyThatRoutersDoNotHave(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

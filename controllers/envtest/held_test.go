@@ -21,7 +21,7 @@ const nextImage = "example.com/wamp-router:next"
 
 var forceCommand = regexp.MustCompile(`kubectl annotate --overwrite --namespace (\S+) wampcluster (\S+) (\S+)=(\S+)$`)
 
-// followAdvice does what the command at the end of a message does.
+// followAdvice applies the annotation that the kubectl command at the end of message would set.
 func (w *world) followAdvice(message string) {
 	w.t.Helper()
 	command := forceCommand.FindStringSubmatch(message)
@@ -52,7 +52,7 @@ func TestUpdateWithoutRoomIsStalled(t *testing.T) {
 	after, _ := w.pods("demo", 1)
 	w.Expect(after).To(Equal(before))
 
-	// The order skips the search, whose last result is still valid.
+	// The force-update annotation skips the check for room, whose cached result has not expired yet.
 	w.Expect(admin.Delete(w.ctx, quota)).To(Succeed())
 	w.Eventually(func() error { return admitted(t, w.namespace, large) }).Should(Succeed())
 	w.patch(cluster, fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.AnnotationForceUpdate, w.set("demo")().Status.UpdateRevision))
@@ -91,7 +91,7 @@ func TestSecondBudget(t *testing.T) {
 	w.Eventually(w.imagesOf("demo", 2)).Should(Equal(all(2, nextImage)))
 	w.ready(cluster)
 
-	// The order was for one update.
+	// The force-update annotation applied to one update only.
 	w.patch(cluster, `{"spec":{"image":null}}`)
 	w.Eventually(stalled).Should(byBudgets)
 	w.patch(cluster, `{"spec":{"podDisruptionBudget":{"mode":"None"}}}`)

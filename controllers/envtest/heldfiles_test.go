@@ -48,7 +48,7 @@ func (w *world) startError(pod corev1.PodSpec) error {
 // heldUpdate is a change of the spec that the operator holds back.
 type heldUpdate struct {
 	level testrun.Level
-	// reason is that of the condition Progressing.
+	// reason is the expected reason of the Progressing condition.
 	reason string
 	// spec has the changed fields, as JSON without the braces.
 	spec string
@@ -56,13 +56,13 @@ type heldUpdate struct {
 	prepare func(*world, *v1alpha1.WampCluster)
 }
 
-// check holds the update, and expects that a router can start in each pod and in a new one.
+// check provokes the held update, and expects that a router can start in each existing pod and in a new one.
 func (h heldUpdate) check(w *world) {
 	k := w.startKubernetes()
 	cluster := w.cluster("demo", 2)
 	w.create(w.tlsSecret("web"), cluster)
 	w.ready(cluster)
-	k.stop() // it would undo what the test lets routers report
+	k.stop() // the fake Kubernetes would overwrite the router state that the test sets
 	if h.prepare != nil {
 		h.prepare(w, cluster)
 	}

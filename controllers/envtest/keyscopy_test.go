@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A deleted Secret that routers use is back within seconds with what it had, without waiting for the next resync. One
-// that is deleted or changed while no operator runs is back when the operator is.
+// A deleted Secret that routers use is restored with its content within seconds, without waiting for a resync. A Secret that is
+// deleted or changed while no operator runs is restored when the operator starts.
 func TestDeletedKeysComeBack(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -44,7 +44,7 @@ func TestDeletedKeysComeBack(t *testing.T) {
 			}
 			same := Equal(had)
 			if down && name == resource.CredentialsName("demo") {
-				same = Not(BeEmpty()) // made from the Secrets of the realms, with another salt
+				same = Not(BeEmpty()) // rebuilt from the realms' Secrets, with a new salt
 			}
 			w.Eventually(read(name)).Should(same, "%s, operator down: %t", name, down)
 		}
@@ -59,7 +59,7 @@ func TestDeletedKeysComeBack(t *testing.T) {
 	}
 }
 
-// Another Secret that has the name of the copy stays as it is, and the cluster works without a copy.
+// A foreign Secret with the name of the keys' copy is left unchanged, and the WampCluster works without a copy.
 func TestNameOfKeysCopyIsTaken(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

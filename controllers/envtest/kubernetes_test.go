@@ -26,15 +26,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// kubernetes does in a world what is missing beside the API server: the garbage collector, the
-// controllers of StatefulSets and PodDisruptionBudgets, and kubelets whose pods are ready at once. Its
-// routers see each other, serve what is mounted, and each has a callee of every URI in uris.
+// kubernetes fakes the components that envtest lacks: the garbage collector, the StatefulSet and PodDisruptionBudget
+// controllers, and kubelets whose pods are ready at once. Its routers are connected to each other, serve the mounted snapshot,
+// and each have a callee for every URI in uris.
 type kubernetes struct {
 	*world
 	uris []string
 	stop func()
-	// slow: what routers have mounted reaches them when their pod is new or gets another annotation, and at
-	// no other time, as if a kubelet looked by itself but rarely.
+	// slow imitates a kubelet that rarely syncs: a pod's volumes are refreshed only when the pod is new or its annotations change.
 	slow    bool
 	mounted map[types.UID]mount
 	// seen is changesIn at the last full step, and skipped the number of steps since.
@@ -42,23 +41,23 @@ type kubernetes struct {
 	skipped int
 }
 
-// lookPause is how long it rests before it looks around again.
+// lookPause is the pause between two steps of the fake Kubernetes.
 const lookPause = 100 * time.Millisecond
 
-// mount is what a router has mounted, and the annotations of its pod at that time.
+// mount records the snapshot hash and the keys that a router has mounted, and the annotations of its pod at that time.
 type mount struct {
 	annotations, hash string
 	keys              []string
 }
 
-// startKubernetes works until the end of the test, or until stop is called.
+// startKubernetes runs a fake Kubernetes until the test ends or stop is called.
 func (w *world) startKubernetes(uris ...string) *kubernetes {
 	k := &kubernetes{world: w, uris: uris}
 	k.start()
 	return k
 }
 
-// start works until the end of the test, or until stop is called.
+// start runs the fake Kubernetes until the test ends or stop is called.
 func (k *kubernetes) start() {
 	w := k.world
 	ctx, cancel := context.WithCancel(w.ctx)
@@ -87,7 +86,7 @@ func (k *kubernetes) step(ctx context.Context) error {
 	now := changesIn(k.namespace).Load()
 	if now == k.seen && k.skipped < 9 {
 		k.skipped++
-		// A request all the same: looks has to slow down with the API server.
+		// A skipped step still makes a request, so that the counter looks slows down when the API server does.
 		return admin.Get(ctx, client.ObjectKey{Name: k.namespace}, &corev1.Namespace{})
 	}
 	k.seen, k.skipped = now, 0
@@ -103,7 +102,7 @@ func (k *kubernetes) step(ctx context.Context) error {
 		if err == nil {
 			err = k.budget(ctx, &sets.Items[i], pods)
 		}
-		// Somebody else was quicker: the next step sees what came of it.
+		// These errors come from a concurrent write, whose result the next step sees.
 		if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) && !apierrors.IsAlreadyExists(err) {
 			return err
 		}
@@ -112,10 +111,10 @@ func (k *kubernetes) step(ctx context.Context) error {
 	return nil
 }
 
-// collect deletes what has lost its owner.
+// collect deletes the objects whose owner no longer exists.
 func (k *kubernetes) collect(ctx context.Context) error {
 	alive := map[types.UID]bool{}
-	// Owners are read after what they own: what is made meanwhile is not taken for an orphan.
+	// Owners are listed after their dependents, so that an object created in between is not mistaken for an orphan.
 	var owned []client.Object
 	for _, list := range append(ownedLists(), &corev1.PodList{}) {
 		if err := cached.List(ctx, list, client.InNamespace(k.namespace)); err != nil {
@@ -145,7 +144,7 @@ func (k *kubernetes) collect(ctx context.Context) error {
 	return nil
 }
 
-// roll makes the pods of a StatefulSet what it says.
+// roll creates and deletes pods to match a StatefulSet, as the StatefulSet controller does.
 func (k *kubernetes) roll(ctx context.Context, set *appsv1.StatefulSet) ([]corev1.Pod, error) {
 	template, err := json.Marshal(set.Spec.Template)
 	if err != nil {
@@ -200,7 +199,7 @@ func (k *kubernetes) roll(ctx context.Context, set *appsv1.StatefulSet) ([]corev
 	return pods, admin.Status().Update(ctx, set)
 }
 
-// pod makes a pod that runs and is ready.
+// pod creates a running and ready pod of a StatefulSet.
 func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal int, revision string) (*corev1.Pod, error) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Name: fmt.Sprintf("%s-%d", set.Name, ordinal), Namespace: set.Namespace,
@@ -210,7 +209,7 @@ func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal i
 	pod.Labels[appsv1.StatefulSetRevisionLabel] = revision
 	if k.nodeOf != nil {
 		pod.Spec.NodeName = k.nodeOf(pod.Name)
-		pod.Spec.TerminationGracePeriodSeconds = new(int64(0)) // no kubelet ends the deletion
+		pod.Spec.TerminationGracePeriodSeconds = new(int64(0)) // there is no kubelet to complete a graceful deletion
 	}
 	if err := admin.Create(ctx, pod); err != nil {
 		return nil, err
@@ -229,10 +228,10 @@ func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal i
 	return pod, admin.Status().Update(ctx, pod)
 }
 
-// brokenImage is an image that cannot be had.
+// brokenImage is an image that cannot be pulled.
 const brokenImage = "example.com/wamp-router:missing"
 
-// budget lets one pod be evicted when all are there.
+// budget updates the status of the PodDisruptionBudget so that it allows one eviction.
 func (k *kubernetes) budget(ctx context.Context, set *appsv1.StatefulSet, pods []corev1.Pod) error {
 	budget := &policyv1.PodDisruptionBudget{}
 	if err := admin.Get(ctx, k.key(resource.PodDisruptionBudgetName(set.Name)), budget); err != nil {
@@ -249,7 +248,7 @@ func (k *kubernetes) budget(ctx context.Context, set *appsv1.StatefulSet, pods [
 	return admin.Status().Update(ctx, budget)
 }
 
-// run lets the routers in the pods report what they have mounted, and whom they see.
+// run makes the routers in the pods report their mounted snapshot, their keys and their members.
 func (k *kubernetes) run(_ context.Context, cluster string, pods []corev1.Pod) {
 	var names []string
 	for i := range pods {
@@ -286,7 +285,7 @@ func (k *kubernetes) run(_ context.Context, cluster string, pods []corev1.Pod) {
 	}
 }
 
-// refresh returns what a router has mounted when that is published and those are the keys.
+// refresh returns the snapshot hash and the keys that a pod has mounted, given the published ones.
 func (k *kubernetes) refresh(pod *corev1.Pod, hash string, keys []string) (string, []string) {
 	if !k.slow {
 		return hash, keys
@@ -299,7 +298,7 @@ func (k *kubernetes) refresh(pod *corev1.Pod, hash string, keys []string) (strin
 	return hash, keys
 }
 
-// calleesOf returns what the routers of a cluster say of a URI: all have a callee, or none has.
+// calleesOf returns the state that a cluster's routers report for uri. Either every router has a callee, or none has.
 func (w *world) calleesOf(cluster, uri string, routers []string) v1alpha1.RouterProcedureState {
 	if _, gone := w.gone.Load(cluster + " " + uri); gone {
 		routers = nil

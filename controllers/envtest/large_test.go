@@ -25,8 +25,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// writes counts what an operator writes, by resource, but for the Leases that it renews all the time. What the API
-// server refused changed nothing and is counted by itself.
+// writes counts the operator's write requests by resource, ignoring Lease renewals. Rejected requests change nothing, and are
+// counted separately.
 type writes struct {
 	mu    sync.Mutex
 	count map[string]int
@@ -69,7 +69,7 @@ func (w *writes) of(resource string) int {
 	return w.count[resource]
 }
 
-// since returns what was written since the last call.
+// since returns the write counts since the last call, and resets them.
 func (w *writes) since() map[string]int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -82,11 +82,11 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return f(request) }
 
-// Thousands of procedures in one cluster: what is there when the operator starts is published with one
-// write for each part of the snapshot, and each status is written a bounded number of times; an operator
-// that starts anew changes nothing at all; a change of one procedure is one snapshot and one status; and
-// many changes at once are few snapshots. With the 5000 of `make test LEVEL=long` the snapshot is larger than a
-// ConfigMap. Times are printed and not judged.
+// The operator's writes stay bounded with thousands of procedures in one WampCluster. Existing procedures are published with
+// one write for each part of the snapshot, and each status is written a bounded number of times. A restarted operator changes
+// nothing. Editing one procedure causes one snapshot and one status write, and editing many at once causes few snapshots.
+//
+// With the 5000 procedures of `make test LEVEL=long`, the snapshot exceeds one ConfigMap. Durations are logged, not checked.
 func TestThousandsOfProcedures(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -115,7 +115,7 @@ func TestThousandsOfProcedures(t *testing.T) {
 	last := w.procedure(nameOf(n-1), "", "demo", "")
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
 	w.Eventually(w.unready("demo")).Should(Equal(n), "nobody has registered them")
-	// They are listed only while nothing is written: a list of all of them is much for the API server.
+	// The procedures are listed only after the writes have stopped, because the list is expensive for the API server.
 	programmed := func() int {
 		w.kubelet("demo", 3)
 		w.settled(counted)
@@ -135,7 +135,7 @@ func TestThousandsOfProcedures(t *testing.T) {
 	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_snapshot_publish_total", 1.0))
 	memory(t, "after that")
 
-	// The operator starts anew.
+	// The operator restarts.
 	w.stop()
 	before := w.everyVersion()
 	counted.since()
@@ -143,7 +143,7 @@ func TestThousandsOfProcedures(t *testing.T) {
 	w.startOperator()
 	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams open", 3.0))
 	took("an operator that starts anew hears all routers")
-	// On a busy machine, its first pass has pauses that settled would take for the end.
+	// On a busy machine, the operator's first pass has pauses that settled would mistake for its end.
 	w.Eventually(func() int { return counted.of("statefulsets") }).Should(BeNumerically(">", 0))
 	w.settled(counted)
 	took("and has been quiet for a second")
@@ -176,19 +176,18 @@ func TestThousandsOfProcedures(t *testing.T) {
 	w.Expect(wrote["configmaps"]).To(BeNumerically("<=", parts), "no part is written twice")
 	w.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 2), "one write when the routers are swift; and no other procedure is touched")
 
-	// A tenth of them change, as fast as they can be written.
+	// A tenth of the procedures change as fast as the API server allows.
 	begin = time.Now()
 	w.changeMany(n / 10)
 	changing := time.Since(begin)
 	w.Eventually(programmed).Should(BeZero())
 	took("%d procedures changed within %s, published %d times and programmed", n/10, changing.Round(10*time.Millisecond), published()-1)
 	t.Logf("written: %v", counted.since())
-	// At most every 100, 200, 400, 800 ms and then every two seconds.
+	// Snapshots are published after at least 100, 200, 400 and 800 ms, and then at most every two seconds.
 	w.Expect(published() - 1).To(BeNumerically("<=", 7+int(changing/(2*time.Second))))
 	memory(t, "at the end")
 
-	// What the API server itself takes, from a client that knows what to write. This checks nothing, so
-	// it is left to the runs that measure.
+	// Measure the API server's own cost of a status write as a baseline. This asserts nothing, so only large runs do it.
 	if n < 1000 {
 		return
 	}
@@ -198,8 +197,8 @@ func TestThousandsOfProcedures(t *testing.T) {
 		float64(wroteStatuses)/taken.Seconds(), 1/bare.Seconds())
 }
 
-// rewriteStatuses writes the status of n procedures with another message, as many at a time as the operator
-// does, and gives how long one took.
+// rewriteStatuses rewrites the status of n procedures with a changed message, at the operator's concurrency. It returns the
+// time per write.
 func (w *world) rewriteStatuses(n int) time.Duration {
 	w.t.Helper()
 	desired := make([]*applyconfiguration.WampProcedureApplyConfiguration, n)
@@ -219,7 +218,7 @@ func (w *world) rewriteStatuses(n int) time.Duration {
 	return time.Since(begin) / time.Duration(n)
 }
 
-// memory prints what operator and test hold together, and have held at most.
+// memory logs the heap use of the process, which contains both the operator and the test.
 func memory(t *testing.T, when string) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
@@ -232,7 +231,7 @@ func memory(t *testing.T, when string) {
 
 func nameOf(i int) string { return fmt.Sprintf("p%05d", i) }
 
-// many does something for each number below n, several at a time.
+// many calls do for each number below n, from the given number of goroutines.
 func (w *world) many(workers, n int, do func(i int) error) {
 	w.t.Helper()
 	var group sync.WaitGroup
@@ -271,12 +270,12 @@ func (w *world) changeMany(n int) {
 	})
 }
 
-// unready counts the procedures that the operator shows as not ready, as far as it knows.
+// unready polls the operator's metric for the number of procedures that are not ready.
 func (w *world) unready(cluster string) func() int {
 	return func() int { return int(w.shown(cluster)()["wamp_operator_procedures False"]) }
 }
 
-// without counts the procedures for whose generation a condition is not true.
+// without counts the procedures whose condition of the given type is not true for their current generation.
 func (w *world) without(kind string) (missing int) {
 	var all v1alpha1.WampProcedureList
 	w.Expect(admin.List(w.ctx, &all, client.InNamespace(w.namespace))).To(Succeed())
@@ -301,7 +300,7 @@ func (w *world) everyVersion() map[string]string {
 	return out
 }
 
-// settled returns when nothing was written for a second.
+// settled waits until the operator has written nothing for a second.
 func (w *world) settled(counted *writes) {
 	w.t.Helper()
 	total := func() (n int) {

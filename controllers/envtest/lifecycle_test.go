@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// From nothing to a procedure with callees: the objects that are made, the snapshot that is
-// published, the nudge, and the columns of kubectl get.
+// The test follows a new WampCluster until its procedures have callees. It checks the owned objects, the published snapshot,
+// the pod annotation that refreshes the volumes, and the columns of kubectl get.
 func TestFromClusterToCallees(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -71,7 +71,7 @@ func TestFromClusterToCallees(t *testing.T) {
 	}
 	w.Eventually(w.active(primary)).Should(Equal("demo-2/100"))
 	w.Eventually(w.condition(primary, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.Eventually(func() int32 { // each callee is known from its own router
+	w.Eventually(func() int32 { // each callee is reported by its own router
 		w.Expect(admin.Get(w.ctx, w.key(primary.Name), primary)).To(Succeed())
 		return primary.Status.Callees
 	}).Should(BeEquivalentTo(2))
@@ -80,7 +80,7 @@ func TestFromClusterToCallees(t *testing.T) {
 	w.Eventually(w.condition(rotate, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 	w.Eventually(w.active(rotate)).Should(Equal("all"))
 
-	// The router of the active callee is gone: the standby is active.
+	// When the active callee's router is gone, the standby becomes active.
 	for _, name := range []string{"demo-0", "demo-1"} {
 		p := callees("com.example.primary", v1alpha1.InvokeFirst, "demo-2", "demo-0")
 		p.Callees = p.Callees[1:]

@@ -39,8 +39,8 @@ func (w *world) tlsSecret(name string, hosts ...string) *corev1.Secret {
 	}}
 }
 
-// A certificate that cannot be used is told before somebody needs it, while the routers go on with the one
-// that they have; and no router that serves is stopped for one that is not there.
+// An invalid certificate is reported at once, while the routers keep serving with their current one. No serving router is
+// stopped for a certificate that is missing.
 func TestUnusableCertificate(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -111,7 +111,8 @@ func TestScalingWhileANewCertificateIsMissing(t *testing.T) {
 	}
 }
 
-// kubectl stores a file in binaryData if it is not UTF-8, for example because of a comment in Latin-1.
+// A client CA is also accepted in a ConfigMap's binaryData. kubectl stores a file there if it is not UTF-8, for example because
+// of a comment in Latin-1.
 func TestClientCAInBinaryData(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

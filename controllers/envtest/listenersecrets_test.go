@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A renewed certificate makes the kubelets of all routers look at once, and the pod template stays.
+// After a certificate renewal, the operator annotates all router pods so that their kubelets refresh the volume at once. The
+// pod template is unchanged.
 func TestRenewedCertificateReachesRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -35,7 +36,7 @@ func TestRenewedCertificateReachesRouters(t *testing.T) {
 	}
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionAvailable)).Should(HaveField("Status", Not(BeEmpty())))
 	w.Consistently(annotation("demo-0"), time.Second).Should(BeEmpty(), "nothing has changed yet")
-	<-time.After(time.Until(secret.CreationTimestamp.Add(2 * time.Second))) // pods have ages of whole seconds
+	<-time.After(time.Until(secret.CreationTimestamp.Add(2 * time.Second))) // creation timestamps have a resolution of one second
 
 	before := secret.DeepCopy()
 	secret.Data = map[string][]byte{"tls.crt": []byte("second"), "tls.key": []byte("key")}

@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A router on a dead node leaves the Service although the leading operator is gone too. The next leader names the node
-// and the remedy, also after the pod was evicted, and a router that returns is put back.
+// A router on a dead node is removed from the Service even if the leading operator is gone too. The next leader's status names
+// the node and the remedy, even after the pod was evicted. A router that returns is added to the Service again.
 func TestLostRouter(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -62,8 +62,8 @@ func TestLostRouter(t *testing.T) {
 	w.Expect(w.condition(cluster, v1alpha1.ConditionProgressing)()).To(be(metav1.ConditionTrue, "RouterLost"))
 }
 
-// An operator that is cut off with one router marks the others once. After their kubelets have undone that, neither it nor
-// its successor marks them again, until the routers have met.
+// An operator that is partitioned together with one router marks the other routers as not ready only once. After their kubelets
+// have undone the mark, neither that operator nor its successor marks them again until the routers have reconnected.
 func TestCutOffOperatorMarksOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -154,7 +154,7 @@ func TestLostRouterLeavesTheServiceWhileAdmissionRefusesPods(t *testing.T) {
 	w.Expect(pods.Items).To(ContainElement(HaveField("Annotations", HaveKey("wamp-operator.io/witness-of"))))
 }
 
-// Routers ignore white space around their token.
+// The operator still reaches its routers if the admin token ends in a line feed. Routers ignore white space around their token.
 func TestAdminTokenWithALineFeed(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// With partitionPolicy Majority the routers are told how many they are, those that still have to be
-// stopped included; the condition names those that are cut off; and nothing of it restarts a pod.
+// With partitionPolicy Majority, the snapshot has the number of routers, including those that have yet to be stopped. A
+// condition names the routers in a minority. None of this restarts a pod.
 func TestMajority(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -23,7 +23,7 @@ func TestMajority(t *testing.T) {
 	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 	template, snapshot := w.template("demo"), w.snapshot("demo")
 
-	told := func() string { // what the snapshot says of the cluster
+	told := func() string { // returns the WampCluster's spec in the snapshot
 		cm := &corev1.ConfigMap{}
 		w.Expect(admin.Get(w.ctx, w.key(resource.SnapshotName("demo", 0)), cm)).To(Succeed())
 		for _, part := range strings.Split(cm.Data[resource.SnapshotFile], "---\n") {

@@ -12,9 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// What the operator shows of a cluster to Prometheus: how many routers it has in which state, whether
-// they are heard, what they are told to serve, and how many procedures are ready, however many there are
-// without a series for each. It goes when the cluster does.
+// The operator exports metrics for each WampCluster: routers by state, whether they report, the snapshot, and the number of
+// ready procedures. There is no series per procedure. The metrics are removed when the WampCluster is deleted.
 func TestMetricsOfClusters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -41,7 +40,7 @@ func TestMetricsOfClusters(t *testing.T) {
 		HaveKeyWithValue("wamp_operator_router_streams broken", 0.0),
 		HaveKeyWithValue("wamp_operator_realms True", 1.0),
 		HaveKeyWithValue("wamp_operator_procedures True", 0.0),
-		HaveKeyWithValue("wamp_operator_procedures False", 3.0), // nobody has registered them
+		HaveKeyWithValue("wamp_operator_procedures False", 3.0), // no callee has registered them
 		HaveKeyWithValue("wamp_operator_snapshot_parts", 1.0),
 		HaveKeyWithValue("wamp_operator_snapshot_bytes", BeNumerically(">", 100)),
 		HaveKeyWithValue("wamp_operator_snapshot_publish_total", BeNumerically(">=", 1)),
@@ -59,7 +58,7 @@ func TestMetricsOfClusters(t *testing.T) {
 	w.Expect(w.shown("other")()).To(HaveLen(series), "and no others")
 }
 
-// shown returns the metrics of a cluster as they are collected, by name and further label.
+// shown polls the metrics of a WampCluster. Each key is a metric's name, followed by the value of its additional label.
 func (w *world) shown(cluster string) func() map[string]float64 {
 	return func() map[string]float64 {
 		families, err := w.metrics.Gather()

@@ -24,7 +24,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// mirror is the prefix that admission gives to images.
+// mirror is the prefix that the mutating webhook adds to images.
 const mirror = "mirror.example.com/"
 
 func pointToMirror(template *corev1.PodTemplateSpec) {
@@ -136,7 +136,7 @@ func withImage(w *world, template corev1.PodTemplateSpec, image string) []byte {
 	return text
 }
 
-// The operator applies the same template again, whatever admission has made of it.
+// The operator keeps applying the same pod template, however an admission webhook has mutated the stored one.
 func TestMutationIsNoReasonForAnotherTemplate(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -14,8 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// The NetworkPolicy comes and goes with its mode, follows the spec, and comes back when somebody
-// deletes it.
+// The NetworkPolicy is created and deleted according to its mode, follows the spec, and is restored after a deletion.
 func TestNetworkPolicy(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -35,7 +34,7 @@ func TestNetworkPolicy(t *testing.T) {
 	}
 	w.Eventually(clients).Should(Equal([]networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "10.0.0.0/8"}}}))
 
-	// What somebody opens by hand is closed again.
+	// A manual edit that opens the policy is reverted.
 	w.patch(policy, `{"spec":{"ingress":[{}]}}`)
 	w.Eventually(func() int { w.Expect(there()).To(Succeed()); return len(policy.Spec.Ingress) }).Should(Equal(3))
 	w.Expect(admin.Delete(w.ctx, policy)).To(Succeed())
@@ -48,7 +47,7 @@ func TestNetworkPolicy(t *testing.T) {
 	w.Eventually(there).Should(Succeed())
 }
 
-// With mode: None a NetworkPolicy of somebody else stays, whatever its name is.
+// With mode None, a foreign NetworkPolicy is left alone, even if it has the name that the operator would use.
 func TestNetworkPolicyOfSomebodyElse(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -65,7 +64,7 @@ func TestNetworkPolicyOfSomebodyElse(t *testing.T) {
 		be(metav1.ConditionFalse, "NameTaken"), HaveField("Message", ContainSubstring("NetworkPolicy "+w.namespace+"/demo-router"))))
 }
 
-// What Kubernetes finds wrong in a peer is said in the status: the schema does not look into it.
+// The CRD does not validate NetworkPolicy peers, so the status quotes the API server's error for an invalid one.
 func TestNetworkPolicyThatIsRefused(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -32,7 +32,7 @@ func TestNoCalleeNamesLikelyCauses(t *testing.T) {
 	w.Expect(available(star)()).NotTo(ContainSubstring("refused"))
 }
 
-// The callee states no instance name, so only its address leads to its pod.
+// A WampProcedure's status names the active callee's pod. The callee has no instance name, so the pod is found by its address.
 func TestStatusNamesTheActivePod(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// withoutField makes the API server refuse a field of the status, as with an older CRD. All tests share the CRDs, so the
-// field is renamed on its way.
+// withoutField makes the API server reject a status field, as with an older CRD. All tests share the CRDs, so the transport
+// renames the field in each request instead.
 func withoutField(name string) func(http.RoundTripper) http.RoundTripper {
 	unknown := strings.ToUpper(name)
 	replace := func(body io.ReadCloser, from, to string) io.ReadCloser {

@@ -66,7 +66,8 @@ func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
 	w.Expect(admin.Get(w.ctx, w.key("demo"), &policyv1.PodDisruptionBudget{})).To(Succeed())
 }
 
-// Routers need neither the peers Service nor the dry run that finds the default IP family.
+// A webhook that rejects the peers Service, or the dry run that finds the default IP family, does not block a WampCluster.
+// Routers need neither.
 func TestWebhookThatRefusesOptionalServicesBlocksNothing(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// beside returns an operator of another name and another release that looks at the same namespace.
+// beside returns a world for a second operator that watches the same namespace, with its own name and router image.
 func (w *world) beside(name, image string) *world {
 	return &world{WithT: w.WithT, t: w.t, ctx: w.ctx, namespace: w.namespace, routers: w.routers,
 		name: name, image: image, ownership: w.ownership}
@@ -42,8 +42,8 @@ func (w *world) routerImage(cluster string) string {
 	return ""
 }
 
-// The second operator on a namespace writes nothing there and names the owner. It takes the namespace over when the
-// first one is gone for good, and keeps it when the first one is back.
+// A second operator that watches a namespace writes nothing there, and names the owning operator in an event. It takes over the
+// namespace once the first operator has been gone long enough, and keeps it when the first one returns.
 func TestTwoOperatorsOnOneNamespace(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// The objects of a paused WampCluster stay as they are, also after a restart of the operator. The status says what is
-// withheld, and all of it is applied when the pause ends.
+// The objects of a paused WampCluster stay unchanged, even after an operator restart. The status names the withheld changes,
+// and all of them are applied when the pause ends.
 func TestPause(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

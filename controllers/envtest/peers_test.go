@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Routers are told how many they are before there are more, and after there are fewer; and where they meet
-// without DNS. Nothing of it restarts a pod, or is a new snapshot.
+// The peers file gives routers their number and an address for joining without DNS. The number rises before routers are added,
+// and falls after they are removed. These changes restart no pod and cause no new snapshot.
 func TestRoutersAreToldOfOneAnother(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// node creates a ready node. Nodes have no namespace, so its name and its label "test" have that of the world.
+// node creates a ready node. Nodes are cluster-scoped, so the node's name and its label "test" contain the world's namespace.
 func (w *world) node(name string) *corev1.Node {
 	w.t.Helper()
 	node := &corev1.Node{
@@ -80,7 +80,7 @@ func TestPlacementIsRepaired(t *testing.T) {
 	w.Eventually(func() []string { return w.notes(cluster, "MovingRouter") }).Should(ConsistOf(ContainSubstring("demo-2")))
 }
 
-// If the scheduler puts the router back, the next repair waits, also for an operator that has restarted.
+// If the scheduler puts a moved router back on the same node, the next repair is delayed. The backoff survives an operator restart.
 func TestRepairsBackOff(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -116,7 +116,7 @@ func TestAllRoutersOnOneNodeAreNotRedundant(t *testing.T) {
 	w.Eventually(redundant).Should(And(be(metav1.ConditionFalse, "AllOnOneNode"), HaveField("Message", ContainSubstring("delete pod demo-1"))))
 }
 
-// The default for zones reaches the StatefulSet of an earlier release only with another image.
+// A StatefulSet from an earlier release gets the default zone anti-affinity only together with a new image.
 func TestZoneSpreadComesWithTheImage(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -140,8 +140,8 @@ func TestZoneSpreadComesWithTheImage(t *testing.T) {
 	w.Eventually(affinity).Should(And(Not(BeNil()), byZone))
 }
 
-// The pods of a lost node stay ready, and no router is left that could be a witness against them. Until Kubernetes
-// gives the node up, the operator cannot know that it is not cut off itself.
+// The status names the node whose loss cost the majority. The pods on that node stay ready, and no router in a majority can
+// confirm their loss. Until Kubernetes marks the node as lost, the operator cannot rule out that it is partitioned itself.
 func TestLostMajorityNamesTheNode(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

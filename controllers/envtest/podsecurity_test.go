@@ -16,15 +16,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// admitted tries to make a pod of a template in a namespace; nothing is kept.
+// admitted creates a pod from template in a dry run, and returns the API server's error.
 func admitted(t *testing.T, namespace string, template corev1.PodTemplateSpec) error {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "pod", Namespace: namespace, Labels: template.Labels, Annotations: template.Annotations},
 		Spec: template.Spec}
 	return admin.Create(t.Context(), pod, client.DryRunAll)
 }
 
-// A namespace that enforces the Restricted Pod Security Standard takes the operator and its routers, with
-// all that a WampCluster can ask for. That the standard is enforced here is seen by a pod that it refuses.
+// A namespace that enforces the Restricted Pod Security Standard admits the operator and its routers, with every option of a
+// WampCluster. A plain pod is rejected first, to prove that the standard is enforced.
 func TestRestrictedPodSecurity(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -19,14 +19,14 @@ import (
 	routerconfig "github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// mountRoot is the folder of a router pod that has all its volumes.
+// mountRoot is the directory below which a router pod mounts all its volumes.
 const mountRoot = "/etc/wamp/"
 
 // realRouters are the pods of a WampCluster, with routers that run in the test's process.
 type realRouters struct {
 	w   *world
 	pod corev1.PodSpec
-	// root stands for the root folder of the pods.
+	// root is the temporary directory that serves as the pods' root directory.
 	root    string
 	routers []*router.Router
 }

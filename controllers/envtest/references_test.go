@@ -17,8 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Objects that are applied before those that they refer to are in progress, and stall without any further change
-// when the reference does not arrive.
+// An object whose reference is missing is first reported as in progress. It becomes Stalled after the timeout, without any
+// further change to trigger a reconciliation.
 func TestMissingReferenceIsProgressUntilTheTimeout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

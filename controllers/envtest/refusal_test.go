@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A list with an entry twice is answered by the API server as its own failure. It is told as what it is, and goes away
-// with a corrected spec. Another refusal is another event.
+// The API server reports a duplicate list entry as an internal error. The operator reports it as Refused, and recovers when the
+// spec is corrected. Each different refusal causes its own event.
 func TestRepeatedEntryIsRefused(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

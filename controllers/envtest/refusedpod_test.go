@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Why Kubernetes does not make a pod stands in the WampCluster, in Kubernetes's words: nobody looks for the
-// StatefulSet's events at night. The operator may read them with the role that an installation gives it.
+// The WampCluster's status quotes Kubernetes' reason for not creating a pod, so that users need not find the StatefulSet's
+// events. The operator's installed role allows it to read those events.
 func TestRefusedPod(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

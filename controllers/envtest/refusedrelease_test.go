@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A release renames a procedure, so each instance lacks one that the other has.
+// The status recommends no switchover to a pod that the readiness gate refuses. Here a release renames a procedure, so each
+// instance lacks one that the other has.
 func TestNoSwitchoverIsAdvisedToARefusedRelease(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

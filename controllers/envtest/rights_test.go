@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// binding returns a user the operator's rights in a namespace, as the chart's Role and RoleBinding do.
+// binding returns a RoleBinding that grants user the operator's rights in a namespace, as the chart's Role and RoleBinding do.
 func binding(user, namespace string) *rbacv1.RoleBinding {
 	return &rbacv1.RoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: user, Namespace: namespace},
@@ -28,7 +28,7 @@ func binding(user, namespace string) *rbacv1.RoleBinding {
 	}
 }
 
-// readNamespaces returns a user the ClusterRole of an operator with watchNamespaces.
+// readNamespaces grants user the ClusterRole of an operator with watchNamespaces.
 func (w *world) readNamespaces(user string) {
 	w.t.Helper()
 	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: user},
@@ -52,8 +52,8 @@ func (w *world) watchRights(user string, namespaces ...string) *rights.Watch {
 	return &rights.Watch{Client: c, Log: testLogger(w.t), Namespaces: namespaces, Every: 50 * time.Millisecond}
 }
 
-// An operator with a list of namespaces, one of which is gone with the operator's role, works in the others. It ends, to
-// be started anew, when it has its rights there again.
+// If one watched namespace was deleted along with the operator's role there, the operator works in the others. Once it has its
+// rights in that namespace again, it exits in order to be restarted.
 func TestOneWatchedNamespaceIsGone(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -83,8 +83,7 @@ func TestOneWatchedNamespaceIsGone(t *testing.T) {
 	w.Eventually(ended).Should(Receive(MatchError(rights.ErrNamespaceBack)))
 }
 
-// An operator that lost its ClusterRole is not ready, and names the rights that are missing; with its role it is ready
-// again.
+// An operator without its ClusterRole is not ready, and names the missing permissions. It becomes ready when the role is bound.
 func TestWithoutRightsIsNotReady(t *testing.T) {
 	t.Parallel()
 	w := newQuietWorld(t)

@@ -55,7 +55,7 @@ func (w *world) ready(cluster *v1alpha1.WampCluster) {
 	}).Should(be(metav1.ConditionTrue, "Ready"), w.statusOf(cluster))
 }
 
-// statusOf returns the description of a failed assertion, with the conditions of a cluster.
+// statusOf returns a failure description for Gomega that lists the conditions of a WampCluster.
 func (w *world) statusOf(cluster *v1alpha1.WampCluster) func() string {
 	return func() string {
 		err := admin.Get(w.ctx, w.key(cluster.Name), cluster)
@@ -63,9 +63,8 @@ func (w *world) statusOf(cluster *v1alpha1.WampCluster) func() string {
 	}
 }
 
-// The operator replaces the pods one after the other, the last one first; not while the routers do not
-// agree; an operator that is started in the middle goes on; and an image that cannot be had costs one
-// pod, which a corrected image replaces at once.
+// The operator replaces pods one at a time, highest ordinal first, and waits while the routers disagree. A restarted operator
+// continues the update. An image that cannot be pulled costs one pod, which is replaced at once when the image is corrected.
 func TestRollout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -91,7 +90,7 @@ func TestRollout(t *testing.T) {
 		return cluster.Status.UpdatedReplicas
 	}).Should(BeEquivalentTo(3))
 
-	// An image that cannot be had: one pod is lost, the others stay.
+	// An image that cannot be pulled costs one pod. The other pods keep running.
 	before, _ := w.pods("demo", 3)
 	w.patch(cluster, `{"spec":{"image":"`+brokenImage+`"}}`)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(And(be(metav1.ConditionTrue, "RouterBroken"),
@@ -107,7 +106,7 @@ func TestRollout(t *testing.T) {
 	w.ready(cluster)
 	w.Expect(w.condition(cluster, v1alpha1.ConditionStalled)()).To(be(metav1.ConditionFalse, "NotStalled"))
 
-	// Routers that do not agree are left alone.
+	// No pod is replaced while the routers disagree.
 	k.stop()
 	before, _ = w.pods("demo", 3)
 	w.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.Members, s.Member = []string{"demo-1"}, "demo-1-again" })
@@ -125,8 +124,8 @@ func TestRollout(t *testing.T) {
 	w.Eventually(func() map[string]types.UID { uids, _ := w.pods("demo", 3); return uids }).Should(Not(HaveKey("demo-2")))
 }
 
-// A StatefulSet of an operator that left the replacement to Kubernetes is taken over: no pod is touched,
-// and what somebody else wrote into its template stays.
+// The operator takes over a StatefulSet that has the RollingUpdate strategy without replacing a pod. Template fields that
+// another writer added are kept.
 func TestStatefulSetIsTakenOver(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -156,8 +155,8 @@ func TestStatefulSetIsTakenOver(t *testing.T) {
 	w.Expect(set.Status.UpdateRevision).To(Equal(revision))
 }
 
-// Another version of the operator with the same router image touches nothing; with another router image
-// of its own the routers are replaced, of clusters that name none.
+// An operator upgrade with the same default router image changes nothing. With a new default image, the routers of WampClusters
+// without spec.image are replaced.
 func TestUpgradeOfTheOperator(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -179,7 +178,7 @@ func TestUpgradeOfTheOperator(t *testing.T) {
 	w.stop()
 	w.userAgent = "wamp-operator/v9.9.9"
 	w.startOperator()
-	w.patch(cluster, `{"spec":{"service":{"port":80}}}`) // it is at work when this is done
+	w.patch(cluster, `{"spec":{"service":{"port":80}}}`) // once this edit is applied, the new operator is running
 	w.ready(cluster)
 	w.Expect(generation("demo")).To(Equal(demo))
 	after, _ := w.pods("demo", 2)

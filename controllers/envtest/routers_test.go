@@ -14,8 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// routers is one HTTP server that plays all routers of a test: /NAME/v1/state is the state of the
-// router NAME.
+// routers is one HTTP server that fakes all routers of a test. /NAME/v1/state serves the state of the router NAME.
 type routers struct {
 	server *httptest.Server
 
@@ -25,7 +24,7 @@ type routers struct {
 	real sync.Map
 }
 
-// fakeRouter is one router: what it would report, and those who listen to it.
+// fakeRouter holds the state that one router reports, and its open state streams.
 type fakeRouter struct {
 	mu         sync.Mutex
 	token      string
@@ -112,7 +111,7 @@ func (r *routers) serve(w http.ResponseWriter, request *http.Request) {
 	if !send(first) {
 		return
 	}
-	heartbeat := time.NewTicker(time.Second) // as routers do: one that says nothing for long counts as silent
+	heartbeat := time.NewTicker(time.Second) // like a real router; the operator treats a long pause as silence
 	defer heartbeat.Stop()
 	for {
 		select {
@@ -130,7 +129,7 @@ func (r *routers) serve(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// listen opens a stream. Only those with procedures count as connects: the others are for finding lost routers.
+// listen opens a state stream. Only streams with procedures count in connects, because the others serve to detect lost routers.
 func (f *fakeRouter) listen(token string, withProcedures bool) (chan v1alpha1.RouterState, v1alpha1.RouterState, int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -159,7 +158,7 @@ func (f *fakeRouter) leave(lines chan v1alpha1.RouterState) {
 	delete(f.listeners, lines)
 }
 
-// report changes what the router says of itself.
+// report changes the router's own state and sends it to all streams.
 func (f *fakeRouter) report(change func(*v1alpha1.RouterReplicaState)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -168,7 +167,7 @@ func (f *fakeRouter) report(change func(*v1alpha1.RouterReplicaState)) {
 	f.send(v1alpha1.RouterState{Router: &state})
 }
 
-// register changes what the router says of a procedure.
+// register changes the state of a procedure and sends it to all streams.
 func (f *fakeRouter) register(p v1alpha1.RouterProcedureState) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

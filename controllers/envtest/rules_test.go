@@ -37,13 +37,13 @@ func documents(t *testing.T, path string) (out []*unstructured.Unstructured) {
 	return out
 }
 
-// apply is what kubectl apply does with a file: fields that the schema does not know are refused.
+// apply creates an object with strict field validation, as kubectl apply does.
 func apply(t *testing.T, u *unstructured.Unstructured, namespace string, options ...client.CreateOption) error {
 	u.SetNamespace(namespace)
 	return client.WithFieldValidation(admin, metav1.FieldValidationStrict).Create(t.Context(), u, options...)
 }
 
-// Every rule of the schema refuses what it is there for, and says what to write instead.
+// Each validation rule of the CRDs rejects an invalid object, with a message that says how to correct it.
 func TestTheServerRefuses(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -83,7 +83,7 @@ func TestTheServerAccepts(t *testing.T) {
 	}
 }
 
-// What the chart's notes tell people to apply works as it stands there.
+// The API server accepts the manifests in the chart's NOTES.txt unchanged.
 func TestTheServerAcceptsTheNotes(t *testing.T) {
 	t.Parallel()
 	data, err := os.ReadFile(filepath.Join("..", "..", "charts", "wamp-operator", "templates", "NOTES.txt"))
@@ -91,7 +91,7 @@ func TestTheServerAcceptsTheNotes(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, manifests, _ := strings.Cut(string(data), "<<END\n")
-	// Not indented: a shell would not see the end of what was copied.
+	// END must not be indented, or a shell would not recognize the end of the pasted here-document.
 	manifests, _, found := strings.Cut(manifests, "\nEND\n")
 	if !found {
 		t.Fatal("the notes have no manifests")
@@ -108,7 +108,7 @@ func TestTheServerAcceptsTheNotes(t *testing.T) {
 	}
 }
 
-// The defaults of the schema are those of Default: a document means the same in a file.
+// The CRDs and the Default methods set the same defaults, so a document means the same in Kubernetes and in a file.
 func TestDefaultsOfTheServer(t *testing.T) {
 	t.Parallel()
 	g := NewWithT(t)
@@ -140,7 +140,7 @@ func TestDefaultsOfTheServer(t *testing.T) {
 			g.Expect(server.(*v1alpha1.WampRealm).Spec).To(Equal(local.Spec), u.GetName())
 		case *v1alpha1.WampProcedure:
 			g.Expect(server.(*v1alpha1.WampProcedure).Spec).To(Equal(local.Spec), u.GetName())
-		case *v1alpha1.WampCluster: // routers read two fields of it
+		case *v1alpha1.WampCluster: // routers read only two fields of a WampCluster
 			g.Expect(server.(*v1alpha1.WampCluster).Spec.Replicas).To(Equal(local.Spec.Replicas), u.GetName())
 			g.Expect(server.(*v1alpha1.WampCluster).Spec.PartitionPolicy).To(Equal(local.Spec.PartitionPolicy), u.GetName())
 		}
@@ -161,7 +161,7 @@ func TestDefaultsOfTheServer(t *testing.T) {
 	}))
 }
 
-// What identifies a procedure or a realm stays; the sentence says how to get another one.
+// The API server rejects a change to the identifying fields of a procedure or realm. Its error says how to replace the object.
 func TestWhatCannotBeChanged(t *testing.T) {
 	t.Parallel()
 	g := NewWithT(t)
@@ -192,7 +192,7 @@ func TestWhatCannotBeChanged(t *testing.T) {
 				MatchRegexp("spec." + field + ": .*field is immutable: delete and recreate the WampRealm")))
 		}
 	}
-	// The cluster's namespace written out is another reference, and is refused as well.
+	// Adding the WampCluster's namespace explicitly also counts as a change of the reference.
 	patch := client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"clusterRef":{"namespace":"`+namespace+`"}}}`))
 	g.Expect(admin.Patch(t.Context(), procedure.DeepCopy(), patch)).To(MatchError(MatchRegexp("clusterRef.*field is immutable")))
 

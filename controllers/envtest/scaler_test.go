@@ -33,7 +33,7 @@ import (
 // loadReport is what a router reports at /v1/load.
 type loadReport struct {
 	mu      sync.Mutex
-	old     bool // the router is of a release without it
+	old     bool // imitates a release without /v1/load
 	load    v1alpha1.RouterProcedureLoad
 	changed chan struct{}
 }
@@ -75,7 +75,7 @@ func (f *fakeRouter) serveLoad(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// keda is a client of the scaler, as KEDA is one.
+// keda is a world with a gRPC client that calls the scaler as KEDA does.
 type keda struct {
 	*world
 	externalscaler.ExternalScalerClient
@@ -105,7 +105,7 @@ func (k *keda) ref(namespace string, metadata ...string) *externalscaler.ScaledO
 	return &externalscaler.ScaledObjectRef{Name: "workers", Namespace: namespace, ScalerMetadata: given}
 }
 
-// calls returns the metric, or the error, as text.
+// calls polls the scaler's metric for a ScaledObject.
 func (k *keda) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error) {
 	return func() (float64, error) {
 		got, err := k.GetMetrics(k.ctx, &externalscaler.GetMetricsRequest{ScaledObjectRef: ref, MetricName: "wamp-calls-add"})
@@ -119,7 +119,7 @@ func (k *keda) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error
 	}
 }
 
-// The scaler answers KEDA with the calls of all routers, and reports the first one that waits at once.
+// The scaler reports the calls of all routers to KEDA, and signals the first waiting call at once.
 func TestScaler(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -177,7 +177,7 @@ func TestScaler(t *testing.T) {
 	for next() {
 	}
 
-	// A router that does not count calls: none is removed, and one is started in any case.
+	// If a router does not count calls, KEDA must remove no callee and must start at least one.
 	k.routers.of("demo-0").load.set(func(l *loadReport) { l.old = true })
 	k.Expect(next()).To(BeTrue())
 	_, err = k.calls(ref)()
@@ -192,7 +192,7 @@ func TestScaler(t *testing.T) {
 	k.Expect(err).To(Equal(io.EOF))
 }
 
-// What is wrong in a trigger is named.
+// The scaler's error names the mistake in an invalid trigger.
 func TestScalerRefusesTriggers(t *testing.T) {
 	t.Parallel()
 	k := newKEDA(t)
@@ -227,7 +227,7 @@ func TestScalerRefusesTriggers(t *testing.T) {
 	}).Should(MatchError(ContainSubstring("no router runs")))
 }
 
-// A ScaledObject reads a procedure of another namespace only if the WampCluster allows its own.
+// A ScaledObject can read a procedure in another namespace only if the WampCluster allows the ScaledObject's namespace.
 func TestScalerAcrossNamespaces(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -250,7 +250,7 @@ func TestScalerAcrossNamespaces(t *testing.T) {
 	k.Eventually(k.calls(ref)).Should(BeZero())
 }
 
-// The Service of the scaler leads to the operator that leads, and nowhere when that has stopped.
+// The scaler's Service has the leading operator as its endpoint, and no endpoint after that operator has stopped.
 func TestScalerService(t *testing.T) {
 	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -284,7 +284,7 @@ func TestScalerService(t *testing.T) {
 	w.stop()
 	w.Eventually(addresses).Should(BeEmpty())
 
-	// A leader that stops late keeps the address of its successor.
+	// A former leader that stops late does not remove its successor's address.
 	w.scaler.Listener, err = net.Listen("tcp", "127.0.0.1:0")
 	w.Expect(err).NotTo(HaveOccurred())
 	w.startOperator()

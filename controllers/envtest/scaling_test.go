@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A router counts when it has joined, also for an operator that has restarted meanwhile.
+// During scaling, a new router counts toward the majority only after it has joined, even across an operator restart.
 func TestScalingWaitsForTheNewRouter(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -47,8 +47,8 @@ func TestScalingWaitsForTheNewRouter(t *testing.T) {
 	w.Eventually(size).Should(BeEquivalentTo(5))
 }
 
-// The routers still have the first count of two, and their kubelets may yet write the count of one. So no third router
-// starts until they report the second count of two.
+// After scaling from two routers to one and then to three, the third router starts only when the others report the new snapshot
+// with a count of two. They still have the earlier snapshot with that count, but their kubelets may yet write the count of one.
 func TestCountThatWasTakenBackIsAwaitedAgain(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

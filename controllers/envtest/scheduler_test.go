@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// startScheduler runs Kubernetes' own scheduler and controllers until the test ends. They would get in the way of the
-// tests that play these themselves, so `make test-placement` runs such a test alone.
+// startScheduler runs the real kube-scheduler and kube-controller-manager until the test ends. They would disturb the tests
+// that fake these components, so `make test-placement` runs such a test alone.
 func startScheduler(t *testing.T) {
 	t.Helper()
 	if os.Getenv("WAMP_SCHEDULER") == "" {
@@ -76,7 +76,8 @@ func (w *world) startKubelets(observe func(routers []corev1.Pod)) {
 	})
 }
 
-// advancePods returns the routers that run. A request that fails is repeated in the next round.
+// advancePods starts scheduled pods, removes deleted ones, and returns the running routers. A failed request is repeated in the
+// next round.
 func advancePods(ctx context.Context, pods []corev1.Pod) (routers []corev1.Pod) {
 	for i := range pods {
 		switch pod := &pods[i]; {

@@ -21,7 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// credentials polls what the routers are given of a Secret, by key.
+// credentials polls the keys and values of a Secret as they are published to the routers.
 func (w *world) credentials(cluster, secret string) func() map[string]string {
 	return func() map[string]string {
 		published := &corev1.Secret{}
@@ -53,8 +53,8 @@ func (w *world) principals(name, uri, cluster string, tickets map[string]v1alpha
 	return r
 }
 
-// The keys that a realm names reach the routers, nothing else of the Secret does, and a change of it
-// is published and told of at once, without a restart of any router.
+// Only the Secret keys that a realm refers to are published to the routers. A change to the Secret is published at once, and
+// the pods are annotated so that their kubelets refresh it. No router restarts.
 func TestSecretsReachRouters(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -79,7 +79,7 @@ func TestSecretsReachRouters(t *testing.T) {
 	w.Eventually(w.served("demo", 2, realm, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 	w.Expect(w.template("demo")).To(Equal(template), "a changed Secret restarts no router")
 
-	// A restarted operator publishes the same again, with the salt that there was.
+	// A restarted operator publishes the same credentials with the same salt.
 	before := w.snapshot("demo")
 	w.stop()
 	w.startOperator()
@@ -93,7 +93,7 @@ func TestSecretsReachRouters(t *testing.T) {
 	w.expectNowhere(hush, changed, "unasked")
 }
 
-// salt returns the line of the published credentials that makes their hash tell nothing.
+// salt returns the salt line of the published credentials. The salt keeps their hash from revealing them.
 func (w *world) salt(cluster string) string {
 	published := &corev1.Secret{}
 	w.Expect(admin.Get(w.ctx, w.key(resource.CredentialsName(cluster)), published)).To(Succeed())
@@ -105,7 +105,7 @@ func (w *world) salt(cluster string) string {
 	return ""
 }
 
-// expectNowhere looks for secrets in everything that is no Secret.
+// expectNowhere fails the test if one of the secret values appears in an object other than a Secret.
 func (w *world) expectNowhere(secrets ...string) {
 	w.t.Helper()
 	for _, list := range append(ownedLists(), &v1alpha1.WampClusterList{}, &v1alpha1.WampRealmList{}, &corev1.PodList{}, &corev1.EventList{}) {
@@ -125,8 +125,7 @@ func (w *world) expectNowhere(secrets ...string) {
 	}
 }
 
-// What is missing is said in the realm's status, and goes away as soon as it is there; other realms
-// and the rest of the realm are served meanwhile.
+// A realm's status names a missing Secret or key until it exists. Other realms and the rest of this realm are served meanwhile.
 func TestMissingSecret(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -167,8 +166,7 @@ func TestMissingSecret(t *testing.T) {
 	w.Eventually(w.credentials("demo", "people")).Should(BeNil())
 }
 
-// A realm of another namespace takes its Secrets from there, and another Secret of the same name is
-// none of its business.
+// A realm in another namespace uses the Secrets of its own namespace, not a Secret of the same name beside the WampCluster.
 func TestSecretsOfTheRealmsNamespace(t *testing.T) {
 	t.Parallel()
 	other := newNamespace(t, nil)
@@ -188,7 +186,7 @@ func TestSecretsOfTheRealmsNamespace(t *testing.T) {
 	w.Expect(string(published.Data[resource.CredentialsFile])).NotTo(ContainSubstring(base64.StdEncoding.EncodeToString([]byte("not-this"))))
 }
 
-// Callees of a pattern are those of the WampProcedure with that match, and of no other.
+// The callees of a pattern registration count only for the WampProcedure with the same match policy.
 func TestPatterns(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -208,7 +206,8 @@ func TestPatterns(t *testing.T) {
 	w.Eventually(w.condition(exact, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 }
 
-// The watch of a Secret stays open while the operator's role comes and goes, so it reports nothing.
+// The operator retries reading a forbidden Secret. The Secret's watch stays open while the operator's role changes, so no event
+// signals that access is back.
 func TestUnreadableSecretIsReadAgain(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A Service can be made one for load balancers and back again.
+// The client Service can be changed to type LoadBalancer and back.
 func TestServiceForLoadBalancers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -38,8 +38,8 @@ func TestServiceForLoadBalancers(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 }
 
-// Two families are taken where the Kubernetes cluster has them; asking for what it has not is a
-// condition that says so. The API server of these tests has IPv4 alone.
+// PreferDualStack uses the IP families that Kubernetes has. Requiring a missing family is reported as Refused. The API server
+// of these tests has only IPv4.
 func TestServiceFamilies(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

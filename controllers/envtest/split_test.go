@@ -16,9 +16,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A snapshot that grows beyond a ConfigMap goes on in a second one, without another pod template; what
-// others put beside a part is removed; an operator that starts anew finds all as it left it; and when the
-// snapshot fits into one ConfigMap again, the second is empty and the first as it was before.
+// A snapshot that outgrows one ConfigMap continues in a second one, without a change to the pod template. Foreign keys beside a
+// part are removed, and a restarted operator changes nothing. When the snapshot fits again, the second ConfigMap is emptied and
+// the first has its original content.
 func TestSplitSnapshot(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -67,7 +67,7 @@ func TestSplitSnapshot(t *testing.T) {
 	w.Eventually(programmed).Should(be(metav1.ConditionTrue, "Programmed"))
 }
 
-// largeRealm is a realm whose document has about 400 kB.
+// largeRealm returns a realm whose document has about 400 kB.
 func (w *world) largeRealm(name, cluster string) *v1alpha1.WampRealm {
 	realm := w.realm(name, name, cluster)
 	for role := range 10 {

@@ -18,8 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers"
 )
 
-// An operator that waits for its turn has read everything and is ready; when the one that works is
-// stopped it takes over within seconds.
+// A standby operator syncs its caches and is ready. It takes over within seconds after the leader stops.
 func TestStandbyTakesOver(t *testing.T) {
 	t.Parallel()
 	w := newQuietWorld(t)

@@ -37,7 +37,7 @@ import (
 const (
 	operatorUser = "wamp-operator-under-test"
 	routerImage  = "example.com/wamp-router:test"
-	// patient is for what takes a few reconciliations, also on a busy machine.
+	// patient is the timeout for results that take a few reconciliations, even on a busy machine.
 	patient = 2 * time.Minute
 )
 
@@ -68,7 +68,7 @@ func run(m *testing.M) int {
 	}
 	ctrl.SetLogger(logr.Discard())
 	environment := newEnvironment("10.0.0.0/16")
-	// As OpenShift does: who changes the owners of an object needs the right to delete it.
+	// As on OpenShift, changing an object's owners requires the permission to delete the object.
 	environment.ControlPlane.GetAPIServer().Configure().Append("enable-admission-plugins", "OwnerReferencesPermissionEnforcement")
 	var err error
 	if config, err = environment.Start(); err != nil {
@@ -114,7 +114,7 @@ func newEnvironment(services string) *envtest.Environment {
 	return environment
 }
 
-// grant returns the operator under test exactly the role that an installation gives it.
+// grant gives the operator under test exactly the role of a real installation.
 func grant(ctx context.Context) error {
 	data, err := os.ReadFile(filepath.Join("..", "..", "config", "rbac", "role.yaml"))
 	if err != nil {
@@ -134,8 +134,7 @@ func grant(ctx context.Context) error {
 	})
 }
 
-// world is what one test works in: a namespace of its own, an operator that looks at it, and the
-// routers of its clusters.
+// world is the fixture of one test: its own namespace, an operator that watches that namespace, and fake routers.
 type world struct {
 	*WithT
 	t         *testing.T
@@ -143,28 +142,27 @@ type world struct {
 	namespace string
 	routers   *routers
 	stop      func()
-	// gone has the procedures, as "CLUSTER URI", that nobody registers at the Kubernetes of the test.
+	// gone has the procedures, as "CLUSTER URI", for which the fake Kubernetes reports no callee.
 	gone sync.Map
-	// looks is how often the Kubernetes of the test has looked around.
+	// looks counts the steps of the fake Kubernetes.
 	looks atomic.Int64
-	// resync of the operator; a second when it is 0. retry bounds the time between two tries of what
-	// fails; a second when it is 0.
+	// resync is the operator's resync period, and retry its maximum backoff after a failure. Both default to one second.
 	resync, retry time.Duration
-	// transport, when there, sees what the operator asks the API server.
+	// transport, if set, wraps the operator's requests to the API server.
 	transport func(http.RoundTripper) http.RoundTripper
-	// image of routers, and userAgent, of the operator; routerImage and the client's own when empty.
+	// image is the default router image, or routerImage if empty. userAgent, if set, replaces the operator's user agent.
 	image, userAgent string
 	// pullSecrets are the default pull Secrets of routers.
 	pullSecrets []string
-	// user that the operator is; operatorUser, who may work in all namespaces, when empty.
+	// user is the user that the operator impersonates. It defaults to operatorUser, who has rights in all namespaces.
 	user string
-	// name by which the operator owns namespaces, and ownership, how long one stays with it when it is gone;
-	// the defaults when empty.
+	// name is the identity under which the operator owns namespaces. ownership is how long it keeps a namespace after it has
+	// stopped. Zero values select the defaults.
 	name      string
 	ownership time.Duration
-	// scaler of the operator; none when empty.
+	// scaler configures the operator's KEDA scaler. The zero value disables the scaler.
 	scaler scaler.Options
-	// readIssuers is how often the operator reads the keys of issuers by itself.
+	// readIssuers is the interval at which the operator refreshes the keys of token issuers.
 	readIssuers time.Duration
 	// standby makes the operator take part in a leader election, for which the test holds the Lease.
 	standby bool
@@ -172,11 +170,11 @@ type world struct {
 	nodeOf func(pod string) string
 	// log, if set, gets each line of the operator's log.
 	log func(line string)
-	// metrics of the operator that runs.
+	// metrics is the registry of the running operator.
 	metrics *prometheus.Registry
 }
 
-// newNamespace makes a namespace with labels.
+// newNamespace creates a namespace with the given labels and returns its name.
 func newNamespace(t *testing.T, labels map[string]string) string {
 	t.Helper()
 	name := fmt.Sprintf("test-%d", namespaces.Add(1))
@@ -186,7 +184,7 @@ func newNamespace(t *testing.T, labels map[string]string) string {
 	return name
 }
 
-// newWorld starts an operator; more are the other namespaces that it looks at.
+// newWorld returns a world with a running operator, which also watches the namespaces in more.
 func newWorld(t *testing.T, more ...string) *world {
 	t.Helper()
 	w := newQuietWorld(t)
@@ -194,7 +192,7 @@ func newWorld(t *testing.T, more ...string) *world {
 	return w
 }
 
-// newQuietWorld has no operator yet.
+// newQuietWorld returns a world whose operator has not been started.
 func newQuietWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{WithT: NewWithT(t), t: t, ctx: t.Context(), namespace: newNamespace(t, nil), routers: newRouters(t)}
@@ -208,7 +206,7 @@ func (w *world) startOperator(more ...string) {
 	w.t.Helper()
 	as := rest.CopyConfig(config)
 	as.Impersonate = rest.ImpersonationConfig{
-		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"}, // those of each ServiceAccount
+		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"}, // as for any ServiceAccount
 	}
 	as.WrapTransport, as.UserAgent = w.transport, w.userAgent
 	as.Wrap(controllers.WrapTransport)

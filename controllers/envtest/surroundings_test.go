@@ -33,8 +33,8 @@ func security(set *appsv1.StatefulSet) *corev1.PodSecurityContext {
 	return set.Spec.Template.Spec.SecurityContext
 }
 
-// Where there are security context constraints, as on OpenShift, pods of new clusters leave their user to them. Those of a
-// cluster that runs stay as they are, and those that Kubernetes refuses for their user get another one.
+// With security context constraints, as on OpenShift, the pods of a new WampCluster set no user ID. The pods of a running
+// WampCluster stay unchanged. If Kubernetes rejects pods because of their user ID, the operator changes their template.
 func TestUserOnOpenShift(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	w := newWorld(t)
@@ -77,7 +77,7 @@ func TestUserOnOpenShift(t *testing.T) {
 	w.Expect(w.template("runs")).To(Equal(before), "an upgrade of the operator restarts no router")
 }
 
-// observed is the controller manager that is not here: it has looked at the StatefulSet, whatever becomes of it.
+// observed marks all present and future generations of the StatefulSet as observed, in place of the missing controller manager.
 func (w *world) observed(cluster string) {
 	w.t.Helper()
 	set := w.set(cluster)()
@@ -85,8 +85,8 @@ func (w *world) observed(cluster string) {
 	w.Expect(admin.Status().Update(w.ctx, set)).To(Succeed())
 }
 
-// Sidecars leave alone what routers say to one another. The pods of a cluster that an earlier operator has made get the
-// annotations with the next image.
+// Pod annotations exclude the traffic between routers from service mesh sidecars. The pods of a WampCluster that an earlier
+// operator release created get these annotations with the next image.
 func TestBesideSidecars(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Objects that the API server admits and routers cannot load are refused alone, until they are corrected.
+// An object that the API server admits but routers cannot load is refused until it is corrected. Other objects are still served.
 func TestOffendersAreRefusedAlone(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -38,7 +38,7 @@ func TestOffendersAreRefusedAlone(t *testing.T) {
 	w.Eventually(w.condition(large, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
-// A realm that running routers refuse is left out until they are replaced.
+// A realm that the running routers cannot load is left out of the snapshot until those routers are replaced.
 func TestRealmThatOlderRoutersRefuse(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -63,7 +63,8 @@ func TestRealmThatOlderRoutersRefuse(t *testing.T) {
 	w.Eventually(w.condition(lab, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
-// Routers would pass the sessions and stored events of a realm to the next namespace that has its name.
+// A realm name passes to another namespace only after the routers have dropped the old realm. Otherwise the new owner would
+// inherit its sessions and stored events.
 func TestRealmOfAnotherNamespaceWaitsForRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -52,8 +52,8 @@ func newLoginServer(t *testing.T) *loginServer {
 	return l
 }
 
-// The keys of issuers reach the routers, also new ones, and stay there while an issuer is down and an
-// operator is replaced.
+// The keys of token issuers are published to the routers, including rotated keys. They stay published while the issuer is down,
+// even across an operator restart.
 func TestIssuerKeysReachRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -108,7 +108,7 @@ func TestUnknownKeyMakesTheOperatorReadAgain(t *testing.T) {
 	w.Eventually(published).Should(ContainElement(ContainSubstring(`"kid":"second"`)))
 }
 
-// What the routers are given verifies a token that the API server signs for a ServiceAccount.
+// The keys that are published to the routers verify a ServiceAccount token that the API server has signed.
 func TestServiceAccountKeysReachRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

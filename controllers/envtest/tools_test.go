@@ -15,11 +15,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// seen is what kstatus and Argo CD take an object for.
+// seen holds an object's health according to kstatus and Argo CD.
 type seen struct{ kstatus, argo string }
 
-// Tools that know nothing of this API read new objects as under way, those that are ready as such, and
-// those that somebody has to change as failed, of all kinds.
+// For all kinds, kstatus and Argo CD report a new object as in progress, a ready one as healthy, and one that needs a user's
+// correction as failed.
 func TestToolsReadTheConditions(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -61,7 +61,7 @@ func TestToolsReadTheConditions(t *testing.T) {
 	w.Eventually(w.seen(cluster, "WampCluster")).Should(Equal(current))
 }
 
-// seen polls what the tools make of an object.
+// seen polls an object's health according to kstatus and Argo CD.
 func (w *world) seen(o client.Object, kind string) func() seen {
 	code, err := os.ReadFile(filepath.Join("..", "..", "config", "argocd", "health.lua"))
 	w.Expect(err).NotTo(HaveOccurred())
@@ -82,7 +82,7 @@ func (w *world) seen(o client.Object, kind string) func() seen {
 	}
 }
 
-// toLua returns a value of JSON as Lua has it.
+// toLua converts a decoded JSON value to a Lua value.
 func toLua(state *lua.LState, v any) lua.LValue {
 	switch v := v.(type) {
 	case map[string]any:

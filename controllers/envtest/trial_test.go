@@ -69,7 +69,7 @@ func TestMissingDefaultImageCostsOneRouter(t *testing.T) {
 	}
 	w.Eventually(w.condition(spared, v1alpha1.ConditionStalled)).Should(And(held, HaveField("Message", ContainSubstring("/"+tried.Name))))
 
-	// The next operator knows the outcome. Its edit of the Service shows that it is at work.
+	// A restarted operator remembers the failed image trial. The applied Service edit proves that this operator is running.
 	w.upgradeTo(brokenImage)
 	for _, cluster := range []*v1alpha1.WampCluster{alone, spared} {
 		w.patch(cluster, `{"spec":{"service":{"port":80}}}`)
@@ -97,17 +97,18 @@ func TestFailedTrialOutlivesTheRescueOfItsCluster(t *testing.T) {
 
 	w.patch(tried, fmt.Sprintf(`{"spec":{"image":%q}}`, routerImage))
 	w.awaitImage(routerImage, tried)
-	w.upgradeTo(brokenImage) // the next operator has only the record
+	w.upgradeTo(brokenImage) // the restarted operator knows of the trial only from the stored record
 	w.Eventually(w.condition(spared, v1alpha1.ConditionStalled)).Should(And(held, HaveField("Message", ContainSubstring("its spec.image was set"))))
 	w.Expect(w.routerUIDs(spared)).To(Equal(before))
 
-	// The rescued WampCluster neither tries the next image nor holds it up.
+	// The WampCluster that now sets spec.image neither tries the next default image nor delays it.
 	w.upgradeTo(nextImage)
 	w.awaitImage(nextImage, spared)
 	w.Expect(w.imagesOf("tried", 2)()).To(HaveEach(routerImage))
 }
 
-// The WampCluster that could spare a router is held by its budgets. So the single router goes first.
+// If PodDisruptionBudgets block the WampCluster that could spare a router, the WampCluster with a single router tries the new
+// image instead.
 func TestStuckClusterPassesTheTrialOn(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -132,7 +133,7 @@ func TestRollbackWaitsForNoTrial(t *testing.T) {
 	alone := w.cluster("alone", 1)
 	other := w.cluster("other", 2)
 	w.startClusters(alone, other)
-	// The first image is that of a release whose operator kept no record.
+	// Imitate a StatefulSet from an operator release that did not record its images.
 	w.stop()
 	for _, name := range []string{"alone", "other"} {
 		w.patch(w.set(name)(), `{"metadata":{"annotations":{"wamp-operator.io/images":null}}}`)
@@ -140,7 +141,7 @@ func TestRollbackWaitsForNoTrial(t *testing.T) {
 	w.upgradeTo(nextImage)
 	w.awaitImage(nextImage, alone, other)
 
-	// The other WampCluster never gets to its first router, and its status does not show why.
+	// The other WampCluster never replaces its first router, and its status does not show why.
 	w.stop()
 	w.routers.of("other-0").setFrozen(true)
 	w.routers.of("other-1").setFrozen(true)
@@ -150,7 +151,8 @@ func TestRollbackWaitsForNoTrial(t *testing.T) {
 	w.Expect(w.notes(alone, "ImageTrial")).NotTo(ContainElement(ContainSubstring(routerImage)))
 }
 
-// A policy that came after the routers refuses their StatefulSet until it has another image.
+// An update proceeds even if the operator cannot record the current image. Here a policy that was added later rejects every
+// write to the StatefulSet until it has another image.
 func TestRefusedRecordHoldsNoUpdate(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -158,7 +160,7 @@ func TestRefusedRecordHoldsNoUpdate(t *testing.T) {
 	w.startKubernetes()
 	cluster := w.cluster("demo", 1)
 	w.startClusters(cluster)
-	// The first image is that of a release whose operator kept no record.
+	// Imitate a StatefulSet from an operator release that did not record its images.
 	w.stop()
 	w.patch(w.set("demo")(), `{"metadata":{"annotations":{"wamp-operator.io/images":null}}}`)
 	policy := parsed[admissionv1.ValidatingAdmissionPolicy](w, fmt.Sprintf(`

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// walker does at random what users do: it makes, changes and deletes clusters, realms, procedures,
-// Secrets, and labels of a namespace. Names are few, so that things meet.
+// walker imitates users: it randomly creates, edits and deletes WampClusters, realms, procedures, Secrets and namespace labels.
+// It uses few names, so that the changes interact.
 type walker struct {
 	*world
 	*rand.Rand
@@ -28,7 +28,7 @@ var (
 	walkURIs     = []string{"com.example.one", "com.example.two", "com.example.three"}
 )
 
-// walk takes a number of steps, each after a moment.
+// walk makes the given number of random changes, with a short random pause after each.
 func (k *walker) walk(steps int) {
 	for range steps {
 		k.step()
@@ -62,14 +62,14 @@ func (k *walker) step() {
 		}
 		k.delete(gone[k.IntN(len(gone))])
 	case 11:
-		if k.IntN(3) == 0 { // it takes longest to come back from
+		if k.IntN(3) == 0 { // rarely, because recovery from this deletion takes longest
 			k.delete(&v1alpha1.WampCluster{ObjectMeta: k.meta(cluster)})
 		}
 	}
 }
 
-// touchAll changes everything that there is, once and quickly, and makes what is not there; last what
-// only a watch tells of.
+// touchAll edits or creates every object once, without pauses. Namespace labels and Secrets come last, because the operator
+// learns of their changes only through a watch.
 func (k *walker) touchAll() {
 	for _, cluster := range walkClusters {
 		k.makeOrEdit(&v1alpha1.WampCluster{ObjectMeta: k.meta(cluster)}, k.editCluster)

@@ -111,7 +111,7 @@ func TestDefaultsOfAService(t *testing.T) {
 			Timeout: &metav1.Duration{Duration: time.Second},
 		})
 	}
-	w.create(large) // within the cost limit of the validation rules
+	w.create(large) // stays within the cost limit of the validation rules
 }
 
 // Status, events and metrics follow a service from its creation through a take-over.
@@ -169,7 +169,8 @@ func TestServiceStatus(t *testing.T) {
 	w.Eventually(ready).Should(be(metav1.ConditionFalse, "MajorityRequired"))
 }
 
-// A WampProcedure inside a service refines it. A conflict shows on the younger object, and ends with its cause.
+// A WampProcedure within a WampService's URIs refines the service. A conflict is reported on the younger object, and clears
+// when its cause is removed.
 func TestServiceAndProcedures(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -193,7 +194,7 @@ func TestServiceAndProcedures(t *testing.T) {
 	w.Eventually(w.served("demo", 2, slow, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "PolicyDiffers"))
 }
 
-// Beside a router of an earlier release, each declaration says what does not hold, and other objects stay ready.
+// While a router of an earlier release runs, each declaration names the feature that this router ignores. Other objects stay ready.
 func TestServiceBesideOlderRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -256,7 +257,8 @@ func (s withoutServices) RoundTrip(request *http.Request) (*http.Response, error
 	return answer, err
 }
 
-// An operator that is upgraded before its CRDs or its role serves all other kinds, and services without a restart.
+// An operator that is upgraded before its CRDs or its role serves all other kinds. It serves WampServices without a restart
+// once the CRD and the role are there.
 func TestOperatorWithoutTheServiceKind(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

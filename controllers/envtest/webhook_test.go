@@ -54,7 +54,8 @@ func TestOnlyARequiredWebhookIsAnObstacle(t *testing.T) {
 	w.Eventually(obstacle).Should(BeZero())
 }
 
-// The webhook has Kubernetes' default timeout, so the dry run takes 10 s.
+// An update waits while an admission webhook for pods does not answer. The webhook has Kubernetes' default timeout, so the dry
+// run takes 10 s.
 func TestUpdateWaitsForASilentWebhook(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -75,7 +76,8 @@ func TestUpdateWaitsForASilentWebhook(t *testing.T) {
 	w.awaitImage(nextImage, cluster)
 }
 
-// A webhook that also denies the running template may deny only the operator.
+// A webhook denial with code 409 or 500 holds an update only if it is specific to the new template. A webhook that also denies
+// the running template may be denying only the operator.
 func TestDenialWithAnUnusualCodeCountsOnlyForTheNewTemplate(t *testing.T) {
 	t.Parallel()
 	w := newQuietWorld(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A restore creates the losers of conflicts first. They stay refused, and the realm is never served for another team.
+// Conflicts keep their winners after a restore that creates the losers first. The realm is never served for another team.
 func TestRestoreKeepsTheWinners(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

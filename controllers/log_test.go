@@ -11,7 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 )
 
-// An operator that starts does not tell people what it watches, and each line about an object names it.
+// The operator does not log its watches at startup, and each log line about an object names that object.
 func TestLogOf(t *testing.T) {
 	var out bytes.Buffer
 	of := logConstructor(logr.FromSlogHandler(slog.NewTextHandler(&out, nil)), "WampCluster")

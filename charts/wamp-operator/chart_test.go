@@ -1,4 +1,4 @@
-// Package chart tests the Helm chart: what it renders, and that it installs what config/ does.
+// Package chart tests the Helm chart's output, and that the chart installs the same objects as config/.
 package chart
 
 import (
@@ -47,7 +47,7 @@ func render(t *testing.T, sets ...string) []*unstructured.Unstructured {
 	return renderWith(t, flags...)
 }
 
-// rendered caches the results of renderWith by their flags: half of the renderings are of the same few.
+// rendered caches the results of renderWith by their flags, because half of the calls use the same few flags.
 var rendered = map[string][]*unstructured.Unstructured{}
 
 // renderWith returns the objects that helm template prints with flags. The caller may change them.
@@ -82,7 +82,8 @@ func split(t *testing.T, data []byte) (objects []*unstructured.Unstructured) {
 	return objects
 }
 
-// find gives the object of that kind and name; it fails where there is none, unless out is nil.
+// find reports whether objects has one with the given kind and name. If out is not nil, find decodes the object into out, and
+// fails the test if there is none.
 func find(t *testing.T, objects []*unstructured.Unstructured, kind, name string, out any) bool {
 	t.Helper()
 	for _, u := range objects {
@@ -103,7 +104,7 @@ func find(t *testing.T, objects []*unstructured.Unstructured, kind, name string,
 
 var crds = []string{"wampclusters.wamp-operator.io", "wamprealms.wamp-operator.io", "wampprocedures.wamp-operator.io", "wampservices.wamp-operator.io"}
 
-// CRDs are in the release, so that an upgrade upgrades them, and are kept unless told otherwise.
+// The CRDs are part of the release, so that helm upgrade updates them. By default they are kept on uninstall.
 func TestCRDs(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for _, name := range crds {
@@ -125,11 +126,11 @@ func TestCRDs(t *testing.T) {
 	}
 }
 
-// deletable is what the operator may delete: objects that a WampCluster can do without, pods that
-// its StatefulSet makes anew, and Services that it makes anew itself.
+// deletable lists the resources that the operator may delete: optional objects of a WampCluster, pods that the StatefulSet
+// recreates, and Services that the operator recreates.
 var deletable = []string{"networkpolicies", "poddisruptionbudgets", "podmonitors", "certificates", "pods", "services"}
 
-// The operator gets and watches Secrets by name, and never lists them; it deletes little.
+// The operator may get and watch Secrets but not list them, and may delete only the resources in deletable.
 func TestNarrowRights(t *testing.T) {
 	var role rbacv1.ClusterRole
 	find(t, render(t), "ClusterRole", "wamp-operator-system:wamp-operator", &role)
@@ -146,7 +147,7 @@ func TestNarrowRights(t *testing.T) {
 	}
 }
 
-// The chart's copies of generated files are the generated files.
+// The chart's copies of the generated CRDs match config/crd.
 func TestGeneratedFiles(t *testing.T) {
 	copies, err := filepath.Glob("files/crds/*.yaml")
 	if err != nil || len(copies) != len(crds) {
@@ -167,8 +168,8 @@ func TestGeneratedFiles(t *testing.T) {
 	}
 }
 
-// All pods run in a namespace that enforces the Restricted Pod Security Standard. (TestServerTakesIt
-// asks an API server about the standard; this is what goes beyond.)
+// All pods have a read-only root file system, a memory limit and no privileges. This goes beyond the Restricted Pod Security
+// Standard, which TestServerTakesIt checks against an API server.
 func TestReadOnlyRoot(t *testing.T) {
 	objects := render(t, "cluster.enabled=true")
 	var deployment appsv1.Deployment
@@ -189,7 +190,8 @@ func TestReadOnlyRoot(t *testing.T) {
 	}
 }
 
-// A policy may require a label on every pod. The selectors of the operator's pods must still match no hook.
+// The pods of hooks get commonLabels, because a policy may require a label on every pod. The selectors for the operator's pods
+// must still match no hook.
 func TestPodsOfHooksHaveCommonLabels(t *testing.T) {
 	objects := render(t, "cluster.enabled=true", "commonLabels.team=a", `commonLabels.app\.kubernetes\.io/name=wamp-operator`, "podLabels.only=operator")
 	var job batchv1.Job
@@ -204,8 +206,8 @@ func TestPodsOfHooksHaveCommonLabels(t *testing.T) {
 	}
 }
 
-// Two releases of one name share no object outside their namespaces but the definitions and the roles that people
-// bind. When one is uninstalled the other keeps its rights.
+// Two releases with the same name in different namespaces share only the CRDs and the ClusterRoles that users bind.
+// Uninstalling one leaves the other's permissions intact.
 func TestQualifiedNames(t *testing.T) {
 	names := func(namespace string, sets ...string) (out []string) {
 		args := []string{"template", "wamp-operator", ".", "--namespace", namespace, "--set", "crds.install=false"}
@@ -242,8 +244,7 @@ func TestQualifiedNames(t *testing.T) {
 	}
 }
 
-// With a list of namespaces the operator has roles in these, and of the cluster it reads the
-// namespaces and nodes alone.
+// With watchNamespaces, the operator has Roles in those namespaces. Its ClusterRole allows only reading namespaces and nodes.
 func TestNamespaces(t *testing.T) {
 	objects := render(t, "watchNamespaces={one,two}")
 	for _, namespace := range []string{"one", "two"} {
@@ -270,7 +271,7 @@ func TestNamespaces(t *testing.T) {
 	}
 }
 
-// Values that cannot be meant are refused by the schema.
+// The values schema rejects invalid values and unknown keys.
 func TestSchemaRefuses(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for set, says := range map[string]string{
@@ -307,7 +308,7 @@ func TestLint(t *testing.T) {
 	}
 }
 
-// Kubernetes allows names that YAML reads as a number or a boolean unless they are quoted.
+// Names are quoted in the output, because Kubernetes allows names that YAML would otherwise read as a number or a boolean.
 func TestNamesStayStrings(t *testing.T) {
 	for _, name := range []string{"shop", "no", "4711"} {
 		texts := "watchNamespaces={NAME},imagePullSecrets={NAME},serviceAccount.name=NAME,priorityClassName=NAME,scaler.tlsSecret=NAME"

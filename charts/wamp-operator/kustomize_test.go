@@ -19,7 +19,7 @@ import (
 // kustomize renders a folder of config/.
 func kustomize(t *testing.T, folder string) []*unstructured.Unstructured {
 	t.Helper()
-	serve(t) // says how to have kubectl when it is not there
+	serve(t) // reports how to get kubectl if it is missing
 	out, err := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"), "kustomize", "../../config/"+folder).Output()
 	if err != nil {
 		t.Fatal(err)
@@ -27,9 +27,9 @@ func kustomize(t *testing.T, folder string) []*unstructured.Unstructured {
 	return split(t, out)
 }
 
-// documented takes the differences away that the chart's README tells: labels that say which release
-// and version an object is of, what keeps the definitions, the namespace in names of ClusterRoles, and the pod
-// of helm test. A Namespace is what `helm install --create-namespace` makes.
+// documented returns objects as YAML by kind and name, without the differences that the chart's README documents: release and
+// version labels, the annotation that keeps CRDs, the namespace in ClusterRole names, and the pod of helm test. It also omits
+// the Namespace, which `helm install --create-namespace` creates.
 func documented(objects []*unstructured.Unstructured) map[string]string {
 	texts := map[string]string{}
 	for _, u := range objects {
@@ -44,14 +44,14 @@ func documented(objects []*unstructured.Unstructured) map[string]string {
 		if err != nil {
 			panic(err)
 		}
-		// There is one installation by config/, so that its names need no namespace.
+		// config/ allows only one installation, so its names have no namespace prefix.
 		plain := strings.NewReplacer("wamp-operator-system:", "")
 		texts[u.GetKind()+" "+plain.Replace(u.GetName())] = plain.Replace(string(data))
 	}
 	return texts
 }
 
-// strip removes labels of the release wherever there are labels, and those that all objects have.
+// strip recursively removes Helm's release labels from labels and selectors.
 func strip(at any, key string) {
 	switch at := at.(type) {
 	case map[string]any:
@@ -75,7 +75,7 @@ func strip(at any, key string) {
 	}
 }
 
-// The chart and kustomize install the same, but for what the chart's README tells.
+// The chart and kustomize install the same objects, apart from the differences in the chart's README.
 func TestSameAsKustomize(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for _, c := range []struct{ folder, sets string }{

@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Helm accepts a repeated key and keeps its last value, but kustomize refuses it.
+// A label that two values set is rendered once. Helm accepts a repeated key and keeps its last value, but kustomize rejects it.
 func TestLabelInTwoValuesIsRenderedOnce(t *testing.T) {
 	args := []string{"template", "wamp-operator", ".", "--set", "crds.install=false,commonLabels.team=common,commonLabels.empty="}
 	args = append(args, "--set", `podAnnotations.kubectl\.kubernetes\.io/default-container=sidecar`)

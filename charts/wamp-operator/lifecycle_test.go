@@ -40,8 +40,8 @@ type release struct {
 	t *testing.T
 }
 
-// node does what a node would with the chart's Job and test pod: it runs their command with the rights
-// of their ServiceAccount, and says how it ended.
+// node imitates a kubelet for the chart's Job and test pod. It runs their commands as their ServiceAccount, and writes the
+// result to their status.
 func (r *release) node(ctx context.Context) {
 	done := map[types.UID]bool{}
 	for ctx.Err() == nil {
@@ -75,7 +75,7 @@ func (r *release) node(ctx context.Context) {
 }
 
 func (r *release) finish(ctx context.Context, job *batchv1.Job, failure error) {
-	// What ran in it has made the ConfigMap its owner.
+	// Read the Job again, because its command has made the ConfigMap its owner.
 	if err := r.admin.Get(ctx, client.ObjectKeyFromObject(job), job); err != nil {
 		r.t.Error(err)
 		return
@@ -113,7 +113,7 @@ func (r *release) run(ctx context.Context, pod corev1.PodSpec) error {
 	if err != nil {
 		return err
 	}
-	// What the API server refuses ends at once, but the check waits for an operator until its deadline.
+	// A rejected request fails at once. The check would wait for a missing operator until its deadline, so that case gets a short one.
 	timeout := 50 * time.Second
 	if args[0] != "apply" && r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: lease}, &coordinationv1.Lease{}) != nil {
 		timeout = time.Second
@@ -138,7 +138,7 @@ func (r *release) helm(args ...string) error {
 	return err
 }
 
-// output runs helm in the release's namespace, unless args name another one, and gives what it printed.
+// output runs helm and returns its output. It uses the release's namespace unless args name another one.
 func (r *release) output(args ...string) (string, error) {
 	r.t.Helper()
 	if args[0] == "install" || args[0] == "upgrade" {
@@ -162,7 +162,7 @@ func (r *release) must(args ...string) {
 	}
 }
 
-// owner is the ConfigMap that the values' manifests are in; nil when there is none.
+// owner returns the ConfigMap with the manifests from the chart's values, or nil if it does not exist.
 func (r *release) owner() *corev1.ConfigMap {
 	r.t.Helper()
 	found := &corev1.ConfigMap{}
@@ -176,7 +176,7 @@ func (r *release) owner() *corev1.ConfigMap {
 	return found
 }
 
-// has compares the procedures, with their policies, and the realms; all have to be owned by the ConfigMap.
+// has checks that exactly these procedures, with these policies, and these realms exist, and that the ConfigMap owns them.
 func (r *release) has(procedures map[string]v1alpha1.InvocationPolicy, realms ...string) {
 	r.t.Helper()
 	var haveProcedures v1alpha1.WampProcedureList
@@ -201,8 +201,8 @@ func (r *release) has(procedures map[string]v1alpha1.InvocationPolicy, realms ..
 	}
 }
 
-// The WampCluster of the values is made by helm install, changed by helm upgrade and helm rollback, and
-// left to the garbage collector by helm uninstall; the rights of the Job and of the test are enough.
+// helm install creates the WampCluster from the values, helm upgrade and helm rollback change it, and helm uninstall leaves it
+// to the garbage collector. The Job and the test pod have sufficient permissions.
 func TestLifecycle(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	if _, err := helm(t, "version"); err != nil {
@@ -234,7 +234,7 @@ func TestLifecycle(t *testing.T) {
 	r.must("rollback", "wamp-operator", "1", "--timeout", "180s")
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 
-	// Nothing that the API server refuses passes for done, and what others made is left alone.
+	// An upgrade fails if the API server rejects one of its objects. Objects that the chart did not create are left alone.
 	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
 		t.Error("a procedure that the API server refuses ends in a good upgrade")
 	}
@@ -249,16 +249,17 @@ func TestLifecycle(t *testing.T) {
 	if err := r.admin.Delete(ctx, other); err != nil {
 		t.Fatal(err)
 	}
-	// Nor is anything left of the upgrades that failed.
+	// The next successful upgrade leaves nothing of the failed ones.
 	r.must(append([]string{"upgrade", "wamp-operator", chart}, values(first, realm)...)...)
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
-	// Their Job is gone, with its pods: one that is deleted without them stays here, where no controller ends that.
+	// Their Job is deleted together with its pods. A Job that is deleted without its pods would remain here, because no
+	// controller removes its finalizer.
 	var jobs batchv1.JobList
 	if err := r.admin.List(ctx, &jobs, client.InNamespace(releaseNamespace)); err != nil || len(jobs.Items) > 0 {
 		t.Errorf("Jobs %v, %v", jobs.Items, err)
 	}
 
-	// One that failed is deleted with the ConfigMap, also by a rollback to a release without the Job.
+	// A failed Job is deleted with the ConfigMap, even by a rollback to a revision without the Job.
 	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
 		t.Error("a procedure that the API server refuses ends in a good upgrade")
 	}
@@ -285,7 +286,7 @@ func TestLifecycle(t *testing.T) {
 	}
 }
 
-// tested runs helm test against an operator that is not there, and against one that is.
+// tested checks that helm test fails without a running operator and passes with one.
 func (r *release) tested() {
 	r.t.Helper()
 	ctx := r.t.Context()
@@ -321,7 +322,7 @@ func (r *release) tested() {
 	r.must("test", "wamp-operator", "--timeout", "180s")
 }
 
-// helm upgrade goes on without one of watchNamespaces that is gone, and makes the role there when it is back.
+// helm upgrade skips a deleted namespace in watchNamespaces, and creates the Role there once the namespace exists again.
 func TestUpgradeWithoutNamespace(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	if _, err := helm(t, "version"); err != nil {
@@ -350,7 +351,7 @@ func TestUpgradeWithoutNamespace(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { r.must("uninstall", "wamp-some") }()
-	// There is no controller of namespaces here: the namespace stays Terminating, and takes no new objects.
+	// Without a namespace controller, the namespace stays Terminating and accepts no new objects.
 	if err := r.admin.Delete(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "upgrade-ending"}}); err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ func (r *release) runMake(target string, variables ...string) {
 	}
 }
 
-// The release of make deploy accepts the CRDs of make install, and a further make install leaves them to that release.
+// The release from make deploy adopts the CRDs from make install, and a later make install leaves them owned by that release.
 func TestMakeInstallUndeployAndUninstall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	r := installer(t)
@@ -34,7 +34,7 @@ func TestMakeInstallUndeployAndUninstall(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The chart would take a file that ends in .yaml for a CRD.
+	// The file has no .yaml extension, because the chart would treat it as a CRD.
 	err = os.WriteFile(filepath.Join(folder, "Kustomization"), kustomization, 0o600)
 	if err != nil {
 		t.Fatal(err)

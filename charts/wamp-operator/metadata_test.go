@@ -48,7 +48,7 @@ func TestArtifactHubAnnotations(t *testing.T) {
 	}
 }
 
-// In Istio's ambient mode, whoever may reach the tunnel reaches the scaler.
+// The NetworkPolicy does not open Istio's ambient tunnel to all sources, because any pod that reaches the tunnel can reach the scaler.
 func TestTunnelDoesNotOpenTheScaler(t *testing.T) {
 	var policy networkingv1.NetworkPolicy
 	if !find(t, render(t, "scaler.enabled=true"), "NetworkPolicy", "wamp-operator", &policy) {

@@ -31,8 +31,8 @@ type constraints struct {
 	Volumes                            []string
 }
 
-// refuses returns the reasons for which OpenShift refuses a pod, none when it is admitted. Users and groups must be in the
-// range of the namespace, which no fixed one is.
+// refuses returns the reasons why OpenShift would reject a pod, or nil. User and group IDs must be in the namespace's range, so
+// any fixed ID is rejected.
 func (c constraints) refuses(spec corev1.PodSpec) (why []string) {
 	add := func(bad bool, text string, args ...any) {
 		if bad {
@@ -70,8 +70,8 @@ func (c constraints) refuses(spec corev1.PodSpec) (why []string) {
 	return why
 }
 
-// OpenShift makes all pods with the constraints that every namespace has by default. Routers leave their user to it where the
-// operator finds these constraints, see TestUserOnOpenShift in controllers/envtest.
+// All pods satisfy OpenShift's default security context constraints. Router pods set no user ID where the operator detects such
+// constraints: see TestUserOnOpenShift in controllers/envtest.
 func TestOpenShiftTakesThePods(t *testing.T) {
 	data, err := os.ReadFile("testdata/restricted-v2.yaml")
 	if err != nil {
@@ -107,10 +107,10 @@ func TestOpenShiftTakesThePods(t *testing.T) {
 	}
 }
 
-// A Prometheus that many share, as the one for user workloads of OpenShift, skips monitors that name files: see
-// testForArbitraryFSAccess in pkg/prometheus/resource_selector.go of github.com/prometheus-operator/prometheus-operator, and
-// arbitraryFSAccessThroughSMs in assets/prometheus-user-workload/prometheus.yaml of github.com/openshift/cluster-monitoring-operator.
-// The token that the ServiceMonitor names instead has the right to read the metrics.
+// The ServiceMonitor refers to no file, and the token that it uses instead may read the metrics. A shared Prometheus, such as
+// OpenShift's for user workloads, skips monitors that refer to files: see testForArbitraryFSAccess in
+// pkg/prometheus/resource_selector.go of github.com/prometheus-operator/prometheus-operator, and arbitraryFSAccessThroughSMs in
+// assets/prometheus-user-workload/prometheus.yaml of github.com/openshift/cluster-monitoring-operator.
 func TestSharedPrometheusTakesTheServiceMonitor(t *testing.T) {
 	objects := render(t, "metrics.serviceMonitor.enabled=true")
 	i := slices.IndexFunc(objects, func(u *unstructured.Unstructured) bool { return u.GetKind() == "ServiceMonitor" })

@@ -12,12 +12,12 @@ import (
 
 var (
 	yamlBlock = regexp.MustCompile("(?s)\n```yaml\n(.*?)\n```")
-	// helmCommand is a command of a page, with its further lines.
+	// helmCommand matches a helm command in a page of the manual, including its continuation lines.
 	helmCommand = regexp.MustCompile(`(?m)^    (helm (?:install|upgrade) (?:.*\\\n)*.*)$`)
 	// upgradeFlags removes the flags of helm upgrade that helm template lacks.
 	upgradeFlags = strings.NewReplacer(" --install", "", " --reset-then-reuse-values", "")
-	// serverless are kinds that no API server knows, since they are for files, and those of other projects. make e2e-keda
-	// applies those of KEDA, and make test-manifests those of Gateway API.
+	// serverless matches manifests that the test's API server does not know: kinds that exist only in files, and kinds of other
+	// projects. make e2e-keda applies those of KEDA, and make test-manifests those of Gateway API.
 	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|BackendTLSPolicy|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
 )
 
@@ -40,7 +40,7 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 		t.Fatal(out)
 	}
 	r := &release{s, t}
-	r.namespace(t, "platform") // of the shared realm in namespaces.md
+	r.namespace(t, "platform") // the namespace of the shared realm in namespaces.md
 	manifests, commands := 0, 0
 	pages := []string{
 		"install", "operations", "network", "security", "namespaces", "scaling", "production", "failover", "handovers",

@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// parent makes a chart that has this one as a part, under an alias if there is one, and gives its folder.
+// parent creates a chart that has this one as a dependency, under alias if that is not empty, and returns its directory.
 func parent(t *testing.T, alias string) string {
 	t.Helper()
 	folder := t.TempDir()
@@ -36,8 +36,8 @@ func parent(t *testing.T, alias string) string {
 	return folder
 }
 
-// As a part of another chart, under its own name or an alias, the chart is taken with the values that helm and the other
-// chart add, and its operator reaches the routers, which know it by labels.
+// As a subchart, with or without an alias, the chart accepts the values that Helm and the parent add. The routers'
+// NetworkPolicy still admits its operator by labels.
 func TestPartOfAnotherChart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for alias, name := range map[string]string{"": "shop-wamp-operator", "bus": "shop-bus"} {
@@ -67,8 +67,7 @@ func TestPartOfAnotherChart(t *testing.T) {
 	}
 }
 
-// reaches reports whether the NetworkPolicy of a WampCluster lets pods with these labels, and not all pods, read the state
-// of its routers.
+// reaches reports whether a WampCluster's NetworkPolicy opens the admin port specifically to pods with these labels.
 func reaches(t *testing.T, pod map[string]string) bool {
 	t.Helper()
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
@@ -94,8 +93,7 @@ func reaches(t *testing.T, pod map[string]string) bool {
 	return false
 }
 
-// Values that an earlier chart did not have are missing after helm upgrade --reuse-values: the error names the
-// flag that has them.
+// After helm upgrade --reuse-values, values that the earlier chart lacked are missing. The error recommends --reset-then-reuse-values.
 func TestReusedValuesOfAnEarlierChart(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for _, value := range []string{"probes", "cluster", "metrics.dashboard", "podDisruptionBudget.enabled", "image", "resources", "extraEnv", "metrics.serviceMonitor.labels"} {
@@ -106,7 +104,7 @@ func TestReusedValuesOfAnEarlierChart(t *testing.T) {
 	}
 }
 
-// The notes say what to do when the routers would have another tag than the operator.
+// The release notes give advice if the routers' image tag differs from the operator's.
 func TestNotesAboutTags(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	r := &release{serve(t), t}
@@ -120,7 +118,7 @@ func TestNotesAboutTags(t *testing.T) {
 	}
 }
 
-// After make deploy of an earlier version, a plain helm upgrade would keep its images. The error names the way out.
+// After make deploy of an earlier version, a plain helm upgrade would keep that version's images. It fails with the remedy instead.
 func TestImagesOfAnEarlierDeploy(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const tag = "0.3.0-dev.0123456789abcdef"

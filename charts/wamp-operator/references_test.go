@@ -56,7 +56,7 @@ func withAllReferences(path string, schema *apiextensionsv1.JSONSchemaProps) any
 // With config/kustomize/references.yaml, each reference that the CRDs have follows its renamed object.
 func TestKustomizeUpdatesAllReferences(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	serve(t) // says how to have kubectl when it is not there
+	serve(t) // reports how to get kubectl if it is missing
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

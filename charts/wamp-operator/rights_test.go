@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// An account without a right to nodes cannot grant it, so an upgrade does not add it unasked.
+// An upgrade adds the permission for nodes only on request, because an account that lacks this permission cannot grant it.
 func TestUpgradeKeepsTheRightToNodesAsItIs(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const namespace = "node-rights"

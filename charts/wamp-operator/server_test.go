@@ -38,7 +38,7 @@ type server struct {
 
 var started = sync.OnceValues(start)
 
-// wanted reports that a test has asked for the server.
+// wanted is set once a test has asked for the server.
 var wanted atomic.Bool
 
 func TestMain(m *testing.M) {
@@ -101,7 +101,7 @@ func serve(t *testing.T) *server {
 	return s
 }
 
-// namespace makes a namespace for pods of the Restricted Pod Security Standard alone.
+// namespace creates a namespace that enforces the Restricted Pod Security Standard.
 func (s *server) namespace(t *testing.T, name string) {
 	t.Helper()
 	err := s.admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{
@@ -112,7 +112,7 @@ func (s *server) namespace(t *testing.T, name string) {
 	}
 }
 
-// kubectl gives all that it printed.
+// kubectl runs kubectl against the server, and returns its combined output.
 func (s *server) kubectl(ctx context.Context, stdin []byte, args ...string) (string, error) {
 	command := exec.CommandContext(ctx, filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"), args...)
 	command.Env = append(os.Environ(), "KUBECONFIG="+s.kubeconfig)
@@ -121,7 +121,7 @@ func (s *server) kubectl(ctx context.Context, stdin []byte, args ...string) (str
 	return string(out), err
 }
 
-// monitoringCRD is as much of a kind of the Prometheus Operator as these tests need.
+// monitoringCRD is a minimal CRD for a kind of the Prometheus Operator.
 const monitoringCRD = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -137,8 +137,8 @@ spec:
     schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
 `
 
-// What the chart renders, and config/default, is taken by an API server that is asked to be strict, and
-// no pod would violate the Restricted Pod Security Standard.
+// An API server with strict field validation accepts the output of the chart and of config/default. No pod violates the
+// Restricted Pod Security Standard.
 func TestServerTakesIt(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	s := serve(t)
@@ -170,7 +170,7 @@ func TestServerTakesIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			args := []string{"template", "wamp-operator", ".", "--namespace", "wamp-operator-system"}
 			if name != "defaults" {
-				args = append(args, "--set", "crds.install=false") // the same each time, and slow to validate
+				args = append(args, "--set", "crds.install=false") // the CRDs never vary, and are slow to validate
 			}
 			for _, set := range sets {
 				args = append(args, "--set-json", set)
@@ -187,7 +187,7 @@ func TestServerTakesIt(t *testing.T) {
 	}
 }
 
-// combinations of values that change what is rendered.
+// combinations has named sets of values that change the chart's output.
 var combinations = map[string][]string{
 	"defaults":   nil,
 	"namespaces": {`watchNamespaces=["one","two"]`, `rbac.aggregate=false`, `metrics.secure=false`},

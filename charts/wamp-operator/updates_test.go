@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// rightsIn returns each right of some rules as "VERB RESOURCE", sorted.
+// rightsIn returns the permissions in rules as "VERB RESOURCE", sorted.
 func rightsIn(rules []rbacv1.PolicyRule) (rights []string) {
 	for _, rule := range rules {
 		for _, resource := range rule.Resources {
@@ -28,7 +28,7 @@ func rightsIn(rules []rbacv1.PolicyRule) (rights []string) {
 	return rights
 }
 
-// An account can grant only the rights that it has, so an upgrade adds none to those of 0.6.0 unasked.
+// An upgrade adds no permissions to those of 0.6.0 unless asked to, because an account can grant only the permissions that it has.
 func TestUpgradeAddsNoRights(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	data, err := os.ReadFile("testdata/rules-0.6.0.yaml")

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// effects has for each value what to set it to, what has to be set for it to matter, and where what it
-// does shows: an object, and a piece of its text; with ! a piece that must be gone, or the whole object.
+// effects describes the effect of each chart value. set is the value to test, with has other values that it requires, and text
+// must then appear in object. A leading ! means that the text or the object must disappear instead.
 var effects = map[string]struct{ set, with, object, text string }{
 	"image.repository":                   {`"example.com/o"`, "", "Deployment wamp-operator", "image: example.com/o:"},
 	"image.tag":                          {`"1.2.3"`, "", "Deployment wamp-operator", "wamp-operator:1.2.3"},
@@ -79,7 +79,7 @@ var effects = map[string]struct{ set, with, object, text string }{
 
 const digest = "sha256:0123456789012345678901234567890123456789012345678901234567890123"
 
-// Every value has an effect, and one that is tested.
+// Every value in values.yaml has an entry in effects, and has that effect.
 func TestEveryValue(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	data, err := os.ReadFile("values.yaml")
@@ -139,11 +139,11 @@ func leaves(values map[string]any, prefix string, visit func(string)) {
 	}
 }
 
-// text renders one object as YAML; nothing when there is none.
+// text renders the chart and returns one object as YAML, or "" if the chart does not render it.
 func text(t *testing.T, object string, flags ...string) string {
 	t.Helper()
 	if !strings.HasPrefix(object, "CustomResourceDefinition ") {
-		flags = append([]string{"--set", "crds.install=false"}, flags...) // they are most of the work
+		flags = append([]string{"--set", "crds.install=false"}, flags...) // the CRDs take most of the rendering time
 	}
 	objects := renderWith(t, flags...)
 	i := slices.IndexFunc(objects, func(u *unstructured.Unstructured) bool { return u.GetKind()+" "+u.GetName() == object })
@@ -157,7 +157,8 @@ func text(t *testing.T, object string, flags ...string) string {
 	return string(data)
 }
 
-// One operator has no budget and no spread, and bounds its memory itself.
+// A single operator replica has no PodDisruptionBudget and no topology spread. GOMEMLIMIT is unset, because the operator sets
+// its own limit.
 func TestSingle(t *testing.T) {
 	if find(t, render(t, "replicas=1"), "PodDisruptionBudget", "wamp-operator", nil) {
 		t.Error("a single operator has a PodDisruptionBudget: its node could not be drained")
@@ -171,7 +172,7 @@ func TestSingle(t *testing.T) {
 	}
 }
 
-// A WampCluster where nobody looks after it is refused.
+// The chart rejects a WampCluster in a namespace that the operator does not watch.
 func TestClusterOutsideWatchNamespaces(t *testing.T) {
 	out, err := helm(t, "template", "wamp-operator", ".", "--namespace", "here", "--set", "cluster.enabled=true,watchNamespaces={there}")
 	if err == nil || !strings.Contains(string(out), "watchNamespaces does not name") {
@@ -179,7 +180,7 @@ func TestClusterOutsideWatchNamespaces(t *testing.T) {
 	}
 }
 
-// A map is null if all its entries are commented out, or if --set removes it.
+// Optional maps may be null, which happens if all their entries are commented out or if --set removes them.
 func TestOptionalMapsMayBeNull(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for _, nulls := range []string{"cluster.spec=null", "cluster.spec.listener=null,cluster.spec.service=null", "metrics.prometheusRule.alertLabels=null"} {

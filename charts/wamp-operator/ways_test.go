@@ -25,7 +25,7 @@ func installer(t *testing.T) *release {
 	return r
 }
 
-// What Argo CD and `helm template | kubectl apply` get is what helm install makes, hooks included.
+// helm template, which Argo CD also uses, renders the same objects that helm install creates, including hooks.
 func TestTemplateHasWhatInstallMakes(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	r := installer(t)
@@ -63,8 +63,8 @@ func TestTemplateHasWhatInstallMakes(t *testing.T) {
 	}
 }
 
-// helm upgrade --reuse-values goes on from the chart of the previous version. From one that lacks values it names the flag
-// that does.
+// helm upgrade --reuse-values works from an earlier released chart. If the earlier chart lacks required values, the error names
+// the flag to use instead.
 func TestUpgradeWithReusedValues(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	r := installer(t)
@@ -97,8 +97,8 @@ func TestUpgradeWithReusedValues(t *testing.T) {
 	r.must("upgrade", "older", ".", "--no-hooks", "--reset-then-reuse-values")
 }
 
-// After the operator of `make demo` was uninstalled the definitions are still its own. Another one is installed with the
-// flag that the demonstration, the notes and docs/kubernetes-reference.md name.
+// After the operator of `make demo` is uninstalled, its release still owns the CRDs. Another release can be installed with
+// --take-ownership, as the demo, the notes and docs/kubernetes-reference.md say.
 func TestInstallAfterAnotherRelease(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	r := installer(t)

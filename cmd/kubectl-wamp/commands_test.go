@@ -35,7 +35,7 @@ import (
 
 var now = time.Date(2026, 11, 23, 3, 14, 0, 0, time.UTC)
 
-// answers are those of the only router, demo-0.
+// answers serves the admin API of the only router, demo-0.
 func answers(w http.ResponseWriter, r *http.Request) {
 	procedure := v1alpha1.RouterProcedureState{
 		Realm: "realm1", URI: "com.example.add", Match: "exact", Invoke: "roundrobin", Registration: 7,
@@ -60,7 +60,7 @@ func answers(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(answer)
 }
 
-// kubernetes is one with the WampCluster shop/demo, one router, and a WampProcedure without a callee.
+// kubernetes returns a plugin for a fake Kubernetes with the WampCluster shop/demo, one router, and a WampProcedure without a callee.
 func kubernetes(t *testing.T, intercept interceptor.Funcs, more ...client.Object) *plugin {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(answers))
@@ -104,7 +104,7 @@ func run(p *plugin, args ...string) (string, error) {
 	return out.String(), err
 }
 
-// Each command says what its help promises.
+// Each command prints the information that its help text describes.
 func TestCommands(t *testing.T) {
 	for line, wanted := range map[string][]string{
 		"status":                           {"WampCluster shop/demo is Ready: 1 router acts", "demo-0"},
@@ -138,7 +138,7 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// Where no operator works the status is old, and shown with its age beside what the routers report.
+// If no operator is active, the stale status is shown with its age, beside the routers' own reports.
 func TestWithoutOperator(t *testing.T) {
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: ownership.LeaseName}, Spec: coordinationv1.LeaseSpec{
 		LeaseDurationSeconds: ptr.To[int32](60), RenewTime: ptr.To(metav1.NewMicroTime(now.Add(-7 * time.Minute))),
@@ -159,7 +159,7 @@ func TestWithoutOperator(t *testing.T) {
 	}
 }
 
-// Scripts get the same as JSON and as YAML.
+// JSON and YAML output contain the same data.
 func TestOutputForScripts(t *testing.T) {
 	for _, line := range []string{"status demo", "status -A", "procedures demo", "callees demo com.example.add", "explain subtract", "version"} {
 		var a, b any
@@ -178,7 +178,7 @@ func TestOutputForScripts(t *testing.T) {
 	}
 }
 
-// Errors say what to write instead.
+// Errors for wrong arguments and failed API requests say how to correct the problem.
 func TestErrorsAreForPeople(t *testing.T) {
 	for line, want := range map[string]string{
 		"status dmo":                         "it has: demo",
@@ -219,7 +219,7 @@ func TestFileErrorDoesNotBlameTheAPIServer(t *testing.T) {
 	}
 }
 
-// The operator fulfills a request in steps; the command tells them once each, and ends.
+// rotate-gossip-key --wait prints each step of the rotation once, and exits when the rotation is complete.
 func TestRotationIsAwaited(t *testing.T) {
 	steps, read := []string{"below", "below", "above", ""}, 0
 	p := kubernetes(t, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
@@ -242,7 +242,7 @@ func TestRotationIsAwaited(t *testing.T) {
 	}
 }
 
-// An operator that is away is not waited for for ever, and a request that stands is not repeated.
+// rotate-gossip-key --wait times out if no operator acts, and does not repeat a pending request.
 func TestRotationThatDoesNotBegin(t *testing.T) {
 	p := kubernetes(t, interceptor.Funcs{})
 	for _, said := range []string{"Requested a new", "is already being replaced"} {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// exampleService is a pool with a canary that contains com.example.add.
+// exampleService returns a round-robin WampService with a canary group. Its procedures include com.example.add.
 func exampleService(name string) *v1alpha1.WampService {
 	service := &v1alpha1.WampService{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Spec: v1alpha1.WampServiceSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: "demo"},

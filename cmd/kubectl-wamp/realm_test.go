@@ -80,7 +80,7 @@ metadata: {name: people, namespace: shop}
 stringData: {alice: open sesame, bob: open barley}
 `
 
-// shop is a Kubernetes with the WampCluster demo, whose two routers are real ones.
+// shop is a fake Kubernetes with the WampCluster demo, whose two routers are real.
 type shop struct {
 	*plugin
 	client.WithWatch
@@ -167,7 +167,7 @@ func (s *shop) reach(ctx context.Context, _, address string) (net.Conn, error) {
 
 // execute runs a command, and returns its exit code and what it printed.
 func (s *shop) execute(ctx context.Context, args ...string) (code int, out, said string) {
-	own := *s.plugin // several run at once
+	own := *s.plugin // a copy, because several commands run at once
 	root := command(&own)
 	var o, e bytes.Buffer
 	root.SetIn(strings.NewReader(""))
@@ -180,7 +180,7 @@ func (s *shop) execute(ctx context.Context, args ...string) (code int, out, said
 	return code, o.String(), e.String() + said
 }
 
-// The commands do through the API server what wamp does.
+// The client commands work through the API server as they do in wamp.
 func TestCommandsInARealm(t *testing.T) {
 	s := newShop(t, interceptor.Funcs{}, nil)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -229,7 +229,7 @@ func TestCommandsInARealm(t *testing.T) {
 	}
 }
 
-// Who logs in is for the flags, and the secret comes from where the WampRealm has it.
+// The flags select the principal, and its secret is read from the Secret that the WampRealm refers to.
 func TestLogins(t *testing.T) {
 	forbidden := false
 	s := newShop(t, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
@@ -305,7 +305,7 @@ func TestLoginIgnoresRefusedRealms(t *testing.T) {
 	call("--realm", "realm1")
 }
 
-// cluster plays what Kubernetes does with a Job: it makes a pod, runs the program with the files of the Secret, and ends it
+// cluster fakes how Kubernetes runs a Job. It creates a pod, runs the program with the Secret's files, and stops the program
 // when the Job is deleted.
 type cluster struct {
 	*shop
@@ -313,7 +313,7 @@ type cluster struct {
 	deleted chan struct{}
 	job     *batchv1.Job
 	held    *v1alpha1.WampProcedure
-	// measured is called when figures of the program have been read.
+	// measured is called whenever the program's measurements have been read.
 	measured func()
 }
 
@@ -414,7 +414,7 @@ func (c *cluster) logs(ctx context.Context, _, _ string, _ *corev1.PodLogOptions
 	return r, nil
 }
 
-// gone expects that nothing is left of a Job.
+// gone fails the test if a Job is left.
 func (c *cluster) gone(t *testing.T) {
 	t.Helper()
 	var jobs batchv1.JobList
@@ -423,7 +423,7 @@ func (c *cluster) gone(t *testing.T) {
 	}
 }
 
-// A Job measures with the image of the routers and the log-in of the flags, and is gone afterwards.
+// bench --job runs in the routers' image with the credentials from the flags, and deletes its Job afterward.
 func TestBenchAsAJob(t *testing.T) {
 	c := newCluster(t, nil)
 	code, out, said := c.execute(t.Context(), "bench", "demo", "--job", "--realm", "closed", "--authid", "alice", "--duration", "300ms", "--every", "100ms")
@@ -454,7 +454,7 @@ func TestBenchAsAJobWithARate(t *testing.T) {
 	}
 }
 
-// Calls that fail are the result of the command too.
+// bench --job exits with status 1 and reports the errors if calls fail.
 func TestBenchAsAJobWithFailures(t *testing.T) {
 	c := newCluster(t, nil)
 	code, out, said := c.execute(t.Context(), "bench", "demo", "com.example.gone", "7", "--job", "--realm", "realm1", "--duration", "100ms", "-o", "json")
@@ -476,7 +476,7 @@ func TestBenchAsAJobInterrupted(t *testing.T) {
 	c.gone(t)
 }
 
-// certified makes a certificate that only those trust who are given it.
+// certified writes a self-signed certificate and its key to files, and returns the TLS settings for them.
 func certified(t *testing.T) *v1alpha1.RouterTLS {
 	t.Helper()
 	_, key, err := ed25519.GenerateKey(rand.Reader)
@@ -501,7 +501,7 @@ func certified(t *testing.T) *v1alpha1.RouterTLS {
 	return files
 }
 
-// Where the port speaks TLS, commands reach it whatever names its certificate has, and a Job verifies it.
+// With TLS, commands reach the routers regardless of the names in the certificate. A Job verifies the certificate.
 func TestRoutersWithTLS(t *testing.T) {
 	c := newCluster(t, certified(t))
 	for _, where := range [][]string{nil, {"--job"}} {

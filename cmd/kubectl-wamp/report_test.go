@@ -49,7 +49,7 @@ func unpack(t *testing.T, archive []byte) map[string]string {
 	}
 }
 
-// reported is a Kubernetes with a password where people write them, an event, and logs.
+// reported returns a plugin for a fake Kubernetes with events, logs, and passwords in the places where users commonly put them.
 func reported(t *testing.T, forbidden bool) *plugin {
 	t.Helper()
 	event := func(name, of string) *corev1.Event {
@@ -96,7 +96,7 @@ func reported(t *testing.T, forbidden bool) *plugin {
 	return p
 }
 
-// The archive has all that is asked for in a support case, and no secret.
+// The report archive contains everything that a support case needs, and no secret.
 func TestReport(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "report.tar.gz")
 	if out, err := run(reported(t, false), "report", "demo", "-f", file); err != nil || !strings.Contains(out, file) {
@@ -160,7 +160,7 @@ func TestReportCountsRepeatedEvents(t *testing.T) {
 	}
 }
 
-// What may not be read is named, and the rest is there.
+// The report lists the items that the user may not read in missing.txt, and contains the rest.
 func TestReportWithFewRights(t *testing.T) {
 	out, err := run(reported(t, true), "report", "demo", "-f", "-")
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/clientcmd"
 )
 
-// The WampProcedure subtract is not Ready.
+// status --check fails if an object needs attention. Here the WampProcedure subtract is not Ready.
 func TestStatusCheck(t *testing.T) {
 	for _, line := range []string{"status --check", "status demo --check -o json", "status -A --check"} {
 		out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Fields(line)...)

@@ -17,7 +17,7 @@ import (
 	wamp "github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// Of three callees at two routers, one takes longer: it is the first, with a note.
+// top lists the slowest of three callees on two routers first, with a note.
 func TestTopFindsTheSlowCallee(t *testing.T) {
 	s := newShop(t, interceptor.Funcs{}, nil)
 	token := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-admin"}, Data: map[string][]byte{"token": []byte("any")}}

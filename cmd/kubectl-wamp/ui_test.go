@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
-// The page shows the WampCluster at the address that the command prints, until it is interrupted.
+// The ui command serves a page about the WampCluster at the address that it prints, until it is interrupted.
 func TestUI(t *testing.T) {
 	dev, err := router.StartDev(router.DevConfig{Replicas: 1, Listen: "127.0.0.1:0", Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {

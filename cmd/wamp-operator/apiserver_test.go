@@ -19,8 +19,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testport"
 )
 
-// An operator that starts while the API server is away waits for it, alive and not ready, and
-// leaves the port of the probes to the manager then.
+// An operator that starts while the API server is down waits for it, and is live but not ready meanwhile. Afterward it releases
+// the probe port to the manager.
 func TestWaitForAPIServer(t *testing.T) {
 	var there atomic.Bool
 	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -44,7 +44,7 @@ func TestWaitForAPIServer(t *testing.T) {
 				text, _ := io.ReadAll(response.Body)
 				return response.StatusCode, string(text)
 			}
-			<-time.After(20 * time.Millisecond) // it does not listen yet
+			<-time.After(20 * time.Millisecond) // the probe server is not listening yet
 		}
 		t.Fatalf("nobody answers %s", path)
 		return 0, ""

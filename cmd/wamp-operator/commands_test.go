@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers"
 )
 
-// The chart's Job and test call the commands by these names and flags.
+// The subcommands accept the names and flags that the chart's Job and test pod use, and reject malformed arguments.
 func TestCommands(t *testing.T) {
 	flags := map[string]string{"apply": "configmap", "check": "deployment"}
 	for _, k := range commands {
@@ -32,7 +32,7 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// The chart's Job ends at once for what trying again cannot help.
+// The chart's Job does not retry after the exit status for a permanent error.
 func TestStatusOfChart(t *testing.T) {
 	template, err := os.ReadFile("../../charts/wamp-operator/templates/cluster.yaml")
 	if err != nil {
@@ -43,7 +43,7 @@ func TestStatusOfChart(t *testing.T) {
 	}
 }
 
-// The chart's test may read the lease that the operator takes.
+// The role of the chart's test pod allows reading the operator's leader election Lease.
 func TestLeaseOfChart(t *testing.T) {
 	template, err := os.ReadFile("../../charts/wamp-operator/templates/tests/check.yaml")
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/go-logr/logr"
 )
 
-// The garbage collector works harder before the container's limit is reached, unless GOMEMLIMIT is given.
+// The operator sets Go's memory limit below the container's limit, unless GOMEMLIMIT is set.
 func TestMemoryStaysBelowTheLimit(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)
@@ -25,7 +25,7 @@ func TestMemoryStaysBelowTheLimit(t *testing.T) {
 	if have := bound(); have != before {
 		t.Errorf("%d in place of what the environment says", have)
 	}
-	if err := os.Unsetenv("GOMEMLIMIT"); err != nil { // t.Setenv sets it back
+	if err := os.Unsetenv("GOMEMLIMIT"); err != nil { // t.Setenv restores the variable
 		t.Fatal(err)
 	}
 	if have := bound(); have < container/2 || have > container/10*9+1 {

@@ -23,7 +23,7 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// The default image has the tag that a release pushes it with.
+// The default image's tag is derived from the version in the same way as the tag that a release pushes.
 func TestTag(t *testing.T) {
 	for version, want := range map[string]string{
 		"v1.2.3": "1.2.3", "v1.2.3-4-gabcdef-dirty": "1.2.3-4-gabcdef-dirty", "1.2.3": "1.2.3", "v0.0.0-20260102+dirty": "0.0.0-20260102_dirty",
@@ -45,7 +45,7 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// What cannot be meant is refused with a sentence that says what to write.
+// An invalid option is rejected with a message that says how to correct it.
 func TestRefusals(t *testing.T) {
 	for says, args := range map[string][]string{
 		"use debug, info or error":        {"--log-level=loud"},

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// credential runs the command and returns its output.
+// makeCredential runs the credential command, and returns the Secret and the principal that it prints.
 func makeCredential(t *testing.T, password string, args ...string) (secret, principal string, err error) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -30,7 +30,7 @@ func makeCredential(t *testing.T, password string, args ...string) (secret, prin
 	return out.String(), errs.String(), err
 }
 
-// What the command writes, pasted together, is a realm that the principal can log in to.
+// The Secret and the principal that the command prints form a realm with usable credentials.
 func TestCredentialsCanBeUsed(t *testing.T) {
 	for _, c := range []struct{ args, method string }{
 		{"scram alice --memory 64 --iterations 1", "kdf: argon2id13"},

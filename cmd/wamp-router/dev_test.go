@@ -43,7 +43,7 @@ func stateOf(t *testing.T, admin, token string) v1alpha1.RouterReplicaState {
 	response, err := oneShot.Do(request)
 	if err == nil {
 		defer response.Body.Close()
-		_ = json.NewDecoder(response.Body).Decode(&state) // a router that stops may cut it off
+		_ = json.NewDecoder(response.Body).Decode(&state) // a stopping router may truncate the response
 	}
 	return *state.Router
 }

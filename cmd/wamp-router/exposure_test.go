@@ -32,7 +32,7 @@ cluster: {name: shop, keyFile: key}
 		{},
 		{", keyFile: key", ", gossip: '127.0.0.1:7946', links: '[::1]:7947'", "", false},
 		{", keyFile: key", "", "the cluster has no key", true},
-		{", tokenFile: token", "", "the administration port requires no token", false}, // the router logs that
+		{", tokenFile: token", "", "the administration port requires no token", false}, // the router itself logs this warning
 		{"127.0.0.1:8080", ":8080", "clients of realm realm1 send tickets", true},
 		{"replicas: 3", "replicas: 5", "peers.yaml has 5 routers and WampCluster wamp has 3", true},
 	} {

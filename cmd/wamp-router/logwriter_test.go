@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// logReader takes each line after a delay, and none before resumeAt.
+// logReader is a slow log consumer. It accepts each line after delay, and none before resumeAt.
 type logReader struct {
 	resumeAt time.Time
 	delay    time.Duration
@@ -40,7 +40,8 @@ func writeLines(w *logWriter, n int) (string, time.Duration) {
 	return all.String(), time.Since(began)
 }
 
-// A crash can follow any line, so no line may wait in memory. That holds again after the reader has paused.
+// While the reader keeps up, each line is written before Write returns, because a crash can follow any line. That also holds
+// after the reader has paused.
 func TestLinesAreWrittenAtOnceWhileTheReaderKeepsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reader := &logReader{resumeAt: time.Now().Add(2 * maxLogBlockTime), delay: fastWriteLimit / 2}
@@ -125,6 +126,6 @@ func TestUnreadLogDelaysAnExitByAtMostThreeSeconds(t *testing.T) {
 		if took := time.Since(began); took > 3*time.Second {
 			t.Errorf("the exit waited for %v", took)
 		}
-		time.Sleep(2 * time.Hour) // the bubble waits for writeBacklog
+		time.Sleep(2 * time.Hour) // lets writeBacklog end before the synctest bubble does
 	})
 }

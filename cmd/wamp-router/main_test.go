@@ -21,7 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// runMainVariable turns the test binary into the program.
+// runMainVariable names the environment variable that makes the test binary run as wamp-router.
 const runMainVariable = "WAMP_ROUTER_TEST_MAIN"
 
 func TestMain(m *testing.M) {
@@ -60,7 +60,7 @@ spec:
   roles: [{name: guest}]
 `
 
-// What people get wrong is answered with what to write instead.
+// Common mistakes in arguments and files produce errors that say how to correct them.
 func TestMistakes(t *testing.T) {
 	bad := file(t, "bad.yaml", strings.Replace(realm, "realm:", "relm:", 1))
 	config := file(t, "router.yaml", "apiVersion: wamp-operator.io/v1alpha1\nkind: RouterConfiguration\nlisten: 8080\n")
@@ -185,7 +185,7 @@ func TestLogFromTheEnvironment(t *testing.T) {
 	}
 }
 
-// A configuration is good when what it names can be used, and what it names twice is read once.
+// check passes a configuration only if the files that it refers to are usable. A document that is named twice is read once.
 func TestCheckOpensWhatIsNamed(t *testing.T) {
 	folder := t.TempDir()
 	write := func(name, content string) string {
@@ -220,7 +220,7 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 	}
 }
 
-// lines is an output that can be waited for.
+// lines is a concurrency-safe buffer for a command's output, which tests can poll.
 type lines struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -275,7 +275,7 @@ func TestDevServesAndStops(t *testing.T) {
 	}
 }
 
-// A replica that is told to stop ends without an error, as Kubernetes wants it.
+// A router that is told to stop exits without an error, as Kubernetes expects.
 func TestServeStopsWithoutError(t *testing.T) {
 	admin := "127.0.0.1:" + freePort(t)
 	config := file(t, "router.yaml", fmt.Sprintf(`apiVersion: wamp-operator.io/v1alpha1

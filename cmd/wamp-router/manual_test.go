@@ -17,7 +17,7 @@ var (
 	loginEntry = regexp.MustCompile(`(?m)^    - (issuer|authid): .*\n(?:      .*\n)+`)
 )
 
-// realmAround has the name of a realm, and a field of its spec that admits clients.
+// realmAround is a format for a WampRealm document. Its arguments are the realm's name and a spec field that admits clients.
 const realmAround = `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/config"
 )
 
-// routerFile writes a configuration with some limits and without warnings, and a peers file of some kind.
+// routerFile writes a configuration that has the given limits and causes no warnings, and a peers file of the kind peersKind.
 func routerFile(t *testing.T, limits, peersKind string) string {
 	t.Helper()
 	const version = "apiVersion: wamp-operator.io/v1alpha1\n"

@@ -136,7 +136,7 @@ func TestBlockedRouterExitsWithItsStacks(t *testing.T) {
 	}
 }
 
-// buildWithDeadlock builds a router in which a step blocks for ever, a few seconds after the start.
+// buildWithDeadlock builds a router in which a step blocks forever, a few seconds after the start.
 func buildWithDeadlock(t *testing.T) string {
 	t.Helper()
 	path, err := filepath.Abs("../../router/cluster/node.go")

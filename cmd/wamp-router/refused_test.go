@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The systemd unit of each release starts a router only if check --config passes, and a router serves these files.
+// check --config only warns about values that Kubernetes would reject. Routers serve such files, and each release's systemd
+// unit starts a router only if that check passes.
 func TestValuesThatKubernetesRefusesDoNotStopTheUnit(t *testing.T) {
 	const procedure = "---\napiVersion: wamp-operator.io/v1alpha1\nkind: WampProcedure\n"
 	const spec = "spec: {clusterRef: {name: wamp}, realm: realm1, uri: com.pay, invoke: random, "

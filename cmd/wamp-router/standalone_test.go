@@ -23,7 +23,7 @@ func example(t *testing.T, name string) string {
 }
 
 // startStandalone starts the routers of the Compose file, with its command and its mounted files. Ports on the
-// loopback interface and cluster.replica stand for the hosts. It returns the administration addresses.
+// loopback interface and cluster.replica replace the hosts. It returns the administration addresses.
 func startStandalone(t *testing.T, nameOf func(hostname string) string) []string {
 	var compose struct {
 		Services map[string]struct {

@@ -43,7 +43,7 @@ func TestOnlyAnIdleProcessWithoutStepsIsBlocked(t *testing.T) {
 	}
 }
 
-// This test also fails if a release of Go drops one of the two metrics.
+// othersAreIdle distinguishes an idle process from a busy one. The test also fails if a Go release drops one of the two runtime metrics.
 func TestRuntimeShowsWhetherOthersAreIdle(t *testing.T) {
 	eventually(t, "an idle process", othersAreIdle)
 	var stop atomic.Bool

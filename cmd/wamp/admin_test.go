@@ -34,7 +34,7 @@ spec:
   traffic: [{instances: canary-*, percent: 50}]
 `
 
-// operatedCluster is three routers with a token, which the environment names.
+// operatedCluster is three routers that require an admin token. The test's environment variables point to them.
 type operatedCluster struct {
 	*router.Dev
 	t   *testing.T
@@ -173,7 +173,7 @@ func TestCalleesWarnsOfATrafficEntryWithoutEffect(t *testing.T) {
 	_, out, _ := execute(t, "", "callees", "com.billing.pay")
 	for entry, want := range map[string]bool{
 		"stabel-1": true,
-		"canary-1": true, // canary-* comes first
+		"canary-1": true, // the pattern canary-* matches first
 		"canary-*": false,
 	} {
 		if got := strings.Contains(out, `the entry "`+entry+`" of spec.traffic applies to no callee`); got != want {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// bashSetup loads the completion. The function stands in for the package bash-completion, which splits the line likewise.
+// bashSetup loads the completion. Its shell function replaces the package bash-completion, and splits the line in the same way.
 const bashSetup = `PS1='$ '
 _get_comp_words_by_ref() { read -ra words <<<"$COMP_LINE"; cword=$((${#words[@]} - 1)); cur=${words[cword]}; }
 source <(wamp completion bash)
@@ -70,7 +70,7 @@ func TestCompletionInBashRunsNothing(t *testing.T) {
 	expectEmpty(t, folder)
 }
 
-// The page offers commands with the names of instances, which clients choose.
+// Pasting a command from the web UI into bash runs nothing else, although it contains instance names that clients choose.
 func TestPastedCommandInBashRunsNothing(t *testing.T) {
 	term, folder := inBash(t)
 	var keys string

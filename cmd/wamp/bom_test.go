@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// The command and the Go client read the same variables, each with its own code.
+// The command and the Go client both accept credential files with a byte order mark. They read the same variables with separate code.
 func TestFilesWithAByteOrderMark(t *testing.T) {
 	const mark = "\ufeff"
 	const token = "eyJhbGciOiJub25lIn0.e30.c2ln"

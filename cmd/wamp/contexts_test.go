@@ -163,7 +163,7 @@ func TestUnknownKeyOfAContextGetsOneWarning(t *testing.T) {
 func TestContextRemoveKeepsASecretThatTheContextNeverUsed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("WAMP_CONFIG", "guest.yaml")
-	// A removed context with the same name leaves no claim to the file.
+	// An earlier, removed context with the same name does not make the secret file belong to a new one.
 	expect(t, "", "ticket\n", "context", "set", "shop", "--method", "ticket")
 	exits(t, 0, "context set shop --method anonymous")
 	exits(t, 0, "context remove shop")

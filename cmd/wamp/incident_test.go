@@ -31,7 +31,7 @@ func TestLookAfterAnIncident(t *testing.T) {
 	shows(t, "status --check", "no callee", "the cluster needs attention")
 	exits(t, 1, "status --check")
 	exits(t, 0, "status")
-	shows(t, "events", "have recorded|joined") // what registers before that is no change
+	shows(t, "events", "have recorded|joined") // a registration before recording starts causes no event
 
 	c.join(0, "one", "com.orders.place", answerNothing)
 	c.join(0, "two", "com.orders.place", answerNothing)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// go install PACKAGE@VERSION refuses a module whose go.mod replaces or excludes others.
+// go.mod has no replace or exclude directive, because go install PACKAGE@VERSION rejects a module that has one.
 func TestGoInstall(t *testing.T) {
 	out, err := exec.Command("go", "mod", "edit", "-json").Output()
 	if err != nil {

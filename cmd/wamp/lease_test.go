@@ -18,7 +18,8 @@ metadata: {name: greet}
 spec: {clusterRef: {name: dev}, realm: realm1, uri: com.greet, invoke: first, failover: {leaseDuration: 1m}}
 `
 
-// The active instance of a service and of a procedure disappears without releasing its leases.
+// The commands show that calls wait for a lease after the active instance of a service and of a procedure has disappeared
+// without releasing its leases.
 func TestCommandsShowThatCallsWaitForALease(t *testing.T) {
 	const notice = "Calls wait until the lease of the previous instance ends"
 	c := startServing(t, withLongLeases)

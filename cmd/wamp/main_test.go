@@ -21,7 +21,7 @@ import (
 
 const patience = time.Minute
 
-// output is what a command has written so far.
+// output is a concurrency-safe buffer for a command's output.
 type output struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -39,7 +39,7 @@ func (o *output) String() string {
 	return o.b.String()
 }
 
-// until waits until the command has written something.
+// until waits until the output contains want.
 func (o *output) until(t *testing.T, want string) {
 	t.Helper()
 	for end := time.Now().Add(patience); !strings.Contains(o.String(), want); time.Sleep(5 * time.Millisecond) {
@@ -55,7 +55,7 @@ func start(t *testing.T, moreFiles ...string) (address string) {
 	return "ws://" + startRouter(t, moreFiles...).Address() + "/ws"
 }
 
-// startRouter is start for a test that needs more than the address.
+// startRouter is like start, but returns the router instead of its address.
 func startRouter(t *testing.T, moreFiles ...string) *router.Router {
 	t.Helper()
 	t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
@@ -365,7 +365,7 @@ spec:
 func TestContexts(t *testing.T) {
 	address := start(t)
 	closed := []string{"--address", address, "--realm", "closed"}
-	// The secret comes from standard input and is kept apart, for this user alone.
+	// The secret is read from standard input, and is stored in a separate file that only this user can read.
 	if code, _, said := execute(t, "open sesame\n", append([]string{"context", "set", "shop", "--method", "wampcra", "--authid", "alice"}, closed...)...); code != 0 {
 		t.Fatal(said)
 	}
@@ -391,7 +391,7 @@ func TestContexts(t *testing.T) {
 	if code, _, said := execute(t, "", "context", "use", "shop"); code != 0 {
 		t.Error(said)
 	}
-	// Flags go before the context.
+	// Flags override the context.
 	if code, _, said := execute(t, "", "call", "wamp.session.count", "--authid", "mallory"); code != 2 || !strings.Contains(said, "--secret-file") {
 		t.Errorf("another authid with the secret of alice: code %d, %s", code, said)
 	}

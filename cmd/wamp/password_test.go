@@ -59,7 +59,7 @@ func TestCommandsOfThePageHaveNoPassword(t *testing.T) {
 
 func TestUnescapedPasswordIsNotPrinted(t *testing.T) {
 	host := startRouter(t).Address()
-	// The user and the start of the password spell the router's address, so each reading of the URL leads there.
+	// The user name and the start of the password spell the router's address, so the URL leads to the router however it is parsed.
 	for _, rest := range []string{"/sesame", "?sesame", "#sesame", `"sesame`, ",sesame", ",%sesame,x"} {
 		address := "http://" + host + rest + "@" + host + "/elsewhere"
 		exits(t, 0, "context set shop --address "+address)

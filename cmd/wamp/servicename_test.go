@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// The service "twin" has the name of the procedure "twin", which does not belong to it.
+// servicesAndTwin adds a service "twin", which has the name of the procedure "twin" but does not contain that procedure.
 const servicesAndTwin = orders + `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampService

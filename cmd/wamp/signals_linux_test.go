@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// A standby may run the same call by the time the command has ended.
+// No program that wamp register started outlives the command, because a standby may be running the same call by then.
 func TestNoProgramOutlivesRegister(t *testing.T) {
 	// Under nohup or in the background, children would inherit that these signals are ignored. A handler is not inherited.
 	handled := make(chan os.Signal, 1)

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// A service switches by its name, and an interrupted command leaves the active instance in place.
+// A switchover accepts the name of a service. If the command is interrupted, the active instance stays in place.
 func TestSwitchoverOfAService(t *testing.T) {
 	address := start(t)
 	t.Setenv("WAMP_ADDRESS", address)

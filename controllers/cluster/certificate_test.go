@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// What cert-manager says of a Certificate is passed on until it is ready, and what it says of an
-// earlier generation does not count as ready.
+// cert-manager's message about a Certificate is passed on until the Certificate is ready. A Ready condition for an earlier
+// generation does not count.
 func TestIssued(t *testing.T) {
 	type m = map[string]any
 	for name, c := range map[string]struct {

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// three is a cluster of three routers that are as they should be; change makes it another one.
+// three returns the observation of a healthy cluster with three routers, modified by change if that is not nil.
 func three(change func(*observation)) observation {
 	o := observation{cluster: "demo", desired: 3, hash: "h", view: routerstate.View{
 		Reachability: routerstate.Reachable, Replicas: map[string]routerstate.Replica{},
@@ -39,14 +39,14 @@ func (o *observation) replica(name string, change func(*routerstate.Replica)) {
 	o.view.Replicas[name] = r
 }
 
-// What every condition says, in the situations that there are, and in words that tell what to do.
+// Each state of a cluster yields the expected status and reason in every condition, and a Ready message that says what to do.
 func TestConditions(t *testing.T) {
 	taken := conditions.False(ReasonNameTaken, "Service apps/demo is there already: delete it.")
 	tooLarge := conditions.False(ReasonSnapshotTooLarge, "Move some to another WampCluster.")
 	for _, c := range []struct {
 		name string
 		o    observation
-		// status and reason of each condition, and words of the message of the condition Ready.
+		// The first five fields have a condition's status and reason. words is a part of the Ready condition's message.
 		available, progressing, programmed, consistent, ready, words string
 	}{
 		{"as it should be", three(nil),
@@ -245,7 +245,7 @@ func TestTrouble(t *testing.T) {
 	}
 }
 
-// Stalled is what somebody has to change, and not what passes by itself.
+// Stalled is true only for problems that a user has to correct, not for transient ones.
 func TestStalled(t *testing.T) {
 	state := func(reason string) *conditions.State { s := conditions.False(reason, "Do this."); return &s }
 	broken := func(o *observation) {
@@ -285,7 +285,7 @@ func TestStalled(t *testing.T) {
 	}
 }
 
-// A router that crashes again and again is stuck also in the moments in which it runs.
+// A router in a crash loop counts as stuck even while its container briefly runs.
 func TestCrashingRouterIsStuck(t *testing.T) {
 	status := corev1.ContainerStatus{Name: resource.ContainerName, RestartCount: crashLoopRestarts, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 	pod := &corev1.Pod{Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{status}}}
@@ -305,7 +305,7 @@ func TestCrashingRouterIsStuck(t *testing.T) {
 	}
 }
 
-// A pod that is being deleted counts neither as there nor as outdated.
+// A pod that is being deleted counts neither as existing nor as outdated.
 func TestPodStates(t *testing.T) {
 	now := metav1.Now()
 	ready := corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}}
@@ -319,7 +319,7 @@ func TestPodStates(t *testing.T) {
 	}
 }
 
-// What a router leaves out of what it serves, as it does not know it, is told where people look; the rest is served.
+// The Programmed condition stays true and quotes a router's warnings about parts of the snapshot that the router ignores.
 func TestProgrammedWithWarnings(t *testing.T) {
 	warn := func(lines string) conditions.State {
 		return programmed(three(func(o *observation) {
@@ -340,8 +340,8 @@ func TestProgrammedWithWarnings(t *testing.T) {
 	}
 }
 
-// A router that has just come is heard before the cluster is ready again, whatever the status said of those
-// before it; an operator that has just begun takes nothing back.
+// A cluster is not Ready until a newly created router has reported its state, whatever the previous status was. A restarted
+// operator keeps Ready while it waits for the reports of existing routers.
 func TestReadyWithARouterThatIsNotHeardYet(t *testing.T) {
 	silent := func(fresh bool) conditions.State {
 		return ready(three(func(o *observation) {

@@ -68,7 +68,8 @@ func TestUnusableEarlierConfigurationIsRebuilt(t *testing.T) {
 	}
 }
 
-// The update stops at the first router that is too old for the setting, and the others must still be able to restart.
+// A setting that older routers do not know goes into a new configuration file, not into the one that running routers mount. The
+// update stops at the first router that is too old for the setting, and the others must still be able to restart.
 func TestSettingOfThisReleaseStaysOutOfTheFileOfRunningRouters(t *testing.T) {
 	for setting, spec := range map[string]v1alpha1.WampClusterSpec{
 		"rateExempt":     {Limits: v1alpha1.Limits{RateExempt: &v1alpha1.RateExemption{Roles: []v1alpha1.RealmRole{{Realm: "shop", Role: "backend"}}}}},

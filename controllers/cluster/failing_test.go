@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Passes that fail are told of only when none has succeeded for a while: one request that timed out does not
-// make a cluster flap.
+// Failed reconciliations are reported only after none has succeeded for a while, so that a single timeout does not make the status flap.
 func TestPassesThatFail(t *testing.T) {
 	m, start := &clusterState{}, time.Unix(1000, 0)
 	failed := errors.New("no answer")

@@ -34,7 +34,7 @@ func selfSigned(t *testing.T, from, to time.Time) (crt, key []byte) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8})
 }
 
-// What routers cannot use, or clients do not take, is said with what to do; what they can is not spoken of.
+// A certificate that routers cannot load or clients would reject is reported with a remedy. A valid one causes no report.
 func TestCertificateTrouble(t *testing.T) {
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	day := 24 * time.Hour

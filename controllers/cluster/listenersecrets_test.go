@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/secrets"
 )
 
-// Only a Secret that changed since it was followed is news: an operator that starts annotates no pod.
+// Only a Secret that has changed since tracking began counts as a change, so a restarted operator annotates no pod.
 func TestListenerSecrets(t *testing.T) {
 	l := &listenerSecrets{}
 	tls, other := types.NamespacedName{Namespace: "apps", Name: "tls"}, types.NamespacedName{Namespace: "apps", Name: "other"}

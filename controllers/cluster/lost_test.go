@@ -78,10 +78,10 @@ func TestStatusBlamesOnlyNodesThatAreKnownToBeLost(t *testing.T) {
 		{"mmrrr", metav1.ConditionUnknown, "node2 node3 node4 node0 node1", ""},
 		{"mrrrD", metav1.ConditionUnknown, "node1 node2 node3 node4 node0", "node4"},
 		{"mDD", metav1.ConditionFalse, "node1 node2", "node1 node2"},
-		{"mrD", metav1.ConditionFalse, "node1 node2 node0", "node2"}, // one silent router is no majority
+		{"mrD", metav1.ConditionFalse, "node1 node2 node0", "node2"}, // one silent router is not a majority
 		{"mr", metav1.ConditionFalse, "node1 node0", ""},
 		{"muu", metav1.ConditionFalse, "", ""},
-		{"rrr", metav1.ConditionTrue, "", ""}, // a NetworkPolicy looks like this, and only the kubelets know anything
+		{"rrr", metav1.ConditionTrue, "", ""}, // a NetworkPolicy can cause this, so only the kubelets' reports count
 		{"Srr", metav1.ConditionTrue, "", ""},
 		{"SSx", metav1.ConditionTrue, "node2", "node2"},
 		{"Sxx", metav1.ConditionTrue, "node1 node2 node0", ""},
@@ -111,7 +111,7 @@ func TestStatusBlamesOnlyNodesThatAreKnownToBeLost(t *testing.T) {
 	}
 }
 
-// eachPartition calls check for all sequences of some letters that are from two to five long.
+// eachPartition calls check for every string of two to five of the given letters.
 func eachPartition(letters, prefix string, check func(routers string)) {
 	if len(prefix) >= 2 {
 		check(prefix)
@@ -124,7 +124,7 @@ func eachPartition(letters, prefix string, check func(routers string)) {
 	}
 }
 
-// A marked router is replaced only if the routers on most nodes have lost it too.
+// A router that is marked as lost is replaced only if the routers on most nodes have lost it too.
 func TestUpdateStopsNoRouterForItsSilence(t *testing.T) {
 	set := &appsv1.StatefulSet{Status: appsv1.StatefulSetStatus{UpdateRevision: "next"}}
 	eachPartition("Smrx", "", func(routers string) {
@@ -172,7 +172,7 @@ func TestOperatorsOwnNodeCountsForItsSide(t *testing.T) {
 	}
 }
 
-// The operator hears a minority, and the silent routers serve. No step may take their majority.
+// If the operator reaches only a minority, the silent routers may be serving. No scaling step may cost them their majority.
 func TestScalingKeepsTheMajorityThatIsNotHeard(t *testing.T) {
 	eachPartition("mr", "", func(routers string) {
 		silent := strings.Count(routers, "r")

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// A router is told to begin alone only when none serves for a while, and one at a time.
+// The operator lets a router start alone only after no router has served for a while, and chooses only one at a time.
 func TestChooseFounder(t *testing.T) {
 	start := time.Unix(1e9, 0)
 	s := &scope{memory: &clusterState{}, view: routerstate.View{Replicas: map[string]routerstate.Replica{}}}
@@ -45,14 +45,14 @@ func TestChooseFounder(t *testing.T) {
 	s.pods, s.view.Replicas = nil, map[string]routerstate.Replica{}
 	router(0, waiting("demo-0.a"))
 	router(1, waiting("demo-1.a"))
-	expect(startAloneAfter+2, "demo-1.a") // the first one stays
+	expect(startAloneAfter+2, "demo-1.a") // the earlier choice is kept
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: waiting("demo-1.b")}
-	expect(startAloneAfter+3, "demo-0.a") // its run has ended
-	router(2, nil)                        // runs and is not heard
+	expect(startAloneAfter+3, "demo-0.a") // the chosen router has restarted
+	router(2, nil)                        // runs but does not report
 	expect(startAloneAfter+4, "")
 	expect(startAloneAfterIfUnreachable, "demo-0.a")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: &v1alpha1.RouterReplicaState{Member: "demo-1.b", Ready: true}}
 	expect(startAloneAfterIfUnreachable+1, "")
 	s.view.Replicas["demo-1"] = routerstate.Replica{Believed: true, State: waiting("demo-1.c")}
-	expect(startAloneAfterIfUnreachable+2, "") // the time begins anew
+	expect(startAloneAfterIfUnreachable+2, "") // the waiting period starts over
 }

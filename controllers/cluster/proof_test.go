@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// demo-2 is terminating, demo-0 crashes, and the spec has been corrected.
+// A terminating pod on a lost node does not block an update to a corrected template. Here demo-2 is terminating and demo-0 crashes.
 func TestPodOnALostNodeDoesNotHoldACorrectedTemplate(t *testing.T) {
 	crashing := rolloutPod{name: "demo-1", outdated: true, hasRun: true}
 	for name, test := range map[string]struct {

@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// What does not fit is named, with its size, and what to do about it: moving a realm away helps against
-// many objects, and not against one that no ConfigMap holds.
+// The message for an oversized snapshot names the cause, its size and the remedy. Moving realms to another WampCluster helps
+// against many objects, but not against a single object that exceeds a ConfigMap.
 func TestTooLargeSaysWhatToDo(t *testing.T) {
 	full := make([]byte, snapshot.MaxBytes)
 	for name, c := range map[string]struct {

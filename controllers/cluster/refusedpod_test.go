@@ -8,8 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Of the events of a StatefulSet the one counts that came last, however often it came before, and none that is
-// of another time.
+// newestMessage picks the StatefulSet event that was observed last, including repeats in a series, and ignores old events.
 func TestNewestEvent(t *testing.T) {
 	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	event := func(message string, ago time.Duration) corev1.Event {

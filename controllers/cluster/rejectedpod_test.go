@@ -14,7 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The StatefulSet replaces a rejected pod again and again, beside an old router or as the only pod.
+// A pod that the kubelet rejects is named in Progressing at once, and makes the WampCluster Stalled after stallTimeout. The
+// StatefulSet recreates that pod repeatedly, beside an old router or as the only pod.
 func TestRejectedPodIsNamedAtOnceAndStallsLater(t *testing.T) {
 	pod := func(name, revision string, status corev1.PodStatus) []corev1.Pod {
 		return []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{appsv1.StatefulSetRevisionLabel: revision}}, Status: status}}

@@ -21,7 +21,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// fleet is n routers that serve and are of an older template; change makes it another one.
+// fleet returns a view of n serving routers with an outdated template, modified by change if that is not nil.
 func fleet(n int, change func(*rolloutView)) rolloutView {
 	v := rolloutView{desired: n}
 	for i := range n {
@@ -36,7 +36,7 @@ func fleet(n int, change func(*rolloutView)) rolloutView {
 	return v
 }
 
-// What is done about the pods of an older template, in the situations that there are.
+// decide chooses the expected next step of a rolling update in each state of the pods.
 func TestDecide(t *testing.T) {
 	const image = "cannot pull the image x (ErrImagePull): not found."
 	updated := func(v *rolloutView, pods ...int) {
@@ -137,10 +137,10 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// With fewer ready than there should be, nothing that serves is stopped where that costs the majority.
+// If fewer routers are ready than desired, no serving router is stopped where that would cost the majority.
 func TestMajorityIsKept(t *testing.T) {
 	v := fleet(5, func(v *rolloutView) { v.majority = true })
-	v.pods[0].surplus, v.pods[1].surplus = true, true // as good as absent
+	v.pods[0].surplus, v.pods[1].surplus = true, true // surplus pods count as absent
 	v.desired = 3
 	if d := decide(v); d.action != actionDrain {
 		t.Errorf("%+v: two of three are a majority", d)
@@ -151,8 +151,8 @@ func TestMajorityIsKept(t *testing.T) {
 	}
 }
 
-// From any state of pods, and whatever fails meanwhile, a rollout ends with all pods replaced, and never
-// stops a router that serves while another one is not ready.
+// From any state of the pods, and despite failures, a rolling update ends with all pods replaced. It never stops a serving
+// router while another one is not ready.
 func TestRolloutEnds(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -209,8 +209,7 @@ func TestRolloutEnds(t *testing.T) {
 	}
 }
 
-// Ordinary steps are not the reason of a condition; what people have to know of is one, and an event
-// once.
+// Routine steps of an update have the reason RollingOut. A wait that needs attention has its own reason, and causes one event.
 func TestWaitingIsToldOnce(t *testing.T) {
 	o := three(func(o *observation) {
 		o.outdated = 2
@@ -237,7 +236,8 @@ func TestWaitingIsToldOnce(t *testing.T) {
 	}
 }
 
-// Every combination of facts, for a pod between two runs of its router and for one that never ran.
+// decide keeps or replaces an unready outdated pod correctly for every combination of inputs, both for a pod whose router is
+// between restarts and for one whose router never ran.
 func TestWhenAnUnreadyPodStays(t *testing.T) {
 	for facts := range 1 << 12 {
 		has := func(bit int) bool { return facts&(1<<bit) != 0 }
@@ -286,7 +286,8 @@ func TestWhenAnUnreadyPodStays(t *testing.T) {
 	}
 }
 
-// A node drain can give a waiting WampCluster the new image. If its router then crashes, a corrected spec must reach it.
+// After a failed image trial, a crashing pod is kept only if it has another image than the template. A node drain can give a
+// waiting WampCluster the new image, and if its router then crashes, a corrected spec must reach that pod.
 func TestFailedTrialKeepsOnlyCrashingPodsWithAnotherImage(t *testing.T) {
 	set := &appsv1.StatefulSet{}
 	set.Spec.Replicas = new(int32(1))

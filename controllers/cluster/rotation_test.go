@@ -33,7 +33,7 @@ func holds(names ...string) (out [][]byte) {
 	return out
 }
 
-// The steps, one by one, and what each waits for.
+// nextKeys takes each step of a key rotation only when the routers are ready for it, and otherwise says what it waits for.
 func TestNextKeys(t *testing.T) {
 	router := func(keys ...string) keyReport {
 		return keyReport{name: "demo-0", stateKnown: true, keys: prints(keys...)}
@@ -86,9 +86,9 @@ func TestNextKeys(t *testing.T) {
 	}
 }
 
-// Whatever order routers read the Secret in, come, go and fall silent, and however often the operator
-// is replaced and asked again: no two routers that run ever use keys that the other does not
-// accept, and in the end all have the new key alone.
+// During a key rotation, no running router ever uses a key that another one rejects, and all end up with only the new key. That
+// holds in any order in which routers read the Secret, start, stop or fall silent, and across operator restarts and repeated
+// requests.
 func TestRotationNeverSplits(t *testing.T) {
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 1))
@@ -106,7 +106,7 @@ func TestRotationNeverSplits(t *testing.T) {
 			for name, keys := range running {
 				reports = append(reports, keyReport{name: name, stateKnown: heard(), keys: keys})
 			}
-			// The decision depends on the Secret and on what is heard alone: any operator makes it.
+			// nextKeys depends only on the Secret and the reports, so a restarted operator makes the same decision.
 			secret, _ = nextKeys(secret, request, reports, fresh)
 		}
 		for range 200 {
@@ -116,7 +116,7 @@ func TestRotationNeverSplits(t *testing.T) {
 			case 0, 1, 2:
 				pass(func() bool { return random.IntN(10) > 0 })
 			case 3, 4:
-				if running[name] != nil { // the kubelet brings what is there now
+				if running[name] != nil { // the kubelet refreshes the mounted Secret
 					start(i)
 				}
 			case 5:
@@ -148,7 +148,7 @@ func TestRotationNeverSplits(t *testing.T) {
 	}
 }
 
-// Nobody is waited for who will read the Secret of the moment when it starts.
+// A key rotation does not wait for a router that is not running, because it will read the current Secret when it starts.
 func TestKeyReports(t *testing.T) {
 	now := metav1.Now()
 	pod := func(name string, change func(*corev1.Pod)) corev1.Pod {
@@ -188,7 +188,7 @@ func TestKeyReports(t *testing.T) {
 	}
 }
 
-// Routers with other keys than the Secret are found when no key is being replaced.
+// keyMismatch names the routers whose keys differ from the Secret's, but not during a rotation.
 func TestStrangers(t *testing.T) {
 	have := keyState{keys: holds("a")}
 	routers := []keyReport{

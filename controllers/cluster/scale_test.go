@@ -18,7 +18,8 @@ func contentWith(count scaling.Count) []byte {
 	return new(snapshot.Compiler).Compile(info, nil, nil).Parts[0]
 }
 
-// The operator restarts after each step, and knows only the snapshot.
+// Returning to an earlier router count yields a new snapshot, and repeating the current count does not. That holds even if the
+// operator restarts after each step and knows only the published snapshot.
 func TestCountThatReturnsIsAnotherSnapshot(t *testing.T) {
 	published := contentWith(scaling.Count{Routers: 2})
 	seen := map[string]bool{string(published): true}
@@ -36,7 +37,8 @@ func TestCountThatReturnsIsAnotherSnapshot(t *testing.T) {
 	}
 }
 
-// An upgrade leaves the snapshot as it is, and earlier releases see only one more comment afterwards.
+// The serial of the router count is a YAML comment, and is omitted while it is 0. So an upgrade leaves the snapshot unchanged,
+// and earlier releases can read later snapshots.
 func TestSerialIsOnlyAComment(t *testing.T) {
 	const (
 		comment  = "# serial of replicas: 7\n"

@@ -35,7 +35,7 @@ func TestSecretCache(t *testing.T) {
 		t.Error("another version is no news, or not as long as it was not read")
 	}
 	_, _, changes = c.get(name, []string{"alice"})
-	if !change("3") { // while version 2 is read
+	if !change("3") { // arrives while version 2 is being read
 		t.Error("a change is no news")
 	}
 	update("2", changes, "alice")

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/routerstate"
 )
 
-// Ports are named only for routers that run and cannot connect.
+// The advice names ports only for routers that are running and cannot connect to each other.
 func TestAdviceFitsTheCause(t *testing.T) {
 	alone := func(o *observation, i int) {
 		o.pods[i].ready = false
@@ -65,7 +65,7 @@ func TestAdviceFitsTheCause(t *testing.T) {
 	}
 }
 
-// The grace period begins with the difference, however long the routers have agreed before.
+// A disagreement is reported only after it has lasted for the grace period, however long the routers agreed before.
 func TestBriefDifferenceIsNotReported(t *testing.T) {
 	s := &scope{memory: &clusterState{}, now: time.Now()}
 	for _, step := range []struct {

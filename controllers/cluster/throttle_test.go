@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// One change by itself does not wait; a hundred seconds of them, fifty a second, make a few dozen
-// compilations; and after a pause the next one does not wait again.
+// A single change is compiled at once. Fifty changes per second for 100 s cause only a few dozen compilations. After a pause,
+// the next change is compiled at once again.
 func TestPace(t *testing.T) {
 	now := time.Unix(1000, 0)
 	var p throttle

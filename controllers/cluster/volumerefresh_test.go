@@ -14,8 +14,8 @@ func serving(hash string) routerstate.Replica {
 	}}
 }
 
-// A pod is annotated at once, again while its router does not follow, at growing intervals, a few
-// times; and not at all when there is nothing to bring.
+// A pod is annotated at once for a new snapshot, and again at growing intervals while its router lags, up to maxRefreshes
+// times. A pod that is up to date is not annotated.
 func TestVolumeRefresh(t *testing.T) {
 	start := time.Unix(1000, 0)
 	now := start

@@ -7,8 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// The time of transition moves with the status and with nothing else; the generation always is
-// the one looked at.
+// Merge changes lastTransitionTime only if the status changes, and always sets the current observedGeneration.
 func TestMerge(t *testing.T) {
 	then, now := time.Unix(1000, 0), time.Unix(2000, 500)
 	first := Merge(nil, 1, then, Typed{"A", True("Fine", "")}, Typed{"B", False("Bad", "do this")})
@@ -26,7 +25,7 @@ func TestMerge(t *testing.T) {
 	if c.Type != "C" || c.Status != metav1.ConditionUnknown {
 		t.Errorf("C %+v", c)
 	}
-	// What the API server gives back has whole seconds: the same status again is no difference.
+	// Times are truncated to seconds, as the API server stores them, so merging the same state again changes nothing.
 	if again := Merge(second, 2, now.Add(time.Hour), Typed{"C", Unknown("New", "")}); again[0] != c {
 		t.Errorf("%+v after %+v", again[0], c)
 	}

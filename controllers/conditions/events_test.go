@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// list returns conditions written as "Type Status Reason".
+// list parses conditions that are written as "Type Status Reason".
 func list(texts ...string) (out []metav1.Condition) {
 	for _, text := range texts {
 		f := strings.Fields(text)
@@ -20,7 +20,7 @@ func list(texts ...string) (out []metav1.Condition) {
 	return out
 }
 
-// Which changes are told, and how.
+// Each change of conditions causes the expected events, with their type, reason and action.
 func TestEvents(t *testing.T) {
 	for _, c := range []struct {
 		name          string
@@ -69,7 +69,7 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// A message longer than a note may be is cut between characters, and is no format.
+// An overlong event note is truncated at a character boundary, and is not treated as a format string.
 func TestLongNote(t *testing.T) {
 	recorder := events.NewFakeRecorder(1)
 	Emit(recorder, &v1alpha1.WampCluster{}, nil, Event{Type: corev1.EventTypeNormal, Reason: "R", Action: "Do", Note: "100%d " + strings.Repeat("é", 5000)})

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// sheet is an API server for events.
+// sheet is a fake event sink that records the events written to it.
 type sheet struct {
 	mu     sync.Mutex
 	events []*eventsv1.Event
@@ -38,7 +38,7 @@ func (s *sheet) Patch(_ context.Context, e *eventsv1.Event, _ []byte) (*eventsv1
 	return e, nil
 }
 
-// An event with another note is written as one of its own, the same one once more is counted.
+// An event with a different note becomes a new Event. A repeat of the same event only raises its count.
 func TestAnotherNoteIsAnotherEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		recorder, _ := newRecorder(t)

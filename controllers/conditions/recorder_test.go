@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// notebook writes events down: what they are about, type, reason and note.
+// notebook is a fake event recorder. It records the object, type, reason and note of each event.
 type notebook struct {
 	mu     sync.Mutex
 	events []string
@@ -65,8 +65,8 @@ func procedureOf(cluster string, i int) *v1alpha1.WampProcedure {
 	return p
 }
 
-// Of very many events about the procedures of one cluster some are written, one tells of the rest, and
-// those of other clusters, and of clusters themselves, are all written.
+// Events about one cluster's procedures are rate-limited, and one summary event reports the dropped ones. Events about other
+// clusters' procedures and about WampClusters are all written.
 func TestTooManyEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, book := newRecorder(t)
@@ -96,7 +96,7 @@ func TestTooManyEvents(t *testing.T) {
 		if n := r.LeftOut(types.NamespacedName{Namespace: "apps", Name: "demo"}); n != 4900 {
 			t.Errorf("%d were left out", n)
 		}
-		// What is good leaves room for what is bad. A trickle goes on, and more than that is told of once a minute.
+		// Normal events leave part of the burst for warnings. A low rate is written in full, and any excess is summarized once a minute.
 		good := Event{Type: corev1.EventTypeNormal, Reason: "Ready", Action: "Observe", Note: "good"}
 		time.Sleep(time.Hour)
 		for i := range 1000 {
@@ -125,7 +125,7 @@ func TestTooManyEvents(t *testing.T) {
 	})
 }
 
-// What nobody has to remember is forgotten, and of a cluster that is not there nothing is told.
+// The recorder drops its state for idle clusters, and writes no summary for a WampCluster that does not exist.
 func TestRecorderForgets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, book := newRecorder(t)

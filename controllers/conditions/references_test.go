@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// unresolved returns the conditions of an object whose references fail for a reason, and the time to wait.
+// unresolved returns the conditions of an object whose references fail with the given reason, and the delay from AwaitReferences.
 func unresolved(previous []metav1.Condition, reason string, now time.Time) ([]metav1.Condition, time.Duration) {
 	cause := False(reason, "Create the Secret.")
 	next := Merge(previous, 1, now,

@@ -77,7 +77,7 @@ func (w *world) otherPod(name, node string) {
 	w.create(pod)
 }
 
-// By default each router has its own node, and as many zones as possible are used.
+// testDefaultSpread checks that by default each router has its own node, and that as many zones as possible are used.
 func testDefaultSpread(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

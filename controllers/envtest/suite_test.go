@@ -206,7 +206,7 @@ func (w *world) startOperator(more ...string) {
 	w.t.Helper()
 	as := rest.CopyConfig(config)
 	as.Impersonate = rest.ImpersonationConfig{
-		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"}, // as for any ServiceAccount
+		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"}, // as for a ServiceAccount
 	}
 	as.WrapTransport, as.UserAgent = w.transport, w.userAgent
 	as.Wrap(controllers.WrapTransport)

@@ -44,8 +44,7 @@ func (w *world) procedure(name, uri, cluster string, invoke v1alpha1.InvocationP
 	}}
 }
 
-// startPods makes router pods as the StatefulSet would, running and ready, and has their routers
-// report that they see one another.
+// startPods creates running and ready router pods, as the StatefulSet controller would. Their routers report each other as members.
 func (w *world) startPods(cluster string, n int) {
 	w.t.Helper()
 	var members []string
@@ -56,7 +55,7 @@ func (w *world) startPods(cluster string, n int) {
 	w.Eventually(func() error {
 		return admin.Get(w.ctx, w.key(resource.AdminSecretName(cluster)), token)
 	}).Should(Succeed())
-	// The controller manager that is not here has seen the StatefulSet, whatever becomes of it.
+	// There is no controller manager, so mark all present and future generations of the StatefulSet as observed.
 	set := &appsv1.StatefulSet{}
 	w.Eventually(func() error { return admin.Get(w.ctx, w.key(cluster), set) }).Should(Succeed())
 	set.Status.ObservedGeneration = 1_000_000
@@ -115,7 +114,7 @@ func (w *world) snapshot(cluster string) string {
 	return v1alpha1.HashDocuments(files)
 }
 
-// parts returns the parts of the snapshot that is published; none when they are not of one snapshot.
+// parts returns the parts of the published snapshot, or nil if they do not all belong to the same snapshot.
 func (w *world) parts(cluster string) (parts [][]byte) {
 	n := 1
 	for i := 0; i < n; i++ {
@@ -134,20 +133,20 @@ func (w *world) parts(cluster string) (parts [][]byte) {
 	return parts
 }
 
-// kubelet lets all pods of a cluster serve what is published, whatever it is at that time.
+// kubelet makes the first n routers of a cluster report that they serve the currently published snapshot.
 func (w *world) kubelet(cluster string, n int) {
 	w.t.Helper()
 	hash := w.snapshot(cluster)
 	if hash == "" {
-		return // it is being written: routers keep what they have
+		return // the snapshot is being written, so the routers keep their current one
 	}
 	for i := range n {
 		w.routers.of(fmt.Sprintf("%s-%d", cluster, i)).report(func(s *v1alpha1.RouterReplicaState) { s.Documents.Hash = hash })
 	}
 }
 
-// served polls a condition while all pods of a cluster serve what is published at that moment:
-// for a test that does not care when the last snapshot is written.
+// served polls a condition, and makes the routers serve the latest snapshot before each poll. Use it if the test does not
+// depend on when the last snapshot is written.
 func (w *world) served(cluster string, n int, o client.Object, kind string) func() metav1.Condition {
 	condition := w.condition(o, kind)
 	return func() metav1.Condition {
@@ -156,7 +155,7 @@ func (w *world) served(cluster string, n int, o client.Object, kind string) func
 	}
 }
 
-// condition polls a condition of an object; it gives the zero condition when there is none.
+// condition polls a condition of an object. The result is the zero value if the object lacks that condition.
 func (w *world) condition(o client.Object, kind string) func() metav1.Condition {
 	return func() metav1.Condition {
 		if err := admin.Get(w.ctx, client.ObjectKeyFromObject(o), o); err != nil {
@@ -194,8 +193,7 @@ func be(status metav1.ConditionStatus, reason string) gomegatypes.GomegaMatcher 
 	return And(HaveField("Status", status), HaveField("Reason", reason))
 }
 
-// callees makes a procedure's state with callees on these replicas, one session and one stamp
-// after the other.
+// callees returns the state of a procedure with one callee on each of the given replicas. Session IDs and stamps are consecutive.
 func callees(uri string, invoke v1alpha1.InvocationPolicy, replicas ...string) v1alpha1.RouterProcedureState {
 	p := v1alpha1.RouterProcedureState{Realm: "realm1", URI: uri, Match: v1alpha1.MatchExact, Invoke: invoke, Registration: 4711}
 	for i, replica := range replicas {

@@ -12,8 +12,8 @@ func owner(text string) *corev1.ConfigMap {
 	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "it"}, Data: map[string]string{ManifestsKey: text}}
 }
 
-// What is referred to comes first, and all of it is in the namespace of its owner. (The tests of the
-// chart apply manifests with an API server.)
+// manifests sorts objects before those that refer to them, and puts all of them into their owner's namespace. The chart's tests
+// apply manifests against an API server.
 func TestManifests(t *testing.T) {
 	const head = "apiVersion: wamp-operator.io/v1alpha1\nkind: "
 	have, err := manifests(owner(head + "WampProcedure\nmetadata: {name: p}\n---\n---\n" + head + "WampRealm\nmetadata: {name: r, namespace: apps}\n---\n" + head + "WampCluster\nmetadata: {name: c}\n"))
@@ -29,7 +29,7 @@ func TestManifests(t *testing.T) {
 	}
 }
 
-// A manifest that cannot be meant is refused with its place, before anything is applied.
+// An invalid manifest is rejected before anything is applied, and the error names the document.
 func TestManifestsRefused(t *testing.T) {
 	const head = "apiVersion: wamp-operator.io/v1alpha1\nkind: "
 	for says, text := range map[string]string{

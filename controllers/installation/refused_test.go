@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Who applies a wrong manifest is told at once; what may still come is waited for.
+// Refused distinguishes permanent errors, which are reported at once, from transient ones, which are retried.
 func TestRefused(t *testing.T) {
 	kind, resource := schema.GroupKind{Kind: "WampCluster"}, schema.GroupResource{Resource: "wampclusters"}
 	_, wrong := manifests(owner("kind: Pod"))

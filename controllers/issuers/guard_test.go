@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// The guard is called as a function: nothing is resolved or connected to.
+// The guard rejects local and cloud metadata addresses, directly and through a proxy. The test calls the guard as a function,
+// so it resolves no name and opens no connection.
 func TestAddressGuard(t *testing.T) {
 	t.Parallel()
 	for address, allowed := range map[string]bool{

@@ -13,7 +13,7 @@ import (
 	"github.com/go-logr/logr"
 )
 
-// issuer is an OpenID Connect issuer on this machine.
+// issuer starts an OpenID Connect issuer on the loopback interface, whose responses come from answer.
 func issuer(t *testing.T, answer func(path, self string) (status int, body string)) (*httptest.Server, Source) {
 	t.Helper()
 	server := httptest.NewUnstartedServer(nil)
@@ -115,7 +115,7 @@ func TestReadIssuer(t *testing.T) {
 	}
 }
 
-// Whoever writes a WampRealm cannot use the operator to reach servers of its own machine.
+// The author of a WampRealm cannot make the operator connect to loopback or link-local addresses.
 func TestLocalAddressesAreRefused(t *testing.T) {
 	asked := false
 	_, source := issuer(t, func(string, string) (int, string) { asked = true; return 200, "{}" })

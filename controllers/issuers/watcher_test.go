@@ -44,7 +44,8 @@ func TestFailureIsReportedWhileKeysExist(t *testing.T) {
 	}
 }
 
-// Azure AD B2C has one discovery document for each user flow, and none below its issuer.
+// An explicit discovery URL is used in place of the issuer's default. Azure AD B2C has one discovery document for each user
+// flow, and none below its issuer.
 func TestDiscoveryURL(t *testing.T) {
 	t.Parallel()
 	const flow = "/shop.onmicrosoft.com/B2C_1_signin/v2.0" + discoveryPath

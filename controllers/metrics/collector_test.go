@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Every metric stands in the documentation. Those of the operator that works are of a cluster, but for the namespaces
-// of other operators.
+// Every metric is documented in docs/metrics.md. All metrics of the leading operator have the label wamp_cluster, except for
+// the one about namespaces that other operators own.
 func TestMetricsAreDocumented(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "metrics.md"))
 	if err != nil {
@@ -39,7 +39,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 	}
 }
 
-// An operator that waits for the lease shows nothing: two would count everything twice.
+// A standby operator exports no cluster metrics, because two operators would count everything twice.
 func TestWhoWaitsShowsNothing(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	if err := registry.Register(&Collector{Elected: make(chan struct{})}); err != nil {

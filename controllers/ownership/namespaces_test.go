@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// kubernetes plays the API server: it counts requests, and refuses those about a namespace in refused.
+// kubernetes is a fake API server. It records requests, and fails those for the namespaces in refused.
 type kubernetes struct {
 	client.WithWatch
 	mu       sync.Mutex
@@ -34,7 +34,7 @@ func (k *kubernetes) request(verb, namespace string) error {
 	return k.refused[namespace]
 }
 
-// refuse has requests about a namespace fail; with nil they succeed again.
+// refuse makes requests for a namespace fail with err. A nil error makes them succeed again.
 func (k *kubernetes) refuse(namespace string, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -96,8 +96,8 @@ func claims(n *Namespaces) int {
 	return len(n.claims)
 }
 
-// A namespace stays with its operator over a restart and an upgrade, and gets another owner when the first one is
-// gone for longer, or when somebody writes another name into the Lease. At no time do two work there.
+// An operator keeps its namespace across a restart or an upgrade. The namespace gets a new owner if the first one is gone for
+// longer, or if a user writes another name into the Lease. Two operators never own it at once.
 func TestOneOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKubernetes()
@@ -156,7 +156,7 @@ func TestOneOwner(t *testing.T) {
 	})
 }
 
-// Of a namespace that is gone nothing is kept; it is claimed anew when it is there again.
+// The claim on a deleted namespace is dropped, and is made again when the namespace is recreated.
 func TestNamespaceGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKubernetes()
@@ -175,7 +175,7 @@ func TestNamespaceGone(t *testing.T) {
 	})
 }
 
-// With the role of a release that had no Leases the operator works as that release did.
+// An operator whose role has no permission for Leases, as in earlier releases, works in the namespace without a Lease.
 func TestWithoutRightToLeases(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKubernetes()
@@ -188,7 +188,7 @@ func TestWithoutRightToLeases(t *testing.T) {
 	})
 }
 
-// A renewal is one request.
+// Renewing a Lease takes one request.
 func TestRenewalIsOneRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKubernetes()
@@ -202,7 +202,8 @@ func TestRenewalIsOneRequest(t *testing.T) {
 	})
 }
 
-// A ValidatingAdmissionPolicy refuses with 422 by default, and a webhook with 400.
+// If admission control rejects the Lease, the operator works without it. A ValidatingAdmissionPolicy rejects with 422 by
+// default, and a webhook with 400.
 func TestLeaseThatAdmissionRefuses(t *testing.T) {
 	for _, refusal := range []error{apierrors.NewInvalid(schema.GroupKind{Kind: "Lease"}, LeaseName, nil), apierrors.NewBadRequest("denied")} {
 		synctest.Test(t, func(t *testing.T) {

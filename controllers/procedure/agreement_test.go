@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// problemsOf maps each reason of a false condition to the problems that page and commands may show for it.
+// problemsOf maps each reason of a false condition to the problems that the web UI and the commands may show for it.
 var problemsOf = map[string][]view.Reason{
 	ReasonNoCallee:           {view.NoCallee},
 	ReasonCalleesUnreachable: {view.NoUsableCallee},
@@ -36,7 +36,7 @@ func TestConditionsAgreeWithTheView(t *testing.T) {
 		if len(c.Roles) == 0 && (isReady != spec.ScalesToZero || isReady && len(c.Problems) > 0) {
 			t.Errorf("Ready is %t without instances, with scalesToZero: %t", isReady, spec.ScalesToZero)
 		}
-		scaledToZero := len(c.Roles) == 0 && (spec.ScalesToZero || *spec.Standbys == 0) // it is not Available, and needs no attention
+		scaledToZero := len(c.Roles) == 0 && (spec.ScalesToZero || *spec.Standbys == 0) // not Available, but needs no attention
 		for _, kind := range []string{v1alpha1.ConditionAvailable, v1alpha1.ConditionRedundant} {
 			condition := meta.FindStatusCondition(got.Conditions, kind)
 			if condition.Status != metav1.ConditionTrue && !scaledToZero && !c.Has(problemsOf[condition.Reason]...) {

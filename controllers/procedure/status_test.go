@@ -20,7 +20,7 @@ import (
 
 var now = time.Unix(5000, 0)
 
-// observed is a procedure with that policy and n callees, served by three routers.
+// observed returns the observation of a procedure with the given policy and n callees, served by three routers.
 func observed(invoke v1alpha1.InvocationPolicy, n int, change func(*observation)) observation {
 	p := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Name: "p", Namespace: "apps", Generation: 3}}
 	p.Spec = v1alpha1.WampProcedureSpec{Realm: "realm1", URI: "com.example.add", Invoke: invoke, Standbys: ptr.To[int32](1)}
@@ -38,7 +38,7 @@ func observed(invoke v1alpha1.InvocationPolicy, n int, change func(*observation)
 	return o
 }
 
-// What every condition and the printed columns say, in the situations that there are.
+// Each state of a procedure yields the expected conditions and printer columns.
 func TestStatus(t *testing.T) {
 	first := v1alpha1.InvokeFirst
 	for _, c := range []struct {
@@ -100,7 +100,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// The list is bounded, the number is not.
+// The status lists at most MaxListedCallees callees, but counts all of them.
 func TestCalleeListIsBounded(t *testing.T) {
 	got := status(observed(v1alpha1.InvokeLast, 50, nil), now)
 	if got.Callees != 50 || len(got.CalleeList) != v1alpha1.MaxListedCallees || got.CalleeList[0].Session != 10 || got.CalleeList[0].Stamp != 100 {
@@ -111,7 +111,7 @@ func TestCalleeListIsBounded(t *testing.T) {
 	}
 }
 
-// Ejected callees are listed as such, and another one is active. The first ejection is an event.
+// Ejected callees are marked in the list, and another callee becomes active. The first ejection causes an event.
 func TestEjectedCallees(t *testing.T) {
 	for policy, want := range map[v1alpha1.InvocationPolicy]string{
 		v1alpha1.InvokeFirst: "demo-1/11", v1alpha1.InvokeLast: "demo-1/12", v1alpha1.InvokeRandom: "all",
@@ -132,7 +132,7 @@ func TestEjectedCallees(t *testing.T) {
 	}
 }
 
-// An operator that has just started writes nothing over what is there.
+// A restarted operator leaves the status unchanged until the routers have reported.
 func TestNothingIsWrittenBeforeRoutersAreHeard(t *testing.T) {
 	o := observed(v1alpha1.InvokeFirst, 2, nil)
 	o.procedure.Status = status(o, now)
@@ -141,7 +141,7 @@ func TestNothingIsWrittenBeforeRoutersAreHeard(t *testing.T) {
 	if got := status(restarted, now.Add(time.Hour)); !equality.Semantic.DeepEqual(got, o.procedure.Status) {
 		t.Errorf("written anew:\n%+v\nover\n%+v", got, o.procedure.Status)
 	}
-	// And when they say the same as before nothing is written either.
+	// The status also stays unchanged when the routers report the same state as before.
 	if got := status(o, now.Add(time.Hour)); !equality.Semantic.DeepEqual(got, o.procedure.Status) {
 		t.Errorf("written anew:\n%+v\nover\n%+v", got, o.procedure.Status)
 	}

@@ -38,7 +38,7 @@ func TestStatus(t *testing.T) {
 			}
 		}
 	}
-	// An operator that has just started writes nothing over what is there.
+	// A restarted operator leaves the status unchanged until the routers have reported.
 	realm.Status = status(realm, attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.Reachable, Serving: 2, Current: 2}, now)
 	if got := status(realm, attachment.Facts{Accepted: accepted, ResolvedRefs: resolved}, now.Add(time.Hour)); !equality.Semantic.DeepEqual(got, realm.Status) {
 		t.Errorf("written anew: %+v", got)

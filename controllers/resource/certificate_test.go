@@ -32,8 +32,8 @@ func certified() *v1alpha1.WampCluster {
 	return cluster
 }
 
-// The certificate is for the names of the client Service and those of the spec, each once, and comes
-// in the Secret that the pods mount.
+// The Certificate covers the names of the client Service and those in the spec, without duplicates. It is issued into the
+// Secret that the pods mount.
 func TestCertificate(t *testing.T) {
 	cluster := certified()
 	cluster.Spec.Listener.TLS.Certificate.DNSNames = []string{"wamp.example.com", "demo"}
@@ -56,7 +56,7 @@ func TestCertificate(t *testing.T) {
 	}
 }
 
-// Public authorities sign no names that are good inside a Kubernetes cluster only.
+// The Service's names can be omitted from the Certificate, because public CAs do not sign cluster-internal names.
 func TestCertificateForPublicNames(t *testing.T) {
 	cluster := certified()
 	cluster.Spec.Listener.TLS.Certificate.ServiceNames = v1alpha1.ServiceNamesOmit

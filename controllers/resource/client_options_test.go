@@ -9,8 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// What a WampCluster says about its clients stands in the configuration of its routers in the same
-// words.
+// A WampCluster's listener settings and limits appear in the router configuration under the same names.
 func TestClientOptions(t *testing.T) {
 	cluster := demo()
 	if err := yaml.UnmarshalStrict([]byte(`

@@ -12,7 +12,7 @@ import (
 
 const image = "example.com/wamp-router:1"
 
-// demo is a cluster as the API server gives it back, with every default filled in.
+// demo returns a WampCluster with the API server's defaults filled in.
 func demo() *v1alpha1.WampCluster {
 	return &v1alpha1.WampCluster{
 		ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "apps", UID: "demo-uid", Generation: 1},
@@ -25,7 +25,7 @@ func demo() *v1alpha1.WampCluster {
 	}
 }
 
-// as turns an apply configuration into the type of the API, which is easier to look into.
+// as converts an apply configuration to its API type, which is easier to inspect.
 func as[T any](t *testing.T, desired any) T {
 	t.Helper()
 	var out T

@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// full is a cluster of which as much is declared as reaches the pods.
+// full returns a WampCluster that sets the optional fields that affect the pods.
 func full() *v1alpha1.WampCluster {
 	cluster := demo()
 	cluster.Spec.DrainTimeout = &metav1.Duration{Duration: time.Minute}
@@ -37,10 +37,9 @@ func full() *v1alpha1.WampCluster {
 	return cluster
 }
 
-// An upgrade of the operator restarts routers when it makes another pod template, or another
-// router.yaml, of the same WampCluster. These are the templates that operators in use make: who changes
-// one restarts the routers of everybody who upgrades, and has to mean it. go test ./controllers/resource
-// -update writes the files anew.
+// The pod template and router.yaml match the golden files, which hold the output of released operators. Any difference restarts
+// the routers of every user who upgrades, so it must be intentional. To rewrite the files, run go test ./controllers/resource
+// -update.
 func TestPodTemplateIsTheOneOfBefore(t *testing.T) {
 	for name, c := range map[string]struct {
 		cluster *v1alpha1.WampCluster
@@ -48,7 +47,7 @@ func TestPodTemplateIsTheOneOfBefore(t *testing.T) {
 	}{
 		"default": {demo(), v1alpha1.MaxSnapshotParts},
 		"full":    {full(), v1alpha1.MaxSnapshotParts},
-		// Of an operator that knew snapshots of one part.
+		// The template of an operator release that supported only snapshots of one part.
 		"one-part": {demo(), 1},
 	} {
 		set := as[appsv1.StatefulSet](t, StatefulSet(c.cluster, image, c.parts))
@@ -73,7 +72,7 @@ func TestPodTemplateIsTheOneOfBefore(t *testing.T) {
 	}
 }
 
-// Of the operator's version nothing reaches the template but the image, if the cluster names none.
+// The operator's version affects the pod template only through the default image.
 func TestTemplateKnowsTheOperatorByTheImageAlone(t *testing.T) {
 	for _, cluster := range []*v1alpha1.WampCluster{demo(), full()} {
 		before := toJSON(t, StatefulSet(cluster, "example.com/wamp-router:v1.2.3", v1alpha1.MaxSnapshotParts))

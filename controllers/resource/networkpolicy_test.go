@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// rule finds who may reach a port; it fails when the port stands in no rule or in several.
+// rule returns the ingress rule for a port. It fails the test unless exactly one rule has that port.
 func rule(t *testing.T, policy networkingv1.NetworkPolicy, port int32) networkingv1.NetworkPolicyIngressRule {
 	t.Helper()
 	var found []networkingv1.NetworkPolicyIngressRule
@@ -27,8 +27,7 @@ func rule(t *testing.T, policy networkingv1.NetworkPolicy, port int32) networkin
 	return found[0]
 }
 
-// Gossip and links are for the routers of the same cluster and for nobody else; a port that the
-// policy does not name is closed.
+// The gossip and link ports are open only to routers of the same cluster. Ports that the policy does not name are closed.
 func TestNetworkPolicyKeepsTheClusterToItself(t *testing.T) {
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(demo()))
 	if policy.Name != "demo-router" || len(policy.Spec.PolicyTypes) != 1 || policy.Spec.PolicyTypes[0] != networkingv1.PolicyTypeIngress {
@@ -55,7 +54,7 @@ func TestNetworkPolicyKeepsTheClusterToItself(t *testing.T) {
 	}
 }
 
-// By default every pod may read the metrics and everybody may be a client.
+// By default, every pod may read the metrics, and the client port is open to all sources.
 func TestNetworkPolicyDefaults(t *testing.T) {
 	cluster := demo()
 	cluster.Spec.Listener.Port = 9000
@@ -69,8 +68,7 @@ func TestNetworkPolicyDefaults(t *testing.T) {
 	}
 }
 
-// The peers of the spec are taken as they stand there, and the operator gets to its port whatever
-// they are.
+// The peers in the spec are copied unchanged, and the operator can always reach the admin port.
 func TestNetworkPolicyPeers(t *testing.T) {
 	clients := []networkingv1.NetworkPolicyPeer{
 		{IPBlock: &networkingv1.IPBlock{CIDR: "10.0.0.0/8", Except: []string{"10.1.0.0/16"}}},

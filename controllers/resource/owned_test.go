@@ -10,8 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// Everything that the operator makes has an owner, so that nothing stays behind, and the labels
-// by which its caches find it.
+// Every object that the operator creates has an owner reference for garbage collection, and the labels that the operator's caches select.
 func TestOwnerAndLabels(t *testing.T) {
 	cluster := demo()
 	for name, desired := range map[string]any{
@@ -40,7 +39,7 @@ func TestOwnerAndLabels(t *testing.T) {
 	}
 }
 
-// The longest name that the schema lets pass still gives valid names and labels everywhere.
+// The longest WampCluster name that the CRD allows still yields valid names and labels for all objects.
 func TestLongName(t *testing.T) {
 	name := "a234567890123456789012345678901234567890"
 	// A StatefulSet's pods have a label with its name, a dash and a hash of ten characters.

@@ -18,8 +18,8 @@ func template(t *testing.T, cluster *v1alpha1.WampCluster) corev1.PodTemplateSpe
 	return as[corev1.PodTemplateSpec](t, podTemplate(cluster, image, v1alpha1.MaxSnapshotParts))
 }
 
-// What changes often must not restart routers: of a WampCluster only the image, the listener, the
-// drain timeout and the pod shape reach the template.
+// Frequent changes must not restart routers. Of a WampCluster, only the image, the listener, the drain timeout and the pod
+// settings affect the pod template.
 func TestWhatDoesNotRestartRouters(t *testing.T) {
 	before := toJSON(t, template(t, demo()))
 	for name, change := range map[string]func(*v1alpha1.WampCluster){
@@ -40,8 +40,8 @@ func TestWhatDoesNotRestartRouters(t *testing.T) {
 			t.Errorf("a change of %s reaches the pod template:\n%s\n%s", name, before, after)
 		}
 	}
-	// Snapshot, keys and certificates are mounted by name: no content of theirs is an argument of
-	// the template at all. A certificate's Secret is there by its name alone.
+	// The snapshot, keys and certificates are mounted by name, so their content cannot affect the template. A certificate's
+	// Secret appears only as the name of a volume's source.
 	cluster := demo()
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "demo-tls"}
 	if tls := toJSON(t, template(t, cluster)); strings.Count(tls, "demo-tls") != 1 {
@@ -49,7 +49,7 @@ func TestWhatDoesNotRestartRouters(t *testing.T) {
 	}
 }
 
-// The hash of router.yaml is in the template: routers read that file only when they start.
+// The template contains the hash of router.yaml, because routers read that file only when they start.
 func TestConfigurationRestartsRouters(t *testing.T) {
 	cluster := demo()
 	before := template(t, cluster).Annotations[AnnotationConfig]
@@ -59,7 +59,7 @@ func TestConfigurationRestartsRouters(t *testing.T) {
 	}
 }
 
-// The pods run in a namespace that enforces the Restricted Pod Security Standard.
+// The router pods meet the Restricted Pod Security Standard.
 func TestRestricted(t *testing.T) {
 	spec := template(t, demo()).Spec
 	if *spec.AutomountServiceAccountToken || *spec.EnableServiceLinks {
@@ -100,8 +100,7 @@ func TestProbes(t *testing.T) {
 	}
 }
 
-// Whatever the pod shape says, the pods are found by the cluster's selector and keep what the
-// operator needs.
+// spec.pod is applied to the template, but cannot override the selector's labels or other settings that the operator needs.
 func TestPodShape(t *testing.T) {
 	cluster := demo()
 	cluster.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}}
@@ -162,8 +161,8 @@ func TestDefaultSpread(t *testing.T) {
 	}
 }
 
-// In drainDelay a router has to stay ready for kube-proxy, or a node that has no other one drops the clients that the
-// load balancer still sends. A delay of nothing changes nothing.
+// During drainDelay a router must stay ready for kube-proxy. Otherwise a node without another router drops the clients that the
+// load balancer still sends. A zero delay leaves the template unchanged.
 func TestDrainDelayKeepsTheRouterReady(t *testing.T) {
 	for delay, want := range map[time.Duration]string{0: "/readyz", 30 * time.Second: "/servingz"} {
 		cluster := demo()
@@ -181,7 +180,8 @@ func TestDrainDelayKeepsTheRouterReady(t *testing.T) {
 	}
 }
 
-// Routers of the last release do not know the field, so the default must not reach them.
+// The default eventLoop mode Auto is left out of the configuration, because older routers do not know the field. Other modes
+// change the pod template.
 func TestEventLoopRestartsRoutersUnlessAuto(t *testing.T) {
 	for mode, want := range map[v1alpha1.EventLoopMode]v1alpha1.EventLoopMode{"Auto": "", "Enabled": "Enabled", "Disabled": "Disabled"} {
 		cluster := demo()

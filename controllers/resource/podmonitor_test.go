@@ -53,7 +53,7 @@ func TestPodMonitor(t *testing.T) {
 	}
 }
 
-// Prometheus reads no fractions.
+// Durations are formatted without fractions, which Prometheus cannot parse.
 func TestPrometheusDuration(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		time.Second: "1s", 90 * time.Second: "90s", time.Hour: "3600s", 1500 * time.Millisecond: "1500ms",

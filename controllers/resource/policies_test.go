@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// A cluster policy demands single fields. The others keep their defaults.
+// Single pod and Service fields can be set, as cluster policies demand, while the other fields keep their defaults.
 func TestFieldsThatPoliciesDemand(t *testing.T) {
 	cluster := demo()
 	shape := &cluster.Spec.Pod

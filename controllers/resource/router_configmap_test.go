@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The file is what `wamp-router serve` reads. What a pod depends on is written out; of limits and
-// the like just what the WampCluster says.
+// router.yaml is the configuration for `wamp-router serve`. It always has the settings that the pod depends on, but has limits
+// and other options only if the WampCluster sets them.
 func TestRouterConfiguration(t *testing.T) {
 	const want = `admin:
   listen: :9090
@@ -106,7 +106,7 @@ func TestPathsAreMounted(t *testing.T) {
 			t.Errorf("volume %s is %q, want %q", volume, sources[volume], name)
 		}
 	}
-	// All parts that a snapshot can have are named from the beginning: one that grows restarts nobody.
+	// The volume names every possible snapshot part from the start, so a growing snapshot restarts no router.
 	if len(parts) != v1alpha1.MaxSnapshotParts-1 || parts[0] != "demo-snapshot-1 snapshot-1.yaml" {
 		t.Errorf("the other parts of the snapshot are %v", parts)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// A router joins before it is ready: the others must find it by then.
+// The headless Service publishes unready pods, because a router joins the others before it is ready.
 func TestHeadlessService(t *testing.T) {
 	s := as[corev1.Service](t, HeadlessService(demo()))
 	if s.Name != "demo-headless" || s.Spec.ClusterIP != corev1.ClusterIPNone || !s.Spec.PublishNotReadyAddresses {
@@ -25,7 +25,7 @@ func TestHeadlessService(t *testing.T) {
 	}
 }
 
-// Routers find one another by it before they are ready, and each try may lead to another one.
+// The peers Service includes unready routers and has no session affinity, so each join attempt can reach a different router.
 func TestPeersService(t *testing.T) {
 	s := as[corev1.Service](t, PeersService(demo()))
 	if s.Name != "demo-peers" || s.Spec.ClusterIP == corev1.ClusterIPNone || !s.Spec.PublishNotReadyAddresses || s.Spec.SessionAffinity != "" {
@@ -58,7 +58,7 @@ func TestClientService(t *testing.T) {
 	}
 }
 
-// What a load balancer needs to know stands in the client Service alone.
+// Load balancer settings apply only to the client Service.
 func TestServiceForLoadBalancers(t *testing.T) {
 	cluster := demo()
 	cluster.Spec.Service = v1alpha1.ServiceShape{Type: corev1.ServiceTypeLoadBalancer,
@@ -72,7 +72,7 @@ func TestServiceForLoadBalancers(t *testing.T) {
 	}
 }
 
-// Clients and routers have the same IP families; where nothing is said, the first one of the Kubernetes cluster.
+// All Services have the same IP families. The default is a single stack with the Kubernetes cluster's primary family.
 func TestServiceFamilies(t *testing.T) {
 	cluster := demo()
 	for range 2 {

@@ -30,7 +30,7 @@ func TestStatefulSet(t *testing.T) {
 	}
 }
 
-// A router that is told to stop drains and says goodbye before it is killed.
+// The termination grace period is long enough for a router to drain and send GOODBYE before it is killed.
 func TestTerminationGracePeriod(t *testing.T) {
 	for drain, want := range map[time.Duration]int64{0: 10, 20 * time.Second: 30, 1500 * time.Millisecond: 12} {
 		cluster := demo()

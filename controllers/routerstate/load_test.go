@@ -16,8 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/snapshot"
 )
 
-// loadNetwork plays routers that serve /v1/load, except for those in old. With failing set, new load
-// streams fail.
+// loadNetwork fakes routers that serve /v1/load, except for those in old. While failing is set, new load streams fail.
 type loadNetwork struct {
 	*network
 	mu    sync.Mutex
@@ -143,7 +142,7 @@ func TestLoad(t *testing.T) {
 		n.report(t, "10.0.0.0", line(2, 0, true))
 		expect(6, 0, "")
 
-		// A router that leaves takes its calls along. One of an earlier release has no figures.
+		// The calls of a removed router no longer count. A router of an earlier release reports no figures.
 		n.mu.Lock()
 		n.old["10.0.0.2"] = true
 		n.mu.Unlock()

@@ -30,8 +30,7 @@ func names(keys []snapshot.ProcedureKey) (out []string) {
 	return out
 }
 
-// Lines are taken as the stream defines them: nothing before the complete one, everything in it,
-// then what changed; and only what really changed is told.
+// Fold ignores lines before the first complete state, applies that state and later deltas, and reports only actual changes.
 func TestFold(t *testing.T) {
 	r := &report{}
 	a, b := callee("demo-0", 1, 10), callee("demo-1", 2, 20)
@@ -68,8 +67,7 @@ func reportOf(procedures ...v1alpha1.RouterProcedureState) *report {
 	return r
 }
 
-// A router is the authority on its own callees; what others say of them counts while it is not
-// heard.
+// A router's own report decides about its callees. Other routers' reports about them count only while that router is silent.
 func TestMerge(t *testing.T) {
 	c0, c1, c2 := callee("demo-0", 1, 30), callee("demo-1", 2, 10), callee("demo-2", 3, 20)
 	for _, c := range []struct {

@@ -22,8 +22,7 @@ import (
 
 var demo = types.NamespacedName{Namespace: "apps", Name: "demo"}
 
-// network plays the routers by the IP address of their pods, without a socket, so that a test runs
-// on the clock of its bubble.
+// network fakes routers by the IP addresses of their pods. It uses no sockets, so tests can run on synctest's clock.
 type network struct {
 	mu    sync.Mutex
 	pipes map[string]*io.PipeWriter
@@ -87,7 +86,7 @@ func (n *network) say(t *testing.T, host string, line v1alpha1.RouterState) {
 	synctest.Wait()
 }
 
-// harness is a watcher with its routers and what it told.
+// harness holds a Watcher, its fake routers and the changes that it has reported.
 type harness struct {
 	*network
 	*Watcher
@@ -108,7 +107,7 @@ func run(t *testing.T, test func(t *testing.T, h *harness)) {
 		done := make(chan error)
 		go func() { done <- h.Start(ctx) }()
 		test(t, h)
-		// A bubble ends only when every goroutine in it has: a stream left behind fails the test.
+		// A synctest bubble ends only after all its goroutines have, so a leaked stream fails the test.
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)
@@ -116,7 +115,7 @@ func run(t *testing.T, test func(t *testing.T, h *harness)) {
 	})
 }
 
-// told returns what was told since the last time, as one change.
+// told returns the changes that were reported since the last call, merged into one.
 func (h *harness) told() (all Change) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -147,7 +146,7 @@ func (h *harness) expectHearing(t *testing.T, want Reachability) {
 	}
 }
 
-// The way of a cluster from unheard to heard, and of a router's stream that breaks and comes back.
+// A cluster goes from Unknown to Reachable as its routers report, and a broken stream is reopened.
 func TestWatch(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.expectHearing(t, Unknown)
@@ -169,7 +168,7 @@ func TestWatch(t *testing.T) {
 		}
 		h.told()
 
-		// The number of sessions is in no status.
+		// A new session count is not reported as a change, because no status shows it.
 		busy := complete("demo-0", "h1")
 		busy.Router.Sessions = 17
 		h.say(t, "10.0.0.0", v1alpha1.RouterState{Router: busy.Router})
@@ -181,7 +180,7 @@ func TestWatch(t *testing.T) {
 			t.Errorf("told %+v of a new snapshot, want both hashes", c)
 		}
 
-		// A broken stream is opened again, and its procedures are looked at anew.
+		// A broken stream is reopened, and its procedures are reported as changed.
 		if err := h.pipe("10.0.0.0").Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -201,7 +200,7 @@ func TestWatch(t *testing.T) {
 			t.Errorf("told %+v: x went while the stream was broken", c)
 		}
 
-		// A pod that is gone is not listened to; without any the cluster is empty.
+		// The stream of a deleted pod is closed. Without pods, the cluster has no routers.
 		h.Watch(demo, []Target{target("1")}, "secret")
 		if _, still := h.View(demo).Replicas["demo-0"]; still {
 			t.Error("a pod that is gone is listened to")
@@ -246,7 +245,7 @@ func TestGrace(t *testing.T) {
 	})
 }
 
-// A cluster that never answers is silent after the time of grace, not unheard for ever.
+// A cluster whose routers never answer becomes Unreachable after the grace period, instead of staying Unknown.
 func TestNeverHeard(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.Watch(demo, []Target{target("0")}, "wrong")
@@ -256,12 +255,12 @@ func TestNeverHeard(t *testing.T) {
 		if trouble := h.View(demo).Replicas["demo-0"].Trouble; !strings.Contains(trouble, "401") {
 			t.Errorf("trouble %q", trouble)
 		}
-		// Retries slow down: a hundred routers that are away must not be hammered.
+		// Retries back off, so that a hundred unavailable routers do not cause a flood of requests.
 		time.Sleep(time.Minute)
 		if n := h.dialed("10.0.0.0"); n < 20 || n > 90 {
 			t.Errorf("%d attempts in 66 s", n)
 		}
-		// With the right token it is heard.
+		// With the right token, the cluster becomes Reachable.
 		h.Watch(demo, []Target{target("0")}, "secret")
 		synctest.Wait()
 		h.say(t, "10.0.0.0", complete("demo-0", "h1"))
@@ -292,7 +291,7 @@ func TestSilence(t *testing.T) {
 	})
 }
 
-// Garbage ends the stream and nothing else.
+// Invalid JSON ends only the current stream, which is then reopened.
 func TestGarbage(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.Watch(demo, []Target{target("0")}, "secret")
@@ -310,7 +309,7 @@ func TestGarbage(t *testing.T) {
 	})
 }
 
-// A new pod of the same name is another router: what the old one said counts no more.
+// A new pod with the same name is a different router, so the old pod's report is discarded.
 func TestNewPodOfTheSameName(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.Watch(demo, []Target{target("0")}, "secret")

@@ -59,7 +59,7 @@ func writeCertificate(t *testing.T, dir string) tls.Certificate {
 	return pair
 }
 
-// With client certificates the scaler answers only clients that have one.
+// With a client CA, the scaler serves only clients that present a certificate from that CA.
 func TestClientCertificates(t *testing.T) {
 	own, other := t.TempDir(), t.TempDir()
 	pair, stranger := writeCertificate(t, own), writeCertificate(t, other)

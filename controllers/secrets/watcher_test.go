@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// server plays the API server: it hands out one watch a request.
+// server is a fake API server that returns a new watch for each request.
 type server struct {
 	client.WithWatch
 	mu      sync.Mutex
@@ -72,7 +72,7 @@ func object(name, version string) *metav1.PartialObjectMetadata {
 	}
 }
 
-// harness runs a Watcher and collects what it tells.
+// harness runs a Watcher and collects its notifications.
 type harness struct {
 	*Watcher
 	server *server
@@ -100,7 +100,7 @@ func start(t *testing.T) *harness {
 	return h
 }
 
-// expect compares what was told since the last time, in any order.
+// expect checks the notifications since the last call, ignoring their order.
 func (h *harness) expect(t *testing.T, want ...string) {
 	t.Helper()
 	synctest.Wait()
@@ -116,7 +116,7 @@ func (h *harness) expect(t *testing.T, want ...string) {
 
 var one, two = types.NamespacedName{Name: "one"}, types.NamespacedName{Name: "two"}
 
-// Each Secret is watched once, by its name, for all clusters that need it and as long as one does.
+// Each Secret has one watch by name. All clusters that need the Secret share it, and it ends when none does.
 func TestEachSecretIsWatchedByName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := start(t)
@@ -145,8 +145,8 @@ func TestEachSecretIsWatchedByName(t *testing.T) {
 	})
 }
 
-// A watch that ends begins again, and the Secret is told then, because nobody knows what happened
-// meanwhile; one that cannot be watched is told at growing intervals.
+// A watch that ends is reopened, and the Secret is reported as changed, because events may have been missed. A Secret that
+// cannot be watched is reported at growing intervals.
 func TestBrokenWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := start(t)

@@ -26,7 +26,7 @@ func cluster(allowed v1alpha1.AllowedNamespaces) *v1alpha1.WampCluster {
 
 func info() ClusterInfo { return ClusterInfo{Cluster: cluster(v1alpha1.AllowedNamespaces{})} }
 
-// meta returns metadata; age is in seconds, larger is older.
+// meta returns the metadata of an object that is age seconds old.
 func meta(namespace, name string, age int) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
 		Namespace: namespace, Name: name, UID: types.UID(namespace + "/" + name), Generation: 1,
@@ -75,7 +75,7 @@ func expect(t *testing.T, s *Snapshot, k ObjectKey, reason string, words ...stri
 	}
 }
 
-// The document of a realm that says nothing of its dialect has no such field: older routers refuse it.
+// A realm's document has the field dialect only if the realm sets it, because older routers reject the field.
 func TestDialectIsInTheDocumentOfThoseWhoSayIt(t *testing.T) {
 	shop := realm("apps", "shop", "realm1", 1)
 	if s := compile(new(Compiler), info(), []v1alpha1.WampRealm{shop}, nil); strings.Contains(string(s.Content), "dialect") {
@@ -87,7 +87,7 @@ func TestDialectIsInTheDocumentOfThoseWhoSayIt(t *testing.T) {
 	}
 }
 
-// The status of a realm names the permissions that take something away from others.
+// The status of a realm names the permissions that narrow what other permissions allow.
 func TestNarrowedPermissionsAreNamed(t *testing.T) {
 	shop := realm("apps", "shop", "realm1", 1)
 	call := []v1alpha1.Action{v1alpha1.ActionCall}
@@ -102,13 +102,13 @@ func TestNarrowedPermissionsAreNamed(t *testing.T) {
 	for i := range maxListedWarnings + 1 {
 		shop.Spec.Roles[0].Permissions = append(shop.Spec.Roles[0].Permissions, v1alpha1.Permission{URI: fmt.Sprintf("com..private%d", i), Match: v1alpha1.PatternWildcard, Allow: []v1alpha1.Action{}})
 	}
-	for range 2 { // decided anew, and remembered
+	for range 2 { // the first result is computed, the second cached
 		s = compile(compiler, info(), []v1alpha1.WampRealm{shop}, nil)
 		expect(t, s, k, ReasonAccepted, `the wildcard "com..private0" takes away call from what the prefix "com." allows`, "; and 1 more, which wamp-router check names.")
 	}
 }
 
-// Of two objects that declare the same thing the older one stays, and the younger one says which.
+// Of two objects that declare the same realm or procedure, the older one is accepted. The younger one's Conflict names the older one.
 func TestOlderWins(t *testing.T) {
 	s := compile(new(Compiler), info(),
 		[]v1alpha1.WampRealm{realm("apps", "young", "realm1", 1), realm("apps", "old", "realm1", 9), realm("apps", "other", "realm2", 1)},
@@ -134,7 +134,7 @@ func TestOlderWins(t *testing.T) {
 	}
 }
 
-// The same URI with another match is another procedure.
+// The same URI with a different match policy is a different procedure.
 func TestPatternsAreProceduresOfTheirOwn(t *testing.T) {
 	matched := func(name string, match v1alpha1.MatchPolicy, age int) v1alpha1.WampProcedure {
 		p := procedure("apps", name, "realm1", "com.example", age)
@@ -151,7 +151,7 @@ func TestPatternsAreProceduresOfTheirOwn(t *testing.T) {
 	expect(t, s, key("WampProcedure", "apps", "late"), ReasonConflict, "WampProcedure apps/prefix", "com.example (match: prefix)")
 }
 
-// An object that is not let in displaces nobody, however old it is.
+// An object from a namespace that is not allowed never wins a conflict, however old it is.
 func TestRefusedObjectsDisplaceNobody(t *testing.T) {
 	s := compile(new(Compiler), info(),
 		[]v1alpha1.WampRealm{realm("apps", "mine", "realm1", 1), realm("stranger", "older", "realm1", 9)},
@@ -200,8 +200,7 @@ func TestDoor(t *testing.T) {
 	}
 }
 
-// The same objects give the same bytes in whatever order they are listed, and what routers do not
-// read changes nothing.
+// The same objects yield the same snapshot in any order. Fields that routers do not read have no effect on it.
 func TestSnapshotIsStable(t *testing.T) {
 	var realms []v1alpha1.WampRealm
 	var procedures []v1alpha1.WampProcedure
@@ -230,7 +229,7 @@ func TestSnapshotIsStable(t *testing.T) {
 	}
 }
 
-// A changed spec changes the document of that object alone, though documents are remembered.
+// A changed spec changes only that object's document, although documents are cached.
 func TestCompilerSeesChanges(t *testing.T) {
 	realms := []v1alpha1.WampRealm{realm("apps", "r", "realm1", 1)}
 	procedures := []v1alpha1.WampProcedure{
@@ -249,7 +248,7 @@ func TestCompilerSeesChanges(t *testing.T) {
 	}
 }
 
-// The content is what the schema takes: a router decodes it strictly.
+// The snapshot's documents conform to the API types, because routers decode them strictly.
 func TestContentIsTheSchema(t *testing.T) {
 	r := realm("apps", "r", "realm1", 1)
 	r.Spec.Anonymous = &v1alpha1.AnonymousAccess{Role: "guest"}
@@ -323,7 +322,7 @@ func TestBook(t *testing.T) {
 		t.Errorf("behind %v with an unknown snapshot, want everything", behind)
 	}
 
-	// Old snapshots are forgotten, the latest never, and one that comes back counts as new.
+	// The history drops old snapshots but never the latest. A snapshot that is published again counts as new.
 	for i := range 3 * maxHistory {
 		a.Generation++
 		a.Spec.Invoke = []v1alpha1.InvocationPolicy{v1alpha1.InvokeFirst, v1alpha1.InvokeLast}[i%2]
@@ -347,8 +346,8 @@ func TestBook(t *testing.T) {
 	}
 }
 
-// A restarted operator recognizes what its predecessor published: an object that did not change
-// since is served by routers that have the old snapshot.
+// A restarted operator recognizes the snapshot that its predecessor published. Routers with that snapshot count as serving
+// every object that has not changed since.
 func TestRecall(t *testing.T) {
 	name := types.NamespacedName{Namespace: "apps", Name: "demo"}
 	realms := []v1alpha1.WampRealm{realm("apps", "r", "realm1", 1)}
@@ -367,7 +366,7 @@ func TestRecall(t *testing.T) {
 			t.Errorf("%s is served by a router with the old snapshot: want %v", key, served)
 		}
 	}
-	// Once something was published the past is known and is not read again.
+	// Recall has no effect once a snapshot has been published.
 	store.Recall(name, [][]byte{[]byte("---\nkind: Nonsense\n")}, nil)
 	if !store.Published(name, s) {
 		t.Error("what was published last is forgotten")
@@ -407,9 +406,8 @@ func BenchmarkCompile5000(b *testing.B) {
 	b.ReportMetric(float64(len(s.Content)), "bytes/snapshot")
 }
 
-// Routers are told of the size of the cluster where it matters to them; elsewhere the snapshot is what it
-// was, so that neither scaling nor this very field makes a new one. It is no document that somebody
-// waits for.
+// The snapshot has the number of routers only with partitionPolicy Majority. Otherwise neither scaling nor the policy field
+// changes the snapshot. No object's status waits for the WampCluster's document.
 func TestTheClusterIsToldWhereItMatters(t *testing.T) {
 	realms := []v1alpha1.WampRealm{realm("apps", "r", "realm1", 1)}
 	with := func(policy v1alpha1.PartitionPolicy, routers int32) *Snapshot {

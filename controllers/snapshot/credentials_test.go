@@ -20,7 +20,7 @@ func ref(name, key string) v1alpha1.SecretKeyReference {
 	return v1alpha1.SecretKeyReference{Name: name, Key: key}
 }
 
-// people is a realm with a principal for every method that needs a Secret, and one that needs none.
+// people returns a realm with a principal for every method that needs a Secret, and one principal that needs none.
 func people() v1alpha1.WampRealm {
 	r := realm("apps", "people", "realm1", 1)
 	r.Spec.Roles = []v1alpha1.Role{{Name: "user"}}
@@ -40,7 +40,7 @@ var (
 	scramName  = types.NamespacedName{Namespace: "apps", Name: "scram"}
 )
 
-// vault has everything that people refers to.
+// vault returns all Secrets that the realm from people refers to.
 func vault() Secrets {
 	key := []byte(base64.StdEncoding.EncodeToString(make([]byte, 32)))
 	return Secrets{
@@ -55,8 +55,8 @@ func resolvedPeople(c *Compiler, secrets Secrets) *Snapshot {
 	return s
 }
 
-// Routers get the keys that are referred to, as Secret documents of the names that realms use, and
-// nothing else; the other file tells nothing of them.
+// The credentials file has only the referenced keys, in Secret documents with the names that realms use. The snapshot file
+// reveals none of the values.
 func TestCredentials(t *testing.T) {
 	secrets := vault()
 	secrets[peopleName].Values["unasked"] = []byte("hush-hush")
@@ -99,8 +99,7 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-// What is missing is said with the names of Secret and key, with what to do, and without a word of
-// what is in them; the realm is served all the same.
+// The message for a missing credential names the Secret, the key and the remedy, but no secret value. The realm is still served.
 func TestMissingSecrets(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -142,8 +141,7 @@ func TestMissingSecrets(t *testing.T) {
 	}
 }
 
-// A changed value makes another hash and another document of the realms that refer to it, and of no
-// others.
+// A changed Secret value changes the snapshot's hash, and the document hash of only those realms that refer to the value.
 func TestChangedSecretIsAnotherDocument(t *testing.T) {
 	other := realm("apps", "other", "realm2", 1)
 	c := new(Compiler)
@@ -164,8 +162,8 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 		}
 	}
 
-	// Routers that have the new credentials and still the old realms, or the other way round, are
-	// known for what they serve; an operator that has just started knows it too.
+	// The store knows what a router serves if it has the new credentials with the old realms, or the reverse, even after an
+	// operator restart.
 	name := types.NamespacedName{Namespace: "apps", Name: "demo"}
 	store := NewStore()
 	store.Recall(name, before.Parts, before.Credentials)
@@ -197,7 +195,7 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 	}
 }
 
-// Whatever stands in the Secret that an earlier operator left, reading it does no harm.
+// parseCredentials reads back published credentials, and tolerates any garbage in the Secret that an earlier operator left.
 func TestParseCredentials(t *testing.T) {
 	s := resolvedPeople(new(Compiler), vault())
 	if got, want := parseCredentials(s.Credentials), vault(); !reflect.DeepEqual(got, want) {

@@ -38,7 +38,8 @@ func TestRealmLimitsReachTheRouters(t *testing.T) {
 	}
 }
 
-// The API server counts characters. Routers of 0.11.0 count bytes, and would refuse the whole snapshot.
+// A realm limit whose realm name has too many bytes is left out. The API server counts characters, but routers of 0.11.0 count
+// bytes and would reject the whole snapshot.
 func TestRealmLimitsWithTooManyBytesAreLeftOut(t *testing.T) {
 	t.Parallel()
 	for letter, want := range map[string]bool{"a": true, "ä": false} {

@@ -42,6 +42,6 @@ func TestRealmChangesItsNamespaceAfterRoutersRemovedIt(t *testing.T) {
 		}
 		publish("lab", ReasonAccepted)
 		publish("shop", ReasonConflict)
-		publish("lab", ReasonAccepted) // its own namespace does not wait
+		publish("lab", ReasonAccepted) // the namespace that had the name need not wait
 	}
 }

@@ -22,7 +22,7 @@ func sharedCluster() ClusterInfo {
 	return in
 }
 
-// tenant returns a realm that has the name of its namespace, the role r, and the fields in spec.
+// tenant returns a realm with the role r and the fields in spec. Its namespace, name and realm are all name.
 func tenant(t *testing.T, name, spec string) v1alpha1.WampRealm {
 	t.Helper()
 	r := realm(name, name, name, 1)
@@ -39,7 +39,7 @@ const withTicket = `principals: [{authid: u, role: r, ticket: {secretRef: {name:
 
 func secretOf(value string) Secret { return Secret{Values: map[string][]byte{"k": []byte(value)}} }
 
-// load reads a snapshot as a router does, which has to serve exactly the accepted objects.
+// load parses a snapshot as a router does, and checks that it contains exactly the accepted objects.
 func load(t *testing.T, s *Snapshot) *config.Documents {
 	t.Helper()
 	if s.TooLarge() {
@@ -137,7 +137,8 @@ func TestLargestNamespaceLosesItsNewestObjects(t *testing.T) {
 	expect(t, s, key(v1alpha1.KindWampRealm, "lab", "r16"), ReasonTooLarge, "realms and procedures")
 }
 
-// The operator watches each Secret, even one that does not exist.
+// If a cluster refers to too many Secrets, the realm that refers to the most is refused. The operator watches each Secret,
+// even one that does not exist.
 func TestNamespaceThatNamesTooManySecrets(t *testing.T) {
 	t.Parallel()
 	realms := []v1alpha1.WampRealm{tenant(t, "shop", withTicket), tenant(t, "lab", withTicket), realm("lab", "greedy", "greedy", 100)}

@@ -21,7 +21,7 @@ func TestObjectsThatRoutersRefuse(t *testing.T) {
 	procedures := []v1alpha1.WampProcedure{procedure("plain", "callee", "plain", "a", 1), procedure("plain", "service", "plain", "b", 1)}
 	procedures[1].Spec.Invoke = v1alpha1.InvokeRandom
 	procedures[1].Spec.HTTP = &v1alpha1.HTTPService{HTTPTarget: realms[1].Spec.Webhooks[0].HTTPTarget}
-	// The wording is that of 0.1.0.
+	// These errors are worded as in routers of 0.1.0.
 	for problem, offender := range map[string]string{
 		`spec.webhooks[3].urlSecretRef: unknown field; known here: concurrency, headers`:    "hook",
 		`spec.tokens[0].audienceClaim: unknown field; known here: audience, authidClaim`:    "token",
@@ -57,7 +57,8 @@ func TestObjectsThatRoutersRefuse(t *testing.T) {
 	}
 }
 
-// The next operator depends on the wording of this router's errors.
+// The operator understands the current router's errors for unknown fields and values. The next release's operator depends on
+// their wording.
 func TestErrorsOfTheRouterAreUnderstood(t *testing.T) {
 	t.Parallel()
 	for spec, want := range map[string]string{

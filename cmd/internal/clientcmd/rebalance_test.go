@@ -14,7 +14,7 @@ func TestRebalanceRounds(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for name, c := range map[string]struct {
 		rate     int
-		arrive   func(n int, from string) string // empty for a client that stays away
+		arrive   func(n int, from string) string // returns "" for a client that does not reconnect
 		want     string
 		maxMoves int
 	}{

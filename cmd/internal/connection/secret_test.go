@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// A router reads its copy of the file with the mark.
+// AdminToken keeps a byte order mark, because a router keeps it too when it reads its copy of the file.
 func TestAdminTokenKeepsItsByteOrderMark(t *testing.T) {
 	const marked = "\ufeffeyJh.e30.c2ln"
 	file := filepath.Join(t.TempDir(), "token")

@@ -9,7 +9,7 @@ import (
 	"unicode"
 )
 
-// Whatever a client calls itself, its line in the log shows all of it, and decodes to the same text.
+// Text and JSON logs escape the unprintable characters in a client's name, and the JSON decodes to the original name.
 func TestLogsShowWhatCannotBeSeen(t *testing.T) {
 	for _, name := range []string{"alice", "müller 例え", "\u202eecila", "a\u200blice\x1b[2J\x07\x7f", "tag\U000e0041", "emoji😀", "\u2028next line"} {
 		var text, structured bytes.Buffer

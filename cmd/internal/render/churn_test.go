@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/cmd/internal/routers"
 )
 
-// serveHashes returns the address of a router whose list hash is its name and a number. That grows by step with each read.
+// serveHashes starts a fake router and returns its address. Its list hash is its name and a number that grows by step with each request.
 func serveHashes(t *testing.T, name string, step int64, members []string) string {
 	var changes atomic.Int64
 	mux := http.NewServeMux()

@@ -64,8 +64,8 @@ func callee(replica string, session uint64, since time.Duration) v1alpha1.Router
 	return v1alpha1.RouterCalleeState{Stamp: stamp(since), Replica: replica, Session: session}
 }
 
-// healthy are three routers that agree: a first with two callees, a roundrobin that nobody declared, and
-// a prefix.
+// healthy returns three routers that agree. They have a procedure with the policy first and two callees, an undeclared
+// roundrobin procedure, and a prefix registration.
 func healthy() *routers.Cluster {
 	c := &routers.Cluster{
 		Object: v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "shop", Generation: 1}},
@@ -107,8 +107,8 @@ func healthy() *routers.Cluster {
 	return c
 }
 
-// broken is what an engineer may see at night: one router cannot be pulled, two have lost each other, the
-// realm's Secret is gone and a procedure has no callee.
+// broken returns a cluster with several failures: one router's image cannot be pulled, two routers have lost each other, the
+// realm's Secret is missing, and a procedure has no callee.
 func broken() *routers.Cluster {
 	c := healthy()
 	c.Object.Generation = 2
@@ -133,7 +133,7 @@ func broken() *routers.Cluster {
 	c.Links["demo-0"].Links = []v1alpha1.RouterLinkState{
 		{Replica: "demo-1", Member: "demo-1-x", Since: before(2 * time.Minute)}, {Replica: "demo-2", Member: "demo-2-x", Since: before(time.Minute)},
 	}
-	delete(c.Links, "demo-1") // of a version that does not tell
+	delete(c.Links, "demo-1") // imitates a release that does not report links
 	c.Realms[0].Status.Conditions[1] = condition(v1alpha1.ConditionReady, metav1.ConditionFalse, "SecretNotFound", "Secret shop/users not found: create it.")
 	c.Procedures[0].Status.Conditions = append(good(v1alpha1.ConditionAccepted, v1alpha1.ConditionProgrammed, v1alpha1.ConditionAvailable),
 		condition(v1alpha1.ConditionRedundant, metav1.ConditionFalse, "StandbyMissing", "1 callee: start another."),
@@ -150,7 +150,7 @@ func broken() *routers.Cluster {
 	return c
 }
 
-// golden compares what is printed with a file in testdata; go test -update writes it.
+// golden compares got with a file in testdata. go test -update rewrites the file.
 func golden(t *testing.T, name string, got []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".txt")

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The operator has not noticed yet that routers are lost, so the condition Ready is still True.
+// The first line of the status names the routers that did not respond, even if the operator has not noticed and Ready is still True.
 func TestFirstLineOfStatusNamesRoutersThatDidNotRespond(t *testing.T) {
 	for silent, want := range map[string]string{
 		"":              "WampCluster shop/demo is Ready: 3 routers act as one dealer.",

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/view"
 )
 
-// What people see does not change by accident.
+// The output of each report matches its golden file.
 func TestWhatIsPrinted(t *testing.T) {
 	silent := healthy()
 	silent.States, silent.Links, silent.Errors = nil, nil, nil
@@ -84,7 +84,7 @@ func TestWhatIsPrinted(t *testing.T) {
 	}
 }
 
-// details is what the routers answer about a procedure, the first of them as the one that deals.
+// details returns each router's detailed state of a procedure. If last is not 0, demo-0 owns the rotation.
 func details(c *routers.Cluster, key view.ProcedureKey, last uint64) map[string]*v1alpha1.RouterCallees {
 	out := map[string]*v1alpha1.RouterCallees{}
 	for name, state := range c.States {
@@ -102,7 +102,7 @@ func details(c *routers.Cluster, key view.ProcedureKey, last uint64) map[string]
 	return out
 }
 
-// The next turn is that of the first larger stamp, else of the first callee: the rule of the routers.
+// As in the routers, the next round-robin callee is the first with a larger stamp, or else the first in the list.
 func TestNextTurn(t *testing.T) {
 	callees := []v1alpha1.RouterCalleeState{{Stamp: 10}, {Stamp: 20}, {Stamp: 30}}
 	for last, want := range map[uint64]int{0: 0, 5: 0, 10: 1, 15: 1, 20: 2, 30: 0, 99: 0} {
@@ -115,7 +115,7 @@ func TestNextTurn(t *testing.T) {
 	}
 }
 
-// Which callee is active is said in the words of the status of a WampProcedure, for each policy.
+// For each policy, the active callee is named as in the status of a WampProcedure.
 func TestWhoGetsTheCalls(t *testing.T) {
 	for policy, want := range map[v1alpha1.InvocationPolicy]struct{ active, first, last string }{
 		"single":     {"demo-1/201", "active", "standby"},
@@ -137,7 +137,7 @@ func TestWhoGetsTheCalls(t *testing.T) {
 	}
 }
 
-// With a rotation of its own in each router there is no next callee.
+// No callee is shown as next if each router has its own rotation.
 func TestNobodyIsNextInRotationsOfTheirOwn(t *testing.T) {
 	c := healthy()
 	d := declared("rotate", "com.example.rotate", v1alpha1.InvokeRoundRobin)
@@ -151,7 +151,7 @@ func TestNobodyIsNextInRotationsOfTheirOwn(t *testing.T) {
 	}
 }
 
-// What is left out of the name of a procedure is found where only one fits, and asked for where more do.
+// FindProcedure infers an omitted realm or match policy if only one procedure fits. If several fit, the error lists the choices.
 func TestChoose(t *testing.T) {
 	c := healthy()
 	c.States["demo-0"].Procedures = append(c.States["demo-0"].Procedures, v1alpha1.RouterProcedureState{
@@ -220,7 +220,7 @@ func TestAcceptedDeclarationCounts(t *testing.T) {
 	}
 }
 
-// Routers that cannot be reached for one reason make one line, and those of each reason one.
+// Routers that did not respond for the same reason are reported in one line.
 func TestUnheardRoutersAreToldTogether(t *testing.T) {
 	got := strings.Join(noResponseFindings([]Router{
 		{Pod: "demo-0", Error: `you may not forward ports of "demo-0"`}, {Pod: "demo-1", Error: "no answer"}, {Pod: "demo-2", Error: `you may not forward ports of "demo-2"`},
@@ -232,7 +232,7 @@ func TestUnheardRoutersAreToldTogether(t *testing.T) {
 	}
 }
 
-// A link is missing when both routers are there, and not when one is restarting.
+// A link is reported as missing only if both routers are running, not while one is restarting.
 func TestLinksThatAreMissing(t *testing.T) {
 	link := func(replica, member string, up bool, via string) v1alpha1.RouterLinkState {
 		return v1alpha1.RouterLinkState{Replica: replica, Member: member, Up: up, Via: via, Since: before(time.Minute)}
@@ -260,7 +260,7 @@ func TestLinksThatAreMissing(t *testing.T) {
 	}
 }
 
-// Clients choose URIs and names: what they write must not reach the terminal as anything but text.
+// Control characters in URIs and names, which clients choose, are escaped before they reach the terminal.
 func TestNothingMovesTheCursor(t *testing.T) {
 	c := healthy()
 	c.States["demo-0"].Procedures = []v1alpha1.RouterProcedureState{{

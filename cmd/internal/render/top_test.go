@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// topSample has one router with one callee.
+// topSample returns a sample of one router with one callee.
 func topSample(second int64, calls, short, errors uint64) *TopSample {
 	return &TopSample{At: time.Unix(second, 0), CallStats: map[string]*v1alpha1.RouterFigures{"wamp-0": {
 		Procedures: []v1alpha1.RouterProcedureFigures{{Sessions: []v1alpha1.RouterCalleeFigures{
@@ -62,7 +62,7 @@ func TestTopFindsTheSlowCalleeInLinearTime(t *testing.T) {
 		for i := range sessions {
 			sessions[i].Times = v1alpha1.RouterTimes{Count: 1, Buckets: map[int]int64{0: 1}}
 		}
-		// The slow one has most calls, so it stands out only if they do not count among those of the others.
+		// The slow callee has the most calls, so it stands out only if its own calls are excluded from the baseline.
 		sessions[1].Times = v1alpha1.RouterTimes{Count: 1000, Buckets: map[int]int64{8: 1000}}
 		sample := topSample(1, 0, 0, 0)
 		sample.CallStats["wamp-0"].Procedures[0].Sessions = sessions

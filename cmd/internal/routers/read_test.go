@@ -18,7 +18,7 @@ func TestCommandWaitsOnceForAFrozenRouter(t *testing.T) {
 		}
 		all := Readers{"router-0": NewReader(Port{URL: "http://router-0", Dial: frozen})}
 		defer all.Close()
-		// The second command stands for a later refresh of top, which has to ask the router again.
+		// The second iteration imitates a later refresh of top, which has to query the router again.
 		for range 2 {
 			began := time.Now()
 			var c Cluster

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// wamp ui and wamp top outlive a token.
+// Each request reads the token file again, because wamp ui and wamp top can run longer than a token is valid.
 func TestEachRequestHasTheCurrentToken(t *testing.T) {
 	sent := make(chan string, 1)
 	port := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { sent <- r.Header.Get("Authorization") }))
@@ -26,7 +26,7 @@ func TestEachRequestHasTheCurrentToken(t *testing.T) {
 	}
 	defer all.Close()
 	write("new")
-	_, _, _ = all.Discover(t.Context()) // the port is no router
+	_, _, _ = all.Discover(t.Context()) // fails, because the server is not a router
 	if got := <-sent; got != "Bearer new" {
 		t.Errorf("the request has %q", got)
 	}

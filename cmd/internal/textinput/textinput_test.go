@@ -37,7 +37,7 @@ func TestNewReader(t *testing.T) {
 	}
 }
 
-// The writer stays silent after one short line. If the reader waited for more, synctest would report a deadlock.
+// NewReader passes on a short line without waiting for more input. If it waited, synctest would report a deadlock.
 func TestNewReaderPassesOnALineAsItArrives(t *testing.T) {
 	for _, line := range []string{"1\n", "\xff\xfe1\x00\n\x00"} {
 		synctest.Test(t, func(t *testing.T) {

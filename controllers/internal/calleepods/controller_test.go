@@ -42,8 +42,8 @@ func (s *routerStream) RoundTrip(request *http.Request) (*http.Response, error) 
 	return &http.Response{StatusCode: http.StatusOK, Body: reader}, nil
 }
 
-// stalledRollout is a namespace as an operator finds it at its start. The pod "old" is the active callee of the
-// WampProcedure "charge", and shares "list" with the pod "next", whose release lacks "charge".
+// stalledRollout is a namespace as a starting operator finds it. The pod "old" is the active callee of the WampProcedure
+// "charge". It shares the procedure "list" with the pod "next", whose release lacks "charge".
 type stalledRollout struct {
 	*WithT
 	*Reconciler
@@ -51,7 +51,7 @@ type stalledRollout struct {
 	router *routerStream
 }
 
-// newStalledRollout returns a rollout in which a number of other sessions have registered between the two pods.
+// newStalledRollout returns a stalledRollout in which the given number of other sessions registered between the two pods.
 func newStalledRollout(t *testing.T, others int) stalledRollout {
 	g := NewWithT(t)
 	scheme := runtime.NewScheme()
@@ -147,7 +147,8 @@ func TestDelayedLookupKeepsGateAndLabel(t *testing.T) {
 	}
 }
 
-// While no operator ran, "next" has taken over "charge". The lookup of the active callee of "list" is delayed.
+// While the lookup of an active callee is delayed, a pod keeps its active label only if that callee may be in this pod. Here
+// "next" took over "charge" while no operator ran, and the lookup for "list" is delayed.
 func TestInheritedLabelWaitsOnlyForItsOwnCallee(t *testing.T) {
 	for name, test := range map[string]struct {
 		instance, podNamespace, address string
@@ -192,7 +193,8 @@ func TestInheritedLabelWaitsOnlyForItsOwnCallee(t *testing.T) {
 	}
 }
 
-// The newest sessions are looked up first, so an old one waits for as long as new ones use up the rate.
+// A readiness gate opens even while new sessions use up the lookup rate. The newest sessions are looked up first, so an old one
+// could wait indefinitely.
 func TestGateOpensWhileSessionsComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const others = namespaceRate * burstSeconds

@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// serviceOf returns a service and its pods. Each entry is "WORKLOAD RELEASE PROCEDURES [FLAG...]", with a digit for the
-// age of the release and a letter for each procedure. The flags are ready, opening, active, drained and stable, which is a group
-// of spec.traffic.
+// serviceOf returns a service and its pods. Each entry is "WORKLOAD RELEASE PROCEDURES [FLAG...]". RELEASE is a digit that
+// grows with the release's creation time, and PROCEDURES has a letter for each procedure. The flags are ready, opening, active,
+// drained and stable. The last one is a group in spec.traffic.
 func serviceOf(entries []string) (s service, pods []*gatedPod) {
 	s = service{name: "billing"}
 	for _, entry := range entries {
@@ -51,7 +51,7 @@ func serviceOf(entries []string) (s service, pods []*gatedPod) {
 func TestWhatAPodNeeds(t *testing.T) {
 	const pause = "may still be registering"
 	for name, test := range map[string]struct {
-		// The gate of the first pod is decided.
+		// pods has entries for serviceOf. The test checks the gate of the first pod.
 		pods []string
 		want string
 	}{
@@ -81,7 +81,7 @@ func TestWhatAPodNeeds(t *testing.T) {
 	}
 }
 
-// Routers before 0.6.0 report only what an instance lacks of all that get calls.
+// The gate also works with routers before 0.6.0, which report only how many procedures an instance lacks of all those that get calls.
 func TestSiblingWithoutComparisons(t *testing.T) {
 	s, pods := serviceOf([]string{"main 1 a", "main 1 a ready", "canary 2 ab ready"})
 	s.comparisons = nil

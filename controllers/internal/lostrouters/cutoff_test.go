@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// kubeletPeriod is how many seconds lie between two corrections of a node's pods.
+// kubeletPeriod is the number of seconds between two status updates of a kubelet.
 const kubeletPeriod = 10
 
 // podStore is the part of an API server that updatePods uses. Operators take turns, so no write has a conflict.
@@ -53,25 +53,25 @@ func (w statusWriter) Patch(_ context.Context, pod client.Object, _ client.Patch
 	return nil
 }
 
-// site is a WampCluster with its operators and kubelets. A node is one digit.
+// site simulates a WampCluster with its operators and kubelets. Each node is named by one digit.
 type site struct {
 	podStore
 	t    *testing.T
 	dice *rand.Rand
-	// routers and operators have the node of each.
+	// routers and operators have one digit for each router or operator, which names its node.
 	routers, operators string
 	majority           bool
 	// ownNodeKnown is false for a Deployment that does not pass WAMP_OPERATOR_NODE.
 	ownNodeKnown bool
 	// cut is the node whose pod network has failed, and dead has the nodes without power.
 	cut, dead string
-	// phases has the second of each period in which the kubelet of a node corrects its pods.
+	// phases has, for each node, the second within kubeletPeriod at which its kubelet updates the status of its pods.
 	phases map[string]int
 	second int
 }
 
-// eachSite calls play for two to five routers on two to four nodes, with each place of one or two operators, and
-// with both policies.
+// eachSite calls play for two to five routers on two to four nodes, with every placement of one or two operators, and with both
+// partition policies.
 func eachSite(t *testing.T, play func(newSite func() *site, nodes []string)) {
 	dice := rand.New(rand.NewPCG(1, 2))
 	for _, routers := range strings.Fields("12 112 123 1122 1123 1234 11123 11223") {
@@ -130,8 +130,8 @@ func (s *site) state(node string) *v1alpha1.RouterReplicaState {
 	return state
 }
 
-// tick plays one second: the kubelets whose turn it is, and then the operators in any order. Each operator is a new
-// process, so none can rely on its memory.
+// tick simulates one second: first the kubelets that are due, then the operators in random order. Each operator is a new
+// process every time, so none can rely on its memory.
 func (s *site) tick() {
 	s.second++
 	for _, pod := range s.pods {
@@ -182,8 +182,7 @@ func (s *site) hasOperatorOnLargerSide() bool {
 	})
 }
 
-// kill takes the power from some nodes. Their routers must leave the Service in the first pass, if an operator and a
-// ready router survive.
+// kill powers off the given nodes. Their routers must leave the Service in the first pass, if an operator and a ready router survive.
 func (s *site) kill(nodes string) {
 	s.dead += nodes
 	s.tick()
@@ -196,7 +195,7 @@ func (s *site) kill(nodes string) {
 	}
 }
 
-// heal ends all faults, after which nothing of them may remain in the pods.
+// heal ends all faults, and checks that every pod is in the Service again without a leftover mark.
 func (s *site) heal() {
 	s.cut = ""
 	s.dead = ""
@@ -238,7 +237,8 @@ func TestHealthyRoutersStayWhenAPodNetworkFails(t *testing.T) {
 	})
 }
 
-// Any nodes die at once, and then the others one by one. That is repeated after they have returned.
+// The routers of dead nodes leave the Service at once. Each subset of the nodes dies together, followed by the others one by
+// one. After all have returned, the subset dies again.
 func TestRoutersOfDeadNodesLeaveAtOnce(t *testing.T) {
 	t.Parallel()
 	eachSite(t, func(newSite func() *site, nodes []string) {

@@ -37,7 +37,7 @@ func newPod(name string, condition corev1.PodCondition) *corev1.Pod {
 	}
 }
 
-// lists is the answer of a ready router with these members.
+// lists returns the probe result of a ready router with the given members.
 func lists(members string) probeResult {
 	return probeResult{state: &v1alpha1.RouterReplicaState{Ready: true, Members: strings.Fields(members)}}
 }

@@ -13,8 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 )
 
-// Two operators on the two sides of a partition take out each other's witness. Whichever write of the first one the
-// second one precedes, and however old its view of the pods is, one router stays in the Service.
+// Two operators on opposite sides of a partition each mark the other side's routers as lost. One router stays in the Service,
+// however their writes interleave and however stale the second operator's view is.
 func TestOperatorsInAPartitionLeaveOneRouter(t *testing.T) {
 	for _, staleView := range []bool{true, false} {
 		for secondRunsBeforeWrite := range 3 {
@@ -62,7 +62,7 @@ func TestOperatorsInAPartitionLeaveOneRouter(t *testing.T) {
 			})
 			run(first, plan{podKeptInService: initial[0], lost: initial[1:]})
 			pods := read()
-			if !slices.ContainsFunc(pods, IsMarkedLost) { // both had a conflict, and the first tries again
+			if !slices.ContainsFunc(pods, IsMarkedLost) { // both operators had a conflict, so the first one retries
 				run(store, plan{podKeptInService: pods[0], lost: pods[1:]})
 				pods = read()
 			}

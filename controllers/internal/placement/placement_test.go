@@ -42,7 +42,7 @@ func TestAssess(t *testing.T) {
 	for _, test := range []struct {
 		name, routers, nodes, spread string
 		change                       func(nodes)
-		// want is the domain at risk with the pod to move, or with a part of the obstacle.
+		// want names the failure domain at risk and the pod to move. obstacle is a part of the message if no pod can move.
 		want, obstacle string
 	}{
 		{name: "one router on each node", routers: "a b c", nodes: "a b c", spread: byHost},
@@ -104,7 +104,7 @@ func TestAssess(t *testing.T) {
 	}
 }
 
-// Repairs that are undone each time become rarer and end, also if the operator restarts after each.
+// Placement repairs that the scheduler keeps undoing back off and finally stop, even if the operator restarts after each.
 func TestRepairsEnd(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	annotations := map[string]string{}

@@ -16,14 +16,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// lists is an API server that has some pods and quotas, and allows no dry run.
+// lists is a fake API server that serves the given pods and quotas, and allows no dry run.
 type lists struct {
 	client.Reader
 	pods   []corev1.Pod
 	quotas []corev1.ResourceQuota
 	// namespaced forbids lists of all namespaces.
 	namespaced bool
-	// largest, if set, receives the most pods in one answer.
+	// largest, if set, receives the largest number of pods in one response.
 	largest *int
 }
 

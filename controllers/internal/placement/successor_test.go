@@ -23,7 +23,8 @@ func (r revisions) Get(_ context.Context, _ client.ObjectKey, object client.Obje
 	return err
 }
 
-// The template has requested 1Gi, and a webhook has changed that for each of three routers.
+// The quota estimate accounts for a webhook that changes resource requests. The template requests 1Gi, and the webhook has
+// changed that for each of three routers.
 func TestEstimateFollowsAWebhook(t *testing.T) {
 	memory := func(amount string) corev1.ResourceList {
 		return corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(amount)}

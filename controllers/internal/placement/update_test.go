@@ -11,7 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// The router takes one of the two CPUs of node a, and another pod the other one. Node b has two CPUs too.
+// UpdateObstacle reports whether the nodes and quotas have room for a router's replacement. The router and another pod each use
+// one of node a's two CPUs. Node b also has two CPUs.
 func TestUpdateObstacle(t *testing.T) {
 	pod := func(node, cpu string) corev1.Pod {
 		requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(cpu)}

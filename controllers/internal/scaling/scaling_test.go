@@ -15,20 +15,20 @@ import (
 // router is a pod of the model.
 type router struct {
 	runs, stopping bool
-	// lost reports that it reads no snapshot and does not stop. Other routers may still reach it.
+	// lost is true if the router reads no new snapshot and does not stop. Other routers may still reach it.
 	lost bool
-	// count is that of the snapshot that it has read.
+	// count is the router count in the snapshot that this router has read.
 	count int
 }
 
 // model is a StatefulSet whose pods start, stop and read the snapshot in any order.
 type model struct {
 	desired, size, count int
-	// room is the number of routers that can run. The router with the number broken never starts.
+	// room is the number of routers that can run. broken is the ordinal of a router that never starts.
 	room, broken int
 	routers      map[int]*router
 	steps        []string
-	// forgetful reports that the operator does not know the counts of lost routers, as after a restart.
+	// forgetful is true if the operator does not know the counts of lost routers, as after a restart.
 	forgetful bool
 }
 
@@ -45,12 +45,12 @@ func (m *model) running() []int {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(m.routers)), func(number int) bool { return !m.routers[number].runs })
 }
 
-// reachable returns those of them that are not lost.
+// reachable returns the numbers of the running routers that are not lost.
 func (m *model) reachable() []int {
 	return slices.DeleteFunc(m.running(), func(number int) bool { return m.routers[number].lost })
 }
 
-// decides reports whether a router takes some routers for a majority.
+// decides reports whether the router with the given number considers routers a majority.
 func (m *model) decides(number int, routers []int) bool {
 	side := majority.NewSupporters(int64(m.routers[number].count))
 	for _, other := range routers {
@@ -78,7 +78,7 @@ func (m *model) operate() WaitReason {
 	return step.Wait
 }
 
-// advance lets Kubernetes do the next thing for one pod.
+// advance performs the next Kubernetes step for one pod.
 func (m *model) advance(number int) {
 	switch r := m.routers[number]; {
 	case r == nil && number < m.size:
@@ -104,7 +104,7 @@ func (m *model) settle() (wait WaitReason) {
 	return wait
 }
 
-// minority returns which router has no majority, or "".
+// minority describes a reachable router that has no majority, or returns "".
 func (m *model) minority() string {
 	reachable := m.reachable()
 	for _, number := range reachable {
@@ -146,7 +146,7 @@ func TestSteps(t *testing.T) {
 		name     string
 		from, to int
 		change   func(*model)
-		// want has each size and count.
+		// want lists each step as SIZE/COUNT.
 		want string
 		wait WaitReason
 	}{
@@ -195,7 +195,7 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-// spec.replicas changes at any moment, also back, and new pods may lack room.
+// There is exactly one majority at every moment, although spec.replicas changes at random times and new pods may lack room.
 func TestOneMajorityAtEachMoment(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(200) {
@@ -222,7 +222,7 @@ func TestOneMajorityAtEachMoment(t *testing.T) {
 	}
 }
 
-// Routers are lost and return while spec.replicas changes.
+// There are never two majorities, even if routers are lost and return while spec.replicas changes.
 func TestOneMajorityWithLostRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for seed := range uint64(200) {
@@ -249,7 +249,7 @@ func TestOneMajorityWithLostRouters(t *testing.T) {
 	}
 }
 
-// The majority of two needs the second router, whose votes count only after a while.
+// The count grows from one to two only after the new router has voted, because a majority of two needs its vote.
 func TestNeededRouterCountsWhenItVotes(t *testing.T) {
 	state := State{Desired: 2, Size: 2, Count: 1}
 	for number := range 2 {
@@ -264,7 +264,8 @@ func TestNeededRouterCountsWhenItVotes(t *testing.T) {
 	}
 }
 
-// Routers 0 and 1 are cut off while the container of 1 restarts. They may be a majority of three.
+// Scaling waits for routers that may have an old count. Routers 0 and 1 are cut off while the container of router 1 restarts,
+// so they may form a majority of three.
 func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
 	state := State{Desired: 5, Size: 4, Count: 4, Pods: []Pod{
 		{Ordinal: 0, Scheduled: true, Runs: true, Lost: true},
@@ -277,7 +278,7 @@ func TestRouterThatWasLastSeenWaitingMayLackTheCount(t *testing.T) {
 	}
 }
 
-// The pods of lost nodes never end, so they outlast the scaling to zero.
+// After scaling to zero and back, the reachable routers have a majority, although the pods on two lost nodes never terminate.
 func TestScalingToZeroAndBackWithTwoLostRouters(t *testing.T) {
 	for _, lost := range [][]int{{3, 4}, {2, 4}, {0, 1}} {
 		m := newModel(5)
@@ -291,7 +292,7 @@ func TestScalingToZeroAndBackWithTwoLostRouters(t *testing.T) {
 	}
 }
 
-// Three routers are scaled to zero and back, while the last one is still stopping.
+// When three routers are scaled to zero and back, the last one, which is still stopping, is counted before a second router starts.
 func TestPodThatStillStopsIsCountedBeforeASecondOneStarts(t *testing.T) {
 	stopping := Pod{Ordinal: 2, Scheduled: true, Runs: true, Stopping: true, HasLatestClusterSize: true}
 	state := State{Size: 3, Count: 3, NewestRouterHasVoted: true, Pods: []Pod{stopping}}

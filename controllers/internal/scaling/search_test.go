@@ -10,32 +10,32 @@ import (
 
 var searchRouters = flag.Int("search.routers", 5, "the largest cluster of the search, at most 7; with -short it is 4")
 
-// search visits every state that [Next] can lead to, under any order of these events: spec.replicas is edited; a pod is
-// created or ends; a router starts, restarts with or without documents, reads the current snapshot, or reads a late one.
-// It judges each state under every split.
+// search visits every state that [Next] can lead to, under any order of these events: spec.replicas is edited; a pod is created
+// or terminates; a router starts, restarts with or without documents, reads the current snapshot, or reads an outdated one. It
+// checks each state under every network partition.
 type search struct {
 	// most is the largest value of spec.replicas.
 	most int
 	// allHaveDocuments leaves out routers that start without documents.
 	allHaveDocuments bool
-	// foreignPods lets someone else add pods.
+	// foreignPods allows pods to be added by something other than the operator.
 	foreignPods bool
 	// overlooksLeftOver and withoutSerial each switch off a mechanism of the operator.
 	overlooksLeftOver, withoutSerial bool
-	// judge returns what is wrong with some routers, or "".
+	// judge describes a violation in the given routers, or returns "".
 	judge func(routers) string
 
 	// steps has the results of Next for each view, without their Wait.
 	steps map[view][]Step
 }
 
-// view is what limits the observations of the operator.
+// view is the part of a state that determines what the operator can observe.
 type view struct {
 	size, count            uint8
 	pods, running, current routerSet
 }
 
-// run returns the number of states, and the shortest way to one that the judge objects to, or "".
+// run returns the number of visited states, and the shortest path to a state that judge rejects, or "" if there is none.
 func (s *search) run() (states int, way string) {
 	s.steps = map[view][]Step{}
 	before := map[world]world{{}: {}}
@@ -94,7 +94,7 @@ func (s *search) viewOf(w world) view {
 	return view{size: w.size, count: w.count, pods: w.pods, running: w.running, current: current}
 }
 
-// troubles are the ways in which the operator can see a router that does not serve.
+// troubles lists the ways in which a router that does not serve can appear to the operator.
 var troubles = []func(*Pod){
 	func(*Pod) {}, // in a minority
 	func(p *Pod) { p.Stopping = true },
@@ -105,7 +105,7 @@ var troubles = []func(*Pod){
 	func(p *Pod) { *p = Pod{Ordinal: p.Ordinal, Scheduled: true} }, // its kubelet has not reported the start
 }
 
-// stepsFrom returns each result of Next: for any spec.replicas, and whichever routers the operator sees in trouble.
+// stepsFrom returns every result of Next, for each spec.replicas and each set of routers that appear not to serve.
 func (s *search) stepsFrom(v view) []Step {
 	steps, known := s.steps[v]
 	if known {
@@ -166,8 +166,8 @@ func under(decides rule) func(routers) string {
 	return func(r routers) string { return r.twoMajorities(decides) }
 }
 
-// Beside routers of 0.9.0, two majorities may exist only where that release alone has them, which takes a router without
-// documents.
+// No reachable state has two majorities. Beside routers of 0.9.0, two may exist only in states where that release has them on
+// its own, which requires a router without documents.
 func TestSearchFindsNoSecondMajority(t *testing.T) {
 	judge := func(r routers) string {
 		alone := r.twoMajorities(currentRule)

@@ -15,7 +15,7 @@ import (
 // mostRouters is the largest cluster that a state can hold.
 const mostRouters = 7
 
-// routerSet has a bit for each number.
+// routerSet is a bit set of router ordinals.
 type routerSet uint8
 
 func only(number int) routerSet { return 1 << number }
@@ -42,10 +42,10 @@ func (s routerSet) subsets() iter.Seq[routerSet] {
 	}
 }
 
-// routers is what decides on majorities: which routers run, and the count that each has read.
+// routers holds the inputs of the majority rule: which routers run, and the count that each has read.
 type routers struct {
 	running routerSet
-	// counts has 0 for a router without documents, and for a number without a router.
+	// counts is 0 for a router without documents, and for an ordinal without a router.
 	counts [mostRouters]uint8
 }
 
@@ -59,7 +59,7 @@ func (r routers) where(matches func(number, count int) bool) (found routerSet) {
 	return found
 }
 
-// world is a state of the search. What the operator observes is no part of it, but is chosen anew for each step.
+// world is a state of the search. It excludes the operator's observations, which are chosen anew for each step.
 type world struct {
 	routers
 	// size and count are those of the operator's last step.
@@ -107,7 +107,7 @@ func (w world) reading(number int, count uint8) world {
 	return w
 }
 
-// rule reports whether a router with documents takes a side, which includes it, for a majority.
+// rule reports whether the router self, which has documents, considers its side of a partition a majority.
 type rule func(r routers, self int, side routerSet) bool
 
 // sideRule returns the rule of package majority, in which a router without documents has the given size.
@@ -127,8 +127,8 @@ func sideRule(withoutDocuments int64) rule {
 
 var currentRule = sideRule(majority.UnknownSize)
 
-// releasedRule is the rule of release 0.9.0. Its routers take a size from the peers that they have heard, who need not be on
-// the side. They add one to that size for all routers that it leaves out.
+// releasedRule is the rule of release 0.9.0. Its routers adopt a cluster size from any peer that they have heard from, even one
+// that is not on their side. They add one to that size for all routers that the size does not cover.
 func releasedRule(r routers, self int, side routerSet) bool {
 	among := func(size int) bool {
 		counted := side & (only(size) - 1)
@@ -149,7 +149,7 @@ func releasedRule(r routers, self int, side routerSet) bool {
 	return among(largest) || 2*notLarger.size() > own && among(own)
 }
 
-// mixedRule lets each router be of either release.
+// mixedRule is the rule for a cluster in which each router may run either release.
 func mixedRule(r routers, self int, side routerSet) bool {
 	return currentRule(r, self, side) || releasedRule(r, self, side)
 }

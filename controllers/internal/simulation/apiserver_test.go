@@ -96,7 +96,7 @@ func (w *world) serveAPI(raw *http.Request) (*http.Response, error) {
 	return errorResponse(failed.err), nil
 }
 
-// failureOf returns the failure that a fault or the flaw of a template causes for a request, or nil.
+// failureOf returns the failure that the current fault or a template's flaw causes for a request, or nil.
 func (w *world) failureOf(r request) *failure {
 	if w.fault != nil && !r.isWatch() && w.fault.matches(r) {
 		if r.isDryRun() || r.resource == "controllerrevisions" {
@@ -255,7 +255,7 @@ var (
 	errUnexplained   = apierrors.NewInternalError(errors.New("replace operation does not apply: doc is missing path"))
 	errUnavailable   = apierrors.NewServiceUnavailable("made up")
 
-	// admissionErrors has an answer of each kind that admission gives.
+	// admissionErrors has one error of each kind that admission control can return.
 	admissionErrors = []*apierrors.StatusError{
 		errForbidden, errInvalid, errDeniedWith500, errWebhookDown, errUnexplained,
 		statusError(http.StatusBadRequest, "", webhookDenial),

@@ -25,7 +25,7 @@ type cluster struct {
 	// stopped lists the pods that the operator has stopped.
 	stopped []string
 
-	// These fields show the stored objects as of the last tick.
+	// These fields mirror the stored objects as of the last tick.
 	status                   v1alpha1.WampClusterStatus
 	set                      appsv1.StatefulSet
 	snapshotHash, adminToken string
@@ -51,7 +51,7 @@ func (w *world) startCluster(replicas int32, changes ...func(*v1alpha1.WampClust
 	return c
 }
 
-// edit gives a WampCluster a new pod template, which has a flaw unless that is zero.
+// edit gives a WampCluster a new pod template with the flaw f. The zero flaw yields a template that can start.
 func (w *world) edit(c *cluster, f flaw, changes ...func(*v1alpha1.WampClusterSpec)) {
 	w.edits++
 	number := strconv.Itoa(w.edits)
@@ -71,7 +71,7 @@ func (w *world) setSpec(c *cluster, spec v1alpha1.WampClusterSpec) {
 	w.replace(key{"wampclusters", c.name}, "spec", spec)
 }
 
-// readObjects updates the fields of a cluster that show stored objects.
+// readObjects refreshes the fields of c that mirror stored objects.
 func (w *world) readObjects(c *cluster) {
 	before := c.summary()
 	c.status = decode[v1alpha1.WampCluster](w.objects[key{"wampclusters", c.name}]).Status

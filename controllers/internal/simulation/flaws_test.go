@@ -15,14 +15,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// flaw is the reason why the pods of a template cannot start, and how that shows. The zero value means that they can.
+// flaw describes why the pods of a template cannot start, and the symptom. The zero value means that they can start.
 type flaw struct {
 	name string
-	// refusal is the API server's answer to the creation of such a pod. With admitsDryRuns, only the StatefulSet controller
-	// gets it. With withoutEvent, that controller's event is lost.
+	// refusal is the API server's error for creating such a pod. If admitsDryRuns is set, only the StatefulSet controller gets
+	// the error. If withoutEvent is set, that controller's event is lost.
 	refusal                     *failure
 	admitsDryRuns, withoutEvent bool
-	// status, if set, is the lasting status of a pod whose router never runs. Otherwise router says what the router does.
+	// status, if set, is the permanent status of a pod whose router never runs. Otherwise router is the router's behavior.
 	status *corev1.PodStatus
 	router behavior
 	// shownBySecrets is true if the cause is a Secret or ConfigMap that the pod mounts.
@@ -39,7 +39,7 @@ var (
 	olderRouter    = flaw{name: "the router refuses the snapshot", router: refusesSnapshot}
 )
 
-// drawPodFlaw returns a flaw that only a new pod shows, with any symptom or none.
+// drawPodFlaw returns a random flaw that becomes visible only in a new pod, with or without a symptom in its status.
 func (w *world) drawPodFlaw() flaw {
 	reason := pick(w, "PodInitializing", "ErrImagePull", "SignatureValidationFailed", "CreateContainerConfigError", "CreateContainerError", "AReasonOfTomorrow")
 	unschedulable := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable}
@@ -51,7 +51,7 @@ func (w *world) drawPodFlaw() flaw {
 	)
 }
 
-// drawRefusal returns a flaw for which the API server creates no pod.
+// drawRefusal returns a random flaw that makes the API server reject the pod.
 func (w *world) drawRefusal() flaw {
 	f := flaw{
 		refusal:       &failure{err: pick(w, admissionErrors...), delay: w.drawDelay()},

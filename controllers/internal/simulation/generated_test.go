@@ -11,9 +11,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// A user edits a WampCluster a few times. Whether a template can start is drawn in secret, and so is its symptom. Meanwhile
-// routers crash, the operator restarts, and requests fail quickly or slowly. judgeStop and judgeStatus watch each moment.
-// Once all faults have ended, a template that can start must arrive at all routers.
+// Random updates never stop more routers than allowed, and the status stays truthful. A user edits a WampCluster a few times,
+// and each template may have a random flaw that the operator is not told of. Meanwhile routers crash, the operator restarts,
+// and requests fail quickly or slowly. judgeStop and judgeStatus check every moment. Once all faults have ended, a template
+// that can start must reach all routers.
 func TestGeneratedUpdates(t *testing.T) {
 	for _, seed := range testrun.Seeds(t, 0, 6, 60) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
@@ -60,7 +61,7 @@ func playUpdates(w *world) {
 	w.awaitUpdate(c, time.Duration(replicas)*patience)
 }
 
-// drawEdit edits the WampCluster. It returns the function that repairs the Secrets that it has damaged.
+// drawEdit makes a random edit to the WampCluster. It returns a function that repairs any Secrets that the edit damaged.
 func (w *world) drawEdit(c *cluster) (repair func()) {
 	var f flaw
 	switch w.IntN(8) {
@@ -85,7 +86,7 @@ func (w *world) drawEdit(c *cluster) (repair func()) {
 	return func() {}
 }
 
-// drawMishaps lets some things go wrong, one after the other.
+// drawMishaps causes count random failures, one after the other.
 func (w *world) drawMishaps(c *cluster, count int) {
 	for range count {
 		w.wait(pick(w, 0, w.seconds(1, 10), w.seconds(10, 70)))
@@ -114,8 +115,8 @@ func (w *world) drawMishaps(c *cluster, count int) {
 	w.wait(pick(w, 0, w.seconds(1, 10), w.seconds(10, 90)))
 }
 
-// drawFault returns a fault of any requests but those for the status itself and for the namespace's Lease, without which an
-// operator must not write.
+// drawFault returns a random fault. It spares the requests for the WampCluster's status, and those for the namespace's Lease,
+// without which an operator must not write.
 func (w *world) drawFault() fault {
 	delay := w.drawDelay()
 	switch w.IntN(6) {
@@ -133,7 +134,7 @@ func (w *world) drawFault() fault {
 	return writeFault(resource, failure{pick(w, admissionErrors...), delay})
 }
 
-// writeFault returns a fault of all writes to a resource.
+// writeFault returns a fault that fails all writes to a resource.
 func writeFault(resource string, f failure) fault {
 	return fault{f, "writes to " + resource, func(r request) bool { return r.Method != http.MethodGet && r.resource == resource }}
 }

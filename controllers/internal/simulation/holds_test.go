@@ -31,7 +31,7 @@ func TestUnusableSecretHoldsAnUpdate(t *testing.T) {
 	}
 }
 
-// Old and new pods mount the same Secret, so the update makes nothing worse.
+// An expired certificate does not hold an update if old and new pods mount the same Secret, because the update makes nothing worse.
 func TestExpiryOfTheSameCertificateHoldsNoUpdate(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		w.writeCertificates()

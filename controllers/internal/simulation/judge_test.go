@@ -18,7 +18,7 @@ const (
 	dryRunTimeout = 15 * time.Second
 )
 
-// observations is what a user who watches a WampCluster remembers.
+// observations holds the history of a WampCluster that judgeStop and judgeStatus need.
 type observations struct {
 	// risked counts the working routers that the operator has stopped since the template could last start.
 	risked int
@@ -28,7 +28,7 @@ type observations struct {
 	progressAt time.Time
 	// readyAt maps a number of ready routers to the last time at which there were that many.
 	readyAt map[int]time.Time
-	// rightAt maps a statement of the status to the last time at which it was right or absent.
+	// rightAt maps each claim of the status to the last time at which the claim was true or not made.
 	rightAt map[string]time.Time
 }
 
@@ -36,8 +36,9 @@ func newObservations() observations {
 	return observations{outageSince: time.Now(), readyAt: map[int]time.Time{}, rightAt: map[string]time.Time{}}
 }
 
-// judgeStop fails the test if the operator must not stop a pod. For a template that cannot start, it may stop one working
-// router, and none if the API server or the Secrets show the cause in advance. A long outage allows one more.
+// judgeStop fails the test if the operator stops a pod that it must keep. For a template that cannot start, the operator may
+// stop one working router, and none if the API server or the Secrets reveal the cause in advance. A long outage allows one
+// more.
 func (w *world) judgeStop(c *cluster, p *pod) {
 	longOutage := time.Since(c.outageSince) >= patience
 	c.outageSince = time.Now()
@@ -77,7 +78,7 @@ func (w *world) judgeStatus(c *cluster) {
 
 	exempt := c.spec.Paused || c.condition(v1alpha1.ConditionProgressing).Reason == "CertificateNotIssued"
 	stuck := !exempt && !c.isUpdated() && now.Sub(c.progressAt) > patience
-	// A new cause may get five minutes of its own, from the time at which the status can show it.
+	// After a new disturbance, the status may take statusDelay to show it, and another five minutes to become Stalled.
 	sameCause := now.Sub(w.disturbedAt) > patience+statusDelay
 	for statement, wrong := range map[string]bool{
 		"it is Ready, although a router is not":                             c.is(v1alpha1.ConditionReady) && ready < len(c.pods),

@@ -25,7 +25,7 @@ type pod struct {
 	template *corev1.PodTemplateSpec
 	// startAt is when the kubelet starts the router, or starts it again. goneAt is when a terminating pod disappears.
 	startAt, goneAt time.Time
-	// runningSince is zero while the router does not run. exits counts its ends, and lastExit describes the latest.
+	// runningSince is zero while the router does not run. exits counts its exits, and lastExit describes the latest.
 	runningSince time.Time
 	exits        int32
 	lastExit     *corev1.ContainerStateTerminated
@@ -33,7 +33,7 @@ type pod struct {
 	readyChanged time.Time
 	// hasWorked is true once the router has loaded the snapshot, and hasServed once the pod has been ready.
 	hasWorked, hasServed bool
-	// status and state are the latest reports of the kubelet and of the router. streams are the router's readers.
+	// status and state are the latest reports of the kubelet and of the router. streams are the router's open state streams.
 	status  corev1.PodStatus
 	state   v1alpha1.RouterReplicaState
 	streams []*stream

@@ -45,7 +45,8 @@ func TestRestartingRoutersSurviveAnUnprovenTemplate(t *testing.T) {
 	}
 }
 
-// With Majority, the first new router cannot become ready alone. Its proof is that it has loaded the snapshot.
+// A corrected template replaces routers that all crash. With Majority, the first new router cannot become ready alone, so
+// loading the snapshot counts as proof that the template works.
 func TestCorrectedTemplateReplacesCrashingRouters(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		c := w.startCluster(3, withMajority)
@@ -82,7 +83,7 @@ func TestForcedUpdateNeedsNoProof(t *testing.T) {
 	})
 }
 
-// An update has cost demo-0, which was restarting at that time. The next edit finds demo-2 restarting.
+// After an update has cost the pod demo-0, a further edit replaces demo-0 again, although demo-2 is restarting at that time.
 func TestFurtherEditReplacesTheLostPodFirst(t *testing.T) {
 	for _, f := range []flaw{hangingPod, crashingRouter, hangingRouter} {
 		t.Run(f.name, func(t *testing.T) {
@@ -102,7 +103,7 @@ func TestFurtherEditReplacesTheLostPodFirst(t *testing.T) {
 	}
 }
 
-// The remaining router is in a minority, so it is ready only after the lost one has been replaced.
+// Reverting the spec replaces the pod that the update cost. The remaining router is in a minority, so it becomes ready only after that.
 func TestRevertReplacesTheLostPod(t *testing.T) {
 	for _, f := range []flaw{hangingPod, crashingRouter, hangingRouter} {
 		t.Run(f.name, func(t *testing.T) {
@@ -121,7 +122,8 @@ func TestRevertReplacesTheLostPod(t *testing.T) {
 	}
 }
 
-// The old routers run without ever joining, so the first new one stays in a minority.
+// After a long outage, a template whose first router has loaded the snapshot replaces all hanging routers. These run without
+// ever joining, so the first new router stays in a minority.
 func TestProvenTemplateEndsALongOutageOfHangingRouters(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		c := w.startCluster(3, withMajority)

@@ -13,7 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// A new operator writes all objects again, and each write to a Service waits for a webhook that is down.
+// The status follows the routers while a webhook does not answer. A restarted operator writes all objects again, and each write
+// to a Service waits for that webhook's timeout.
 func TestStatusFollowsTheRoutersBehindASilentWebhook(t *testing.T) {
 	for _, test := range []struct {
 		clusters int
@@ -40,7 +41,7 @@ func TestStatusFollowsTheRoutersBehindASilentWebhook(t *testing.T) {
 	}
 }
 
-// Each change of the WampCluster makes the copy outdated with which a slow reconcile began.
+// A slow reconciliation still writes the status, although the WampCluster changes meanwhile and the reconciler's copy is stale.
 func TestSlowReconcileWritesTheStatusOfAChangedWampCluster(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		c := w.startCluster(1)
@@ -107,7 +108,8 @@ func TestNewRouterThatRefusesTheSnapshotIsNamed(t *testing.T) {
 	}
 }
 
-// The only router crashes, and the API server refuses the pod of the corrected spec.
+// When the only router crashes and the API server rejects the pod of the corrected spec, Stalled reports that rejection instead
+// of the old pod's crash.
 func TestStalledDoesNotBlameTheSpecForAnOldPod(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		c := w.startCluster(1)
@@ -142,7 +144,8 @@ func TestDeletedCertificateIsNoticedAtOnce(t *testing.T) {
 	})
 }
 
-// A node is lost with a router and the leading operator. The next operator writes a status before the other routers answer.
+// A new operator does not report routers as unreachable before they had time to answer. Here a node is lost with a router and
+// the leading operator, and the next operator writes a status before the other routers answer.
 func TestNewOperatorDoesNotCallRoutersUnreachableBeforeTheyAnswer(t *testing.T) {
 	simulate(t, 1, func(w *world) {
 		c := w.startCluster(3)

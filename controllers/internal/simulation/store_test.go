@@ -190,7 +190,7 @@ func encode(value any) []byte {
 	return data
 }
 
-// decode returns the zero value for empty data.
+// decode unmarshals JSON into a T, and panics on an error. It returns the zero value for empty data.
 func decode[T any](data []byte) (value T) {
 	if len(data) == 0 {
 		return value

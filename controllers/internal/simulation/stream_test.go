@@ -11,7 +11,7 @@ import (
 type stream struct {
 	ctx    context.Context
 	cancel context.CancelFunc
-	// lag is how much later the reader gets what was sent.
+	// lag is the delay between sending a line and its arrival at the reader.
 	lag  time.Duration
 	wake chan struct{}
 

@@ -35,14 +35,14 @@ func TestMain(m *testing.M) {
 	debug.SetGCPercent(800) // the heap is small, and nearly all of it is garbage
 	ctrl.SetLogger(logr.Discard())
 	klog.SetLogger(logr.Discard())
-	// A default handler sleeps by the time of the process's last error, which is on another clock.
+	// One default handler sleeps relative to the time of the process's last error, which comes from another clock.
 	utilruntime.ErrorHandlers = nil
 	os.Exit(m.Run())
 }
 
 var scheme = controllers.NewScheme()
 
-// world is a Kubernetes with an operator. Its clock advances only in wait and await.
+// world is a simulated Kubernetes cluster with an operator. Its clock advances only in wait and await.
 type world struct {
 	t *testing.T
 	// mu guards all other fields. The test's goroutine holds it except while it waits.
@@ -54,7 +54,7 @@ type world struct {
 	// lags maps a resource to the delay of its watches.
 	lags     map[string]time.Duration
 	clusters []*cluster
-	// decodedVersion is the version of the store that the clusters' fields show.
+	// decodedVersion is the version of the store that the clusters' fields mirror.
 	decodedVersion int
 	// addresses counts the IP addresses of pods.
 	addresses int
@@ -63,7 +63,7 @@ type world struct {
 	edits int
 
 	fault *fault
-	// routersUnreachable keeps the operator from all routers. routerDelay is how long a router takes to answer it.
+	// routersUnreachable cuts the operator off from all routers. routerDelay is the response time of a router.
 	routersUnreachable bool
 	routerDelay        time.Duration
 	// dryRunFailedAt is when a fault last kept the API server from showing whether it admits a pod.
@@ -148,8 +148,8 @@ func (w *world) startOperator() {
 	})
 }
 
-// withoutWarmup starts controllers without their warm-up. It holds a mutex while the caches fill, and the virtual clock
-// stands still while a goroutine waits for a mutex.
+// withoutWarmup starts controllers without their warm-up. The warm-up holds a mutex while the caches fill, and the virtual
+// clock stands still while a goroutine waits for a mutex.
 type withoutWarmup struct{ ctrl.Manager }
 
 func (m withoutWarmup) Add(runnable manager.Runnable) error {
@@ -177,7 +177,7 @@ func (w *world) restartOperator() {
 	w.startOperator()
 }
 
-// tick lets a second pass, and ends the test if a promise is broken.
+// tick advances the simulation by one second, and fails the test if an invariant is violated.
 func (w *world) tick() {
 	w.mu.Unlock()
 	time.Sleep(time.Second)
@@ -218,7 +218,7 @@ func (w *world) note(format string, args ...any) {
 	w.history = append(w.history, fmt.Sprintf("%8s ", time.Since(w.began).Truncate(time.Second))+fmt.Sprintf(format, args...))
 }
 
-// disturb notes something that the test does to the world.
+// disturb records the time of a change that the test makes, and adds the change to the history.
 func (w *world) disturb(format string, args ...any) {
 	w.disturbedAt = time.Now()
 	w.note("* "+format, args...)
@@ -262,7 +262,7 @@ func (w *world) findPod(matches func(*pod) bool) (*cluster, *pod) {
 	return nil, nil
 }
 
-// seconds draws a duration.
+// seconds returns a random duration from least to most seconds.
 func (w *world) seconds(least, most int) time.Duration {
 	return time.Duration(least+w.IntN(most-least+1)) * time.Second
 }

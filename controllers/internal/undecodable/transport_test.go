@@ -23,7 +23,7 @@ func (a fixedAnswer) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(a))}, nil
 }
 
-// through returns what Transport makes of an answer about a kind.
+// through returns an API response about the given kind after it has passed through Transport.
 func through(t *testing.T, kind string, answer []byte) []byte {
 	t.Helper()
 	path := "/apis/wamp-operator.io/v1alpha1/namespaces/wampclusters/" + strings.ToLower(kind) + "s"
@@ -38,7 +38,7 @@ func through(t *testing.T, kind string, answer []byte) []byte {
 	return text
 }
 
-// These are the values that an earlier API server may have stored, whichever version the tests run with.
+// Every extreme value that an earlier API server may have stored can be decoded, whichever version the tests run with.
 func TestEveryExtremeDecodes(t *testing.T) {
 	t.Run("WampCluster", func(t *testing.T) { testExtremes[v1alpha1.WampCluster](t, v1alpha1.KindWampCluster) })
 	t.Run("WampRealm", func(t *testing.T) { testExtremes[v1alpha1.WampRealm](t, v1alpha1.KindWampRealm) })

@@ -28,13 +28,13 @@ import (
 
 var demo = types.NamespacedName{Namespace: "shop", Name: "demo"}
 
-// router plays the administration port of one; handle may be nil.
+// router fakes the admin port of a router.
 type router struct {
 	state   *v1alpha1.RouterState
-	old     bool // knows /v1/state alone
-	refuses bool // nobody listens
+	old     bool // serves only /v1/state
+	refuses bool // refuses connections
 	asked   atomic.Int32
-	settles int32 // from this question on its lists have the hash "same"
+	settles int32 // from this request on, the list hash is "same"
 }
 
 func (r *router) ServeHTTP(w http.ResponseWriter, request *http.Request) {
@@ -72,8 +72,7 @@ func state(replica, hash string) *v1alpha1.RouterState {
 	return &v1alpha1.RouterState{Complete: true, Router: &v1alpha1.RouterReplicaState{Replica: replica, Ready: true, ListHash: hash}}
 }
 
-// source is one whose API server has these objects beside a cluster with its Secret and a pod for each
-// router.
+// source returns a Source whose fake API server has the given objects, a WampCluster, its admin Secret, and a pod for each router.
 func source(t *testing.T, routers map[string]*router, intercept interceptor.Funcs, objects ...client.Object) *Source {
 	t.Helper()
 	scheme := runtime.NewScheme()
@@ -105,8 +104,8 @@ func source(t *testing.T, routers map[string]*router, intercept interceptor.Func
 	}
 }
 
-// Every router is asked with the token; one that does not answer is named with the reason, and one of an
-// older version is heard all the same.
+// ReadCluster queries every router with the admin token. It records why a router did not answer, and still reads a router of an
+// older version.
 func TestLook(t *testing.T) {
 	s := source(t, map[string]*router{
 		"demo-0": {state: state("demo-0", "a")}, "demo-1": {state: state("demo-1", "a"), old: true}, "demo-2": {refuses: true},
@@ -119,7 +118,7 @@ func TestLook(t *testing.T) {
 		&v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Namespace: "elsewhere", Name: "p"},
 			Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}}},
 	)
-	// A router that says nothing of itself is one that does not answer.
+	// A router whose response lacks its own state counts as not answering.
 	c, err := s.ReadCluster(t.Context(), demo)
 	if err != nil {
 		t.Fatal(err)
@@ -151,7 +150,7 @@ func TestLook(t *testing.T) {
 	}
 }
 
-// Lists that differ for a moment are read again; those that go on to differ are said to.
+// If callee lists differ, ReadCluster reads them again. Only a lasting difference is reported.
 func TestListsAreReadAgain(t *testing.T) {
 	const looks = 3
 	for settles, agree := range map[int32]bool{2: true, 3: true, 9: false} {
@@ -170,7 +169,7 @@ func forbid(resource, name string) error {
 	return apierrors.NewForbidden(schema.GroupResource{Resource: resource}, name, errors.New("no"))
 }
 
-// Whoever may read less sees less, and what is missing is said.
+// A user with fewer permissions gets a partial result that names the missing parts.
 func TestFewRights(t *testing.T) {
 	all := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "p"},
 		Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "demo"}}}
@@ -204,7 +203,7 @@ func TestFewRights(t *testing.T) {
 	}
 }
 
-// A router with another token is not silent without a reason.
+// If a router rejects the admin token, its error says so.
 func TestTokenThatIsRefused(t *testing.T) {
 	s := source(t, map[string]*router{"demo-0": {state: state("demo-0", "a")}}, interceptor.Funcs{
 		Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
@@ -221,7 +220,7 @@ func TestTokenThatIsRefused(t *testing.T) {
 	}
 }
 
-// Who misspells a name reads which there are.
+// The error for an unknown WampCluster lists the existing ones, or suggests another namespace.
 func TestNoSuchCluster(t *testing.T) {
 	s := source(t, nil, interceptor.Funcs{})
 	for name, want := range map[types.NamespacedName]string{

@@ -20,8 +20,8 @@ import (
 	"k8s.io/streaming/pkg/httpstream/spdy"
 )
 
-// kubelet plays an API server that knows bare SPDY and not WebSockets, and the pod behind it: it answers
-// requests of HTTP, or complains.
+// kubelet fakes an API server that supports port forwarding over SPDY but not over WebSockets, and the pod behind it. It
+// answers HTTP requests, or reports complaint as an error.
 type kubelet struct {
 	complaint string
 	mu        sync.Mutex
@@ -93,7 +93,7 @@ func get(t *testing.T, d Dialer) (string, error) {
 	return string(buffer[:n]), err
 }
 
-// A connection carries what both sides say, over bare SPDY where WebSockets are not known.
+// A tunnel carries data in both directions, and falls back to SPDY if the API server lacks WebSockets.
 func TestConnectionToAPod(t *testing.T) {
 	k := &kubelet{}
 	answer, err := get(t, dialer(t, k))
@@ -105,7 +105,7 @@ func TestConnectionToAPod(t *testing.T) {
 	}
 }
 
-// What the kubelet says is what the user reads, and not that the stream ended.
+// The user sees the kubelet's error instead of an unexpected end of the stream.
 func TestKubeletComplains(t *testing.T) {
 	_, err := get(t, dialer(t, &kubelet{complaint: "dial tcp4 127.0.0.1:9090: connect: connection refused"}))
 	if err == nil || !strings.Contains(err.Error(), "connection refused") {
@@ -113,7 +113,7 @@ func TestKubeletComplains(t *testing.T) {
 	}
 }
 
-// A connection with deadlines carries the same, ends with the same reason, and does not wait beyond them.
+// A connection from WithDeadlines passes on the same data and errors, and honors its deadlines.
 func TestDeadlines(t *testing.T) {
 	dial := func(k *kubelet) net.Conn {
 		c, err := dialer(t, k).Dial(t.Context(), "shop", "demo-0", 8080)
@@ -144,7 +144,7 @@ func TestDeadlines(t *testing.T) {
 	}
 }
 
-// Whoever may not forward ports reads that the API server forbids it.
+// A user who may not forward ports gets the API server's Forbidden message.
 func TestForwardingIsForbidden(t *testing.T) {
 	_, err := get(t, dialer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -156,7 +156,7 @@ func TestForwardingIsForbidden(t *testing.T) {
 	}
 }
 
-// An API server that does not answer is not waited for beyond the context.
+// Dial stops waiting for a silent API server when its context ends.
 func TestNobodyAnswers(t *testing.T) {
 	release := make(chan struct{})
 	d := dialer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))

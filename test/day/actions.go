@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// stir begins long work at the fronts, so that the next action meets it. Long calls do not overlap.
+// stir starts long-running work at the fronts, so that the next action happens while it is open. Long calls do not overlap.
 func (d *day) stir() {
 	fronts := d.serving(front)
 	caller := fronts[d.random.IntN(len(fronts))]
@@ -78,7 +78,7 @@ func (d *day) start(service string, release Release) *instance {
 	return i
 }
 
-// awaitRegistered waits for what the readiness gate of a pod waits for.
+// awaitRegistered waits until an instance has registered its declared procedures, as a pod's readiness gate does.
 func (d *day) awaitRegistered(i *instance) {
 	declared := slices.DeleteFunc(i.release.procedures(i.program), func(uri string) bool { return !d.manifest.declares(uri) })
 	d.await(i.name+" to register", func() bool {
@@ -115,7 +115,7 @@ func (d *day) expectStop(service string) {
 	d.expectHandover(service, d.jobPause(service, finishWithin))
 }
 
-// jobPause returns how long a job may rest in a handover. undeclared applies if routers wait for long work.
+// jobPause returns how long a job may be interrupted in a handover. undeclared applies if routers wait for long work.
 func (d *day) jobPause(service string, undeclared time.Duration) time.Duration {
 	if service == orders {
 		return declaredPause

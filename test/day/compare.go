@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Sum is what a step has failed in the days that reached it.
+// Sum holds a step's failed calls, added up over the days that reached the step.
 type Sum struct {
 	Scenario, Step        string
 	Days, Failed, Excused int
@@ -22,11 +22,11 @@ func (r Regression) String() string {
 		r.Now.Step, r.Now.Failed, r.Now.Days, r.Now.Excused, r.Before.Failed, r.Before.Excused)
 }
 
-// Regressions returns the steps that fail more calls than with the previous release. Each argument has the rows of the
-// same number of days, whose sums are compared. So a fault counts even if it shows in only some of the days.
+// Regressions returns the steps that fail more calls than with the previous release. Both arguments hold the rows of the same number of
+// days, and their sums are compared. So a fault counts even if it appears in only some of the days.
 //
-// Two equal days differ in how many calls an outage meets. So a step may exceed an earlier sum by a quarter, and five
-// calls a day. If the previous release failed no call beyond the exceptions, the step may fail no further one.
+// The number of calls that an outage hits varies between equal days. So a step may exceed the previous sum by a quarter, plus five calls
+// a day. If the previous release had no unexcused failure, the step gets no such allowance.
 func Regressions(previous, current []Row) []Regression {
 	var found []Regression
 	for _, row := range previous {

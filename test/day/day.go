@@ -106,8 +106,8 @@ type platform interface {
 	reset()
 }
 
-// Run runs a day, and ends all its processes. It returns an error if it could not run all scenarios. What the judge
-// has found is in the rows.
+// Run runs a day, and ends all its processes. It returns an error if it could not run all scenarios. Violations are reported in the
+// rows.
 func Run(ctx context.Context, o Options) error {
 	d := &day{Options: o, routers: &routers{program: o.Programs.Router, dir: o.Dir, secure: o.Settings == Production}}
 	d.platform = processes{d}
@@ -242,7 +242,7 @@ func (d *day) awaitAnswers(uri string, since time.Duration) {
 	}
 }
 
-// await aborts unless a condition holds in the end.
+// await waits for a condition, and aborts the scenario after patience.
 func (d *day) await(what string, holds func() bool) {
 	if !d.poll(patience, holds) {
 		must(errors.New("timed out waiting for " + what))

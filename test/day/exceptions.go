@@ -15,7 +15,7 @@ const (
 	drainTimeout = 20 * time.Second
 	// longestPause is the default hold, before which the pause of a handover has to end.
 	longestPause = 10 * time.Second
-	// declaredPause is how long the job of orders may rest in a handover, because the shop declares its long work.
+	// declaredPause is how long the job of orders may be interrupted in a handover, given that the shop declares its long work.
 	declaredPause = 2 * time.Second
 	// callTimeout is the default timeout of the packages.
 	callTimeout = 10 * time.Second
@@ -25,7 +25,7 @@ const (
 	routerTakeOver = 2 * time.Second
 	// gracePeriod is the time in which the shop stops, and Kubernetes' default for that.
 	gracePeriod = 30 * time.Second
-	// slack is what a timed day adds to each of these for the shop's own work, polls and reconnects.
+	// slack is the allowance that a timed day adds to each of these times for the shop's own work, polls and reconnects.
 	slack = 1500 * time.Millisecond
 )
 
@@ -35,7 +35,7 @@ type absence struct {
 	during judge.Span
 }
 
-// fault is something broken. The requests that it hits may fail in any way.
+// fault is an injected failure. The requests that it hits may fail in any way.
 type fault struct {
 	during judge.Span
 	// hits reports whether the fault can fail a request that is open at some moment of during.
@@ -46,7 +46,7 @@ type fault struct {
 	router bool
 }
 
-// exceptions are all that the judge allows. The steps note them as they act.
+// exceptions lists all deviations that the judge allows. The steps record them as they act.
 type exceptions struct {
 	// absences and faults are those of the whole day. A step ends one by shortening its span.
 	absences []*absence
@@ -54,7 +54,7 @@ type exceptions struct {
 
 	// The other fields apply to the current step.
 
-	// jobPause is the longest time for which each service's job may rest at once. Without an entry it never stops.
+	// jobPause is the longest allowed interruption of each service's job. A job without an entry must never stop.
 	jobPause map[string]time.Duration
 	// wait is the documented time of a take-over, or 0. No short call may take longer.
 	wait time.Duration
@@ -126,8 +126,8 @@ func (e *exceptions) excuse(failed *operation, operations []*operation) bool {
 	return e.lacksNestedCall(failed, operations)
 }
 
-// cameBackTooLate reports whether a call has waited for its procedure until just before its timeout. It was delivered
-// then, so it cannot say that it was not executed.
+// cameBackTooLate reports whether a call has timed out because its procedure came back just before the timeout. The call was delivered,
+// so its error cannot report it as not executed.
 func cameBackTooLate(call *operation, operations []*operation) bool {
 	var first *operation
 	for _, o := range operations {
@@ -167,14 +167,14 @@ func isNested(inner, outer *operation) bool {
 // hitsNothing is for a fault that fails no request. The reports may still name that fault.
 func hitsNothing(*operation) bool { return false }
 
-// dependsOn returns whether a request needs an answer of a service.
+// dependsOn returns a function that reports whether a request needs an answer from a service.
 func dependsOn(service string) func(*operation) bool {
 	return func(o *operation) bool {
 		return strings.HasPrefix(o.URI, "com.shop."+service+".") || o.URI == uriPlace || o.URI == uriReserve
 	}
 }
 
-// lostWith returns whether a request can fail because an instance of a service has died.
+// lostWith returns a function that reports whether a request can fail because an instance of a service has died.
 func lostWith(service string) func(*operation) bool {
 	depends := dependsOn(service)
 	return func(o *operation) bool { return depends(o) && !o.Idempotent }

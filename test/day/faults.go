@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// crashingRelease has one more procedure, and dies soon after each start. Kubernetes keeps the old pods.
+// crashingRelease starts a release that has one more procedure, and dies soon after each start. Kubernetes keeps the old pods.
 func crashingRelease(d *day) {
 	d.step("a release crashes after each start", func() {
 		tookOver := 0
@@ -26,7 +26,7 @@ func crashingRelease(d *day) {
 	})
 }
 
-// hangingRelease has one more procedure than its standby, and its handlers hang when it has become active.
+// hangingRelease starts a release that has one more procedure than its standby, and whose handlers hang once it is active.
 func hangingRelease(d *day) {
 	var broken *instance
 	d.step("a release becomes active, its rollback begins", func() {

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// kind is what a record reports.
+// kind is the type of a record.
 type kind string
 
 const (
@@ -24,7 +24,7 @@ const (
 	kindJob         kind = "job"
 	kindEnd         kind = "end"
 
-	// These are complete by themselves.
+	// Records of these kinds stand alone, and have no end record.
 	kindEvent kind = "event"
 	kindGap   kind = "gap"
 	kindReady kind = "ready"
@@ -72,7 +72,7 @@ func (o *operation) succeeded() bool { return !o.open() && o.Error == "" && !o.A
 
 func (o *operation) duration() time.Duration { return o.life.To - o.life.From }
 
-// isRequest reports whether the operation is something that a client asks of the routers.
+// isRequest reports whether the operation is a call, a stream or a publication.
 func (o *operation) isRequest() bool {
 	return o.Kind == kindCall || o.Kind == kindStream || o.Kind == kindPublication
 }
@@ -106,7 +106,7 @@ func newJournal(log io.Writer) *journal {
 
 func (j *journal) now() time.Duration { return time.Since(j.epoch) }
 
-// notef writes what the day does between the records.
+// notef adds a line about the day's own actions to the log of records.
 func (j *journal) notef(format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -33,7 +33,7 @@ type manifest struct {
 
 const (
 	clusterName = "shop"
-	// ticket is that of each principal.
+	// ticket is the ticket of every principal.
 	ticket = "a ticket for one day"
 )
 
@@ -57,7 +57,7 @@ func loadManifest(repo string, settings Settings) (*manifest, error) {
 	production.Realm.ClusterRef = m.Realm.ClusterRef
 	production.Realm.EventHistory = m.Realm.EventHistory
 	m.Realm = production.Realm
-	// The shop's services call, and its callers publish.
+	// Unlike those of production.yaml, the shop's services also make calls, and its callers also publish.
 	for program, action := range map[string]v1alpha1.Action{orders: "call", front: "publish"} {
 		if permission := m.shopPermission(program); !slices.Contains(permission.Allow, action) {
 			permission.Allow = append(permission.Allow, action)

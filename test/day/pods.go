@@ -54,8 +54,8 @@ func (p *pods) runPlan(ctx context.Context, plan []scenario) error {
 	return p.run(ctx, plan)
 }
 
-// scaleRouters allows no job to stop while routers are added. The instances then move, so that some of them are at the
-// routers that stop.
+// scaleRouters checks that no job stops while routers are added. It then moves the instances, so that some of them are at the routers
+// that the scale-down stops.
 func (p *pods) scaleRouters(d *day) {
 	scale := func(routers int) {
 		d.stir()
@@ -93,7 +93,7 @@ type pods struct {
 	address string
 	// releases has the last complete rollout of each service.
 	releases map[string]Release
-	// readers follow the files of records. followed belongs to the one that looks for new files.
+	// readers tracks the goroutines that follow the files of records. Only the goroutine that looks for new files uses followed.
 	readers  sync.WaitGroup
 	followed map[string]bool
 }

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 )
 
-// Programs are what a day runs. All paths are absolute.
+// Programs holds the paths of the programs that a day runs. All paths are absolute.
 type Programs struct {
 	// Repo is the root of the repository.
 	Repo string
@@ -21,8 +21,8 @@ type Programs struct {
 	Packages string
 }
 
-// BuildPackages fills dir with the packages of the checkout at source, with its shop's orders, and with the shop's stock
-// on its Go client. source can be the repository itself, or an earlier release.
+// BuildPackages fills dir from the checkout at source: with its client packages, its shop's orders service, and the stock service built
+// with its Go client. source can be the repository itself, or an earlier release.
 func BuildPackages(ctx context.Context, repo, source, dir string) error {
 	// A copy of the JavaScript package finds Autobahn in NODE_PATH.
 	copies := map[string]string{

@@ -32,7 +32,7 @@ type incident struct {
 	Callers           struct{ Failed int }
 }
 
-// reports are what an administrator is told at one moment.
+// reports holds the output of the status command, the events command and the page at one moment.
 type reports struct {
 	// at is when they had been read.
 	at time.Duration
@@ -42,7 +42,7 @@ type reports struct {
 		Problems, Notices []problem
 		Findings          []string
 	}
-	// blame is what the status says about routers and links.
+	// blame holds the status's statements about routers and links.
 	blame  diagnosis.Status
 	events struct{ Items []incident }
 	page   pageData

@@ -74,7 +74,8 @@ func (r *routers) configure(m *manifest) error {
 
 func (r *routers) file(name string) string { return filepath.Join(r.dir, name) }
 
-// documentsFile has the same name at each router, because routers compare their documents together with the names of the files.
+// documentsFile returns the path of a router's documents. The file has the same name at each router, because routers compare their
+// documents together with the names of the files.
 func (r *routers) documentsFile(i int) string {
 	return r.file(filepath.Join(routerName(i)+"-documents", "wamp.yaml"))
 }

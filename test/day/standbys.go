@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// withoutStandby returns the services with fewer than two instances that could serve all that is served now. A drain
-// and an unfinished rollout leave a service so, and the reports have to warn of it.
+// withoutStandby returns the services with fewer than two instances that could serve all current procedures. A drain or an unfinished
+// rollout causes this state, and the reports must warn of it.
 func (d *day) withoutStandby() []string {
 	var found []string
 	for _, service := range services {

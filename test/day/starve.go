@@ -11,7 +11,8 @@ import (
 const (
 	// starvation is how long routers are short of CPU. It is longer than a lease and than the timeout of a call.
 	starvation = 20 * time.Second
-	// A starved router runs for one turn in three. So each pause outlasts the 0.8 s for which its voters back it.
+	// A starved router runs for one turn in three, so each pause is longer than the 0.8 s for which other routers' votes for it stay
+	// valid.
 	starvedTurn = 425 * time.Millisecond
 	// The first rounds have shorter turns, after which a router announces its shortage. Without that, its links would break.
 	announcingTurn   = 150 * time.Millisecond

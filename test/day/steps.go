@@ -56,8 +56,8 @@ func Scenarios() []string {
 	return names
 }
 
-// observation is how long a state lasts in which nothing may happen. Routers act on a standby with more procedures
-// within the default hold.
+// observation is how long a step waits to confirm that nothing changes. It exceeds the default hold, within which routers act on a
+// standby with more procedures.
 const observation = 12 * time.Second
 
 func switchover(d *day) {
@@ -169,7 +169,7 @@ func scaleToZero(d *day) {
 	}
 }
 
-// largeResult asks for a result above the limit of production.yaml. There that call fails, and no other.
+// largeResult asks for a result above the size limit of production.yaml. With those settings, only that call fails.
 func largeResult(d *day) {
 	d.step("a result of 2 MB", func() {
 		d.stir()

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// countedLate is how long after its end a call can still be added to an incident. A problem takes the failures of the
-// last minute.
+// countedLate is how long after its end a call can still be added to an incident, because a problem includes the failures of the last
+// minute.
 const countedLate = 70 * time.Second
 
 // tally is the count of failed calls in one reading of `wamp events`. The next comparison begins there.

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// These scenarios have trouble that disconnects nothing. The reports have to name it.
+// The scenarios in this file cause problems that disconnect no client. The reports must name each problem.
 
 const uriMistyped = ordersPrefix + "recnet"
 
@@ -120,7 +120,7 @@ func allEjected(d *day) {
 	})
 }
 
-// fullRouter takes all connections that a router admits. The shop keeps those that it has.
+// fullRouter opens connections until a router reaches its limit. The shop keeps its existing connections.
 func fullRouter(d *day) {
 	d.step("a full router refuses clients", func() {
 		full := d.random.IntN(routerCount)
@@ -145,7 +145,8 @@ func fullRouter(d *day) {
 	})
 }
 
-// clientMistakes must be named, and raise no alarm. Only the production settings have log-ins.
+// clientMistakes checks that the reports name a mistyped URI and a wrong password, but raise no alarm. Only the production settings have
+// log-ins.
 func clientMistakes(d *day) {
 	d.step("a mistyped URI, a wrong password", func() {
 		began := time.Now()

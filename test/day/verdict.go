@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// Row is what the clients have seen in one step.
+// Row holds the clients' observations in one step.
 type Row struct {
 	// Scenario is one of [Scenarios], and Step is the name of one of its steps.
 	Scenario, Step string

@@ -20,11 +20,11 @@ type Cluster struct {
 	Repo string
 	// Tool is the program of hack/kube.
 	Tool string
-	// Kubeconfig is the file of a cluster that somebody else runs; empty: the one of hack/kube.
+	// Kubeconfig is the kubeconfig file of an existing cluster. If it is empty, the cluster of hack/kube is used.
 	Kubeconfig string
 	// Nodes is how many nodes the local cluster has; 1 when 0.
 	Nodes int
-	// DNS is how the local cluster's DNS keeps its answers; see hack/kube. Empty: as it does by default.
+	// DNS selects how the local cluster's DNS caches its answers; see hack/kube. Empty means the default.
 	DNS string
 
 	bin     string // directory with kubectl and helm; empty: those in PATH
@@ -35,7 +35,7 @@ type Cluster struct {
 // stopTimeout bounds how long hack/kube may take to end its compiler, or a cluster.
 const stopTimeout = 2 * time.Minute
 
-// Local tells whether the cluster is the one of hack/kube.
+// Local reports whether the cluster is that of hack/kube.
 func (c *Cluster) Local() bool { return c.Kubeconfig == "" }
 
 // Up starts the local cluster, or makes sure that the given one answers.
@@ -93,7 +93,7 @@ func (c *Cluster) Undo() (ended bool, err error) {
 	return err == nil, err
 }
 
-// withoutExports leaves out the lines for a shell: the end of the demonstration has them.
+// withoutExports is a writer that drops a shell's export lines, which the demonstration prints at its end instead.
 type withoutExports struct{ io.Writer }
 
 func (w withoutExports) Write(p []byte) (int, error) {
@@ -138,7 +138,7 @@ func (c *Cluster) Command(ctx context.Context, name string, args ...string) *exe
 	return cmd
 }
 
-// run returns what a command prints; its error has what the command said.
+// run runs a command and returns its standard output. A failure's error includes the command's messages.
 func (c *Cluster) run(cmd *exec.Cmd) (string, error) {
 	var out, said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &said
@@ -167,7 +167,7 @@ func (c *Cluster) Kubectl(ctx context.Context, args ...string) (string, error) {
 	return c.run(c.Command(ctx, "kubectl", args...))
 }
 
-// Apply gives kubectl a manifest.
+// Apply passes a manifest to kubectl apply.
 func (c *Cluster) Apply(ctx context.Context, namespace, manifest string) error {
 	cmd := c.Command(ctx, "kubectl", "apply", "-n", namespace, "-f", "-")
 	cmd.Stdin = strings.NewReader(manifest)
@@ -180,13 +180,12 @@ func (c *Cluster) Helm(ctx context.Context, args ...string) (string, error) {
 	return c.run(c.Command(ctx, "helm", args...))
 }
 
-// Kube runs the program of hack/kube, which the local cluster alone has.
+// Kube runs the program of hack/kube. It works only for the local cluster.
 func (c *Cluster) Kube(ctx context.Context, args ...string) (string, error) {
 	return c.run(c.Command(ctx, c.Tool, args...))
 }
 
-// Kill ends a pod's process without any grace and tells when. On a cluster that somebody else runs
-// the nearest thing to it is to delete the pod by force.
+// Kill kills a pod's process without a grace period, and returns the time. On an existing cluster, it force-deletes the pod instead.
 func (c *Cluster) Kill(ctx context.Context, namespace, pod string) (time.Time, error) {
 	if !c.Local() {
 		at := time.Now()
@@ -217,7 +216,7 @@ func (c *Cluster) killed() string {
 	return "deleted by force"
 }
 
-// KillCommand is the command that does the same by hand.
+// KillCommand returns the shell command that is equivalent to Kill.
 func (c *Cluster) KillCommand(namespace, pod string) string {
 	if c.Local() {
 		return fmt.Sprintf("go run ./hack/kube kill-pod %s %s", namespace, pod)

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// Where things are installed.
+// The namespaces and names that the demonstration installs under.
 const (
 	OperatorNamespace = "wamp-operator"
 	Namespace         = "wamp-demo"
@@ -24,14 +24,14 @@ const (
 //go:embed client.yaml
 var clientPodManifest string
 
-// Demo runs the steps. Each prints what it does and returns what came of it.
+// Demo runs the steps of the demonstration. Each step prints its progress and returns its result.
 type Demo struct {
 	*Screen
 	Cluster *Cluster
 	Images  *Images
 }
 
-// Prepare makes sure of a cluster that has the images.
+// Prepare makes sure that a cluster is running and has the images.
 func (d *Demo) Prepare(ctx context.Context) error {
 	if d.Cluster.Local() {
 		return d.prepareLocal(ctx)
@@ -94,7 +94,7 @@ func (d *Demo) nodes(ctx context.Context) error {
 	return nil
 }
 
-// imagesAnnotation remembers on the operator's namespace which programs are installed.
+// imagesAnnotation records the digest of the installed images on the operator's namespace.
 const imagesAnnotation = "wamp-demo.wamp-operator.io/images"
 
 // Install installs the chart.
@@ -177,7 +177,7 @@ func (d *Demo) StartCallees(ctx context.Context) error {
 	return nil
 }
 
-// Look prints what there is and returns the tables that kubectl gives.
+// Look prints the resources and pods with kubectl get, and returns the tables.
 func (d *Demo) Look(ctx context.Context) (tables []string, err error) {
 	for _, kind := range []string{"wampclusters", "wamprealms", "wampprocedures", "pods"} {
 		table, err := d.Cluster.Kubectl(ctx, "get", kind, "-n", Namespace)
@@ -192,14 +192,14 @@ func (d *Demo) Look(ctx context.Context) (tables []string, err error) {
 	return tables, nil
 }
 
-// await waits for something of the demonstration's namespace.
+// await runs kubectl wait for objects in the demonstration's namespace.
 func (d *Demo) await(ctx context.Context, what string, objects ...string) error {
 	args := append([]string{"wait", "-n", Namespace, "--for=" + what, "--timeout=2m"}, objects...)
 	_, err := d.Cluster.Kubectl(ctx, args...)
 	return d.explain(ctx, Namespace, err)
 }
 
-// explain adds what is known about a namespace in which something did not become what it should.
+// explain adds the pods, resources and warnings of a namespace to an error.
 func (d *Demo) explain(ctx context.Context, namespace string, err error) error {
 	if err == nil {
 		return nil
@@ -240,7 +240,7 @@ func (d *Demo) Share(ctx context.Context, callsEach int) (map[string]int, error)
 	return answers, err
 }
 
-// States asks every router what it holds.
+// States fetches the state of every router.
 func (d *Demo) States(ctx context.Context) ([]v1alpha1.RouterState, error) {
 	token, err := d.Cluster.Kubectl(ctx, "get", "secret", "-n", Namespace, "demo-admin", "-o", "go-template={{.data.token | base64decode}}")
 	if err != nil {

@@ -16,7 +16,7 @@ const (
 	giveUp     = 30 * time.Second        // without a takeover
 )
 
-// Takeover is what happened when the router of the active callee was killed.
+// Takeover holds the results of killing the active callee's router.
 type Takeover struct {
 	Pod     string // that was killed
 	Active  string // the callee that was connected to it
@@ -48,7 +48,7 @@ func (d *Demo) Failover(ctx context.Context) (*Takeover, error) {
 	return t, nil
 }
 
-// showTakeover prints what became of the calls.
+// showTakeover prints the outcomes of the calls.
 func (d *Demo) showTakeover(t *Takeover) {
 	d.Gap()
 	d.Say("%-41s %d ms", "until the first answer of "+t.Standby, t.After.Milliseconds())

@@ -52,7 +52,7 @@ func (d *Demo) NextStep() {
 	d.Say("%s", d.paint(bold, "Next, write a service of your own with Getting started: docs/getting-started.md"))
 }
 
-// RemoveCommands remove all that the demonstration installs in a cluster that somebody else runs.
+// RemoveCommands are the shell commands that remove the demonstration from an existing cluster.
 const RemoveCommands = "  helm -n " + OperatorNamespace + " uninstall " + Release + `
   kubectl delete namespace ` + Namespace + " " + OperatorNamespace + `
   kubectl delete crd wampclusters.wamp-operator.io wamprealms.wamp-operator.io wampprocedures.wamp-operator.io wampservices.wamp-operator.io`

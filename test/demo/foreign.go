@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// needed is what a user of a cluster that somebody else runs has to be allowed, as verb and resource.
+// needed lists the permissions that the demonstration needs in an existing cluster, as verb and resource.
 var needed = [][]string{
 	{"create", "namespaces"},
 	{"create", "customresourcedefinitions.apiextensions.k8s.io"},
@@ -59,7 +59,7 @@ func (i *Images) Push(ctx context.Context) error {
 	return nil
 }
 
-// provide gets the images to the nodes, or says how.
+// provide loads or pushes the images for the nodes. If it can do neither, it prints instructions.
 func (d *Demo) provide(ctx context.Context) error {
 	if d.Images.Repository == "" {
 		loaded, err := d.loadImages(ctx)
@@ -135,7 +135,7 @@ func (d *Demo) loadImages(ctx context.Context) (loaded bool, err error) {
 	return true, nil
 }
 
-// needsImages tells what to do for nodes that cannot get the images.
+// needsImages returns the instructions for nodes that cannot get the images.
 func (d *Demo) needsImages() string {
 	return fmt.Sprintf(`The nodes have to get the three images. Either name a registry that they pull from, and the
 images are pushed there:

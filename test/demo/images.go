@@ -24,7 +24,8 @@ type Images struct {
 	// Extra are further images that Deploy provides with the tag dev, each as NAME=SOURCE.
 	Extra []string
 
-	// deployed images lack the application, and have their digest in their tag: nodes do not pull a tag again.
+	// deployed is true for the images of Deploy. They omit the application, and have their digest in their tag, because nodes do not
+	// pull the same tag again.
 	deployed bool
 	arch     string // that of this machine when empty
 	tag      string
@@ -77,7 +78,7 @@ func (i *Images) ref(name string) string {
 
 func (i *Images) archive(name string) string { return filepath.Join(i.Dir, name+".tar") }
 
-// values are what helm has to be told: nothing for images with the names that the chart expects.
+// values returns the helm arguments that select the images. There are none if the images have the chart's default names.
 func (i *Images) values() (helmArgs []string) {
 	if i.deployed {
 		for n, key := range []string{"image", "router.image"} {

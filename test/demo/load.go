@@ -13,14 +13,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// load are callers in the client pod that call all the time.
+// load is a set of callers in the client pod that call continuously.
 type load struct {
 	command *exec.Cmd
 	stop    io.WriteCloser
 	events  *bufio.Scanner
 }
 
-// startLoad starts callers at these routers; end has to be called.
+// startLoad starts callers at the given routers. The caller must call end.
 func (d *Demo) startLoad(ctx context.Context, uri string, routers []string) (*load, error) {
 	l := &load{command: d.Cluster.Command(ctx, "kubectl", "exec", "-i", "-n", Namespace, clientPod, "--",
 		"wamp-demo", "load", "-routers", strings.Join(routers, ","), uri)}
@@ -45,7 +45,7 @@ func (l *load) end() {
 	_ = l.command.Wait()
 }
 
-// sum lets the callers stop, and gives what became of their calls.
+// sum stops the callers, and returns the outcomes of their calls.
 func (l *load) sum() (app.Load, error) {
 	_ = l.stop.Close()
 	for l.events.Scan() {
@@ -60,8 +60,7 @@ func (l *load) sum() (app.Load, error) {
 	return app.Load{}, fmt.Errorf("the callers ended without a sum: %w", scanError(l.events))
 }
 
-// UnderLoad runs a function while callers at these routers call a procedure all the time, and gives what
-// became of their calls.
+// UnderLoad runs f while callers at the given routers call a procedure continuously, and returns the outcomes of their calls.
 func (d *Demo) UnderLoad(ctx context.Context, uri string, routers []string, f func() error) (app.Load, error) {
 	l, err := d.startLoad(ctx, uri, routers)
 	if err != nil {

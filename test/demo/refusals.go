@@ -40,7 +40,7 @@ spec:
   invoke: roundrobin
 `
 
-// Nonsense applies a manifest that makes no sense and returns what the API server says.
+// Nonsense applies an invalid manifest, and returns the API server's error message.
 func (d *Demo) Nonsense(ctx context.Context) (string, error) {
 	d.Step("A manifest that makes no sense is refused at once")
 	d.Command("kubectl -n " + Namespace + " apply -f senseless.yaml    # uri: com..rotate")

@@ -14,7 +14,7 @@ const RotationCalls = 300
 
 var rotationTitle = fmt.Sprintf("roundrobin: %d calls, each from a router chosen at random", RotationCalls)
 
-// Rotate makes calls from all routers and shows who answered.
+// Rotate makes calls from all routers, and shows which callee answered each.
 func (d *Demo) Rotate(ctx context.Context) ([]app.Turn, error) {
 	d.Step(rotationTitle)
 	var turns []app.Turn
@@ -24,7 +24,7 @@ func (d *Demo) Rotate(ctx context.Context) ([]app.Turn, error) {
 	return turns, d.showTurns(turns)
 }
 
-// showTurns prints who answered, and fails when that was no rotation.
+// showTurns prints which callees answered, and returns an error if they did not form an exact rotation.
 func (d *Demo) showTurns(turns []app.Turn) error {
 	d.Text(firstTurns(turns, 9))
 	d.Gap()

@@ -1,6 +1,5 @@
-// Package demo is the demonstration: a Kubernetes, the chart, config/samples, and a WAMP
-// application that shows what three routers do as one dealer. cmd/demo prints it for a person, and
-// the end-to-end test asserts on what it returns.
+// Package demo is the demonstration: a Kubernetes cluster, the chart, config/samples, and a WAMP application that shows three routers
+// acting as one dealer. cmd/demo prints it for a user, and the end-to-end test checks its results.
 package demo
 
 import (
@@ -12,7 +11,7 @@ import (
 	"time"
 )
 
-// Screen prints steps with the time since the beginning. It uses colours only on a terminal.
+// Screen prints steps with the time since the beginning. It uses colors only on a terminal.
 type Screen struct {
 	out   io.Writer
 	began time.Time
@@ -24,7 +23,7 @@ type Screen struct {
 	mu sync.Mutex
 }
 
-// NewScreen prints to out, in colour when it is a terminal and NO_COLOR is not set.
+// NewScreen returns a Screen that prints to out, in color if out is a terminal and NO_COLOR is not set.
 func NewScreen(out io.Writer) *Screen {
 	s := &Screen{out: out, began: time.Now()}
 	if f, ok := out.(*os.File); ok {
@@ -79,7 +78,7 @@ func (s *Screen) Say(format string, args ...any) {
 	}
 }
 
-// Good prints what the step has shown.
+// Good prints a result of the step with a check mark.
 func (s *Screen) Good(format string, args ...any) {
 	s.Say("%s %s", s.paint(green, "✓"), fmt.Sprintf(format, args...))
 }
@@ -117,7 +116,7 @@ func (s *Screen) whileWorking(work string, do func() error) error {
 	}
 }
 
-// lines gives a writer whose lines become dim lines of the step: progress of other programs.
+// lines returns a writer that prints other programs' progress as dim lines of the step.
 func (s *Screen) lines() io.Writer { return &lineWriter{screen: s} }
 
 type lineWriter struct {

@@ -7,7 +7,7 @@ import (
 
 var column = regexp.MustCompile(`\S+\s*`)
 
-// EmptyCells names the cells of a kubectl table that have nothing in them.
+// EmptyCells returns the names of the empty cells in a kubectl table.
 func EmptyCells(table string) []string {
 	lines := strings.Split(strings.TrimRight(table, "\n"), "\n")
 	var empty []string

@@ -1,2 +1,2 @@
-// Package docs holds the tests that keep the documentation true.
+// Package docs holds the tests that check the documentation against the code.
 package docs

@@ -10,7 +10,7 @@ type Budget struct {
 	Name string
 	// Unit of the figure and of Bound: s, calls, pods, changes.
 	Unit string
-	// Bound is the most that the figure may be.
+	// Bound is the highest allowed value of the figure.
 	Bound float64
 	// Sentence says what is measured.
 	Sentence string
@@ -82,7 +82,7 @@ const (
 	uninstallTime         = "uninstall"
 )
 
-// Budgets are all of them, in the order in which they are documented.
+// Budgets lists all budgets, in the order in which they are documented.
 var Budgets = []Budget{
 	{installTime, "s", 60, "`helm install` and a WampCluster of three routers, until it is Ready (images are on the nodes)"},
 	{foundTime, "s", 10, "three routers start (installed, all deleted, scaled from 0, one replaced) while DNS keeps its answers for 30 s: from the start of a container until its router is ready; the longest, to the second"},
@@ -158,7 +158,7 @@ func budget(name string) (Budget, bool) {
 
 func (b Budget) most() string { return b.with(b.Bound) }
 
-// with writes a figure with its unit.
+// with formats a figure with its unit.
 func (b Budget) with(figure float64) string {
 	return strconv.FormatFloat(math.Round(1000*figure)/1000, 'f', -1, 64) + " " + b.Unit
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// further is the second node, which the tests cut off and drain. first has the route to this machine and the demonstration's pod.
+// first is the node that has the route to this machine and the demonstration's pod. further is the second node, which the tests
+// cut off and drain.
 const first, further = "node1", "node2"
 
 // spread moves router pods until want of them are on the second node. It returns the routers on that node and the other routers.

@@ -7,20 +7,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Answer is how a request ended.
+// Answer is the outcome of a request.
 type Answer struct {
-	// ID of REGISTERED and SUBSCRIBED.
+	// ID is the registration id of a REGISTERED, or the subscription id of a SUBSCRIBED.
 	ID wamp.ID
 	// Error is the URI of an ERROR.
 	Error string
-	// Arguments of a RESULT, see Number. They are good until Answered returns.
+	// Arguments holds the arguments of a RESULT; see Number. They are valid until Answered returns.
 	Arguments []byte
-	// Lost says that no answer came, and why: ErrLost or ErrDismissed.
+	// Lost is ErrLost or ErrDismissed if no answer came.
 	Lost error
 }
 
-// Receiver is told how a request ended, once: by the goroutine that reads the connection, so it must
-// not wait for anything.
+// Receiver gets the outcome of a request exactly once. It is called on the goroutine that reads the connection, so it must not block.
 type Receiver interface{ Answered(a *Answer) }
 
 // ReceiverFunc is a function as a Receiver.
@@ -30,11 +29,10 @@ type ReceiverFunc func(a *Answer)
 func (f ReceiverFunc) Answered(a *Answer) { f(a) }
 
 var (
-	// ErrLost is the end of a request whose connection broke. Nobody knows whether it was done.
+	// ErrLost ends a request whose connection broke. The request may or may not have been executed.
 	ErrLost = errors.New("the connection was lost")
-	// ErrDismissed is the end of a request that the router left unanswered after it had said
-	// GOODBYE and had closed the connection: it answers what it has begun, and does not
-	// begin what comes later.
+	// ErrDismissed ends a request that was still unanswered when the router closed the connection after its GOODBYE. The request was not
+	// executed, because the router answers each request that it has begun.
 	ErrDismissed = errors.New("the router said GOODBYE before it read the request")
 )
 

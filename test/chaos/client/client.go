@@ -11,8 +11,7 @@ import (
 )
 
 const (
-	// backoffLeast and backoffMost bound how long a client waits between two attempts to connect:
-	// twice as long each time, and a random half of it.
+	// backoffLeast and backoffMost bound the wait between two connection attempts. The wait doubles each time, and half of it is random.
 	backoffLeast = 20 * time.Millisecond
 	backoffMost  = 500 * time.Millisecond
 	dialPatience = time.Second
@@ -21,23 +20,21 @@ const (
 // Router is one replica to connect to.
 type Router struct{ Name, Address string }
 
-// Config says how a client connects, and who hears of what.
+// Config holds a client's connection settings and callbacks.
 type Config struct {
-	// Routers are tried in this order, from the first again after the last.
+	// Routers are tried in this order, wrapping around after the last.
 	Routers []Router
-	// Home: begin with the first again, whenever a connection is lost.
+	// Home makes the client start again at the first router whenever it loses a connection.
 	Home  bool
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
 	Realm string
-	// Seed of its jitter.
+	// Seed is the seed of the backoff's jitter.
 	Seed uint64
-	// Handler makes what hears what comes in a session: Session.Handler. Nil: Silent.
+	// Handler returns the Handler of each new session. If it is nil, sessions use Silent.
 	Handler func() Handler
-	// Joined is told of each new session. The one before may not have ended yet: its router said
-	// GOODBYE, and it waits for answers.
+	// Joined is called for each new session. The previous session may still be waiting for answers after its router's GOODBYE.
 	Joined func(s *Session)
-	// Ended is told when a session is over, after each of its requests has ended. dismissed: the
-	// router said GOODBYE before.
+	// Ended is called when a session and all its requests have ended. dismissed is true if the router had sent GOODBYE.
 	Ended func(s *Session, dismissed bool)
 }
 
@@ -85,7 +82,8 @@ func connect(ctx context.Context, cfg *Config, to Router) *Session {
 	return s
 }
 
-// stay returns when another router is to be looked for; false: the client has left.
+// stay blocks while a session is in use. It returns true if the client should connect to another router, and false if the client has
+// left.
 func stay(ctx context.Context, cfg *Config, s *Session, leaving *sync.WaitGroup) bool {
 	if cfg.Joined != nil {
 		cfg.Joined(s)

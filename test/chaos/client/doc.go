@@ -1,11 +1,10 @@
-// Package client is a WAMP client for load under faults that shows each connection and each message: RawSocket and
-// MessagePack, many calls in flight on one connection, no goroutine for a call.
+// Package client is a WAMP client for load tests with faults, which exposes each connection and each message. It uses RawSocket and
+// MessagePack, and keeps many calls in flight on one connection without a goroutine for each.
 //
-// Ordinary clients are those of router/client. This one is for histories, whose judges need the session and the moment of
-// each REGISTERED and of the last sign of life, and for clients that misbehave ([Plain]). Each call ends in exactly
-// one Answer, which tells apart what the router answered from what was lost with the connection.
+// Ordinary clients use router/client. This package is for clients that misbehave ([Plain]), and for histories, whose checks need the
+// session, the time of each REGISTERED, and the time of the last received byte. Each call ends in exactly one Answer, which
+// distinguishes a router's answer from a loss of the connection.
 //
-// It connects again as good clients do: after a connection was lost, on the next replica of a list, after a while that
-// grows and is not the same for all; and when a router says GOODBYE it makes no further call there, takes the answers to
-// its calls, and is at another replica already.
+// After a lost connection, the client connects to the next replica of a list, with exponential backoff and jitter. After a router's
+// GOODBYE, it connects to another replica at once. It makes no further calls in the old session, but still reads the answers there.
 package client

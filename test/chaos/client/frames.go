@@ -40,14 +40,14 @@ func putSize(frame []byte) {
 	frame[1], frame[2], frame[3] = byte(n>>16), byte(n>>8), byte(n)
 }
 
-// input takes frames from a connection, as many as come at once with one read.
+// input reads frames from a connection through a buffer, so that one read can deliver many frames.
 type input struct {
 	r          io.Reader
 	b          []byte
 	start, end int
 }
 
-// need reads until n bytes are there.
+// need reads until n bytes are buffered.
 func (in *input) need(n int) error {
 	if in.start == in.end {
 		in.start, in.end = 0, 0
@@ -76,7 +76,7 @@ func (in *input) take(n int) []byte {
 	return b
 }
 
-// next is the next frame. Its content is good until the next call.
+// next returns the next frame. Its content is valid until the next call.
 func (in *input) next() (kind byte, content []byte, err error) {
 	if err := in.need(headerSize); err != nil {
 		return 0, nil, err

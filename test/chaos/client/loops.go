@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// write sends what is waiting, until the session has ended. It lets others add to it first: one
-// system call for many messages.
+// write sends queued messages until the session ends. It first lets other goroutines queue more, so that one system call sends many
+// messages.
 func (s *Session) write() {
 	var spare []byte
 	for {
@@ -34,7 +34,7 @@ func (s *Session) write() {
 	}
 }
 
-// read handles what comes, until the connection ends.
+// read handles incoming messages until the connection ends.
 func (s *Session) read(p *Plain) {
 	err := s.handle(p)
 	_ = s.nc.Close()
@@ -52,7 +52,7 @@ func (s *Session) read(p *Plain) {
 	close(s.ended)
 }
 
-// Why is the reason for the end of a session that has ended.
+// Why returns the reason why the session has ended.
 func (s *Session) Why() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +97,7 @@ func (s *Session) message(m *wamp.Message) error {
 	case wamp.Registered, wamp.Subscribed:
 		return s.answered(m, &Answer{ID: m.ID})
 	case wamp.Error:
-		// The URI is part of what was read, and receivers keep it.
+		// Copy the URI, because it aliases the read buffer and receivers keep it.
 		return s.answered(m, &Answer{Error: known(m.URI)})
 	case wamp.Unregistered:
 		if m.Request == 0 {
@@ -135,7 +135,7 @@ func (s *Session) answered(m *wamp.Message, a *Answer) error {
 	return nil
 }
 
-// dismiss takes a GOODBYE of the router. The client answers it when it has heard all answers.
+// dismiss handles a router's GOODBYE. The client replies once all its requests are answered.
 func (s *Session) dismiss() error {
 	s.mu.Lock()
 	already := s.leaving

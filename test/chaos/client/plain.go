@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Plain is a connection with nothing between its user and the router: no queue, no goroutine and little
-// memory. What the router does not take holds up the writer. One goroutine may read while others write.
+// Plain is a minimal connection without a queue or a goroutine, and with little memory. A write blocks while the router does not read.
+// One goroutine may read while others write.
 type Plain struct {
 	net.Conn
 	in   input
@@ -52,7 +52,7 @@ func (p *Plain) Send(messages ...*wamp.Message) error {
 	return err
 }
 
-// Next reads the next message, which is good until the next call.
+// Next reads the next message, which is valid until the next call.
 func (p *Plain) Next(m *wamp.Message) error {
 	for {
 		kind, content, err := p.in.next()
@@ -69,7 +69,7 @@ func (p *Plain) Next(m *wamp.Message) error {
 	}
 }
 
-// Join joins a realm: with WAMP-CRA when there is a secret, else as anybody.
+// Join joins a realm, with WAMP-CRA if there is a secret, and otherwise anonymously.
 func (p *Plain) Join(realm, authID, secret string) error {
 	features := map[string]any{"shared_registration": true, "pattern_based_registration": true, "pattern_based_subscription": true}
 	_, err := p.join(realm, authID, secret, features)

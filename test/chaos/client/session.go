@@ -19,15 +19,14 @@ const (
 	lingering = 3 * time.Second
 )
 
-// Handler is told what comes in a session, by the goroutine that reads the connection: it must not
-// wait for anything.
+// Handler receives a session's incoming messages. It is called on the goroutine that reads the connection, so it must not block.
 type Handler interface {
-	// Invoked is to be answered with Session.Yield or Session.Fail. The arguments are good until it
+	// Invoked handles an INVOCATION, which must be answered with Session.Yield or Session.Fail. The arguments are valid until Invoked
 	// returns.
 	Invoked(s *Session, invocation wamp.ID, arguments []byte)
-	// Received is an event of a subscription.
+	// Received handles an event of a subscription.
 	Received(s *Session, subscription wamp.ID, arguments []byte)
-	// Revoked is an UNREGISTERED that was not asked for.
+	// Revoked handles an UNREGISTERED that the client has not requested.
 	Revoked(s *Session, registration wamp.ID)
 }
 
@@ -85,33 +84,33 @@ func (s *Session) Dismissed() <-chan struct{} { return s.dismissed }
 // Ended is closed when the connection is closed and each request has had its Answer.
 func (s *Session) Ended() <-chan struct{} { return s.ended }
 
-// Heard is when something was last read: the session was there at that time.
+// Heard returns the time of the last read, at which the session was certainly alive.
 func (s *Session) Heard() time.Time { return time.Unix(0, s.heard.Load()) }
 
-// Call calls a procedure. False: the session is over or the router said GOODBYE; then nothing was
-// sent and the receiver is not told.
+// Call calls a procedure. It returns false if the session has ended or the router has sent GOODBYE. In that case nothing is sent, and
+// the receiver is not called.
 func (s *Session) Call(procedure string, arguments []byte, r Receiver) bool {
 	return s.request(&wamp.Message{Type: wamp.Call, URI: procedure, Payload: payload(arguments)}, r)
 }
 
-// Register registers a procedure with an invocation policy. False as of Call.
+// Register registers a procedure with an invocation policy. It returns false in the same cases as Call.
 func (s *Session) Register(procedure, policy string, r Receiver) bool {
 	options := wamp.StartDict(wamp.MessagePack, nil)
 	options.Str("invoke", policy)
 	return s.request(&wamp.Message{Type: wamp.Register, URI: procedure, Dict: options.Dict()}, r)
 }
 
-// Unregister ends a registration. False as of Call.
+// Unregister ends a registration. It returns false in the same cases as Call.
 func (s *Session) Unregister(registration wamp.ID, r Receiver) bool {
 	return s.request(&wamp.Message{Type: wamp.Unregister, ID: registration}, r)
 }
 
-// Subscribe subscribes to a topic. False as of Call.
+// Subscribe subscribes to a topic. It returns false in the same cases as Call.
 func (s *Session) Subscribe(topic string, r Receiver) bool {
 	return s.request(&wamp.Message{Type: wamp.Subscribe, URI: topic}, r)
 }
 
-// Publish publishes an event and asks for no answer. False when the session is over or leaving.
+// Publish publishes an event without an acknowledgment. It returns false if the session has ended or is leaving.
 func (s *Session) Publish(topic string, arguments []byte) bool {
 	return s.request(&wamp.Message{Type: wamp.Publish, URI: topic, Payload: payload(arguments)}, nil)
 }
@@ -126,7 +125,7 @@ func (s *Session) Fail(invocation wamp.ID, uri string) {
 	s.send(&wamp.Message{Type: wamp.Error, Of: wamp.Invocation, Request: invocation, URI: uri})
 }
 
-// Leave says GOODBYE, as a client that has no more to do.
+// Leave sends GOODBYE to end the session normally.
 func (s *Session) Leave() {
 	s.mu.Lock()
 	s.leaving = true
@@ -134,7 +133,7 @@ func (s *Session) Leave() {
 	s.send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})
 }
 
-// Break closes the connection without a word, as a client does whose machine fails.
+// Break closes the connection without a GOODBYE, like a client that crashes.
 func (s *Session) Break() { _ = s.nc.Close() }
 
 func payload(arguments []byte) wamp.Payload {

@@ -9,7 +9,7 @@ import (
 
 var errGoodbye = errors.New("both sides said GOODBYE")
 
-// uris are the errors that come often under faults.
+// uris interns the error URIs that are common under faults.
 var uris = map[string]string{}
 
 func init() {
@@ -21,7 +21,7 @@ func init() {
 	}
 }
 
-// known is a URI that outlives the frame which it came in.
+// known returns an interned or copied URI, which stays valid after its frame's buffer is reused.
 func known(uri string) string {
 	if u, ok := uris[uri]; ok {
 		return u

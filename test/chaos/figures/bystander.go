@@ -17,7 +17,7 @@ const (
 	bystanderCallEvery = 20 * time.Millisecond
 )
 
-// bystander is a service with a standby, a job and a caller, which has nothing to do with what a figure does.
+// bystander is a service with a standby, a job and a caller. It is unrelated to the measured load, and so should not be affected by it.
 type bystander struct {
 	// stopping is the router that is being restarted, or nil. An instance there hands its lease over as planned.
 	stopping              atomic.Pointer[lab.Replica]

@@ -19,7 +19,7 @@ const (
 	realm = load.Realm
 	// settling bounds how long replicas may take to agree before something is measured.
 	settling = 30 * time.Second
-	// answering is far beyond any answer.
+	// answering is a timeout far longer than any answer should take.
 	answering = 15 * time.Second
 )
 
@@ -40,7 +40,7 @@ func (b *Bench) prepare(ctx context.Context, replicas int, procedures ...*v1alph
 	return b.prepareLab(ctx, lab.Config{Replicas: replicas, Documents: documents})
 }
 
-// prepareLab is prepare with everything that a lab can have.
+// prepareLab is like prepare, but takes a full lab.Config.
 func (b *Bench) prepareLab(ctx context.Context, cfg lab.Config) (*cluster, error) {
 	b.labs++
 	cfg.Router, cfg.Dir, cfg.LogLevel = b.Router, filepath.Join(b.Dir, fmt.Sprintf("cluster%d", b.labs)), "info"
@@ -83,7 +83,7 @@ func (c *cluster) close() {
 	c.Close()
 }
 
-// openRealm is a realm in which everybody may do everything.
+// openRealm returns a realm that is open to anonymous clients.
 func openRealm() *v1alpha1.WampRealm {
 	return &v1alpha1.WampRealm{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "WampRealm"},
@@ -99,7 +99,7 @@ func openRealm() *v1alpha1.WampRealm {
 	}
 }
 
-// declared returns a declared procedure with policy roundrobin, so that it can have what only those have.
+// declared returns a WampProcedure with the policy roundrobin, for settings that only declared procedures can have.
 func declared(name, uri string) *v1alpha1.WampProcedure {
 	return &v1alpha1.WampProcedure{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "WampProcedure"},
@@ -111,7 +111,7 @@ func declared(name, uri string) *v1alpha1.WampProcedure {
 	}
 }
 
-// agree waits until replicas, all of them without any, hold the same.
+// agree waits until the given replicas have equal registration lists. Without arguments, it waits for all replicas.
 func (c *cluster) agree(among ...*lab.Replica) error {
 	if len(among) == 0 {
 		among = c.Replicas
@@ -121,8 +121,8 @@ func (c *cluster) agree(among ...*lab.Replica) error {
 	return c.AwaitAgreement(ctx, among...)
 }
 
-// again starts a replica whose process has ended, and waits until the new one speaks: until then its
-// state is that of the old one.
+// again restarts a replica whose process has ended, and waits until it reports a member name other than before. Until then, its state is
+// that of the old process.
 func (c *cluster) again(r *lab.Replica, before string) error {
 	if err := r.Start(); err != nil {
 		return err
@@ -138,8 +138,7 @@ func (c *cluster) again(r *lab.Replica, before string) error {
 	return nil
 }
 
-// member is the name that a replica has in the cluster for this run of its process; empty while it
-// does not speak.
+// member returns the cluster member name of a replica's current process, or "" if the replica reports no state.
 func member(r *lab.Replica) string {
 	if s := r.State(); s != nil {
 		return s.Member
@@ -147,7 +146,7 @@ func member(r *lab.Replica) string {
 	return ""
 }
 
-// except are all replicas but one.
+// except returns all replicas but the one with the index i.
 func (c *cluster) except(i int) (rest []*lab.Replica) {
 	for _, r := range c.Replicas {
 		if r != c.Replicas[i] {
@@ -157,7 +156,7 @@ func (c *cluster) except(i int) (rest []*lab.Replica) {
 	return rest
 }
 
-// pause waits, unless the figure is out of time.
+// pause sleeps for d. It returns an error if the figure's time limit expires first.
 func (c *cluster) pause(d time.Duration) error {
 	select {
 	case <-c.ctx.Done():

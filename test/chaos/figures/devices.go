@@ -22,7 +22,7 @@ const (
 	deviceSecret = "a secret of many devices"
 	// dialers is how many clients connect at the same time: each of them holds a thread, see lab.Dial.
 	dialers = 200
-	// Clients that find no router wait, twice as long each time, and a random half of it.
+	// A client that finds no router waits between comebackLeast and comebackMost. The wait doubles each time, and half of it is random.
 	comebackLeast, comebackMost = 50 * time.Millisecond, time.Second
 	deviceAuthenticator         = "figures.authenticate"
 	authenticatorTakes          = 2 * time.Millisecond
@@ -146,7 +146,7 @@ func (f *deviceFleet) run(i int) {
 	}
 }
 
-// session has one session of a device, and reports whether the device was online in it.
+// session runs one session of a device, and reports whether the device came online in it.
 func (f *deviceFleet) session(i, replica int) bool {
 	f.dialing <- struct{}{}
 	nc, err := f.Dial(f.ctx, "tcp", f.Replicas[replica].Address)
@@ -259,8 +259,8 @@ func (f *deviceFleet) rollOut(b *Bench, service *bystander) (time.Duration, erro
 	return time.Since(begun), err
 }
 
-// killLast kills a router. It returns how long it took until all devices were back, and for how many the presence is
-// wrong then. The watcher subscribes after the rollout, and reads each topic, so it also sees what that has left.
+// killLast kills the last router. It returns how long all devices took to come back, and how many devices have a wrong presence state.
+// The watcher subscribes after the rollout and reads each topic, so it also sees wrong states that the rollout has left.
 func (f *deviceFleet) killLast() (took time.Duration, wrong int, err error) {
 	watcher, err := f.watch()
 	if err != nil {

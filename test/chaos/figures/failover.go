@@ -16,7 +16,7 @@ const (
 	every = 2 * time.Millisecond
 )
 
-// watch is a caller that calls often and notes when the standby was first heard.
+// watch is a caller that calls at a high rate, and records when the standby first answers.
 type watch struct {
 	replica  string // that the caller is connected to
 	mu       sync.Mutex
@@ -30,7 +30,7 @@ type watch struct {
 	ended    sync.WaitGroup
 }
 
-// caller calls a procedure until halt.
+// caller starts a watch that calls a procedure until halt is called.
 func (c *cluster) caller(s *party, uri string) *watch {
 	w := &watch{replica: s.replica, stop: make(chan struct{})}
 	w.ended.Go(func() {
@@ -70,14 +70,14 @@ func (w *watch) note(begun time.Time, r reply) {
 	}
 }
 
-// standing tells when the standby was first heard; zero: not yet.
+// standing returns when the standby first answered, or the zero time if it has not.
 func (w *watch) standing() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.heard
 }
 
-// halt ends the calls, and gives how many were not answered.
+// halt stops the calls, and returns how many were not answered.
 func (w *watch) halt(c *cluster) (unanswered int) {
 	close(w.stop)
 	w.ended.Wait()
@@ -94,16 +94,16 @@ func (w *watch) halt(c *cluster) (unanswered int) {
 	return open()
 }
 
-// failover breaks a replica that the first callee of a `first` procedure is connected to, again and
-// again, and measures when callers at the other replicas hear the second.
+// failover repeatedly breaks the replica of the active callee of a `first` procedure, and measures when callers at the other replicas
+// get the standby's first answer.
 type failover struct {
 	what, aim string
 	limit     time.Duration
 	rounds    int
 	fail      func(c *cluster, victim int) error
 	mend      func(c *cluster, victim int, before string) error
-	// calm is how long the cluster has after that, so that each fault is one by itself: replicas that
-	// were silent for less time than it takes to give them up are members all along.
+	// calm is the recovery time after each repair, which keeps the faults independent. A replica that was silent for less than the
+	// failure timeout stays a member throughout.
 	calm time.Duration
 }
 
@@ -212,8 +212,8 @@ func isolated(ctx context.Context, b *Bench) ([]Row, error) {
 	}.measure(ctx, b)
 }
 
-// closed closes the session of the first callee of a `first` procedure while callers at all replicas
-// call it, and measures how long calls are answered by somebody else than the second.
+// closed closes the session of the active callee of a `first` procedure while callers at all replicas call it. It measures how long
+// calls get any answer other than the standby's.
 func closed(ctx context.Context, b *Bench) ([]Row, error) {
 	const rounds = 200
 	c, err := b.cluster(ctx, 3)

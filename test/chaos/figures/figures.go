@@ -1,6 +1,5 @@
-// Package figures measures what docs/guarantees.md promises in numbers, on clusters of real
-// wamp-router processes, each in a network namespace of its own (package lab), with one machine under
-// all of them: CPU is shared by the replicas, the clients and the network between the replicas.
+// Package figures measures the numbers that docs/guarantees.md promises. It runs clusters of real wamp-router processes, each in its own
+// network namespace (package lab). All run on one machine, so the replicas, the clients and the simulated network share its CPU.
 package figures
 
 import (
@@ -13,11 +12,11 @@ import (
 	"time"
 )
 
-// Figure is one line of the table, or some that are measured together.
+// Figure is a measurement that produces one or more rows of the table.
 type Figure struct {
 	// Name of the figure, for guarantees -only.
 	Name string
-	// Limit bounds how long it is measured, everything included.
+	// Limit is the time limit of the whole measurement, including its setup.
 	Limit   time.Duration
 	Measure func(ctx context.Context, b *Bench) ([]Row, error)
 }
@@ -64,15 +63,15 @@ func (r Row) Err() error {
 	return fmt.Errorf("%s: measured %s, want %s", r.What, r.Measured, r.Aim)
 }
 
-// Bench is what figures are measured with.
+// Bench holds the settings and shared counters of all measurements.
 type Bench struct {
 	// Router is the wamp-router program.
 	Router string
-	// Dir takes configurations, logs and histories, in a folder for each cluster.
+	// Dir is the directory for configurations, logs and histories, with a folder for each cluster.
 	Dir string
 	// Calls is how many calls the figure "rotation" makes.
 	Calls int64
-	// Registrations is how many the figure "storm" makes at once, after a tenth of them.
+	// Registrations is how many concurrent registrations the figure "storm" makes, after a first run with a tenth as many.
 	Registrations int
 	// Devices is how many the figure "devices" has.
 	Devices int
@@ -84,7 +83,7 @@ type Bench struct {
 	Noises string
 	// Loaded reports that other programs keep the processors busy, so the figure "lossy" need not.
 	Loaded bool
-	// Progress is told what is going on.
+	// Progress receives progress messages.
 	Progress io.Writer
 
 	labs              int
@@ -93,13 +92,13 @@ type Bench struct {
 
 func (b *Bench) rounds(usual int) int { return cmp.Or(b.Rounds, usual) }
 
-// answered keeps the books of all calls that are made.
+// answered adds to the total counts of calls and unanswered calls.
 func (b *Bench) answered(calls, unanswered int64) {
 	b.calls += calls
 	b.unanswered += unanswered
 }
 
-// Unanswered is the row for the calls of all figures that were measured; false when none was made.
+// Unanswered returns the row with the unanswered calls of all measured figures. It reports false if no call was made.
 func (b *Bench) Unanswered() (Row, bool) {
 	return Row{"calls without an answer, in all of the above", "0", fmt.Sprintf("%s of %s", grouped(b.unanswered), grouped(b.calls)), promise(b.unanswered == 0)}, b.calls > 0
 }
@@ -108,7 +107,7 @@ func (b *Bench) say(format string, args ...any) {
 	fmt.Fprintf(b.Progress, "    "+format+"\n", args...)
 }
 
-// All are the figures in the order of the table.
+// All returns the figures in the order of the table.
 func All() []Figure {
 	return []Figure{
 		{"visible", time.Minute, visible},
@@ -142,7 +141,7 @@ func All() []Figure {
 	}
 }
 
-// Find gives the figures with names, all of them without any.
+// Find returns the named figures. Without names, it returns all figures.
 func Find(names ...string) ([]Figure, error) {
 	if len(names) == 0 {
 		return All(), nil
@@ -182,13 +181,13 @@ func (f Figure) Run(ctx context.Context, b *Bench) ([]Row, error) {
 	return rows, nil
 }
 
-// Head is the first lines of the table.
+// Head is the header of the Markdown table.
 const Head = "| figure | aim | measured | | command |\n|---|---|---|---|---|\n"
 
-// Line is a row as a line of a table in Markdown.
+// Line formats one of the figure's rows as a line of the Markdown table.
 func (f Figure) Line(r Row) string { return r.line("`make guarantees ONLY=" + f.Name + "`") }
 
-// Line is a row that is of no single figure.
+// Line formats a row that belongs to no single figure.
 func (r Row) Line() string { return r.line("`make guarantees`") }
 
 func (r Row) line(command string) string {

@@ -14,8 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// The untouched service and its caller run in a process of their own, as they would in a cluster. The measuring process
-// has 2,000 other clients, which would delay them without the routers' doing.
+// The untouched service and its caller run in their own process, as they would in a cluster. The measuring process has 2,000 other
+// clients, which would add delays that the routers have not caused.
 
 // UntouchedFlag is the flag with which the measuring program starts itself. It must pass the value to RunUntouched.
 const UntouchedFlag = "untouched"
@@ -23,7 +23,7 @@ const UntouchedFlag = "untouched"
 // untouchedOrder is the value of UntouchedFlag: the addresses of the routers of the two clients.
 type untouchedOrder struct{ Callee, Caller string }
 
-// disturbance is what the untouched service has noticed of some changes.
+// disturbance records how a series of changes has affected the untouched service.
 type disturbance struct {
 	Calls, Failed, Unanswered int64
 	Longest                   time.Duration

@@ -40,7 +40,7 @@ type ledger struct {
 	paused    map[string]*pauseSpan // the latest pause of each instance
 }
 
-// ledgerLoad is what the instances of a ledger do.
+// ledgerLoad configures the instances of a ledger.
 type ledgerLoad struct {
 	procedures int
 	// noJob makes them take no lease. At SIGTERM they close their session without unregistering.
@@ -60,7 +60,7 @@ func ledgerProcedure(number int) string {
 // languages are the names of the instances. The index is the number of the host.
 var languages = []string{"python", "javascript", "go"}
 
-// pauseSpan is a pause of an instance, and the time afterwards in which it works off what has waited in its socket.
+// pauseSpan covers a pause of an instance, and the time afterward in which the instance processes the messages queued in its socket.
 type pauseSpan struct {
 	until time.Time
 	// term is that of the instance's last write before the pause.

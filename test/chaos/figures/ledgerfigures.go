@@ -98,8 +98,8 @@ func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[st
 // ledgerVerdict counts the writes that break a promise, and those of paused processes that the fence stopped.
 type ledgerVerdict struct{ split, twoJobs, rightfulRefused, fenced int }
 
-// judgeLedger takes a write in a term that another instance has used for a split service. A refused write is of a
-// job that overlaps its successor, or of a call that should have been served, unless its process was paused.
+// judgeLedger counts the violations in a history of writes. A write in a term that another instance has used means a split service.
+// Unless its process was paused, a refused write means a job that overlaps its successor, or a call that should have been served.
 func judgeLedger(writes []ledgerWrite, report func(what string, w ledgerWrite)) (v ledgerVerdict) {
 	holders := map[uint64]string{}
 	for _, w := range writes {

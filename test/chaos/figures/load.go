@@ -44,13 +44,13 @@ func (u *under) close() {
 	u.cluster.close()
 }
 
-// report ends the load.
+// report stops the load and returns its report.
 func (u *under) report() load.Report {
 	u.lanes.Stop()
 	return u.world.Report()
 }
 
-// restart restarts a replica and waits until it is one of all again.
+// restart restarts a replica and waits until it has rejoined the cluster.
 func (u *under) restart(r *lab.Replica, end func() error) error {
 	u.world.Begin(load.Trouble{Replica: r.Name})
 	before := member(r)
@@ -120,11 +120,11 @@ func rotation(ctx context.Context, b *Bench) ([]Row, error) {
 	}, nil
 }
 
-// mending is how long replicas that agree may still not reach one another: connections that were
-// silent for a moment are tried again by TCP after up to a second.
+// mending is how long replicas may still be unable to reach each other after they agree. TCP retransmits on a briefly silent connection
+// after up to a second.
 const mending = 1500 * time.Millisecond
 
-// fault breaks one thing and waits until all is well again.
+// fault injects one random fault, and waits until the cluster has recovered.
 func (u *under) fault(random *rand.Rand) (what, whom string, err error) {
 	i := random.IntN(len(u.Replicas))
 	r := u.Replicas[i]
@@ -135,8 +135,8 @@ func (u *under) fault(random *rand.Rand) (what, whom string, err error) {
 		return "restart", r.Name, u.restart(r, r.Terminate)
 	case 2:
 		what = "SIGSTOP"
-		// For its own clients it is the others who are away: when it goes on, the turns that it dealt
-		// to its own callees are known to nobody else.
+		// To the paused replica's own clients, the other replicas are the unreachable ones. When it resumes, no other replica knows
+		// which turns it has given to its own callees.
 		all := []load.Trouble{{Replica: r.Name}}
 		rest := u.except(i)
 		for _, other := range rest {
@@ -181,7 +181,7 @@ func names(replicas []*lab.Replica) (all []string) {
 	return all
 }
 
-// grouped writes a number with commas.
+// grouped formats a number with thousands separators.
 func grouped(n int64) string {
 	text := fmt.Sprint(n)
 	for i := len(text) - 3; i > 0; i -= 3 {

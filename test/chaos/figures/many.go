@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 )
 
-// many registers 100,000 procedures on nine replicas, looks at their memory, and starts a tenth.
+// many registers 100,000 procedures on nine replicas, measures their memory, and then starts a tenth replica.
 func many(ctx context.Context, b *Bench) ([]Row, error) {
 	const replicas, registrations, connections, window = 9, 100_000, 2, 50
 	c, err := b.prepare(ctx, replicas+1)
@@ -88,7 +88,7 @@ func megabytes(n int64) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 // memory is in bytes. heap counts whole spans, and objects only what is allocated in them.
 type memory struct{ resident, heap, objects int64 }
 
-// memory is what a replica takes.
+// memory returns the memory use of a replica.
 func (c *cluster) memory(ctx context.Context, r *lab.Replica) (m memory, err error) {
 	if m.resident, err = status(r, "VmRSS"); err != nil {
 		return m, err
@@ -110,7 +110,7 @@ func (c *cluster) memory(ctx context.Context, r *lab.Replica) (m memory, err err
 	return m, nil
 }
 
-// status is a size that the kernel tells of a replica, in bytes: proc(5), /proc/PID/status.
+// status returns the named size from a replica's /proc/PID/status, in bytes. See proc(5).
 func status(r *lab.Replica, name string) (int64, error) {
 	pid := r.PID()
 	if pid == 0 {
@@ -152,7 +152,7 @@ func (c *cluster) admin(ctx context.Context, r *lab.Replica, path string) (strin
 	return string(body), err
 }
 
-// idle counts what nine replicas say to one another when there is nothing to do.
+// idle measures the traffic between nine idle replicas.
 func idle(ctx context.Context, b *Bench) ([]Row, error) {
 	const replicas, counted = 9, 30 * time.Second
 	c, err := b.cluster(ctx, replicas)
@@ -192,7 +192,7 @@ func idle(ctx context.Context, b *Bench) ([]Row, error) {
 
 type traffic struct{ bytes, packets int64 }
 
-// sent is what a replica has sent on the interface to the others.
+// sent returns the traffic that a replica has sent on its interface to the other replicas.
 func sent(r *lab.Replica) (t traffic, err error) {
 	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/net/dev", r.PID()))
 	if err != nil {

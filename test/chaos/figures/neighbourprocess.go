@@ -16,8 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// The clients of the noisy realm run in a process of their own. The measuring process carries the quiet clients and
-// the packets between the routers, and thousands of goroutines there would delay both without the routers' doing.
+// The clients of the noisy realm run in their own process. The measuring process runs the quiet clients and forwards the packets between
+// the routers. Thousands of goroutines there would add delays that the routers have not caused.
 
 // NoiseFlag is the flag with which the measuring program starts itself. It must pass the value to MakeNoise.
 const NoiseFlag = "noise"

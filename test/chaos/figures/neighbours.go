@@ -19,12 +19,12 @@ import (
 const (
 	// neighbourDelay is the aim for the p99 of the quiet realm's calls.
 	neighbourDelay = 50 * time.Millisecond
-	// noiseTime is how long a noise may last. Whatever is not done by then is cut off.
+	// noiseTime is the time limit of a noise, after which unfinished work is cut off.
 	noiseTime = 30 * time.Second
 )
 
-// neighbours measures a quiet realm while another one makes each noise, at its size and at ten times that, in a
-// cluster that is new each time.
+// neighbours measures a quiet realm while another realm makes each noise, at its normal size and at ten times that size. Each
+// measurement has a new cluster.
 func neighbours(ctx context.Context, b *Bench) (rows []Row, err error) {
 	for i, n := range noises {
 		for _, size := range []int{n.size, 10 * n.size} {

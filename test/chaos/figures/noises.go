@@ -29,7 +29,7 @@ const (
 	noisyTopic  = "noisy.topic"
 )
 
-// noise is something that one realm does. what has a verb for the size.
+// noise is a heavy load that one realm produces. what is its description, with a format verb for the size.
 type noise struct {
 	what   string
 	size   int

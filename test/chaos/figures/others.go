@@ -8,9 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// others are clients that go on with their work while somebody asks much of the routers: a callee at each
-// replica, and a caller of it at the next one that calls every few milliseconds, whether or not earlier calls have
-// been answered.
+// others is a background load that runs while a figure stresses the routers. Each replica has a callee, which a caller at the next
+// replica calls every few milliseconds, whether or not earlier calls have been answered.
 type others struct {
 	mu             sync.Mutex
 	waits          samples
@@ -68,7 +67,7 @@ func (o *others) note(begun time.Time, apart bool, r reply) {
 	}
 }
 
-// halt ends the calls. The error says what became of those that did not end in a result.
+// halt stops the calls and returns their latencies. The error describes the calls that did not end in a result.
 func (o *others) halt(c *cluster, b *Bench) (samples, error) {
 	close(o.stop)
 	o.ended.Wait()

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// change measures how long calls wait while the slots of a replica, on which no client is, get another
-// owner: 24 roundrobin procedures with callers and callees at the two others.
+// change measures how long calls wait while the slots of a replica without clients move to another owner. The load is 24 roundrobin
+// procedures, with callers and callees at the other two replicas.
 type change struct {
 	what, aim string
 	limit     time.Duration
 	rounds    int
 	leave     func(c *cluster, victim int) error
-	// settle is for how long calls are watched after that.
+	// settle is how long calls are observed after the replica has left.
 	settle time.Duration
 	back   func(c *cluster, victim int, before string) error
 	// both says that the return of the replica is measured as well.

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// party is a client of one replica. It comes back when that was lost.
+// party is a client of one replica, which reconnects after a lost connection.
 type party struct {
 	*client.Client
 	replica string
@@ -45,7 +45,7 @@ func (c *cluster) join(i int, handler client.Handler) (*party, error) {
 	return p, nil
 }
 
-// vanish closes the connection without a word, as a client does whose machine fails. It does not come back.
+// vanish closes the connection without a GOODBYE, like a client that crashes. The client does not reconnect.
 func (p *party) vanish() {
 	_ = (*p.conn.Load()).Close()
 	p.Close()

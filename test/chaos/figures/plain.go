@@ -6,8 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// plain opens a connection to a replica that writes without a queue, and joins. It is closed when the figure
-// is out of time.
+// plain opens an unqueued connection to a replica, and joins the realm. The connection is closed when the figure's time limit expires.
 func (c *cluster) plain(i int) (*client.Plain, error) {
 	p, err := c.opened(i)
 	if err != nil {

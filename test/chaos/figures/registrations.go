@@ -83,9 +83,8 @@ func burst(ctx context.Context, b *Bench) ([]Row, error) {
 		fmt.Sprintf("median %s (n = %d)", short(all.at(.5)), len(all)), aim(all.at(.5) < time.Second)}}, nil
 }
 
-// burst registers many procedures at once over some connections to each replica that runs, which stay
-// open. Each has a window of REGISTER that are not answered; what is answered with
-// wamp.error.unavailable is sent again, as clients do, and counted.
+// burst registers many procedures at once, over several connections to each running replica. The connections stay open, and each has up
+// to window unanswered REGISTERs. A REGISTER that fails with wamp.error.unavailable is counted and sent again, as clients do.
 func (c *cluster) burst(prefix string, count, connections, window int) (took time.Duration, repeated int64, err error) {
 	const attempts = 5
 	var callees []*party
@@ -130,7 +129,7 @@ func (c *cluster) burst(prefix string, count, connections, window int) (took tim
 	return took, again.Load(), c.ctx.Err()
 }
 
-// single asks for each of 10,000 procedures on all replicas at once.
+// single tries to register each of 10,000 procedures on all replicas at once.
 func single(ctx context.Context, b *Bench) ([]Row, error) {
 	const procedures, flying = 10_000, 32
 	c, err := b.cluster(ctx, 3)

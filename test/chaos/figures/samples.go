@@ -9,8 +9,7 @@ import (
 // samples are durations of one kind.
 type samples []time.Duration
 
-// at is the duration that a part of the samples does not exceed. The 0.99 of fewer than 100 samples
-// is the longest.
+// at returns the given quantile of the samples. With fewer than 100 samples, the 0.99 quantile is the maximum.
 func (s samples) at(part float64) time.Duration {
 	if len(s) == 0 {
 		return 0
@@ -19,12 +18,12 @@ func (s samples) at(part float64) time.Duration {
 	return sorted[min(len(s)-1, int(part*float64(len(s))))]
 }
 
-// String gives what a table says of them.
+// String formats the p50, the p99 and the number of samples for the table.
 func (s samples) String() string {
 	return fmt.Sprintf("p50 %s, p99 %s (n = %d)", short(s.at(.5)), short(s.at(.99)), len(s))
 }
 
-// short writes a duration with two or three digits.
+// short formats a duration with two or three significant digits.
 func short(d time.Duration) string {
 	switch {
 	case d < time.Millisecond:

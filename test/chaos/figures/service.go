@@ -25,7 +25,7 @@ type service struct {
 	*cluster
 	bench    *Bench
 	policies map[string]string
-	// balancer leads to any ready replica.
+	// balancer is the address of a load balancer in front of the ready replicas.
 	balancer string
 	callees  []*autobahn.Callee
 	streams  []*stream
@@ -178,7 +178,7 @@ func (s *service) awaitAll(callee int, since time.Time) (all samples, err error)
 // outcome is the sum of the calls of streams.
 type outcome struct {
 	calls, failed int64
-	// moved counts the calls that another callee answered than the first call with their key.
+	// moved counts the calls that were answered by a different callee than the first call with the same key.
 	moved   int64
 	longest time.Duration
 }

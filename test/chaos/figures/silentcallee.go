@@ -56,7 +56,7 @@ func (s *service) sessionsLost() (n int) {
 	return n
 }
 
-// vanished cuts the line of the active callees again and again, while their routers are healthy.
+// vanished repeatedly cuts the network of the active callees while their routers stay healthy.
 func vanished(ctx context.Context, b *Bench) ([]Row, error) {
 	s, err := b.service(ctx, lab.Config{Hosts: 1}, libraries("idempotent", true))
 	if err != nil {
@@ -89,7 +89,7 @@ func vanished(ctx context.Context, b *Bench) ([]Row, error) {
 	}, nil
 }
 
-// freed cuts the line of the holder of a single procedure, for which another callee competes.
+// freed cuts the network of the callee that holds a procedure with the policy single, while another callee tries to register it.
 func freed(ctx context.Context, b *Bench) ([]Row, error) {
 	s, err := b.service(ctx, lab.Config{Hosts: 2}, specs{"only": {"invoke": "single", "hold": "5s", "idempotent": true, "failover": fields{}}})
 	if err != nil {

@@ -18,11 +18,11 @@ const (
 	stormConnections = 60
 	// stormBatch is how many REGISTERs are written at once.
 	stormBatch = 500
-	// settled is how long replicas have to collect what a storm left.
+	// settled is the time that replicas get to collect garbage after a storm.
 	settled = 10 * time.Second
 )
 
-// gale is what came of one storm of registrations.
+// gale holds the results of one storm of registrations.
 type gale struct {
 	count     int
 	took      time.Duration
@@ -145,7 +145,7 @@ func (b *Bench) storm(ctx context.Context, count int) (*gale, error) {
 	return g, nil
 }
 
-// registerAll sends all REGISTERs of a connection, as fast as they are taken.
+// registerAll sends all REGISTERs of a connection as fast as the router reads them.
 func registerAll(p *client.Plain, connection, count int) {
 	policy := wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": "roundrobin"})
 	var batch []*wamp.Message
@@ -162,7 +162,7 @@ func registerAll(p *client.Plain, connection, count int) {
 	}
 }
 
-// countRegistered reads all answers, and returns how many were no REGISTERED, by their reasons.
+// countRegistered reads all answers, and returns the number of refusals by reason.
 func countRegistered(p *client.Plain, count int) (refused map[string]int, err error) {
 	refused = map[string]int{}
 	var m wamp.Message

@@ -15,7 +15,7 @@ import (
 
 const documentsFile = "documents.yaml"
 
-// writeDocuments writes what the routers serve. JSON is YAML.
+// writeDocuments writes the routers' documents as JSON, which is valid YAML.
 func (l *Lab) writeDocuments() error {
 	var all bytes.Buffer
 	for _, d := range l.cfg.Documents {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Connection identifies a TCP connection of a link by the port of the side that has dialed. 0 is none.
+// Connection identifies a TCP connection of a link by the port of the side that has dialed. 0 means no connection.
 type Connection uint16
 
 // Offsets and values in an IPv4 packet without options that carries TCP.

@@ -15,14 +15,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Config says what cluster to run.
+// Config describes the cluster to run.
 type Config struct {
 	// Router is the wamp-router program.
 	Router   string
 	Replicas int
 	// Hosts is the number of machines for clients; see Host.
 	Hosts int
-	// Dir takes the configurations and the logs; it must exist.
+	// Dir is an existing directory for the configurations and the logs.
 	Dir string
 	// Direct has the kernel carry the packets between replicas. There is no Switch then, and Hosts must be 0. Use it when
 	// clients keep this process so busy that it would delay the packets.
@@ -33,12 +33,12 @@ type Config struct {
 	LinkTimeouts map[int]time.Duration
 	// Seed decides which packets are lost.
 	Seed uint64
-	// Documents are what the routers serve, resources that are written as JSON: WampRealm,
-	// WampProcedure, and WampCluster for its partitionPolicy.
+	// Documents are the resources that the routers serve, which are written as JSON: WampRealm, WampProcedure, and WampCluster for its
+	// partitionPolicy.
 	Documents []any
 	// DrainTimeout of each router. Default 5 s.
 	DrainTimeout time.Duration
-	// Limits of each router, where they are not to be the defaults.
+	// Limits overrides the default limits of each router.
 	Limits v1alpha1.RouterLimits
 	// Pprof serves /debug/pprof beside the metrics.
 	Pprof bool
@@ -69,7 +69,7 @@ const (
 	clientPort, adminPort, gossipPort, linksPort = 8080, 9090, 7946, 7947
 )
 
-// ErrNotAllowed is what New fails with for users who may not make network namespaces.
+// ErrNotAllowed is returned by New if the user may not create network namespaces.
 var ErrNotAllowed = errors.New("network namespaces and TUN devices can be made by root only: run this as root, or with sudo")
 
 // New makes the network and writes the configurations. Nothing runs yet.
@@ -159,7 +159,7 @@ func (l *Lab) build() (err error) {
 	return nil
 }
 
-// plug connects the clients with a replica.
+// plug connects the clients' namespace to a replica with a veth pair.
 func (l *Lab) plug(i int, space *namespace) error {
 	outer := fmt.Sprintf("replica%d", i)
 	err := l.clients.ip(
@@ -193,7 +193,7 @@ func (l *Lab) write(name string, content []byte) error {
 func (l *Lab) Dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// A network that goes away while somebody waits for it never answers.
+	// Cancel the dial when the lab closes, because a removed network never answers.
 	defer context.AfterFunc(l.open, cancel)()
 	if fail := l.clients.do(func() error {
 		var d net.Dialer
@@ -218,7 +218,7 @@ func (l *Lab) Start(ctx context.Context) error {
 // Heal ends all faults of the network.
 func (l *Lab) Heal() { l.Switch.SetAll(Rule{}) }
 
-// Close kills what runs and removes the network. The files in Config.Dir stay.
+// Close kills the running processes and removes the network. The files in Config.Dir stay.
 func (l *Lab) Close() {
 	l.close()
 	for _, r := range l.Replicas {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// lineRoom is how many bytes may be under way from one replica to another; beyond it packets are lost.
+// lineRoom is how many bytes may be in flight from one replica to another. Further packets are dropped.
 const lineRoom = 64 << 20
 
 // line carries the packets from one replica to another.
@@ -39,8 +39,8 @@ func (l *line) set(r Rule) {
 	l.rule = r
 }
 
-// send takes a packet; the bytes are the sender's again when it returns. A receiver that takes no
-// packets loses them.
+// send applies the line's rule to a packet. The caller may reuse the bytes after send returns. Packets that the receiver does not accept
+// are lost.
 func (l *line) send(packet []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -108,7 +108,7 @@ func (l *line) arm() {
 	l.timer.Reset(wait)
 }
 
-// deliver hands over what is due. What was under way when the line was cut is lost.
+// deliver writes the packets that are due. Packets that were in flight when the line was cut are dropped.
 func (l *line) deliver() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -18,7 +18,7 @@ const ownNet = "/proc/thread-self/ns/net"
 // namespace is a network namespace without a name. It lasts while this process has it open, or
 // another process is in it.
 type namespace struct {
-	// mu is held for reading while somebody enters: nobody may enter what has taken the place of file.
+	// mu is held for reading while a thread enters the namespace, so that file's descriptor cannot be closed and reused meanwhile.
 	mu   sync.RWMutex
 	file *os.File
 }
@@ -40,7 +40,7 @@ func newNamespace() (*namespace, error) {
 	return n, nil
 }
 
-// do calls f in a thread that is in the namespace. What f starts or opens, belongs there.
+// do calls f on a thread in the namespace. Processes and sockets that f creates belong to the namespace.
 func (n *namespace) do(f func() error) error {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
@@ -53,7 +53,7 @@ func (n *namespace) do(f func() error) error {
 // path leads to the namespace while it is open, for programs such as ip and nsenter.
 func (n *namespace) path() string { return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), n.file.Fd()) }
 
-// close returns when nobody is in it any more.
+// close waits for running calls of do, and then closes the namespace's file.
 func (n *namespace) close() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
-// Replica is one router. It may run as a process again and again, under the same name.
+// Replica is one router. Its process can be restarted many times under the same name.
 type Replica struct {
 	Name string
 	// Address is where clients connect, for Lab.Dial.
@@ -34,18 +34,18 @@ func newReplica(l *Lab, i int, space *namespace) *Replica {
 	}
 }
 
-// Number is the place of the replica in Lab.Replicas, and in the switch.
+// Number returns the replica's index in Lab.Replicas and in the switch.
 func (r *Replica) Number() int { return r.number }
 
-// Runs says which program the replica runs when it is started next: another version of the router.
+// Runs sets the program for the replica's next start, such as another version of the router.
 func (r *Replica) Runs(program string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.program = program
 }
 
-// Start starts the process and returns at once. What it logs is added to NAME.log. The process ends
-// with this one, however that ends.
+// Start starts the process and returns at once. The process appends its log to NAME.log, and is killed when this process ends for any
+// reason.
 func (r *Replica) Start() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -73,10 +73,10 @@ func (r *Replica) Start() error {
 	return nil
 }
 
-// Kill ends the process as a machine that fails does: nobody is told.
+// Kill kills the process without a graceful shutdown.
 func (r *Replica) Kill() error { return r.withProcess("killing", (*routerproc.Process).Kill) }
 
-// Pause stops the process where it stands; its connections stay. Resume lets it go on.
+// Pause stops the process with SIGSTOP until Resume is called. Its connections stay open.
 func (r *Replica) Pause() error {
 	return r.withProcess("pausing", func(p *routerproc.Process) error { return p.Signal(syscall.SIGSTOP) })
 }
@@ -86,7 +86,7 @@ func (r *Replica) Resume() error {
 	return r.withProcess("resuming", func(p *routerproc.Process) error { return p.Signal(syscall.SIGCONT) })
 }
 
-// Terminate asks the process to leave gently, and returns when it has ended.
+// Terminate asks the process to shut down gracefully, and waits until it has ended.
 func (r *Replica) Terminate() error {
 	return r.withProcess("stopping", func(p *routerproc.Process) error { return p.Terminate(r.lab.cfg.DrainTimeout + 20*time.Second) })
 }

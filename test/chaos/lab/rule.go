@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// Rule is what becomes of the packets from one replica to another. The zero Rule delivers each at once.
+// Rule describes the faults for the packets from one replica to another. The zero Rule delivers each packet at once.
 type Rule struct {
-	// Drop loses all.
+	// Drop drops all packets.
 	Drop bool
-	// Loss is the part of the packets that is lost, 0 to 1; Duplicate the part that comes twice.
+	// Loss is the fraction of packets that are dropped, from 0 to 1. Duplicate is the fraction that are delivered twice.
 	Loss, Duplicate float64
-	// Delay is how long a packet is under way, and Jitter how much longer at most.
+	// Delay is the latency of each packet, and Jitter is the maximum random latency that is added to it.
 	Delay, Jitter time.Duration
 	// Reorder lets a packet with less jitter overtake others.
 	Reorder bool
@@ -19,7 +19,7 @@ type Rule struct {
 	MaxSize int
 	// Rate, unless it is 0, is how many bytes pass in a second. A packet that would wait longer than maxBacklog is lost.
 	Rate int
-	// Forget loses the packets of one connection, and Reset turns those of one into resets.
+	// Forget drops the packets of one connection. Reset turns the packets of one connection into TCP resets.
 	Forget, Reset Connection
 }
 
@@ -31,7 +31,7 @@ func (r *Rule) filters(packet []byte) bool {
 	return r.MaxSize > 0 && len(packet) > r.MaxSize || r.Forget.carries(packet)
 }
 
-// copies draws how often a packet is delivered.
+// copies randomly decides how many times a packet is delivered.
 func (r *Rule) copies(random *rand.Rand) int {
 	switch {
 	case r.Drop, r.Loss > 0 && random.Float64() < r.Loss:
@@ -42,7 +42,7 @@ func (r *Rule) copies(random *rand.Rand) int {
 	return 1
 }
 
-// latency draws how long a packet is under way.
+// latency returns a packet's delay, with random jitter.
 func (r *Rule) latency(random *rand.Rand) time.Duration {
 	if r.Jitter <= 0 {
 		return r.Delay

@@ -17,11 +17,11 @@ import (
 const (
 	// rewatchAfter is how long a watcher waits until it asks for the stream again.
 	rewatchAfter = 25 * time.Millisecond
-	// lookEvery is how often agreement is looked for.
+	// lookEvery is the polling interval of AwaitAgreement.
 	lookEvery = 2 * time.Millisecond
 )
 
-// watcher follows the state stream of a replica. A replica tells of a change 50 ms later, at most.
+// watcher follows the state stream of a replica. A replica reports a change within 50 ms.
 type watcher struct {
 	url    string
 	client http.Client
@@ -95,11 +95,11 @@ func (w *watcher) close() {
 	<-w.ended
 }
 
-// State is what the replica told last of itself; nil when it does not answer.
+// State returns the replica's last reported state, or nil if the replica does not answer.
 func (r *Replica) State() *v1alpha1.RouterReplicaState { return r.watch.get() }
 
-// AwaitAgreement returns when the replicas are ready, see one another and nobody else, and hold equal
-// lists; the error says what is missing.
+// AwaitAgreement waits until the replicas are ready, have exactly each other as members, and hold equal lists. The error says what is
+// missing.
 func (l *Lab) AwaitAgreement(ctx context.Context, among ...*Replica) error {
 	look := time.NewTicker(lookEvery)
 	defer look.Stop()
@@ -135,7 +135,7 @@ func disagreement(among []*Replica) string {
 	return ""
 }
 
-// sees tells whether a replica sees just these.
+// sees reports whether a replica's members are exactly the given replicas.
 func sees(s *v1alpha1.RouterReplicaState, all []*Replica) bool {
 	for _, r := range all {
 		if !slices.Contains(s.Members, r.Name) {

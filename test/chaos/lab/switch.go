@@ -7,15 +7,14 @@ import (
 	"sync"
 )
 
-// Switch forwards IPv4 packets between replicas by their destination. Replicas are told by their
-// place in the list that it was made of.
+// Switch forwards IPv4 packets between replicas by their destination. A replica is identified by the index of its port in NewSwitch.
 type Switch struct {
 	ports   []Port
 	lines   [][]*line // from, to
 	readers sync.WaitGroup
 }
 
-// Port is where one replica is connected: Read gives a packet that it sent, Write delivers one.
+// Port connects one replica to the switch. Read returns a packet that the replica has sent, and Write delivers a packet to it.
 type Port struct {
 	io.ReadWriteCloser
 	Address netip.Addr
@@ -51,7 +50,7 @@ func (s *Switch) forward(from int) {
 	}
 }
 
-// receiver finds the replica that a packet is for; -1 for what is for none of them.
+// receiver returns the index of the replica that a packet is addressed to, or -1 if there is none.
 func (s *Switch) receiver(packet []byte) int {
 	const header, destination = 20, 16
 	if len(packet) < header || packet[0]>>4 != 4 {
@@ -66,7 +65,7 @@ func (s *Switch) receiver(packet []byte) int {
 	return -1
 }
 
-// Set makes a rule for the packets from one replica to another, this way only.
+// Set sets the rule for the packets from one replica to another, in that direction only.
 func (s *Switch) Set(from, to int, r Rule) { s.lines[from][to].set(r) }
 
 // SetAll makes a rule for all packets; the zero Rule ends all faults.
@@ -78,7 +77,7 @@ func (s *Switch) SetAll(r Rule) {
 	}
 }
 
-// Split keeps replicas of different groups from one another, both ways; those in no group are alone.
+// Split drops the packets between replicas of different groups, in both directions. A replica in no group is isolated.
 func (s *Switch) Split(groups ...[]int) {
 	group := map[int]int{}
 	for number, members := range groups {

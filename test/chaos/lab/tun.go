@@ -10,14 +10,13 @@ import (
 const (
 	// tunName is the interface by which a replica reaches the others.
 	tunName = "wamp0"
-	// tunMTU lets TCP hand over much at once: each packet costs this process two system calls.
+	// tunMTU is large so that TCP sends few packets, because each packet costs this process two system calls.
 	tunMTU = 65000
-	// tunQueue is how many packets wait for this process; more are lost, as on any network.
+	// tunQueue is how many packets can wait for this process. Further packets are dropped, as on any network.
 	tunQueue = 10000
 )
 
-// openTUN makes a TUN device in the namespace: reading gives a packet that was sent there, writing
-// delivers one.
+// openTUN creates a TUN device in the namespace. A read returns a packet that was sent to the device, and a write delivers one.
 func (n *namespace) openTUN(address string, mtu int) (*os.File, error) {
 	var device *os.File
 	err := n.do(func() error {
@@ -31,7 +30,8 @@ func (n *namespace) openTUN(address string, mtu int) (*os.File, error) {
 			err = unix.IoctlIfreq(fd, unix.TUNSETIFF, request)
 		}
 		if err == nil {
-			// Only now: the file asks the poller, and the device can be polled since it has a name.
+			// Set this only now. os.NewFile adds a non-blocking descriptor to the poller, and the device can be polled only once it has
+			// a name.
 			err = unix.SetNonblock(fd, true)
 		}
 		if err != nil {

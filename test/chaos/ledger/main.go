@@ -33,7 +33,7 @@ func (l ledger) book(_ context.Context, call *client.Invocation) (any, error) {
 	return "booked by " + l.instance, nil
 }
 
-// job writes at the end of each step. So a process that is paused in a step writes when it goes on.
+// job writes at the end of each step, so a process that is paused during a step writes when it resumes.
 func (l ledger) job(ctx context.Context, lease *client.Lease) error {
 	for ctx.Err() == nil {
 		time.Sleep(50 * time.Millisecond)

@@ -13,32 +13,31 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// Options say how histories are judged by Check.
+// Options configures Check.
 type Options struct {
 	// Timeout is for each procedure; 0 is 10 s. A procedure that takes longer counts as Undecided.
 	Timeout time.Duration
-	// Sides gives the side of each replica during a split, when both sides serve: each side is
-	// judged by itself, and procedures of such a history must neither be older than the split nor
-	// outlive it. Without it, the whole cluster is judged as one, which is right without a
-	// split, and with one in Majority mode.
+	// Sides maps each replica to its side of a split in which both sides serve. Each side is then checked separately, and the history's
+	// procedures must exist only during the split. If Sides is nil, the whole cluster is checked as one dealer, which is correct without
+	// a split, and for a split in Majority mode.
 	Sides map[string]string
-	// Dir is where drawings of what is wrong are written, as HTML; empty: nowhere.
+	// Dir is the directory for HTML visualizations of wrong histories. If it is empty, none are written.
 	Dir string
 }
 
-// Verdict is what Linearizable found.
+// Verdict is the result of Check.
 type Verdict struct {
 	Procedures, Operations int
 	Undecided              []string // procedures for which Timeout was too short
 	Wrong                  []Wrong
 }
 
-// Wrong is a procedure whose history no dealer could have.
+// Wrong is a procedure whose history no correct dealer could have produced.
 type Wrong struct {
 	Procedure string
-	// Stuck is the first operation that fits nowhere in the longest order that was found.
+	// Stuck is the first operation that cannot be added to the longest valid order that was found.
 	Stuck string
-	// Drawing is the file that shows it, when Options.Dir was given.
+	// Drawing is the file with the visualization, if Options.Dir is set.
 	Drawing string
 }
 
@@ -50,26 +49,21 @@ func (w Wrong) String() string {
 	return text
 }
 
-// Check decides for each procedure whether there is an order of what happened to it that one
-// dealer in one process could have gone through, in which each operation takes effect at one moment
-// between its Start and its End.
+// Check decides for each procedure whether its history is linearizable: whether a single dealer could have produced it, with each
+// operation taking effect at one moment between its Start and its End.
 //
-// That dealer has a list of registrations in the order in which they were granted, one policy for
-// all of them, and a place in the rotation. Register is granted, or refused because of a `single` or
-// of another policy; Call is answered by the registration that the policy chooses: first, last and
-// single exactly one, roundrobin the next after the one that was called last, random any of the
-// list; or by ERROR no_such_procedure when the list is empty.
+// The model dealer has a list of registrations in the order in which they were granted, one policy for all of them, and a position in
+// the rotation. A Register is granted, or is refused because of `single` or a different policy. A Call is answered by the registration
+// that the policy selects: a fixed one for first, last and single, the next one for roundrobin, and any for random. If the list is
+// empty, a Call gets ERROR no_such_procedure.
 //
-// The promises are for what was confirmed before. So a call may pass over a registration whose
-// REGISTERED had not been read when it was sent, or whose end began before it was answered, or whose
-// replica was in trouble (history.Trouble) meanwhile; a registration may be granted beside one whose
-// replica was in trouble. An operation that was not answered, or that ended in another error
-// than those, happened at some time after its Start or not at all, and a roundrobin call like that
-// may have used the turn of any callee.
+// The guarantees cover only confirmed registrations. A call may therefore skip a registration whose REGISTERED had not been read when
+// the call was sent, whose end began before the call was answered, or whose replica was in trouble (history.Trouble) meanwhile. A
+// registration may be granted beside one whose replica was in trouble. An operation with no answer or with any other error took effect
+// at some time after its Start, or not at all. Such a roundrobin call may have used any callee's turn.
 //
-// Time and memory grow fast with the length of a history and with what is in flight at once: give
-// each procedure some dozens of operations, and take many procedures. A procedure may have 64
-// registrations.
+// Time and memory grow fast with the length of a history and the number of concurrent operations. Use many procedures, each with a few
+// dozen operations. A procedure may have up to 64 registrations.
 func Check(ops []history.Op, o Options) (Verdict, error) {
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	var v Verdict
@@ -141,8 +135,7 @@ func troubles(ops []history.Op) map[string][]span {
 	return all
 }
 
-// stuck describes the operation that keeps the longest order found from being longer: of those not
-// in it, the one that ended first.
+// stuck describes the operation that blocks the longest valid order: of the operations not in that order, the one that ended first.
 func stuck(operations []porcupine.Operation, info porcupine.LinearizationInfo) string {
 	var longest []int
 	for _, orders := range info.PartialLinearizations() {

@@ -10,15 +10,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// Errors that tell something certain about the list.
+// These errors reveal the state of the registration list.
 const (
 	errExists   = "wamp.error.procedure_already_exists"
 	errMismatch = "wamp.error.procedure_exists_with_different_invocation_policy"
 	errNoSuch   = "wamp.error.no_such_procedure"
 )
 
-// request is the input of an operation in the model. Registrations are known by their place in the
-// history, so that sets of them are bits.
+// request is the input of an operation in the model. Registrations are identified by their index in the history, so that a set of them
+// is a bit mask.
 type request struct {
 	kind    history.Kind
 	policy  string
@@ -29,7 +29,7 @@ type request struct {
 	excuse  uint64 // registrations that may be taken for absent
 }
 
-// answer is its output.
+// answer is the output of an operation in the model.
 type answer struct {
 	outcome outcome
 	callee  uint8 // of a Call that was answered
@@ -46,7 +46,7 @@ const (
 	noSuch
 )
 
-// state is the dealer of one procedure. It is a value that == compares.
+// state is the model dealer of one procedure. It is comparable with ==.
 type state struct {
 	list   string // registrations in the order of the list, a byte each
 	policy string
@@ -62,8 +62,7 @@ var model = porcupine.NondeterministicModel{
 	DescribeState: func(s any) string { return s.(state).String() },
 }
 
-// step gives the states that a dealer may be in after it answered a request like that; none when it
-// cannot have given that answer.
+// step returns the states that a dealer can be in after it has answered in with out. It returns none if that answer is impossible.
 func (s state) step(in request, out answer) []any {
 	switch in.kind {
 	case history.Register:
@@ -163,14 +162,13 @@ func (s state) call(in request, out answer) []any {
 	return []any{s}
 }
 
-// called is the state after the callee in a place of the list had its turn.
+// called returns the state after the callee at index i has had its turn.
 func (s state) called(i int) state {
 	s.next = i + 1
 	return s
 }
 
-// reaches says that the rotation comes to a place of the list without passing over anybody who was
-// certainly there.
+// reaches reports whether the rotation can get to index i without skipping a callee that was certainly registered.
 func (s state) reaches(in request, i int) bool {
 	for place := s.next; ; place++ {
 		if place >= len(s.list) {

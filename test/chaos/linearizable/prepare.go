@@ -13,7 +13,7 @@ import (
 // span is an interval in the nanoseconds of a history.
 type span struct{ start, end int64 }
 
-// registration is what is known of one before its history is judged.
+// registration holds the facts about a registration that are collected before its history is checked.
 type registration struct {
 	replica    string
 	start, end int64 // of the Register
@@ -50,7 +50,7 @@ func prepare(ops []history.Op, trouble map[string][]span) ([]porcupine.Operation
 			out := registered(op)
 			add(op, in, out)
 			if out.outcome == unknown && r.leaving == history.Never {
-				// What was refused for some reason, or never answered, may be there for a while.
+				// A registration that failed with another error, or was never answered, may have existed for a while.
 				gone := op
 				gone.Kind = history.Unregister
 				add(gone, request{callee: r.place}, answer{})
@@ -91,8 +91,8 @@ func prepare(ops []history.Op, trouble map[string][]span) ([]porcupine.Operation
 	return all, nil
 }
 
-// spread gives operations that overlap different clients, so that a drawing shows each of them:
-// what is not answered has no end.
+// spread assigns different client ids to overlapping operations, so that the visualization shows each of them. An unanswered operation
+// has no end, and so overlaps its client's later ones.
 func spread(all []porcupine.Operation) {
 	slices.SortStableFunc(all, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	var busy []int64
@@ -129,7 +129,7 @@ func registrations(ops []history.Op) (map[int64]*registration, error) {
 	return known, nil
 }
 
-// registered is what became of a Register.
+// registered returns the outcome of a Register.
 func registered(op history.Op) answer {
 	switch {
 	case op.End == history.Never:
@@ -145,7 +145,7 @@ func registered(op history.Op) answer {
 	}
 }
 
-// shaken says that a replica was in trouble at some time during an operation.
+// shaken reports whether an operation overlaps one of the spans in which a replica was in trouble.
 func shaken(spans []span, op history.Op) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.start <= op.End && op.Start <= s.end })
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// registerAgain is how long a callee waits until it registers again what was refused.
+// registerAgain is how long a callee waits before it retries a refused registration.
 const registerAgain = 50 * time.Millisecond
 
 // callee is a client that answers the calls of many lanes, each with the number of its registration.
@@ -26,7 +26,7 @@ type callee struct {
 	dismissed atomic.Int64 // errands to repeat
 }
 
-// start connects it to the i-th replica. ready is closed when it is registered for the first time.
+// start connects the callee to replica i. ready is closed once the callee has registered for the first time.
 func (c *callee) start(ctx context.Context, i int, ready chan struct{}) {
 	c.ready = ready
 	c.w.run(ctx, client.Config{
@@ -37,12 +37,12 @@ func (c *callee) start(ctx context.Context, i int, ready chan struct{}) {
 	})
 }
 
-// desk is a callee in one session.
+// desk is the state of a callee in one session.
 type desk struct {
 	client.Silent
 	callee *callee
 	places map[int]int // of a lane in the following
-	// numbers of the registrations that were asked for, 0 when not yet.
+	// numbers holds the number of each requested registration, or 0 before the request.
 	numbers []atomic.Int64
 	waiting atomic.Int64 // registrations
 
@@ -101,8 +101,7 @@ func (d *desk) register(s *client.Session, place int) {
 	}))
 }
 
-// close says that the registrations have ended. The last time at which they are known to have been
-// there is when something was heard.
+// close records the end of the session's registrations. They are known to have existed until the session's last read.
 func (d *desk) close(s *client.Session) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// slowest is the longest time between two attempts of a caller to connect again.
+// slowest is the maximum backoff between a caller's connection attempts.
 const slowest = 500 * time.Millisecond
 
 // caller is an ordinary client that makes the calls of many lanes over one connection.
@@ -30,7 +30,7 @@ func (c *caller) connect(ctx context.Context, routers []Router) (err error) {
 	return err
 }
 
-// replica returns the name of the router that the caller is connected to, or was while it is not.
+// replica returns the name of the caller's router. While the caller is disconnected, it returns the last one.
 func (c *caller) replica() string {
 	if c.Client == nil {
 		return ""
@@ -50,13 +50,13 @@ func (c *caller) replica() string {
 
 // LanesConfig says what lanes to run.
 type LanesConfig struct {
-	// Lanes is how many, Callees how many callees each of them has, at different clients.
+	// Lanes is the number of lanes. Callees is the number of callees of each lane, each at a different client.
 	Lanes, Callees int
 	// CalleeClients is how many clients the callees share: at least Callees.
 	CalleeClients int
-	// Rate is how many calls a second are aimed at in all; 0: as many as there can be.
+	// Rate is the target for the total number of calls per second. 0 means unlimited.
 	Rate int
-	// Idempotent: the procedures are declared so.
+	// Idempotent is true if the procedures are declared as idempotent.
 	Idempotent bool
 	// Services makes the callees callers too, of BackendURI.
 	Services bool
@@ -119,7 +119,7 @@ func (w *World) StartLanes(ctx context.Context, cfg LanesConfig) (*Lanes, error)
 	return ls, nil
 }
 
-// checkEvery is how often calls are looked for that have been open for too long.
+// checkEvery is the interval of the check for overdue calls.
 const checkEvery = 500 * time.Millisecond
 
 func (ls *Lanes) check(ctx context.Context) {

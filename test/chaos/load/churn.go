@@ -16,15 +16,15 @@ import (
 var policies = []string{"single", "roundrobin", "random", "first", "last"}
 
 const (
-	// generation is how long procedures are used before new ones take their place: judging a
-	// history takes time that grows fast with its length.
+	// generation is how long a set of procedures is used before new ones replace it. The time to check a history grows fast with its
+	// length.
 	generation = 1500 * time.Millisecond
-	// churnClients is how many clients there are at least.
+	// churnClients is the minimum number of clients.
 	churnClients = 9
 	// least and most are the bounds of the time between two operations of a client.
 	least, most = 20 * time.Millisecond, 100 * time.Millisecond
-	// churnPatience is how long the end of a generation waits for answers. Those that do not come
-	// in time count as not answered, which is right whatever becomes of them.
+	// churnPatience is how long the end of a generation waits for answers. Later operations count as unanswered, which is valid for any
+	// outcome.
 	churnPatience = 3 * time.Second
 )
 
@@ -34,7 +34,7 @@ type Churn struct {
 	leave   context.CancelFunc
 	clients []*churner
 
-	// turn is held by a generation, and by whoever does not want one to run.
+	// turn is a lock that is held while a generation runs, and from Pause to Resume.
 	turn  chan struct{}
 	quiet atomic.Bool // somebody wants none to run
 	stop  context.CancelFunc
@@ -46,10 +46,10 @@ type Churn struct {
 	made      int // generations
 }
 
-// History is what happened to a few procedures.
+// History holds the operations on the procedures of one generation.
 type History struct {
 	Ops []history.Op
-	// Sides gives the side of each replica, when the cluster was split all the time.
+	// Sides maps each replica to its side, if the cluster was split during the whole generation.
 	Sides map[string]string
 }
 
@@ -92,8 +92,8 @@ func (c *Churn) run(ctx context.Context) {
 	}
 }
 
-// Pause ends the generation that runs, and lets none run until Resume. It returns when those clients
-// that can be answered have no registrations any more.
+// Pause ends the current generation, and starts no other until Resume. It returns once all clients that can still get answers have
+// unregistered.
 func (c *Churn) Pause() {
 	c.quiet.Store(true)
 	c.mu.Lock()
@@ -108,8 +108,7 @@ func (c *Churn) Resume() {
 	<-c.turn
 }
 
-// Split runs one generation while the cluster is split; sides gives the side of each replica. Between
-// Pause and Resume.
+// Split runs one generation while the cluster is split. sides maps each replica to its side. Call Split between Pause and Resume.
 func (c *Churn) Split(ctx context.Context, sides map[string]string) { c.generation(ctx, sides) }
 
 // Stop ends the last generation.
@@ -124,7 +123,7 @@ func (c *Churn) Leave() {
 	c.leave()
 }
 
-// Histories are those of all generations that have ended.
+// Histories returns the histories of all generations that have ended.
 func (c *Churn) Histories() []History {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -179,7 +178,7 @@ func (g *brood) begin(op history.Op) *record {
 	return r
 }
 
-// end notes how an operation ended; what was lost has no end.
+// end records the outcome of an operation. An operation that was lost with its connection gets no end time.
 func (r *record) end(a *client.Answer) {
 	if a.Lost != nil {
 		return

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// stand is a client of a Churn in one session.
+// stand is the state of a Churn's client in one session.
 type stand struct {
 	client.Silent
 	mu     sync.Mutex
@@ -41,13 +41,13 @@ func (d *stand) Invoked(s *client.Session, invocation wamp.ID, arguments []byte)
 	s.Yield(invocation, client.AppendNumbers(nil, uint64(p.number)))
 }
 
-// close says that its registrations have ended with the session.
+// close records that the session's registrations have ended with it.
 func (d *stand) close(u *churner, s *client.Session) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true
 	for _, p := range d.places {
-		// It has no end: nobody says when the others heard of it.
+		// The operation has no end time, because it is unknown when the other replicas learned of it.
 		p.brood.begin(history.Op{
 			Kind: history.Unregister, Procedure: p.procedure, Client: u.number, Replica: s.Replica, Start: u.w.at(s.Heard()), Callee: p.number,
 		})
@@ -81,7 +81,7 @@ func (d *stand) drop(key uint64, p *place) {
 	}
 }
 
-// work does one operation after the other until ctx ends, and unregisters what is left.
+// work performs random operations until ctx ends, and then unregisters the remaining registrations.
 func (u *churner) work(ctx context.Context, g *brood) {
 	for ctx.Err() == nil {
 		wait := least + time.Duration(u.random.Int64N(int64(most-least)))
@@ -100,7 +100,7 @@ func (u *churner) work(ctx context.Context, g *brood) {
 	}
 }
 
-// key is the number that calls of a procedure carry: its own in the run.
+// key returns the number that identifies a procedure in its calls' arguments. It is unique within the run.
 func (g *brood) key(i int) uint64 {
 	key := uint64(i)
 	for _, c := range []byte(g.procedures[i]) {
@@ -109,7 +109,7 @@ func (g *brood) key(i int) uint64 {
 	return key
 }
 
-// one does one operation.
+// one performs one random operation on procedure i.
 func (u *churner) one(g *brood, i int) {
 	s := u.session.Load()
 	if s == nil {
@@ -126,7 +126,7 @@ func (u *churner) one(g *brood, i int) {
 	}
 }
 
-// do makes a request and waits for its end, for some time.
+// do makes a request and waits a limited time for its outcome.
 func (u *churner) do(request func(client.Receiver) bool, ended func(a *client.Answer)) {
 	done := make(chan struct{})
 	if !request(client.ReceiverFunc(func(a *client.Answer) {

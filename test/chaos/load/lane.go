@@ -15,8 +15,7 @@ import (
 const (
 	// bound is how long a call may be unanswered while its caller is connected.
 	bound = 30 * time.Second
-	// afterError is how long a lane waits after an error, as a client does that does not want
-	// to make things worse.
+	// afterError is how long a lane backs off after an error, as a well-behaved client does.
 	afterError = 5 * time.Millisecond
 )
 
@@ -56,7 +55,7 @@ func (l *lane) add(op history.Op) {
 	}
 }
 
-// tell tells the judge, and keeps what led to the first fault.
+// tell passes an operation to the judge, and saves the operations that led to the first violation.
 func (l *lane) tell(op history.Op) {
 	l.judge.Add(op)
 	l.records.add(op)
@@ -79,8 +78,7 @@ func (l *lane) finish() judge.Faults {
 	return l.judge.Faults()
 }
 
-// next makes the next call, or the open one again. Only one goroutine calls it at a time: that which ended the call
-// before.
+// next makes the next call, or repeats the open one. Only the goroutine that ended the previous call may call next.
 func (l *lane) next() {
 	if l.caller.stopped.Load() {
 		return
@@ -127,7 +125,7 @@ func (l *lane) answered(result *client.Result, err error) {
 	}
 }
 
-// end keeps the books of a call that has ended: with the answer of a callee, or in an error.
+// end records the outcome of a call: a callee's answer, or an error.
 func (l *lane) end(callee int64, err error) {
 	t := &l.w.Tally
 	l.mu.Lock()
@@ -175,7 +173,7 @@ func (l *lane) after(d time.Duration) {
 	l.timer.Reset(d)
 }
 
-// check gives a call up that has been open for too long.
+// check counts the open call as unanswered if it has been open for longer than bound.
 func (l *lane) check(now int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -187,7 +185,7 @@ func (l *lane) check(now int64) {
 	}
 }
 
-// isOpen tells whether a call is in flight that has not been given up.
+// isOpen reports whether a call is in flight that check has not yet counted as unanswered.
 func (l *lane) isOpen() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

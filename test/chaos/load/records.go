@@ -12,7 +12,7 @@ import (
 type laneRecords struct {
 	procedure judge.Procedure
 	caller    judge.Session
-	// callees and receiver stand for all callees and their registrations in deliveries.
+	// callees and receiver represent all callees and their registrations in the records of deliveries.
 	callees  judge.Session
 	receiver judge.Registration
 	// calls has the latest calls that were delivered, by their number modulo its length.
@@ -60,7 +60,7 @@ func (l *laneRecords) denied(op history.Op) bool {
 	})
 }
 
-// deliver records that a callee got a call. again reports that one had it before, and wrong that this breaks P5.
+// deliver records that a callee got a call. again is true if the call was delivered before, and wrong is true if that breaks P5.
 func (l *laneRecords) deliver(number uint64, idempotent bool) (again, wrong bool) {
 	l.procedure.Idempotent = idempotent
 	l.receiver.Callee = &l.callees

@@ -52,7 +52,7 @@ func yieldAfterBackend(s *client.Session, invocation wamp.ID, result uint64) {
 	})
 }
 
-// runErrands makes calls until the session ends. It repeats those that the last GOODBYE left undone.
+// runErrands makes calls until the session ends. It also repeats the calls that were not executed because of the last GOODBYE.
 func (c *callee) runErrands(s *client.Session) {
 	for due := c.dismissed.Swap(0) + 1; due > 0; due-- {
 		if !callBackend(s, errandWork, c.errandEnded) {

@@ -15,14 +15,14 @@ import (
 // StandbyURI is a procedure of policy first with a callee at each replica.
 const StandbyURI = "chaos.standby"
 
-// askEvery is the finest that the time of a take-over is measured.
+// askEvery is the interval between calls, and so the resolution of a measured take-over.
 const askEvery = 2 * time.Millisecond
 
 // Standby measures how soon another callee answers when the active one, or its replica, is lost.
 type Standby struct {
 	w     *World
 	leave context.CancelFunc
-	// callees and callers by the replica where they are at home.
+	// callees and callers hold the current sessions, indexed by each client's home replica.
 	callees, callers []*atomic.Pointer[client.Session]
 
 	mu       sync.Mutex
@@ -71,8 +71,7 @@ func (w *World) StartStandby(ctx context.Context) (*Standby, error) {
 	}
 }
 
-// GoHome makes clients that went to another replica come back, so that each has a callee and a caller
-// again.
+// GoHome reconnects the clients that have moved away from their home replica, so that each replica has a callee and a caller again.
 func (s *Standby) GoHome() {
 	for _, sessions := range [][]*atomic.Pointer[client.Session]{s.callees, s.callers} {
 		for i, session := range sessions {
@@ -119,7 +118,7 @@ func (s *Standby) replica(number uint64) string {
 	return s.replicas[number]
 }
 
-// ask makes a call; answer is told the replica of the callee, or nothing.
+// ask makes a call. If a callee answers, ask calls answer with that callee's replica.
 func (s *Standby) ask(session *client.Session, answer func(replica string)) {
 	session.Call(StandbyURI, nil, client.ReceiverFunc(func(a *client.Answer) {
 		if n, ok := client.Number(a.Arguments, 0); ok {
@@ -128,7 +127,7 @@ func (s *Standby) ask(session *client.Session, answer func(replica string)) {
 	}))
 }
 
-// Active is the replica of the callee that gets the calls now.
+// Active returns the replica of the callee that currently gets the calls.
 func (s *Standby) Active(ctx context.Context) (string, error) {
 	answers := make(chan string, 1)
 	for {
@@ -150,8 +149,8 @@ func (s *Standby) Active(ctx context.Context) (string, error) {
 	}
 }
 
-// TakeOver is how long after since the callers at the replicas got the first answer of a callee that
-// is not at a lost one; the longest of them. Callers that are not at one of the replicas do not count.
+// TakeOver measures the time from since until each caller at the replicas in at has an answer from a callee outside the replica lost. It
+// returns the longest of these times.
 func (s *Standby) TakeOver(ctx context.Context, since time.Time, lost string, at ...string) (longest time.Duration, err error) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
@@ -175,7 +174,7 @@ func (s *Standby) TakeOver(ctx context.Context, since time.Time, lost string, at
 	return longest, err
 }
 
-// asked calls again and again, whether it is answered or not.
+// asked calls every askEvery without waiting for answers, and returns the time until a callee outside the replica lost answers.
 func (s *Standby) asked(ctx context.Context, session *client.Session, since time.Time, lost string) (time.Duration, error) {
 	taken := make(chan time.Duration, 1)
 	again := time.NewTicker(askEvery)

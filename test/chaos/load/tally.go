@@ -24,10 +24,10 @@ type Tally struct {
 	denied []history.Op
 }
 
-// Report is what became of the calls of lanes.
+// Report holds the outcomes of the lanes' calls.
 type Report struct {
-	// Calls ended in Results, in Errors by their URI, in Unanswered, or were Lost with the
-	// caller's connection, where no answer can come.
+	// Calls is the total number of calls. Each counts in Results, in Errors by its URI, in Unanswered, or in Lost if the caller's
+	// connection broke before an answer.
 	Calls, Results, Lost, Unanswered int64
 	Errors                           map[string]int64
 	// Resent is how many were lost with the connection, and sent again by the caller under their number because
@@ -35,13 +35,12 @@ type Report struct {
 	Resent int64
 	// Repeated is how many calls of services were open at GOODBYE, and were made again in the next session.
 	Repeated int64
-	// Twice is how many calls were delivered more than once although their procedure is not idempotent,
-	// and Redelivered how many although it is.
+	// Twice counts the calls of non-idempotent procedures that were delivered more than once. Redelivered counts the same for idempotent
+	// procedures.
 	Twice, Redelivered int64
-	// Rotation is what the judges of all lanes say.
+	// Rotation holds the rotation violations of all lanes.
 	Rotation judge.Faults
-	// Longest is how long a call waited for its answer at most; LongestCut the same for callers whose
-	// replica was itself in trouble.
+	// Longest is the longest wait for an answer. LongestCut is the same for callers whose own replica was in trouble.
 	Longest, LongestCut time.Duration
 }
 
@@ -74,15 +73,14 @@ func (t *Tally) deny(op history.Op) {
 	t.denied = append(t.denied, op)
 }
 
-// Denied are the calls that were answered with no_such_procedure although a callee was there and could
-// be reached all the time.
+// Denied returns the calls that got no_such_procedure although a callee was registered and reachable throughout.
 func (w *World) Denied() []history.Op {
 	w.Tally.mu.Lock()
 	defer w.Tally.mu.Unlock()
 	return slices.Clone(w.Tally.denied)
 }
 
-// Failures are the first calls that ended in each error.
+// Failures returns the first calls that ended in each error.
 func (w *World) Failures() []history.Op {
 	w.Tally.mu.Lock()
 	defer w.Tally.mu.Unlock()
@@ -102,7 +100,7 @@ func (t *Tally) waited(ns int64, cut bool) {
 	}
 }
 
-// Report is called when no call is in flight any more. It ends the judgement of the lanes.
+// Report finishes the checks of the lanes and returns the totals. Call it when no call is in flight.
 func (w *World) Report() Report {
 	t := &w.Tally
 	t.mu.Lock()
@@ -126,7 +124,7 @@ func (w *World) Report() Report {
 	return r
 }
 
-// Evidence is what led to the first fault of each lane that has one, by the name of its procedure.
+// Evidence returns the operations that led to each lane's first violation, by procedure.
 func (w *World) Evidence() map[string][]history.Op {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -144,7 +142,7 @@ func (w *World) Evidence() map[string][]history.Op {
 // Calls is how many calls have ended so far.
 func (w *World) Calls() int64 { return w.Tally.calls.Load() }
 
-// Lost returns how many of them were lost with the connection of their caller.
+// Lost returns how many calls were lost with their caller's connection.
 func (w *World) Lost() int64 { return w.Tally.lost.Load() }
 
 // Harmed reports whether a call of a lane has failed since a time, or has been open for longer than patience.

@@ -13,14 +13,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// Realm is where everything happens.
+// Realm is the realm that all clients of the load join.
 const Realm = "chaos"
 
 // Router is one replica to connect to.
 type Router = client.Router
 
-// World is what all parts of a run share: the routers, the clock, the numbers of registrations and
-// clients, and which replicas are in trouble.
+// World holds the shared state of a run: the routers, the clock, the numbers of registrations and clients, and which replicas are in
+// trouble.
 type World struct {
 	Routers []Router
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
@@ -35,12 +35,12 @@ type World struct {
 	lanes    []*lane
 	troubles []trouble
 	over     []history.Op // troubles that have ended
-	// troubled is, for each replica, until when it was in trouble: history.Never while it is.
+	// troubled holds when each replica's last trouble ended, or history.Never while it lasts.
 	troubled map[string]*atomic.Int64
 	running  sync.WaitGroup
 }
 
-// trouble is a time in which a replica may not be reached.
+// trouble is a period in which a replica may be unreachable.
 type trouble struct {
 	about Trouble
 	op    history.Op
@@ -66,10 +66,10 @@ func NewWorld(routers []Router, dial func(ctx context.Context, network, address 
 
 func (w *World) now() int64 { return int64(time.Since(w.began)) }
 
-// at is a time by the clock of the world.
+// at converts a time to nanoseconds since the run began.
 func (w *World) at(t time.Time) int64 { return int64(t.Sub(w.began)) }
 
-// At is a moment by that clock, which all histories have.
+// At converts a time to the duration since the run began, which is the clock of all histories.
 func (w *World) At(t time.Time) time.Duration { return t.Sub(w.began) }
 
 // Now is the time since the run began.
@@ -78,8 +78,8 @@ func (w *World) Now() time.Duration { return time.Since(w.began) }
 // Wait returns when all clients have left, after the contexts that they were started with ended.
 func (w *World) Wait() { w.running.Wait() }
 
-// from gives the routers in the order in which a client tries them whose own is i. The others come in
-// any order, so that not all clients of a replica that is lost go to the same one.
+// from returns the routers in the order in which a client with the home router i tries them. The other routers are shuffled, so that the
+// clients of a lost replica do not all move to the same one.
 func (w *World) from(i int, seed uint64) []Router {
 	i %= len(w.Routers)
 	order := append(slices.Clone(w.Routers[i:]), w.Routers[:i]...)
@@ -96,17 +96,17 @@ func (w *World) run(ctx context.Context, cfg client.Config) {
 
 func (w *World) newClient() int { return int(w.clients.Add(1)) }
 
-// Trouble is a replica that may not be reached.
+// Trouble describes a replica that may be unreachable.
 type Trouble struct {
 	Replica string
-	// Except by these.
+	// Except lists the replicas that can still reach Replica.
 	Except []string
-	// Well: the trouble is with those who cannot reach it. It counts for the lanes of others, and not
-	// for histories, nor for the calls of its own clients.
+	// Well is true if Replica itself is healthy, and the fault is with the replicas that cannot reach it. The trouble then applies to
+	// other replicas' lanes, but not to histories or to the calls of Replica's own clients.
 	Well bool
 }
 
-// Begin says that a replica is in trouble from now on. It ends with Well.
+// Begin records that replicas are in trouble from now until World.Well is called.
 func (w *World) Begin(all ...Trouble) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -157,7 +157,7 @@ func (w *World) Troubles() []history.Op {
 	return slices.Clone(w.over)
 }
 
-// wasTroubled tells whether a replica was in trouble at some time since start.
+// wasTroubled reports whether a replica was in trouble at some time since start.
 func (w *World) wasTroubled(replica string, start int64) bool {
 	until := w.troubled[replica]
 	return until != nil && until.Load() >= start && until.Load() > 0

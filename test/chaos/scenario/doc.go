@@ -1,2 +1,2 @@
-// Package scenario breaks a cluster that is under load, in one way each, and says what came of it.
+// Package scenario injects one kind of fault per scenario into a cluster under load, and reports the results.
 package scenario

@@ -8,15 +8,14 @@ import (
 
 const group = "wamp-operator.io/v1alpha1"
 
-// resource is a document for the routers, as a person would write it.
+// resource returns a document for the routers, in the form of a manifest.
 func resource(kind, name string, spec map[string]any) any {
 	return map[string]any{"apiVersion": group, "kind": kind, "metadata": map[string]any{"name": name}, "spec": spec}
 }
 
 var ours = map[string]any{"name": "chaos"}
 
-// documents are what the routers serve: a realm in which everybody may do everything, and what
-// the scenario wants declared.
+// documents returns the routers' resources: an open realm, and the declarations that the scenario needs.
 func (r *Run) documents() []any {
 	all := []any{resource("WampRealm", "chaos", map[string]any{
 		"clusterRef": ours, "realm": load.Realm,

@@ -14,11 +14,11 @@ import (
 const (
 	// downtime is how long a killed replica stays away.
 	downtime = time.Second
-	// takePatience bounds how long the standby may take; longer is never.
+	// takePatience is the timeout for a standby's take-over.
 	takePatience = 10 * time.Second
-	// between is the time of peace between two faults: a generation of churn, and a bit.
+	// between is the quiet time between two faults, which is a little longer than one generation of churn.
 	between = 2 * time.Second
-	// detour is how long the cluster may take to find the way over a third replica.
+	// detour is how long the cluster may take to relay a link through a third replica.
 	detour = 3 * time.Second
 )
 
@@ -55,7 +55,7 @@ func kill(ctx context.Context, r *Run) error {
 	return nil
 }
 
-// rolling restarts every replica gently, one after the other, at least once.
+// rolling restarts each replica gracefully, one after the other, at least once.
 func rolling(ctx context.Context, r *Run) error {
 	for round := true; round || !r.over(); round = false {
 		for _, victim := range r.lab.Replicas {
@@ -79,7 +79,7 @@ func rolling(ctx context.Context, r *Run) error {
 	return nil
 }
 
-// stop stops the replica whose callee is the active one, for longer and longer.
+// stop pauses the replica of the active callee for increasing durations.
 func stop(ctx context.Context, r *Run) error {
 	for _, d := range []time.Duration{time.Second, 3 * time.Second, 10 * time.Second} {
 		victim, err := r.active(ctx)
@@ -115,7 +115,7 @@ func stop(ctx context.Context, r *Run) error {
 	return nil
 }
 
-// split separates the first n replicas from the others, and the same a place further on next time.
+// split returns a scenario that separates n replicas from the others. Each round shifts the selection by one replica.
 func split(n int) func(ctx context.Context, r *Run) error {
 	return func(ctx context.Context, r *Run) error {
 		for first := 0; !r.over(); first++ {
@@ -142,7 +142,7 @@ func split(n int) func(ctx context.Context, r *Run) error {
 	}
 }
 
-// majority splits the cluster while clients go on: the smaller side has to refuse.
+// majority splits the cluster under load. The smaller side must refuse requests.
 func majority(ctx context.Context, r *Run) error {
 	for first := 0; !r.over(); first++ {
 		large, small := r.sides(first, len(r.lab.Replicas)/2+1)
@@ -160,7 +160,7 @@ func majority(ctx context.Context, r *Run) error {
 	return nil
 }
 
-// oneWay loses what one replica sends to another, while both reach all others.
+// oneWay drops the packets from one replica to another, while both still reach all other replicas.
 func oneWay(ctx context.Context, r *Run) error {
 	for first := 0; !r.over(); first++ {
 		from, to := r.lab.Replicas[first%len(r.lab.Replicas)], r.lab.Replicas[(first+1)%len(r.lab.Replicas)]
@@ -175,7 +175,7 @@ func oneWay(ctx context.Context, r *Run) error {
 		if _, err := r.agree(ctx, "over the replicas that reach both", r.lab.Replicas); err != nil {
 			return err
 		}
-		// From here on the cluster is whole, although two of it do not reach one another.
+		// From here on the cluster must work normally, although two of its replicas cannot reach each other directly.
 		r.world.Well()
 		r.churn.Resume()
 		if err := sleep(ctx, 2*between); err != nil {
@@ -191,7 +191,7 @@ func oneWay(ctx context.Context, r *Run) error {
 	return nil
 }
 
-// flapping cuts a replica off and lets it back, every two seconds.
+// flapping alternately cuts off a replica and reconnects it, every two seconds.
 func flapping(ctx context.Context, r *Run) error {
 	const half = 2 * time.Second
 	r.churn.Pause()
@@ -212,7 +212,7 @@ func flapping(ctx context.Context, r *Run) error {
 	}
 }
 
-// always makes one rule for all, for all of the time.
+// always returns a scenario that applies one rule to all packets for its whole duration.
 func always(rule lab.Rule) func(ctx context.Context, r *Run) error {
 	return func(ctx context.Context, r *Run) error {
 		for _, replica := range r.lab.Replicas {
@@ -236,8 +236,8 @@ func (r *Run) heal() {
 	r.lab.Heal()
 }
 
-// meet says that replicas find one another again: until they agree, some reach each other already
-// and some do not, so nobody can say from outside who may be passed over.
+// meet marks all replicas as possibly unreachable while they reconnect. Until they agree, only some reach each other, so a check from
+// outside cannot know which callees may be skipped.
 func (r *Run) meet() {
 	var all []load.Trouble
 	for _, replica := range r.lab.Replicas {
@@ -259,7 +259,7 @@ func (r *Run) sides(first, n int) (large, small []*lab.Replica) {
 	return large, small
 }
 
-// cut splits the network. Each side is well for itself.
+// cut splits the network. Replicas on the same side still reach each other.
 func (r *Run) cut(large, small []*lab.Replica) time.Time {
 	r.apart(large, small)
 	r.note("split %v | %v", names(large), names(small))
@@ -267,7 +267,7 @@ func (r *Run) cut(large, small []*lab.Replica) time.Time {
 	return time.Now()
 }
 
-// apart says that from now on the replicas of one side may not be reached from the other.
+// apart tells the judges that the replicas of each side may now be unreachable from the other side.
 func (r *Run) apart(large, small []*lab.Replica) {
 	var all []load.Trouble
 	for _, replica := range large {
@@ -291,7 +291,7 @@ func (r *Run) takeOverAcross(ctx context.Context, since time.Time, active *lab.R
 
 var errNoActive = errors.New("no replica has the active callee")
 
-// active is the replica of the callee that is called now.
+// active returns the replica of the active callee.
 func (r *Run) active(ctx context.Context) (*lab.Replica, error) {
 	ctx, cancel := context.WithTimeout(ctx, takePatience)
 	defer cancel()
@@ -320,7 +320,7 @@ func (r *Run) takeOver(ctx context.Context, patience time.Duration, since time.T
 	r.line.TakeOver = max(r.line.TakeOver, took)
 }
 
-// agree waits until the replicas of each side hold equal lists, and gives the side of each.
+// agree waits until the replicas of each side hold equal lists, and returns the side of each replica.
 func (r *Run) agree(ctx context.Context, when string, sides ...[]*lab.Replica) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, agreePatience)
 	defer cancel()
@@ -336,7 +336,8 @@ func (r *Run) agree(ctx context.Context, when string, sides ...[]*lab.Replica) (
 	return side, nil
 }
 
-// healed waits until all replicas agree, and goes on with a time of peace. Churn is paused before.
+// healed waits until all replicas agree, and then lets the load run without faults for a while. The churn must be paused before the
+// call.
 func (r *Run) healed(ctx context.Context, since time.Time) error {
 	if _, err := r.agree(ctx, "after the fault", r.lab.Replicas); err != nil {
 		return err

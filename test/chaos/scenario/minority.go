@@ -6,9 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// withoutMinority leaves out what a minority may do by itself: it goes on with calls, to those callees
-// that it can reach, and refuses registrations and rotations of the cluster. So of what clients were
-// answered while their replica was in trouble, the calls go that are not of a rotation.
+// withoutMinority removes the operations that a minority may answer on its own. A minority keeps routing calls to the callees that it
+// can reach, but refuses registrations and cluster-wide rotations. So the calls that were answered while their replica was in trouble
+// are removed, unless they are roundrobin calls.
 func withoutMinority(ops []history.Op) []history.Op {
 	rotates := map[string]bool{}
 	for _, op := range ops {

@@ -12,10 +12,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
-// These faults are no clean cut. Their scenarios need Scenario.Paths.
+// The faults in this file degrade the network without cutting it cleanly. Their scenarios need Scenario.Paths.
 
 const (
-	// longEnough is how long a fault lasts, so that the status has to point to it if calls suffer all the time.
+	// longEnough is the duration of a fault after which the status must name it, if calls were affected throughout.
 	longEnough = diagnosis.HangsAfter + diagnosis.Within + 3*time.Second
 	// recoverWithin is the 8 s in which a link is replaced or relayed, with time for the calls and for a busy machine.
 	recoverWithin = 12 * time.Second
@@ -28,12 +28,12 @@ const (
 	bulkySize  = 4 * narrowRate
 )
 
-// networkFault breaks something between two replicas, or around the first, until a time. Run.heal ends what is left of it.
+// networkFault injects a fault between replicas a and b, or around a, until the given time. Run.heal removes any remaining effect.
 type networkFault func(ctx context.Context, r *Run, a, b *lab.Replica, until time.Time) error
 
-// expectation is what a scenario demands of a networkFault beyond the guarantees.
+// expectation holds a scenario's requirements for a networkFault beyond the guarantees.
 type expectation struct {
-	// recovers demands that no call suffers after recoverWithin, and named that the status points to the fault at its end.
+	// recovers requires that no call is affected after recoverWithin. named requires that the status names the fault at its end.
 	recovers, named bool
 }
 
@@ -208,7 +208,7 @@ func outages(ctx context.Context, r *Run, a, b *lab.Replica, until time.Time) er
 	})
 }
 
-// crashes restarts a replica as soon as it is killed, so that it is there whenever an administrator looks.
+// crashes repeatedly kills a replica and restarts it at once, so that the replica appears to be running whenever the status is read.
 func crashes(ctx context.Context, r *Run, a, _ *lab.Replica, until time.Time) error {
 	r.faults.add(a)
 	return recur(ctx, until, func() error {
@@ -229,7 +229,7 @@ func narrow(ctx context.Context, r *Run, a, b *lab.Replica, until time.Time) err
 	return ctx.Err()
 }
 
-// longCall reads the status while a call takes longer than one may hang, and nothing is broken.
+// longCall reads the status of a healthy cluster during a call that lasts longer than the threshold for a hanging call.
 func longCall(ctx context.Context, r *Run) error {
 	answered := make(chan error, 1)
 	go func() { answered <- r.paths.Call(0, 1, bulkySize, longEnough) }()

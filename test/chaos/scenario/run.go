@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// startPatience bounds what must come about without any fault.
+	// startPatience is the timeout for the start of the cluster and its load, before any fault.
 	startPatience = 30 * time.Second
 	// calm is how long the load runs before the first fault and after the last.
 	calm = 1500 * time.Millisecond
-	// agreePatience is how long replicas may take to agree after a fault; longer is never.
+	// agreePatience is the timeout for the replicas to agree after a fault.
 	agreePatience = 20 * time.Second
 	calleesALane  = 4
 	calleeClients = 6
@@ -125,18 +125,18 @@ func (r *Run) leave() {
 	}
 }
 
-// broken notes a promise that was not kept.
+// broken records a violated guarantee.
 func (r *Run) broken(format string, args ...any) {
 	r.line.Broken = append(r.line.Broken, fmt.Sprintf(format, args...))
 }
 
-// note writes what happens, and when by the clock of the histories, to events.log.
+// note adds a line to events.log, with the time of day and the time on the histories' clock.
 func (r *Run) note(format string, args ...any) {
 	text := fmt.Sprintf("%s %10.6f "+format+"\n", append([]any{time.Now().Format("15:04:05.000000"), r.world.Now().Seconds()}, args...)...)
 	r.events = append(r.events, text...)
 }
 
-// over tells whether the time for faults is over.
+// over reports whether the time for faults has ended.
 func (r *Run) over() bool { return time.Now().After(r.until) }
 
 func sleep(ctx context.Context, d time.Duration) error {

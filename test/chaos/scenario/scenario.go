@@ -13,23 +13,23 @@ type Scenario struct {
 	Name string
 	// About says in a few words what happens.
 	About string
-	// Replicas is how many the cluster has; 0: as many as the command was told.
+	// Replicas is the size of the cluster. 0 means Config.Replicas.
 	Replicas int
 	// Idempotent, Hold and Majority say how procedures and cluster are declared.
 	Idempotent, Majority bool
 	Hold                 time.Duration
 	// Exclusive declares further procedures with failover.exclusive.
 	Exclusive bool
-	// NoFailures: no call may end in an error. AnyRotation: replicas pass for lost at any time, so
-	// that nobody can say where a call has to go.
+	// NoFailures requires that no call ends in an error. AnyRotation accepts any order of callees, for scenarios in which replicas can
+	// be considered lost at any time.
 	NoFailures, AnyRotation bool
 	// Paths adds the calls of load.Paths, and gives packets the size that they have on a real network.
 	Paths bool
-	// Healthy reports that `wamp status` may blame neither a router nor a link at the end.
+	// Healthy requires that `wamp status` blames neither a router nor a link at the end.
 	Healthy bool
 	// LinkTimeouts is that of lab.Config.
 	LinkTimeouts map[int]time.Duration
-	// run breaks things until the time is over.
+	// run injects faults until the time for faults has ended.
 	run func(ctx context.Context, r *Run) error
 }
 
@@ -41,13 +41,13 @@ type Config struct {
 	Wamp string
 	// Repo is the root of the repository, which has the callees of Autobahn.
 	Repo string
-	// Dir takes logs and histories, in a folder for each scenario.
+	// Dir is the directory for logs and histories, with a folder for each scenario.
 	Dir      string
 	Replicas int
-	// Duration is how long things are broken.
+	// Duration is how long faults are injected.
 	Duration time.Duration
 	Seed     uint64
-	// Rate is how many calls a second are aimed at; 0: as many as there can be.
+	// Rate is the target number of calls per second. 0 means unlimited.
 	Rate int
 	// Lanes is how many procedures with a caller each are called.
 	Lanes    int
@@ -70,21 +70,21 @@ type Run struct {
 	events   []byte
 }
 
-// Line is what came of a scenario.
+// Line holds the results of a scenario, which form one line of the table.
 type Line struct {
 	Scenario string
 	load.Report
-	// TakeOver is how long after a fault the first answer of a standby came, at most; Equal how long
-	// after the end of a fault all replicas held the same lists, at most. Zero when not measured.
+	// TakeOver is the longest time from a fault to a standby's first answer. Equal is the longest time from the end of a fault until all
+	// replicas held equal lists. Each is zero if it was not measured.
 	TakeOver, Equal time.Duration
-	// Histories is how many procedures with how many Operations were judged by their history;
-	// for Undecided of them there was not time enough.
+	// Histories is the number of procedures whose histories were checked, and Operations is their total length. Undecided counts the
+	// checks that timed out.
 	Histories, Operations, Undecided int
-	// Stalled is how often a callee was passed over while the machine let a router stand still.
+	// Stalled counts the callees that were skipped while a router got no CPU time.
 	Stalled int64
-	// Seconds of load.
+	// Seconds is the duration of the load.
 	Seconds float64
-	// Broken are the promises that were not kept; Failed why the scenario came to no end.
+	// Broken lists the violated guarantees. Failed is the error that kept the scenario from finishing.
 	Broken []string
 	Failed error
 	// Dir holds the logs.

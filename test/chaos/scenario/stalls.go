@@ -11,18 +11,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// asleep matches what a router logs that has got no processor for so long that the others may have given it up.
+// asleep matches the log line of a router that got no CPU time for so long that the others may have considered it lost.
 var asleep = regexp.MustCompile(`^time=(\S+) .*msg="process was paused.* duration=(\S+)`)
 
-// recovery is how long after a stall its traces may be seen: heartbeats have to be heard, and what was
-// owned is claimed again.
+// recovery is how long the effects of a stall may last, while heartbeats resume and the router reclaims its slots.
 const recovery = time.Second
 
-// stall is a time in which a router stood still, by the clock of the histories.
+// stall is a period in which a router got no CPU time, on the histories' clock.
 type stall struct{ from, to time.Duration }
 
-// stalls reads the routers' logs. A stall that is not one of the scenario's faults is the machine's:
-// too much else runs on it.
+// stalls returns the stalls in the routers' logs. A stall that the scenario has not injected is caused by an overloaded machine.
 func (r *Run) stalls() (all []stall, err error) {
 	for _, replica := range r.lab.Replicas {
 		log, err := os.Open(filepath.Join(r.line.Dir, replica.Name+".log"))
@@ -50,13 +48,13 @@ func (r *Run) stalls() (all []stall, err error) {
 	return all, nil
 }
 
-// during tells whether a moment is in one of the stalls.
+// during reports whether a moment is in one of the stalls.
 func during(all []stall, at int64) bool {
 	return slices.ContainsFunc(all, func(s stall) bool { return int64(s.from) <= at && at <= int64(s.to) })
 }
 
-// excuse takes what happened while the machine stalled off the faults of rotations: a router that gets
-// no processor is one that is stopped, and no one told the judge.
+// excuse removes the rotation violations that happened during a stall. A router without CPU time behaves like a paused one, but the
+// judge was not told of that fault.
 func (r *Run) excuse(stalls []stall) {
 	kept := r.line.Rotation.First[:0]
 	for _, fault := range r.line.Rotation.First {
@@ -70,7 +68,7 @@ func (r *Run) excuse(stalls []stall) {
 	r.line.Rotation.First = kept
 }
 
-// denied are the calls that found no callee although one was there.
+// denied returns the calls outside of stalls that got no_such_procedure although a callee was registered.
 func (r *Run) denied(stalls []stall) (all []history.Op) {
 	for _, op := range r.world.Denied() {
 		if !during(stalls, op.Start) && !during(stalls, op.End) {

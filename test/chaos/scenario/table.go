@@ -18,7 +18,7 @@ var columns = []struct {
 	{"twice", 6}, {"longest", 9}, {"take-over", 10}, {"equal", 8}, {"procedures", 11}, {"kept", 5},
 }
 
-// WriteHead explains the table and begins it.
+// WriteHead writes the table's legend and header.
 func WriteHead(w io.Writer) {
 	fmt.Fprint(w, `failed: answered with an error; lost: with the caller's own connection; again: lost, but idempotent, and made
 again by the caller; passed over: callees in a rotation that must not have been; longest: wait of a caller whose
@@ -32,7 +32,7 @@ equal lists everywhere; procedures: judged for linearizability
 	fmt.Fprintln(w)
 }
 
-// Write writes the line, and below it what is to be said about it.
+// Write writes the scenario's line of the table, followed by its details.
 func (l *Line) Write(w io.Writer) {
 	kept := "yes"
 	if !l.Kept() {
@@ -70,7 +70,7 @@ func (l *Line) Write(w io.Writer) {
 	}
 }
 
-// Kept tells whether all promises were kept and the scenario came to its end.
+// Kept reports whether the scenario finished without a violated guarantee.
 func (l *Line) Kept() bool { return l.Failed == nil && len(l.Broken) == 0 }
 
 func short(d time.Duration) string {

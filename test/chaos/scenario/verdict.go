@@ -12,10 +12,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
-// verdictPatience is for the history of one procedure.
+// verdictPatience is the timeout for checking the history of one procedure.
 const verdictPatience = 2 * time.Second
 
-// judge says which promises were not kept.
+// judge records the guarantees that the run has violated.
 func (r *Run) judge() error {
 	l := &r.line
 	stalls, err := r.stalls()
@@ -71,7 +71,7 @@ func (r *Run) judgePaths() {
 	}
 }
 
-// judgeHistories judges what the churn recorded, and saves what is wrong.
+// judgeHistories checks the churn's histories, and saves the wrong ones.
 func (r *Run) judgeHistories(stalls []stall) error {
 	var err error
 	troubles := r.world.Troubles()

@@ -13,7 +13,7 @@ type Cell struct{ Traffic, Step string }
 
 func (c Cell) String() string { return c.Traffic + "/" + c.Step }
 
-// The procedures of each cell's service. Only a newer release has added.
+// The procedures of each cell's service. Only the newer release registers the procedure added.
 const (
 	short  = "short"
 	added  = "added"
@@ -49,7 +49,7 @@ var traffics = []traffic{
 	{name: "streams", procedure: stream, shortest: 5 * time.Second, longest: 15 * time.Second, every: time.Second, lead: 17 * time.Second},
 	{name: "import", procedure: stream, shortest: 30 * time.Second, longest: 30 * time.Second, lead: 3 * time.Second},
 	{name: "endless", procedure: watch, shortest: forever, longest: forever, lead: 65 * time.Second},
-	// An endless stream is young after each handover, such as at the second router of a rollout.
+	// The endless stream is reopened shortly before the step, as happens after each handover, such as at the second router of a rollout.
 	{name: "reopened", procedure: watch, shortest: forever, longest: forever, lead: 3 * time.Second},
 	{name: "hung", hung: true, lead: 12 * time.Second},
 }

@@ -22,7 +22,7 @@ type Verdict struct {
 	Releases []Baseline
 }
 
-// Baseline is what a cell does with a release.
+// Baseline holds a cell's figures with a release.
 type Baseline struct {
 	Release string
 	Figures Figures
@@ -61,11 +61,10 @@ func (v Verdict) Misses() []string {
 	return misses
 }
 
-// worse returns the name of the figure in which f is worse than g, or "". The first figure in which they differ beyond
-// noise decides.
+// worse returns the name of the figure in which f is worse than g, or "". The first figure in which they differ beyond noise decides.
 //
-// Two equal trials differ in how many calls an outage meets, and in when routers and clients look again. So noise is
-// a quarter of the lower value, and a constant for each trial. Where no call has failed, one failure is no noise.
+// Equal trials vary in how many calls an outage hits, and in the timing of polls and retries. So the noise allowance is a quarter of the
+// lower value, plus a constant for each trial. If either side has no failed call, a single failure counts.
 func worse(f, g Figures) string {
 	trials := float64(f.Trials)
 	failedNoise := 2 * trials

@@ -15,7 +15,7 @@ const (
 	canceled  = "wamp.error.canceled"
 )
 
-// Figures are what the clients of a cell saw from the beginning of its step on, as sums over trials.
+// Figures holds the observations of a cell's clients from the beginning of its step on, as sums over trials.
 type Figures struct {
 	Trials int
 	// Failed counts the calls and streams that ended in an error. An endless stream is meant to end, and counts only
@@ -27,7 +27,7 @@ type Figures struct {
 	WithoutJob time.Duration
 	// Wait is the longest time until a call reached a handler or failed. The probation of an added procedure is left out.
 	Wait time.Duration
-	// Took is the time until the step was over. Unfinished counts the steps that never were, for which it has stepLimit.
+	// Took is the time until the step was over. Unfinished counts the steps that never ended, each of which adds stepLimit to Took.
 	Took       time.Duration
 	Unfinished int
 
@@ -110,7 +110,7 @@ func (f *Figures) addCall(cell Cell, c course, call operation, delivered time.Ti
 	switch {
 	case call.procedure() == watch && call.open():
 	case call.procedure() == watch && !delivered.IsZero():
-		// The caller's own router takes the session with it.
+		// If the caller's own router stops, the stream ends with the session, so any error is acceptable.
 		if cell.Step != stepCallerRouter && (call.Error != canceled || call.NotExecuted) {
 			f.Misreported++
 		}

@@ -83,7 +83,7 @@ type order struct {
 	Timeout float64 `json:"timeout"`
 }
 
-// kind is what a record reports.
+// kind is the type of a record.
 type kind string
 
 const (
@@ -93,7 +93,7 @@ const (
 	kindJob     kind = "job"
 	kindEnd     kind = "end"
 
-	// These are complete by themselves. A process is stopped when Service.run has returned.
+	// Records of these kinds stand alone, and have no end record. A process is stopped when Service.run has returned.
 	kindStarted kind = "started"
 	kindReady   kind = "ready"
 	kindMoved   kind = "moved"

@@ -16,7 +16,7 @@ import (
 // stagger is the time between the starts of two trials, so that they do not compete for the CPU.
 const stagger = 400 * time.Millisecond
 
-// Programs are what trials run. All paths are absolute.
+// Programs holds the paths of the programs that trials run. All paths are absolute.
 type Programs struct {
 	// Repo is the root of the repository, and Source the checkout whose Python package is used.
 	Repo, Source string

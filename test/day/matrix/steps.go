@@ -13,7 +13,7 @@ import (
 // gracePeriod is the time after which Kubernetes kills a pod that has got SIGTERM.
 const gracePeriod = 30 * time.Second
 
-// course is how a step went.
+// course records the times and the outcome of a step.
 type course struct {
 	// over is zero if the step was not over within stepLimit. The traffic went on until end.
 	begin, over, end time.Time
@@ -107,12 +107,12 @@ func (t *trial) release(ctx context.Context) error {
 // stoppedRouter is the index of the router that the steps stop.
 const stoppedRouter = 0
 
-// routerStop is the step of all trials that share a cluster. Such a step is over for a trial when its own process has
-// left the router, whatever keeps the router running.
+// routerStop is the stop of a router, which is the step of all trials that share a cluster. For a trial, the step is over when its own
+// process has left the router, even if other clients keep the router running.
 type routerStop struct {
 	// opening counts the trials whose processes are still starting.
 	opening sync.WaitGroup
-	// lead is the longest that one of the trials needs.
+	// lead is the longest time for which any trial needs its traffic to run before the stop.
 	lead time.Duration
 	// at returns the time of the stop, once all trials have opened. The first call of signal sends SIGTERM.
 	at     func() time.Time

@@ -10,7 +10,7 @@ import (
 const (
 	// shortEvery is the mean time between two short calls.
 	shortEvery = 400 * time.Millisecond
-	// defaultTimeout is that of the packages. A call that takes longer gets twice its duration.
+	// defaultTimeout is the client packages' default call timeout. A longer call gets twice its duration as its timeout.
 	defaultTimeout = 10 * time.Second
 )
 
@@ -59,7 +59,7 @@ func (t *trial) call(procedure string, n int, duration time.Duration) string {
 		timeout = 2 * duration
 	}
 	id := fmt.Sprintf("%s-%d", procedure, n)
-	// run reports a caller that has ended.
+	// The error can be ignored, because run reports a caller that has ended.
 	_ = t.caller.send(order{
 		ID: id, URI: t.uri(procedure), Stream: procedure == stream || procedure == watch, Seconds: duration.Seconds(), Timeout: timeout.Seconds(),
 	})

@@ -21,13 +21,13 @@ const (
 	// aftermath is how long the traffic goes on after a step.
 	aftermath = 3 * time.Second
 
-	// tokenLife is that of the first token of the active instance. A router that gets no fresh token begins to end the
-	// session within the last fifth of this time, which is the step.
+	// tokenLife is the lifetime of the active instance's first token. A router that gets no fresh token begins to end the session within
+	// the last fifth of this time. That fifth is the step.
 	tokenLife = 100 * time.Second
 	tokenStep = tokenLife / 5
 )
 
-// The names of the processes. The first active instance is old. A release and a failback start new.
+// The names of the processes. oldInstance is the first active instance. A release and a failback start newInstance.
 const (
 	oldInstance     = "old"
 	standbyInstance = "standby"
@@ -125,7 +125,7 @@ func (t *trial) run(ctx context.Context) (Figures, error) {
 	c.end = time.Now()
 	stopCalls()
 	t.calling.Wait()
-	// measure counts a call that is still open then as failed.
+	// measure counts a call that is still open after this wait as failed.
 	poll(ctx, patience, func() bool {
 		return !t.journal.has(func(o operation) bool { return o.Kind == kindCall && o.open() && o.procedure() != watch })
 	})

@@ -19,8 +19,8 @@ type Procedure struct {
 	Invoke string
 }
 
-// Callee answers every call with its own name and that of its router. The first argument of a call
-// is how many milliseconds it works on the answer; none when absent.
+// Callee answers each call with its own name and that of its router. A call's optional first argument is how many milliseconds the
+// callee works on it.
 type Callee struct {
 	Name       string
 	Router     string

@@ -9,14 +9,14 @@ import (
 	"github.com/gammazero/nexus/v3/client"
 )
 
-// Each caller waits this long between an answer and its next call; the callee works this long on
-// each, so that a few calls are in flight at any time.
+// loadPause is each caller's pause between an answer and its next call. loadWorkMS is the callee's work for each call, so that a few
+// calls are in flight at any time.
 const (
 	loadPause  = 3 * time.Millisecond
 	loadWorkMS = 2
 )
 
-// Load is what became of the calls of many callers.
+// Load holds the outcomes of the calls of many callers.
 type Load struct {
 	Calls   int            `json:"calls"`
 	Results int            `json:"results"`
@@ -24,10 +24,10 @@ type Load struct {
 	// Unanswered calls ended in neither RESULT nor ERROR: the connection was lost, or ten
 	// seconds passed.
 	Unanswered int `json:"unanswered"`
-	// Resent is how often a call was sent again, on the next connection, because the router had
-	// said GOODBYE before it began with it. It counts as one call.
+	// Resent counts the calls that were sent again on the next connection, because the router had sent GOODBYE before it began them.
+	// Each counts as one call.
 	Resent int `json:"resent,omitempty"`
-	// Callees are the RESULTs of each callee.
+	// Callees counts the RESULTs of each callee.
 	Callees map[string]int `json:"callees"`
 	// LongestGap is the longest time between two RESULTs, over all callers.
 	LongestGap time.Duration `json:"longestGap"`
@@ -40,7 +40,7 @@ type LoadEvent struct {
 	Sum    *Load  `json:"sum,omitempty"`
 }
 
-// Failed are the calls that were answered by ERROR.
+// Failed returns the number of calls that were answered by ERROR.
 func (l Load) Failed() int {
 	n := 0
 	for _, count := range l.Errors {
@@ -49,17 +49,15 @@ func (l Load) Failed() int {
 	return n
 }
 
-// Call calls procedure all the time, with callersEach callers at every router, until stop is
-// closed, and waits for the last answer. A caller whose connection ends makes another one, to its own
-// router or the next one that is there. newcomer hears of each callee that answers for the first
-// time, at once and in order.
+// Call calls procedure continuously, with callersEach callers at every router, until stop is closed. It then waits for the last answer.
+// A caller that loses its connection reconnects to its own router or to the next available one. newcomer is called at once, and in
+// order, for each callee that answers for the first time.
 func Call(ctx context.Context, routers Routers, procedure string, callersEach int, stop <-chan struct{}, newcomer func(callee string)) (Load, error) {
 	l := loader{Load: Load{Errors: map[string]int{}, Callees: map[string]int{}}, newcomer: newcomer}
 	var all sync.WaitGroup
 	var callers []*caller
 	for range callersEach {
-		// A session each: the library does not keep the ids of calls in order that are made at
-		// the same time in one session.
+		// Each caller gets its own session, because the library does not keep the ids of concurrent calls in one session in order.
 		sessions, leave, err := routers.joinAll(ctx)
 		if err != nil {
 			return Load{}, err
@@ -115,8 +113,8 @@ func (c *caller) run(ctx context.Context, procedure string, stop <-chan struct{}
 	}
 }
 
-// dismissed tells whether the router said GOODBYE. It does so to a caller that has no open call, so one
-// that met it was not begun. A call that it held is refused right before.
+// dismissed reports whether the router has sent GOODBYE. A router sends it only to a caller without open calls, so a call that crossed
+// it was not begun. A held call is refused just before the GOODBYE.
 func (c *caller) dismissed(err error) bool {
 	if answer, ok := errors.AsType[client.RPCError](err); ok && answer.Err.Error == "wamp.error.unavailable" {
 		select {
@@ -127,7 +125,7 @@ func (c *caller) dismissed(err error) bool {
 	return c.session.RouterGoodbye() != nil
 }
 
-// again makes another connection; false when ctx ended before.
+// again reconnects the caller. It returns false if ctx ends first.
 func (c *caller) again(ctx context.Context) bool {
 	_ = c.session.Close()
 	for ; ctx.Err() == nil; c.at = (c.at + 1) % len(c.routers.Names) {

@@ -13,7 +13,7 @@ import (
 	"github.com/gammazero/nexus/v3/wamp/crsign"
 )
 
-// Login is somebody who joins a realm with a name and a proof of it.
+// Login holds the credentials for joining a realm.
 type Login struct {
 	Realm  string
 	AuthID string
@@ -22,7 +22,7 @@ type Login struct {
 	Secret string
 }
 
-// Welcome is what a router says to somebody who joined, or why it did not let them in.
+// Welcome is the outcome of a log-in: the granted identity, or the reason for the refusal.
 type Welcome struct {
 	AuthID  string `json:"authid,omitempty"`
 	Role    string `json:"role,omitempty"`

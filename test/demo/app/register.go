@@ -14,8 +14,7 @@ type Refusal struct {
 	Sentence string `json:"sentence"`
 }
 
-// TryRegister registers a procedure at one router and leaves at once. A nil Refusal says that it
-// was accepted.
+// TryRegister registers a procedure at one router and leaves at once. It returns a nil Refusal if the router has accepted it.
 func TryRegister(ctx context.Context, routers Routers, router string, p Procedure) (*Refusal, error) {
 	session, err := routers.Join(ctx, router)
 	if err != nil {
@@ -26,8 +25,8 @@ func TryRegister(ctx context.Context, routers Routers, router string, p Procedur
 	if err == nil {
 		return nil, nil
 	}
-	// The library has the URI and the arguments of the ERROR in the text alone:
-	// registering procedure 'x': URI: argument, argument
+	// The library has the ERROR's URI and arguments only in the error's text, which has the form "registering procedure 'x': URI:
+	// argument, argument".
 	_, text, ok := strings.Cut(err.Error(), "': ")
 	if !ok || !strings.HasPrefix(text, "wamp.") {
 		return nil, fmt.Errorf("registering %s at %s: %w", p.URI, router, err)

@@ -16,8 +16,8 @@ type Turn struct {
 	Callee string `json:"callee"`
 }
 
-// Rotation makes calls one after another, each from a router chosen at random by seed, so that no
-// router's own rotation could look like that of the cluster.
+// Rotation makes calls one after another, each at a router that is chosen at random by seed. Separate rotations at each router therefore
+// cannot pass for one cluster-wide rotation.
 func Rotation(ctx context.Context, routers Routers, procedure string, calls int, seed uint64) ([]Turn, error) {
 	sessions, leave, err := routers.joinAll(ctx)
 	if err != nil {
@@ -37,8 +37,8 @@ func Rotation(ctx context.Context, routers Routers, procedure string, calls int,
 	return turns, nil
 }
 
-// Share makes calls from all routers at the same time and counts the answers of each callee: a
-// rotation gives each of them the same number, however the calls meet.
+// Share makes calls from all routers concurrently, and counts the answers of each callee. An exact rotation gives each callee the same
+// number, however the calls interleave.
 func Share(ctx context.Context, routers Routers, procedure string, callsEach int) (map[string]int, error) {
 	sessions, leave, err := routers.joinAll(ctx)
 	if err != nil {

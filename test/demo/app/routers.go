@@ -1,6 +1,5 @@
-// Package app is a small WAMP application, written with somebody else's client library: callees
-// that reconnect, and callers that count what happens to their calls. The demonstration runs it in
-// a pod; the tests run it against routers on this machine as well.
+// Package app is a small WAMP application on a third-party client library: callees that reconnect, and callers that count the outcomes
+// of their calls. The demonstration runs it in a pod, and tests also run it against routers on this machine.
 package app
 
 import (
@@ -26,16 +25,16 @@ const (
 
 const (
 	dialTimeout = 2 * time.Second
-	// callTimeout is far beyond any answer; a call that takes as long counts as unanswered.
+	// callTimeout is far longer than any answer should take. A call that reaches it counts as unanswered.
 	callTimeout = 10 * time.Second
-	// keepAlive finds a router that vanished without closing the connection.
+	// keepAlive is the ping interval, which detects a router that has vanished without closing the connection.
 	keepAlive = time.Second
 )
 
 // Routers are the replicas of one cluster, each reached by a URL of its own.
 type Routers struct {
 	Names []string
-	// URL gives the address of a router: ws://, tcp:// and so on.
+	// URL returns the address of a router, with a scheme such as ws:// or tcp://.
 	URL   func(name string) string
 	Realm string
 }
@@ -56,8 +55,8 @@ func RoutersFromEnvironment() (Routers, error) {
 
 // Join opens a session with one router.
 //
-// If a stopping router closes the connection before HELLO is written, nexus's client blocks for good. So an attempt that
-// outlasts all of that client's timeouts is left behind.
+// If a stopping router closes the connection before HELLO is written, nexus's client blocks forever. So Join abandons an attempt that
+// outlasts all of that client's timeouts.
 func (r Routers) Join(ctx context.Context, name string) (*client.Client, error) {
 	type attempt struct {
 		session *client.Client

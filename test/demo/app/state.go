@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// States asks the administration port of every router what it holds.
+// States fetches the state of every router from its administration port.
 func States(ctx context.Context, routers Routers, port, token string) ([]v1alpha1.RouterState, error) {
 	var states []v1alpha1.RouterState
 	for _, name := range routers.Names {

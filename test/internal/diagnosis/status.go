@@ -16,12 +16,13 @@ import (
 // Fault has the name of a router that a test has broken or cut off, or the two names of a link.
 type Fault []string
 
-// Status is what `wamp status` says about routers and links. A sentence about failed calls is a symptom, and is left out.
+// Status holds the statements of `wamp status` about routers and links. Statements about failed calls are only symptoms, and are left
+// out.
 type Status []statement
 
 type statement struct {
 	Summary string
-	// Last is zero for a state that lasts.
+	// Last is zero for an ongoing condition.
 	Last time.Time
 }
 
@@ -29,8 +30,8 @@ func (s statement) String() string { return s.Summary }
 
 var blames = regexp.MustCompile(`\blink\b|only through|not connected to|in a minority|did not respond|not joined|short of CPU|was lost`)
 
-// Parse reads the output of `wamp status -o json`. That calls a router which does not respond by its address, so names has the
-// name for each address.
+// Parse reads the output of `wamp status -o json`. The command identifies an unresponsive router by its address, so names maps each
+// address to the router's name.
 func Parse(output string, names map[string]string) (Status, error) {
 	for address, name := range names {
 		output = strings.ReplaceAll(output, address, name)
@@ -50,7 +51,7 @@ func Parse(output string, names map[string]string) (Status, error) {
 	return slices.DeleteFunc(all, func(s statement) bool { return !blames.MatchString(s.Summary) }), nil
 }
 
-// Since returns the status without what had ended before a time.
+// Since returns the status without the statements that ended before t.
 func (s Status) Since(t time.Time) Status {
 	return slices.DeleteFunc(slices.Clone(s), func(one statement) bool { return !one.Last.IsZero() && one.Last.Before(t) })
 }

@@ -11,7 +11,8 @@ const (
 	Within = 15 * time.Second
 	// HangsAfter is how long a call must be overdue to count as hanging.
 	HangsAfter = 2 * time.Second
-	// recoveredAfter is how long no call must hang or fail for the trouble to be over. A fault that recurs sooner goes on.
+	// recoveredAfter is how long no call may hang or fail before the trouble counts as over. A fault that recurs sooner counts as
+	// continuing.
 	recoveredAfter = 5 * time.Second
 	lookEvery      = 250 * time.Millisecond
 	readEvery      = 3 * time.Second
@@ -27,7 +28,7 @@ type Harness struct {
 	Status func() (Status, error)
 }
 
-// Watch applies the rule until stop is called. That returns how often the status was judged, and the first violation.
+// Watch applies the package's rule until stop is called. stop returns how often the status was checked, and the first violation.
 func Watch(ctx context.Context, h Harness) (stop func() (judged int, err error)) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})

@@ -1,3 +1,2 @@
-// Package monitoring checks that the alerts and the dashboard ask only for metrics, and for labels of
-// them, that the operator and the routers have.
+// Package monitoring checks that the alerts and the dashboard use only metrics and labels that the operator and the routers export.
 package monitoring

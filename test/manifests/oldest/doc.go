@@ -1,3 +1,3 @@
-// Package oldest checks, with the code and the types of Kubernetes 1.31, that it knows all that is
-// installed: the custom resource definitions with the rules in them, and every field of other objects.
+// Package oldest uses the code and types of Kubernetes 1.31 to check that this version accepts everything that is installed: the custom
+// resource definitions with their rules, and every field of the other objects.
 package oldest

@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// Commit is what upgrades are tested from.
+	// Commit is the commit of the previous release, from which upgrades are tested.
 	Commit = "4e8ae9a2e49cf645a139c6280eb5113982851d95"
 	// Tag is the tag of its images: the appVersion of its chart.
 	Tag = "0.13.0"
 )
 
-// Image is an image of that version, and the file that has it.
+// Image holds the reference of one of the previous release's images, and the path of its archive.
 type Image struct{ Ref, Archive string }
 
 // Images builds the images of operator and routers, once for each cache. repo is the root of the
@@ -41,7 +41,7 @@ func Images(ctx context.Context, repo string) (operator, router Image, err error
 	return image("wamp-operator"), image("wamp-router"), nil
 }
 
-// Router builds the router alone, and gives the path of the program.
+// Router builds only the router, and returns the program's path.
 func Router(ctx context.Context, repo string) (string, error) {
 	return latest.Program(ctx, repo, "wamp-router")
 }
@@ -57,7 +57,7 @@ func Chart(ctx context.Context, repo string) (string, error) {
 	return dir, nil
 }
 
-// made is a directory in the cache, filled by build from the sources when it is not there.
+// made returns a directory in the cache. If the directory does not exist yet, build fills it from the release's sources.
 func (r Release) made(ctx context.Context, repo, what string, build func(src, out string) error) (string, error) {
 	cache, err := r.cache()
 	if err != nil {
@@ -93,7 +93,7 @@ func (r Release) made(ctx context.Context, repo, what string, build func(src, ou
 	return dir, os.Rename(out, dir)
 }
 
-// cache is where the cache of hack/kube is, in a directory of the commit.
+// cache returns the release's directory in the cache of hack/kube.
 func (r Release) cache() (string, error) {
 	dir := os.Getenv("WAMP_CACHE")
 	if dir == "" {
@@ -117,7 +117,7 @@ func lock(path string) (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
-// Unpack writes the files of a commit to a new directory. A shallow clone lacks the commit: then it is fetched, alone.
+// Unpack writes the files of a commit to a new directory. In a shallow clone, it first fetches just that commit.
 func Unpack(ctx context.Context, repo, commit, dir string) error {
 	if run(ctx, repo, "git", "cat-file", "-e", commit+"^{commit}") != nil {
 		if err := run(ctx, repo, "git", "fetch", "--quiet", "--depth=1", "origin", commit); err != nil {

@@ -29,7 +29,7 @@ func main() {
 	}
 }
 
-// run is the contest, or one of the processes that it starts.
+// run runs the benchmark, or one of the helper processes that the benchmark starts.
 func run(args []string, out io.Writer) error {
 	if len(args) == 2 {
 		switch args[0] {

@@ -19,7 +19,7 @@ var (
 	rating = map[bool]string{true: "met", false: "NOT met"}
 )
 
-// baselineAim is the most that a figure may be of that of the baseline.
+// baselineAim is the highest allowed ratio of a figure to the baseline's.
 const baselineAim = 1.05
 
 // printAims prints whether the measurements meet each aim.
@@ -82,7 +82,7 @@ func printAims(out io.Writer, results Results) {
 	printGenerator(out, results)
 }
 
-// printGenerator prints how it was checked that the load generator does not hold servers back.
+// printGenerator prints the evidence that the load generator is not the bottleneck.
 func printGenerator(out io.Writer, results Results) {
 	ceiling, fastest := 0.0, 0.0
 	var who Entry

@@ -11,14 +11,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// bareClient stands for the generator among the client libraries.
+// bareClient is the name of the load generator in the table of client libraries.
 const bareClient = "the generator"
 
-// clientLimit is what a call may cost with router/client, in calls of the generator.
+// clientLimit is the highest allowed ratio of a call's CPU time with router/client to that with the load generator.
 const clientLimit = 1.2
 
-// clients has the same calls made by client libraries, in turn: callers and callees in one process, whose time
-// counts. WAMP's are at wamp-router over RawSocket and MessagePack.
+// clients makes the same calls with each client library in turn, and measures the CPU time of the process that holds callers and
+// callees. The WAMP libraries connect to wamp-router over RawSocket with MessagePack.
 func (cfg Config) clients(ctx context.Context) (results map[Work]map[string][]*load.Report, err error) {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {

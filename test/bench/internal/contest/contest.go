@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/load"
 )
 
-// Config is how to run.
+// Config holds the settings of a benchmark run.
 type Config struct {
 	Bin              string // folder of the programs
 	Rounds           int
@@ -47,7 +47,7 @@ type Results struct {
 	Clients map[Work]map[string][]*load.Report // by library
 }
 
-// Run has the chosen works done, prints a table for each, and what became of the aims.
+// Run runs the selected workloads, prints a table for each, and reports whether the aims are met.
 func Run(ctx context.Context, cfg Config) error {
 	results := Results{Works: map[Work]map[Entry][]*load.Report{}}
 	for _, listed := range Works {
@@ -119,7 +119,7 @@ func Run(ctx context.Context, cfg Config) error {
 	return nil
 }
 
-// work starts all servers, and has each do the work once a round.
+// work starts all servers, and runs the workload on each of them once per round.
 func (cfg Config) work(ctx context.Context, w Work) (map[Entry][]*load.Report, error) {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {

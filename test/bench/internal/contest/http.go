@@ -37,8 +37,8 @@ func (cfg Config) nginxPath() string {
 	return ""
 }
 
-// http has the same requests answered by a callee behind wamp-router and by a small service behind nginx. Callee
-// and service are in this process, whose time does not count.
+// http compares the same HTTP requests to a callee behind wamp-router and to a small service behind nginx. The callee and the service
+// run in this process, whose CPU time is not counted.
 func (cfg Config) http(ctx context.Context) (err error) {
 	program := cfg.nginxPath()
 	if program == "" {

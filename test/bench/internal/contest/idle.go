@@ -33,7 +33,7 @@ func (i idler) String() string {
 	return i.server
 }
 
-// idle holds sessions that do nothing, and prints their cost.
+// idle holds idle sessions open, and prints their memory and CPU cost.
 func (cfg Config) idle(ctx context.Context) (map[idler]*load.IdleReport, error) {
 	fmt.Fprintf(cfg.Out, "\nidle: %d WebSocket sessions that do nothing for %v\n\n", cfg.Idle, idleHold)
 	t := tabwriter.NewWriter(cfg.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
@@ -85,7 +85,7 @@ func (cfg Config) hold(ctx context.Context, i idler) (*load.IdleReport, error) {
 	return report, nil
 }
 
-// perSession is the bytes of memory that one session costs.
+// perSession returns the memory cost of one session, in bytes.
 func perSession(r *load.IdleReport) float64 {
 	return float64(r.After-r.Before) / float64(max(r.Sessions, 1))
 }

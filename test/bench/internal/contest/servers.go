@@ -1,5 +1,4 @@
-// Package contest starts what is compared, has the same work done by each in turn, and makes the
-// table.
+// Package contest starts the servers under comparison, runs the same workloads on each in turn, and prints the tables.
 package contest
 
 import (
@@ -20,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// The names of what is compared, as the table has them.
+// The names of the compared servers, as they appear in the tables.
 const (
 	Ours        = "wamp-router"
 	NoLoop      = "no event loop"     // wamp-router with eventLoop: Disabled
@@ -32,7 +31,7 @@ const (
 	Relay       = "bare relay"
 )
 
-// set is the processes that serve as one.
+// set is the processes of one server or cluster under test.
 type set struct {
 	servers     []*process.Server
 	pids        []int
@@ -41,7 +40,7 @@ type set struct {
 	busyLoad    string // see Config
 	unencrypted bool   // the routers have no cluster key
 	linkTimeout time.Duration
-	// address of each replica, by protocol
+	// address holds each replica's address, by protocol.
 	address map[wire.Protocol][]string
 	admin   []string // of wamp-router
 }
@@ -84,7 +83,7 @@ func (cfg Config) start(ctx context.Context, name, dir string, replicas int) (*s
 	return s, nil
 }
 
-// realmDocument returns what wamp-router serves: a realm that is open to all clients, and the procedure that is called.
+// realmDocument returns the resources that wamp-router serves: a realm that is open to all clients, and the called procedure.
 func realmDocument(policy string, w Work) string {
 	kind := "WampProcedure"
 	fields := "uri: " + wire.Procedure
@@ -125,7 +124,7 @@ func startNoLoop(ctx context.Context, bin, dir string, replicas int, s *set) err
 	return startRouters(ctx, bin, dir, replicas, noLoop, s)
 }
 
-// startRouters is startOurs with more in the configuration.
+// startRouters is like startOurs, but adds more to the routers' configuration.
 func startRouters(ctx context.Context, bin, dir string, replicas int, more string, s *set) error {
 	ports, err := process.FreePorts(4 * replicas)
 	if err != nil {
@@ -193,7 +192,7 @@ drainTimeout: 1s
 
 func loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
-// get fetches what is at the URL.
+// get fetches a URL and writes the body to to.
 func get(url string, to io.Writer) (err error) {
 	client := http.Client{Timeout: time.Minute}
 	answer, err := client.Get(url)

@@ -10,11 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// steadyDuration is the shortest turn. A p99.9 needs thousands of calls.
+// steadyDuration is the minimum duration of a measurement. A p99.9 needs thousands of calls.
 const steadyDuration = 3 * time.Second
 
-// steadyWorks have callers that keep their rate whether or not they get answers. So a pause of the server delays all
-// calls that fall into it, where a caller that waits for its answer would count it once.
+// steadyWorks are open-loop workloads: callers keep their rate whether or not they get answers. A server pause then counts for every
+// call that it delays. A caller that waits for each answer would count the pause only once.
 var steadyWorks = []Work{
 	{Callers: 60, Rate: 100, Callees: 4, Payload: wire.Payload{Records: 1}, Policy: "roundrobin", Only: Entry{Ours, wire.RawJSON, 1}},
 	{Callers: 60, Rate: 100, Callees: 3, Payload: wire.Payload{Records: 1}, Policy: "roundrobin", Service: true, Only: Entry{Ours, wire.RawJSON, 3}},

@@ -101,7 +101,7 @@ func (cfg Config) withGenerator(ctx context.Context, open streamOpener, measure 
 	return measure(ctx, s, open)
 }
 
-// generateItems takes a number of items and a pause, and then keeps its stream open.
+// generateItems is a handler whose arguments are a number of items and a pause. It streams the items, and then keeps the stream open.
 func generateItems(ctx context.Context, call *client.Invocation) (any, error) {
 	var items, pause int64
 	if err := call.Decode(&items, &pause); err != nil {
@@ -139,7 +139,7 @@ func (l streamLoad) read(ctx context.Context, s *set, open streamOpener) error {
 	return err
 }
 
-// streamMemory returns by how many MiB openStreams streams let the router grow.
+// streamMemory returns the growth of the router's memory in MiB after openStreams streams are opened.
 func streamMemory(ctx context.Context, s *set, open streamOpener) (float64, error) {
 	before, err := process.Memory(s.pids[0])
 	if err != nil {

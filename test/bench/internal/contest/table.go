@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// figure is one number of a report.
+// figure extracts one number from a report.
 type figure func(r *load.Report) float64
 
 func rate(r *load.Report) float64      { return float64(r.Calls) / r.Seconds }
@@ -45,7 +45,7 @@ func of(reports []*load.Report, f figure) []float64 {
 	return values
 }
 
-// ratio is the median of the ratios round by round: what disturbs a round disturbs both.
+// ratio returns the median of the per-round ratios of a to b. Noise in a round affects both sides, and so mostly cancels out.
 func ratio(a, b []*load.Report, f figure) (float64, bool) {
 	var values []float64
 	for i := range min(len(a), len(b)) {
@@ -59,7 +59,7 @@ func ratio(a, b []*load.Report, f figure) (float64, bool) {
 	return median(values), true
 }
 
-// rival is who e is compared with: the other server on the same number of replicas.
+// rival returns the entry to compare e with: the given server, with the same number of replicas.
 func rival(e Entry, server string) Entry {
 	if server == NATS && (e.Protocol == wire.SecureWeb || e.Protocol == wire.SecureNATS) {
 		return Entry{NATS, wire.SecureNATS, e.Replicas}
@@ -101,7 +101,7 @@ func printTable(out io.Writer, w Work, reports map[Entry][]*load.Report) {
 	}
 }
 
-// span writes microseconds so that three digits or so are seen.
+// span formats microseconds with about three significant digits.
 func span(us float64) string {
 	if us >= 10_000 {
 		return fmt.Sprintf("%.1f ms", us/1000)

@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// Work is what is to be done by each server. See load.Spec for its fields.
+// Work is a workload that each server runs. See load.Spec for its fields.
 type Work struct {
 	Callers, InFlight, Callees int
 	wire.Payload
@@ -94,7 +94,7 @@ func saturatedPool(workers int) Work {
 	}
 }
 
-// standby is what the example of the README does.
+// standby is the workload of the README's example.
 var standby = Work{
 	Callers: 8, InFlight: 16, Callees: 2, Payload: wire.Payload{Records: 1},
 	Policy: "first", Setting: "idempotent: true", Only: Entry{Ours, wire.Web, 3},
@@ -111,7 +111,7 @@ var (
 	large = calls(8, 16, 4, 64<<10)
 )
 
-// Works are all. aim is the CPU time of the first entry, as a share of nats-server's; 0 if there is none.
+// Works lists all workloads. aim is the target for the first entry's CPU time, as a share of nats-server's, or 0 if there is no target.
 var Works = []struct {
 	Work
 	aim     float64
@@ -141,8 +141,8 @@ var Works = []struct {
 	{events(64, 1, 45, wire.Converted), 0, false},
 }
 
-// Entry is one who does the work: a server, the protocol of its clients, and its replicas. With two,
-// callers are at one and callees at the other. With more, both are spread evenly.
+// Entry is a configuration under test: a server, the protocol of its clients, and its number of replicas. With two replicas, callers use
+// one and callees the other. With more, both are spread evenly.
 type Entry struct {
 	Server   string
 	Protocol wire.Protocol
@@ -172,7 +172,7 @@ func (w Work) counterpart(e Entry) (other Entry, exists bool) {
 	return rival(e, NATS), true
 }
 
-// entries returns those that do the work, in the order in which they take turns. nexus has no cluster.
+// entries returns the configurations that run the workload, in the order in which they take turns. nexus has no cluster mode.
 func (w Work) entries() []Entry {
 	if e := w.Only; e != (Entry{}) {
 		entries := []Entry{e, rival(e, Baseline)}

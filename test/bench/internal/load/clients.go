@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// callee answers every call with its own arguments.
+// callee returns a handler that answers each call with the call's arguments.
 func (g *generator) callee(codec wire.Codec) loop.Handler {
 	counted := false
 	return func(c *loop.Conn, b []byte) (int, error) {
@@ -37,7 +37,7 @@ type caller struct {
 	conn  *loop.Conn
 	last  uint64 // id
 	open  int    // calls without an answer
-	// sent holds when each open call was made, at its id modulo the length; 0: not open.
+	// sent holds the start time of each open call, indexed by its id modulo the length. 0 means that no call is open there.
 	sent []int64
 	// failed is the reason of the last answer that was not a result.
 	failed string
@@ -67,7 +67,7 @@ func (c *caller) grow() {
 	}
 }
 
-// handle takes answers. They all have the time at which they were read.
+// handle processes the answers of one read. They all get the time of that read.
 func (c *caller) handle(conn *loop.Conn, b []byte) (int, error) {
 	now := c.g.now()
 	return each(c.codec, b, func(m *wire.Message) error {
@@ -102,8 +102,7 @@ func (c *caller) handle(conn *loop.Conn, b []byte) (int, error) {
 	})
 }
 
-// probe makes one call after the other until one is answered with a result: then the servers
-// know of the callees.
+// probe repeats a call until it gets a result, which shows that the registrations have reached the servers.
 func (c *caller) probe() error {
 	for end := time.Now().Add(propagation); time.Now().Before(end); {
 		c.call(c.conn, c.g.now())

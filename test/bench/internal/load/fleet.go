@@ -25,8 +25,7 @@ type FleetSpec struct {
 	Devices   int
 }
 
-// FleetReport is what the whole fleet costs the servers together. CPU times include the work that servers put off, such as
-// collecting garbage.
+// FleetReport holds the fleet's total cost on all servers. CPU times include deferred work, such as garbage collection.
 type FleetReport struct {
 	Connect time.Duration // CPU time
 	Memory  int64
@@ -106,7 +105,8 @@ func (s *SharedSessions) Close() {
 	}
 }
 
-// cpuThroughRest lets the servers rest, and returns their CPU time without what they would have used idly in that rest.
+// cpuThroughRest waits for the servers to finish deferred work, and returns their CPU time minus their idle consumption during that
+// wait.
 func cpuThroughRest(servers []int) time.Duration {
 	cpu := process.CPU(servers...)
 	seconds := make([]time.Duration, restSeconds)
@@ -119,8 +119,8 @@ func cpuThroughRest(servers []int) time.Duration {
 	return cpu - idleTime(seconds)
 }
 
-// idleTime returns how much of the CPU times of equal intervals an idle server uses as well. Work that was put off fills
-// less than half of the intervals, so the median is an idle one.
+// idleTime estimates the idle consumption within the CPU times of equal intervals. Deferred work fills less than half of the intervals,
+// so the median interval is an idle one.
 func idleTime(intervals []time.Duration) time.Duration {
 	sorted := slices.Sorted(slices.Values(intervals))
 	return sorted[(len(sorted)-1)/2] * time.Duration(len(sorted))

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// IdleSpec asks for sessions that do nothing.
+// IdleSpec describes a load of idle sessions.
 type IdleSpec struct {
 	Protocol wire.Protocol
 	Address  string
@@ -25,7 +25,7 @@ type IdleSpec struct {
 	Certificate []byte
 }
 
-// IdleReport is what they cost the server.
+// IdleReport holds the server's cost for the idle sessions.
 type IdleReport struct {
 	Sessions int
 	Joining  time.Duration

@@ -21,14 +21,14 @@ import (
 
 // The client libraries that are compared.
 const (
-	// Call is router/client with a goroutine for each call in flight, Go without.
+	// Call is router/client with a goroutine for each call in flight. Go is the same client without those goroutines.
 	Call  = "router/client, Call"
 	Go    = "router/client, Go"
 	Nexus = "nexus's client"
 	NATS  = "nats.go"
 )
 
-// LibrarySpec is the load of a client library: the same as the generator, in a process of its own.
+// LibrarySpec describes a load like the generator's, which a client library produces in its own process.
 type LibrarySpec struct {
 	Spec
 	Library string
@@ -191,5 +191,5 @@ func Measure(g *loadgen.Generator, warmup, duration time.Duration, servers []int
 	return r
 }
 
-// Libraries are all, in the order of the table.
+// Libraries lists all client libraries, in the order of the table.
 var Libraries = []string{Go, Call, Nexus, NATS}

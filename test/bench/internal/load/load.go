@@ -38,7 +38,7 @@ type Spec struct {
 	Servers []int
 }
 
-// Report is what was measured between the end of the warm-up and the end.
+// Report holds the measurements of a run, without its warm-up.
 type Report struct {
 	Calls         uint64
 	Errors        map[string]uint64
@@ -55,7 +55,7 @@ type Report struct {
 	BulkEvents uint64
 }
 
-// drain is how long an answer may be late at the end; then the call counts as dropped.
+// drain is how long the generator waits for open calls at the end of a run, before it counts them as dropped.
 const drain = 2 * time.Second
 
 // propagation is how long servers may take to exchange their registrations.
@@ -67,7 +67,7 @@ type generator struct {
 	callers   []*caller
 	publisher *publisher // nil unless the load is events
 	began     time.Time
-	// measuring and sending are the phases; a call that is answered while measuring counts.
+	// measuring and sending mark the current phase. Only calls that are answered while measuring is true are counted.
 	measuring, sending bool
 	calls              uint64
 	activeCallees      int
@@ -141,7 +141,7 @@ func (g *generator) runFor(d time.Duration) error {
 	}
 }
 
-// work goes on calling for a time.
+// work keeps making calls for the duration d.
 func (g *generator) work(d time.Duration) error {
 	if g.spec.Rate == 0 {
 		return g.runFor(d)
@@ -246,7 +246,7 @@ func (g *generator) add(conn *wire.Conn, h loop.Handler) (*loop.Conn, error) {
 	return c, err
 }
 
-// each hands the whole messages in b to f.
+// each calls f for each complete message in b, and returns the number of bytes consumed.
 func each(codec wire.Codec, b []byte, f func(m *wire.Message) error) (used int, err error) {
 	for {
 		m, n, err := codec.Parse(b[used:])

@@ -2,9 +2,8 @@ package load
 
 import "time"
 
-// pace lets the callers call at their rate, one after the other at even distances. The latency of a
-// call counts from when it is really made; that the generator may be late, because it waits for whole
-// milliseconds, is not the server's.
+// pace makes the callers call at their rate, in turn and at even intervals. A call's latency counts from when it is really sent. The
+// generator can be late because it sleeps in whole milliseconds, and that delay must not count against the server.
 func (g *generator) pace(d time.Duration) error {
 	gap := time.Second / time.Duration(g.spec.Rate*len(g.callers))
 	began := time.Now()

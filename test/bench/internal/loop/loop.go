@@ -1,6 +1,6 @@
-// Package loop serves many connections with one thread: wait, read from whoever has something,
-// then write to everybody for whom there is something, one system call each. That is the least
-// that a client can cost, and it batches as good clients do.
+// Package loop serves many connections with one thread. Each step waits for events, reads from each readable socket, and then writes to
+// each socket with pending output, with one system call each. This minimizes a client's cost, and batches writes as efficient clients
+// do.
 package loop
 
 import (
@@ -12,8 +12,7 @@ import (
 
 const chunk = 256 << 10 // bytes of a read at most
 
-// Handler takes what arrived and returns how much of it was whole messages. b is valid only
-// during the call.
+// Handler processes received bytes, and returns how many of them were complete messages. b is valid only during the call.
 type Handler func(c *Conn, b []byte) (used int, err error)
 
 // Tunnel converts between the bytes of messages and those of a socket. Both methods append to dst.
@@ -22,8 +21,7 @@ type Tunnel interface {
 	Seal(dst, messages []byte) ([]byte, error)
 }
 
-// Conn is a connection in a loop. Out is what waits to be written; who appends to it calls
-// Flush.
+// Conn is a connection in a loop. Out holds the bytes to be written. Call Flush after appending to Out.
 type Conn struct {
 	Out []byte
 	// Closed, when set, is called when the connection is lost.
@@ -62,7 +60,7 @@ func New() (*Loop, error) {
 	return &Loop{epoll: fd, conns: map[int32]*Conn{}, shared: make([]byte, chunk), listener: -1}, nil
 }
 
-// Add takes a socket into the loop, with what was read from it already.
+// Add adds a socket to the loop. early holds the bytes that were already read from the socket.
 func (l *Loop) Add(fd int, early []byte, handle Handler) (*Conn, error) {
 	if err := syscall.SetNonblock(fd, true); err != nil {
 		return nil, err
@@ -72,7 +70,7 @@ func (l *Loop) Add(fd int, early []byte, handle Handler) (*Conn, error) {
 	return c, l.watch(fd, syscall.EPOLL_CTL_ADD, syscall.EPOLLIN)
 }
 
-// Listen takes a listening socket into the loop, and has accept called with who connects.
+// Listen adds a listening socket to the loop, which calls accept for each new connection.
 func (l *Loop) Listen(fd int, accept func(fd int)) error {
 	l.listener, l.accept = int32(fd), accept
 	return l.watch(fd, syscall.EPOLL_CTL_ADD, syscall.EPOLLIN)
@@ -82,8 +80,7 @@ func (l *Loop) watch(fd, op int, events uint32) error {
 	return syscall.EpollCtl(l.epoll, op, fd, &syscall.EpollEvent{Events: events, Fd: int32(fd)})
 }
 
-// Step waits for something to happen, for a time at most, and deals with it. An error is that of
-// one connection, which is closed.
+// Step waits up to wait for socket events, and handles them. An error concerns one connection, which is then closed.
 func (l *Loop) Step(wait time.Duration) error {
 	n, err := syscall.EpollWait(l.epoll, l.events[:], int(max(wait, 0)/time.Millisecond))
 	if err != nil && !errors.Is(err, syscall.EINTR) {
@@ -115,7 +112,7 @@ func (l *Loop) Step(wait time.Duration) error {
 	return l.FlushAll()
 }
 
-// read reads once. What is not a whole message yet is kept.
+// read reads once, and keeps an incomplete message for the next read.
 func (c *Conn) read() error {
 	if c.Tunnel != nil {
 		return c.readSealed()
@@ -172,7 +169,7 @@ func (c *Conn) receive(b []byte) (int, error) {
 	return n, nil
 }
 
-// Flush has Out written at the end of this step.
+// Flush schedules Out to be written at the end of the current step.
 func (c *Conn) Flush() {
 	if !c.dirty {
 		c.dirty = true
@@ -180,7 +177,7 @@ func (c *Conn) Flush() {
 	}
 }
 
-// FlushAll writes what waits everywhere, as far as sockets take it.
+// FlushAll writes the pending output of all connections, as far as their sockets accept it.
 func (l *Loop) FlushAll() (err error) {
 	for _, c := range l.dirty {
 		c.dirty = false

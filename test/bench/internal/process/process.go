@@ -1,4 +1,4 @@
-// Package process starts the servers, and reads what processes cost.
+// Package process starts the servers, and reads the CPU and memory use of processes.
 package process
 
 import (
@@ -11,19 +11,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CPU is the time for which processes ran, user and system, to the nanosecond. One that is gone
-// counts nothing.
+// CPU returns the total user and system time of processes, with nanosecond resolution. A process that has exited counts as 0.
 func CPU(pids ...int) time.Duration {
 	var sum time.Duration
 	for _, pid := range pids {
-		// The clock of a process has its id in it: see clock_getcpuclockid(3). It knows
-		// nanoseconds, where /proc/PID/stat has hundredths of a second.
+		// The id of a process's CPU clock encodes its pid: see clock_getcpuclockid(3). The clock has nanosecond resolution, while
+		// /proc/PID/stat has only hundredths of a second.
 		sum += clock(int32(^pid<<3 | 2))
 	}
 	return sum
 }
 
-// Own is the time for which this process ran.
+// Own returns the CPU time of this process.
 func Own() time.Duration { return clock(unix.CLOCK_PROCESS_CPUTIME_ID) }
 
 func clock(id int32) time.Duration {
@@ -51,7 +50,7 @@ func Writes(pids ...int) (sum uint64) {
 	return sum
 }
 
-// Memory is how many bytes of a process are in memory.
+// Memory returns the resident set size of a process, in bytes.
 func Memory(pid int) (int64, error) {
 	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {
@@ -65,7 +64,7 @@ func Memory(pid int) (int64, error) {
 	return pages * int64(os.Getpagesize()), err
 }
 
-// Peak is how many bytes of a process were in memory at most.
+// Peak returns the peak resident set size of a process, in bytes.
 func Peak(pid int) (int64, error) {
 	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

@@ -27,8 +27,8 @@ type Server struct {
 	done chan struct{}
 }
 
-// Start starts a program and waits until it listens at the addresses. What it logs goes to a
-// file in dir. It ends with the calling process, however that ends.
+// Start starts a program and waits until it listens at the addresses. The program logs to a file in dir, and is killed when the calling
+// process ends for any reason.
 func Start(ctx context.Context, dir, name string, listens []string, program string, args ...string) (*Server, error) {
 	s := &Server{name: name, log: filepath.Join(dir, name+".log"), done: make(chan struct{})}
 	output, err := os.Create(s.log)
@@ -65,7 +65,7 @@ func listening(address string) bool {
 	return true
 }
 
-// Await waits until the server does what it should.
+// Await polls until does returns true. what describes the condition in the error.
 func (s *Server) Await(ctx context.Context, what string, does func() bool) error {
 	return s.AwaitWithin(ctx, startTimeout, what, does)
 }
@@ -88,13 +88,13 @@ func (s *Server) AwaitWithin(ctx context.Context, limit time.Duration, what stri
 	return nil
 }
 
-// Log is the end of what the server logged.
+// Log returns the last 4 KiB of the server's log.
 func (s *Server) Log() []byte {
 	b, _ := os.ReadFile(s.log)
 	return bytes.TrimSpace(b[max(0, len(b)-4096):])
 }
 
-// Stop ends the server, gently first.
+// Stop sends SIGTERM to the server, and kills it after stopTimeout.
 func (s *Server) Stop() {
 	_ = s.cmd.Process.Signal(syscall.SIGTERM)
 	select {

@@ -1,6 +1,5 @@
-// Package relay is the least that a server can do for a call: one thread that hands what callers
-// send to the callees in turn, over RawSocket in MessagePack. It checks nothing and serves the
-// clients of this benchmark only. What it reaches is what the load generator can reach.
+// Package relay is a minimal server: one thread that forwards calls to the callees in turn, over RawSocket with MessagePack. It
+// validates nothing and serves only this benchmark's clients. Its throughput shows the limit of the load generator.
 package relay
 
 import (
@@ -111,7 +110,7 @@ func (r *relay) handle(c *loop.Conn, m *wire.Message) {
 	}
 }
 
-// forward sends a message of so many elements before the arguments, which m.Rest has.
+// forward sends a message whose arguments are m.Rest. elements is the number of message elements before the arguments.
 func forward(to *loop.Conn, elements int, kind byte, id uint64, middle []byte, m *wire.Message) {
 	start := len(to.Out)
 	to.Out = append(to.Out, 0, 0, 0, 0, 0x90|byte(elements+m.Count), kind, 0xce)

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Conn is a client's connection while it is being set up, one step after the other.
+// Conn is a client's connection during its synchronous setup.
 type Conn struct {
 	Codec
 	nc       *net.TCPConn
@@ -44,7 +44,7 @@ func Dial(address string, p Protocol, c Codec) (*Conn, error) {
 	return conn, nil
 }
 
-// greet is the handshake of the transport.
+// greet performs the transport's handshake.
 func (c *Conn) greet(address string, p Protocol) error {
 	switch p {
 	case Raw, RawJSON:
@@ -144,8 +144,7 @@ func (c *Conn) Next() (Message, error) {
 	}
 }
 
-// Detach gives the connection up to an event loop: a socket that does not block, and what it
-// has delivered already.
+// Detach hands the connection over to an event loop. It returns a non-blocking socket, and the bytes already read from it.
 func (c *Conn) Detach() (fd int, early []byte, err error) {
 	defer func() { err = errors.Join(err, c.nc.Close()) }()
 	raw, err := c.nc.SyscallConn()

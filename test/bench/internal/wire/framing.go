@@ -10,9 +10,8 @@ import (
 	"sync"
 )
 
-// framing is RawSocket (WAMP advanced profile, "RawSocket Transport") or, with ws, the client's
-// side of WebSocket (RFC 6455). A WebSocket client masks with one key all its life: that costs
-// what masking costs, and the server cannot tell.
+// framing is RawSocket (WAMP advanced profile, "RawSocket Transport") or, with ws, the client's side of WebSocket (RFC 6455). A
+// WebSocket client reuses one masking key for all frames, which has the same masking cost and makes no difference to the server.
 type framing struct {
 	ws     bool
 	opcode byte

@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// natsCodec makes requests as the usual clients do: one subscription for all answers to a
-// connection, and a subject of its own for each.
+// natsCodec makes requests as common NATS clients do: each connection has one subscription for all replies, and each request has its own
+// reply subject.
 type natsCodec struct {
 	inbox  []byte // with the dot before the token
 	text   []byte

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Payload is what calls and events carry: a number of records or of doubles, or else one string of Size bytes.
+// Payload describes the arguments of calls and events: a number of records, a number of doubles, or else one string of Size bytes.
 type Payload struct{ Size, Records, Doubles int }
 
 func (p Payload) String() string {

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Tunnel is what lies between the messages of a connection and its socket: TLS, and for NATS also WebSocket.
-// After Conn.Detach it converts bytes, and the event loop reads and writes them.
+// Tunnel holds the layers between a connection's messages and its socket: TLS, and for NATS also WebSocket. After Conn.Detach it only
+// converts bytes, which the event loop reads and writes.
 type Tunnel struct {
 	top    io.ReadWriter
 	bottom *detachable

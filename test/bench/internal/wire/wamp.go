@@ -26,18 +26,18 @@ const (
 
 // serialization is MessagePack or JSON.
 type serialization interface {
-	// parse reads type, id and what else the Kind needs.
+	// parse decodes the message's type, its id, and the other fields that its Kind needs.
 	parse(body []byte) (Message, error)
 	hello(realm string) []byte
 	register(uri, policy string) []byte
 	subscribe(uri string) []byte
 	request(kind byte, uri string, arguments []byte) request
 	id(dst []byte, id uint64) []byte
-	// yield is a YIELD up to its arguments, which m.Rest has.
+	// yield appends a YIELD up to its arguments, which are in m.Rest.
 	yield(dst []byte, m *Message) []byte
 }
 
-// request is what stands before and after the id in a CALL or PUBLISH, and what its RESULT or EVENT ends in.
+// request holds the bytes before and after the id in a CALL or PUBLISH, and the expected ending of its RESULT or EVENT.
 type request struct{ before, after, ending []byte }
 
 type wampCodec struct {
@@ -113,7 +113,7 @@ func (c *wampCodec) Answer(dst []byte, m *Message) []byte {
 
 func (c *wampCodec) Pong(dst []byte, m *Message) []byte { return c.pong(dst, m.Rest) }
 
-// kindOf is what a message of WAMP means to whom it reaches.
+// kindOf maps a WAMP message type to a Kind.
 func kindOf(code uint64) (Kind, error) {
 	switch code {
 	case wampWelcome, wampRegistered, wampSubscribed:

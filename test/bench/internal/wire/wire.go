@@ -1,6 +1,6 @@
-// Package wire speaks, as a client, the protocols that the benchmark compares: WAMP over
-// RawSocket, WAMP over WebSocket with JSON, and NATS. It knows just the
-// messages of calls and events and makes them without allocating, so that clients cost alike and little.
+// Package wire implements the client side of the protocols that the benchmark compares: WAMP over RawSocket, WAMP over WebSocket with
+// JSON, and NATS. It supports only the messages of calls and events, and builds them without allocating, so that all clients have a
+// similar, low cost.
 package wire
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Protocol is what clients and server speak.
+// Protocol names the protocol between the clients and a server.
 type Protocol string
 
 const (
@@ -58,7 +58,7 @@ const (
 	Register
 )
 
-// Message is what a client must know of a message. Its slices alias what was parsed.
+// Message holds the parts of a message that a client needs. Its slices alias the parsed bytes.
 type Message struct {
 	Kind   Kind
 	ID     uint64
@@ -82,18 +82,17 @@ type Codec interface {
 }
 
 const (
-	// Realm is what WAMP clients join.
+	// Realm is the realm that WAMP clients join.
 	Realm = "realm1"
-	// Procedure is what is called; for NATS it is a subject.
+	// Procedure is the URI that clients call, or the subject for NATS.
 	Procedure = "com.example.echo"
-	// Topic is what events are published to.
+	// Topic is the topic of the published events.
 	Topic = "com.example.readings"
 	// group is the queue group of NATS.
 	group = "callees"
 )
 
-// NewCodec makes the codec of connection number n. Callees are called by the policy (WAMP only; a
-// queue group is always random).
+// NewCodec returns the codec of connection number n. policy is the invocation policy for WAMP. A NATS queue group is always random.
 func NewCodec(p Protocol, n int, payload Payload, policy string) (Codec, error) {
 	switch p {
 	case Raw:

@@ -1,6 +1,5 @@
-// Command chaos breaks clusters of real router processes in many ways, one after the other, while clients
-// keep them under load, and tells whether the promises were kept. It needs root, for network
-// namespaces; what it does stays in namespaces of its own.
+// Command chaos injects one kind of fault after another into clusters of real router processes under load, and reports whether the
+// guarantees held. It needs root for network namespaces, and affects nothing outside its own namespaces.
 package main
 
 import (
@@ -107,7 +106,7 @@ func all(chosen []*scenario.Scenario) error {
 	return nil
 }
 
-// tidy removes the logs when nobody needs them.
+// tidy removes the logs, unless a guarantee was broken or the user has asked to keep them.
 func tidy(dir string, broken int) error {
 	if broken == 0 && !*keep {
 		return os.RemoveAll(dir)

@@ -58,7 +58,7 @@ func main() {
 	}
 }
 
-// run measures all figures that it can, and then says what went wrong.
+// run measures as many figures as possible, and then returns the errors.
 func run(ctx context.Context, b *figures.Bench, names []string) (failed error) {
 	chosen, err := figures.Find(names...)
 	if err != nil {

@@ -170,7 +170,7 @@ func job(service *client.Service, name string) func(context.Context, *client.Lea
 	}
 }
 
-// read reads the news from the position in a file, and keeps that up to date.
+// read reads the events of com.news from the position in a file, and keeps that file up to date.
 func read(ctx context.Context, service *client.Service, file string) error {
 	saved, _ := os.ReadFile(file) // there is none at first
 	for entry, err := range service.Events(ctx, "com.news", string(saved)) {

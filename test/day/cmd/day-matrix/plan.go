@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
-// plan is what the flags ask for.
+// plan holds the trials that the flags select.
 type plan struct {
 	cells []matrix.Cell
 	seeds []uint64

@@ -10,19 +10,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
-// repetitions is how often a scenario is repeated if its first day looks like a regression. Some outages depend on
-// chance, such as on a nested call that is open at SIGTERM, so one day of each side says little.
+// repetitions is how often a scenario is repeated if its first day looks like a regression. Some outages depend on chance, such as on a
+// nested call that is open at SIGTERM, so a single day for each side is weak evidence.
 const repetitions = 4
 
-// comparison is days of a mixture, and as many with the previous release. The first of each is a whole day.
+// comparison holds the days of a mixture, and the same number of days with the previous release. The first day of each is complete, and
+// the others repeat selected scenarios.
 type comparison struct {
 	mixed, previous []*run
 	// scenarios are those that are repeated.
 	scenarios []string
 }
 
-// findRegressions sets the regressions of the days that have been performed. It repeats the scenarios that seem to have
-// some, and compares the sums over all their days.
+// findRegressions records the regressions of the finished days. It repeats the scenarios with suspected regressions, and compares the
+// sums over all their days.
 func findRegressions(ctx context.Context, runs []*run) {
 	var comparisons []comparison
 	var repeated []*run

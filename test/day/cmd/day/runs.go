@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
-// run is one day, and what it has found.
+// run holds the options and results of one day.
 type run struct {
 	mixture mixture
 	options day.Options
@@ -46,7 +46,7 @@ func (r *run) perform(ctx context.Context, live bool) {
 		if live {
 			fmt.Print(text)
 		}
-		// The file lets one follow a day that is running. Run reports a folder that cannot be written.
+		// This file shows the progress of a running day. The error can be ignored, because Run reports an unwritable folder.
 		_ = os.WriteFile(filepath.Join(r.options.Dir, "table.md"), []byte(table.String()), 0o600)
 	}
 	r.options.Report = func(row day.Row) {

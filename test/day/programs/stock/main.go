@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// reserveTime delays each reservation, so that most handovers meet an order that has yet to call back.
+// reserveTime delays each reservation, so that most handovers happen while an order still waits for its callback.
 const reserveTime = 200 * time.Millisecond
 
 func main() {

@@ -44,7 +44,7 @@ func main() {
 	}
 }
 
-// interrupted ends what the run has started, and returns what is left.
+// interrupted stops what the run has started, and returns a message that says what is still running.
 func interrupted(cluster *demo.Cluster) string {
 	ended, err := cluster.Undo()
 	switch {

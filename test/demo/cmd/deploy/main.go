@@ -1,5 +1,4 @@
-// Command deploy takes a checkout to the cluster of kubectl's current context. `make deploy` runs it.
-// Arguments are passed to helm.
+// Command deploy installs a checkout into the cluster of kubectl's current context. `make deploy` runs it. Arguments are passed to helm.
 package main
 
 import (

@@ -135,8 +135,7 @@ func command(ctx context.Context, name string, args []string) error {
 // readyAddress answers the pod's readiness probe.
 const readyAddress = ":8080"
 
-// callees registers what config/samples declares. Only the first callee takes the procedure that
-// there is but one callee for.
+// callees runs the callees of the procedures in config/samples. Only the first callee registers the procedure with the policy single.
 func callees(ctx context.Context, routers app.Routers) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

@@ -10,12 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// finishWithin is how long a worker that is stopped has for the calls that it has. It is shorter than the
-// terminationGracePeriodSeconds of a pod, which are 30 by default.
+// finishWithin is how long a stopping worker may take to finish its open calls. It is shorter than a pod's default
+// terminationGracePeriodSeconds of 30.
 const finishWithin = 25 * time.Second
 
-// work answers calls with the name of this machine, after as many milliseconds as the first argument
-// says. When ctx ends it unregisters, and finishes what it has.
+// work answers each call with this machine's hostname, after the milliseconds in the first argument. When ctx ends, it unregisters and
+// finishes its open calls.
 func work(ctx context.Context, routers app.Routers, uri string) error {
 	name, err := os.Hostname()
 	if err != nil {

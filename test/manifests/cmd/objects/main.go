@@ -1,6 +1,5 @@
-// Command objects prints, as YAML, what the operator makes of Kubernetes' own kinds for the WampClusters
-// that the API accepts at its edges (api/v1alpha1/testdata/accepted.yaml), so that test/manifests/oldest can look
-// at it with other versions of these kinds.
+// Command objects prints, as YAML, the built-in Kubernetes objects that the operator creates for the edge-case WampClusters in
+// api/v1alpha1/testdata/accepted.yaml. test/manifests/oldest checks them against older versions of those kinds.
 package main
 
 import (

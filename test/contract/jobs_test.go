@@ -153,7 +153,7 @@ func refusedProcedure(t *testing.T, w *world) {
 	caller := w.caller()
 	eventually(t, "the second instance to serve the pool", func() bool { return caller.probe("com.search.find").Instance == "two" })
 	two.awaitLog(`no job runs until .*com\.ledger\.`)
-	time.Sleep(2 * time.Second) // for a request for the wrong lease
+	time.Sleep(2 * time.Second) // time in which the instance could request the wrong lease
 	if len(two.all("job_started", "")) > 0 {
 		t.Error("the job runs in both instances")
 	}

@@ -73,7 +73,7 @@ var allOddities = []oddities{
 
 func (o oddities) drawKey(r *rand.Rand) string { return o.keys[r.IntN(len(o.keys))] }
 
-// draw returns a value with at most depth levels around its oddities.
+// draw returns a random value, in which the odd values are nested at most depth levels deep.
 func (o oddities) draw(r *rand.Rand, depth int) string {
 	switch kind := r.IntN(4); {
 	case depth == 0 || kind == 0:

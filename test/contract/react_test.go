@@ -92,7 +92,7 @@ func buildReactPage(t *testing.T) string {
 	return project
 }
 
-// link makes some of the newest modules available in a project.
+// link symlinks modules from newestModules into a project.
 func link(t *testing.T, project string, modules ...string) {
 	t.Helper()
 	for _, module := range modules {

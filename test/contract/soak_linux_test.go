@@ -221,7 +221,7 @@ func (s *soak) ask(language, procedure string, args ...any) *client.Result {
 func (s *soak) browseViews() {
 	for _, view := range []string{"", "calls", "events", "realm", "procedures"} {
 		s.page.execute("location.hash = '#/" + view + "'")
-		time.Sleep(200 * time.Millisecond) // a glance
+		time.Sleep(200 * time.Millisecond) // let the view render
 	}
 	eventually(s.t, "the page to list the procedures", func() bool { return strings.Contains(s.page.texts("body")[0], "com.forgetful.") })
 }

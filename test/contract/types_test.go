@@ -127,7 +127,7 @@ func TestGeneratedModels(t *testing.T) {
 	}
 }
 
-// TestInstallJavaScript compiles the same program with TypeScript 5.
+// The package's type declarations compile with TypeScript 7. TestInstallJavaScript compiles the same program with TypeScript 5.
 func TestDeclarationsWithTypeScript7(t *testing.T) {
 	t.Parallel()
 	project := javascriptProject(t, "testdata/typescript")

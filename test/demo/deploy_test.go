@@ -124,7 +124,7 @@ func TestDeployWarnsOfDeletedValues(t *testing.T) {
 	}
 }
 
-// The README's callees need their image under the name that their manifest has.
+// Deploy builds and loads extra images under the names that the manifest of the README's callees uses.
 func TestDeployProvidesExtraImages(t *testing.T) {
 	const extra = "wamp=./cmd/wamp"
 	commands, err := deploy(t, "kind-lab", "arm64", "one", extra)

@@ -141,7 +141,7 @@ func underAdmission(t *testing.T, ctx context.Context, b *bench) {
 		t.Helper()
 		s.operatorIs(t, ctx, image)
 		s.operatorsReady(t, ctx)
-		calm(ctx, 3*time.Second) // an operator that wants to restart a router had time to
+		calm(ctx, 3*time.Second) // time for an unwanted restart of a router to begin
 	}
 
 	b.Step("helm upgrade with the router image pinned, and back")

@@ -85,6 +85,6 @@ func apiServerDown(t *testing.T, ctx context.Context, s *site) {
 	answers := time.Now()
 	s.eventually(t, ctx, time.Minute, "a status that says what the routers hold", func() (bool, string) { return s.statusRight(t, ctx) })
 	s.took(t, apiStatus, time.Since(answers))
-	calm(ctx, 5*time.Second) // whoever would restart something had time to
+	calm(ctx, 5*time.Second) // time for an unwanted restart of a router to begin
 	s.figure(t, apiRestarts, restarted(before, s.lives(t, ctx), active))
 }

@@ -143,7 +143,7 @@ func withExamples(t *testing.T, b *bench) {
 // setUp boots Kubernetes, installs the operator, and starts the WampCluster and callees that the later steps use.
 func setUp(t *testing.T, ctx context.Context, b *bench) {
 	must(t, b.Prepare(ctx))
-	if b.Cluster.Local() { // what a run that failed has left
+	if b.Cluster.Local() { // remove the leftovers of a failed run
 		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
 		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", copyNamespace, "wamp-shop", "wamp-founding", "wamp-platform", gatewayNamespace, "--ignore-not-found", "--timeout=90s")

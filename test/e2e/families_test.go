@@ -69,7 +69,7 @@ func bothFamilies(t *testing.T, ctx context.Context, b *bench) {
 	}
 }
 
-// answers calls through the Service at its address of each family, which have to be these.
+// answers checks that the Service has one address of each given IP family, and makes a call through each address.
 func (s *site) answers(t *testing.T, ctx context.Context, families ...string) {
 	t.Helper()
 	var service corev1.Service
@@ -85,7 +85,7 @@ func (s *site) answers(t *testing.T, ctx context.Context, families ...string) {
 		procedure := fmt.Sprintf("com.example.%s.of%d", strings.ToLower(families[i]), len(families)) // callees stay
 		callee := app.Callee{Name: families[i], Router: "one", Logger: slog.New(slog.DiscardHandler), Procedures: []app.Procedure{{URI: procedure, Invoke: "single"}}}
 		s.eventually(t, ctx, 10*time.Second, "a Service that answers at "+address, func() (bool, string) {
-			c, err := routers.Join(ctx, "one") // kube-proxy may not have come to it
+			c, err := routers.Join(ctx, "one") // kube-proxy may not have programmed the address yet
 			if err != nil {
 				return false, err.Error()
 			}

@@ -88,7 +88,7 @@ func (s *site) startStock(t *testing.T, ctx context.Context) {
 	s.kubectl(t, ctx, "rollout", "status", "deployment/stock", "--timeout=90s")
 }
 
-// downloads are calls of the catalog that begin at a fixed rate, whatever becomes of the earlier ones.
+// downloads makes calls of the catalog at a fixed rate, whether or not the earlier ones have ended.
 type downloads struct {
 	answered, refused, failed atomic.Int64
 	// stop returns when all calls have ended.

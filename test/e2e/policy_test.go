@@ -64,7 +64,7 @@ func policyChanges(t *testing.T, ctx context.Context, s *site) {
 	s.kubectl(t, ctx, "delete", "wampprocedure", "policy", "--timeout=15s")
 }
 
-// rotates tells whether the answers are one rotation of a, b and c.
+// rotates reports whether the answers follow the cyclic order a, b, c.
 func rotates(answers string) bool {
 	var turns []byte
 	for i := range len(answers) {

@@ -85,7 +85,7 @@ func restoreCopy(t *testing.T, ctx context.Context, original *site, backup names
 	s := &site{bench: original.bench, namespace: copyNamespace, cluster: original.cluster}
 	s.fresh(t, ctx)
 	s.createAll(t, ctx, backup.mounted, backup.pods, backup.workloads)
-	// Kubernetes removes a wrong slice so soon that a look at the cluster could miss it.
+	// Check the backup itself, because Kubernetes removes a wrong EndpointSlice so soon that polling the cluster could miss it.
 	addresses := original.kubectl(t, ctx, "get", "pods", "-l", "wamp-operator.io/cluster="+s.cluster, "-o", "jsonpath={.items[*].status.podIP}")
 	for address := range strings.FieldsSeq(addresses) {
 		if strings.Contains(backup.workloads, `"`+address+`"`) {

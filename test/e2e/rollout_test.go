@@ -60,7 +60,7 @@ func rollout(t *testing.T, ctx context.Context, s *site) {
 	s.calleesBack(t, ctx)
 }
 
-// rolledTo waits until the routers have an image and are whole.
+// rolledTo waits until all routers run the given image, are ready, and agree.
 func (s *site) rolledTo(t *testing.T, ctx context.Context, image string, within time.Duration) {
 	t.Helper()
 	s.eventually(t, ctx, within, "three ready routers with the image "+image, func() (bool, string) {
@@ -76,9 +76,8 @@ func (s *site) rolledTo(t *testing.T, ctx context.Context, image string, within 
 	s.whole(t, ctx, 3, time.Minute)
 }
 
-// nexus starts a callee and callers of nexus's client that are connected through the Service; the
-// function that it returns stops the callers and tells how many calls failed. The callee stays for
-// whoever still calls.
+// nexus starts a callee and callers with nexus's client, connected through the Service. The returned function stops the callers and
+// returns how many calls failed. The callee keeps running for other callers.
 func (s *site) nexus(t *testing.T, ctx context.Context, realm, procedure string) (failed func() int) {
 	t.Helper()
 	routers := s.through(t, ctx, realm, "any", "other", "third")
@@ -107,8 +106,8 @@ func (s *site) nexus(t *testing.T, ctx context.Context, realm, procedure string)
 	}
 }
 
-// early counts the calls that nexus's callee refused: its client knows a procedure of its own a moment after it
-// has read REGISTERED, and answers calls that come between with this error.
+// early counts the calls that nexus's callee refused with invalid_argument. That client installs a handler only a moment after it has
+// read REGISTERED, and refuses the calls that arrive in between.
 func early(t *testing.T, errors map[string]int) int {
 	t.Helper()
 	n := errors["wamp.error.invalid_argument"]
@@ -118,7 +117,7 @@ func early(t *testing.T, errors map[string]int) int {
 	return n
 }
 
-// autobahn does the same with Autobahn|JS, whose callee leaves with the caller.
+// autobahn is like nexus, but uses Autobahn|JS. Its callee stops together with its caller.
 func (s *site) autobahn(t *testing.T, ctx context.Context, realm, procedure string) (failed func() int) {
 	t.Helper()
 	dir := s.interop(t, "autobahn")

@@ -59,7 +59,7 @@ func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure str
 		t.Errorf("%d of %d calls were not answered", r.load.Unanswered, r.load.Calls)
 	}
 	for uri, n := range r.load.Errors {
-		if uri != "wamp.error.canceled" { // what was in flight at the lost callee
+		if uri != "wamp.error.canceled" { // only calls in flight at the lost callee may fail
 			t.Errorf("%d calls were answered by ERROR %s although a standby was there", n, uri)
 		}
 	}

@@ -101,7 +101,7 @@ func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string)
 	t.Helper()
 	u.operatorIs(t, ctx, image)
 	u.operatorsReady(t, ctx)
-	calm(ctx, 3*time.Second) // an operator that wants to restart a router had time to
+	calm(ctx, 3*time.Second) // time for an unwanted restart of a router to begin
 	u.eventually(t, ctx, 90*time.Second, "three routers that the operator takes as up to date", func() (bool, string) {
 		n := u.kubectl(t, ctx, "get", "wampcluster", u.cluster, "-o", "jsonpath={.status.updatedReplicas}")
 		return n == "3", fmt.Sprintf("status.updatedReplicas is %q", n)
@@ -281,8 +281,8 @@ func chartImage(t *testing.T, b *bench, name string) string {
 	return ""
 }
 
-// mixtures looks at the routers all the time while they are replaced, and gives the mixtures of old and
-// new that were seen as one dealer.
+// mixtures polls the routers while they are replaced. seen returns the combinations of old and new routers that were observed to form
+// one dealer.
 func (s *site) mixtures(t *testing.T, ctx context.Context, old string) (seen func() []string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(ctx)

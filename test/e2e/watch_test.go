@@ -64,7 +64,7 @@ func (s *site) unready(t *testing.T, ctx context.Context, replicas int) (worst f
 		}
 		now := <-reports
 		now.known = max(now.known, n)
-		if now.known >= replicas { // the watch begins with the pods that there are, one by one
+		if now.known >= replicas { // the watch first lists the existing pods, one by one
 			now.most = max(now.most, replicas-n)
 			if replicas-n > 1 {
 				t.Logf("ready routers: %v, after %s of %s with the conditions %+v", there, event, p.Name, p.Status.Conditions)

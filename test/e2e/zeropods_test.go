@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// printedPool is what docs/autoscaling.md prints for a pool that scales to zero.
+// printedPool holds the manifests and the command that docs/autoscaling.md prints for a pool that scales to zero.
 type printedPool struct {
 	service, scaledObject string
 	// call holds the arguments of the page's kubectl wamp command.

@@ -13,7 +13,7 @@ type login struct {
 	name           string
 	method, authid string
 	secret         string
-	role           string // that it gets; with refused empty
+	role           string // the expected role, if refused is empty
 	refused        string
 }
 

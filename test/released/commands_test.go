@@ -155,7 +155,7 @@ func parseHelp(help string) (subcommands, flags []string) {
 	return subcommands, flags
 }
 
-// variable is the name of an environment variable that a program reads.
+// variable matches the quoted name of an environment variable that a program reads.
 var variable = regexp.MustCompile(`^"((WAMP|POD)_[A-Z_]+|GOGC)"$`)
 
 // environment returns the environment variables that the source of each program names.

@@ -97,7 +97,8 @@ spec:
 		b.await(time.Now(), "the shares of its traffic", text(".traffic tbody tr:first-child", "billing-canary-*1 instance20%")+" && "+
 			text(`.traffic tr:first-child [data-label=errors]`, "100%")+" && "+text(`.traffic tr:last-child [data-label=errors]`, "0%")+" && "+onScreen(".traffic td"))
 		b.keep(fmt.Sprint("canary-service-", width))
-		// Only the rows near the window exist, and on a phone the tables push the list beyond that.
+		// Scroll first, because the page renders only the rows near the viewport, and on a phone the tables push the list out of that
+		// range.
 		b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector(".rows").scrollIntoView()`))
 		b.click(".rows .row", "com.billing.")
 		b.await(time.Now(), "the errors of the canary", text(`.traffic tr:first-child [data-label=errors]`, "100%")+" && "+onScreen(".traffic td"))

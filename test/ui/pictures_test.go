@@ -20,7 +20,7 @@ import (
 
 var pictures = flag.String("pictures", "", "folder to write a picture of each view to")
 
-// keep takes pictures of the page in both colour schemes, if a folder is given.
+// keep takes pictures of the page in both color schemes, if a folder is given.
 func (b *browser) keep(name string) {
 	b.Helper()
 	if *pictures == "" {

@@ -62,8 +62,8 @@ func reads(selector string, texts ...string) string {
 
 const fitsWidth = `document.documentElement.scrollWidth <= innerWidth && [...document.querySelectorAll(".scroll")].every(e => e.scrollWidth <= e.clientWidth)`
 
-// Whoever opens the page after a router and an active instance were lost sees what has happened, what callers
-// noticed, and what is still wrong.
+// A page that is opened after the loss of a router and an active instance shows the incident, its effect on callers, and the remaining
+// problems.
 func TestPageOpenedAfterAnIncident(t *testing.T) {
 	t.Parallel()
 	s := startServing(t, service("orders", "idempotent: true")+service("prices", "invoke: roundrobin")+service("search", "invoke: roundrobin"))

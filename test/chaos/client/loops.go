@@ -23,12 +23,12 @@ func (s *Session) write() {
 		b := s.out
 		s.out = spare[:0]
 		s.mu.Unlock()
-		if len(b) == 0 { // what was there went with the one before
+		if len(b) == 0 { // the previous write has already sent these messages
 			spare = b
 			continue
 		}
 		if _, err := s.nc.Write(b); err != nil {
-			_ = s.nc.Close() // read finds out
+			_ = s.nc.Close() // read notices the closed connection
 		}
 		spare = b
 	}
@@ -142,7 +142,7 @@ func (s *Session) dismiss() error {
 	s.leaving = true
 	waits := len(s.open) > 0
 	s.mu.Unlock()
-	if already { // it answers ours
+	if already { // this GOODBYE answers the client's own
 		return errGoodbye
 	}
 	close(s.dismissed)

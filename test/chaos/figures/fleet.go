@@ -206,7 +206,7 @@ func (f *fleet) awaitJobs(begun int64) error {
 	return nil
 }
 
-// idleShare returns the largest share of a processor that a router uses while leases are renewed and nobody calls.
+// idleShare returns the largest share of a processor that a router uses while leases are renewed and no calls are made.
 func (f *fleet) idleShare() (most float64, err error) {
 	const counted = 20 * time.Second
 	err = f.pause(5 * time.Second) // the standbys settle after the jobs have begun

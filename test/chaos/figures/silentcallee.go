@@ -223,7 +223,8 @@ func computing(ctx context.Context, b *Bench) ([]Row, error) {
 		"0, 0", fmt.Sprintf("%d, %d of %d", lost, wrong, cap(replies)), promise(lost+wrong == 0)}}, nil
 }
 
-// lossy counts needless take-overs. A lone segment is repeated least often, so the rates of calls differ.
+// lossy counts needless take-overs on a network with packet loss. It uses several call rates, because TCP retransmits a lone segment
+// least often.
 func lossy(ctx context.Context, b *Bench) ([]Row, error) {
 	s, err := b.service(ctx, lab.Config{Hosts: 1}, libraries("idempotent", true))
 	if err != nil {

@@ -28,7 +28,7 @@ type gale struct {
 	took      time.Duration
 	refused   int
 	waits     samples
-	disturbed error   // what became of calls of others that have no result
+	disturbed error   // describes the background calls that got no result
 	resident  float64 // bytes of a replica for each registration
 }
 
@@ -155,7 +155,7 @@ func registerAll(p *client.Plain, connection, count int) {
 		})
 		if len(batch) == stormBatch || i == count-1 {
 			if p.Send(batch...) != nil {
-				return // whoever counts the answers says why
+				return // countRegistered reports the broken connection
 			}
 			batch = batch[:0]
 		}

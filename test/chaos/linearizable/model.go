@@ -23,10 +23,10 @@ type request struct {
 	kind    history.Kind
 	policy  string
 	callee  uint8 // of Register and Unregister
-	number  int64 // what clients call it
+	number  int64 // the registration's number in the history
 	client  int
 	replica string
-	excuse  uint64 // registrations that may be taken for absent
+	excuse  uint64 // bit mask of the registrations that may be treated as absent
 }
 
 // answer is the output of an operation in the model.
@@ -39,7 +39,7 @@ type answer struct {
 type outcome uint8
 
 const (
-	unknown  outcome = iota // it happened or not
+	unknown  outcome = iota // may or may not have taken effect
 	done                    // granted, ended, answered
 	exists                  // refused: single
 	mismatch                // refused: another policy
@@ -75,7 +75,7 @@ func (s state) step(in request, out answer) []any {
 }
 
 func (s state) register(in request, out answer) []any {
-	certain := false // somebody is on the list for certain
+	certain := false // true if the list certainly has a registration
 	for _, c := range []byte(s.list) {
 		certain = certain || !in.excused(c)
 	}

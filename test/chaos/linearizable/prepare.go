@@ -19,7 +19,7 @@ type registration struct {
 	start, end int64 // of the Register
 	leaving    int64 // Start of the Unregister; history.Never: it stays
 	place      uint8
-	unknown    bool // nobody knows what became of the Register
+	unknown    bool // the outcome of the Register is unknown
 }
 
 // prepare makes a history of one procedure into operations of the model.

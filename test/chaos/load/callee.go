@@ -41,7 +41,7 @@ func (c *callee) start(ctx context.Context, i int, ready chan struct{}) {
 type desk struct {
 	client.Silent
 	callee *callee
-	places map[int]int // of a lane in the following
+	places map[int]int // maps a lane's id to its index in numbers and listed
 	// numbers holds the number of each requested registration, or 0 before the request.
 	numbers []atomic.Int64
 	waiting atomic.Int64 // registrations

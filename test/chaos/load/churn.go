@@ -36,7 +36,7 @@ type Churn struct {
 
 	// turn is a lock that is held while a generation runs, and from Pause to Resume.
 	turn  chan struct{}
-	quiet atomic.Bool // somebody wants none to run
+	quiet atomic.Bool // true from Pause to Resume
 	stop  context.CancelFunc
 	done  chan struct{}
 
@@ -86,7 +86,7 @@ func (c *Churn) run(ctx context.Context) {
 			c.generation(ctx, nil)
 		}
 		<-c.turn
-		if c.quiet.Load() { // let the other one have it
+		if c.quiet.Load() { // let Pause take the turn
 			time.Sleep(time.Millisecond)
 		}
 	}

@@ -149,7 +149,7 @@ func (u *churner) begin(s *client.Session, g *brood, i int, op history.Op) *reco
 
 func (u *churner) register(s *client.Session, g *brood, i int) {
 	policy := g.procedures[i][strings.LastIndexByte(g.procedures[i], '.')+1:]
-	if u.random.IntN(20) == 0 { // somebody who does not know better
+	if u.random.IntN(20) == 0 { // sometimes ask for a policy that may not match
 		policy = policies[u.random.IntN(len(policies))]
 	}
 	d, key := s.Handler.(*stand), g.key(i)

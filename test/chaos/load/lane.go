@@ -34,7 +34,7 @@ type lane struct {
 	judge    judge.Rotation
 	finished bool
 	records  laneRecords
-	latest   [96]history.Op // of which the judge was told, a ring
+	latest   [96]history.Op // ring buffer of the last operations passed to the judge
 	told     int
 	evidence []history.Op // that led to the first fault
 	number   uint64       // of the call in flight, or of the last one
@@ -207,7 +207,7 @@ func (l *lane) deliver(number uint64) {
 	switch {
 	case wrong:
 		l.w.Tally.twice.Add(1)
-	case again: // the first delivery used a turn, too, and the judge sees no answer of it
+	case again: // the first delivery also used a turn, but the judge sees no answer for it
 		l.w.Tally.redelivered.Add(1)
 		l.add(history.Op{Kind: history.Call, Start: l.w.now(), End: history.Never})
 	}

@@ -97,7 +97,7 @@ func stop(ctx context.Context, r *Run) error {
 			return err
 		}
 		quiet := make(chan struct{})
-		go func() { // clients of the one that is stopped are answered only when it goes on
+		go func() { // the paused replica's clients get answers only after it resumes
 			defer close(quiet)
 			r.churn.Pause()
 		}()

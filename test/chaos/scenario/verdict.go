@@ -76,7 +76,7 @@ func (r *Run) judgeHistories(stalls []stall) error {
 	var err error
 	troubles := r.world.Troubles()
 	for _, s := range stalls {
-		for _, replica := range r.lab.Replicas { // each may have taken each for lost
+		for _, replica := range r.lab.Replicas { // any replica may have considered any other lost
 			troubles = append(troubles, history.Op{Kind: history.Trouble, Replica: replica.Name, Start: int64(s.from), End: int64(s.to)})
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // reconnectEvery is how long a callee waits before it tries its router again.
 const reconnectEvery = 200 * time.Millisecond
 
-// Procedure is what a callee registers.
+// Procedure is the URI and invocation policy of a registration.
 type Procedure struct {
 	URI    string
 	Invoke string

@@ -52,7 +52,7 @@ func TryLogin(ctx context.Context, routers Routers, router string, login Login) 
 		Logger:          quiet,
 	})
 	if err != nil {
-		return &Welcome{Refused: err.Error()}, nil // of ABORT the library tells the sentence alone
+		return &Welcome{Refused: err.Error()}, nil // the library reports only the message of an ABORT
 	}
 	defer func() { _ = session.Close() }()
 	details := session.RealmDetails()

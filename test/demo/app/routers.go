@@ -81,7 +81,7 @@ func (r Routers) connect(ctx context.Context, name string) (*client.Client, erro
 	c, err := client.ConnectNet(ctx, r.URL(name), client.Config{
 		Realm:           r.Realm,
 		ResponseTimeout: callTimeout,
-		Logger:          log.New(io.Discard, "", 0), // what matters comes back as an error
+		Logger:          log.New(io.Discard, "", 0), // relevant failures are returned as errors
 		WsCfg:           transport.WebsocketConfig{KeepAlive: keepAlive},
 	})
 	if err != nil {

@@ -118,8 +118,8 @@ func rows(t *testing.T, describe func(chan<- *prometheus.Desc)) string {
 
 var template = regexp.MustCompile(`\{\{ \$(?:labels\.)?(\w+)[^}]* \}\}`)
 
-// filled returns the text of an alert with the names of what Prometheus fills in, in capitals. Of two adjacent
-// labels only one is set.
+// filled returns an alert's text with each template placeholder replaced by its name in capitals. Adjacent placeholders are joined with
+// "or", because only one of their labels is set.
 func filled(text string) string {
 	text = strings.ReplaceAll(text, "}}{{", "}} or {{")
 	return template.ReplaceAllStringFunc(text, func(t string) string {

@@ -144,7 +144,7 @@ var faults = map[string]string{
 		`wamp_router_authentications_total{` + where + `, realm="r", method="ticket", result="ok"} 0+1x60`,
 }
 
-// others are further faults that an alert is for, and calm is what it has to let pass.
+// others maps an alert to a second fault that must make it fire. The map calm has series for which an alert must not fire.
 var others = map[string]string{
 	// There are no pods to read metrics of.
 	"WampClusterDown": `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 3x60`,
@@ -194,7 +194,7 @@ var unreachable = map[string][]struct {
 	},
 }
 
-// Every alert fires for what it means, also without the series that a fresh router lacks. None fires in a healthy cluster.
+// Each alert fires for its faults, even without the series that a fresh router lacks. No alert fires in a healthy cluster.
 func TestAlertsFire(t *testing.T) {
 	var rules struct {
 		Groups []struct {
@@ -274,8 +274,8 @@ func load(t *testing.T, series string) storage.Queryable {
 	return loaded
 }
 
-// fires tells whether an expression has had a result with the same labels for as long as an alert waits, in an
-// hour that is looked at every minute.
+// fires reports whether an expression returns a result with the same labels for at least hold. It evaluates the expression once a minute
+// for an hour.
 func fires(t *testing.T, series, expression string, hold time.Duration) bool {
 	t.Helper()
 	return firesIn(t, load(t, series), expression, hold)

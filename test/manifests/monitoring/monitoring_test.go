@@ -215,7 +215,7 @@ func TestNothingForgotten(t *testing.T) {
 		asked.Write(data)
 	}
 	leftOut := []string{
-		"wamp_operator_events_left_out_total", // an event says it too
+		"wamp_operator_events_left_out_total", // a Kubernetes event reports this too
 		"wamp_router_limit",                   // what is configured
 		"wamp_router_procedure_calls_unmet",   // for autoscalers; the refusals are shown
 		"wamp_router_retained_events",         // their memory is shown

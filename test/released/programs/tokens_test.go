@@ -52,7 +52,8 @@ func TestRenewalWithReorderedGroups(t *testing.T) {
 	}})
 }
 
-// The callee takes the first group for the primary one, and the user reconnects to change it.
+// A callee sees the caller's groups in the order of the token. A program may treat the first group as the primary one, which a user
+// changes by reconnecting.
 func TestCalleeSeesTheOrderOfGroups(t *testing.T) {
 	compareTokens(t, scenario{outcome: `[["sales","admin"] ["admin","sales"]]`, play: func(w *world) string {
 		handler := answers(func(call *client.Invocation) (any, error) { return call.Caller().Attributes["groups"], nil })

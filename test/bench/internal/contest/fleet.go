@@ -20,7 +20,7 @@ type fleetFigure struct {
 	name, format string
 	of           func(*load.FleetReport) float64
 	perDevice    bool
-	aim          float64 // the most that it may be of that of nats-server; 0 without an aim
+	aim          float64 // the highest allowed ratio to nats-server; 0 without an aim
 }
 
 var fleetFigures = []fleetFigure{

@@ -48,7 +48,7 @@ func (c *caller) call(conn *loop.Conn, now int64) {
 	if len(c.sent) == 0 {
 		c.sent = make([]int64, 1024)
 	}
-	for c.sent[c.at(c.last)] != 0 { // a call waits that was made very long ago
+	for c.sent[c.at(c.last)] != 0 { // a very old call still occupies this slot
 		c.grow()
 	}
 	c.sent[c.at(c.last)] = now

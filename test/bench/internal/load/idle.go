@@ -54,7 +54,7 @@ func Idle(spec IdleSpec) (*IdleReport, error) {
 		if err := g.joinIdle(i, spec); err != nil {
 			return nil, fmt.Errorf("session %d: %w", i, err)
 		}
-		if i%100 == 0 { // those that wait may have been pinged
+		if i%100 == 0 { // answer pings to the sessions that have already joined
 			if err := l.Step(0); err != nil {
 				return nil, err
 			}

@@ -36,7 +36,7 @@ type Conn struct {
 	sealed  []byte // what the Tunnel made of Out, until it is written
 	dirty   bool
 	blocked bool // the socket took no more
-	armed   bool // the loop waits until it does
+	armed   bool // the loop waits for the socket to become writable
 }
 
 // Loop is the one thread's set of connections.

@@ -26,7 +26,7 @@ type origin struct {
 
 type relay struct {
 	loop    *loop.Loop
-	kept    []any // what would be closed when nothing refers to it any more
+	kept    []any // references that keep finalizers from closing sockets
 	codec   wire.Codec
 	callees []*loop.Conn
 	last    uint64

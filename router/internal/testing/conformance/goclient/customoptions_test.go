@@ -25,8 +25,8 @@ func TestCustomOptionsOfAnEvent(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go func() {
-			for entry := range newService(c, "reader", 0, 1).Events(ctx, "com.orders", "") {
-				if entry.Event != nil {
+			for entry, err := range newService(c, "reader", 0, 1).Events(ctx, "com.orders", "") {
+				if err == nil && entry.Event != nil {
 					read <- entry.Event
 				}
 			}

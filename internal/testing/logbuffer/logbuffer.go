@@ -1,0 +1,27 @@
+// Package logbuffer collects the output of a logger or a process, so that a test can read it while more is being written.
+package logbuffer
+
+import (
+	"strings"
+	"sync"
+)
+
+// Buffer is an io.Writer that is safe for concurrent use. The zero value is an empty buffer.
+type Buffer struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+// Write appends p to the buffer.
+func (b *Buffer) Write(p []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.Write(p)
+}
+
+// String returns all that has been written.
+func (b *Buffer) String() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.text.String()
+}

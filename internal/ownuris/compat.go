@@ -98,13 +98,3 @@ func mayOverride(own, other v1alpha1.Permission) bool {
 	a, b := LiteralHead(own), LiteralHead(other)
 	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
 }
-
-// LiteralHead returns the fixed prefix of all URIs that p matches: its URI up to the first placeholder or wildcard.
-func LiteralHead(p v1alpha1.Permission) string {
-	head, _, _ := strings.Cut(p.URI, Placeholder)
-	head, _, _ = strings.Cut(head, attributePrefix)
-	if p.Match == v1alpha1.PatternWildcard {
-		return v1alpha1.LiteralHead(head)
-	}
-	return head
-}

@@ -56,3 +56,13 @@ func misplacedAuthID(uri string) bool {
 	}
 	return false
 }
+
+// LiteralHead returns the fixed prefix of all URIs that p matches: its URI up to the first placeholder or wildcard.
+func LiteralHead(p v1alpha1.Permission) string {
+	head, _, _ := strings.Cut(p.URI, Placeholder)
+	head, _, _ = strings.Cut(head, attributePrefix)
+	if p.Match == v1alpha1.PatternWildcard {
+		return v1alpha1.LiteralHead(head)
+	}
+	return head
+}

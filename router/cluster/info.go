@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/internal/protocol"
 	"github.com/wamp-operator/wamp-operator/router/cluster/member"
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
@@ -282,4 +283,40 @@ func (r *Realm) Subscriptions(yield func(registry.SubscriptionInfo) bool) {
 			more = yield(info)
 		}
 	})
+}
+
+// Members returns this router's member ID, and a map from the member ID of each other live router to its replica name.
+func (r *Realm) Members() (self string, others map[string]string) {
+	n := r.node
+	n.core.Lock()
+	defer n.core.Unlock()
+	others = make(map[string]string, len(n.m.Peers))
+	for _, p := range n.m.Peers {
+		if p.Live() {
+			others[string(p.ID)] = p.Replica
+		}
+	}
+	return n.Member(), others
+}
+
+func (n *Node) livePeers() []*registry.Member {
+	n.core.Lock()
+	defer n.core.Unlock()
+	var live []*registry.Member
+	for _, p := range n.m.Peers {
+		if p.Live() {
+			live = append(live, p.Member)
+		}
+	}
+	return live
+}
+
+// Mixed reports whether a linked replica has an older protocol than this one.
+func (n *Node) Mixed() bool {
+	for _, m := range n.table.AllMembers() {
+		if m != n.self && m.Link.Load() != nil && m.Protocol.Load() < protocol.Current {
+			return true
+		}
+	}
+	return false
 }

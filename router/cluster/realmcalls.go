@@ -2,8 +2,11 @@ package cluster
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
+	"github.com/wamp-operator/wamp-operator/router/internal/base/addressed"
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
@@ -95,4 +98,32 @@ func (r *Realm) Waits(call uint64) bool {
 // other calls. call is the call's number, as last passed to Caller.Sent. No lock of the dealer may be held.
 func (r *Realm) QueueDeadline(call uint64) (time.Time, bool) {
 	return r.node.calls.QueueDeadline(call)
+}
+
+// Addressees returns the callees among which a caller of uri can name the receiver of its call, in the order of their
+// registration. It includes drained and unreachable callees, so that a client that calls all workers learns of them. It
+// returns an *Error if this router is cut off from the majority, or if the policy is neither roundrobin nor random.
+func (r *Realm) Addressees(uri string) ([]addressed.Callee, error) {
+	return r.node.calls.Addressees(r.name, uri)
+}
+
+// MaxAttempts returns how often an idempotent call of the URI may be delivered, or 0 if no WampProcedure or WampService sets
+// that limit.
+func (r *Realm) MaxAttempts(uri string) (most int) {
+	return r.node.calls.Settings(r.name, uri, r.procedureForCall(uri)).MaxAttempts
+}
+
+// CanResend reports whether a call that was lost with the callee session may be retried at another callee: the
+// registration's procedure is idempotent, and has another reachable callee. For a pattern registration it is enough that
+// some matching URIs are idempotent. Calls of the other URIs carry the flag LastAttempt, which prevents their retry.
+func (r *Realm) CanResend(registration, session wamp.ID) bool {
+	p, ok := r.node.table.Procedures.Get(registration)
+	if !ok {
+		return false
+	}
+	v := p.Callees()
+	return v.Flags&registry.Idempotent != 0 && v.Settings.MaxAttempts != 1 &&
+		slices.ContainsFunc(v.Entries, func(e registry.Entry) bool {
+			return e.Session != session && e.Member.Up.Load() && !e.Unreachable()
+		})
 }

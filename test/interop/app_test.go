@@ -50,11 +50,11 @@ func TestApplicationOfTheDemonstration(t *testing.T) {
 		t.Fatal(err)
 	}
 	if order, err := demo.CheckRotation(turns); err != nil || len(order) != 3 {
-		t.Errorf("order %v, %v", order, err)
+		t.Errorf("CheckRotation() = %v, %v, want a rotation of 3 callees", order, err)
 	}
 	answers, err := app.Share(t.Context(), routers, "com.myapp.app.rotate", 30)
 	if err != nil || answers["alice"] != 30 || answers["bob"] != 30 || answers["carol"] != 30 {
-		t.Errorf("90 calls at the same time were shared as %v (%v)", answers, err)
+		t.Errorf("90 concurrent calls were distributed as %v (error: %v), want 30 for each callee", answers, err)
 	}
 
 	stop := make(chan struct{})
@@ -72,14 +72,14 @@ func TestApplicationOfTheDemonstration(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(newcomers, []string{"alice", "bob"}) || load.Unanswered != 0 || load.Results+load.Failed() != load.Calls {
-		t.Errorf("%s answered; %+v", strings.Join(newcomers, ", "), load)
+		t.Errorf("the answering callees were %s with the totals %+v, want alice, then bob, and no unanswered call", strings.Join(newcomers, ", "), load)
 	}
 
 	if refusal, err := app.TryRegister(t.Context(), routers, dev.replicas[2], app.Procedure{URI: "com.myapp.app.primary", Invoke: "last"}); err != nil ||
 		refusal == nil || refusal.URI != "wamp.error.procedure_exists_with_different_invocation_policy" || refusal.Sentence == "" {
-		t.Errorf("another policy was answered with %+v, %v", refusal, err)
+		t.Errorf("registering with another policy returned %+v, %v, want a policy mismatch with an explanation", refusal, err)
 	}
 	if refusal, err := app.TryRegister(t.Context(), routers, dev.replicas[2], app.Procedure{URI: "com.myapp.app.other", Invoke: "last"}); err != nil || refusal != nil {
-		t.Errorf("a new procedure was answered with %+v, %v", refusal, err)
+		t.Errorf("registering a new procedure returned %+v, %v, want success", refusal, err)
 	}
 }

@@ -30,7 +30,7 @@ var logins = []login{
 	{name: "salted wampcra", method: "wampcra", authid: "bob", secret: "password of bob", role: "guest"},
 	{name: "wampcra with a wrong secret", method: "wampcra", authid: "alice", secret: "guessed", refused: wrong},
 	{name: "salted wampcra with a wrong secret", method: "wampcra", authid: "bob", secret: "guessed", refused: wrong},
-	{name: "wampcra of somebody unknown", method: "wampcra", authid: "mallory", secret: "guessed", refused: wrong},
+	{name: "wampcra with an unknown authid", method: "wampcra", authid: "mallory", secret: "guessed", refused: wrong},
 	{name: "scram", method: "scram", authid: "alice", secret: "password of alice", role: "staff"},
 	{name: "scram with a wrong password", method: "scram", authid: "alice", secret: "guessed", refused: wrong},
 	{name: "cryptosign", method: "cryptosign", authid: "alice", secret: alicesKey, role: "staff"},
@@ -53,7 +53,7 @@ func authScenarios() []scenario {
 		{"a role may do what it is allowed", func(r *run) {
 			guest, staff := r.user("bob", r.at.far), r.user("alice", r.at.near)
 			if _, refusal := guest.tryRegister(r.uri("proc"), nil, echoes); refusal == nil || refusal.URI != "wamp.error.not_authorized" {
-				r.Errorf("REGISTER of a guest was answered with %+v", refusal)
+				r.Errorf("REGISTER of a guest was answered with %+v, want wamp.error.not_authorized", refusal)
 			}
 			staff.register(r.uri("proc"), nil, echoes)
 			same(r.T, "the answer", guest.ask(r.uri("proc"), "hello"), "hello")
@@ -82,7 +82,8 @@ func authScenarios() []scenario {
 
 // authenticator tests a dynamic authenticator, which the router calls for users that the realm does not list.
 func authenticator(r *run) {
-	authenticating.Lock() // there is one such procedure, and every run wants its own
+	// The realm has only one authenticator procedure, so parallel runs take turns to register it.
+	authenticating.Lock()
 	defer authenticating.Unlock()
 	asked := make(chan *invocation, 1)
 	registration := r.far().register("com.myapp.authenticate", nil, func(i *invocation) {

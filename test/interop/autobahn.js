@@ -1,8 +1,9 @@
-// The driver of Autobahn|JS, for several versions of it.
+// This module implements the test driver for all tested versions of Autobahn|JS.
 'use strict';
 const { drive, Failure } = require('./driver.js');
 
-console.warn = () => {}; // the library tells of every connection that ends
+// Silence the warning that Autobahn logs for every closed connection.
+console.warn = () => {};
 
 module.exports = function driveAutobahn(autobahn) {
   const serializers = {
@@ -19,7 +20,7 @@ module.exports = function driveAutobahn(autobahn) {
     return { type: 'websocket', url: how.url, serializers: [serializers[how.serializer]()] };
   }
 
-  // credentials give what a Connection wants for an authentication method.
+  // credentials returns the Connection options for the requested authentication method.
   function credentials(how) {
     const options = { authid: how.authid, authmethods: how.method ? [how.method] : undefined };
     if (how.method === 'cryptosign') {
@@ -61,7 +62,8 @@ module.exports = function driveAutobahn(autobahn) {
         } else if (joined) {
           closed(details.reason || reason);
         }
-        return true; // do not connect again
+        // Returning true stops Autobahn from reconnecting.
+        return true;
       };
       connection.open();
     });

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// observation is a line that a script prints.
+// observation is a named value that a test script prints as a line of JSON.
 type observation struct {
 	Name  string          `json:"name"`
 	Value json.RawMessage `json:"value"`
@@ -33,7 +33,7 @@ func node(t *testing.T, script string, args ...string) map[string]json.RawMessag
 	var out, said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &said
 	if err := cmd.Run(); err != nil {
-		t.Fatalf("%s: %v\n%s%s", script, err, out.String(), said.String())
+		t.Fatalf("running %s: %v\n%s%s", script, err, out.String(), said.String())
 	}
 	seen := map[string]json.RawMessage{}
 	for line := range strings.Lines(out.String()) {
@@ -50,26 +50,25 @@ func answersOf(t *testing.T, seen map[string]json.RawMessage, name string) []str
 	t.Helper()
 	var l []string
 	if err := json.Unmarshal(seen[name], &l); err != nil || len(l) == 0 {
-		t.Fatalf("%s: %s is no list of answers (%v)", name, seen[name], err)
+		t.Fatalf("observation %s = %s, want a non-empty list of answers (error: %v)", name, seen[name], err)
 	}
 	return l
 }
 
-// The five example registrations of the text on shared registrations behave as that text says, with callees and callers at different
-// replicas.
+// Each of the five invocation policies selects the expected callees when callees and callers use different replicas.
 func TestAutobahnSharedRegistrations(t *testing.T) {
 	seen := node(t, "sharedregs.js", webSockets()...)
 
 	t.Run("roundrobin", func(t *testing.T) {
 		for i, callee := range answersOf(t, seen, "procedure1") {
 			if want := []string{"callee0", "callee1", "callee2"}[i%3]; callee != want {
-				t.Fatalf("call %d went to %s; %s was next", i+1, callee, want)
+				t.Fatalf("call %d went to %s, want %s", i+1, callee, want)
 			}
 		}
 		answers := answersOf(t, seen, "roundrobin after a callee closed")
 		for i, callee := range answers {
 			if callee == answers[(i+1)%len(answers)] || callee == "callee0" {
-				t.Fatalf("no rotation of callee1 and callee2: %v", answers)
+				t.Fatalf("the calls went to %v, want callee1 and callee2 in turn", answers)
 			}
 		}
 	})
@@ -80,7 +79,7 @@ func TestAutobahnSharedRegistrations(t *testing.T) {
 		}
 		// The chance that 90 random calls miss one of three callees is about 1 in 10^15.
 		if got := slices.Sorted(maps.Keys(count)); !slices.Equal(got, []string{"callee0", "callee1", "callee2"}) {
-			t.Errorf("90 random calls went to %v", count)
+			t.Errorf("90 random calls went to %v, want all three callees", count)
 		}
 	})
 	t.Run("first, last and single", func(t *testing.T) {
@@ -95,7 +94,7 @@ func TestAutobahnSharedRegistrations(t *testing.T) {
 			only(t, name, answersOf(t, seen, name), want)
 		}
 	})
-	t.Run("refused", func(t *testing.T) {
+	t.Run("refused registrations and calls", func(t *testing.T) {
 		const (
 			mismatch = "wamp.error.procedure_exists_with_different_invocation_policy"
 			exists   = "wamp.error.procedure_already_exists"
@@ -119,7 +118,7 @@ func equal(t *testing.T, seen map[string]json.RawMessage, name string, want any)
 	t.Helper()
 	var got any
 	if err := json.Unmarshal(seen[name], &got); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%s: %s, want %v", name, seen[name], want)
+		t.Errorf("observation %s = %s, want %v", name, seen[name], want)
 	}
 }
 

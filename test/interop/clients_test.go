@@ -15,9 +15,10 @@ import (
 
 // library describes a third-party WAMP client and its capabilities.
 type library struct {
-	name   string
-	start  func() (*driver, error)
-	speaks []string // transport/serializer
+	name  string
+	start func() (*driver, error)
+	// speaks lists the supported combinations, each as "transport/serializer".
+	speaks []string
 	// cannot maps each scenario that the library does not support to the reason. A key such as "… with json" applies to only one
 	// serialization. TestExcusesNameScenarios checks that each key names a scenario.
 	cannot map[string]string
@@ -57,7 +58,7 @@ func pythonDriver() (*driver, error) {
 	return startProcess("Autobahn|Python", "python", nil, program, "driver.py")
 }
 
-// python finds the Python that has the library: Debian's, which need not be the first in PATH.
+// python returns an interpreter that can import Autobahn. It prefers Debian's, which may not be the first in PATH.
 var python = sync.OnceValues(func() (string, error) {
 	for _, program := range []string{"/usr/bin/python3", "python3"} {
 		if exec.Command(program, "-c", "import autobahn, argon2, cbor2, passlib").Run() == nil {
@@ -99,12 +100,12 @@ type run struct {
 type places struct {
 	name      string
 	cluster   *cluster
-	near, far int // replicas
+	near, far int // indexes into cluster.replicas
 }
 
 var layouts = []places{
 	{name: "one replica", cluster: &alone},
-	{name: "across two", cluster: &dev, near: 1, far: 2},
+	{name: "two replicas", cluster: &dev, near: 1, far: 2},
 }
 
 func (p places) url(transport string, replica int) string {
@@ -139,7 +140,7 @@ func (r *run) join(how join) *session {
 	return s
 }
 
-// near opens a session for a caller or publisher, far one for a callee or subscriber.
+// near opens a session at the replica for callers and publishers. far opens one at the replica for callees and subscribers.
 func (r *run) near() *session { r.Helper(); return r.join(r.how(r.at.near)) }
 func (r *run) far() *session  { r.Helper(); return r.join(r.how(r.at.far)) }
 
@@ -222,7 +223,7 @@ func TestExcusesNameScenarios(t *testing.T) {
 	for _, l := range libraries {
 		for _, name := range slices.Sorted(maps.Keys(l.cannot)) {
 			if !names[name] {
-				t.Errorf("%s is excused from %q, and there is no such scenario", l.name, name)
+				t.Errorf("%s skips the scenario %q, which does not exist", l.name, name)
 			}
 		}
 	}

@@ -65,14 +65,14 @@ func TestGoClientWithNexus(t *testing.T) {
 			steps := 0
 			result, err := caller.Call(ctx, "com.myapp.steps", "ä", 7, own.Progress(func(*own.Result) { steps++ }))
 			if err != nil || len(result.Args()) != 2 || result.Args()[0] != "ä" || steps != 3 {
-				t.Errorf("got %v after %d steps, %v", result, steps, err)
+				t.Errorf("Call() = %v after %d progressive results (error: %v), want [ä 7] after 3", result, steps, err)
 			}
 			if err := registration.Unregister(ctx); err != nil {
 				t.Error(err)
 			}
 			var refused *own.Error
 			if _, err := caller.Call(ctx, "com.myapp.steps"); !errors.As(err, &refused) || refused.URI != wamp.ErrNoSuchProcedure {
-				t.Errorf("after Unregister: %v", err)
+				t.Errorf("Call() after Unregister returned %v, want wamp.error.no_such_procedure", err)
 			}
 			ended := make(chan error, 1)
 			if _, err := callee.Register(ctx, "com.myapp.wait", func(ctx context.Context, _ *own.Invocation) (any, error) {
@@ -85,12 +85,12 @@ func TestGoClientWithNexus(t *testing.T) {
 			brief, stop := context.WithTimeout(ctx, 100*time.Millisecond)
 			defer stop()
 			if _, err := caller.Call(brief, "com.myapp.wait"); !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("a call that lasts too long: %v", err)
+				t.Errorf("Call() past its deadline returned %v, want context.DeadlineExceeded", err)
 			}
 			select {
 			case err := <-ended:
 				if !errors.Is(err, context.Canceled) {
-					t.Errorf("the callee's context ended with %v", err)
+					t.Errorf("the callee's context ended with %v, want context.Canceled", err)
 				}
 			case <-ctx.Done():
 				t.Error("the callee was not interrupted")
@@ -105,16 +105,16 @@ func TestGoClientWithNexus(t *testing.T) {
 			select {
 			case e := <-events:
 				if e.Topic != "com.myapp.topic" || e.Args()[0] != "news" {
-					t.Errorf("got %v of %s", e.Args(), e.Topic)
+					t.Errorf("received the event %v on %s, want [news] on com.myapp.topic", e.Args(), e.Topic)
 				}
 			case <-ctx.Done():
-				t.Error("no event came")
+				t.Error("the subscriber received no event")
 			}
 		})
 	}
 }
 
-// The command wamp works with nexus's router and with this project's.
+// The wamp command works with nexus's router as well as with wamp-router.
 func TestCommandWithOtherRouters(t *testing.T) {
 	tool := built(t, commandProgram)
 	for name, address := range map[string]string{"nexus": nexusRouter(t), "wamp-router": webSocket(0)} {
@@ -145,16 +145,16 @@ func TestCommandWithOtherRouters(t *testing.T) {
 				}
 			}
 			if got := run("sessions", "-o", "json"); strings.Count(got, `"session"`) < 2 {
-				t.Errorf("sessions: %s", got)
+				t.Errorf("wamp sessions printed %s, want at least 2 sessions", got)
 			}
 			if got := run("call", "com.myapp.answer"); got != "42\n" {
-				t.Errorf("call: %q", got)
+				t.Errorf("wamp call printed %q, want 42", got)
 			}
 			if err := callee.Wait(); err != nil {
-				t.Errorf("register: %v", err)
+				t.Errorf("wamp register failed: %v", err)
 			}
 			if got := run("bench", "--duration", "1s", "--callers", "2", "--in-flight", "4"); !strings.Contains(got, " 0 failed") {
-				t.Errorf("bench: %s", got)
+				t.Errorf("wamp bench printed %s, want 0 failed calls", got)
 			}
 			run("publish", "com.myapp.topic", "x")
 		})

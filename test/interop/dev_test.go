@@ -1,6 +1,6 @@
-// Package interop runs other people's WAMP clients against a running wamp-router: Autobahn|JS in
-// autobahn/, wampy.js in wampy/, Autobahn|Python in python/, and nexus's Go client. The scenarios are in
-// rpc_test.go, pubsub_test.go, meta_test.go and auth_test.go; libraries_test.go says what each client cannot do.
+// Package interop runs third-party WAMP clients against a running wamp-router: Autobahn|JS in autobahn/, wampy.js in wampy/,
+// Autobahn|Python in python/, and nexus's Go client. The scenarios are in rpc_test.go, pubsub_test.go, meta_test.go and
+// auth_test.go; libraries_test.go says what each client cannot do.
 package interop
 
 import (
@@ -22,19 +22,20 @@ import (
 
 // cluster is a `wamp-router dev` that all tests of the package share. Each test uses its own procedures and topics, or cleans up.
 type cluster struct {
-	replicas []string // host:port
+	replicas []string // the host:port of each replica
 }
 
 var (
-	dev   cluster // of three replicas
-	alone cluster // of one
+	dev   cluster // a cluster with three replicas
+	alone cluster // a cluster with one replica
 )
 
-// program is the wamp-router that is tested.
+// program is the path of the wamp-router binary under test.
 var program string
 
 func TestMain(m *testing.M) {
-	testrun.Parallel(10) // tests wait for programs, for leases, and for the late answers to wrong log-ins
+	// Run many tests in parallel, since they mostly wait for programs, leases and delayed login refusals.
+	testrun.Parallel(10)
 	code, err := runWithRouters(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "interop:", err)
@@ -120,16 +121,18 @@ func (c *cluster) readAddresses(out io.Reader, replicas int) error {
 		}
 		if len(c.replicas) == replicas {
 			go func() {
-				for lines.Scan() { // so that the router is never stopped by a full pipe
+				// Keep draining the output, so that the router never blocks on a full pipe.
+				for lines.Scan() {
 				}
 			}()
 			return nil
 		}
 	}
-	return fmt.Errorf("`wamp-router dev` named %d replicas and ended", len(c.replicas))
+	return fmt.Errorf("`wamp-router dev` exited after printing the addresses of only %d replicas", len(c.replicas))
 }
 
-// freePort reserves a port and the 21 above it, since three replicas listen on ports that are ten apart and one apart.
+// freePort reserves 22 consecutive ports and returns the first. Each of three replicas uses two adjacent ports, and the
+// replicas are ten ports apart.
 func freePort() (int, error) { return testport.Reserve(22) }
 
 // webSocket and rawSocket return the URL of replica i.

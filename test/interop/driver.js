@@ -1,5 +1,5 @@
-// The part of a driver that does not depend on the library: commands come as lines of JSON on the
-// standard input, reports go as lines to the standard output (driver_test.go tells what they
+// This module is the part of a driver that does not depend on the library: commands come as lines of JSON on the
+// standard input, reports go as lines to the standard output (driver_test.go explains what they
 // mean). library.join(how, closed) opens a session, an object with the methods
 //
 //   details, leave(), call(uri, args, kwargs, options, progress) -> {answer, cancel(mode), piece(args, options)},
@@ -10,7 +10,7 @@
 'use strict';
 const readline = require('node:readline');
 
-// Failure is the ERROR or ABORT that something ended in; without a URI the library failed.
+// Failure is the ERROR or ABORT that a command received. A Failure without a URI is an error of the library itself.
 class Failure extends Error {
   constructor(uri, args, kwargs, message) {
     super(message || uri);
@@ -18,7 +18,7 @@ class Failure extends Error {
   }
 }
 
-// Some libraries take large integers for BigInt, which JSON does not know; ids are below 2**53.
+// Some libraries decode large integers as BigInt, which JSON.stringify rejects. WAMP ids fit into a Number.
 const plain = (key, value) => (typeof value === 'bigint' ? Number(value) : value);
 const tell = (report) => process.stdout.write(`${JSON.stringify(report, plain)}\n`);
 
@@ -28,7 +28,8 @@ function failed(id, e) {
 }
 
 function drive(library) {
-  const things = new Map(); // sessions, calls, registrations, subscriptions by the id of their command
+  // things maps a command's id to the session, call, registration or subscription that the command created.
+  const things = new Map();
   let invocations = 0;
 
   const register = async (c, session) => {

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// patience bounds each wait. It only ends a test that would otherwise hang.
+// patience is the timeout of every wait. It is generous, because its only purpose is to end a test that hangs.
 const patience = 4 * time.Minute
 
 // command is an instruction to a driver. A driver is a small program that executes commands with one client library and reports the
@@ -36,7 +36,7 @@ type command struct {
 	Join     *join  `json:"join,omitempty"`
 }
 
-// join says how to open a session.
+// join holds the settings for opening a session.
 type join struct {
 	URL        string `json:"url"`
 	Serializer string `json:"serializer"`
@@ -56,7 +56,8 @@ type join struct {
 
 // report is a message from a driver to the test.
 type report struct {
-	ID int `json:"id"` // of the command that it belongs to
+	// ID identifies the command that this report belongs to.
+	ID int `json:"id"`
 	// Kind is "done" or "failed" when the command ends. The other kinds are "progress" for a call, "event" for a subscription,
 	// "invocation" and "interrupt" for a registration, and "closed" or "revoked" when the router ends a session or a registration.
 	Kind    string         `json:"kind"`
@@ -79,7 +80,7 @@ type driver struct {
 	mu   sync.Mutex
 	last int
 	to   map[int]chan *report
-	gone error // why it ended
+	gone error // the reason why the driver stopped, or nil while it runs
 }
 
 // startProcess starts a driver as a child process.
@@ -100,7 +101,8 @@ func startProcess(name, dir string, environment []string, program string, args .
 		return nil, fmt.Errorf("starting the driver of %s: %w", name, err)
 	}
 	atExit = append(atExit, func() {
-		_ = in.Close() // it ends with its input
+		// A driver exits when its standard input closes.
+		_ = in.Close()
 		_ = cmd.Wait()
 	})
 	return newDriver(name, in, out), nil
@@ -129,13 +131,13 @@ func (d *driver) read(out io.Reader) {
 		to := d.to[r.ID]
 		d.mu.Unlock()
 		if to == nil {
-			err = fmt.Errorf("the driver of %s reports %+v, of a command that was never given", d.name, r)
+			err = fmt.Errorf("the driver of %s sent the report %+v for an unknown command", d.name, r)
 			break
 		}
 		select {
 		case to <- &r:
 		default:
-			err = fmt.Errorf("the driver of %s reports more than anybody reads: %+v", d.name, r)
+			err = fmt.Errorf("the driver of %s overflowed the report buffer with %+v", d.name, r)
 		}
 	}
 	if err == nil {
@@ -191,7 +193,7 @@ func await(t *testing.T, what string, reports <-chan *report) report {
 	case r := <-reports:
 		return *r
 	case <-time.After(patience):
-		t.Fatalf("%s: nothing within %v", what, patience)
+		t.Fatalf("%s: the driver sent no report within %v", what, patience)
 		return report{}
 	}
 }

@@ -42,8 +42,9 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 			hanging.dead.Store(true)
 			dying := newLine(t, router)
 			spare := newLine(t, router)
-			spare.dead.Store(true) // until the programs, which choose at random, have connected
-			// The first connection has to stay, however busy this machine is.
+			// The programs choose an address at random. Block the spare proxy until they have connected through the dying one.
+			spare.dead.Store(true)
+			// Delay redialing, so that the programs keep their first connection even on a busy machine.
 			first := []string{"WAMP_REDIAL_AFTER=3", "WAMP_ADDRESS=" + dying.url + "," + hanging.url + "," + spare.url}
 			service := startExample(t, commands["service"], append(first, "INSTANCE=one")...)
 			caller := startExample(t, commands["caller"], first...)
@@ -55,7 +56,7 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 			service.prints("the router sent nothing for")
 			caller.prints("the router sent nothing for")
 			if took := time.Since(died); testrun.AtLeast(testrun.Long) && took > 9*time.Second {
-				t.Errorf("the dead router was found after %v", took)
+				t.Errorf("detecting the dead router took %v, want at most 9s", took)
 			}
 			caller.prints("Hello world, from one")
 		})
@@ -95,7 +96,8 @@ func TestExamplesStayOnASlowLine(t *testing.T) {
 
 func TestExamplesLogInOverTLS(t *testing.T) {
 	t.Parallel()
-	for _, language := range exampleLanguages { // one after the other, since they share the routers
+	// The subtests run sequentially, because they share the routers.
+	for _, language := range exampleLanguages {
 		t.Run(language, func(t *testing.T) {
 			commands := exampleCommands(t, language)
 			ticket := filepath.Join(t.TempDir(), "ticket")
@@ -134,6 +136,6 @@ func TestScriptForCI(t *testing.T) {
 	script.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"), "WAMP_CONFIG="+filepath.Join(t.TempDir(), "none"))
 	out, _ := script.CombinedOutput()
 	if script.ProcessState.ExitCode() != 7 || strings.Count(string(out), "/ws,ws://") != 2 {
-		t.Errorf("%v:\n%s", script.ProcessState, out)
+		t.Errorf("ci.sh ended with %v, want exit status 7 and three router addresses in its output:\n%s", script.ProcessState, out)
 	}
 }

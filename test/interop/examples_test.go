@@ -53,7 +53,7 @@ func startExampleProcess(t *testing.T, command []string, env ...string) *example
 	return p
 }
 
-// prints waits for a text after the last one that was awaited, and returns what came between them.
+// prints waits until the process prints text after the previous match, and returns the output between the two matches.
 func (p *exampleProcess) prints(text string) string {
 	p.t.Helper()
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
@@ -74,7 +74,7 @@ func (p *exampleProcess) stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	defer time.AfterFunc(patience, func() { _ = p.cmd.Process.Kill() }).Stop()
 	if err := p.cmd.Wait(); err != nil {
-		p.t.Errorf("%s after SIGTERM: %v", p.cmd, err)
+		p.t.Errorf("%s exited with %v after SIGTERM, want status 0", p.cmd, err)
 	}
 }
 
@@ -111,7 +111,7 @@ func exampleCommands(t *testing.T, language string) map[string][]string {
 	return commands
 }
 
-// The examples fail over, with the routers of wamp.yaml.
+// The example services of each language fail over on routers that serve examples/wamp.yaml.
 func TestExamples(t *testing.T) {
 	t.Parallel()
 	for _, language := range []string{"python", "javascript", "go"} {
@@ -130,7 +130,7 @@ func readyTexts(language string) map[string]string {
 	return map[string]string{"service": packageReady, "subscriber": packageReady}
 }
 
-// packageReady begins the log line of wamp-service after it has registered and subscribed.
+// packageReady is the start of the line that wamp-service logs once it has registered and subscribed.
 const packageReady = "ready (procedures"
 
 func runExample(t *testing.T, commands map[string][]string, ready map[string]string) {
@@ -149,7 +149,8 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	}
 
 	one := start("service", "one", 0)
-	one.prints("not connected") // pods can start before the routers
+	// The service starts before the routers, as a pod can.
+	one.prints("not connected")
 	routers := startRouters()
 	one.prints("one is active")
 	two, subscriber := start("service", "two", 1), start("subscriber", "subscriber", 2)
@@ -159,7 +160,7 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	answers := func(instance string) {
 		t.Helper()
 		if before := caller.prints("Hello world, from " + instance); strings.Contains(before, "failed") {
-			t.Errorf("before %s answered: %s", instance, before)
+			t.Errorf("a call failed before instance %s answered: %s", instance, before)
 		}
 	}
 	answers("one")
@@ -177,7 +178,8 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	one.prints("one is standby")
 	two.prints("two is active")
 
-	subscriber.prints("two greets world") // published before the call is answered
+	// The handler publishes this event before it returns, so the call is still open.
+	subscriber.prints("two greets world")
 	two.stop()
 	answers("two")
 	one.prints("one is active")
@@ -187,7 +189,8 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	one.prints("one is standby")
 	three := start("service", "three", 1)
 	three.prints("not connected")
-	one.stop() // while it is not connected
+	// A service must also stop cleanly while it is disconnected.
+	one.stop()
 	routers = startRouters()
 	three.prints("three is active")
 	caller.prints("Hello world, from three")

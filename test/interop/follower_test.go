@@ -51,23 +51,25 @@ func TestFollowerExamples(t *testing.T) {
 			check(p.cmd.Process.Signal(syscall.SIGSTOP))
 			for i, v := range strings.Fields(step[0]) {
 				check(admin.Publish(t.Context(), "com.example.greeting", v, own.Options{"acknowledge": true}))
-				if i == 0 { // an event arrives together with GOODBYE, as in a rollout
+				// Kill the sessions after the first event, so that it arrives together with GOODBYE, as in a rollout.
+				if i == 0 {
 					_, err := admin.Call(t.Context(), "wamp.session.kill_all")
 					check(err)
 				}
 			}
 			check(p.cmd.Process.Signal(syscall.SIGCONT))
-			for line := range strings.Lines(step[1]) { // the log of the reconnect can come between them
+			// Wait for each line separately, because the log of the reconnect can appear between the lines.
+			for line := range strings.Lines(step[1]) {
 				before := p.prints(line)
 				if strings.Contains("\n"+before, "\nevent") {
-					t.Errorf("%s also printed %q", command, before)
+					t.Errorf("%s printed an unexpected event: %q", command, before)
 				}
 			}
 		}
 	}
 }
 
-// The followers need no manifest of their own.
+// The follower examples work with the defaults of wamp-router dev and with examples/wamp.yaml.
 func TestFollowersWorkAsShipped(t *testing.T) {
 	t.Parallel()
 	interpreter, err := python()

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Getting started works as printed. Its caller exits at the first call that fails.
+// The commands in docs/getting-started.md work as shown. The tutorial's caller exits at the first failed call.
 func TestGettingStarted(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
@@ -35,11 +35,12 @@ func TestGettingStarted(t *testing.T) {
 	caller := w.terminal(startCaller)
 	caller.prints("Hello world, from two\nHello world, from one\nHello world, from two\n")
 	if out := w.run("curl -X POST"); !strings.Contains(out, w.find(`\$ curl .*\n(.*)`)) {
-		t.Fatalf("curl printed %q", out)
+		t.Fatalf("curl printed %q, want the output that the page shows", out)
 	}
 	caller.prints("from one")
 	caller.prints("from two")
-	caller.stop() // the package handles SIGTERM as it does Ctrl-C
+	// stop sends SIGTERM, which the client package handles like the tutorial's Ctrl-C.
+	caller.stop()
 	one.stop()
 	two.stop()
 
@@ -54,7 +55,7 @@ func TestGettingStarted(t *testing.T) {
 	caller.prints("from one")
 
 	if out := w.run("wamp switchover"); out != w.find(`\$ wamp switchover .*\n(.*\n)`) {
-		t.Fatalf("the switchover printed %q", out)
+		t.Fatalf("the switchover printed %q, want the output that the page shows", out)
 	}
 	two.prints("working in term")
 	caller.prints("from two")
@@ -79,7 +80,7 @@ func tutorialLogInAndMistake(w *walkthrough) {
 	w.skipTo("Require a log-in")
 	w.save("tickets.yaml")
 	w.save("realm.yaml")
-	// A call that came before the realm applies would wait 10 s for a callee.
+	// Wait until all three routers require a login. An earlier call would be accepted, and wait 10 s for a callee.
 	w.awaitOutputMatching("wamp sessions", "(?s)(authentication_required.*){3}")
 	w.awaitShownOutput("wamp call com.example.greet stranger")
 	w.run("echo greeter-password")
@@ -118,7 +119,7 @@ func (w *walkthrough) awaitOutputMatching(command, pattern string) {
 	w.t.Fatalf("%s printed\n%s\nwhich does not match\n%s", command, out, pattern)
 }
 
-// The Deployments of the tutorial's second part log in and hand over, on local routers with the page's manifests.
+// The Deployments in docs/first-deployment.md log in and fail over. The test runs them as processes against local routers.
 func TestFirstDeployment(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
@@ -205,7 +206,7 @@ func TestRoutersWithoutKubernetes(t *testing.T) {
 	w.export()
 	w.terminal("WAMP_AUTHID=greeter WAMP_TICKET_FILE=greeter INSTANCE=one .venv/bin/python greeter.py").prints("working in term")
 	if out := w.run("WAMP_AUTHID=web"); !strings.Contains(out, "Hello world, from one") {
-		t.Errorf("the call printed %q", out)
+		t.Errorf("the call printed %q, want a greeting from instance one", out)
 	}
 	if out := w.run("wamp status"); !strings.Contains(out, "router-2") {
 		t.Errorf("the status lacks router-2:\n%s", out)

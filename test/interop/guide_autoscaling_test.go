@@ -2,7 +2,7 @@ package interop
 
 import "testing"
 
-// A call to a pool without workers counts as waiting, and the first worker answers it. test/e2e adds KEDA.
+// A call to a pool without workers counts as waiting, and the first worker answers it. The tests with KEDA are in test/e2e.
 func TestGuideAutoscaling(t *testing.T) {
 	t.Parallel()
 	g := newFailoverGuide(t, "autoscaling")

@@ -23,7 +23,7 @@ func TestCallingGuideWithoutATransactionHash(t *testing.T) {
 	const withKey = "wamp call com.payments.charge 900 -k"
 	g.answersAsShown(withKey)
 	if got := g.run(withKey); got != "already charged\n" {
-		t.Errorf("the repeated call printed %q", got)
+		t.Errorf("the repeated call printed %q, want \"already charged\"", got)
 	}
 }
 

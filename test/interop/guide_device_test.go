@@ -25,7 +25,7 @@ func TestDeviceGuide(t *testing.T) {
 	var tunnels atomic.Int32
 	proxy := httptest.NewServer(http.HandlerFunc(func(answer http.ResponseWriter, r *http.Request) {
 		if got := r.Header.Get("Proxy-Authorization"); got != "Basic "+base64.StdEncoding.EncodeToString([]byte("kiosk:secret")) {
-			t.Errorf("the proxy got the credentials %q", got)
+			t.Errorf("the proxy got the credentials %q, want Basic authentication for kiosk", got)
 		}
 		tunnels.Add(1)
 		if err := serveTunnel(t.Context(), answer, "127.0.0.1:"+w.ports[1]); err != nil {

@@ -2,7 +2,7 @@ package interop
 
 import "testing"
 
-// The subscribers of both languages print the events of the publishers of both.
+// The Python and JavaScript subscribers each print the events from the publishers in both languages.
 func TestEventsGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)
@@ -22,7 +22,7 @@ func TestEventsGuide(t *testing.T) {
 	}
 }
 
-// The subscribers of both languages print the request id that the publishers of both attach.
+// The Python and JavaScript subscribers each print the request id that a publisher in either language attaches.
 func TestEventsGuideAttachesARequestID(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)

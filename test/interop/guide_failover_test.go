@@ -11,7 +11,7 @@ import (
 // failoverGuide follows a guide whose example runs several instances of one service.
 type failoverGuide struct{ *walkthrough }
 
-// newFailoverGuide copies the example of a topic, and starts the routers of its page.
+// newFailoverGuide copies examples/guides/TOPIC, and starts the routers as docs/TOPIC.md describes.
 func newFailoverGuide(t *testing.T, topic string) failoverGuide {
 	t.Helper()
 	w := newWalkthrough(t)
@@ -70,8 +70,8 @@ func (g failoverGuide) signal(instance *exampleProcess, signal syscall.Signal) {
 	}
 }
 
-// makePausable returns a function that stops a Python program at its next time.sleep, which simulates its work. A SIGSTOP from outside
-// could instead arrive between two steps, or while the program has locked its database.
+// makePausable returns a function that suspends a Python example after its next time.sleep, the call that simulates its
+// work. A SIGSTOP from outside could instead arrive between two steps, or while the program has locked its database.
 func (g failoverGuide) makePausable(file string) (pause func()) {
 	g.t.Helper()
 	g.write("pausable.py", `import os, signal, time

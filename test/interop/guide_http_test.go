@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The requests of the guide get the printed responses.
+// The requests in docs/http.md receive the responses that the page shows.
 func TestHTTPGuide(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)

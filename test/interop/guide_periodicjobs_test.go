@@ -28,7 +28,8 @@ func TestGuidePeriodicJobs(t *testing.T) {
 			two.prints("two stored " + interrupted)
 			if !crash {
 				g.signal(one, syscall.SIGCONT)
-				one.prints(" " + interrupted + "\n") // the late run has ended
+				// Wait until the resumed instance has finished its interrupted run.
+				one.prints(" " + interrupted + "\n")
 			}
 			two.prints("two stored ")
 			checkPeriodicReports(t, g.shell(g.find("`(wamp call com.reports.list)`")))
@@ -41,7 +42,7 @@ func checkPeriodicReports(t *testing.T, listed string) {
 	const period = 2
 	var reports [][2]any
 	if err := json.Unmarshal([]byte(listed), &reports); err != nil {
-		t.Fatalf("%v: %s", err, listed)
+		t.Fatalf("decoding the reports: %v: %s", err, listed)
 	}
 	if len(reports) < 3 || reports[0][1] != "one" || reports[len(reports)-1][1] != "two" {
 		t.Fatalf("want reports of one and then of two, got %s", listed)

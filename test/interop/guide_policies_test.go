@@ -26,11 +26,12 @@ func TestPoliciesGuide(t *testing.T) {
 	w.awaitShownOutput(calls)
 
 	change("roundrobin", "random")
-	// No other policy gives one callee two calls in a row, and then picks another.
+	// Only the policy random can choose the same callee twice in a row and then a different one.
 	w.awaitOutputMatching(calls, "A A [BC]|B B [AC]|C C [AB]")
 
 	change("random", "first")
-	w.page = w.find("(?s)(.*)## random") + w.find("(?s)(## first.*)") // the page's random output is one of many
+	// Skip the page's section on random, because its output cannot be reproduced.
+	w.page = w.find("(?s)(.*)## random") + w.find("(?s)(## first.*)")
 	w.awaitShownOutput(calls)
 	a.stop()
 	w.awaitShownOutput(calls)

@@ -31,7 +31,7 @@ func startServiceGuide(t *testing.T, topic string) serviceGuide {
 	w.copyExample("examples/guides/" + topic)
 	w.open("docs/" + topic + ".md")
 	w.startRouters()
-	// A busy machine must not look like a dead router.
+	// Raise the silence timeout, so that clients do not mistake a router on a busy machine for a dead one.
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws", "WAMP_SILENCE_TIMEOUT=300")
 	return serviceGuide{w}
 }

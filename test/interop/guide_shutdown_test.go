@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A stopping worker finishes its call while another worker takes the new ones. The test shortens that call, so it sends the signal
-// before it starts the second worker.
+// A stopping worker finishes its call while another worker takes the new ones. The call is shorter than in the guide, so the
+// test sends the signal before it starts the second worker.
 func TestShutdownGuide(t *testing.T) {
 	t.Parallel()
 	inServiceLanguages(t, "videos", stopDuringACall)
@@ -31,6 +31,6 @@ func stopDuringACall(t *testing.T, command string) {
 		one.prints(line)
 	}
 	if err := one.cmd.Wait(); err != nil {
-		t.Errorf("the worker after SIGTERM: %v", err)
+		t.Errorf("the worker exited with %v after SIGTERM, want status 0", err)
 	}
 }

@@ -12,9 +12,9 @@ func TestTestingGuide(t *testing.T) {
 	w.open("docs/testing.md")
 	// Check the output, because both test runners can succeed without finding a test.
 	if out := w.run(".venv/bin/python -m unittest"); !strings.Contains(out, "Ran 1 test") {
-		t.Errorf("unittest printed:\n%s", out)
+		t.Errorf("unittest did not report one test:\n%s", out)
 	}
 	if out := w.shell(w.find("# or: (node --test)")); !strings.Contains(out, "an order is priced and announced") {
-		t.Errorf("node printed:\n%s", out)
+		t.Errorf("node --test did not report the guide's test:\n%s", out)
 	}
 }

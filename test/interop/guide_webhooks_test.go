@@ -20,7 +20,7 @@ func TestWebhooksGuideIncoming(t *testing.T) {
 	w.terminal(w.line("sh push.sh")).prints("wamp.error.authentication_denied")
 }
 
-// An event reaches the receiver, even though that starts after the publication.
+// An event reaches the webhook receiver even if the receiver starts after the event was published.
 func TestWebhooksGuideOutgoing(t *testing.T) {
 	t.Parallel()
 	w := newWalkthrough(t)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// line is a TCP proxy in front of a router. It can be slow, and it can die without closing a connection.
+// line is a TCP proxy in front of a router. It can limit bandwidth, or stop forwarding without closing its connections.
 type line struct {
 	url  string
 	dead atomic.Bool

@@ -15,7 +15,7 @@ var metaScenarios = []scenario{
 			}
 		}
 		if count, _ := near.ask("wamp.session.count").(float64); count < 2 {
-			r.Errorf("wamp.session.count is %v", count)
+			r.Errorf("wamp.session.count = %v, want at least 2", count)
 		}
 		same(r.T, "sessions of a role that nobody has", near.ask("wamp.session.count", list{"nobody"}), 0)
 		got, _ := near.ask("wamp.session.get", far.wampID()).(map[string]any)
@@ -27,7 +27,7 @@ var metaScenarios = []scenario{
 		far, near := r.far(), r.near()
 		near.call("wamp.session.kill", list{far.wampID()}, dict{"reason": "com.myapp.error.enough", "message": "enough"}, nil)
 		if why := far.closed(); why != "com.myapp.error.enough" && r.library.tellsReason {
-			r.Errorf("the session was closed with %q", why)
+			r.Errorf("the session was closed with %q, want com.myapp.error.enough", why)
 		}
 		for end := time.Now().Add(patience); near.begin("wamp.session.get", list{far.wampID()}, nil, nil).end().Kind == "done"; {
 			if time.Now().After(end) {
@@ -40,7 +40,8 @@ var metaScenarios = []scenario{
 		far := r.far()
 		joins, leaves := far.subscribe("wamp.session.on_join", nil), far.subscribe("wamp.session.on_leave", nil)
 		near := r.near()
-		for { // other tests join as well
+		// Skip the join events of other tests' sessions.
+		for {
 			info, _ := joins.next().Args[0].(map[string]any)
 			if info["session"] == near.wampID() {
 				same(r.T, "authrole", info["authrole"], "anonymous")
@@ -86,7 +87,8 @@ var metaScenarios = []scenario{
 			for {
 				args := u.next().Args
 				same(r.T, "arguments of "+u.topic, len(args), 2)
-				if i == 0 { // the registration itself
+				// The on_create event carries the registration's details instead of only its id.
+				if i == 0 {
 					if info, _ := args[1].(map[string]any); info["id"] != id {
 						continue
 					}

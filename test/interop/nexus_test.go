@@ -39,7 +39,7 @@ func connect(t *testing.T, s speech, replica int) *client.Client {
 		Realm: "realm1", Serialization: s.serialization, ResponseTimeout: patience, Logger: log.New(io.Discard, "", 0),
 	})
 	if err != nil {
-		t.Fatalf("%s to replica %d: %v", s.name, replica, err)
+		t.Fatalf("connecting with %s to replica %d: %v", s.name, replica, err)
 	}
 	t.Cleanup(func() { _ = c.Close() })
 	return c
@@ -68,15 +68,15 @@ func TestNexusCalls(t *testing.T) {
 				}
 				if n, _ := wamp.AsInt64(result.Arguments[1]); len(result.Arguments) != 4 || result.Arguments[0] != "text" || n != 7 ||
 					result.Arguments[2] != true || result.Arguments[3] != nil {
-					t.Errorf("arguments came back as %v", result.Arguments)
+					t.Errorf("echoed arguments = %v, want [text 7 true <nil>]", result.Arguments)
 				}
 				if !reflect.DeepEqual(result.ArgumentsKw, wamp.Dict{"key": "value"}) {
-					t.Errorf("keyword arguments came back as %v", result.ArgumentsKw)
+					t.Errorf("echoed keyword arguments = %v, want map[key:value]", result.ArgumentsKw)
 				}
 				_, err = caller.Call(timeout(t), procedure, nil, wamp.List{"fail"}, nil, nil)
 				var failed client.RPCError
 				if !errors.As(err, &failed) || failed.Err.Error != "com.myapp.error.asked" || len(failed.Err.Arguments) != 1 {
-					t.Errorf("a failing callee gave %v", err)
+					t.Errorf("calling a failing callee returned %v, want com.myapp.error.asked with one argument", err)
 				}
 			})
 		}
@@ -113,11 +113,11 @@ func TestNexusEvents(t *testing.T) {
 			select {
 			case e := <-events:
 				if heard[e] || !strings.HasSuffix(e, "heard "+s.name) {
-					t.Errorf("unexpected: %s", e)
+					t.Errorf("duplicate or unexpected event: %s", e)
 				}
 				heard[e] = true
 			case <-time.After(patience):
-				t.Fatalf("%s published; only these heard of it: %v", s.name, heard)
+				t.Fatalf("the event published with %s reached only these subscribers: %v", s.name, heard)
 			}
 		}
 	}

@@ -44,7 +44,8 @@ type nexus struct {
 	registrations map[int]*nexusRegistration
 	subscriptions map[int]func() error
 	cancels       map[int]func(mode string)
-	pieces        map[int]chan command // of progressive calls
+	// pieces queues the parts of each progressive call.
+	pieces map[int]chan command
 }
 
 type nexusSession struct {
@@ -258,7 +259,8 @@ func nexusCredentials(config *client.Config, j *join) error {
 			challenge, _ := hex.DecodeString(text)
 			return hex.EncodeToString(append(ed25519.Sign(key, challenge), challenge...)), wamp.Dict{}
 		}
-	default: // anonymous, tls: there is no CHALLENGE
+	// The methods anonymous and tls have no CHALLENGE to answer.
+	default:
 		answer = func(*wamp.Challenge) (string, wamp.Dict) { return "", nil }
 	}
 	config.AuthHandlers = map[string]client.AuthFunc{j.Method: answer}
@@ -284,7 +286,8 @@ func (n *nexus) call(c command, session *nexusSession) {
 			n.tell(report{ID: c.ID, Kind: "progress", Args: r.Arguments, Kwargs: r.ArgumentsKw, Details: r.Details})
 		}
 	}
-	pieces <- c // the first, before the next command brings the second
+	// Queue the first part before starting the goroutine, so that the next command's part cannot overtake it.
+	pieces <- c
 	go func() {
 		defer cancel()
 		var result *wamp.Result
@@ -326,7 +329,8 @@ func (n *nexus) register(c command, session *nexusSession) {
 		r.open[i.Request] = open
 		r.mu.Unlock()
 		n.tell(report{ID: c.ID, Kind: "invocation", Number: int(i.Request), Args: i.Arguments, Kwargs: i.ArgumentsKw, Details: i.Details})
-		if i.Details["progress"] == true { // further pieces follow, and the last is answered
+		// More parts of this invocation follow, and only the last part gets a result.
+		if i.Details["progress"] == true {
 			return client.InvokeResult{Err: wamp.InternalProgressiveOmitResult}
 		}
 		interrupt := ctx.Done()

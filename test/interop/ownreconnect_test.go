@@ -80,7 +80,8 @@ func TestOwnReconnectOfAutobahn(t *testing.T) {
 			startExample(t, []string{interpreter, "python/reconnects.py", urls[1]})
 			startExample(t, []string{"node", "autobahn/reconnects.js", urls[1]})
 			probe.check("at first")
-			for _, r := range routers[1:] { // the probe's router stays, and with it the ids
+			// Keep the probe's router running, so that the ids of its registrations and subscriptions survive.
+			for _, r := range routers[1:] {
 				r.stop(t)
 				r.start(t)
 			}
@@ -94,7 +95,7 @@ func TestOwnReconnectOfAutobahn(t *testing.T) {
 	}
 }
 
-// reconnectProbe calls both programs and counts how often they handle an event.
+// reconnectProbe calls the Python and JavaScript programs, and counts how often each handles an event.
 type reconnectProbe struct {
 	t        *testing.T
 	ctx      context.Context
@@ -165,19 +166,20 @@ func (p *reconnectProbe) check(when string) {
 			}
 		}
 	}
-	time.Sleep(500 * time.Millisecond) // for an event that is handled twice
+	// Allow time for a duplicate of the event to arrive.
+	time.Sleep(500 * time.Millisecond)
 	for len(p.recorded) > 0 {
 		handled[<-p.recorded]++
 	}
 	for _, program := range reconnectingPrograms {
 		if n := handled[fmt.Sprint([]any{program, p.number})]; n != 1 {
-			p.t.Errorf("%s: %s handled the event %d times", when, program, n)
+			p.t.Errorf("%s: %s handled the event %d times, want 1", when, program, n)
 		}
 	}
 }
 
-// A call that is raced against the connection's close ends when the router dies. Autobahn|JS itself never ends such a call, and
-// docs/wamp.md quotes the remedy from this program.
+// Autobahn|JS never settles a call whose router dies. The workaround that docs/wamp.md quotes from racescall.js rejects such
+// a call when the connection closes.
 func TestAutobahnCallThatIsRacedAgainstTheCloseEnds(t *testing.T) {
 	t.Parallel()
 	router := newRestartedCluster(t, fmt.Sprintf(reconnectRealm, ""))[0]

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// scratch holds the files that all tests share.
+// scratch is the temporary directory for the files that all tests share.
 var scratch string
 
 var (

@@ -12,7 +12,7 @@ var pubsubScenarios = []scenario{
 		done := publisher.publish(r.uri("topic"), list{"text", 1.5, nil, true}, dict{"key": list{1.0}}, nil)
 		got := topic.hears("text", 1.5, nil, true)
 		if !reflect.DeepEqual(got.Kwargs, dict{"key": list{1.0}}) {
-			r.Errorf("the event has the keyword arguments %v", got.Kwargs)
+			r.Errorf("the event has the keyword arguments %v, want map[key:[1]]", got.Kwargs)
 		}
 		if id := done.Details["publication"]; id != nil && got.Details["publication"] != nil {
 			same(r.T, "the publication", got.Details["publication"], id)
@@ -28,7 +28,7 @@ var pubsubScenarios = []scenario{
 			topic.hears(float64(n))
 		}
 	}},
-	{"the publisher does not hear itself", func(r *run) {
+	{"the publisher does not receive its own event", func(r *run) {
 		publisher, other := r.near(), r.far()
 		own, others := publisher.subscribe(r.uri("topic"), nil), other.subscribe(r.uri("topic"), nil)
 		publisher.publish(r.uri("topic"), list{"own"}, nil, nil)
@@ -103,7 +103,7 @@ var pubsubScenarios = []scenario{
 		same(r.T, "publisher", topic.hears("named").Details["publisher"], publisher.wampID())
 		publisher.publish(r.uri("topic"), list{"not named"}, nil, nil)
 		if d := topic.hears("not named").Details; d["publisher"] != nil {
-			r.Errorf("a publisher that disclosed nothing was named: %v", d)
+			r.Errorf("the publisher was disclosed without disclose_me: %v", d)
 		}
 	}},
 	{"unsubscribe", func(r *run) {
@@ -114,13 +114,14 @@ var pubsubScenarios = []scenario{
 		publisher.publish(r.uri("other"), list{"end"}, nil, nil)
 		other.hears("end")
 		if len(topic.reports) > 0 {
-			r.Errorf("after UNSUBSCRIBED came %+v", *<-topic.reports)
+			r.Errorf("received an event after UNSUBSCRIBED: %+v", *<-topic.reports)
 		}
 	}},
 	{"retained event", func(r *run) {
 		subscriber, publisher := r.far(), r.near()
 		publisher.publish(r.uri("topic"), list{"kept"}, nil, dict{"retain": true})
-		// An event that is still on its way to the subscriber's replica would arrive as a new one.
+		// Wait for a later event from the same publisher. Otherwise the retained event could still be in transit to the
+		// subscriber's replica, and arrive as a live event.
 		behind := subscriber.subscribe(r.uri("other"), nil)
 		publisher.publish(r.uri("other"), list{"end"}, nil, nil)
 		behind.hears("end")
@@ -152,7 +153,7 @@ var pubsubScenarios = []scenario{
 		testator.call("wamp.session.add_testament", list{r.uri("will"), list{"goodbye"}, dict{"from": "me"}}, nil, nil)
 		testator.leave()
 		if got := topic.hears("goodbye"); !reflect.DeepEqual(got.Kwargs, dict{"from": "me"}) {
-			r.Errorf("the testament has the keyword arguments %v", got.Kwargs)
+			r.Errorf("the testament has the keyword arguments %v, want map[from:me]", got.Kwargs)
 		}
 		other := r.near()
 		other.call("wamp.session.add_testament", list{r.uri("will"), list{"never"}, dict{}}, nil, nil)
@@ -173,7 +174,7 @@ var pubsubScenarios = []scenario{
 		large := strings.Repeat("x", 200_000)
 		publisher.publish(r.uri("topic"), list{large}, nil, nil)
 		if got := topic.next(); len(got.Args) != 1 || got.Args[0] != large {
-			r.Error("200 kB did not come as they went")
+			r.Error("the event's 200 kB argument did not arrive unchanged")
 		}
 	}},
 }

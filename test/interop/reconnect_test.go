@@ -47,10 +47,10 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 				select {
 				case line, running := <-lines:
 					if line != "registered" {
-						t.Fatalf("%s: the client said %q; it runs: %t", when, line, running)
+						t.Fatalf("%s: the client printed %q (still running: %t), want \"registered\"", when, line, running)
 					}
 				case <-time.After(patience):
-					t.Fatalf("%s: nothing is registered", when)
+					t.Fatalf("%s: the client did not register in time", when)
 				}
 			}
 			registered("at first")
@@ -58,7 +58,8 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 			r.start(t)
 			registered("when the router is back")
 			_ = in.Close()
-			for range lines { // until the client has ended
+			// Drain the output until the client exits.
+			for range lines {
 			}
 			if err := client.Wait(); err != nil {
 				t.Error(err)

@@ -7,27 +7,27 @@ import (
 )
 
 var rpcScenarios = []scenario{
-	{"arguments come and go", func(r *run) {
+	{"arguments are echoed unchanged", func(r *run) {
 		callee, caller := r.far(), r.near()
 		callee.register(r.uri("echo"), nil, echoes)
 		args := list{"text", "ünïcödé ✓ 🦊", "", 0.0, -1.0, 1.5, 9007199254740991.0, true, false, nil, list{}, list{1.0, list{2.0}}, dict{"a": dict{"b": list{nil}}}}
 		kwargs := dict{"list": list{1.0, "two", nil}, "one": 1.0}
 		got := caller.call(r.uri("echo"), args, kwargs, nil)
 		if !reflect.DeepEqual(got.Args, args) || !reflect.DeepEqual(got.Kwargs, kwargs) {
-			r.Errorf("%v %v came back as %v %v", args, kwargs, got.Args, got.Kwargs)
+			r.Errorf("sent the arguments %v %v, but echo returned %v %v", args, kwargs, got.Args, got.Kwargs)
 		}
 		if got := caller.call(r.uri("echo"), nil, nil, nil); len(got.Args) != 0 || len(got.Kwargs) != 0 {
-			r.Errorf("nothing came back as %v %v", got.Args, got.Kwargs)
+			r.Errorf("echo without arguments returned %v %v, want no values", got.Args, got.Kwargs)
 		}
 	}},
-	{"errors come back", func(r *run) {
+	{"a callee's error reaches the caller", func(r *run) {
 		callee, caller := r.far(), r.near()
 		callee.register(r.uri("fail"), nil, func(i *invocation) {
 			i.fail("com.myapp.error.broken", list{"it broke", 7.0}, dict{"part": "spring"})
 		})
 		got := caller.refused("com.myapp.error.broken", r.uri("fail"))
 		if !reflect.DeepEqual(got.Args, list{"it broke", 7.0}) || !reflect.DeepEqual(got.Kwargs, dict{"part": "spring"}) {
-			r.Errorf("the error came with %v %v", got.Args, got.Kwargs)
+			r.Errorf("the error's payload = %v %v, want [it broke 7] map[part:spring]", got.Args, got.Kwargs)
 		}
 		caller.refused("wamp.error.no_such_procedure", r.uri("absent"))
 	}},
@@ -35,11 +35,11 @@ var rpcScenarios = []scenario{
 		callee, other := r.far(), r.near()
 		registration := callee.register(r.uri("single"), nil, echoes)
 		if _, refusal := other.tryRegister(r.uri("single"), nil, echoes); refusal == nil || refusal.URI != "wamp.error.procedure_already_exists" {
-			r.Errorf("a second registration was answered with %+v", refusal)
+			r.Errorf("a second registration was answered with %+v, want wamp.error.procedure_already_exists", refusal)
 		}
 		if _, refusal := other.tryRegister(r.uri("single"), dict{"invoke": "roundrobin"}, echoes); refusal == nil ||
 			refusal.URI != "wamp.error.procedure_exists_with_different_invocation_policy" {
-			r.Errorf("a second registration with another policy was answered with %+v", refusal)
+			r.Errorf("a second registration with another policy was answered with %+v, want a policy mismatch", refusal)
 		}
 		registration.unregister()
 		other.refused("wamp.error.no_such_procedure", r.uri("single"))
@@ -59,7 +59,8 @@ var rpcScenarios = []scenario{
 			}
 		}
 		heard := map[any]bool{}
-		for range 40 { // one of two is left out once in 10^12 runs
+		// The chance that 40 random calls miss one of the two callees is about 2 in 10^12.
+		for range 40 {
 			heard[caller.ask(r.uri("random"))] = true
 		}
 		same(r.T, "callees of random", len(heard), 2)
@@ -108,13 +109,13 @@ var rpcScenarios = []scenario{
 		c := caller.begin(r.uri("progress"), nil, nil, dict{"receive_progress": true})
 		for n := range 5 {
 			if p := c.next(); p.Kind != "progress" || !reflect.DeepEqual(p.Args, list{float64(n)}) {
-				r.Fatalf("progressive result %d is %+v", n, p)
+				r.Fatalf("reply %d = %+v, want a progressive result with that number", n, p)
 			}
 		}
 		same(r.T, "the final result", c.next().Args, list{"end"})
 		plain := caller.begin(r.uri("progress"), nil, nil, nil)
 		if end := plain.next(); end.Kind != "done" {
-			r.Errorf("a caller that asked for none got %+v", end)
+			r.Errorf("a caller without receive_progress got %+v, want only the final result", end)
 		}
 	}},
 	{"progressive invocations", func(r *run) {
@@ -136,7 +137,7 @@ var rpcScenarios = []scenario{
 			}
 		}
 		if last == nil {
-			r.Fatal("no piece was the last")
+			r.Fatal("every part of the invocation has progress set, want one final part")
 		}
 		last.answer(list{sum}, nil)
 		same(r.T, "the sum of all pieces", c.end().Args, list{15.0})
@@ -180,7 +181,7 @@ var rpcScenarios = []scenario{
 		began := time.Now()
 		same(r.T, "the answer", caller.begin(r.uri("slow"), nil, nil, dict{"timeout": 100}).end().URI, "wamp.error.timeout")
 		if took := time.Since(began); took < 100*time.Millisecond {
-			r.Errorf("a timeout of 100 ms came after %v", took)
+			r.Errorf("the call timed out after %v, want at least 100ms", took)
 		}
 		caller.call(r.uri("quick"), nil, nil, dict{"timeout": 60000})
 	}},
@@ -191,7 +192,7 @@ var rpcScenarios = []scenario{
 		same(r.T, "caller", got.Kwargs["caller"], caller.wampID())
 		same(r.T, "caller_authrole", got.Kwargs["caller_authrole"], "anonymous")
 		if got := caller.call(r.uri("who"), nil, nil, nil); got.Kwargs["caller"] != nil {
-			r.Errorf("a caller that disclosed nothing was named: %v", got.Kwargs)
+			r.Errorf("the caller was disclosed without disclose_me: %v", got.Kwargs)
 		}
 	}},
 	{"the callee asks who calls", func(r *run) {
@@ -208,7 +209,7 @@ var rpcScenarios = []scenario{
 			i := next(r, "an invocation", open)
 			select {
 			case <-open:
-				r.Error("the callee has two invocations open")
+				r.Error("the callee has two invocations open, want at most one")
 			case <-time.After(30 * time.Millisecond):
 			}
 			i.answer(list{float64(n)}, nil)
@@ -249,14 +250,14 @@ var rpcScenarios = []scenario{
 	}},
 }
 
-// next waits for a value.
+// next receives a value from c, and fails the test if none arrives in time.
 func next[T any](r *run, what string, c <-chan T) T {
 	r.Helper()
 	select {
 	case v := <-c:
 		return v
 	case <-time.After(patience):
-		r.Fatalf("%s: not within %v", what, patience)
+		r.Fatalf("waiting for %s: timed out after %v", what, patience)
 		panic("unreachable")
 	}
 }
@@ -267,7 +268,7 @@ func happens(r *run, what string, c <-chan struct{}) {
 	select {
 	case <-c:
 	case <-time.After(patience):
-		r.Fatalf("%s: not within %v", what, patience)
+		r.Fatalf("waiting for %s: timed out after %v", what, patience)
 	}
 }
 
@@ -294,7 +295,7 @@ func cancels(r *run, mode string) {
 	if mode == "skip" {
 		select {
 		case <-interrupted:
-			r.Error("the callee was interrupted")
+			r.Error("the callee was interrupted although the cancel mode is skip")
 		default:
 		}
 		close(ended)

@@ -38,7 +38,7 @@ func tryJoin(t *testing.T, d *driver, how join) (*session, *report) {
 func (s *session) wampID() float64 {
 	id, ok := s.details["session"].(float64)
 	if !ok {
-		s.t.Fatalf("the library told no session id: %v", s.details)
+		s.t.Fatalf("the session details lack a session id: %v", s.details)
 	}
 	return id
 }
@@ -227,7 +227,8 @@ func (s *session) subscribe(topic string, options dict) *subscription {
 	early := []report{}
 	for {
 		r := await(s.t, "subscribing to "+topic, reports)
-		if r.Kind == "event" { // some drivers tell of a retained event before SUBSCRIBED
+		// Some drivers report a retained event before they report SUBSCRIBED.
+		if r.Kind == "event" {
 			early = append(early, r)
 			continue
 		}
@@ -275,7 +276,7 @@ func (s *session) tryPublish(topic string, args list, kwargs, options dict) repo
 	return await(s.t, "publishing to "+topic, reports)
 }
 
-// publish publishes with acknowledge, and waits for it.
+// publish publishes an event and waits for the router's acknowledgment.
 func (s *session) publish(topic string, args list, kwargs, options dict) report {
 	s.t.Helper()
 	r := s.tryPublish(topic, args, kwargs, options)
@@ -289,6 +290,6 @@ func (s *session) publish(topic string, args list, kwargs, options dict) report 
 func same(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("%s: %v, want %v", what, got, want)
+		t.Errorf("%s = %v, want %v", what, got, want)
 	}
 }

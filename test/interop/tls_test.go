@@ -67,7 +67,7 @@ func tlsScenarios() []scenario {
 		how := r.how(r.at.near)
 		how.Realm, how.Method, how.AuthID = "com.myapp.users", "tls", "alice"
 		if _, refusal := tryJoin(r.T, r.d, how); refusal == nil {
-			r.Error("a client without a certificate got in")
+			r.Error("a client without a certificate joined, want a refusal")
 		}
 	}}}
 	for _, s := range append(authScenarios(), rpcScenarios[0], pubsubScenarios[len(pubsubScenarios)-1]) {
@@ -85,14 +85,16 @@ func TestClientsOverTLS(t *testing.T) {
 			d := l.use(t)
 			t.Parallel()
 			for _, speech := range l.speaks {
-				if !testrun.AtLeast(testrun.Long) && !strings.HasSuffix(speech, "/json") { // TLS is below the serialization
+				// TLS is independent of the serialization, so JSON alone is enough below LEVEL=long.
+				if !testrun.AtLeast(testrun.Long) && !strings.HasSuffix(speech, "/json") {
 					continue
 				}
 				t.Run(strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {
 					if l.clearRawSocket && strings.HasPrefix(speech, "rawsocket") {
 						t.Skipf("%s: its RawSocket knows no TLS", l.name)
 					}
-					t.Parallel() // wrong log-ins are answered late
+					// Run in parallel, because the router delays its refusal of a wrong login.
+					t.Parallel()
 					runAll(t, l, d, at, speech, tlsScenarios())
 				})
 			}

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// walkthrough follows the pages as a reader does: it saves the files that they show, and runs their commands in a
-// shell. Only the ports differ, and Python is that of the other tests.
+// walkthrough follows pages of the manual as a reader does: it saves the files that they show, and runs their commands in a
+// shell. It substitutes only free ports and the tests' Python interpreter.
 type walkthrough struct {
 	t    *testing.T
 	page string
 	dir  string
 	env  []string
-	// ports holds pairs of a port in the pages and the port that the routers have instead.
+	// ports holds pairs for strings.NewReplacer: a port that the manual shows, and the routers' actual port.
 	ports []string
 }
 
@@ -68,7 +68,8 @@ func (w *walkthrough) copyExample(folder string) {
 	}
 	modules := filepath.Join(w.dir, "node_modules")
 	if _, err := os.Stat(modules); err == nil {
-		return // an earlier call has installed them
+		// An earlier call has already installed the modules.
+		return
 	}
 	if err := os.CopyFS(filepath.Join(modules, "wamp-service"), os.DirFS("../../clients/javascript")); err != nil {
 		w.t.Fatal(err)
@@ -84,7 +85,7 @@ func (w *walkthrough) copyExample(folder string) {
 	}
 }
 
-// open makes a page the source of the following files and commands.
+// open loads a page of the manual. Later calls take their files and commands from that page.
 func (w *walkthrough) open(page string) {
 	w.t.Helper()
 	text, err := os.ReadFile(filepath.Join("../..", page))
@@ -121,7 +122,7 @@ func (w *walkthrough) find(pattern string) string {
 	return found[1]
 }
 
-// edit replaces pairs of texts in a file.
+// edit replaces text in a file. pairs alternates old and new strings, as for strings.NewReplacer.
 func (w *walkthrough) edit(name string, pairs ...string) {
 	w.t.Helper()
 	content, err := os.ReadFile(filepath.Join(w.dir, name))
@@ -152,7 +153,8 @@ func (w *walkthrough) line(prefix string) string {
 	return strings.NewReplacer(w.ports...).Replace(line)
 }
 
-// terminal starts a command line. Unless that is a loop, signals reach the program and not its shell.
+// terminal starts a shell command in the background. Except for loops, it uses exec, so that signals reach the program
+// instead of the shell.
 func (w *walkthrough) terminal(line string) *exampleProcess {
 	w.t.Helper()
 	if !strings.HasPrefix(line, "while ") {
@@ -180,7 +182,7 @@ func (w *walkthrough) shell(script string) string {
 	w.t.Helper()
 	out, err := w.output(script)
 	if err != nil {
-		w.t.Fatalf("%s: %v\n%s", script, err, out)
+		w.t.Fatalf("running %s: %v\n%s", script, err, out)
 	}
 	return out
 }
@@ -209,7 +211,8 @@ func (w *walkthrough) awaitCallee(instance, role string) {
 	listed := regexp.MustCompile(`(?m)\b` + instance + `\b.*\b` + role + `\b|\b` + role + `\b.*\b` + instance + `\b`)
 	var out string
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
-		out, _ = w.output("wamp callees com.example.greet") // fails until a callee has registered
+		// Ignore the error, because the command fails until a callee has registered.
+		out, _ = w.output("wamp callees com.example.greet")
 		if listed.MatchString(out) {
 			return
 		}

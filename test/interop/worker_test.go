@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// worker is a callee that runs until it is stopped, as Kubernetes stops a pod.
+// worker is a running callee that the test can stop gracefully, as Kubernetes stops a pod.
 type worker struct {
 	registered chan struct{}
 	stop       func()
@@ -99,7 +99,8 @@ func nexusClient(t *testing.T, url, procedure string) worker {
 				return
 			}
 			running.Wait()
-			time.Sleep(100 * time.Millisecond) // the library has sent the last answer by then
+			// Give the library time to send the last result before the session closes.
+			time.Sleep(100 * time.Millisecond)
 			w.ended <- session.Close()
 		}()
 	}
@@ -134,7 +135,7 @@ func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
 				select {
 				case <-ch:
 				case <-time.After(patience):
-					t.Fatalf("not within %v: %s", patience, what)
+					t.Fatalf("waited %v for: %s", patience, what)
 				}
 			}
 			happened("the registration", w.registered)
@@ -147,7 +148,8 @@ func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
 			for _, ms := range []int{300, 600, 900} {
 				caller.Go(t.Context(), func(_ *client.Result, err error) { answered <- err }, procedure, ms)
 			}
-			if _, err := caller.Call(t.Context(), procedure, 1); err != nil { // the callee has the others by then
+			// Calls arrive in order, so this result proves that the callee has received the three slow calls.
+			if _, err := caller.Call(t.Context(), procedure, 1); err != nil {
 				t.Fatal(err)
 			}
 			w.stop()
@@ -155,7 +157,7 @@ func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
 				select {
 				case err := <-answered:
 					if err != nil {
-						t.Errorf("a call of the stopped callee: %v", err)
+						t.Errorf("an open call failed when its callee stopped: %v", err)
 					}
 				case <-time.After(patience):
 					t.Fatal("a call of the stopped callee was not answered")
@@ -167,7 +169,7 @@ func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
 					t.Errorf("the callee ended with: %v", err)
 				}
 			case <-time.After(patience):
-				t.Error("the callee does not end")
+				t.Error("the stopped callee did not exit")
 			}
 			if _, err := caller.Call(t.Context(), procedure, 1); err == nil {
 				t.Error("the callee is still registered")

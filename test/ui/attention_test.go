@@ -22,7 +22,7 @@ func TestFilterKeepsAProcedureThatBeginsToFail(t *testing.T) {
 	t.Cleanup(s.load(s.joinAs(0, "storefront"), "com.orders.p0", 50))
 	b.await(time.Now(), "the problem", text("a.row .note", "calls fail"))
 	if !value[bool](b, `document.querySelector(".tools [type=checkbox]").click(), `+reads("a.row .uri", "com.orders.p0")) {
-		t.Errorf("the filtered list is %q", value[string](b, `document.querySelector(".rows").innerText`))
+		t.Errorf("the filtered list is %q, want only com.orders.p0", value[string](b, `document.querySelector(".rows").innerText`))
 	}
 }
 
@@ -35,7 +35,7 @@ func TestProcedureBelowAPrefixShowsNoLoad(t *testing.T) {
 	b.do(chromedp.Navigate(s.page() + "#/procedure/shop/exact/com.orders.p1"))
 	b.await(time.Now(), "the figures", text("p.figures", "calls/s"))
 	if value[bool](b, text("p.figures", "waiting")) {
-		t.Error("the page shows a number of waiting calls")
+		t.Error("the page shows a number of waiting calls for a procedure below a prefix, want none")
 	}
 	b.show("#/procedure/shop/exact/com.orders.p0")
 	b.await(time.Now(), "the load of an exact entry", text("p.figures", "0 running, 0 waiting"))

@@ -25,7 +25,7 @@ type step = chromedp.Action[chromedp.Void]
 // browserParts are features of Chromium that no test uses.
 const browserParts = "Translate,InitialWebUI,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,WebUIReloadButton"
 
-// chromium starts a browser for all tests. CHROMIUM names another program.
+// chromium starts the browser that all tests share. The environment variable CHROMIUM overrides its path.
 var chromium = sync.OnceValues(func() (context.Context, error) {
 	path := os.Getenv("CHROMIUM")
 	if path == "" {
@@ -35,7 +35,7 @@ var chromium = sync.OnceValues(func() (context.Context, error) {
 		return nil, err
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.StartTimeout(patience))
-	// The browser's own toolbars, and the emulation of a graphics card, cost more processor time than the page.
+	// Disable GPU emulation and the browser's toolbars, which use more CPU time than the page under test.
 	options = append(options, chromedp.Flag("disable-gpu", true), chromedp.Flag("disable-features", browserParts))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox)
@@ -59,7 +59,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// open opens a window.
+// open opens a browser window of the given size, and closes it when the test ends.
 func open(t *testing.T, width, height int64) *browser {
 	t.Helper()
 	shared, err := chromium()
@@ -68,13 +68,13 @@ func open(t *testing.T, width, height int64) *browser {
 	}
 	ctx, cancel := chromedp.NewContext(shared, chromedp.WithListener(func(event any) {
 		if e, ok := event.(*runtime.EventExceptionThrown); ok {
-			t.Errorf("the page has thrown: %+v", e.ExceptionDetails)
+			t.Errorf("the page threw an exception: %+v", e.ExceptionDetails)
 		}
 	}))
 	t.Cleanup(cancel)
 	b := &browser{T: t, ctx: ctx}
 	b.do(chromedp.EmulateViewport(width, height))
-	// Tests run side by side in one browser, and the page fetches no figures in a hidden tab.
+	// Emulate focus, because parallel tests share one browser and the page fetches no statistics in a hidden tab.
 	_, err = chromedp.Call(ctx, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func value[T any](b *browser, expression string) T {
 	b.Helper()
 	out, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](expression))
 	if err != nil {
-		b.Fatalf("%s: %v", expression, err)
+		b.Fatalf("evaluating %s: %v", expression, err)
 	}
 	return out
 }
@@ -112,26 +112,26 @@ func (b *browser) await(began time.Time, what, expression string) time.Duration 
 	_, err := chromedp.Run(b.ctx, chromedp.Poll[chromedp.Void](expression, chromedp.WithPollingInterval(25*time.Millisecond), chromedp.WithPollingTimeout(patience)))
 	took := time.Since(began)
 	if err != nil {
-		b.Fatalf("%s: %v; the page shows:\n%s", what, err, value[string](b, "document.body.innerText"))
+		b.Fatalf("waiting for %s: %v; the page shows:\n%s", what, err, value[string](b, "document.body.innerText"))
 	}
 	b.Logf("%s: visible after %d ms", what, took.Milliseconds())
 	return took
 }
 
-// show opens a view of the page.
+// show navigates to the view with the given URL fragment.
 func (b *browser) show(hash string) {
 	b.Helper()
 	b.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf("location.hash = %q", hash)))
 }
 
-// click clicks the first element that fits the selector and contains a text, as soon as there is one.
+// click waits for an element that matches the selector and contains content, and clicks it.
 func (b *browser) click(selector, content string) {
 	b.Helper()
 	find := fmt.Sprintf("[...document.querySelectorAll(%q)].find(e => e.textContent.includes(%q))", selector, content)
 	b.await(time.Now(), content, "(e => (e?.click(), !!e))("+find+")")
 }
 
-// filter enters a text into the search field that fits the selector.
+// filter types content into the search field that matches the selector.
 func (b *browser) filter(selector, content string) {
 	b.Helper()
 	b.do(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`(e => { e.value = %q; e.dispatchEvent(new Event("input")) })(document.querySelector(%q))`, content, selector)))

@@ -22,8 +22,8 @@ import (
 
 var cost = flag.Duration("cost", 0, "measure the cost of the page for so long with each view")
 
-// TestCost prints the processor time of the routers for each call, without a page and with one, and that of the
-// browser: with 15,000 procedures of three callees each, and 1000 calls a second.
+// TestCost logs the routers' CPU time per call with and without an open page, and the browser's CPU time. The cluster has
+// 15,000 procedures with three callees each, and serves 1000 calls a second.
 func TestCost(t *testing.T) {
 	if *cost == 0 {
 		t.Skip("no duration given: make test-ui RUN=TestCost TESTFLAGS='-v -cost 20s'")
@@ -33,7 +33,7 @@ func TestCost(t *testing.T) {
 	build := exec.Command("go", "build", "-o", binary, "./cmd/wamp-router")
 	build.Dir = "../.."
 	if said, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, said)
+		t.Fatalf("building wamp-router: %v\n%s", err, said)
 	}
 	routers := exec.Command(binary, "dev", "--listen", fmt.Sprintf("127.0.0.1:%d", port))
 	out, err := routers.StdoutPipe()
@@ -44,8 +44,9 @@ func TestCost(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = routers.Process.Signal(os.Interrupt); _ = routers.Wait() })
-	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil { // the first line is printed when all replicas are ready
-		t.Fatalf("the routers have ended: %v", err)
+	// wamp-router dev prints its first line when all replicas are ready.
+	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
+		t.Fatalf("the routers exited before they were ready: %v", err)
 	}
 	join := func(at int) *client.Client {
 		c, err := client.Dial(t.Context(), client.Config{Addresses: []string{fmt.Sprintf("ws://127.0.0.1:%d/ws", port+10*at)}, Realm: "realm1"})
@@ -75,7 +76,8 @@ func TestCost(t *testing.T) {
 	}
 	wg.Wait()
 	s := &site{T: t}
-	for i := range 10 { // the first rows of the list
+	// Call the procedures in the first rows of the list, which are visible in the window.
+	for i := range 10 {
 		t.Cleanup(s.load(join(i%3), fmt.Sprintf("com.shop.article-%05d", i), 100))
 	}
 
@@ -113,12 +115,14 @@ func processorTime(t *testing.T, root int) time.Duration {
 	for _, path := range stats {
 		content, err := os.ReadFile(path)
 		if err != nil {
-			continue // it has ended
+			// The process has exited since /proc was listed.
+			continue
 		}
 		fields := strings.Fields(string(content[strings.LastIndexByte(string(content), ')')+1:]))
 		pid, _ := strconv.Atoi(filepath.Base(filepath.Dir(path)))
 		parents[pid], _ = strconv.Atoi(fields[1])
-		for _, at := range []int{11, 12} { // utime and stime
+		// These fields of /proc/PID/stat are utime and stime.
+		for _, at := range []int{11, 12} {
 			n, _ := strconv.ParseInt(fields[at], 10, 64)
 			ticks[pid] += n
 		}

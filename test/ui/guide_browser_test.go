@@ -68,7 +68,7 @@ func TestBrowserGuide(t *testing.T) {
 	b.click("button", "Log out")
 	shows("Log in")
 
-	// The backend has forgotten the token too.
+	// Logging out also revokes the token in the backend, so restoring it in the browser does not log the user in.
 	value[string](b, fmt.Sprintf("sessionStorage.token = %q", token))
 	b.do(chromedp.Navigate(site))
 	shows("Log in")
@@ -128,7 +128,7 @@ func serveChatPage(t *testing.T, address string) string {
 		t.Fatal(err)
 	}
 	script = bytes.ReplaceAll(script, []byte(":8080"), []byte(":"+port))
-	// A starved machine can exceed the default timeout.
+	// Raise the client's silence timeout, because a busy machine can exceed the default.
 	script = bytes.Replace(script, []byte("Service({ address"), []byte("Service({ silenceTimeout: 300000, address"), 1)
 	files := http.NewServeMux()
 	files.Handle("/", http.FileServer(http.Dir(chatSource)))

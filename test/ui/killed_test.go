@@ -52,7 +52,8 @@ func runReplica(text string) error {
 	if err := json.NewEncoder(os.Stdout).Encode(r); err != nil {
 		return err
 	}
-	_, _ = io.Copy(io.Discard, os.Stdin) // until the process of the test has ended
+	// Block until the parent test process exits, which closes standard input.
+	_, _ = io.Copy(io.Discard, os.Stdin)
 	return nil
 }
 
@@ -64,7 +65,7 @@ func startReplicas(t *testing.T, n int) replicas {
 	return startReplicasLike(t, n, replica{Name: "shop"})
 }
 
-// startReplicasLike starts replicas with the version and the documents of model. Their names are model's with a number.
+// startReplicasLike starts n replicas with the version and the documents of model. Each is named model.Name plus its index.
 func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 	t.Helper()
 	var join []string
@@ -93,7 +94,7 @@ func startReplicasLike(t *testing.T, n int, model replica) (all replicas) {
 			err = json.Unmarshal(line, r)
 		}
 		if err != nil {
-			t.Fatalf("replica %d: %v", i, err)
+			t.Fatalf("reading the addresses of replica %d: %v", i, err)
 		}
 		join = append(join, r.Gossip)
 		all = append(all, r)

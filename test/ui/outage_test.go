@@ -29,8 +29,7 @@ func onScreen(selector string) string {
 		return r.width > 0 && r.right <= Math.min(innerWidth, e.parentNode.getBoundingClientRect().right) + 1 }))([...document.querySelectorAll(%q)])`, selector)
 }
 
-// During an outage the page names what is wrong, and shows states and figures at both widths, also for callees
-// with the names of pods.
+// During an outage the page names the problem. States and statistics fit desktop and phone widths, even with long pod names.
 func TestOutage(t *testing.T) {
 	t.Parallel()
 	s := start(t)

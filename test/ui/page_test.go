@@ -23,7 +23,7 @@ func TestPageIsLive(t *testing.T) {
 	b.do(chromedp.Navigate(s.page()))
 	b.await(time.Now(), "three replicas", text(".pill", "3 of 3 routers ready"))
 
-	// Callees join.
+	// Each callee appears on the page when it registers.
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedure/shop/exact/com.shop.prices"`))
 	b.await(time.Now(), "a procedure without callees", text(".rule", "No callee has registered it yet"))
 	callers := s.join(2, "erik")
@@ -36,7 +36,7 @@ func TestPageIsLive(t *testing.T) {
 	}
 	b.await(time.Now(), "the authids", text(".callees td", "carol"))
 
-	// The rotation moves with each call, in the order of the callees.
+	// With each call, the marker for the next callee advances in round-robin order.
 	b.await(time.Now(), "the owner of the rotation", text(".figures", "rotation owned by"))
 	for i := range 7 {
 		next := i%3 + 1
@@ -98,11 +98,11 @@ func TestNamesAreText(t *testing.T) {
 func (b *browser) noMarkup() {
 	b.Helper()
 	if value[bool](b, `document.querySelector("main img, main b") !== null || document.title.includes("broken")`) {
-		b.Error("the page has made elements of a name")
+		b.Error("the page rendered a client's name as HTML, want plain text")
 	}
 }
 
-// A list of 15,000 procedures is searched with the keyboard, and has no more rows than fit in the window.
+// A list of 15,000 procedures can be searched with the keyboard, and renders only the rows near the viewport.
 func TestManyProcedures(t *testing.T) {
 	s := start(t)
 	const all = 15000
@@ -112,7 +112,7 @@ func TestManyProcedures(t *testing.T) {
 	b.do(chromedp.Navigate(s.page() + "#/procedures"))
 	b.await(began, "the list", text(".tools", "15,003 procedures"))
 	if n := value[int](b, `document.querySelectorAll(".rows .row").length`); n < 10 || n > 60 {
-		t.Errorf("%d rows exist", n)
+		t.Errorf("the page rendered %d rows, want 10 to 60", n)
 	}
 	b.do(chromedp.Evaluate[chromedp.Void](`document.body.dispatchEvent(new KeyboardEvent("keydown", {key: "/", bubbles: true}))`))
 	b.await(time.Now(), "the focus on the search", `document.activeElement.type === "search"`)
@@ -127,7 +127,7 @@ func TestManyProcedures(t *testing.T) {
 	s.register(s.join(2, "erik"), "com.shop.another-14999", "first")
 	b.await(began, "one more", text(".tools", "2 of 15,004 procedures"))
 	if got := value[string](b, `document.querySelector("input[type=search]").value`); !strings.Contains(got, "14999") {
-		t.Errorf("the search text is %q", got)
+		t.Errorf("the search text after an update is %q, want it to still contain 14999", got)
 	}
 }
 

@@ -20,7 +20,7 @@ import (
 
 var pictures = flag.String("pictures", "", "folder to write a picture of each view to")
 
-// keep takes pictures of the page in both color schemes, if a folder is given.
+// keep saves screenshots of the page in both color schemes, if the flag -pictures names a directory.
 func (b *browser) keep(name string) {
 	b.Helper()
 	if *pictures == "" {
@@ -34,7 +34,7 @@ func (b *browser) keep(name string) {
 
 var takeover = flag.String("takeover", "", "file to write the picture of a take-over to")
 
-// TestTakeoverPicture takes the picture of the README, with its manifest and the version of the chart.
+// TestTakeoverPicture takes the README's screenshot. It uses the README's manifest and the Helm chart's appVersion.
 func TestTakeoverPicture(t *testing.T) {
 	if *takeover == "" {
 		t.Skip("no file given: make test-ui RUN=TestTakeoverPicture TESTFLAGS=-takeover=$PWD/docs/takeover.png")
@@ -49,7 +49,7 @@ func TestTakeoverPicture(t *testing.T) {
 		t.Fatal(err)
 	}
 	version := regexp.MustCompile(`(?m)^appVersion: (.+)$`).FindSubmatch(chart)
-	// The routers are processes, because a router that is closed in this process first ends the sessions of its callees.
+	// Run the routers as processes, so that one can be killed. Closing an in-process router would first end its callees' sessions.
 	all := startReplicasLike(t, 3, replica{Name: "demo", Version: "v" + string(version[1]), Documents: manifests})
 	s := &site{T: t}
 	b := open(t, 1280, 900)
@@ -66,12 +66,14 @@ func TestTakeoverPicture(t *testing.T) {
 	s.register(join(0, "greeter-0"), "com.example.greet", "first")
 	s.register(join(1, "greeter-1"), "com.example.greet", "first")
 	t.Cleanup(s.load(join(2, ""), "com.example.greet", 2))
-	time.Sleep(40 * time.Second) // for the charts
+	// Let the charts collect data before the failure.
+	time.Sleep(40 * time.Second)
 	if err := all[0].process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	b.await(time.Now(), "the incident", text(".incident li", "greeter-1 took over com.example.greet from greeter-0 (its router was lost)")+" && "+text(".incident .what", "no call failed"))
-	time.Sleep(8 * time.Second) // for the charts to go on after the failure
+	// Let the charts collect data after the failure.
+	time.Sleep(8 * time.Second)
 	b.await(time.Now(), "what is still wrong", text(".problem", "no standby")+" && "+text(".replicas td", "MiB"))
 	b.await(time.Now(), "the calls of the routers", `/^[1-9]/.test(document.querySelector(".replicas tr:last-child [data-label='calls/s']").textContent)`)
 	b.picture(*takeover)

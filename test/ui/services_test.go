@@ -16,7 +16,7 @@ import (
 
 var windows = []struct{ width, height int64 }{{1280, 720}, {390, 844}}
 
-// service returns a WampService with the procedures below com.NAME., and further fields of its spec.
+// service returns the manifest of a WampService for the prefix "com.NAME.". fields is added to its spec.
 func service(name, fields string) string {
 	return fmt.Sprintf(`---
 apiVersion: wamp-operator.io/v1alpha1
@@ -86,7 +86,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 		b.do(chromedp.Navigate("about:blank"))
 	}
 
-	// This page has not seen the incident, and the router that did not survive it cannot be asked.
+	// Start a new UI server after the router has stopped, so that it must learn about the incident from the surviving routers.
 	s.dev.Routers[0].Close()
 	late := s.pageOf(s.replicas())
 	for _, window := range windows {
@@ -97,7 +97,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 		b.await(time.Now(), "what is still wrong", inFirstScreen(".verdict.warning", "All 3 services are served. 2 problems need attention")+" && "+
 			inFirstScreen(".problem h2", "dev-0 is out of reach")+" && "+inFirstScreen(".problem h2", "orders in shop: no standby"))
 		if n := value[int](b, `document.querySelectorAll(".incident.failure").length`); n != 1 {
-			t.Errorf("the incident has %d entries", n)
+			t.Errorf("the incident has %d entries, want 1", n)
 		}
 		b.keep(fmt.Sprint("incident-", window.width))
 
@@ -165,7 +165,8 @@ func TestViewOfAService(t *testing.T) {
 	go func() {
 		defer close(renewed)
 		for ctx.Err() == nil {
-			_, _ = active.Call(ctx, "wamp.service.lease", "com.orders.p0") // the page shows whether it succeeds
+			// Ignore the error, because the test checks the lease on the page.
+			_, _ = active.Call(ctx, "wamp.service.lease", "com.orders.p0")
 			time.Sleep(200 * time.Millisecond)
 		}
 	}()
@@ -217,7 +218,7 @@ func TestRankingOfManyProcedures(t *testing.T) {
 			b.await(time.Now(), order.button+" first", reads("#row0 .uri", order.first))
 		}
 		if n := value[int](b, `document.querySelectorAll(".rows .row").length`); n > 60 {
-			t.Errorf("%d rows exist", n)
+			t.Errorf("the page rendered %d rows, want at most 60", n)
 		}
 		b.keep(fmt.Sprint("ranked-", windows[i].width))
 	}

@@ -1,4 +1,4 @@
-// Package ui tests the page that shows a cluster, in a real Chromium against the routers of wamp-router dev.
+// Package ui tests the web UI in a real Chromium, against the routers of wamp-router dev.
 package ui
 
 import (
@@ -19,16 +19,16 @@ import (
 // people are the principals of the realm.
 var people = []string{"alice", "bob", "carol", "dora", "erik"}
 
-// patience bounds each wait. The tests log how long a wait really took.
+// patience is the timeout of every wait. The tests log how long each wait took.
 const patience = 3 * time.Minute
 
-// site is a running cluster.
+// site is an in-process cluster of routers that serves the web UI.
 type site struct {
 	*testing.T
 	dev *router.Dev
 }
 
-// start starts a cluster that also serves these documents.
+// start starts a cluster with the realm shop and any additional documents.
 func start(t *testing.T, documents ...string) *site {
 	t.Helper()
 	var text strings.Builder
@@ -109,7 +109,8 @@ func (s *site) register(c *client.Client, uri, invoke string) {
 	}
 }
 
-// registerMany registers all procedures, each with one callee at each of the first replicas routers.
+// registerMany registers as many procedures as all specifies. Each gets one callee per router, on as many routers as
+// replicas specifies.
 func (s *site) registerMany(all, replicas int) {
 	s.Helper()
 	began := time.Now()

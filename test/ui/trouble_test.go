@@ -50,7 +50,7 @@ func TestTroubleWithoutADisconnect(t *testing.T) {
 
 	for _, uri := range []string{"com.odrers.get", "com.orders.purge", "com.<img/src=x>"} {
 		if _, err := front.Call(t.Context(), uri); err == nil {
-			t.Fatalf("%s has answered", uri)
+			t.Fatalf("calling %s succeeded, want an error", uri)
 		}
 	}
 	b.await(time.Now(), "notices", text(".notice", "The nearest registered URI is com.orders.get")+" && "+text(".notice", "{uri: com.orders.purge, allow: [call]}")+

@@ -86,7 +86,7 @@ func TestActivityCountsHTTPCalls(t *testing.T) {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("got %+v, want 2 calls and 1 error", got)
+			t.Fatalf("Activity() = %+v, want 2 calls and 1 error", got)
 		}
 	}
 }
@@ -111,7 +111,7 @@ func TestPageShowsSwitchover(t *testing.T) {
 	callees[0].Close()
 	b.await(time.Now(), "the callee that left", text(".events .left", "alice"))
 	if got := value[string](b, `[".ring .standby text", "tr.standby td"].map(s => document.querySelector(s).textContent).join()`); got != "2,2" {
-		t.Errorf("the places of the standby in ring and table are %s", got)
+		t.Errorf("the standby's positions in the ring and the table are %s, want 2,2", got)
 	}
 
 	b.do(chromedp.EmulateViewport(375, 800))
@@ -148,7 +148,8 @@ spec:
 	s.register(s.join(0, "bob"), "com.shop.quotes", "roundrobin")
 	caller := s.join(0, "erik")
 	for range 2 {
-		_, _ = caller.Call(t.Context(), "com.shop.quotes") // alice's call fails
+		// Ignore the error: the call that reaches alice fails, which ejects that callee.
+		_, _ = caller.Call(t.Context(), "com.shop.quotes")
 	}
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(s.page() + "#/procedure/shop/exact/com.shop.quotes"))

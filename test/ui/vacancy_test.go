@@ -14,7 +14,7 @@ func TestDeadServiceWithoutStandbysIsNotShownAsServed(t *testing.T) {
 	b.do(chromedp.Navigate(s.page()))
 	b.await(time.Now(), "the service", text(".services a", "nightly")+" && "+text(".verdict.fine", "routers"))
 	if !value[bool](b, text(".services .badge", "no callee")+" && !"+text(".verdict", "is served")) {
-		t.Fatalf("the page shows:\n%s", value[string](b, "document.body.innerText"))
+		t.Fatalf("want the service marked \"no callee\" and not as served, but the page shows:\n%s", value[string](b, "document.body.innerText"))
 	}
 	b.await(time.Now(), "the notice", text(".notice", "scalesToZero"))
 }

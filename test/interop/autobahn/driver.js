@@ -1,4 +1,4 @@
-// The driver of Autobahn|JS.
+// This program runs the test driver with the current version of Autobahn|JS.
 'use strict';
 require('./websocket.js');
 require('../autobahn.js')(require('autobahn'));

@@ -1,5 +1,5 @@
-// What the scripts share: open and close sessions, and tell the test what was seen, as one line of
-// JSON for each observation.
+// This module has the helpers that the test scripts share. They open and close sessions, and print each observation as a
+// line of JSON for the Go test.
 'use strict';
 require('./websocket.js');
 const autobahn = require('autobahn');
@@ -40,7 +40,7 @@ function close(session) {
   });
 }
 
-// refusal resolves to the URI of the ERROR that a promise ends in; "accepted" when it does not.
+// refusal resolves to the URI of the ERROR that rejects the promise, or to "accepted" if the promise is fulfilled.
 async function refusal(promise) {
   try {
     await promise;
@@ -52,7 +52,7 @@ async function refusal(promise) {
 
 const tell = (name, value) => console.log(JSON.stringify({ name, value }));
 
-// run ends the process with what main does; the test waits for it.
+// run calls main with the command-line arguments, and exits with status 0 if main succeeds and 1 otherwise.
 function run(main) {
   main(...process.argv.slice(2)).then(() => process.exit(0), (e) => {
     console.error(e.stack || e);

@@ -1,4 +1,4 @@
-// Events between replicas and serializations. Arguments: the URLs, then the serializations.
+// This script publishes events across replicas and serializations. Its arguments are the router URLs, followed by the serializations.
 'use strict';
 const { open, close, tell, run } = require('./lib.js');
 
@@ -6,7 +6,7 @@ run(async (...args) => {
   const urls = args.filter((a) => a.includes('://'));
   const serializations = args.filter((a) => !a.includes('://'));
 
-  // A subscriber for each pair of replica and serialization.
+  // Create a subscriber for each combination of replica and serialization.
   const subscribers = [];
   for (const url of urls) {
     for (const speaks of serializations) {
@@ -55,7 +55,7 @@ run(async (...args) => {
   await await_(own, before + 1);
   tell('own events', own.seen.slice(before));
 
-  // Nothing comes after UNSUBSCRIBE.
+  // A subscriber receives no events after UNSUBSCRIBE.
   await await_(other, expected.length + 2);
   await other.subscription.unsubscribe();
   const after = other.seen.length;

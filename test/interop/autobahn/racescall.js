@@ -1,4 +1,4 @@
-// Makes a call whose connection closes before the answer, and prints how the call ends. docs/wamp.md quotes it.
+// This script makes a call whose connection closes before the answer, and prints how the call ends. docs/wamp.md quotes this code.
 'use strict';
 require('./websocket.js');
 const autobahn = require('autobahn');

@@ -1,4 +1,4 @@
-// Leaves it to Autobahn to reconnect.
+// This callee and subscriber relies on Autobahn's automatic reconnect.
 'use strict';
 require('./websocket.js');
 const autobahn = require('autobahn');

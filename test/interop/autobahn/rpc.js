@@ -1,5 +1,5 @@
-// Calls and errors between every pair of serializations. Arguments: the callee's URL, the
-// caller's, then the serializations.
+// This script tests results and errors between every pair of serializations. Its arguments are the callee's URL, the
+// caller's URL and the serializations.
 'use strict';
 const { isDeepStrictEqual: equal } = require('node:util');
 const { autobahn, open, close, tell, run } = require('./lib.js');
@@ -43,7 +43,7 @@ run(async (calleeURL, callerURL, ...serializations) => {
       tell(name('exception'), (await error(`${prefix}.crash`)).error);
       tell(name('no such procedure'), (await error(`${prefix}.absent`)).error);
 
-      // Answers come in the order of their being ready; each has to find its call.
+      // Later calls finish first, so the results arrive out of order. Each result must still reach its own call.
       const many = await Promise.all(Array.from({ length: 20 }, (_, i) => caller.call(`${prefix}.slow`, [i, 20 - i])));
       tell(name('20 calls at once'), many.every((answer, i) => answer === i));
       await close(caller);

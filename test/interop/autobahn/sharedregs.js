@@ -1,5 +1,5 @@
-// Shared registrations as the text on them has it: com.myapp.procedure1 to 5 with roundrobin,
-// random, first, last and single. Each callee is connected to another replica; URLs are arguments.
+// This script tests shared registrations. It registers com.myapp.procedure1 to 5 with the policies roundrobin, random,
+// first, last and single. Its arguments are the URLs of the replicas, and each replica gets one callee.
 'use strict';
 const { open, close, refusal, tell, run } = require('./lib.js');
 
@@ -26,7 +26,7 @@ run(async (...urls) => {
   for (const url of urls) {
     callers.push(await open(url));
   }
-  // ask calls n times, one call after another, from one replica after another and back again.
+  // ask makes n sequential calls and returns their results. It moves to the next replica's caller after every two calls.
   async function ask(procedure, n) {
     const answers = [];
     for (let i = 0; i < n; i++) {
@@ -49,14 +49,14 @@ run(async (...urls) => {
   tell('shared on single', await refusal(last.register('com.myapp.procedure5', nobody, { invoke: 'roundrobin' })));
   tell('unknown policy', await refusal(last.register('com.myapp.procedure9', nobody, { invoke: 'sometimes' })));
 
-  // Without invoke a registration is single.
+  // A registration without the invoke option has the policy single.
   const plain = await callers[0].register('com.myapp.procedure6', () => 'callee0');
   tell('second of the default', await refusal(other.register('com.myapp.procedure6', nobody, { invoke: 'first' })));
   await plain.unregister();
   await other.register('com.myapp.procedure6', () => 'callee1');
   tell('after UNREGISTER', await ask('com.myapp.procedure6', 3));
 
-  // Hot standby: the session of the active callee closes.
+  // Close the active callee's session, so that its standby takes over.
   await close(callees[0]);
   tell('first after its callee closed', await ask('com.myapp.procedure3', 6));
   tell('roundrobin after a callee closed', await ask('com.myapp.procedure1', 12));

@@ -1,5 +1,5 @@
-// A callee of Autobahn|JS with default options: node standby.js CONFIG. Package test/chaos/autobahn describes
-// CONFIG, the arguments of a call and the lines that are printed.
+// This program is an Autobahn|JS callee with default options. Usage: node standby.js CONFIG. Package test/chaos/autobahn
+// describes CONFIG, the arguments of a call and the lines that are printed.
 'use strict';
 require('./websocket.js');
 console.warn = () => {};
@@ -11,7 +11,8 @@ const INVOCATION = 68;
 const now = () => Number(process.hrtime.bigint() / 1000n);
 const sleep = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
 const print = (line) => console.log(JSON.stringify(line));
-let term = 0; // of the invocation that is being dispatched
+// term is the lease term of the invocation that is being dispatched.
+let term = 0;
 
 async function answer(uri, [, waitMs, blockMs]) {
   const call = { uri, term, start: now() };
@@ -21,8 +22,8 @@ async function answer(uri, [, waitMs, blockMs]) {
   return config.number;
 }
 
-// register resolves after the first attempt. A refused or revoked callee goes on trying, as the standby of
-// single does.
+// register resolves after the first attempt to register. After a refusal or a revocation it keeps retrying in the
+// background, as a standby must under the policy single.
 async function register(session, uri, invoke) {
   try {
     const registration = await session.register(uri, (args) => answer(uri, args), { invoke });
@@ -44,7 +45,7 @@ for (const url of config.urls) {
   const login = config.token && { authmethods: ['ticket'], onchallenge: token };
   const connection = new autobahn.Connection({ url: `${url}?instance=${config.instance}`, realm: config.realm, ...login });
   connection.onopen = async (session) => {
-    // The library drops details that it does not know. The judge needs the term of each delivery.
+    // Autobahn drops unknown details, so read _term from the raw INVOCATION. The test checks the term of each invocation.
     const dispatch = session._MESSAGE_MAP[INVOCATION];
     session._MESSAGE_MAP[INVOCATION] = (message) => {
       term = message[3]._term ?? 0;

@@ -1,9 +1,9 @@
-// A callee and a caller of Autobahn|JS that stay: the library connects again when their router is gone. The
-// caller calls all the time until standard input ends, and prints what became of its calls:
-// node stay.js URL REALM PROCEDURE
+// This program runs an Autobahn|JS callee and caller that reconnect when they lose their router. The caller calls
+// continuously until standard input closes, and then prints the totals. Usage: node stay.js URL REALM PROCEDURE
 'use strict';
 require('./websocket.js');
-console.warn = () => {}; // the library tells of every connection that ends
+// Silence the warning that Autobahn logs for every closed connection.
+console.warn = () => {};
 const autobahn = require('autobahn');
 
 const [url, realm, procedure] = process.argv.slice(2);
@@ -27,11 +27,12 @@ function stay(opened) {
     opened(session, lost);
   };
   connection.onclose = (reason) => {
-    // "closed" when the router closed the connection and said so, "lost" when it just broke.
+    // The reason is "closed" if the router closed the connection gracefully, and "lost" if the connection broke.
     if (lose) {
       lose({ farewell: reason === 'closed' });
     }
-    return stopped; // true: do not connect again
+    // Returning true stops Autobahn from reconnecting.
+    return stopped;
   };
   connection.open();
   return connection;
@@ -42,7 +43,7 @@ const callee = stay((session) => {
     .catch((e) => console.error(`REGISTER: ${e.error} ${e.args}`));
 });
 
-// next is told each new session of the caller.
+// next resolves the promise below when the caller has joined.
 let next;
 let session = new Promise((resolve) => { next = resolve; });
 const caller = stay((s, lost) => {
@@ -63,7 +64,8 @@ async function call() {
     }
     const gone = answer.error && answer.error !== 'wamp.error.unavailable' && s.isOpen
       ? undefined : await Promise.race([lost, pause(2000)]);
-    if (gone && gone.farewell) { // the router had not begun with it
+    // After a graceful close, an unanswered call was never started, so it is safe to send again.
+    if (gone && gone.farewell) {
       sum.resent += 1;
       while ((await session).s === s) {
         await pause(10);

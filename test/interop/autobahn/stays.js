@@ -1,8 +1,9 @@
-// A callee of Autobahn|JS as its users write it: nothing in it deals with routers that go. It prints a line
-// for each REGISTERED, and ends with its standard input: node stays.js URL REALM PROCEDURE [INVOKE]
+// This program is a typical Autobahn|JS callee, without any code for router restarts. It prints a line for each REGISTERED,
+// and exits when standard input closes. Usage: node stays.js URL REALM PROCEDURE [INVOKE]
 'use strict';
 require('./websocket.js');
-console.warn = () => {}; // the library tells of every connection that ends
+// Silence the warning that Autobahn logs for every closed connection.
+console.warn = () => {};
 const autobahn = require('autobahn');
 
 const [url, realm, procedure, invoke = 'single'] = process.argv.slice(2);

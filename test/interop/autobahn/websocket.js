@@ -1,5 +1,6 @@
-// Autobahn uses the global WebSocket of Node.js 22, so older versions get that of ws. Autobahn does not listen for errors, and
-// with ws a refused connection would end the process. The event close follows, as in Node.js 22.
+// Autobahn needs the global WebSocket of Node.js 22, so this module supplies one from the package ws on older versions. It
+// ignores error events, because Autobahn does not listen for them and a refused connection would crash the process. A close
+// event still follows, as in Node.js 22.
 'use strict';
 globalThis.WebSocket ??= class extends require('ws').WebSocket {
   constructor(...parameters) {

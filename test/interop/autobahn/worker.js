@@ -1,5 +1,5 @@
-// A callee of Autobahn|JS that finishes its calls when it is stopped:
-// node worker.js URL REALM PROCEDURE. A call takes as many milliseconds as its first argument says.
+// This Autobahn|JS callee finishes its open calls when it is stopped. A call's first argument is its duration in
+// milliseconds. Usage: node worker.js URL REALM PROCEDURE
 'use strict';
 require('./websocket.js');
 console.warn = () => {};
@@ -20,7 +20,8 @@ connection.onopen = async (session) => {
   process.once('SIGTERM', async () => {
     await session.unregister(registration);
     await Promise.allSettled(running);
-    setTimeout(() => connection.close(), 100); // the library has sent the last answer by then
+    // Give the library time to send the last result before the session closes.
+    setTimeout(() => connection.close(), 100);
   });
 };
 connection.open();

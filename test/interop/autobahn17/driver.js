@@ -1,3 +1,3 @@
-// The driver of Autobahn|JS 17, which many applications have stayed with.
+// This program runs the test driver with Autobahn|JS 17, which many applications still use.
 'use strict';
 require('../autobahn.js')(require('autobahn'));

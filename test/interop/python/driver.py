@@ -1,4 +1,4 @@
-"""The driver of Autobahn|Python, with asyncio. driver_test.go tells what commands and reports mean."""
+"""The driver of Autobahn|Python, with asyncio. driver_test.go explains what commands and reports mean."""
 import asyncio
 import json
 import os
@@ -12,7 +12,7 @@ from autobahn.asyncio.websocket import WampWebSocketClientFactory
 from autobahn.wamp import auth, serializer, types
 from autobahn.wamp.exception import ApplicationError
 
-# The library asks its transports for this, and has forgotten it in the one for RawSocket.
+# Autobahn reads transport_details from every transport, but its RawSocket transport lacks that property.
 WampRawSocketClientProtocol.transport_details = property(lambda self: getattr(self, '_transport_details', None))
 
 SERIALIZERS = {
@@ -66,7 +66,8 @@ class Session(ApplicationSession):
         })
 
     def onUserError(self, fail, msg):
-        pass  # the tests want their errors
+        # The tests raise errors on purpose, so do not log them.
+        pass
 
     def onLeave(self, details):
         if not self.joined.done():
@@ -144,7 +145,8 @@ class Driver:
                 'caller_authid': details.caller_authid, 'caller_authrole': details.caller_authrole})
             try:
                 return await asyncio.shield(answer)
-            except asyncio.CancelledError:  # INTERRUPT
+            except asyncio.CancelledError:
+                # Autobahn cancels the handler when it receives INTERRUPT.
                 tell(id=c['id'], kind='interrupt', number=number)
                 return await answer
 
@@ -172,7 +174,8 @@ class Driver:
         under = session.call(c['uri'], *(c['args'] or []), options=types.CallOptions(**options), **(c['kwargs'] or {}))
         self.things[c['id']] = under
         result = await under
-        if not isinstance(result, types.CallResult):  # the library unpacks a single value
+        # Autobahn returns a single result value without its CallResult wrapper.
+        if not isinstance(result, types.CallResult):
             result = types.CallResult(*([] if result is None else [result]))
         tell(id=c['id'], kind='done', args=result.results, kwargs=result.kwresults)
 
@@ -209,7 +212,8 @@ class Driver:
         except asyncio.CancelledError:
             # The library ends a canceled call at once, whatever the router answers.
             tell(id=c['id'], kind='failed', uri='wamp.error.canceled')
-        except Exception as e:  # whatever it is, the test has to know
+        except Exception as e:
+            # Report every other error to the test.
             tell(id=c['id'], kind='failed', uri=getattr(e, 'error', None) or '', message=repr(e),
                  args=getattr(e, 'args', []) or [], kwargs=getattr(e, 'kwargs', {}) or {})
 
@@ -222,7 +226,8 @@ async def main():
         task = asyncio.ensure_future(driver.run(json.loads(line)))
         running.add(task)
         task.add_done_callback(running.discard)
-    os._exit(0)  # endpoints that nobody answers any more would be waited for
+    # Exit at once, because asyncio.run would wait for handlers that the test never answers.
+    os._exit(0)
 
 
 asyncio.run(main())

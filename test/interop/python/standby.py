@@ -46,7 +46,8 @@ async def main():
     url = urlparse(CONFIG['urls'][0])
     if url.scheme == 'tcp':
         factory = WampRawSocketClientFactory(session, serializer=JsonSerializer())
-        if not hasattr(factory.protocol, 'transport_details'):  # Debian's Autobahn 22 fails at WELCOME without it
+        # Debian's Autobahn 22 fails at WELCOME if the transport lacks this attribute.
+        if not hasattr(factory.protocol, 'transport_details'):
             factory.protocol.transport_details = None
     else:
         factory = WampWebSocketClientFactory(session, url=url.geturl(), serializers=[JsonSerializer()])

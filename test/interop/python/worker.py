@@ -31,7 +31,8 @@ class Worker(ApplicationSession):
         await registration.unregister()
         while self.running:
             await asyncio.sleep(0.1)
-        await asyncio.sleep(0.1)  # the library has sent the last answer by then
+        # Give the library time to send the last result before the session closes.
+        await asyncio.sleep(0.1)
         self.leave()
 
     def onDisconnect(self):

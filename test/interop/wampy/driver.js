@@ -1,4 +1,4 @@
-// The driver of wampy.js.
+// This program is the test driver for wampy.js.
 'use strict';
 const fs = require('node:fs');
 const { drive, Failure } = require('../driver.js');
@@ -10,8 +10,8 @@ const { w3cwebsocket } = require('websocket');
 
 const serializers = { json: () => new JsonSerializer(), msgpack: () => new MsgpackSerializer(), cbor: () => new CborSerializer() };
 
-// credentials give what the library wants for an authentication method: it sends authid and
-// authmethods only together with somebody who answers a CHALLENGE.
+// credentials returns the wampy options for an authentication method. It always sets onChallenge, because wampy sends authid
+// and authmethods only if that handler exists.
 async function credentials(how) {
   if (!how.method) {
     return {};

@@ -1,6 +1,5 @@
-// A callee of wampy.js as its users write it: nothing in it deals with routers that go. It prints a line
-// when it has registered, at first and after the library connected again, and ends with its standard
-// input: node stays.js URL REALM PROCEDURE [INVOKE]
+// This program is a typical wampy.js callee, without any code for router restarts. It prints a line after it has registered
+// and after each reconnect, and exits when standard input closes. Usage: node stays.js URL REALM PROCEDURE [INVOKE]
 'use strict';
 const { Wampy } = require('wampy');
 const { w3cwebsocket } = require('websocket');

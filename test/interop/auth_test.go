@@ -41,14 +41,14 @@ var logins = []login{
 // user opens a session of com.myapp.users.
 func (r *run) user(authid string, replica int) *session {
 	r.Helper()
-	how := r.how(replica)
+	how := r.joinSettings(replica)
 	how.Realm, how.Method, how.AuthID, how.Secret = "com.myapp.users", "ticket", authid, "ticket of "+authid
 	return r.join(how)
 }
 
 func authScenarios() []scenario {
 	all := []scenario{
-		{"anonymous", func(r *run) { same(r.T, "authrole", r.near().details["authrole"], "anonymous") }},
+		{"anonymous", func(r *run) { expectSame(r.T, "authrole", r.near().details["authrole"], "anonymous") }},
 		{"an authenticator decides", authenticator},
 		{"a role may do what it is allowed", func(r *run) {
 			guest, staff := r.user("bob", r.at.far), r.user("alice", r.at.near)
@@ -56,24 +56,24 @@ func authScenarios() []scenario {
 				r.Errorf("REGISTER of a guest was answered with %+v, want wamp.error.not_authorized", refusal)
 			}
 			staff.register(r.uri("proc"), nil, echoes)
-			same(r.T, "the answer", guest.ask(r.uri("proc"), "hello"), "hello")
-			guest.refused("wamp.error.not_authorized", "org.example.proc")
+			expectSame(r.T, "the answer", guest.callForValue(r.uri("proc"), "hello"), "hello")
+			guest.expectCallError("wamp.error.not_authorized", "org.example.proc")
 		}},
 	}
 	for _, l := range logins {
 		all = append(all, scenario{l.name, func(r *run) {
-			how := r.how(r.at.near)
+			how := r.joinSettings(r.at.near)
 			how.Realm, how.Method, how.AuthID, how.Secret = "com.myapp.users", l.method, l.authid, l.secret
 			s, refusal := tryJoin(r.T, r.d, how)
 			if l.refused != "" {
-				r.refuses(refusal, l.refused)
+				r.expectAbort(refusal, l.refused)
 				return
 			}
 			if refusal != nil {
 				r.Fatalf("joining was answered with ABORT %s %s", refusal.URI, refusal.Message)
 			}
 			for key, want := range (dict{"authid": l.authid, "authrole": l.role, "authmethod": l.method}) {
-				same(r.T, key, s.details[key], want)
+				expectSame(r.T, key, s.details[key], want)
 			}
 		}})
 	}
@@ -96,17 +96,17 @@ func authenticator(r *run) {
 		i.fail("com.myapp.error.unknown", nil, nil)
 	})
 	defer registration.unregister()
-	how := r.how(r.at.near)
+	how := r.joinSettings(r.at.near)
 	how.Realm, how.Method, how.AuthID, how.Secret = "com.myapp.users", "ticket", "dave", "ticket of dave"
-	same(r.T, "authrole", r.join(how).details["authrole"], "guest")
-	same(r.T, "the realm in question", next(r, "the question", asked).Args[0], "com.myapp.users")
+	expectSame(r.T, "authrole", r.join(how).details["authrole"], "guest")
+	expectSame(r.T, "the realm in question", next(r, "the question", asked).Args[0], "com.myapp.users")
 	how.Secret = "guessed"
 	_, refusal := tryJoin(r.T, r.d, how)
-	r.refuses(refusal, "com.myapp.error.unknown")
+	r.expectAbort(refusal, "com.myapp.error.unknown")
 }
 
-// refuses fails the test unless joining was answered with ABORT and the URI.
-func (r *run) refuses(refusal *report, uri string) {
+// expectAbort fails the test unless joining was answered with ABORT and the URI.
+func (r *run) expectAbort(refusal *report, uri string) {
 	r.Helper()
 	if refusal == nil || refusal.URI != uri && (refusal.URI != "" || !r.library.hidesAbort) {
 		r.Errorf("joining was answered with %+v, want ABORT %s", refusal, uri)

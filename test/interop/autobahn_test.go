@@ -30,10 +30,10 @@ func node(t *testing.T, script string, args ...string) map[string]json.RawMessag
 	}
 	cmd := exec.CommandContext(t.Context(), program, append([]string{script}, args...)...)
 	cmd.Dir = "autobahn"
-	var out, said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &said
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err := cmd.Run(); err != nil {
-		t.Fatalf("running %s: %v\n%s%s", script, err, out.String(), said.String())
+		t.Fatalf("running %s: %v\n%s%s", script, err, out.String(), stderr.String())
 	}
 	seen := map[string]json.RawMessage{}
 	for line := range strings.Lines(out.String()) {
@@ -91,7 +91,7 @@ func TestAutobahnSharedRegistrations(t *testing.T) {
 			"first after a callee came":     "callee1",
 			"after UNREGISTER":              "callee1",
 		} {
-			only(t, name, answersOf(t, seen, name), want)
+			expectOnly(t, name, answersOf(t, seen, name), want)
 		}
 	})
 	t.Run("refused registrations and calls", func(t *testing.T) {

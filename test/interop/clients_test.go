@@ -17,16 +17,16 @@ import (
 type library struct {
 	name  string
 	start func() (*driver, error)
-	// speaks lists the supported combinations, each as "transport/serializer".
-	speaks []string
-	// cannot maps each scenario that the library does not support to the reason. A key such as "… with json" applies to only one
+	// formats lists the supported combinations, each as "transport/serializer".
+	formats []string
+	// unsupported maps each scenario that the library does not support to the reason. A key such as "… with json" applies to only one
 	// serialization. TestExcusesNameScenarios checks that each key names a scenario.
-	cannot map[string]string
+	unsupported map[string]string
 	// noStreams is true if the library's callees do not announce progressive_call_results, so the router asks them for none.
 	noStreams bool
-	// tellsReason is true if the library reports why the router closed a session. tellsRevocation is true if it reports a revoked
+	// reportsCloseReason is true if the library reports why the router closed a session. reportsRevocation is true if it reports a revoked
 	// registration.
-	tellsReason, tellsRevocation bool
+	reportsCloseReason, reportsRevocation bool
 	// hidesAbort is true if the library reports only the message of an ABORT after CHALLENGE, and not its URI.
 	hidesAbort bool
 	// clearRawSocket is true if the library does not support RawSocket over TLS.
@@ -89,26 +89,26 @@ type run struct {
 	*testing.T
 	library *library
 	d       *driver
-	at      places
+	at      layout
 	// transport and serializer are the library's connection settings.
 	transport, serializer string
 	// prefix is a URI prefix that is unique to this run.
 	prefix string
 }
 
-// places selects the replicas of a run: near for callers and publishers, and far for callees and subscribers.
-type places struct {
+// layout selects the replicas of a run: near for callers and publishers, and far for callees and subscribers.
+type layout struct {
 	name      string
 	cluster   *cluster
 	near, far int // indexes into cluster.replicas
 }
 
-var layouts = []places{
+var layouts = []layout{
 	{name: "one replica", cluster: &alone},
 	{name: "two replicas", cluster: &dev, near: 1, far: 2},
 }
 
-func (p places) url(transport string, replica int) string {
+func (p layout) url(transport string, replica int) string {
 	scheme := "ws"
 	if transport == "rawsocket" {
 		scheme = "tcp"
@@ -122,8 +122,8 @@ func (p places) url(transport string, replica int) string {
 // uri returns name with this run's prefix.
 func (r *run) uri(name string) string { return r.prefix + "." + name }
 
-// how returns this run's settings for joining the open realm at a replica.
-func (r *run) how(replica int) join {
+// joinSettings returns this run's settings for joining the open realm at a replica.
+func (r *run) joinSettings(replica int) join {
 	how := join{URL: r.at.url(r.transport, replica), Serializer: r.serializer, Realm: "realm1"}
 	if r.at.cluster == &secure {
 		how.CA = certificates.ca
@@ -141,14 +141,14 @@ func (r *run) join(how join) *session {
 }
 
 // near opens a session at the replica for callers and publishers. far opens one at the replica for callees and subscribers.
-func (r *run) near() *session { r.Helper(); return r.join(r.how(r.at.near)) }
-func (r *run) far() *session  { r.Helper(); return r.join(r.how(r.at.far)) }
+func (r *run) near() *session { r.Helper(); return r.join(r.joinSettings(r.at.near)) }
+func (r *run) far() *session  { r.Helper(); return r.join(r.joinSettings(r.at.far)) }
 
 // farNexus opens a session with nexus's client at the far replica. It serves features that the library under test supports in only one
 // role.
 func (r *run) farNexus() *session {
 	r.Helper()
-	s, refusal := tryJoin(r.T, nexusLibrary.use(r.T), r.how(r.at.far))
+	s, refusal := tryJoin(r.T, nexusLibrary.use(r.T), r.joinSettings(r.at.far))
 	if refusal != nil {
 		r.Fatalf("joining: %s %s", refusal.URI, refusal.Message)
 	}
@@ -173,12 +173,12 @@ func TestClients(t *testing.T) {
 // layout.
 func runOnLayouts(t *testing.T, l *library, d *driver, all []scenario) {
 	for i, at := range layouts {
-		for j, speech := range l.speaks {
+		for j, wireFormat := range l.formats {
 			if !testrun.AtLeast(testrun.Long) && (j+1)%len(layouts) != i {
 				continue
 			}
-			t.Run(at.name+"/"+strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {
-				runAll(t, l, d, at, speech, all)
+			t.Run(at.name+"/"+strings.ReplaceAll(wireFormat, "/", " "), func(t *testing.T) {
+				runAll(t, l, d, at, wireFormat, all)
 			})
 		}
 	}
@@ -189,13 +189,13 @@ var (
 	counterMu sync.Mutex
 )
 
-func runAll(t *testing.T, l *library, d *driver, at places, speech string, all []scenario) {
-	transport, serializer, _ := strings.Cut(speech, "/")
+func runAll(t *testing.T, l *library, d *driver, at layout, wireFormat string, all []scenario) {
+	transport, serializer, _ := strings.Cut(wireFormat, "/")
 	for _, s := range all {
 		t.Run(s.name, func(t *testing.T) {
 			plain := strings.TrimSuffix(s.name, " over TLS")
 			for _, name := range []string{plain, plain + " with " + serializer} {
-				if why := l.cannot[name]; why != "" {
+				if why := l.unsupported[name]; why != "" {
 					t.Skipf("%s: %s", l.name, why)
 				}
 			}
@@ -208,7 +208,7 @@ func runAll(t *testing.T, l *library, d *driver, at places, speech string, all [
 	}
 }
 
-// Each entry in a library's cannot map names an existing scenario, so that renaming a scenario leaves no stale entry.
+// Each entry in a library's map of unsupported scenarios names an existing scenario, so that renaming a scenario leaves no stale entry.
 func TestExcusesNameScenarios(t *testing.T) {
 	names := map[string]bool{}
 	for _, s := range slices.Concat(scenarios(), authScenarios(), tlsScenarios()) {
@@ -221,7 +221,7 @@ func TestExcusesNameScenarios(t *testing.T) {
 		}
 	}
 	for _, l := range libraries {
-		for _, name := range slices.Sorted(maps.Keys(l.cannot)) {
+		for _, name := range slices.Sorted(maps.Keys(l.unsupported)) {
 			if !names[name] {
 				t.Errorf("%s skips the scenario %q, which does not exist", l.name, name)
 			}

@@ -126,12 +126,12 @@ func TestCommandWithOtherRouters(t *testing.T) {
 			}
 			run := func(args ...string) string {
 				t.Helper()
-				var said bytes.Buffer
+				var stderr bytes.Buffer
 				c := prepare(args...)
-				c.Stderr = &said
+				c.Stderr = &stderr
 				out, err := c.Output()
 				if err != nil {
-					t.Fatalf("wamp %v: %v: %s", args, err, said.Bytes())
+					t.Fatalf("wamp %v: %v: %s", args, err, stderr.Bytes())
 				}
 				return string(out)
 			}

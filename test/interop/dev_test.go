@@ -147,8 +147,8 @@ func webSockets() []string {
 	return urls
 }
 
-// only fails the test if got contains a value that is not in want.
-func only(t *testing.T, what string, got []string, want ...string) {
+// expectOnly fails the test if got contains a value that is not in want.
+func expectOnly(t *testing.T, what string, got []string, want ...string) {
 	t.Helper()
 	for _, g := range got {
 		ok := false

@@ -26,8 +26,8 @@ func startExample(t *testing.T, command []string, env ...string) *exampleProcess
 func startDev(t *testing.T, flags ...string) string {
 	t.Helper()
 	routers := startExampleProcess(t, append([]string{program, "dev", "--replicas", "1", "--listen", "127.0.0.1:0"}, flags...))
-	routers.prints("ws://")
-	return routers.prints("/ws")
+	routers.awaitOutput("ws://")
+	return routers.awaitOutput("/ws")
 }
 
 // The examples' service and caller skip an address that hangs, and leave a router that dies without closing its connections.
@@ -38,27 +38,27 @@ func TestExamplesLeaveADeadRouter(t *testing.T) {
 			t.Parallel()
 			commands := exampleCommands(t, language)
 			router := startDev(t)
-			hanging := newLine(t, router)
+			hanging := newFaultyProxy(t, router)
 			hanging.dead.Store(true)
-			dying := newLine(t, router)
-			spare := newLine(t, router)
+			dying := newFaultyProxy(t, router)
+			spare := newFaultyProxy(t, router)
 			// The programs choose an address at random. Block the spare proxy until they have connected through the dying one.
 			spare.dead.Store(true)
 			// Delay redialing, so that the programs keep their first connection even on a busy machine.
 			first := []string{"WAMP_REDIAL_AFTER=3", "WAMP_ADDRESS=" + dying.url + "," + hanging.url + "," + spare.url}
 			service := startExample(t, commands["service"], append(first, "INSTANCE=one")...)
 			caller := startExample(t, commands["caller"], first...)
-			caller.prints("Hello world, from one")
+			caller.awaitOutput("Hello world, from one")
 
 			dying.dead.Store(true)
 			spare.dead.Store(false)
 			died := time.Now()
-			service.prints("the router sent nothing for")
-			caller.prints("the router sent nothing for")
+			service.awaitOutput("the router sent nothing for")
+			caller.awaitOutput("the router sent nothing for")
 			if took := time.Since(died); testrun.AtLeast(testrun.Long) && took > 9*time.Second {
 				t.Errorf("detecting the dead router took %v, want at most 9s", took)
 			}
-			caller.prints("Hello world, from one")
+			caller.awaitOutput("Hello world, from one")
 		})
 	}
 }
@@ -71,7 +71,7 @@ func TestExamplesStayOnASlowLine(t *testing.T) {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
 			router := startDev(t)
-			slow := newLine(t, router)
+			slow := newFaultyProxy(t, router)
 			startExample(t, exampleCommands(t, language)["service"], "WAMP_ADDRESS="+slow.url)
 			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
@@ -112,16 +112,16 @@ func TestExamplesLogInOverTLS(t *testing.T) {
 			}
 			write("ticket of alice")
 			untrusting := startExample(t, commands["subscriber"], env...)
-			untrusting.prints("certificate")
+			untrusting.awaitOutput("certificate")
 			untrusting.stop()
 
 			env = append(env, "WAMP_CA_FILE="+certificates.ca)
 			write("an expired ticket")
 			service := startExample(t, commands["service"], env...)
-			service.prints("wamp.error.authentication_denied")
+			service.awaitOutput("wamp.error.authentication_denied")
 			write("ticket of alice")
 			caller := startExample(t, commands["caller"], env...)
-			caller.prints("Hello world, from " + language)
+			caller.awaitOutput("Hello world, from " + language)
 			caller.stop()
 			service.stop()
 		})

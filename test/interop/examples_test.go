@@ -53,8 +53,8 @@ func startExampleProcess(t *testing.T, command []string, env ...string) *example
 	return p
 }
 
-// prints waits until the process prints text after the previous match, and returns the output between the two matches.
-func (p *exampleProcess) prints(text string) string {
+// awaitOutput waits until the process prints text after the previous match, and returns the output between the two matches.
+func (p *exampleProcess) awaitOutput(text string) string {
 	p.t.Helper()
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		p.mu.Lock()
@@ -144,22 +144,22 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	}
 	startRouters := func() *exampleProcess {
 		p := startExampleProcess(t, []string{program, "dev", "--listen", fmt.Sprint("127.0.0.1:", port), "-f", "../../examples/wamp.yaml"})
-		p.prints("ready after")
+		p.awaitOutput("ready after")
 		return p
 	}
 
 	one := start("service", "one", 0)
 	// The service starts before the routers, as a pod can.
-	one.prints("not connected")
+	one.awaitOutput("not connected")
 	routers := startRouters()
-	one.prints("one is active")
+	one.awaitOutput("one is active")
 	two, subscriber := start("service", "two", 1), start("subscriber", "subscriber", 2)
-	two.prints(ready["service"])
-	subscriber.prints(ready["subscriber"])
+	two.awaitOutput(ready["service"])
+	subscriber.awaitOutput(ready["subscriber"])
 	caller := start("caller", "caller", 2)
 	answers := func(instance string) {
 		t.Helper()
-		if before := caller.prints("Hello world, from " + instance); strings.Contains(before, "failed") {
+		if before := caller.awaitOutput("Hello world, from " + instance); strings.Contains(before, "failed") {
 			t.Errorf("a call failed before instance %s answered: %s", instance, before)
 		}
 	}
@@ -175,50 +175,50 @@ func runExample(t *testing.T, commands map[string][]string, ready map[string]str
 	if err != nil {
 		t.Fatal(err)
 	}
-	one.prints("one is standby")
-	two.prints("two is active")
+	one.awaitOutput("one is standby")
+	two.awaitOutput("two is active")
 
 	// The handler publishes this event before it returns, so the call is still open.
-	subscriber.prints("two greets world")
+	subscriber.awaitOutput("two greets world")
 	two.stop()
 	answers("two")
-	one.prints("one is active")
+	one.awaitOutput("one is active")
 	answers("one")
 
 	routers.stop()
-	one.prints("one is standby")
+	one.awaitOutput("one is standby")
 	three := start("service", "three", 1)
-	three.prints("not connected")
+	three.awaitOutput("not connected")
 	// A service must also stop cleanly while it is disconnected.
 	one.stop()
 	routers = startRouters()
-	three.prints("three is active")
-	caller.prints("Hello world, from three")
-	subscriber.prints("three greets world")
+	three.awaitOutput("three is active")
+	caller.awaitOutput("Hello world, from three")
+	subscriber.awaitOutput("three greets world")
 
 	routers.stop()
-	three.prints("three is standby")
+	three.awaitOutput("three is standby")
 	startRouters()
-	three.prints("three is active")
+	three.awaitOutput("three is active")
 	four := start("service", "four", 0)
-	four.prints(ready["service"])
+	four.awaitOutput(ready["service"])
 	if err := three.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	four.prints("four is active")
-	caller.prints("Hello world, from four")
+	four.awaitOutput("four is active")
+	caller.awaitOutput("Hello world, from four")
 
 	five := start("service", "five", 1)
-	five.prints(ready["service"])
+	five.awaitOutput(ready["service"])
 	if err := four.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	five.prints("five is active")
+	five.awaitOutput("five is active")
 	answers("five")
 	if err := four.cmd.Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	four.prints("four is standby")
+	four.awaitOutput("four is standby")
 	for _, p := range []*exampleProcess{caller, subscriber, four, five} {
 		p.stop()
 	}

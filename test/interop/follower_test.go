@@ -40,13 +40,13 @@ func TestFollowerExamples(t *testing.T) {
 	check(err)
 	file, url := filepath.Join(t.TempDir(), "realm.yaml"), fmt.Sprintf("ws://127.0.0.1:%d/ws", port)
 	check(os.WriteFile(file, []byte(followedRealm), 0o600))
-	startExampleProcess(t, []string{program, "dev", "--replicas", "1", "--listen", fmt.Sprint("127.0.0.1:", port), "-f", file}).prints("ready after")
+	startExampleProcess(t, []string{program, "dev", "--replicas", "1", "--listen", fmt.Sprint("127.0.0.1:", port), "-f", file}).awaitOutput("ready after")
 	admin, err := own.Dial(t.Context(), own.Config{Addresses: []string{url}, Realm: "realm1"})
 	check(err)
 	defer admin.Close()
 	for _, command := range [][]string{{interpreter, "../../examples/python/follower.py"}, {"node", "../../examples/javascript/follower.js"}} {
 		p := startExample(t, command, "WAMP_ADDRESS="+url)
-		p.prints(packageReady)
+		p.awaitOutput(packageReady)
 		for _, step := range [][2]string{{"a b", "event a\nevent b\n"}, {"c d e f", "event c\nevents may be missing\nevent e\nevent f\n"}} {
 			check(p.cmd.Process.Signal(syscall.SIGSTOP))
 			for i, v := range strings.Fields(step[0]) {
@@ -60,7 +60,7 @@ func TestFollowerExamples(t *testing.T) {
 			check(p.cmd.Process.Signal(syscall.SIGCONT))
 			// Wait for each line separately, because the log of the reconnect can appear between the lines.
 			for line := range strings.Lines(step[1]) {
-				before := p.prints(line)
+				before := p.awaitOutput(line)
 				if strings.Contains("\n"+before, "\nevent") {
 					t.Errorf("%s printed an unexpected event: %q", command, before)
 				}
@@ -80,7 +80,7 @@ func TestFollowersWorkAsShipped(t *testing.T) {
 		address := "WAMP_ADDRESS=ws://" + startDev(t, flags...) + "/ws"
 		startExample(t, []string{interpreter, "../../examples/python/service.py"}, address)
 		startExample(t, []string{interpreter, "../../examples/python/caller.py"}, address)
-		startExample(t, []string{interpreter, "../../examples/python/follower.py"}, address).prints("event world")
-		startExample(t, []string{"node", "../../examples/javascript/follower.js"}, address).prints("event world")
+		startExample(t, []string{interpreter, "../../examples/python/follower.py"}, address).awaitOutput("event world")
+		startExample(t, []string{"node", "../../examples/javascript/follower.js"}, address).awaitOutput("event world")
 	}
 }

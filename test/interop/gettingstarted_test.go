@@ -29,16 +29,16 @@ func TestGettingStarted(t *testing.T) {
 	startCaller := w.line(".venv/bin/python caller.py")
 
 	one := w.terminal(startOne)
-	one.prints(w.find(`… (INFO ready .*)`))
+	one.awaitOutput(w.find(`… (INFO ready .*)`))
 	w.awaitShownOutput("wamp call com.example.greet world")
 	two := w.terminal(startTwo)
 	caller := w.terminal(startCaller)
-	caller.prints("Hello world, from two\nHello world, from one\nHello world, from two\n")
+	caller.awaitOutput("Hello world, from two\nHello world, from one\nHello world, from two\n")
 	if out := w.run("curl -X POST"); !strings.Contains(out, w.find(`\$ curl .*\n(.*)`)) {
 		t.Fatalf("curl printed %q, want the output that the page shows", out)
 	}
-	caller.prints("from one")
-	caller.prints("from two")
+	caller.awaitOutput("from one")
+	caller.awaitOutput("from two")
 	// stop sends SIGTERM, which the client package handles like the tutorial's Ctrl-C.
 	caller.stop()
 	one.stop()
@@ -48,26 +48,26 @@ func TestGettingStarted(t *testing.T) {
 	w.edit("service.yaml", "  invoke: roundrobin\n", w.find("(?s)```yaml\n(.*?)```"))
 	w.save("greeter.py")
 	one = w.terminal(startOne)
-	one.prints("working in term")
+	one.awaitOutput("working in term")
 	two = w.terminal(startTwo)
 	w.awaitCallee("two", "standby")
 	caller = w.terminal(startCaller)
-	caller.prints("from one")
+	caller.awaitOutput("from one")
 
 	if out := w.run("wamp switchover"); out != w.find(`\$ wamp switchover .*\n(.*\n)`) {
 		t.Fatalf("the switchover printed %q, want the output that the page shows", out)
 	}
-	two.prints("working in term")
-	caller.prints("from two")
+	two.awaitOutput("working in term")
+	caller.awaitOutput("from two")
 	two.stop()
-	caller.prints("from one")
+	caller.awaitOutput("from one")
 	two = w.terminal(startTwo)
 	w.awaitCallee("two", "standby")
 	if err := one.cmd.Process.Signal(syscall.SIGQUIT); err != nil {
 		t.Fatal(err)
 	}
-	two.prints("working in term")
-	caller.prints("from two")
+	two.awaitOutput("working in term")
+	caller.awaitOutput("from two")
 	caller.stop()
 	two.stop()
 
@@ -84,7 +84,7 @@ func tutorialLogInAndMistake(w *walkthrough) {
 	w.awaitOutputMatching("wamp sessions", "(?s)(authentication_required.*){3}")
 	w.awaitShownOutput("wamp call com.example.greet stranger")
 	w.run("echo greeter-password")
-	w.terminal(w.line("WAMP_AUTHID=greeter")).prints("working in term")
+	w.terminal(w.line("WAMP_AUTHID=greeter")).awaitOutput("working in term")
 	w.run("echo web-password")
 	w.export()
 	w.awaitShownOutput("wamp call com.example.greet Ann")
@@ -131,14 +131,14 @@ func TestFirstDeployment(t *testing.T) {
 	w.startRouters()
 
 	active := tutorialPod(w, "greeter.yaml", "greeter-a")
-	active.prints("working in term")
+	active.awaitOutput("working in term")
 	standby := tutorialPod(w, "greeter.yaml", "greeter-b")
 	w.awaitCallee("greeter-b", "standby")
 	caller := tutorialPod(w, "caller.yaml", "caller-a")
-	caller.prints("Hello world, from greeter-a")
+	caller.awaitOutput("Hello world, from greeter-a")
 	active.stop()
-	standby.prints("working in term")
-	caller.prints("Hello world, from greeter-b")
+	standby.awaitOutput("working in term")
+	caller.awaitOutput("Hello world, from greeter-b")
 	caller.stop()
 }
 
@@ -201,10 +201,10 @@ func TestRoutersWithoutKubernetes(t *testing.T) {
 		routers = append(routers, w.terminal(strings.Replace(w.line("wamp-router serve"), "router-0.yaml", file, 1)))
 	}
 	for _, router := range routers {
-		router.prints("ready=true")
+		router.awaitOutput("ready=true")
 	}
 	w.export()
-	w.terminal("WAMP_AUTHID=greeter WAMP_TICKET_FILE=greeter INSTANCE=one .venv/bin/python greeter.py").prints("working in term")
+	w.terminal("WAMP_AUTHID=greeter WAMP_TICKET_FILE=greeter INSTANCE=one .venv/bin/python greeter.py").awaitOutput("working in term")
 	if out := w.run("WAMP_AUTHID=web"); !strings.Contains(out, "Hello world, from one") {
 		t.Errorf("the call printed %q, want a greeting from instance one", out)
 	}

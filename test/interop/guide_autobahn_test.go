@@ -16,8 +16,8 @@ func TestPlainAutobahnExample(t *testing.T) {
 	w.terminal(w.line(".venv/bin/python greet.py two"))
 	w.awaitCallee("two", "standby")
 	caller := w.terminal(w.line("while wamp call"))
-	caller.prints("Hello world, from one")
+	caller.awaitOutput("Hello world, from one")
 	w.run("curl -X POST")
-	caller.prints("Hello world, from two")
+	caller.awaitOutput("Hello world, from two")
 	w.awaitCallee("one", "standby")
 }

@@ -13,5 +13,5 @@ func TestGuideAutoscaling(t *testing.T) {
 	caller := g.terminal(g.line("wamp call"))
 	g.awaitMatch("curl -s http://127.0.0.1:"+g.ports[3]+"/metrics", `wamp_router_procedure_calls_waiting\{.*\} 1\n`)
 	g.terminal(g.line("WAMP_REALM=shop"))
-	caller.prints(g.find("(?s)```text\n(.*?)```"))
+	caller.awaitOutput(g.find("(?s)```text\n(.*?)```"))
 }

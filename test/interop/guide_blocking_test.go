@@ -8,9 +8,9 @@ func TestBlockingGuide(t *testing.T) {
 	g := startServiceGuide(t, "blocking")
 	g.edit("reports.py", "time.sleep(8)", "time.sleep(3600)")
 	reports := g.terminal(g.line(".venv/bin/python reports.py"))
-	reports.prints("archiving old reports")
+	reports.awaitOutput("archiving old reports")
 	g.terminal("wamp call com.reports.build 3600")
-	reports.prints("building a report")
+	reports.awaitOutput("building a report")
 	g.answersAsShown("wamp call com.reports.ping")
 	g.answersAsShown("wamp call com.reports.build 0")
 }

@@ -18,15 +18,15 @@ func TestClientsGuide(t *testing.T) {
 		g.export()
 		g.run("echo wrong")
 		client := g.terminal(command)
-		client.prints(connecting)
-		client.prints(refused)
+		client.awaitOutput(connecting)
+		client.awaitOutput(refused)
 
 		g.run("echo only-for")
-		client.prints(ready)
+		client.awaitOutput(ready)
 
 		g.run("curl -X POST")
-		client.prints(connecting)
-		client.prints(ready)
+		client.awaitOutput(connecting)
+		client.awaitOutput(ready)
 	})
 }
 
@@ -49,10 +49,10 @@ func TestClientsGuideBehindAGateway(t *testing.T) {
 		g.run("echo only-for")
 		g.write("gateway-token", "expired\n")
 		client := g.terminal("WAMP_ADDRESS=" + address + " " + command)
-		client.prints("not connected: " + address)
-		client.prints("401")
+		client.awaitOutput("not connected: " + address)
+		client.awaitOutput("401")
 
 		g.write("gateway-token", "renewed\n")
-		client.prints("connected to " + address)
+		client.awaitOutput("connected to " + address)
 	})
 }

@@ -12,12 +12,12 @@ func TestEventsGuide(t *testing.T) {
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	subscribers := []*exampleProcess{w.terminal(w.line(".venv/bin/python subscriber.py")), w.terminal("node subscriber.js")}
 	for _, subscriber := range subscribers {
-		subscriber.prints("ready (")
+		subscriber.awaitOutput("ready (")
 	}
 	for _, publisher := range []string{w.line(".venv/bin/python publisher.py"), "node publisher.js"} {
 		w.shell(publisher)
 		for _, subscriber := range subscribers {
-			subscriber.prints(w.find("(?s)```text\n(.+?)```"))
+			subscriber.awaitOutput(w.find("(?s)```text\n(.+?)```"))
 		}
 	}
 }
@@ -32,12 +32,12 @@ func TestEventsGuideAttachesARequestID(t *testing.T) {
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	subscribers := []*exampleProcess{w.terminal(w.line(".venv/bin/python audit.py")), w.terminal("node audit.js")}
 	for _, subscriber := range subscribers {
-		subscriber.prints("ready (")
+		subscriber.awaitOutput("ready (")
 	}
 	for _, publisher := range []string{w.line(".venv/bin/python request_id.py"), "node request_id.js"} {
 		w.shell(publisher)
 		for _, subscriber := range subscribers {
-			subscriber.prints(w.find("(?s)## Attach a request id.*?```text\n(.+?)```"))
+			subscriber.awaitOutput(w.find("(?s)## Attach a request id.*?```text\n(.+?)```"))
 		}
 	}
 }

@@ -12,11 +12,11 @@ func TestFleetsGuide(t *testing.T) {
 	w.export()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	device := w.terminal(w.line(".venv/bin/python device.py"))
-	device.prints("connected to")
+	device.awaitOutput("connected to")
 	subscriber := w.terminal(w.line("wamp subscribe"))
-	subscriber.prints("online")
+	subscriber.awaitOutput("online")
 	if err := device.cmd.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	subscriber.prints("offline")
+	subscriber.awaitOutput("offline")
 }

@@ -13,25 +13,25 @@ func TestHTTPGuide(t *testing.T) {
 	w.copyExample("examples/guides/http")
 	w.open("docs/http.md")
 	httpServerOnFreePort(w, "quote.yaml", "quote.py")
-	w.terminal(w.find("`(.venv/bin/python quote.py)`")).prints("listening")
+	w.terminal(w.find("`(.venv/bin/python quote.py)`")).awaitOutput("listening")
 	w.startRouters()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
-	w.terminal(w.line(".venv/bin/python prices.py")).prints("ready (")
+	w.terminal(w.line(".venv/bin/python prices.py")).awaitOutput("ready (")
 
 	calls := regexp.MustCompile(`(?m)^\$ (curl .*)\n(.+)`).FindAllStringSubmatch(w.page, -1)
 	if len(calls) == 0 {
 		t.Fatal("the page has no call with curl")
 	}
 	for _, call := range calls {
-		w.terminal(w.line(call[1]) + " -sS").prints(call[2])
+		w.terminal(w.line(call[1]) + " -sS").awaitOutput(call[2])
 	}
 
 	subscriber := w.terminal(w.line("curl -N") + " -sS")
-	subscriber.prints("retry:")
+	subscriber.awaitOutput("retry:")
 	w.run("curl -u")
-	subscriber.prints(w.line("data: "))
+	subscriber.awaitOutput(w.line("data: "))
 
-	w.terminal(w.line("wamp call")).prints(w.find(`\$ wamp call.*\n(.+)`))
+	w.terminal(w.line("wamp call")).awaitOutput(w.find(`\$ wamp call.*\n(.+)`))
 }
 
 // httpServerOnFreePort replaces the port of an example's HTTP server in its files.

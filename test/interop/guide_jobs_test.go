@@ -12,15 +12,15 @@ func TestGuideJobs(t *testing.T) {
 	g := newFailoverGuide(t, "jobs")
 	pause := g.makePausable("ledger.py")
 	one := g.startInstance("one", "com.ledger.leader")
-	one.prints("one wrote in term ")
+	one.awaitOutput("one wrote in term ")
 	two := g.startInstance("two", "com.ledger.leader")
 
 	pause()
-	one.prints("paused\n")
-	two.prints("two wrote in term ")
+	one.awaitOutput("paused\n")
+	two.awaitOutput("two wrote in term ")
 	g.signal(one, syscall.SIGCONT)
-	one.prints("one ")
-	if rest := one.prints("\n"); !strings.HasPrefix(rest, "was refused in term ") {
+	one.awaitOutput("one ")
+	if rest := one.awaitOutput("\n"); !strings.HasPrefix(rest, "was refused in term ") {
 		t.Fatalf("the late write was not refused: one %s", rest)
 	}
 	g.awaitMatch("wamp callees com.ledger.leader", `\bone\b.*standby|standby.*\bone\b`)

@@ -15,23 +15,23 @@ func TestGuidePeriodicJobs(t *testing.T) {
 			g := newFailoverGuide(t, "periodic-jobs")
 			pause := g.makePausable("reports.py")
 			one := g.startInstance("one", "com.reports.list")
-			one.prints("one stored ")
+			one.awaitOutput("one stored ")
 			two := g.startInstance("two", "com.reports.list")
 
 			pause()
-			one.prints("paused\n")
+			one.awaitOutput("paused\n")
 			if crash {
 				g.signal(one, syscall.SIGKILL)
 			}
-			two.prints("two begins ")
-			interrupted := two.prints("\n")
-			two.prints("two stored " + interrupted)
+			two.awaitOutput("two begins ")
+			interrupted := two.awaitOutput("\n")
+			two.awaitOutput("two stored " + interrupted)
 			if !crash {
 				g.signal(one, syscall.SIGCONT)
 				// Wait until the resumed instance has finished its interrupted run.
-				one.prints(" " + interrupted + "\n")
+				one.awaitOutput(" " + interrupted + "\n")
 			}
-			two.prints("two stored ")
+			two.awaitOutput("two stored ")
 			checkPeriodicReports(t, g.shell(g.find("`(wamp call com.reports.list)`")))
 		})
 	}

@@ -13,7 +13,7 @@ func TestPoliciesGuide(t *testing.T) {
 	w.edit("calls.sh", w.ports...)
 	register := func(letter string) *exampleProcess {
 		callee := w.terminal(w.line("wamp register com.example.who --value " + letter))
-		callee.prints("registered")
+		callee.awaitOutput("registered")
 		return callee
 	}
 	change := func(from, to string) {

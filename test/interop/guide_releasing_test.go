@@ -21,11 +21,11 @@ func TestGuideReleasingKeepsTheJob(t *testing.T) {
 	t.Parallel()
 	g := newFailoverGuide(t, "jobs")
 	stable := g.startInstance("one", "com.ledger.leader")
-	stable.prints("one wrote in term")
+	stable.awaitOutput("one wrote in term")
 	g.edit("ledger.yaml", "invoke: first", "invoke: roundrobin\n  traffic: [{instances: two, percent: 20}]")
 	canary := g.startInstance("two", "com.ledger.leader")
 	g.awaitMatch("wamp call com.ledger.leader", "two")
 	g.awaitMatch("wamp call com.ledger.leader", "one")
 	stable.stop()
-	canary.prints("two wrote in term")
+	canary.awaitOutput("two wrote in term")
 }

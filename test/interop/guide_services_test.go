@@ -62,12 +62,12 @@ func TestServicesGuide(t *testing.T) {
 	inServiceLanguages(t, "stock", func(t *testing.T, command string) {
 		g := startServiceGuide(t, "services")
 		stock := g.terminal(command)
-		stock.prints(packageReady)
+		stock.awaitOutput(packageReady)
 		g.answersAsShown("wamp call com.stock.price lamp")
 		g.answersAsShown("wamp call com.stock.price sofa")
 		for _, line := range g.shownLines() {
-			stock.prints(line)
+			stock.awaitOutput(line)
 		}
-		g.terminal(strings.Replace(command, "stock", "ask", 1)).prints("not for sale: sofa")
+		g.terminal(strings.Replace(command, "stock", "ask", 1)).awaitOutput("not for sale: sofa")
 	})
 }

@@ -16,19 +16,19 @@ func stopDuringACall(t *testing.T, command string) {
 	g := startServiceGuide(t, "shutdown")
 	shown := g.shownLines()
 	one := g.terminal("INSTANCE=one " + command)
-	one.prints(packageReady)
+	one.awaitOutput(packageReady)
 	long := g.terminal("wamp call com.videos.convert 4")
-	one.prints(shown[0])
+	one.awaitOutput(shown[0])
 	if err := one.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 
-	g.terminal(g.line("INSTANCE=two")).prints(packageReady)
+	g.terminal(g.line("INSTANCE=two")).awaitOutput(packageReady)
 	g.answersAsShown("wamp call com.videos.convert 0")
 
-	long.prints(g.find("still gets its answer, `(.+?)`"))
+	long.awaitOutput(g.find("still gets its answer, `(.+?)`"))
 	for _, line := range shown[1:] {
-		one.prints(line)
+		one.awaitOutput(line)
 	}
 	if err := one.cmd.Wait(); err != nil {
 		t.Errorf("the worker exited with %v after SIGTERM, want status 0", err)

@@ -15,9 +15,9 @@ func TestStreamsGuide(t *testing.T) {
 		{"node chat.js", "node reader.js"},
 	} {
 		handler := w.terminal(language.handler)
-		handler.prints("ready (")
-		w.terminal(language.reader + " 2>/dev/null").prints(w.find(`\$ .*reader.py.*\n([^$]+)`))
-		w.terminal(w.line("curl") + " -sS").prints(w.find("\\$ curl.*\n([^`]+)"))
+		handler.awaitOutput("ready (")
+		w.terminal(language.reader + " 2>/dev/null").awaitOutput(w.find(`\$ .*reader.py.*\n([^$]+)`))
+		w.terminal(w.line("curl") + " -sS").awaitOutput(w.find("\\$ curl.*\n([^`]+)"))
 		handler.stop()
 	}
 }

@@ -12,12 +12,12 @@ func TestWebhooksGuideIncoming(t *testing.T) {
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	w.edit("push.sh", w.ports...)
 	subscriber := w.terminal(w.line(".venv/bin/python pushes.py"))
-	subscriber.prints("ready (")
+	subscriber.awaitOutput("ready (")
 	w.run("sh push.sh")
-	subscriber.prints(w.find("```text\n(.+)"))
+	subscriber.awaitOutput(w.find("```text\n(.+)"))
 
 	w.edit("push.sh", "demo-secret", "another-secret")
-	w.terminal(w.line("sh push.sh")).prints("wamp.error.authentication_denied")
+	w.terminal(w.line("sh push.sh")).awaitOutput("wamp.error.authentication_denied")
 }
 
 // An event reaches the webhook receiver even if the receiver starts after the event was published.
@@ -31,5 +31,5 @@ func TestWebhooksGuideOutgoing(t *testing.T) {
 	w.startRouters()
 	w.env = append(w.env, "WAMP_ADDRESS=ws://127.0.0.1:"+w.ports[1]+"/ws")
 	w.run("wamp publish")
-	w.terminal(w.line(".venv/bin/python receiver.py")).prints(w.find("```text\n(.+)"))
+	w.terminal(w.line(".venv/bin/python receiver.py")).awaitOutput(w.find("```text\n(.+)"))
 }

@@ -3,12 +3,12 @@ package interop
 var nexusLibrary = &library{
 	name:  "nexus v3.3.0",
 	start: startNexus,
-	speaks: []string{
+	formats: []string{
 		"websocket/json", "websocket/msgpack", "websocket/cbor", "rawsocket/json", "rawsocket/msgpack", "rawsocket/cbor",
 	},
-	tellsReason: true,
-	hidesAbort:  true,
-	cannot: map[string]string{
+	reportsCloseReason: true,
+	hidesAbort:         true,
+	unsupported: map[string]string{
 		"retained event":                       "it drops an event that directly follows SUBSCRIBED",
 		"scram":                                "it has no answer to a CHALLENGE of scram",
 		"scram with a wrong password":          "it has no answer to a CHALLENGE of scram",
@@ -20,13 +20,13 @@ var nexusLibrary = &library{
 var libraries = []*library{
 	nexusLibrary,
 	{
-		name:            "Autobahn|JS 26.3.1",
-		start:           nodeDriver("Autobahn|JS", "autobahn"),
-		speaks:          []string{"websocket/json", "websocket/msgpack", "websocket/cbor", "rawsocket/json"},
-		tellsReason:     true,
-		tellsRevocation: true,
-		clearRawSocket:  true,
-		cannot: map[string]string{
+		name:               "Autobahn|JS 26.3.1",
+		start:              nodeDriver("Autobahn|JS", "autobahn"),
+		formats:            []string{"websocket/json", "websocket/msgpack", "websocket/cbor", "rawsocket/json"},
+		reportsCloseReason: true,
+		reportsRevocation:  true,
+		clearRawSocket:     true,
+		unsupported: map[string]string{
 			"client certificate":               "it cannot pass a certificate to the WebSocket of Node.js",
 			"progressive invocations":          "it cannot send a CALL in several parts",
 			"cancel: killnowait":               "it forgets the call when it sends CANCEL, and closes the connection at the ERROR that the specification requires",
@@ -40,13 +40,13 @@ var libraries = []*library{
 		},
 	},
 	{
-		name:            "Autobahn|JS 17.5.2",
-		start:           nodeDriver("Autobahn|JS 17", "autobahn17"),
-		speaks:          []string{"websocket/json", "websocket/msgpack", "websocket/cbor", "rawsocket/json"},
-		tellsReason:     true,
-		tellsRevocation: true,
-		clearRawSocket:  true,
-		cannot: map[string]string{
+		name:               "Autobahn|JS 17.5.2",
+		start:              nodeDriver("Autobahn|JS 17", "autobahn17"),
+		formats:            []string{"websocket/json", "websocket/msgpack", "websocket/cbor", "rawsocket/json"},
+		reportsCloseReason: true,
+		reportsRevocation:  true,
+		clearRawSocket:     true,
+		unsupported: map[string]string{
 			"large events with cbor":           "it truncates CBOR messages after 16 KiB",
 			"client certificate":               "it cannot pass a certificate to the WebSocket of Node.js",
 			"progressive invocations":          "it cannot send a CALL in several parts",
@@ -64,8 +64,8 @@ var libraries = []*library{
 		name:      "wampy.js 8.0.2",
 		start:     nodeDriver("wampy.js", "wampy"),
 		noStreams: true,
-		speaks:    []string{"websocket/json", "websocket/msgpack", "websocket/cbor"},
-		cannot: map[string]string{
+		formats:   []string{"websocket/json", "websocket/msgpack", "websocket/cbor"},
+		unsupported: map[string]string{
 			"cancel: kill":                     "as a callee it knows no INTERRUPT, and does not say otherwise in HELLO",
 			"cancel: killnowait":               "as a callee it knows no INTERRUPT, and does not say otherwise in HELLO",
 			"INTERRUPT when the caller leaves": "as a callee it knows no INTERRUPT, and does not say otherwise in HELLO",
@@ -79,11 +79,11 @@ var libraries = []*library{
 		},
 	},
 	{
-		name:        "Autobahn|Python 22.7.1",
-		start:       pythonDriver,
-		speaks:      []string{"websocket/json", "websocket/msgpack", "websocket/cbor", "rawsocket/json", "rawsocket/msgpack", "rawsocket/cbor"},
-		tellsReason: true,
-		cannot: map[string]string{
+		name:               "Autobahn|Python 22.7.1",
+		start:              pythonDriver,
+		formats:            []string{"websocket/json", "websocket/msgpack", "websocket/cbor", "rawsocket/json", "rawsocket/msgpack", "rawsocket/cbor"},
+		reportsCloseReason: true,
+		unsupported: map[string]string{
 			"progressive invocations":        "it cannot send a CALL in several parts",
 			"cancel: kill":                   "it sends CANCEL without a mode",
 			"cancel: skip":                   "it sends CANCEL without a mode",

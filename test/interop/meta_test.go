@@ -8,25 +8,25 @@ import (
 var metaScenarios = []scenario{
 	{"sessions are counted and listed", func(r *run) {
 		far, near := r.far(), r.near()
-		ids, _ := near.ask("wamp.session.list").([]any)
+		ids, _ := near.callForValue("wamp.session.list").([]any)
 		for _, s := range []*session{far, near} {
 			if !slices.Contains(ids, any(s.wampID())) {
 				r.Errorf("wamp.session.list does not name session %v", s.wampID())
 			}
 		}
-		if count, _ := near.ask("wamp.session.count").(float64); count < 2 {
+		if count, _ := near.callForValue("wamp.session.count").(float64); count < 2 {
 			r.Errorf("wamp.session.count = %v, want at least 2", count)
 		}
-		same(r.T, "sessions of a role that nobody has", near.ask("wamp.session.count", list{"nobody"}), 0)
-		got, _ := near.ask("wamp.session.get", far.wampID()).(map[string]any)
-		same(r.T, "session", got["session"], far.wampID())
-		same(r.T, "authrole", got["authrole"], "anonymous")
-		near.refused("wamp.error.no_such_session", "wamp.session.get", 1.0)
+		expectSame(r.T, "sessions of a role that nobody has", near.callForValue("wamp.session.count", list{"nobody"}), 0)
+		got, _ := near.callForValue("wamp.session.get", far.wampID()).(map[string]any)
+		expectSame(r.T, "session", got["session"], far.wampID())
+		expectSame(r.T, "authrole", got["authrole"], "anonymous")
+		near.expectCallError("wamp.error.no_such_session", "wamp.session.get", 1.0)
 	}},
 	{"a session is killed", func(r *run) {
 		far, near := r.far(), r.near()
 		near.call("wamp.session.kill", list{far.wampID()}, dict{"reason": "com.myapp.error.enough", "message": "enough"}, nil)
-		if why := far.closed(); why != "com.myapp.error.enough" && r.library.tellsReason {
+		if why := far.closed(); why != "com.myapp.error.enough" && r.library.reportsCloseReason {
 			r.Errorf("the session was closed with %q, want com.myapp.error.enough", why)
 		}
 		for end := time.Now().Add(patience); near.begin("wamp.session.get", list{far.wampID()}, nil, nil).end().Kind == "done"; {
@@ -34,7 +34,7 @@ var metaScenarios = []scenario{
 				r.Fatal("a session that was killed is still there")
 			}
 		}
-		near.refused("wamp.error.no_such_session", "wamp.session.kill", near.wampID())
+		near.expectCallError("wamp.error.no_such_session", "wamp.session.kill", near.wampID())
 	}},
 	{"on_join and on_leave", func(r *run) {
 		far := r.far()
@@ -44,7 +44,7 @@ var metaScenarios = []scenario{
 		for {
 			info, _ := joins.next().Args[0].(map[string]any)
 			if info["session"] == near.wampID() {
-				same(r.T, "authrole", info["authrole"], "anonymous")
+				expectSame(r.T, "authrole", info["authrole"], "anonymous")
 				break
 			}
 		}
@@ -56,23 +56,23 @@ var metaScenarios = []scenario{
 		callee, near := r.far(), r.near()
 		exact := callee.register(r.uri("exact"), dict{"invoke": "roundrobin"}, echoes).details["registration"]
 		prefix := callee.register(r.uri("prefix"), dict{"match": "prefix"}, echoes).details["registration"]
-		same(r.T, "lookup", near.ask("wamp.registration.lookup", r.uri("exact")), exact)
-		same(r.T, "lookup of a prefix", near.ask("wamp.registration.lookup", r.uri("prefix"), dict{"match": "prefix"}), prefix)
-		same(r.T, "lookup of nothing", near.ask("wamp.registration.lookup", r.uri("nothing")), nil)
-		same(r.T, "match", near.ask("wamp.registration.match", r.uri("prefix.one")), prefix)
-		got, _ := near.ask("wamp.registration.get", exact).(map[string]any)
+		expectSame(r.T, "lookup", near.callForValue("wamp.registration.lookup", r.uri("exact")), exact)
+		expectSame(r.T, "lookup of a prefix", near.callForValue("wamp.registration.lookup", r.uri("prefix"), dict{"match": "prefix"}), prefix)
+		expectSame(r.T, "lookup of nothing", near.callForValue("wamp.registration.lookup", r.uri("nothing")), nil)
+		expectSame(r.T, "match", near.callForValue("wamp.registration.match", r.uri("prefix.one")), prefix)
+		got, _ := near.callForValue("wamp.registration.get", exact).(map[string]any)
 		for key, want := range (dict{"id": exact, "uri": r.uri("exact"), "match": "exact", "invoke": "roundrobin"}) {
-			same(r.T, "wamp.registration.get: "+key, got[key], want)
+			expectSame(r.T, "wamp.registration.get: "+key, got[key], want)
 		}
-		lists, _ := near.ask("wamp.registration.list").(map[string]any)
+		lists, _ := near.callForValue("wamp.registration.list").(map[string]any)
 		for match, id := range (dict{"exact": exact, "prefix": prefix}) {
 			if ids, _ := lists[match].([]any); !slices.Contains(ids, id) {
 				r.Errorf("wamp.registration.list names no %s registration %v", match, id)
 			}
 		}
-		same(r.T, "list_callees", near.ask("wamp.registration.list_callees", exact), list{callee.wampID()})
-		same(r.T, "count_callees", near.ask("wamp.registration.count_callees", exact), 1)
-		near.refused("wamp.error.no_such_registration", "wamp.registration.get", 1.0)
+		expectSame(r.T, "list_callees", near.callForValue("wamp.registration.list_callees", exact), list{callee.wampID()})
+		expectSame(r.T, "count_callees", near.callForValue("wamp.registration.count_callees", exact), 1)
+		near.expectCallError("wamp.error.no_such_registration", "wamp.registration.get", 1.0)
 	}},
 	{"registration events", func(r *run) {
 		near := r.near()
@@ -86,7 +86,7 @@ var metaScenarios = []scenario{
 		for i, u := range heard {
 			for {
 				args := u.next().Args
-				same(r.T, "arguments of "+u.topic, len(args), 2)
+				expectSame(r.T, "arguments of "+u.topic, len(args), 2)
 				// The on_create event carries the registration's details instead of only its id.
 				if i == 0 {
 					if info, _ := args[1].(map[string]any); info["id"] != id {
@@ -95,7 +95,7 @@ var metaScenarios = []scenario{
 				} else if args[1] != id {
 					continue
 				}
-				same(r.T, "the session of "+u.topic, args[0], callee.wampID())
+				expectSame(r.T, "the session of "+u.topic, args[0], callee.wampID())
 				break
 			}
 		}
@@ -104,36 +104,36 @@ var metaScenarios = []scenario{
 		callee, near := r.far(), r.near()
 		g := callee.register(r.uri("proc"), nil, echoes)
 		near.call("wamp.registration.remove_callee", list{g.details["registration"], callee.wampID()}, dict{"reason": "com.myapp.error.enough"}, nil)
-		near.refused("wamp.error.no_such_procedure", r.uri("proc"))
-		if r.library.tellsRevocation {
-			same(r.T, "the reason", next(r, "UNREGISTERED", g.revoked), "com.myapp.error.enough")
+		near.expectCallError("wamp.error.no_such_procedure", r.uri("proc"))
+		if r.library.reportsRevocation {
+			expectSame(r.T, "the reason", next(r, "UNREGISTERED", g.revoked), "com.myapp.error.enough")
 		}
 		callee.register(r.uri("other"), nil, echoes)
-		same(r.T, "the session goes on", near.ask(r.uri("other"), "still here"), "still here")
+		expectSame(r.T, "the session goes on", near.callForValue(r.uri("other"), "still here"), "still here")
 	}},
 	{"subscriptions are looked up", func(r *run) {
 		subscriber, near := r.far(), r.near()
 		exact := subscriber.subscribe(r.uri("exact"), nil).details["subscription"]
 		prefix := subscriber.subscribe(r.uri("exact"), dict{"match": "prefix"}).details["subscription"]
-		same(r.T, "lookup", near.ask("wamp.subscription.lookup", r.uri("exact")), exact)
-		same(r.T, "lookup of a prefix", near.ask("wamp.subscription.lookup", r.uri("exact"), dict{"match": "prefix"}), prefix)
-		same(r.T, "lookup of nothing", near.ask("wamp.subscription.lookup", r.uri("nothing")), nil)
-		got, _ := near.ask("wamp.subscription.get", exact).(map[string]any)
+		expectSame(r.T, "lookup", near.callForValue("wamp.subscription.lookup", r.uri("exact")), exact)
+		expectSame(r.T, "lookup of a prefix", near.callForValue("wamp.subscription.lookup", r.uri("exact"), dict{"match": "prefix"}), prefix)
+		expectSame(r.T, "lookup of nothing", near.callForValue("wamp.subscription.lookup", r.uri("nothing")), nil)
+		got, _ := near.callForValue("wamp.subscription.get", exact).(map[string]any)
 		for key, want := range (dict{"id": exact, "uri": r.uri("exact"), "match": "exact"}) {
-			same(r.T, "wamp.subscription.get: "+key, got[key], want)
+			expectSame(r.T, "wamp.subscription.get: "+key, got[key], want)
 		}
-		if ids, _ := near.ask("wamp.subscription.match", r.uri("exact")).([]any); !slices.Contains(ids, exact) || !slices.Contains(ids, prefix) {
+		if ids, _ := near.callForValue("wamp.subscription.match", r.uri("exact")).([]any); !slices.Contains(ids, exact) || !slices.Contains(ids, prefix) {
 			r.Errorf("wamp.subscription.match names %v, want %v and %v", ids, exact, prefix)
 		}
-		lists, _ := near.ask("wamp.subscription.list").(map[string]any)
+		lists, _ := near.callForValue("wamp.subscription.list").(map[string]any)
 		for match, id := range (dict{"exact": exact, "prefix": prefix}) {
 			if ids, _ := lists[match].([]any); !slices.Contains(ids, id) {
 				r.Errorf("wamp.subscription.list names no %s subscription %v", match, id)
 			}
 		}
-		same(r.T, "list_subscribers", near.ask("wamp.subscription.list_subscribers", exact), list{subscriber.wampID()})
-		same(r.T, "count_subscribers", near.ask("wamp.subscription.count_subscribers", exact), 1)
-		near.refused("wamp.error.no_such_subscription", "wamp.subscription.get", 1.0)
+		expectSame(r.T, "list_subscribers", near.callForValue("wamp.subscription.list_subscribers", exact), list{subscriber.wampID()})
+		expectSame(r.T, "count_subscribers", near.callForValue("wamp.subscription.count_subscribers", exact), 1)
+		near.expectCallError("wamp.error.no_such_subscription", "wamp.subscription.get", 1.0)
 	}},
 	{"subscription events", func(r *run) {
 		near := r.near()
@@ -147,7 +147,7 @@ var metaScenarios = []scenario{
 		for i, u := range heard {
 			for {
 				args := u.next().Args
-				same(r.T, "arguments of "+u.topic, len(args), 2)
+				expectSame(r.T, "arguments of "+u.topic, len(args), 2)
 				if i == 0 {
 					if info, _ := args[1].(map[string]any); info["id"] != id {
 						continue
@@ -155,7 +155,7 @@ var metaScenarios = []scenario{
 				} else if args[1] != id {
 					continue
 				}
-				same(r.T, "the session of "+u.topic, args[0], subscriber.wampID())
+				expectSame(r.T, "the session of "+u.topic, args[0], subscriber.wampID())
 				break
 			}
 		}

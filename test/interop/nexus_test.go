@@ -16,14 +16,14 @@ import (
 	"github.com/gammazero/nexus/v3/wamp"
 )
 
-// speech is a combination of a transport and a serialization.
-type speech struct {
+// wireFormat is a combination of a transport and a serialization.
+type wireFormat struct {
 	name          string
 	url           func(replica int) string
 	serialization serialize.Serialization
 }
 
-var speeches = []speech{
+var wireFormats = []wireFormat{
 	{"WebSocket/JSON", webSocket, serialize.JSON},
 	{"WebSocket/MessagePack", webSocket, serialize.MSGPACK},
 	{"WebSocket/CBOR", webSocket, serialize.CBOR},
@@ -33,7 +33,7 @@ var speeches = []speech{
 }
 
 // connect opens a session that ends with the test.
-func connect(t *testing.T, s speech, replica int) *client.Client {
+func connect(t *testing.T, s wireFormat, replica int) *client.Client {
 	t.Helper()
 	c, err := client.ConnectNet(t.Context(), s.url(replica), client.Config{
 		Realm: "realm1", Serialization: s.serialization, ResponseTimeout: patience, Logger: log.New(io.Discard, "", 0),
@@ -53,15 +53,15 @@ func timeout(t *testing.T) context.Context {
 
 // Calls work across replicas between each pair of transports and serializations.
 func TestNexusCalls(t *testing.T) {
-	for i, calleeSpeaks := range speeches {
-		callee := connect(t, calleeSpeaks, 2)
+	for i, calleeFormat := range wireFormats {
+		callee := connect(t, calleeFormat, 2)
 		procedure := fmt.Sprintf("com.myapp.nexus.echo%d", i)
 		if err := callee.Register(procedure, echo, nil); err != nil {
 			t.Fatal(err)
 		}
-		for _, callerSpeaks := range speeches {
-			t.Run(callerSpeaks.name+" calls "+calleeSpeaks.name, func(t *testing.T) {
-				caller := connect(t, callerSpeaks, 0)
+		for _, callerFormat := range wireFormats {
+			t.Run(callerFormat.name+" calls "+calleeFormat.name, func(t *testing.T) {
+				caller := connect(t, callerFormat, 0)
 				result, err := caller.Call(timeout(t), procedure, nil, wamp.List{"text", 7, true, nil}, wamp.Dict{"key": "value"}, nil)
 				if err != nil {
 					t.Fatal(err)
@@ -93,7 +93,7 @@ func echo(_ context.Context, i *wamp.Invocation) client.InvokeResult {
 // Events arrive across replicas between each pair of transports and serializations.
 func TestNexusEvents(t *testing.T) {
 	events := make(chan string, 100)
-	for i, s := range speeches {
+	for i, s := range wireFormats {
 		subscriber := connect(t, s, i%3)
 		err := subscriber.Subscribe("com.myapp.nexus.topic", func(e *wamp.Event) {
 			text, _ := wamp.AsString(e.Arguments[0])
@@ -103,13 +103,13 @@ func TestNexusEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for i, s := range speeches {
+	for i, s := range wireFormats {
 		publisher := connect(t, s, (i+1)%3)
 		if err := publisher.Publish("com.myapp.nexus.topic", wamp.Dict{wamp.OptAcknowledge: true}, wamp.List{s.name}, nil); err != nil {
 			t.Fatal(err)
 		}
 		heard := map[string]bool{}
-		for range speeches {
+		for range wireFormats {
 			select {
 			case e := <-events:
 				if heard[e] || !strings.HasSuffix(e, "heard "+s.name) {
@@ -126,7 +126,7 @@ func TestNexusEvents(t *testing.T) {
 // Every call is answered even if request ids arrive out of order. nexus allocates an id and sends the call in two steps, so that happens
 // when several goroutines share a session.
 func TestNexusCallsFromSeveralGoroutines(t *testing.T) {
-	callee, caller := connect(t, speeches[4], 0), connect(t, speeches[4], 1)
+	callee, caller := connect(t, wireFormats[4], 0), connect(t, wireFormats[4], 1)
 	if err := callee.Register("com.myapp.nexus.concurrent", echo, nil); err != nil {
 		t.Fatal(err)
 	}

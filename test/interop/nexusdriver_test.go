@@ -73,7 +73,7 @@ type nexusInvocation struct {
 	answers chan client.InvokeResult
 }
 
-func (n *nexus) tell(r report) {
+func (n *nexus) sendReport(r report) {
 	n.writing.Lock()
 	defer n.writing.Unlock()
 	_ = n.reports.Encode(r)
@@ -84,7 +84,7 @@ func (n *nexus) done(c command, details dict, err error) {
 		n.failed(c, err)
 		return
 	}
-	n.tell(report{ID: c.ID, Kind: "done", Details: details})
+	n.sendReport(report{ID: c.ID, Kind: "done", Details: details})
 }
 
 // failed reports a failed command with the URI of its ERROR or ABORT. Except for calls, the library has the URI only in the error's
@@ -98,7 +98,7 @@ func (n *nexus) failed(c command, err error) {
 		r.URI, _, _ = strings.Cut(r.Message[at:], " ")
 		r.URI = strings.TrimRight(r.URI, ":,")
 	}
-	n.tell(r)
+	n.sendReport(r)
 }
 
 func (n *nexus) serve(commands io.Reader) {
@@ -213,7 +213,7 @@ func (n *nexus) join(c command) {
 			if goodbye := s.RouterGoodbye(); goodbye != nil {
 				r.URI = string(goodbye.Reason)
 			}
-			n.tell(r)
+			n.sendReport(r)
 		}
 	}()
 }
@@ -283,7 +283,7 @@ func (n *nexus) call(c command, session *nexusSession) {
 	var progress client.ProgressHandler
 	if c.Options["receive_progress"] == true {
 		progress = func(r *wamp.Result) {
-			n.tell(report{ID: c.ID, Kind: "progress", Args: r.Arguments, Kwargs: r.ArgumentsKw, Details: r.Details})
+			n.sendReport(report{ID: c.ID, Kind: "progress", Args: r.Arguments, Kwargs: r.ArgumentsKw, Details: r.Details})
 		}
 	}
 	// Queue the first part before starting the goroutine, so that the next command's part cannot overtake it.
@@ -306,11 +306,11 @@ func (n *nexus) call(c command, session *nexusSession) {
 		}
 		switch {
 		case err == nil:
-			n.tell(report{ID: c.ID, Kind: "done", Args: result.Arguments, Kwargs: result.ArgumentsKw, Details: result.Details})
+			n.sendReport(report{ID: c.ID, Kind: "done", Args: result.Arguments, Kwargs: result.ArgumentsKw, Details: result.Details})
 		case canceled.Load() && errors.Is(err, context.Canceled):
 			// The library waits for the ERROR that answers a CANCEL, but does not expose it. It returns a different error if none
 			// arrives.
-			n.tell(report{ID: c.ID, Kind: "failed", URI: "wamp.error.canceled"})
+			n.sendReport(report{ID: c.ID, Kind: "failed", URI: "wamp.error.canceled"})
 		default:
 			n.failed(c, err)
 		}
@@ -328,7 +328,7 @@ func (n *nexus) register(c command, session *nexusSession) {
 		r.mu.Lock()
 		r.open[i.Request] = open
 		r.mu.Unlock()
-		n.tell(report{ID: c.ID, Kind: "invocation", Number: int(i.Request), Args: i.Arguments, Kwargs: i.ArgumentsKw, Details: i.Details})
+		n.sendReport(report{ID: c.ID, Kind: "invocation", Number: int(i.Request), Args: i.Arguments, Kwargs: i.ArgumentsKw, Details: i.Details})
 		// More parts of this invocation follow, and only the last part gets a result.
 		if i.Details["progress"] == true {
 			return client.InvokeResult{Err: wamp.InternalProgressiveOmitResult}
@@ -341,7 +341,7 @@ func (n *nexus) register(c command, session *nexusSession) {
 			case <-session.leaving:
 				return client.InvocationCanceled
 			case <-interrupt:
-				n.tell(report{ID: c.ID, Kind: "interrupt", Number: int(i.Request)})
+				n.sendReport(report{ID: c.ID, Kind: "interrupt", Number: int(i.Request)})
 				interrupt = nil
 			}
 		}
@@ -369,7 +369,7 @@ func (n *nexus) subscribe(c command, session *nexusSession) {
 	n.subscriptions[c.ID] = func() error { return session.Unsubscribe(c.URI) }
 	n.mu.Unlock()
 	err := session.Subscribe(c.URI, func(e *wamp.Event) {
-		n.tell(report{ID: c.ID, Kind: "event", Args: e.Arguments, Kwargs: e.ArgumentsKw, Details: e.Details})
+		n.sendReport(report{ID: c.ID, Kind: "event", Args: e.Arguments, Kwargs: e.ArgumentsKw, Details: e.Details})
 	}, c.Options)
 	id, _ := session.SubscriptionID(c.URI)
 	n.done(c, dict{"subscription": id}, err)

@@ -23,8 +23,8 @@ spec:
   %s
 `
 
-// newRestartedCluster returns three routers that have not been started.
-func newRestartedCluster(t *testing.T, realm string) []*restarted {
+// newRestartableCluster returns three routers that have not been started.
+func newRestartableCluster(t *testing.T, realm string) []*restartableRouter {
 	dir := t.TempDir()
 	write := func(name, content string) string {
 		file := filepath.Join(dir, name)
@@ -34,14 +34,14 @@ func newRestartedCluster(t *testing.T, realm string) []*restarted {
 		return file
 	}
 	documents := write("realm.yaml", realm)
-	var routers []*restarted
+	var routers []*restartableRouter
 	join := ""
 	for range 3 {
 		port, err := freePort()
 		if err != nil {
 			t.Fatal(err)
 		}
-		routers = append(routers, &restarted{port: port})
+		routers = append(routers, &restartableRouter{port: port})
 	}
 	for i, r := range routers {
 		if i > 0 {
@@ -70,7 +70,7 @@ func TestOwnReconnectOfAutobahn(t *testing.T) {
 	for name, setting := range map[string]string{"default": "", "Crossbar": "dialect: Crossbar", "PerSession": "ids: PerSession"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			routers := newRestartedCluster(t, fmt.Sprintf(reconnectRealm, setting))
+			routers := newRestartableCluster(t, fmt.Sprintf(reconnectRealm, setting))
 			var urls []string
 			for _, r := range routers {
 				r.start(t)
@@ -182,13 +182,13 @@ func (p *reconnectProbe) check(when string) {
 // a call when the connection closes.
 func TestAutobahnCallThatIsRacedAgainstTheCloseEnds(t *testing.T) {
 	t.Parallel()
-	router := newRestartedCluster(t, fmt.Sprintf(reconnectRealm, ""))[0]
+	router := newRestartableCluster(t, fmt.Sprintf(reconnectRealm, ""))[0]
 	router.start(t)
 	caller := startExample(t, []string{"node", "autobahn/racescall.js", fmt.Sprintf("ws://127.0.0.1:%d/ws", router.port)})
-	caller.prints("answered")
-	caller.prints("the call has arrived")
+	caller.awaitOutput("answered")
+	caller.awaitOutput("the call has arrived")
 	if err := router.running.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	caller.prints("the connection closed; the call may have run")
+	caller.awaitOutput("the connection closed; the call may have run")
 }

@@ -18,7 +18,7 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 	for _, library := range []string{"autobahn", "wampy"} {
 		t.Run(library, func(t *testing.T) {
 			t.Parallel()
-			r := newRestarted(t)
+			r := newRestartableRouter(t)
 			r.start(t)
 			const procedure = "com.myapp.stays"
 			client := exec.CommandContext(t.Context(), "node", "stays.js", fmt.Sprintf("ws://127.0.0.1:%d/ws", r.port), "realm1", procedure)
@@ -68,14 +68,14 @@ func TestClientsStayWhenTheRouterStops(t *testing.T) {
 	}
 }
 
-// restarted is a `wamp-router serve` that can be stopped and started again on the same port.
-type restarted struct {
+// restartableRouter is a `wamp-router serve` that can be stopped and started again on the same port.
+type restartableRouter struct {
 	port    int
 	file    string
 	running *routerproc.Process
 }
 
-func newRestarted(t *testing.T) *restarted {
+func newRestartableRouter(t *testing.T) *restartableRouter {
 	port, err := freePort()
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func newRestarted(t *testing.T) *restarted {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &restarted{port: port, file: filepath.Join(dir, "router.yaml")}
+	r := &restartableRouter{port: port, file: filepath.Join(dir, "router.yaml")}
 	err = os.WriteFile(r.file, fmt.Appendf(nil, `
 apiVersion: wamp-operator.io/v1alpha1
 kind: RouterConfiguration
@@ -99,7 +99,7 @@ documents: [%s]
 	return r
 }
 
-func (r *restarted) start(t *testing.T) {
+func (r *restartableRouter) start(t *testing.T) {
 	t.Helper()
 	process, err := routerproc.Start(routerproc.Options{Program: program, Configuration: r.file, Flags: onlyErrors})
 	if err != nil {
@@ -112,7 +112,7 @@ func (r *restarted) start(t *testing.T) {
 	}
 }
 
-func (r *restarted) stop(t *testing.T) {
+func (r *restartableRouter) stop(t *testing.T) {
 	t.Helper()
 	if err := r.running.Terminate(2 * patience); err != nil {
 		t.Fatal(err)

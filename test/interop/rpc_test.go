@@ -25,11 +25,11 @@ var rpcScenarios = []scenario{
 		callee.register(r.uri("fail"), nil, func(i *invocation) {
 			i.fail("com.myapp.error.broken", list{"it broke", 7.0}, dict{"part": "spring"})
 		})
-		got := caller.refused("com.myapp.error.broken", r.uri("fail"))
+		got := caller.expectCallError("com.myapp.error.broken", r.uri("fail"))
 		if !reflect.DeepEqual(got.Args, list{"it broke", 7.0}) || !reflect.DeepEqual(got.Kwargs, dict{"part": "spring"}) {
 			r.Errorf("the error's payload = %v %v, want [it broke 7] map[part:spring]", got.Args, got.Kwargs)
 		}
-		caller.refused("wamp.error.no_such_procedure", r.uri("absent"))
+		caller.expectCallError("wamp.error.no_such_procedure", r.uri("absent"))
 	}},
 	{"a procedure is registered once", func(r *run) {
 		callee, other := r.far(), r.near()
@@ -42,56 +42,56 @@ var rpcScenarios = []scenario{
 			r.Errorf("a second registration with another policy was answered with %+v, want a policy mismatch", refusal)
 		}
 		registration.unregister()
-		other.refused("wamp.error.no_such_procedure", r.uri("single"))
-		other.register(r.uri("single"), nil, says("other"))
-		same(r.T, "the answer of a new callee", callee.ask(r.uri("single")), "other")
+		other.expectCallError("wamp.error.no_such_procedure", r.uri("single"))
+		other.register(r.uri("single"), nil, answerWithName("other"))
+		expectSame(r.T, "the answer of a new callee", callee.callForValue(r.uri("single")), "other")
 	}},
 	{"callees share a registration", func(r *run) {
 		a, b, caller := r.far(), r.near(), r.near()
 		for _, policy := range []string{"roundrobin", "first", "last", "random"} {
-			x := a.register(r.uri(policy), dict{"invoke": policy}, says("a"))
-			y := b.register(r.uri(policy), dict{"invoke": policy}, says("b"))
-			same(r.T, "registration ids", x.details["registration"], y.details["registration"])
+			x := a.register(r.uri(policy), dict{"invoke": policy}, answerWithName("a"))
+			y := b.register(r.uri(policy), dict{"invoke": policy}, answerWithName("b"))
+			expectSame(r.T, "registration ids", x.details["registration"], y.details["registration"])
 		}
 		for i := range 6 {
 			for policy, want := range map[string]string{"roundrobin": []string{"a", "b"}[i%2], "first": "a", "last": "b"} {
-				same(r.T, "the callee of "+policy, caller.ask(r.uri(policy)), want)
+				expectSame(r.T, "the callee of "+policy, caller.callForValue(r.uri(policy)), want)
 			}
 		}
 		heard := map[any]bool{}
 		// The chance that 40 random calls miss one of the two callees is about 2 in 10^12.
 		for range 40 {
-			heard[caller.ask(r.uri("random"))] = true
+			heard[caller.callForValue(r.uri("random"))] = true
 		}
-		same(r.T, "callees of random", len(heard), 2)
+		expectSame(r.T, "callees of random", len(heard), 2)
 	}},
 	{"prefix registration", func(r *run) {
 		callee, caller := r.far(), r.near()
-		callee.register(r.uri("prefix"), dict{"match": "prefix"}, says("prefix"))
+		callee.register(r.uri("prefix"), dict{"match": "prefix"}, answerWithName("prefix"))
 		for _, name := range []string{"prefix.one", "prefix.one.two"} {
 			got := caller.call(r.uri(name), nil, nil, nil)
-			same(r.T, "the answer", got.Args, list{"prefix"})
-			same(r.T, "INVOCATION.Details.procedure", got.Kwargs["procedure"], r.uri(name))
+			expectSame(r.T, "the answer", got.Args, list{"prefix"})
+			expectSame(r.T, "INVOCATION.Details.procedure", got.Kwargs["procedure"], r.uri(name))
 		}
-		caller.refused("wamp.error.no_such_procedure", r.uri("other.one"))
+		caller.expectCallError("wamp.error.no_such_procedure", r.uri("other.one"))
 	}},
 	{"wildcard registration", func(r *run) {
 		callee, caller := r.far(), r.near()
-		callee.register(r.uri("wildcard..end"), dict{"match": "wildcard"}, says("wildcard"))
+		callee.register(r.uri("wildcard..end"), dict{"match": "wildcard"}, answerWithName("wildcard"))
 		got := caller.call(r.uri("wildcard.any.end"), nil, nil, nil)
-		same(r.T, "the answer", got.Args, list{"wildcard"})
-		same(r.T, "INVOCATION.Details.procedure", got.Kwargs["procedure"], r.uri("wildcard.any.end"))
-		caller.refused("wamp.error.no_such_procedure", r.uri("wildcard.any.other"))
+		expectSame(r.T, "the answer", got.Args, list{"wildcard"})
+		expectSame(r.T, "INVOCATION.Details.procedure", got.Kwargs["procedure"], r.uri("wildcard.any.end"))
+		caller.expectCallError("wamp.error.no_such_procedure", r.uri("wildcard.any.other"))
 	}},
 	{"exact before longest prefix before wildcard", func(r *run) {
 		a, b, caller := r.far(), r.near(), r.near()
-		a.register(r.uri("p..c.d"), dict{"match": "wildcard"}, says("wildcard"))
-		b.register(r.uri("p"), dict{"match": "prefix"}, says("prefix"))
-		same(r.T, "before exact", caller.ask(r.uri("p.b.c.d")), "prefix")
-		a.register(r.uri("p.b"), dict{"match": "prefix"}, says("longer prefix"))
-		same(r.T, "the longer prefix", caller.ask(r.uri("p.b.c.d")), "longer prefix")
-		b.register(r.uri("p.b.c.d"), nil, says("exact"))
-		same(r.T, "exact", caller.ask(r.uri("p.b.c.d")), "exact")
+		a.register(r.uri("p..c.d"), dict{"match": "wildcard"}, answerWithName("wildcard"))
+		b.register(r.uri("p"), dict{"match": "prefix"}, answerWithName("prefix"))
+		expectSame(r.T, "before exact", caller.callForValue(r.uri("p.b.c.d")), "prefix")
+		a.register(r.uri("p.b"), dict{"match": "prefix"}, answerWithName("longer prefix"))
+		expectSame(r.T, "the longer prefix", caller.callForValue(r.uri("p.b.c.d")), "longer prefix")
+		b.register(r.uri("p.b.c.d"), nil, answerWithName("exact"))
+		expectSame(r.T, "exact", caller.callForValue(r.uri("p.b.c.d")), "exact")
 	}},
 	{"progressive results", func(r *run) {
 		callee, caller := r.far(), r.near()
@@ -112,7 +112,7 @@ var rpcScenarios = []scenario{
 				r.Fatalf("reply %d = %+v, want a progressive result with that number", n, p)
 			}
 		}
-		same(r.T, "the final result", c.next().Args, list{"end"})
+		expectSame(r.T, "the final result", c.next().Args, list{"end"})
 		plain := caller.begin(r.uri("progress"), nil, nil, nil)
 		if end := plain.next(); end.Kind != "done" {
 			r.Errorf("a caller without receive_progress got %+v, want only the final result", end)
@@ -140,11 +140,11 @@ var rpcScenarios = []scenario{
 			r.Fatal("every part of the invocation has progress set, want one final part")
 		}
 		last.answer(list{sum}, nil)
-		same(r.T, "the sum of all pieces", c.end().Args, list{15.0})
+		expectSame(r.T, "the sum of all pieces", c.end().Args, list{15.0})
 	}},
-	{"cancel: killnowait", func(r *run) { cancels(r, "killnowait") }},
-	{"cancel: kill", func(r *run) { cancels(r, "kill") }},
-	{"cancel: skip", func(r *run) { cancels(r, "skip") }},
+	{"cancel: killnowait", func(r *run) { checkCancelMode(r, "killnowait") }},
+	{"cancel: kill", func(r *run) { checkCancelMode(r, "kill") }},
+	{"cancel: skip", func(r *run) { checkCancelMode(r, "skip") }},
 	{"INTERRUPT when the caller leaves", func(r *run) {
 		callee, caller := r.far(), r.near()
 		began, interrupted := make(chan struct{}), make(chan struct{})
@@ -155,18 +155,18 @@ var rpcScenarios = []scenario{
 			i.fail("wamp.error.canceled", nil, nil)
 		})
 		caller.begin(r.uri("wait"), nil, nil, nil)
-		happens(r, "the invocation", began)
+		awaitClosed(r, "the invocation", began)
 		caller.leave()
-		happens(r, "INTERRUPT", interrupted)
+		awaitClosed(r, "INTERRUPT", interrupted)
 	}},
 	{"a callee that leaves ends its calls", func(r *run) {
 		callee, caller := r.far(), r.near()
 		began := make(chan struct{})
 		callee.register(r.uri("wait"), nil, func(*invocation) { close(began) })
 		c := caller.begin(r.uri("wait"), nil, nil, nil)
-		happens(r, "the invocation", began)
+		awaitClosed(r, "the invocation", began)
 		callee.leave()
-		same(r.T, "the answer", c.end().URI, "wamp.error.canceled")
+		expectSame(r.T, "the answer", c.end().URI, "wamp.error.canceled")
 	}},
 	{"call timeout", func(r *run) {
 		callee, caller := r.far(), r.near()
@@ -179,7 +179,7 @@ var rpcScenarios = []scenario{
 		})
 		callee.register(r.uri("quick"), nil, echoes)
 		began := time.Now()
-		same(r.T, "the answer", caller.begin(r.uri("slow"), nil, nil, dict{"timeout": 100}).end().URI, "wamp.error.timeout")
+		expectSame(r.T, "the answer", caller.begin(r.uri("slow"), nil, nil, dict{"timeout": 100}).end().URI, "wamp.error.timeout")
 		if took := time.Since(began); took < 100*time.Millisecond {
 			r.Errorf("the call timed out after %v, want at least 100ms", took)
 		}
@@ -187,18 +187,18 @@ var rpcScenarios = []scenario{
 	}},
 	{"the caller discloses itself", func(r *run) {
 		callee, caller := r.far(), r.near()
-		callee.register(r.uri("who"), nil, says("who"))
+		callee.register(r.uri("who"), nil, answerWithName("who"))
 		got := caller.call(r.uri("who"), nil, nil, dict{"disclose_me": true})
-		same(r.T, "caller", got.Kwargs["caller"], caller.wampID())
-		same(r.T, "caller_authrole", got.Kwargs["caller_authrole"], "anonymous")
+		expectSame(r.T, "caller", got.Kwargs["caller"], caller.wampID())
+		expectSame(r.T, "caller_authrole", got.Kwargs["caller_authrole"], "anonymous")
 		if got := caller.call(r.uri("who"), nil, nil, nil); got.Kwargs["caller"] != nil {
 			r.Errorf("the caller was disclosed without disclose_me: %v", got.Kwargs)
 		}
 	}},
 	{"the callee asks who calls", func(r *run) {
 		callee, caller := r.far(), r.near()
-		callee.register(r.uri("who"), dict{"disclose_caller": true}, says("who"))
-		same(r.T, "caller", caller.call(r.uri("who"), nil, nil, nil).Kwargs["caller"], caller.wampID())
+		callee.register(r.uri("who"), dict{"disclose_caller": true}, answerWithName("who"))
+		expectSame(r.T, "caller", caller.call(r.uri("who"), nil, nil, nil).Kwargs["caller"], caller.wampID())
 	}},
 	{"concurrency of a registration", func(r *run) {
 		callee, caller := r.far(), r.near()
@@ -219,13 +219,13 @@ var rpcScenarios = []scenario{
 			answer, _ := c.end().Args[0].(float64)
 			sum += answer
 		}
-		same(r.T, "the sum of the answers 0 and 1", sum, 1)
+		expectSame(r.T, "the sum of the answers 0 and 1", sum, 1)
 	}},
 	{"an unavailable callee", func(r *run) {
 		// No library announces call_reroute for its callees, so the caller gets the callee's ERROR.
 		callee, caller := r.far(), r.near()
 		callee.register(r.uri("shared"), dict{"invoke": "first"}, func(i *invocation) { i.fail("wamp.error.unavailable", nil, nil) })
-		caller.refused("wamp.error.unavailable", r.uri("shared"))
+		caller.expectCallError("wamp.error.unavailable", r.uri("shared"))
 	}},
 	{"payload passthru", func(r *run) {
 		callee, caller := r.far(), r.near()
@@ -234,8 +234,8 @@ var rpcScenarios = []scenario{
 			i.s.d.do(command{Op: "answer", Of: i.ID, Number: i.Number, Args: i.Args, Options: ppt})
 		})
 		got := caller.call(r.uri("opaque"), list{"secret"}, nil, ppt)
-		same(r.T, "the answer", got.Args, list{"secret"})
-		same(r.T, "RESULT.Details.ppt_scheme", got.Details["ppt_scheme"], "x_custom")
+		expectSame(r.T, "the answer", got.Args, list{"secret"})
+		expectSame(r.T, "RESULT.Details.ppt_scheme", got.Details["ppt_scheme"], "x_custom")
 	}},
 	{"many calls at once", func(r *run) {
 		callee, caller := r.far(), r.near()
@@ -245,7 +245,7 @@ var rpcScenarios = []scenario{
 			calls = append(calls, caller.begin(r.uri("echo"), list{float64(n)}, nil, nil))
 		}
 		for n, c := range calls {
-			same(r.T, "the answer", c.end().Args, list{float64(n)})
+			expectSame(r.T, "the answer", c.end().Args, list{float64(n)})
 		}
 	}},
 }
@@ -262,8 +262,8 @@ func next[T any](r *run, what string, c <-chan T) T {
 	}
 }
 
-// happens waits for a channel to be closed.
-func happens(r *run, what string, c <-chan struct{}) {
+// awaitClosed waits for a channel to be closed.
+func awaitClosed(r *run, what string, c <-chan struct{}) {
 	r.Helper()
 	select {
 	case <-c:
@@ -272,9 +272,9 @@ func happens(r *run, what string, c <-chan struct{}) {
 	}
 }
 
-// cancels tests one cancellation mode. The caller gets ERROR wamp.error.canceled, and the callee is interrupted unless the mode is skip.
+// checkCancelMode tests one cancellation mode. The caller gets ERROR wamp.error.canceled, and the callee is interrupted unless the mode is skip.
 // In the mode kill, the ERROR comes from the callee.
-func cancels(r *run, mode string) {
+func checkCancelMode(r *run, mode string) {
 	callee, caller := r.far(), r.near()
 	began, interrupted, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	callee.register(r.uri("wait"), nil, func(i *invocation) {
@@ -288,10 +288,10 @@ func cancels(r *run, mode string) {
 		}
 	})
 	c := caller.begin(r.uri("wait"), nil, nil, nil)
-	happens(r, "the invocation", began)
+	awaitClosed(r, "the invocation", began)
 	c.cancel(mode)
 	end := c.end()
-	same(r.T, "the answer", end.URI, "wamp.error.canceled")
+	expectSame(r.T, "the answer", end.URI, "wamp.error.canceled")
 	if mode == "skip" {
 		select {
 		case <-interrupted:
@@ -300,8 +300,8 @@ func cancels(r *run, mode string) {
 		}
 		close(ended)
 	} else {
-		happens(r, "INTERRUPT", interrupted)
+		awaitClosed(r, "INTERRUPT", interrupted)
 	}
 	callee.register(r.uri("after"), nil, echoes)
-	same(r.T, "the session goes on", caller.ask(r.uri("after"), "still here"), "still here")
+	expectSame(r.T, "the session goes on", caller.callForValue(r.uri("after"), "still here"), "still here")
 }

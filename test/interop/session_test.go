@@ -106,8 +106,8 @@ func (s *session) call(uri string, args list, kwargs, options dict) report {
 	return r
 }
 
-// ask makes a call with positional arguments that has to succeed, and returns the first result.
-func (s *session) ask(uri string, args ...any) any {
+// callForValue makes a call with positional arguments that has to succeed, and returns the first result.
+func (s *session) callForValue(uri string, args ...any) any {
 	s.t.Helper()
 	if r := s.call(uri, args, nil, nil); len(r.Args) > 0 {
 		return r.Args[0]
@@ -115,8 +115,8 @@ func (s *session) ask(uri string, args ...any) any {
 	return nil
 }
 
-// refused fails the test unless a call ends in ERROR with the URI.
-func (s *session) refused(want, uri string, args ...any) report {
+// expectCallError fails the test unless a call ends in ERROR with the URI.
+func (s *session) expectCallError(want, uri string, args ...any) report {
 	s.t.Helper()
 	r := s.begin(uri, args, nil, nil).end()
 	if r.Kind != "failed" || r.URI != want {
@@ -207,8 +207,8 @@ func (g *registration) unregister() {
 // echoes answers an invocation with its own arguments.
 func echoes(i *invocation) { i.answer(i.Args, i.Kwargs) }
 
-// says returns a handler that answers with a name and the details of the invocation.
-func says(name string) func(*invocation) {
+// answerWithName returns a handler that answers with a name and the details of the invocation.
+func answerWithName(name string) func(*invocation) {
 	return func(i *invocation) { i.answer(list{name}, i.Details) }
 }
 
@@ -256,8 +256,8 @@ func (u *subscription) next() report {
 	return await(u.s.t, "waiting for an event of "+u.topic, u.reports)
 }
 
-// hears fails the test unless the next event has these arguments.
-func (u *subscription) hears(args ...any) report {
+// expectEvent fails the test unless the next event has these arguments.
+func (u *subscription) expectEvent(args ...any) report {
 	u.s.t.Helper()
 	r := u.next()
 	if !reflect.DeepEqual(r.Args, args) {
@@ -286,8 +286,8 @@ func (s *session) publish(topic string, args list, kwargs, options dict) report 
 	return r
 }
 
-// same fails the test if got and want print differently. Numbers of different types can therefore be equal.
-func same(t *testing.T, what string, got, want any) {
+// expectSame fails the test if got and want print differently. Numbers of different types can therefore be equal.
+func expectSame(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%s = %v, want %v", what, got, want)

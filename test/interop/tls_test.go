@@ -58,13 +58,13 @@ var onlyErrors = []string{"--log-level", "error"}
 // tlsScenarios returns the scenarios that TLS can affect.
 func tlsScenarios() []scenario {
 	all := []scenario{{"client certificate", func(r *run) {
-		how := r.how(r.at.near)
+		how := r.joinSettings(r.at.near)
 		how.Realm, how.Method, how.AuthID, how.Cert, how.Key = "com.myapp.users", "tls", "alice", certificates.client, certificates.clientKey
 		s := r.join(how)
-		same(r.T, "authid", s.details["authid"], "alice")
-		same(r.T, "authrole", s.details["authrole"], "staff")
+		expectSame(r.T, "authid", s.details["authid"], "alice")
+		expectSame(r.T, "authrole", s.details["authrole"], "staff")
 	}}, {"no client certificate", func(r *run) {
-		how := r.how(r.at.near)
+		how := r.joinSettings(r.at.near)
 		how.Realm, how.Method, how.AuthID = "com.myapp.users", "tls", "alice"
 		if _, refusal := tryJoin(r.T, r.d, how); refusal == nil {
 			r.Error("a client without a certificate joined, want a refusal")
@@ -79,23 +79,23 @@ func tlsScenarios() []scenario {
 // Each library works over TLS, and presents a client certificate if it supports one.
 func TestClientsOverTLS(t *testing.T) {
 	t.Parallel()
-	at := places{name: "two replicas", cluster: &secure, near: 0, far: 1}
+	at := layout{name: "two replicas", cluster: &secure, near: 0, far: 1}
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) {
 			d := l.use(t)
 			t.Parallel()
-			for _, speech := range l.speaks {
+			for _, wireFormat := range l.formats {
 				// TLS is independent of the serialization, so JSON alone is enough below LEVEL=long.
-				if !testrun.AtLeast(testrun.Long) && !strings.HasSuffix(speech, "/json") {
+				if !testrun.AtLeast(testrun.Long) && !strings.HasSuffix(wireFormat, "/json") {
 					continue
 				}
-				t.Run(strings.ReplaceAll(speech, "/", " "), func(t *testing.T) {
-					if l.clearRawSocket && strings.HasPrefix(speech, "rawsocket") {
+				t.Run(strings.ReplaceAll(wireFormat, "/", " "), func(t *testing.T) {
+					if l.clearRawSocket && strings.HasPrefix(wireFormat, "rawsocket") {
 						t.Skipf("%s: its RawSocket knows no TLS", l.name)
 					}
 					// Run in parallel, because the router delays its refusal of a wrong login.
 					t.Parallel()
-					runAll(t, l, d, at, speech, tlsScenarios())
+					runAll(t, l, d, at, wireFormat, tlsScenarios())
 				})
 			}
 		})

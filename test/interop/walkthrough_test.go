@@ -194,10 +194,10 @@ func (w *walkthrough) startRouters() *exampleProcess {
 	w.ports = nil
 	var admins []string
 	for i := range 3 {
-		routers.prints("ws://127.0.0.1:")
-		client := routers.prints("/ws")
-		routers.prints("http://127.0.0.1:")
-		admin := routers.prints("\n")
+		routers.awaitOutput("ws://127.0.0.1:")
+		client := routers.awaitOutput("/ws")
+		routers.awaitOutput("http://127.0.0.1:")
+		admin := routers.awaitOutput("\n")
 		w.ports = append(w.ports, strconv.Itoa(8080+10*i), client, strconv.Itoa(8081+10*i), admin)
 		admins = append(admins, "127.0.0.1:"+admin)
 	}

@@ -110,7 +110,7 @@ func nexusClient(t *testing.T, url, procedure string) worker {
 // A callee that stops as docs/shutdown.md describes gets no new calls, and answers its open ones.
 func TestStoppedCalleeFinishesItsCalls(t *testing.T) {
 	t.Parallel()
-	r := newRestarted(t)
+	r := newRestartableRouter(t)
 	r.start(t)
 	url := fmt.Sprintf("ws://127.0.0.1:%d/ws", r.port)
 	for library, start := range map[string]func(t *testing.T, procedure string) worker{

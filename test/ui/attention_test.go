@@ -18,10 +18,10 @@ func TestFilterKeepsAProcedureThatBeginsToFail(t *testing.T) {
 	s.instance(0, "orders-1", 2, func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("no database") })
 	b := open(t, 1280, 720)
 	b.do(chromedp.Navigate(s.page() + "#/procedures"))
-	b.await(time.Now(), "the healthy list", text(".tools", "2 procedures")+" && "+reads("a.row .note", "", ""))
+	b.await(time.Now(), "the healthy list", text(".tools", "2 procedures")+" && "+hasExactTexts("a.row .note", "", ""))
 	t.Cleanup(s.load(s.joinAs(0, "storefront"), "com.orders.p0", 50))
 	b.await(time.Now(), "the problem", text("a.row .note", "calls fail"))
-	if !value[bool](b, `document.querySelector(".tools [type=checkbox]").click(), `+reads("a.row .uri", "com.orders.p0")) {
+	if !value[bool](b, `document.querySelector(".tools [type=checkbox]").click(), `+hasExactTexts("a.row .uri", "com.orders.p0")) {
 		t.Errorf("the filtered list is %q, want only com.orders.p0", value[string](b, `document.querySelector(".rows").innerText`))
 	}
 }

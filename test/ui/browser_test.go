@@ -22,8 +22,8 @@ type browser struct {
 
 type step = chromedp.Action[chromedp.Void]
 
-// browserParts are features of Chromium that no test uses.
-const browserParts = "Translate,InitialWebUI,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,WebUIReloadButton"
+// unusedFeatures are features of Chromium that no test uses.
+const unusedFeatures = "Translate,InitialWebUI,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,WebUIReloadButton"
 
 // chromium starts the browser that all tests share. The environment variable CHROMIUM overrides its path.
 var chromium = sync.OnceValues(func() (context.Context, error) {
@@ -36,7 +36,7 @@ var chromium = sync.OnceValues(func() (context.Context, error) {
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.StartTimeout(patience))
 	// Disable GPU emulation and the browser's toolbars, which use more CPU time than the page under test.
-	options = append(options, chromedp.Flag("disable-gpu", true), chromedp.Flag("disable-features", browserParts))
+	options = append(options, chromedp.Flag("disable-gpu", true), chromedp.Flag("disable-features", unusedFeatures))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox)
 	}

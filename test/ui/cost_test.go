@@ -32,8 +32,8 @@ func TestCost(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "wamp-router")
 	build := exec.Command("go", "build", "-o", binary, "./cmd/wamp-router")
 	build.Dir = "../.."
-	if said, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building wamp-router: %v\n%s", err, said)
+	if output, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("building wamp-router: %v\n%s", err, output)
 	}
 	routers := exec.Command(binary, "dev", "--listen", fmt.Sprintf("127.0.0.1:%d", port))
 	out, err := routers.StdoutPipe()
@@ -75,7 +75,7 @@ func TestCost(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	s := &site{T: t}
+	s := &testCluster{T: t}
 	// Call the procedures in the first rows of the list, which are visible in the window.
 	for i := range 10 {
 		t.Cleanup(s.load(join(i%3), fmt.Sprintf("com.shop.article-%05d", i), 100))

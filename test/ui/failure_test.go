@@ -39,9 +39,9 @@ func TestFirstScreenOfAFailure(t *testing.T) {
 		b.await(time.Now(), "one card for the pool", text(".problem:nth-child(2) h2", "no callee")+" && "+text(".problem:nth-child(2) h3", "calls fail"))
 		b.await(time.Now(), "a short title", `/^dev-0 lost; \d+ calls failed[^;]*$/.test(document.querySelector(".incident .what")?.textContent)`)
 		b.await(time.Now(), "the other clauses", text(".incident .clause", "ocr lost all instances")+" && "+fitsWidth)
-		b.keep(fmt.Sprint("failure-", width))
+		b.saveScreenshots(fmt.Sprint("failure-", width))
 	}
-	b.await(time.Now(), "a count in the singular", reads(".replicas [data-label=session]", "1", "1"))
+	b.await(time.Now(), "a count in the singular", hasExactTexts(".replicas [data-label=session]", "1", "1"))
 	b.show("#/calls")
 	b.await(time.Now(), "the cause of the timeouts", text(".groups .badge", "timed out waiting for a callee")+" && "+fitsWidth)
 }

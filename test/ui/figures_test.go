@@ -23,7 +23,7 @@ func TestFiguresOfCalls(t *testing.T) {
 		}
 		return nil, nil
 	}
-	for i, name := range people[:2] {
+	for i, name := range principals[:2] {
 		if _, err := s.join(i, name).Register(t.Context(), "com.shop.orders", half, client.Options{"invoke": "first"}); err != nil {
 			t.Fatal(err)
 		}

@@ -117,7 +117,7 @@ func (all replicas) Look(context.Context) (*ui.Cluster, error) {
 	return out, nil
 }
 
-func (s *site) replicas() replicas {
+func (s *testCluster) replicas() replicas {
 	var all replicas
 	for i, r := range s.dev.Routers {
 		all = append(all, &replica{Name: fmt.Sprint("dev-", i), Admin: r.AdminAddress()})
@@ -126,7 +126,7 @@ func (s *site) replicas() replicas {
 }
 
 // pageOf serves a new page without history, which knows only what the routers report from now on.
-func (s *site) pageOf(source ui.Source) string {
+func (s *testCluster) pageOf(source ui.Source) string {
 	page := ui.New(source)
 	server := httptest.NewServer(page)
 	s.Cleanup(func() {

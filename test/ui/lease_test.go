@@ -41,20 +41,20 @@ spec: {clusterRef: {name: demo}, realm: shop, uri: com.greet, invoke: first, `+f
 	const tookOver = "orders-2 took over from orders-1"
 	for i, b := range browsers {
 		b.await(time.Now(), "the headline", inFirstScreen(".verdict.warning", "Calls of orders and com.greet wait for the lease of the previous instance"))
-		b.await(time.Now(), "no active instance", reads(".services td.active", "none", "none")+" && "+reads(".services .badge", "▲ waiting for a lease", "▲ waiting for a lease"))
+		b.await(time.Now(), "no active instance", hasExactTexts(".services td.active", "none", "none")+" && "+hasExactTexts(".services .badge", "▲ waiting for a lease", "▲ waiting for a lease"))
 		b.await(time.Now(), "the notice and the incident", text(".problem", notice)+" && "+text(".incident", "calls of orders waited for the lease")+" && "+fitsWidth)
-		b.keep(fmt.Sprint("lease-overview-", windows[i].width))
+		b.saveScreenshots(fmt.Sprint("lease-overview-", windows[i].width))
 		b.show("#/service/orders")
-		b.await(time.Now(), "the service", reads(".instances .badge", "▲ waiting")+" && "+text(".facts", "Calls go tono instance")+" && "+
+		b.await(time.Now(), "the service", hasExactTexts(".instances .badge", "▲ waiting")+" && "+text(".facts", "Calls go tono instance")+" && "+
 			text(".facts", "held by the previous instance")+" && "+text(".problem", notice)+" && "+fitsWidth)
-		b.keep(fmt.Sprint("lease-service-", windows[i].width))
+		b.saveScreenshots(fmt.Sprint("lease-service-", windows[i].width))
 		b.show([]string{"#/procedure/shop/exact/com.greet", "#/procedure/shop/exact/com.orders.p1"}[i])
-		b.await(time.Now(), "the procedure", reads(".callees td.calls", "waiting")+" && "+text(".problem", notice)+" && "+text(".events", "left")+" && !"+text(".events", tookOver))
-		b.keep(fmt.Sprint("lease-procedure-", windows[i].width))
+		b.await(time.Now(), "the procedure", hasExactTexts(".callees td.calls", "waiting")+" && "+text(".problem", notice)+" && "+text(".events", "left")+" && !"+text(".events", tookOver))
+		b.saveScreenshots(fmt.Sprint("lease-procedure-", windows[i].width))
 	}
 	for _, b := range browsers {
-		b.await(time.Now(), "the take-over", reads(".callees td.calls", "▶ active")+" && "+text(".events", tookOver)+" && !"+text(".problem", notice))
+		b.await(time.Now(), "the take-over", hasExactTexts(".callees td.calls", "▶ active")+" && "+text(".events", tookOver)+" && !"+text(".problem", notice))
 		b.show("#/")
-		b.await(time.Now(), "served services", text(".verdict", "Both services are served")+" && "+reads(".services td.active", "orders-2", "orders-2"))
+		b.await(time.Now(), "served services", text(".verdict", "Both services are served")+" && "+hasExactTexts(".services td.active", "orders-2", "orders-2"))
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // joinAs connects a callee with an instance name.
-func (s *site) joinAs(at int, instance string) *client.Client {
+func (s *testCluster) joinAs(at int, instance string) *client.Client {
 	s.Helper()
 	c, err := client.Dial(s.Context(), client.Config{Addresses: []string{"ws://" + s.dev.Routers[at].Address() + "/ws"}, Realm: "shop", Instance: instance})
 	if err != nil {
@@ -45,7 +45,7 @@ func TestOutage(t *testing.T) {
 
 	for _, width := range []int64{1280, 390} {
 		b := open(t, width, 844)
-		picture := func(view string) { b.keep(fmt.Sprintf("outage-%s-%d", view, width)) }
+		picture := func(view string) { b.saveScreenshots(fmt.Sprintf("outage-%s-%d", view, width)) }
 		b.do(chromedp.Navigate(s.page()))
 		for _, title := range []string{"com.shop.mail in shop: no callee", "com.shop.orders in shop: calls fail", "com.shop.prices in shop: no standby"} {
 			b.await(time.Now(), title, text(".problem h2", title))
@@ -95,7 +95,7 @@ spec:
 		b.await(time.Now(), "its procedures", text(".tools", "1 procedure")+" && "+text(".row .note", "calls fail"))
 		b.await(time.Now(), "the shares of its traffic", text(".traffic tbody tr:first-child", "billing-canary-*1 instance20%")+" && "+
 			text(`.traffic tr:first-child [data-label=errors]`, "100%")+" && "+text(`.traffic tr:last-child [data-label=errors]`, "0%")+" && "+onScreen(".traffic td"))
-		b.keep(fmt.Sprint("canary-service-", width))
+		b.saveScreenshots(fmt.Sprint("canary-service-", width))
 		// Scroll first, because the page renders only the rows near the viewport, and on a phone the tables push the list out of that
 		// range.
 		b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector(".rows").scrollIntoView()`))
@@ -104,6 +104,6 @@ spec:
 		if value[bool](b, `document.querySelector(".next") !== null`) {
 			t.Error("a callee is marked as next, although traffic divides the calls")
 		}
-		b.keep(fmt.Sprint("canary-procedure-", width))
+		b.saveScreenshots(fmt.Sprint("canary-procedure-", width))
 	}
 }

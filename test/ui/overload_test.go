@@ -14,7 +14,7 @@ import (
 // A backlog appears as a notice on the first view and with its service, and is not listed as needing attention.
 func TestBacklogIsShown(t *testing.T) {
 	t.Parallel()
-	s := startServing(t, troubledServices)
+	s := startServing(t, ordersAndStockServices)
 	s.register(s.joinAs(0, "orders-1"), "com.orders.get", "first")
 	hangs := func(context.Context, *client.Invocation) (any, error) {
 		<-t.Context().Done()

@@ -27,7 +27,7 @@ func TestPageIsLive(t *testing.T) {
 	b.do(chromedp.Evaluate[chromedp.Void](`location.hash = "#/procedure/shop/exact/com.shop.prices"`))
 	b.await(time.Now(), "a procedure without callees", text(".rule", "No callee has registered it yet"))
 	callers := s.join(2, "erik")
-	for i, name := range people[:3] {
+	for i, name := range principals[:3] {
 		c := s.join(i, name)
 		began := time.Now()
 		s.register(c, "com.shop.prices", "roundrobin")
@@ -136,7 +136,7 @@ func TestSkipLinkKeepsTheView(t *testing.T) {
 	s := start(t)
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(s.page() + "#/events"))
-	b.await(time.Now(), "the view", reads("[aria-current]", "Incidents"))
+	b.await(time.Now(), "the view", hasExactTexts("[aria-current]", "Incidents"))
 	b.click(".skip", "Skip")
 	b.await(time.Now(), "the focus on the content", `document.activeElement.id === "main"`)
 	if got := value[string](b, "location.hash"); got != "#/events" {

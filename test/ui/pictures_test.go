@@ -20,8 +20,8 @@ import (
 
 var pictures = flag.String("pictures", "", "folder to write a picture of each view to")
 
-// keep saves screenshots of the page in both color schemes, if the flag -pictures names a directory.
-func (b *browser) keep(name string) {
+// saveScreenshots saves screenshots of the page in both color schemes, if the flag -pictures names a directory.
+func (b *browser) saveScreenshots(name string) {
 	b.Helper()
 	if *pictures == "" {
 		return
@@ -51,7 +51,7 @@ func TestTakeoverPicture(t *testing.T) {
 	version := regexp.MustCompile(`(?m)^appVersion: (.+)$`).FindSubmatch(chart)
 	// Run the routers as processes, so that one can be killed. Closing an in-process router would first end its callees' sessions.
 	all := startReplicasLike(t, 3, replica{Name: "demo", Version: "v" + string(version[1]), Documents: manifests})
-	s := &site{T: t}
+	s := &testCluster{T: t}
 	b := open(t, 1280, 900)
 	b.do(chromedp.Navigate(s.pageOf(readmeCluster{all, ui.NewDeclaration(docs.Procedures[0])})))
 	b.await(time.Now(), "three routers", text(".pill", "3 of 3 routers ready"))

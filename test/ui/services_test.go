@@ -27,7 +27,7 @@ spec: {clusterRef: {name: demo}, realm: shop, procedures: [{uri: com.%[1]s., mat
 }
 
 // instance connects an instance of a service, which registers the procedures p0, p1 and so on.
-func (s *site) instance(at int, name string, procedures int, handler client.Handler) *client.Client {
+func (s *testCluster) instance(at int, name string, procedures int, handler client.Handler) *client.Client {
 	s.Helper()
 	if handler == nil {
 		handler = func(context.Context, *client.Invocation) (any, error) { return nil, nil }
@@ -55,8 +55,8 @@ func inFirstScreen(selector, content string) string {
 		e.getBoundingClientRect().bottom + scrollY <= innerHeight)`, selector, content)
 }
 
-// reads returns a JavaScript condition: the elements that match the selector have exactly these texts.
-func reads(selector string, texts ...string) string {
+// hasExactTexts returns a JavaScript condition: the elements that match the selector have exactly these texts.
+func hasExactTexts(selector string, texts ...string) string {
 	return fmt.Sprintf(`[...document.querySelectorAll(%q)].map(e => e.textContent).join("|") === %q`, selector, strings.Join(texts, "|"))
 }
 
@@ -82,7 +82,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 		b.await(time.Now(), "a healthy cluster", inFirstScreen(".verdict.fine", "All 3 services are served")+" && "+inFirstScreen(".services a", "search"))
 		b.await(time.Now(), "the figures of services and routers", `/^[1-9]/.test(document.querySelector(".services [data-label='calls/s']").textContent) && `+
 			text(".replicas td", "MiB")+" && "+text(".replicas [data-label=CPU]", "%")+" && "+text(".replicas td", "v0.5.0")+" && "+text(".chart.calls", "peak")+" && "+fitsWidth)
-		b.keep(fmt.Sprint("healthy-", window.width))
+		b.saveScreenshots(fmt.Sprint("healthy-", window.width))
 		b.do(chromedp.Navigate("about:blank"))
 	}
 
@@ -99,7 +99,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 		if n := value[int](b, `document.querySelectorAll(".incident.failure").length`); n != 1 {
 			t.Errorf("the incident has %d entries, want 1", n)
 		}
-		b.keep(fmt.Sprint("incident-", window.width))
+		b.saveScreenshots(fmt.Sprint("incident-", window.width))
 
 		b.show("#/events")
 		b.filter(".history input[type=search]", "dev-7 lost")
@@ -109,7 +109,7 @@ func TestPageOpenedAfterAnIncident(t *testing.T) {
 		b.click(".incident summary", "dev-0 lost")
 		b.await(time.Now(), "its events", inFirstScreen(".incident li", "orders-2 took over orders from orders-1")+" && "+fitsWidth)
 		b.filter(".history input[type=search]", "")
-		b.keep(fmt.Sprint("events-", window.width))
+		b.saveScreenshots(fmt.Sprint("events-", window.width))
 	}
 }
 
@@ -128,23 +128,23 @@ func TestServicesAreListedWorstFirst(t *testing.T) {
 	last := s.instance(0, "delivery-1", 5, nil)
 	b := open(t, 1280, 720)
 	b.do(chromedp.Navigate(s.page()))
-	b.await(time.Now(), "those without a standby first", reads(".services tbody a", "catalog", "delivery", "accounts", "billing", "export", "idle"))
+	b.await(time.Now(), "those without a standby first", hasExactTexts(".services tbody a", "catalog", "delivery", "accounts", "billing", "export", "idle"))
 	b.await(time.Now(), "what depends on one router", text(".risk", "All clients depend on dev-0")+" && "+text(".risk", "billing in shop: all instances depend on dev-0"))
 	b.await(time.Now(), "the remedy", text(".risk code", "wamp rebalance --address 127.0.0.1:"))
 
 	last.Close()
-	b.await(time.Now(), "the dead service", reads(".services tbody a", "delivery", "catalog", "accounts", "billing", "export", "idle"))
+	b.await(time.Now(), "the dead service", hasExactTexts(".services tbody a", "delivery", "catalog", "accounts", "billing", "export", "idle"))
 	b.await(time.Now(), "different looks", text(".services .badge.error", "no callee")+" && "+text(".services .badge.warning", "no standby")+" && "+text(".services .badge.idle", "scaled to zero"))
 	b.await(time.Now(), "the verdict and the incident", text(".verdict.error", "delivery is failing")+" && "+text(".incident", "delivery stopped all instances"))
-	b.keep("dead-service")
+	b.saveScreenshots("dead-service")
 
 	b.click(".services thead button", "Instances")
-	b.await(time.Now(), "the most instances first", reads(".services [data-label=connected]", "2", "2", "2", "1", "0", "0"))
+	b.await(time.Now(), "the most instances first", hasExactTexts(".services [data-label=connected]", "2", "2", "2", "1", "0", "0"))
 	b.filter(".services-section input", "no standby")
-	b.await(time.Now(), "the filtered table", reads(".services tbody a", "catalog"))
+	b.await(time.Now(), "the filtered table", hasExactTexts(".services tbody a", "catalog"))
 
 	b.show("#/service/delivery")
-	b.await(time.Now(), "the view of the dead service", text(".title .badge", "no callee")+" && "+reads(".missing li", "com.delivery.p0"))
+	b.await(time.Now(), "the view of the dead service", text(".title .badge", "no callee")+" && "+hasExactTexts(".missing li", "com.delivery.p0"))
 	b.show("#/service/unknown")
 	b.await(time.Now(), "a service that does not exist", text(".title", "no WampService with this name"))
 }
@@ -174,19 +174,19 @@ func TestViewOfAService(t *testing.T) {
 		b := open(t, window.width, window.height)
 		b.do(chromedp.Navigate(s.page()))
 		b.click(".services a", "orders")
-		b.await(time.Now(), "roles and routers", reads(".instances .badge", "● active", "○ standby", "▲ incomplete")+" && "+reads(".instances td.where", "dev-0", "dev-1", "dev-2"))
+		b.await(time.Now(), "roles and routers", hasExactTexts(".instances .badge", "● active", "○ standby", "▲ incomplete")+" && "+hasExactTexts(".instances td.where", "dev-0", "dev-1", "dev-2"))
 		b.await(time.Now(), "ages", `/^\d+[sm]$/.test(document.querySelector(".instances [data-label=old]").textContent)`)
 		b.await(time.Now(), "the lease and its term", text(".facts", "held by orders-1")+` && /Term\d+/.test(document.querySelector(".facts").textContent)`)
 		b.await(time.Now(), "procedures and charts", text(".tools", "5 procedures")+" && "+text(".chart.calls", "peak")+" && "+text(".chart.latency", "peak")+" && "+fitsWidth)
-		b.keep(fmt.Sprint("service-", window.width))
+		b.saveScreenshots(fmt.Sprint("service-", window.width))
 		b.click(".commands button", "Copy")
 		b.await(time.Now(), "the command, ready to paste", `/^wamp switchover --address \S+ --realm shop --service orders$/.test(getSelection().toString().trim())`)
 
 		b.show("#/realm")
 		b.await(time.Now(), "the age of all sessions", `[...document.querySelectorAll(".sessions [data-label=old]")].filter(e => /^\d+[sm]$/.test(e.textContent)).length === 4`)
-		b.keep(fmt.Sprint("sessions-", window.width))
+		b.saveScreenshots(fmt.Sprint("sessions-", window.width))
 		b.filter(".realm input[type=search]", "orders-2")
-		b.await(time.Now(), "a session by its instance", reads(".sessions td.instance", "orders-2")+" && "+text(".sessions td.address", "127.0.0.1")+" && "+fitsWidth)
+		b.await(time.Now(), "a session by its instance", hasExactTexts(".sessions td.instance", "orders-2")+" && "+text(".sessions td.address", "127.0.0.1")+" && "+fitsWidth)
 	}
 }
 
@@ -215,11 +215,11 @@ func TestRankingOfManyProcedures(t *testing.T) {
 		b.do(chromedp.Evaluate[chromedp.Void](`document.querySelector(".tools").scrollIntoView({block: "center"})`))
 		for _, order := range []struct{ button, first string }{{"Slowest", slow}, {"Most failing", failing}, {"Busiest", busy}} {
 			b.click(".orders button", order.button)
-			b.await(time.Now(), order.button+" first", reads("#row0 .uri", order.first))
+			b.await(time.Now(), order.button+" first", hasExactTexts("#row0 .uri", order.first))
 		}
 		if n := value[int](b, `document.querySelectorAll(".rows .row").length`); n > 60 {
 			t.Errorf("the page rendered %d rows, want at most 60", n)
 		}
-		b.keep(fmt.Sprint("ranked-", windows[i].width))
+		b.saveScreenshots(fmt.Sprint("ranked-", windows[i].width))
 	}
 }

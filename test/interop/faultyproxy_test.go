@@ -7,22 +7,22 @@ import (
 	"time"
 )
 
-// line is a TCP proxy in front of a router. It can limit bandwidth, or stop forwarding without closing its connections.
-type line struct {
+// faultyProxy is a TCP proxy in front of a router. It can limit bandwidth, or stop forwarding without closing its connections.
+type faultyProxy struct {
 	url  string
 	dead atomic.Bool
 	// bytesPerSecond limits each direction of each connection. 0 is no limit.
 	bytesPerSecond atomic.Int64
 }
 
-func newLine(t *testing.T, router string) *line {
+func newFaultyProxy(t *testing.T, router string) *faultyProxy {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = listener.Close() })
-	l := &line{url: "ws://" + listener.Addr().String() + "/ws"}
+	l := &faultyProxy{url: "ws://" + listener.Addr().String() + "/ws"}
 	go func() {
 		for {
 			near, err := listener.Accept()
@@ -41,7 +41,7 @@ func newLine(t *testing.T, router string) *line {
 	return l
 }
 
-func (l *line) forward(from, to net.Conn) {
+func (l *faultyProxy) forward(from, to net.Conn) {
 	defer func() { _ = to.Close() }()
 	piece := make([]byte, 1000)
 	for {

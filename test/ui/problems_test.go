@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-const troubledServices = `---
+const ordersAndStockServices = `---
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: shop}
@@ -40,7 +40,7 @@ spec: {clusterRef: {name: demo}, realm: shop, standbys: 0, procedures: [{uri: co
 // Problems that disconnect no client appear on the first view, and the list of calls shows their cause.
 func TestTroubleWithoutADisconnect(t *testing.T) {
 	t.Parallel()
-	s := startServing(t, troubledServices)
+	s := startServing(t, ordersAndStockServices)
 	orders, stock, front := s.joinAs(0, "orders-7d9f8-x2k4q"), s.joinAs(1, "stock-6c8b7-q7w2e"), s.joinAs(2, "front-1")
 	s.register(orders, "com.orders.get", "first")
 	s.register(stock, "com.stock.count", "first")
@@ -55,7 +55,7 @@ func TestTroubleWithoutADisconnect(t *testing.T) {
 	}
 	b.await(time.Now(), "notices", text(".notice", "The nearest registered URI is com.orders.get")+" && "+text(".notice", "{uri: com.orders.purge, allow: [call]}")+
 		" && "+text(".notice", "com.<img/src=x> is not registered")+" && "+text(".fine", "3 notices"))
-	b.keep("trouble-notices")
+	b.saveScreenshots("trouble-notices")
 
 	raises := func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("no database") }
 	if _, err := orders.Register(t.Context(), "com.orders.place", raises); err != nil {
@@ -68,12 +68,12 @@ func TestTroubleWithoutADisconnect(t *testing.T) {
 	}
 	b.await(time.Now(), "failing calls and a failing job", text(".problem.error", "wamp.error.runtime_error")+" && "+text(".services .badge", "the job keeps failing"))
 	b.await(time.Now(), "the incident", text(".incident.failure", "calls of com.orders.place fail with wamp.error.runtime_error"))
-	b.keep("trouble-overview")
+	b.saveScreenshots("trouble-overview")
 
 	b.click(".problem.error a", "Failed calls")
 	for _, width := range []int64{1280, 390} {
 		b.do(chromedp.EmulateViewport(width, 900))
 		b.await(time.Now(), "the failed calls", text(".groups tr", "orders-7d9f8-x2k4q")+" && "+text(".groups .hint", "nearest registered")+" && "+fitsWidth)
-		b.keep(fmt.Sprint("trouble-calls-", width))
+		b.saveScreenshots(fmt.Sprint("trouble-calls-", width))
 	}
 }

@@ -16,20 +16,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// people are the principals of the realm.
-var people = []string{"alice", "bob", "carol", "dora", "erik"}
+// principals are the principals of the realm.
+var principals = []string{"alice", "bob", "carol", "dora", "erik"}
 
 // patience is the timeout of every wait. The tests log how long each wait took.
 const patience = 3 * time.Minute
 
-// site is an in-process cluster of routers that serves the web UI.
-type site struct {
+// testCluster is an in-process cluster of routers that serves the web UI.
+type testCluster struct {
 	*testing.T
 	dev *router.Dev
 }
 
 // start starts a cluster with the realm shop and any additional documents.
-func start(t *testing.T, documents ...string) *site {
+func start(t *testing.T, documents ...string) *testCluster {
 	t.Helper()
 	var text strings.Builder
 	text.WriteString(`apiVersion: wamp-operator.io/v1alpha1
@@ -46,11 +46,11 @@ spec:
     - {uri: "", match: prefix, allow: [call, register, publish, subscribe]}
   principals:
 `)
-	for _, name := range people {
+	for _, name := range principals {
 		fmt.Fprintf(&text, "  - {authid: %s, role: guest, ticket: {secretRef: {name: people, key: %s}}}\n", name, name)
 	}
 	text.WriteString("---\napiVersion: v1\nkind: Secret\nmetadata: {name: people}\nstringData:\n")
-	for _, name := range people {
+	for _, name := range principals {
 		fmt.Fprintf(&text, "  %s: ticket of %s\n", name, name)
 	}
 	for name, invoke := range map[string]string{"orders": "first", "prices": "roundrobin", "mail": "single"} {
@@ -62,7 +62,7 @@ spec:
 }
 
 // startServing starts a cluster that serves only these documents.
-func startServing(t *testing.T, documents string) *site {
+func startServing(t *testing.T, documents string) *testCluster {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "shop.yaml")
 	if err := os.WriteFile(path, []byte(documents), 0o600); err != nil {
@@ -80,16 +80,16 @@ func startServing(t *testing.T, documents string) *site {
 	if err := dev.Ready(ready); err != nil {
 		t.Fatal(err)
 	}
-	return &site{T: t, dev: dev}
+	return &testCluster{T: t, dev: dev}
 }
 
 // page returns the address of the page. The last replica serves it, since the tests stop the first ones.
-func (s *site) page() string {
+func (s *testCluster) page() string {
 	return "http://" + s.dev.Routers[len(s.dev.Routers)-1].AdminAddress() + "/"
 }
 
 // join connects a client to a replica.
-func (s *site) join(at int, name string) *client.Client {
+func (s *testCluster) join(at int, name string) *client.Client {
 	s.Helper()
 	c, err := client.Dial(s.Context(), client.Config{
 		Addresses: []string{"ws://" + s.dev.Routers[at].Address() + "/ws"}, Realm: "shop", Login: client.Ticket(name, "ticket of "+name),
@@ -101,7 +101,7 @@ func (s *site) join(at int, name string) *client.Client {
 	return c
 }
 
-func (s *site) register(c *client.Client, uri, invoke string) {
+func (s *testCluster) register(c *client.Client, uri, invoke string) {
 	s.Helper()
 	answer := func(context.Context, *client.Invocation) (any, error) { return nil, nil }
 	if _, err := c.Register(s.Context(), uri, answer, client.Options{"invoke": invoke}); err != nil {
@@ -111,17 +111,17 @@ func (s *site) register(c *client.Client, uri, invoke string) {
 
 // registerMany registers as many procedures as all specifies. Each gets one callee per router, on as many routers as
 // replicas specifies.
-func (s *site) registerMany(all, replicas int) {
+func (s *testCluster) registerMany(all, replicas int) {
 	s.Helper()
 	began := time.Now()
 	var wg sync.WaitGroup
 	for at := range replicas {
-		for _, name := range people[:2] {
+		for _, name := range principals[:2] {
 			c := s.join(at, name)
 			for part := range 16 {
 				wg.Go(func() {
 					for i := part; i < all; i += 16 {
-						if i%2 == 0 == (name == people[0]) {
+						if i%2 == 0 == (name == principals[0]) {
 							s.register(c, fmt.Sprintf("com.shop.article-%05d", i), "roundrobin")
 						}
 					}
@@ -134,7 +134,7 @@ func (s *site) registerMany(all, replicas int) {
 }
 
 // load calls a procedure perSecond times a second until the returned function is called.
-func (s *site) load(c *client.Client, uri string, perSecond int) (stop func()) {
+func (s *testCluster) load(c *client.Client, uri string, perSecond int) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {

@@ -20,7 +20,7 @@ func TestPageWithoutServer(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	b := open(t, 1280, 860)
-	for i, name := range people[:2] {
+	for i, name := range principals[:2] {
 		c := s.join(i, name)
 		s.register(c, "com.shop.orders", "first")
 		s.register(c, "com.shop.prices", "roundrobin")
@@ -62,7 +62,7 @@ func TestPageBeforeTheFirstAnswer(t *testing.T) {
 	defer answer()
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(url))
-	b.await(time.Now(), "a neutral page", text(".replicas .badge", "connecting")+" && "+reads(".pill.wait", "connecting…")+" && !"+text(".verdict", "ready"))
+	b.await(time.Now(), "a neutral page", text(".replicas .badge", "connecting")+" && "+hasExactTexts(".pill.wait", "connecting…")+" && !"+text(".verdict", "ready"))
 	b.show("#/procedures")
 	b.await(time.Now(), "no count of procedures", text(".tools", "Busiest")+" && !"+text(".tools", "0 procedures"))
 	answer()
@@ -95,7 +95,7 @@ func TestPageShowsSwitchover(t *testing.T) {
 	t.Parallel()
 	s := start(t)
 	var callees []*client.Client
-	for i, name := range people[:3] {
+	for i, name := range principals[:3] {
 		callees = append(callees, s.join(i, name))
 		s.register(callees[i], "com.shop.orders", "first")
 	}
@@ -154,7 +154,7 @@ spec:
 	b := open(t, 1280, 860)
 	b.do(chromedp.Navigate(s.page() + "#/procedure/shop/exact/com.shop.quotes"))
 	b.await(time.Now(), "the ejection and the rotation", text("tr.ejected", "alice")+" && "+text(".figures", "rotation owned by"))
-	if !value[bool](b, reads(".callees td.calls", "ejected", "→ next")) {
+	if !value[bool](b, hasExactTexts(".callees td.calls", "ejected", "→ next")) {
 		t.Errorf("want alice ejected and bob next, got:\n%s", value[string](b, `document.querySelector(".callees").innerText`))
 	}
 }

@@ -30,19 +30,19 @@ func TestChoose(t *testing.T) {
 		want     int
 		reason   Reason
 	}{
-		{"the first takes a vacancy", false, vacant, []Instance{at(2), at(1)}, 1, Left},
-		{"the last takes a vacancy", true, vacant, []Instance{at(2), at(1)}, 2, Left},
-		{"completeness precedes rank", false, vacant, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, Left},
-		{"an earlier place is no reason", false, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{at(1)}, 0, none},
-		{"a part does not keep out the whole", false, &Active{Instance: at(1)}, []Instance{with(at(2), supersedes)}, 2, MoreComplete},
-		{"another part is no reason", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 0, none},
+		{"with first, the oldest standby fills a vacancy", false, vacant, []Instance{at(2), at(1)}, 1, Left},
+		{"with last, the newest standby fills a vacancy", true, vacant, []Instance{at(2), at(1)}, 2, Left},
+		{"a complete standby precedes a preferred, incomplete one", false, vacant, []Instance{with(with(at(1), preferred), incomplete), at(2)}, 2, Left},
+		{"an older standby does not replace the active instance", false, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{at(1)}, 0, none},
+		{"a standby with more procedures replaces the active instance", false, &Active{Instance: at(1)}, []Instance{with(at(2), supersedes)}, 2, MoreComplete},
+		{"an incomplete instance stays active unless a standby supersedes it", false, &Active{Instance: with(at(1), incomplete)}, []Instance{at(2)}, 0, none},
 		{"a drain goes to an incomplete standby", false, drained, []Instance{with(at(2), incomplete)}, 2, Drained},
 		{"a drain does not go to an unreachable standby", false, drained, []Instance{with(at(2), func(i *Instance) { i.Health = Unreachable })}, 0, none},
-		{"a newcomer replaces the last", true, &Active{Instance: at(1), MaxPositionAtActivation: 1}, []Instance{at(2)}, 2, Newer},
+		{"with last, a new instance replaces the active instance", true, &Active{Instance: at(1), MaxPositionAtActivation: 1}, []Instance{at(2)}, 2, Newer},
 		{"an old version that returns stays a standby", true, &Active{Instance: at(2), MaxPositionAtActivation: 2}, []Instance{with(at(1), returned)}, 0, none},
 		{"a new version that returns becomes active", true, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), returned)}, 2, Newer},
-		{"a switchover outlasts a return", true, &Active{Instance: at(1), MaxPositionAtActivation: 2, ChosenBySwitchover: true}, []Instance{with(at(2), returned)}, 0, none},
-		{"failback", false, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), preferred)}, 2, Preferred},
+		{"a reconnecting standby does not undo a switchover", true, &Active{Instance: at(1), MaxPositionAtActivation: 2, ChosenBySwitchover: true}, []Instance{with(at(2), returned)}, 0, none},
+		{"a preferred standby takes over after its failback wait", false, &Active{Instance: at(1), MaxPositionAtActivation: 2}, []Instance{with(at(2), preferred)}, 2, Preferred},
 		{"a drain of an ejected instance goes to an incomplete standby", false,
 			&Active{Instance: with(at(1), func(i *Instance) { i.Health = Ejected }), Drained: true}, []Instance{with(at(2), incomplete)}, 2, Drained},
 		{"an added procedure precedes a failback", false, &Active{Instance: at(1)},
@@ -59,7 +59,7 @@ func TestChoose(t *testing.T) {
 	}
 }
 
-// A handover that can wait without limit would hold off every less urgent one.
+// Only the least urgent handover may wait without limit, because such a wait would block every less urgent handover.
 func TestOnlyTheLeastUrgentHandoverWaitsWithoutLimit(t *testing.T) {
 	for reason, rule := range rules {
 		for other, otherRule := range rules {
@@ -76,6 +76,6 @@ func TestMissingLeavesOutOptionalProcedures(t *testing.T) {
 	got := Missing(wanted, func(p string) bool { return p == "charge" }, func(p string) bool { return p == "export" }, strings.Compare)
 	want := []string{"balance", "refund"}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+		t.Errorf("Missing = %v, want %v", got, want)
 	}
 }

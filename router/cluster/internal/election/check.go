@@ -33,11 +33,11 @@ func (m *Machine) checkTimers() error {
 func (m *Machine) checkElection(el *election) error {
 	list := m.list(el.key)
 	if el.queued != (slices.Contains(m.scheduler.queue, el.key) || slices.Contains(m.scheduler.backlog, el.key)) || (!el.queued && (el.allDue || len(el.due) > 0)) {
-		return fmt.Errorf("%s: the election has work that is not on the agenda", el.key.URI)
+		return fmt.Errorf("%s: the election's pending work does not agree with the scheduler's queue", el.key.URI)
 	}
 	for session := range el.candidates {
 		if list.FindSession(m.self, session) == nil {
-			return fmt.Errorf("%s: session %d has a seat and no record", el.key.URI, session)
+			return fmt.Errorf("%s: session %d has a candidate state but no record", el.key.URI, session)
 		}
 	}
 	for i := range list.Entries {

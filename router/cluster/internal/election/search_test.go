@@ -23,7 +23,7 @@ import (
 type event struct {
 	name  string
 	fault bool
-	// harmless reports that a fault excuses neither a lost lease nor a new term beside open calls.
+	// harmless is true for a fault after which the checks still forbid a lost lease, and a new term beside open calls.
 	harmless bool
 	possible func(w *world) bool
 	happen   func(w *world)
@@ -98,7 +98,7 @@ func linkEvent(i, j int) event {
 	}
 }
 
-// halvesEvent leaves one instance in each half of four routers.
+// halvesEvent splits four routers into two halves, each with one instance.
 var halvesEvent = event{
 	name: "r0 and r2 are cut off from the other half, and notice that late", fault: true,
 	possible: func(w *world) bool { return w.canDivide(0, 2) },
@@ -169,17 +169,17 @@ func (s *scenario) allows(e event) bool {
 	return !e.fault || s.only == nil || slices.ContainsFunc(s.only, func(part string) bool { return strings.Contains(e.name, part) })
 }
 
-// The choices that are not events.
+// These choices of the search are negative, because all other choices are indexes into search.events.
 const (
 	chooseNext  = -1 // the next packet arrives, or an instance acts
 	chooseDelay = -2 // the link of the next packet is delayed
 )
 
-// state is a world that the search has seen.
+// state is a node of the search graph. It records how the search first reached a clusterState.
 type state struct {
 	parent int32
 	choice int8
-	// unfinished is true if all faults are repaired but the world has not reached its goal. after is the state that follows if only
+	// unfinished is true if all faults are repaired but the cluster has not recovered yet. after is the state that follows if only
 	// time passes, or 0.
 	unfinished bool
 	after      int32
@@ -206,7 +206,7 @@ func newSearch(s *scenario, planted flaw.Flaw) *search {
 	return &search{scenario: s, stage: st, events: s.events(), reflection: newReflection(), seen: map[uint64]int32{}}
 }
 
-// start returns the first world of the search. trace may be nil.
+// start returns the initial state of the search. trace may be nil.
 func (s *search) start(trace *[]string) *world {
 	w := newWorld(s.stage)
 	s.stage.trace = trace
@@ -224,7 +224,7 @@ func (s *search) start(trace *[]string) *world {
 	return w
 }
 
-// choices returns the possible next steps of a loaded world.
+// choices returns the possible next steps from w, which must be loaded.
 func (s *search) choices(w *world) (choices []int8) {
 	quiet := w.isQuiet()
 	if !quiet {
@@ -268,7 +268,7 @@ func (s *search) apply(w *world, choice int8) {
 	}
 }
 
-// run returns the trace of a violation, or "".
+// run explores all states, and returns the trace of the first violation, or "".
 func (s *search) run() (trace string) {
 	type open struct {
 		id    int32
@@ -367,7 +367,7 @@ func (s *search) traceOf(choices []int8, ticks int) string {
 		w.settle()
 	}
 	if w.failure == "" {
-		w.fail("this goes on for ever: %s", w.unfinished())
+		w.fail("the cluster never recovers: %s", w.unfinished())
 	}
 	return strings.Join(lines, "\n")
 }

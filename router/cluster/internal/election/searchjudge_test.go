@@ -16,7 +16,7 @@ type history struct {
 	split, disturbed, switched bool
 }
 
-// promises reports whether P8 applies in this world. Without Majority mode it applies only until the first split.
+// promises reports whether P8 applies in this state. Without Majority mode it applies only until the first split.
 func (w *world) promises() bool { return w.stage.scenario.majority || !w.split }
 
 // admitted returns whether the router of an instance would deliver a call of a procedure to it now, and the term.
@@ -117,8 +117,8 @@ func (w *world) noteLostLease() {
 	}
 }
 
-// noteCrash applies the exception of P8 for routers that are all lost: with a majority it takes two crashes, and without
-// one the crash of the only router that knows a lease or a term.
+// noteCrash forgets the leases and terms that no running router knows, since P8 does not cover them. With Majority, that
+// exception applies only from the second crash on.
 func (w *world) noteCrash() {
 	if w.stage.scenario.majority && w.crashes < 2 {
 		return
@@ -160,7 +160,7 @@ func (w *world) isRepaired() bool {
 	return w.delayed == 0 && !w.instances[0].offline && !w.instances[1].offline
 }
 
-// unfinished describes the goal that a repaired world has not reached yet, or returns "".
+// unfinished describes how a cluster without faults still differs from its expected final state, or returns "".
 func (w *world) unfinished() string {
 	version := w.routers[0].version
 	want, insists := w.stage.scenario.holder(version, w.switched)

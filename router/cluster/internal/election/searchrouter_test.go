@@ -23,11 +23,11 @@ import (
 
 const (
 	maxRouters = 4
-	// firstSerial lies above all small numbers and below all terms; see isCounter.
+	// firstSerial is the first serial number of a lease renewal. It is large enough for isCounter to recognize, and below all terms.
 	firstSerial = 1 << 40
 )
 
-// stage has the tables and members into which a world is loaded. A search has one for all of its worlds.
+// sharedTables holds the registry tables and members into which each clusterState of a search is loaded.
 type stage struct {
 	scenario *scenario
 	world    *world
@@ -56,17 +56,17 @@ func (s *stage) member(at, of, run int) *registry.Member {
 type router struct {
 	stage *stage
 	index int
-	// machine is nil while the router is down. run counts its starts.
+	// machine is nil while the router is down. run counts how often the router has started.
 	machine *Machine
 	run     int
-	// version is that of its declarations: 0 before the edit, 1 after it.
+	// version is the version of the router's declarations: 0 before the edit, 1 after it.
 	version int
-	// slow reports that the confirmations on its links are late. slowTicks counts the ticks since then.
+	// slow is true while heartbeats on the router's links are confirmed late. slowTicks counts the ticks in that state.
 	slow      bool
 	slowTicks int
 	links     [maxRouters]link
 	records   []record
-	// changes are the changes of its own records that have not been sent yet.
+	// changes holds the changes of the router's own records that it has not sent yet.
 	changes []record
 }
 
@@ -115,7 +115,7 @@ func (r *router) clock() time.Time {
 	return r.stage.world.now
 }
 
-// start starts a run of the router without any memory.
+// start starts or restarts the router with empty state.
 func (r *router) start() {
 	r.run++
 	r.records = nil
@@ -235,7 +235,7 @@ func (r *router) step(input func()) {
 	m.SetPeerSummary(members)
 	m.Run()
 	if len(m.scheduler.backlog) > 0 {
-		w.fail("r%d does not come to rest", r.index)
+		w.fail("r%d still has queued elections after Run, want none", r.index)
 	}
 	r.flush()
 	out := m.Out
@@ -343,7 +343,7 @@ func (r *router) apply(next record) {
 func (r *router) Put(own registry.Record, handle registry.CalleeHandle) {
 	next := record{key: own.Key.Procedure()}
 	next.entry = registry.Entry{Stamp: own.Stamp, Session: own.Key.Session, Invoke: own.Invoke, Member: r.self(), Handle: handle}
-	next.votes, _ = r.machine.Votes(next.key, &next.entry) // the number of routers is fixed
+	next.votes, _ = r.machine.Votes(next.key, &next.entry) // the electorate is not needed, since the number of routers is fixed
 	next.entry.SetStanding(own.Detail, next.votes)
 	p := r.procedure(next.key)
 	old := p.Callees().FindSession(r.self(), own.Key.Session)
@@ -454,7 +454,7 @@ type callee struct {
 
 var _ contract.HandoverCallee = callee{}
 
-// The ids of the invocations in instance.streams.
+// These invocation ids are the indexes of instance.streams.
 const (
 	endlessStream wamp.ID = iota + 1
 	streamWithEnd

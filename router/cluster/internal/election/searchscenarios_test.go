@@ -70,7 +70,7 @@ type scenario struct {
 	// would hide it. So no job runs, leases are shorter than a tick, and a router has been up for most of a tick when it links.
 	quickRestart bool
 
-	// given has parts of the names of events that happen in this order before the search begins.
+	// given selects events, by substrings of their names, that happen in this order before the search begins.
 	given []string
 	bound
 	// only, unless it is nil, restricts the faults to those whose names contain one of its elements.
@@ -85,7 +85,7 @@ type scenario struct {
 func gate() []*scenario {
 	first := scenario{invoke: registry.First}
 	return slices.Concat(first.combine(bothPolicies), []*scenario{
-		// One scenario for each flaw.
+		// Each of these scenarios finds one planted flaw.
 		{finds: finds(flaw.NoElectionOverlapCheck), invoke: registry.First, majority: true, edit: editNamed("rename a prefix")},
 		{finds: finds(flaw.NewTermWithOpenCalls), invoke: registry.Last, majority: true, edit: editNamed("merge into a prefix")},
 		{
@@ -138,7 +138,7 @@ func gate() []*scenario {
 			bound: bound{faults: 1}, only: []string{"slow"},
 		},
 
-		// Any fault during a suspension.
+		// Any one fault happens while the holder is suspended because its router is slow.
 		{
 			invoke: registry.First, majority: true, edit: onePrefix, starves: true,
 			given: []string{"r0 becomes slow"}, bound: bound{faults: 1, window: 1},
@@ -149,20 +149,20 @@ func gate() []*scenario {
 		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{longestWait}, given: []string{"r0 is isolated"}},
 		{invoke: registry.First, majority: true, edit: twoServices, waits: [maxRouters]int{0, 1, longestWait}, given: []string{"r0 is isolated"}},
 
-		// Each policy, with a fault under the default partition policy.
+		// Each invocation policy meets a fault under the default partition policy.
 		{invoke: registry.First, edit: onePrefix, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.First, edit: onePrefix, prefersA: true, given: []string{"A loses"}},
 		{invoke: registry.Last, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.Single, edit: onePrefix, routers: 2, bound: bound{faults: 1, window: 1}},
 		{invoke: registry.RoundRobin, edit: editNamed("rename a prefix"), routers: 2, bound: bound{faults: 1, window: 1}},
 
-		// Open streams in a drain, in a switchover, and when the active instance loses its term.
+		// Streams are open during a drain, during a switchover, and when the active instance loses its term.
 		{invoke: registry.First, majority: true, edit: editNamed("drain"), streams: true},
 		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, bound: bound{faults: 1}, only: []string{"switchover"}},
 		{invoke: registry.First, majority: true, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
 		{invoke: registry.First, edit: onePrefix, streams: true, given: []string{"r0 is isolated"}},
 
-		// Edits beside a fault or a deviation.
+		// An edit coincides with a fault or with reordered packets.
 		{invoke: registry.First, majority: true, edit: editNamed("move"), bound: bound{faults: 1, window: 1}},
 		{invoke: registry.First, majority: true, edit: editNamed("merge"), bound: bound{deviations: 1}},
 		{invoke: registry.First, edit: editNamed("create"), bound: bound{faults: 1}, only: []string{"switchover"}},
@@ -224,7 +224,7 @@ var (
 	bothPolicies = []bool{true, false}
 )
 
-// combine returns copies of a scenario for some values of majority, and for some edits or for all.
+// combine returns a copy of the scenario for each given value of majority and each named edit. Without names, it uses all edits.
 func (s scenario) combine(policies []bool, names ...string) (scenarios []*scenario) {
 	for _, e := range edits {
 		if len(names) > 0 && !slices.Contains(names, e.name) {
@@ -348,7 +348,7 @@ func TestSearchFindsFlaws(t *testing.T) {
 				search := newSearch(s, f)
 				trace := search.run()
 				if trace == "" {
-					t.Fatalf("not found in %d states", len(search.seen))
+					t.Fatalf("the search found no violation in %d states, want one for the planted flaw", len(search.seen))
 				}
 				t.Logf("found after %d states:\n%s", len(search.seen), trace)
 			})

@@ -42,8 +42,8 @@ var notCompared = map[string]bool{
 // equal.
 var memory = map[string]time.Duration{
 	"lastAddedAt": registrationQuietPeriod, "retryAt": 0, "started": 4 * time.Second, "since": tenure.VoteWait, "claimedAt": tenure.VoteWait,
-	"previouslyServed": 0, "heldSince": 0, "failedAt": 0, // these matter only after minutes
-	"registeredAt": 0, // it matters only together with failedAt
+	"previouslyServed": 0, "heldSince": 0, "failedAt": 0, // these times affect the election only after minutes
+	"registeredAt": 0, // this time matters only in comparison with failedAt
 }
 
 const defaultMemory = 3 * time.Second
@@ -59,7 +59,7 @@ type structField struct {
 	memory           time.Duration
 }
 
-// reflection copies and hashes worlds. It caches what it has learned about types.
+// reflection copies and hashes cluster states. It caches the layout of each type.
 type reflection struct {
 	fields map[reflect.Type][]structField
 	flat   map[reflect.Type]bool
@@ -115,7 +115,7 @@ func (r *reflection) isFlat(t reflect.Type) bool {
 	return flat
 }
 
-// copyOf returns a deep copy of a world.
+// copyOf returns a deep copy of w.
 func (r *reflection) copyOf(w *world) *world {
 	clear(r.copies)
 	r.deepen(reflect.ValueOf(&w).Elem())
@@ -192,7 +192,7 @@ func (r *reflection) deepenMap(v reflect.Value) {
 	v.Set(copied)
 }
 
-// hashOf returns a hash of a world in which times count from now, and terms and serials only by their order.
+// hashOf returns a hash of w that treats times as relative to now, and terms and serials only by their order.
 func (r *reflection) hashOf(w *world) uint64 {
 	clear(r.visited)
 	r.tokens = append(r.tokens[:0], uint64(w.now.UnixMicro()))
@@ -222,7 +222,7 @@ func mix(sum, token uint64) uint64 {
 	return (sum ^ sum>>29) + 1
 }
 
-// isCounter reports whether a number is a term or a serial. Nothing else in a world is of their size.
+// isCounter reports whether n is a term or a serial. No other number in a clusterState is in their range.
 func isCounter(n uint64) bool { return n >= firstSerial && n < 1<<53 }
 
 func (r *reflection) add(token uint64) { r.tokens = append(r.tokens, token) }
@@ -281,7 +281,7 @@ func (r *reflection) walkStruct(v reflect.Value, memory time.Duration) {
 		r.now = outer
 	case reflect.TypeFor[candidateState]():
 		s := *(*candidateState)(at)
-		if s.phase != Finishing && s.phase != HandedOver { // other phases do not depend on their age
+		if s.phase != Finishing && s.phase != HandedOver { // in the other phases, the time spent in the phase has no effect
 			s.phaseSince = noTime
 		}
 		r.add(uint64(r.now.Sub(cmp.Or(s.phaseSince, r.now))))

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A world has two to four routers and two instances, A at router 0 and B at router 1. Both register two procedures, and keep
+// The cluster has two to four routers and two instances, A at router 0 and B at router 1. Both register two procedures, and keep
 // asking for the lease of the first. An instance that is admitted always has an open call, which ends at the next tick.
 
 const (
@@ -27,13 +27,13 @@ var (
 	epoch      = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// world is one state of the search.
+// clusterState is the state of all routers, instances and links at one point of the search.
 type world struct {
 	stage     *stage
 	now       time.Time
 	routers   [maxRouters]router
 	instances [2]instance
-	// packets are those in flight, the oldest first.
+	// packets holds the packets in flight, oldest first.
 	packets []*packet
 	// cut has the broken links, in both directions.
 	cut [maxRouters][maxRouters]bool
@@ -45,7 +45,7 @@ type world struct {
 	failure string
 }
 
-// instance is a client.
+// instance is the client-side state of the service instance A or B.
 type instance struct {
 	// session is 0 while the instance has no session. sessions counts its sessions, and offline is true if it does not try to connect.
 	session  wamp.ID
@@ -56,7 +56,7 @@ type instance struct {
 	askedAt  time.Time
 	rests    bool
 	releases bool
-	// registers reports that it asks for the procedures that it lacks. With the policy single, it does so at each tick.
+	// registers is true if the instance is about to register the procedures that it lacks. With the policy single, it retries each tick.
 	registers bool
 	job       job
 	calls     [len(procedures)]call
@@ -100,7 +100,7 @@ func (w *world) fail(format string, args ...any) {
 	}
 }
 
-// newWorld returns a world in which A has been active for a while.
+// newWorld returns a state in which the instance A has been active for a while.
 func newWorld(s *stage) *world {
 	w := &world{stage: s, now: epoch}
 	s.world = w
@@ -124,7 +124,7 @@ func newWorld(s *stage) *world {
 // all returns the routers of the scenario.
 func (w *world) all() []router { return w.routers[:w.stage.scenario.size()] }
 
-// load puts the state of the world into the shared tables of the stage.
+// load copies w into the registry tables that all states share.
 func (w *world) load() {
 	w.stage.world = w
 	for i := range w.all() {
@@ -237,7 +237,7 @@ func (w *world) act(index int) bool {
 	return true
 }
 
-// answer passes a grant to its instance.
+// answer passes the reply to a lease request to the instance that sent the request.
 func (w *world) answer(a LeaseReply) {
 	own := w.instanceOf(a.Request.Session)
 	if own.session != a.Request.Session {
@@ -248,7 +248,7 @@ func (w *world) answer(a LeaseReply) {
 	own.rests = a.Grant.Error != nil
 	switch {
 	case !a.Grant.Held:
-		if own.job.term != 0 { // the answer may never reach the job, so that runs until the lease has run out
+		if own.job.term != 0 { // the reply may never reach the job, so the job keeps running until its lease expires
 			w.note("  the lease of %s is not renewed", instanceName(own.session))
 			w.noteLostLease()
 		}
@@ -296,7 +296,7 @@ func (w *world) tick() {
 			r.loadMembers()
 		}
 	}
-	w.judge() // new calls begin
+	w.judge() // judge also opens a new call at each instance that gets calls
 	for i := range w.all() {
 		r := &w.routers[i]
 		if r.machine != nil {
@@ -349,7 +349,7 @@ func (w *world) canDivide(side ...int) bool {
 	return false
 }
 
-// divide cuts some routers off from the others. They notice that late.
+// divide cuts the given routers off from the rest. The given routers notice the broken links late.
 func (w *world) divide(side ...int) {
 	for _, i := range side {
 		for other := range w.all() {
@@ -360,7 +360,7 @@ func (w *world) divide(side ...int) {
 	}
 }
 
-// cutLink is breakLink for a link that stays broken until it heals.
+// cutLink breaks a link like breakLink, and keeps it from reconnecting until the network heals.
 func (w *world) cutLink(first, second int, late bool) {
 	w.split = true
 	w.cut[first][second] = true

@@ -45,5 +45,5 @@ func TestSimulationNoticesDeadConnectionsThatAreKept(t *testing.T) {
 			return
 		}
 	}
-	t.Error("not noticed")
+	t.Error("no seed violated P5 although routers keep dead connections, want a violation")
 }

@@ -58,12 +58,12 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 	answers, failures := 0, 0
 	for range calls {
 		if w := a.realm.Call(&cluster.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}); w != nil {
-			t.Fatal("a call waits before anybody was refused")
+			t.Fatal("Call blocks its caller before the callee has refused any call, want it to return at once")
 		}
 	}
 	s.run(s.now.Add(2 * time.Second))
 	if callee.tries == 0 || callee.tries > int(2*time.Second/waiting.PollInterval)+2 {
-		t.Errorf("%d calls were tried %d times in two seconds", calls, callee.tries)
+		t.Errorf("%d calls were tried %d times in two seconds, want about one attempt per poll interval", calls, callee.tries)
 	}
 	sent := calls
 	for range 10 {
@@ -72,12 +72,12 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 		}
 	}
 	if sent != calls+10 {
-		t.Errorf("%d calls held up their caller", calls+10-sent)
+		t.Errorf("%d calls blocked their caller, want 0", calls+10-sent)
 	}
 	callee.open = true
 	s.run(s.now.Add(2 * time.Second))
 	if answers != sent || failures != 0 {
-		t.Errorf("%d of %d calls were answered, %d with an error", answers, sent, failures)
+		t.Errorf("%d of %d calls were answered, %d with an error, want all answered without an error", answers, sent, failures)
 	}
 }
 
@@ -103,11 +103,11 @@ func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
 			answers, failures := 0, 0
 			caller := countedCaller{answers: &answers, failures: &failures}
 			if w := a.realm.Call(&cluster.Call{URI: k.URI, Caller: caller}); w != nil {
-				t.Fatal("the first call waits before anybody was refused")
+				t.Fatal("the first Call blocks its caller before any call was refused, want it to return at once")
 			}
 			s.run(s.now.Add(time.Second))
 			if a.calls.QueueCount() == 0 {
-				t.Fatal("no callee has room, and callers do not wait: this test does not show what it should")
+				t.Fatal("QueueCount = 0 although no callee has room, want a queue with the call")
 			}
 			here.open = true
 			b.step(func(m *control.Machine) { m.CloseSession(1) })
@@ -119,7 +119,7 @@ func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
 				s.run(s.now.Add(10 * time.Millisecond))
 			}
 			if answers != 11 || failures != 0 {
-				t.Errorf("%d of 11 calls were answered, %d with an error", answers, failures)
+				t.Errorf("%d of 11 calls were answered, %d with an error, want all answered without an error", answers, failures)
 			}
 		})
 	}

@@ -14,7 +14,7 @@ import (
 // fickleCallee refuses one call with ErrLimit, and has room again right afterwards.
 type fickleCallee struct {
 	meteredCallee
-	// refused is called in place of the next delivery, unless it is nil.
+	// refused, if set, makes the next delivery fail, and is called at that moment.
 	refused func()
 }
 
@@ -47,6 +47,6 @@ func TestTurnAtTheOwnerStaysBehindAReturnedCallForACredit(t *testing.T) {
 	}
 	s.pass(2 * time.Second)
 	if !slices.Equal(got, []byte{1, 2}) {
-		t.Errorf("the callee got %v", got)
+		t.Errorf("the callee got the calls %v, want [1 2]", got)
 	}
 }

@@ -41,7 +41,7 @@ func TestCalleeWithAHandicapIsPassedOver(t *testing.T) {
 			}
 			during, after := step(a, func(m *control.Machine) { mark(m, 1) }), step(a, func(m *control.Machine) { mark(m, 0) })
 			if _, counts := b.m.ActiveChanges(key.Procedure()); during != 2 || after != afterwards || counts[cause] != 1 {
-				t.Errorf("%s, failover %v: sessions %d and %d are active, changes %v", cause, failover, during, after, counts)
+				t.Errorf("%s, failover %v: session %d is active during the fault and %d after it, with the changes %v; want 2 and %d, and one change with that cause", cause, failover, during, after, counts, afterwards)
 			}
 		}
 	}

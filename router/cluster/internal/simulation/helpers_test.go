@@ -17,7 +17,7 @@ import (
 
 func TestMain(m *testing.M) {
 	testrun.Parallel(4)
-	debug.SetGCPercent(400) // simulated worlds are small, and gone soon
+	debug.SetGCPercent(400) // simulations allocate many short-lived objects on a small heap
 	goleak.VerifyTestMain(m)
 }
 

@@ -11,7 +11,7 @@ import (
 // An incumbent is a callee that was already serving when failover was declared for its procedure. It stays the holder, without a term,
 // until its open calls end.
 
-// newIncumbentScene has two instances and no declarations. The first one has calls that do not end.
+// newIncumbentScene returns a cluster with two instances and no declarations. The first instance has calls that do not end.
 func newIncumbentScene() *leaseScene {
 	s := newLeaseSceneOf(3)
 	s.net.declare[registry.ServiceKey("realm1", "billing")].Failover.FinishWithin = time.Hour
@@ -27,7 +27,7 @@ func newIncumbentScene() *leaseScene {
 	return s
 }
 
-// declareAt applies the declarations of the scene at some routers.
+// declareAt applies the cluster's declarations at the given routers.
 func (s *leaseScene) declareAt(nodes ...*simNode) {
 	for _, n := range nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(s.net.declare) })
@@ -85,7 +85,7 @@ func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
 			s.declareAt(s.holder, s.voter, s.standby)
 			s.pass(3 * time.Second)
 			if term, ok := termOf(s.services[0]); !ok || term != 0 {
-				t.Fatalf("with a majority, the incumbent has term %d and gets calls: %t", term, ok)
+				t.Fatalf("with a majority, the incumbent has term %d and gets calls: %t, want term 0 and true", term, ok)
 			}
 			fault(s)
 			s.watchIncumbent(t)
@@ -126,7 +126,7 @@ func TestElectionThatAnotherRouterBeginsWaitsForTheIncumbent(t *testing.T) {
 	}
 	s.pass(healed)
 	if term, ok := termOf(incumbent); !ok || term != 0 {
-		t.Fatalf("without the declaration, the incumbent has term %d and gets calls: %t", term, ok)
+		t.Fatalf("without the declaration, the incumbent has term %d and gets calls: %t, want term 0 and true", term, ok)
 	}
 
 	incumbent.busyUntil = s.net.now.Add(time.Hour)

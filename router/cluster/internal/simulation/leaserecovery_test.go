@@ -10,10 +10,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// sceneLease is much longer than any other wait of a take-over.
+// sceneLease is the leaseDuration of a leaseScene. It is much longer than any other wait of a take-over.
 const sceneLease = 6 * time.Second
 
-// leaseScene has three routers. holder and standby each have an instance of the service billing, and the one at holder has the lease.
+// leaseScene is a cluster of three routers. The routers holder and standby each have an instance of the service billing, and the
+// instance at holder has the lease.
 type leaseScene struct {
 	*simFailover
 	holder, voter, standby *simNode
@@ -88,16 +89,17 @@ func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
 		t.Fatal("the holder has no lease")
 	}
 
-	s.services[0].closed = true // it gets no further answer, so its job runs until the lease ends
+	s.services[0].closed = true // the instance gets no further answer, so its job runs until the lease ends
 	s.net.crash(s.voter, false)
 	s.net.starting = func(n *simNode) { s.cut(n, s.holder) }
 	s.startAs(s.voter)
 	if took := s.untilStandbyIsActive(t); took > sceneLease+time.Second {
-		t.Errorf("the take-over took %v", took)
+		t.Errorf("the take-over took %v, want at most %v", took, sceneLease+time.Second)
 	}
 }
 
-// A restarted router that has heard from all others knows their leases and votes at once, so a rolling restart delays no takeover.
+// A restarted router that has synchronized with all peers knows their leases and votes at once, so a rolling restart delays no
+// takeover.
 func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newLeaseScene()
@@ -114,7 +116,7 @@ func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 	s.pass(50 * time.Millisecond)
 	s.net.crash(s.holder, false)
 	if took := s.untilStandbyIsActive(t); took > 2*control.LeaseExpiry {
-		t.Errorf("the take-over took %v", took)
+		t.Errorf("the take-over took %v, want at most %v", took, 2*control.LeaseExpiry)
 	}
 }
 
@@ -137,7 +139,7 @@ func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
 
 	s.net.crash(s.holder, false)
 	if took := s.untilStandbyIsActive(t); took > 2*control.LeaseExpiry {
-		t.Errorf("the take-over took %v", took)
+		t.Errorf("the take-over took %v, want at most %v", took, 2*control.LeaseExpiry)
 	}
 }
 
@@ -156,11 +158,11 @@ func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
 
 	s.register(s.standby)
 	if took := s.untilStandbyIsActive(t); took > control.LeaseExpiry {
-		t.Errorf("the activation took %v", took)
+		t.Errorf("the activation took %v, want at most %v", took, control.LeaseExpiry)
 	}
 }
 
-// A busy router refuses a request that has used up half of the lease, and grants the next one.
+// A busy router refuses a lease request that has waited for more than half of leaseDuration, and grants the next request.
 func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
 	t.Parallel()
 	s := newLeaseSceneOf(3)
@@ -233,11 +235,11 @@ func TestStandbyOfANewServiceGetsNoCallWithoutATerm(t *testing.T) {
 
 	declare(s.net.declare, s.voter, s.standby)
 	if term, ok := admits(); ok {
-		t.Errorf("the standby would get a call in term %d", term)
+		t.Errorf("the standby would get a call in term %d, want no call", term)
 	}
 	s.net.crash(s.holder, false)
 	s.pass(healed)
 	if term, ok := admits(); !ok || term == 0 {
-		t.Errorf("after the loss of the active callee, the standby has term %d and gets calls: %t", term, ok)
+		t.Errorf("after the loss of the active callee, the standby has term %d and gets calls: %t, want a term and true", term, ok)
 	}
 }

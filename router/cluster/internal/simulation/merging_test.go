@@ -14,13 +14,13 @@ import (
 // member's registrations. The wait is bounded.
 func TestOwnerGivesNoPlaceBeforeItHasMetAll(t *testing.T) {
 	t.Parallel()
-	for name, met := range map[string]bool{"met": true, "never met": false} {
+	for name, met := range map[string]bool{"the missing member connects": true, "the missing member never connects": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newSimNet(1)
 			a, b, c := s.start("a"), s.start("b"), s.start("c")
 			s.run(s.now.Add(2 * time.Second))
 			if !b.m.Peer(c.id).Linked || !a.m.Peer(b.id).Reaches[c.id] {
-				t.Fatal("b does not reach c, or a does not know")
+				t.Fatal("b has no link to c, or a does not know of that link; the test needs both")
 			}
 			k := registry.RecordKey{Realm: "realm1", Session: 7}
 			for i := 0; k.URI == ""; i++ {
@@ -33,19 +33,19 @@ func TestOwnerGivesNoPlaceBeforeItHasMetAll(t *testing.T) {
 			a.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, &echo{}, func(wamp.ID, error) {}) })
 			s.run(s.now.Add(control.MergeWait / 2))
 			if a.has(k.URI, k.Session) {
-				t.Fatal("a place was given by an owner that does not know what is registered at c")
+				t.Fatal("the owner granted the registration without the list of c, want it to wait")
 			}
 			if met {
 				a.step(func(m *control.Machine) { m.LinkUp(c.id, "c") })
 				if !a.m.Merging() {
-					t.Error("a gives places before the list of c has arrived")
+					t.Error("Merging = false before the list of c has arrived, want true")
 				}
 				s.run(s.now.Add(2 * control.AskRetry))
 			} else {
 				s.run(s.now.Add(control.MergeWait))
 			}
 			if !a.has(k.URI, k.Session) {
-				t.Error("no place was given afterwards")
+				t.Error("the registration is missing after the wait, want it granted")
 			}
 		})
 	}

@@ -45,7 +45,7 @@ func (s *orderScene) register(n *simNode, session wamp.ID) *orderedCallee {
 	return callee
 }
 
-// call makes the next call of the caller.
+// call sends a call with the payload n from the router s.from.
 func (s *orderScene) call(n byte) {
 	c := slotCall(n)
 	c.URI = sceneURI
@@ -80,11 +80,11 @@ func TestCallForAnUnknownCalleeStaysBehindAReturnedCall(t *testing.T) {
 	s.call(2)
 	s.pass(time.Second)
 	if !slices.Equal(callee.got, []byte{1, 2}) {
-		t.Errorf("the callee got %v", callee.got)
+		t.Errorf("the callee got the calls %v, want [1 2]", callee.got)
 	}
 }
 
-// meteredCallee takes as many calls as it has room for, and adds their first bytes to a list that it shares with others.
+// meteredCallee accepts as many calls as it has room for, and appends the first byte of each to a list that callees can share.
 type meteredCallee struct {
 	fullCallee
 	room   int
@@ -129,7 +129,7 @@ type keyScene struct {
 	*orderScene
 	// got lists the calls that the callees have accepted.
 	got []byte
-	// home is the callee of the caller's key, and others are the remaining ones. None has room.
+	// home is the callee that the caller's key selects, and others are the remaining callees. At first, no callee has room.
 	home   *meteredCallee
 	others []*meteredCallee
 	// sessions has the session of each callee.
@@ -197,7 +197,7 @@ func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
 	s.callWithKey(sceneURI, 3)
 	s.giveRoom(s.others[1])
 	if !slices.Equal(s.got, []byte{1, 2, 3}) {
-		t.Errorf("the callees got %v", s.got)
+		t.Errorf("the callees got the calls %v, want [1 2 3]", s.got)
 	}
 }
 
@@ -213,14 +213,14 @@ func TestMovedKeyDoesNotWaitForAPausedCallee(t *testing.T) {
 	s.callWithKey(sceneURI, 3)
 	s.giveRoom(s.home)
 	if !slices.Equal(s.got, []byte{1, 2, 3}) {
-		t.Errorf("the callees got %v", s.got)
+		t.Errorf("the callees got the calls %v, want [1 2 3]", s.got)
 	}
 }
 
-// The router of the only callee is silent. A call must not travel to the owner and back again and again meanwhile.
+// While the router of the only callee is silent, a call waits instead of bouncing between the caller's router and the owner.
 func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 	t.Parallel()
-	for name, fromNotices := range map[string]bool{"for all routers": true, "for the owner": false} {
+	for name, fromNotices := range map[string]bool{"all routers notice the silence": true, "only the owner notices the silence": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newOrderScene()
 			callee := s.register(s.third, 1)
@@ -244,7 +244,7 @@ func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 				most = 1
 			}
 			if returns == 0 || returns > most || !slices.Equal(callee.got, []byte{1}) {
-				t.Errorf("the call was returned %d times, want 1 to %d; the callee got %v", returns, most, callee.got)
+				t.Errorf("the call was returned %d times, want 1 to %d; the callee got %v, want [1]", returns, most, callee.got)
 			}
 		})
 	}
@@ -274,6 +274,6 @@ func TestCallForACreditStaysBehindOneThatGoesThroughTheOwner(t *testing.T) {
 	s.third.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, joins, func(wamp.ID, error) {}) })
 	s.pass(time.Second)
 	if !slices.Equal(s.got, []byte{1, 2, 3}) {
-		t.Errorf("the callee got %v", s.got)
+		t.Errorf("the callee got the calls %v, want [1 2 3]", s.got)
 	}
 }

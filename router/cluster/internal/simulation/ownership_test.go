@@ -14,33 +14,33 @@ func TestBusyOwnerKeepsItsSlots(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		keep           func(*simNode)
-		acts, replaced bool // it acts as the owner while busy; it has been replaced at the end
+		acts, replaced bool // whether the replica acts as the owner while it is busy, and whether another owner replaces it
 	}{
-		{"answers are read", func(n *simNode) { n.work(3*time.Second, toilHeard) }, true, false},
-		{"answers wait", func(n *simNode) { n.work(3*time.Second, toilDeaf) }, false, false},
-		{"no heartbeats", func(n *simNode) { n.work(3*time.Second, toilMute) }, false, true},
-		{"paused", pause3, false, true},
+		{"a busy owner that reads the answers to its heartbeats keeps acting", func(n *simNode) { n.work(3*time.Second, toilHeard) }, true, false},
+		{"a busy owner that reads no answers stops acting but keeps its slots", func(n *simNode) { n.work(3*time.Second, toilDeaf) }, false, false},
+		{"a busy owner that sends no heartbeats is replaced", func(n *simNode) { n.work(3*time.Second, toilMute) }, false, true},
+		{"a paused owner is replaced", pause3, false, true},
 	} {
 		for _, quorum := range []int{0, 3} {
 			w := watchSlot(quorum, registry.FlawNone)
 			if !w.n.m.Settled() {
-				t.Fatalf("%s, quorum %d: not settled", c.name, quorum)
+				t.Fatalf("%s, quorum %d: Settled = false before the fault, want true", c.name, quorum)
 			}
 			before := w.net.ownership
 			c.keep(w.n)
 			w.run(2 * time.Second)
 			if acts := w.acts(w.n); acts != c.acts {
-				t.Errorf("%s, quorum %d: it acts as an owner in the middle: %v", c.name, quorum, acts)
+				t.Errorf("%s, quorum %d: the replica acts as the owner during the fault: %v, want %v", c.name, quorum, acts, c.acts)
 			}
 			w.run(5 * time.Second)
 			if !w.acts(w.n) {
-				t.Errorf("%s, quorum %d: it does not act as an owner in the end", c.name, quorum)
+				t.Errorf("%s, quorum %d: the replica does not act as the owner after the fault, want it to", c.name, quorum)
 			}
 			if replaced := w.net.ownership > before; replaced != c.replaced {
-				t.Errorf("%s, quorum %d: %d slots changed their owner", c.name, quorum, w.net.ownership-before)
+				t.Errorf("%s, quorum %d: %d slots changed their owner; want a change: %t", c.name, quorum, w.net.ownership-before, c.replaced)
 			}
 			if w.both > 0 {
-				t.Errorf("%s, quorum %d: two acted as owners at once, seen %d times", c.name, quorum, w.both)
+				t.Errorf("%s, quorum %d: %d samples show two acting owners, want 0", c.name, quorum, w.both)
 			}
 			if w.net.failed != nil {
 				t.Error(w.net.failed)
@@ -55,7 +55,7 @@ func TestOwnershipNoticesFlaw(t *testing.T) {
 	w := watchSlot(0, registry.FlawNoOwnershipCheck)
 	pause3(w.n)
 	if w.run(7 * time.Second); w.both == 0 {
-		t.Error("a paused owner that goes on as if nothing had been is not noticed")
+		t.Error("no sample shows two owners although the resumed owner skips its ownership check, want at least one")
 	}
 }
 

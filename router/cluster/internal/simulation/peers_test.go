@@ -17,13 +17,13 @@ func TestOwnerThatWasForgottenIsFound(t *testing.T) {
 	s.run(s.now.Add(2 * time.Second))
 	slot := -1
 	for i := range b.m.Table.Slots {
-		next := registry.Score(registry.HashOf(c.id), registry.SlotID(i)) > registry.Score(registry.HashOf(a.id), registry.SlotID(i)) // a must not claim it
+		next := registry.Score(registry.HashOf(c.id), registry.SlotID(i)) > registry.Score(registry.HashOf(a.id), registry.SlotID(i)) // c ranks above a, so a will not claim the slot
 		if b.m.Table.Slots[i].Active.Load() != 0 && next {
 			slot = i
 		}
 	}
 	if slot < 0 {
-		t.Fatal("b owns nothing")
+		t.Fatal("b owns no slot for which c ranks above a; the test needs one")
 	}
 	a.step(func(m *control.Machine) {
 		delete(m.Peer(c.id).Reaches, b.id)
@@ -63,6 +63,6 @@ func TestOldWordOfGossipForgetsNobody(t *testing.T) {
 		m.EndStep()
 	})
 	if a.m.Peer(b.id) != nil {
-		t.Fatal("a never forgets b")
+		t.Fatal("a still has the peer b after GoneAfter, want it removed")
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// slotCallee has a concurrency, and answers no call.
+// slotCallee is a callee with a concurrency limit that never answers a call.
 type slotCallee struct {
 	fullCallee
 	node  *simNode
@@ -56,10 +56,10 @@ func TestAuditFreesTheSlotOfALostCancellation(t *testing.T) {
 	a.calls.Drop(first.Caller.(*holdCaller).number)
 	s.run(s.now.Add(5 * calls.OrphanCheckInterval))
 	if !slices.Equal(callee.got, []byte{1, 2}) || len(callee.node.pending) != 1 {
-		t.Errorf("the callee got %v and has %d calls", callee.got, len(callee.node.pending))
+		t.Errorf("the callee got the calls %v and has %d open, want [1 2] and 1", callee.got, len(callee.node.pending))
 	}
 	if lines, gates := a.calls.QueueCount(), callee.node.calls.ArbiterCount(); lines+gates != 0 {
-		t.Errorf("%d lines and %d gates are left", lines, gates)
+		t.Errorf("%d queues and %d arbiters are left, want none", lines, gates)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestLostCallGoesBeforeThoseThatWait(t *testing.T) {
 	lost.Lost, callee.limit = 1, 3
 	a.realm.Retry(lost)
 	if s.run(s.now.Add(time.Second)); !slices.Equal(callee.got, []byte{1, 2, 3}) {
-		t.Errorf("the callee got %v", callee.got)
+		t.Errorf("the callee got the calls %v, want [1 2 3]", callee.got)
 	}
 }
 
@@ -89,11 +89,11 @@ func TestLostCallDoesNotPutItsRouterBehindOthers(t *testing.T) {
 	lost := slotCall(3)
 	lost.Lost = 1
 	a.realm.Retry(lost)
-	s.run(s.now.Add(2 * time.Second)) // the credit requests are repeated
+	s.run(s.now.Add(2 * time.Second)) // long enough for the routers to repeat their credit requests
 	callee.limit = 2
 	s.run(s.now.Add(time.Second))
 	if !slices.Equal(callee.got, []byte{0, 3}) {
-		t.Errorf("the callee got %v", callee.got)
+		t.Errorf("the callee got the calls %v, want [0 3]", callee.got)
 	}
 }
 
@@ -117,7 +117,7 @@ func TestCreditOfACanceledCallGoesToTheOldestCall(t *testing.T) {
 	callee.node.pending = nil
 	s.run(s.now.Add(200 * time.Millisecond))
 	if !slices.Equal(callee.got, []byte{1, 3}) {
-		t.Errorf("the callee got %v", callee.got)
+		t.Errorf("the callee got the calls %v, want [1 3]", callee.got)
 	}
 }
 
@@ -141,7 +141,7 @@ func TestRecallDoesNotUseTheHold(t *testing.T) {
 
 	callee.node.step(func(m *control.Machine) { m.UnregisterAll(1) })
 	answers := refused.Caller.(*holdCaller).answered
-	s.run(s.now.Add(hold * 97 / 100)) // clocks drift
+	s.run(s.now.Add(hold * 97 / 100)) // stop just short of the hold, to allow for clock drift
 	if len(answers) != 0 {
 		t.Fatalf("the call ended before its hold was over: %s", (<-answers).Error)
 	}
@@ -200,6 +200,6 @@ func TestLostCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
 	from.realm.Retry(lost)
 	s.run(s.now.Add(500 * time.Millisecond))
 	if !slices.Equal(callee.got, []byte{1, 2}) {
-		t.Errorf("the callee got %v", callee.got)
+		t.Errorf("the callee got the calls %v, want [1 2]", callee.got)
 	}
 }

@@ -51,7 +51,7 @@ func playRecovery(t *testing.T, seed uint64, options ...simOption) (*simWorld, m
 	if recovery.HasLongTimers {
 		s.skew = 0 // over a lease of minutes, the drift of the clocks would exceed the margin that P8 allows
 	}
-	// Idle ticks and the checks after each step would be most of the cost.
+	// Tick less often and skip the checks after each step, which would otherwise take most of the CPU time.
 	s.tickEvery = 50 * time.Millisecond
 	s.checksElection = false
 	var world *servicetest.RecoveryWorld
@@ -110,7 +110,7 @@ func (w *simEdits) Disrupt(fault servicetest.RouterFault, d time.Duration) (isAt
 		n.step((*control.Machine).Drain)
 		w.draining(n)
 		n.gentle = true
-		w.net.after(servicetest.GracePeriod, func() { w.kill(n, false) }) // it waits for its instances to return
+		w.net.after(servicetest.GracePeriod, func() { w.kill(n, false) }) // until then, the router waits for its instances to reconnect
 		w.restart(n, servicetest.GracePeriod+d)
 	}
 	return func(c servicetest.Conn) bool { return c.(*simClient).node == n }

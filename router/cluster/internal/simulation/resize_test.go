@@ -14,10 +14,10 @@ import (
 )
 
 // The state-space search of package scaling shows that no two majorities exist if each router knows the cluster sizes that its
-// supporters use. These scenes add what that search lacks: terms, leases, and late announcements of a size.
+// supporters use. These tests add what that search lacks: terms, leases, and late announcements of a size.
 
 const (
-	// resizeMost is the largest size.
+	// resizeMost is the largest number of routers in these tests.
 	resizeMost = 5
 	// resizeLease is short, so that a router that has just started can soon vote for a successor.
 	resizeLease = time.Second
@@ -30,8 +30,8 @@ const (
 func TestSimulationOfResizing(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 24, 200)
-	t.Run("ordinary", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, playOrdinaryResizing) })
-	t.Run("faults", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playTroubledResizing) })
+	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, playOrdinaryResizing) })
+	t.Run("scaling under faults", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playTroubledResizing) })
 }
 
 func TestSimulationNoticesFlawOfLinkChecks(t *testing.T) {
@@ -45,11 +45,11 @@ func TestSimulationNoticesFlawOfLinkChecks(t *testing.T) {
 		t.Logf("seed %d: %v", seed, w.net.failed)
 		sound := playTroubledResizing(seed)
 		if sound.net.failed != nil {
-			t.Errorf("without the flaw: %v", sound.net.failed)
+			t.Errorf("the run fails even without the flaw: %v", sound.net.failed)
 		}
 		return
 	}
-	t.Error("not noticed")
+	t.Error("no seed failed with the flaw EarlyLinkCheck, want a violation")
 }
 
 // resizeScene is a cluster of numbered routers, each with an instance of the service billing that asks for the lease.
@@ -58,7 +58,7 @@ type resizeScene struct {
 	// pods is indexed by pod number. count is the cluster size in the latest documents.
 	pods  []*resizePod
 	count int
-	// losesAnnouncements makes control connections stop just before a router reads a size.
+	// losesAnnouncements makes a router's control connections to stuck pods drop all messages just before it reads a new cluster size.
 	losesAnnouncements bool
 }
 
@@ -142,7 +142,7 @@ func (s *resizeScene) removePod() {
 	s.pods = s.pods[:last]
 }
 
-// publish sets the count, which reaches each router that is not stuck within half a second.
+// publish sets the cluster size in the documents. Each router that is not stuck reads the new size within half a second.
 func (s *resizeScene) publish(count int) {
 	s.net.note("the count is %d", count)
 	s.count = count
@@ -169,7 +169,7 @@ func (s *resizeScene) refresh(p *resizePod) {
 	p.core.SetQuorum(p.file)
 }
 
-// playOrdinaryResizing takes the steps of the operator from one router to five and back.
+// playOrdinaryResizing scales a cluster from one router to five and back, in the same steps as the operator.
 func playOrdinaryResizing(seed uint64, options ...simOption) *simWorld {
 	const votesAfter = 2 * time.Second // the same delay as in the operator
 	s := newResizeScene(seed, 1, append(options, withLinkTimeouts))
@@ -230,18 +230,18 @@ func playTroubledResizing(seed uint64, options ...simOption) *simWorld {
 	s.publish(len(s.pods))
 	s.pass(healed + simMaxLinkTimeout + simDeadAfter)
 	if len(s.admitted(simLeased)) != 1 {
-		s.net.fail("after quiet, %d instances get calls", len(s.admitted(simLeased)))
+		s.net.fail("after the quiet phase, %d instances get calls, want 1", len(s.admitted(simLeased)))
 	}
 	return s.simWorld
 }
 
-// operate takes a step towards a size. Of the conditions of package scaling it keeps only those that safety needs.
+// operate takes one scaling step towards the desired size. It applies only those conditions of package scaling that safety needs.
 func (s *resizeScene) operate(desired int) {
 	lacking := slices.DeleteFunc(slices.Clone(s.pods), func(p *resizePod) bool { return p.current })
 	switch {
 	case len(s.pods) > desired:
 		s.removePod()
-		s.pass(2 * resizeLease) // P8 excepts a lease that only removed and lost routers know
+		s.pass(2 * resizeLease) // let leases expire, since P8 does not cover a lease that only removed and lost routers know
 		s.publish(len(s.pods))
 	case s.count < len(s.pods):
 		s.publish(len(s.pods))

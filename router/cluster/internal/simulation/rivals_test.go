@@ -22,18 +22,18 @@ func TestOwnerRevokesNobodyBeforeItKnowsAll(t *testing.T) {
 		for session := range wamp.ID(2) {
 			k := registry.RecordKey{Realm: "realm1", URI: "com.example.one", Session: session + 1}
 			if !m.InsertOwn(registry.Record{Key: k, Stamp: uint64(session) + 1, Invoke: registry.Single}, &echo{}) {
-				t.Fatal("not on the list")
+				t.Fatal("InsertOwn = false, want true")
 			}
 		}
 		m.Table.ListsIncomplete.Store(true)
 		m.RevokeRivals()
 		if len(m.Out.Revoked) > 0 {
-			t.Errorf("revokes %v without all lists", m.Out.Revoked)
+			t.Errorf("the owner revoked %v while lists were missing, want no revocation", m.Out.Revoked)
 		}
 	})
 	s.run(s.now.Add(2 * control.RivalRetry))
 	if len(revoked) == 0 || revoked[0].Session != 2 {
-		t.Errorf("revoked %v, want the younger one", revoked)
+		t.Errorf("the owner revoked %v, want the newer registration, of session 2", revoked)
 	}
 }
 
@@ -45,14 +45,14 @@ func TestRivalIsRefusedBeforeItIsConfirmed(t *testing.T) {
 	a := s.start("a")
 	s.run(s.now.Add(2 * time.Second))
 	a.revoked = func(k registry.RecordKey) {
-		t.Errorf("session %d, which has not heard of its registration, is revoked", k.Session)
+		t.Errorf("session %d was revoked before it got REGISTERED, want its REGISTER refused", k.Session)
 	}
 	answers := map[wamp.ID][]error{}
 	a.step(func(m *control.Machine) {
 		for session := range wamp.ID(2) {
 			k := registry.RecordKey{Realm: "realm1", URI: "com.example.one", Session: session + 1}
 			if !m.InsertOwn(registry.Record{Key: k, Stamp: uint64(session) + 1, Invoke: registry.Single}, &echo{}) {
-				t.Fatal("not on the list")
+				t.Fatal("InsertOwn = false, want true")
 			}
 			if session == 1 {
 				m.ConfirmRegistration(k, func(err error) { answers[k.Session] = append(answers[k.Session], err) })
@@ -62,10 +62,10 @@ func TestRivalIsRefusedBeforeItIsConfirmed(t *testing.T) {
 	s.run(s.now.Add(2 * control.RivalRetry))
 	var refused *registry.Error
 	if got := answers[2]; len(got) != 1 || !errors.As(got[0], &refused) || refused.URI != wamp.ErrProcedureAlreadyExists {
-		t.Errorf("the younger one is answered with %v, want %s once", got, wamp.ErrProcedureAlreadyExists)
+		t.Errorf("the newer REGISTER was answered with %v, want %s once", got, wamp.ErrProcedureAlreadyExists)
 	}
 	p, ok := a.m.Table.Find(registry.ProcedureKey{Realm: "realm1", URI: "com.example.one"})
 	if !ok || len(p.Callees().Entries) != 1 || p.Callees().Entries[0].Session != 1 {
-		t.Error("the list does not have the older one alone")
+		t.Error("the procedure is missing or has other callees, want only session 1")
 	}
 }

@@ -33,7 +33,7 @@ func (c noting) Deliver(d *cluster.Delivery) error {
 func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		meanwhile int // calls that another owner deals meanwhile
+		meanwhile int // the number of calls that another owner routes while the first owner is considered dead
 		want      []string
 	}{
 		{0, []string{"1 at b", "2 at a", "3 at a", "1 at b"}},
@@ -59,17 +59,17 @@ func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
 			answers, failures := 0, 0
 			call := func(n *simNode) {
 				if w := n.realm.Call(&cluster.Call{URI: k.URI, Caller: countedCaller{answers: &answers, failures: &failures}}); w != nil {
-					t.Fatalf("quorum %d: a call waits", quorum)
+					t.Fatalf("quorum %d: Call blocks its caller, want it to return at once", quorum)
 				}
 				s.run(s.now.Add(100 * time.Millisecond))
 			}
-			before := s.ownership // ownership changes during startup
+			before := s.ownership // excludes the ownership changes of the startup
 			call(a)
 			call(a)
 			a.work(4*time.Second, toilMute)
 			s.run(s.now.Add(3 * time.Second))
 			if s.ownership == before {
-				t.Fatalf("quorum %d: the owner was not given up: this test does not show what it should", quorum)
+				t.Fatalf("quorum %d: no slot changed its owner, want the silent owner replaced", quorum)
 			}
 			for range c.meanwhile {
 				call(b)

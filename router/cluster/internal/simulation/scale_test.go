@@ -62,7 +62,7 @@ func TestManyMembers(t *testing.T) {
 		kept += len(n.m.Table.Registrations(n.m.Self))
 	}
 	if seen := s.nodes[0].callees(); seen != kept {
-		t.Errorf("%d callees are known, %d are there", seen, kept)
+		t.Errorf("the first member lists %d callees, want %d", seen, kept)
 	}
 	t.Logf("settled %v after the loss of %d, %d messages, %d MB; %v in all", s.now.Sub(start), lost, s.messages, s.bytes>>20, time.Since(began))
 }
@@ -149,7 +149,7 @@ func (s *swarm) connect(a, b *swarmNode) {
 	b.step(func(m *control.Machine) { m.LinkUp(a.id, string(a.id)) })
 }
 
-// crash ends a node; the others learn of it from their links, and a second later from gossip.
+// crash stops a node. Its peers notice the broken links at once, and gossip reports its death more than a second later.
 func (s *swarm) crash(n *swarmNode) {
 	n.dead = true
 	s.nodes = slices.DeleteFunc(s.nodes, func(o *swarmNode) bool { return o == n })
@@ -291,7 +291,7 @@ func BenchmarkList100k(b *testing.B) {
 		}
 		b.ReportMetric(float64(heapInUse()-before)/count, "heap-B/registration")
 		if n := kept.Table.ProcedureCount.Load(); n != count {
-			b.Fatalf("%d procedures", n)
+			b.Fatalf("ProcedureCount = %d, want %d", n, count)
 		}
 	})
 }

@@ -11,8 +11,8 @@ import (
 func TestSimulationOfShrinking(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 4, 25)
-	t.Run("ordinary", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playOrdinaryShrinking) })
-	t.Run("replaced", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playShrinkingToAReplacedHolder) })
+	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playOrdinaryShrinking) })
+	t.Run("only a replaced holder remains", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playShrinkingToAReplacedHolder) })
 }
 
 // newShrinkingScene returns a cluster whose first router has the active instance and the job.
@@ -38,7 +38,8 @@ func (s *starvedScene) resize(routers int) {
 	s.pass(3 * time.Second)
 }
 
-// playOrdinaryShrinking follows the operator's steps. The term must not change and the job must not stop, even at a starved router.
+// playOrdinaryShrinking scales down in the operator's steps. The term must not change and the job must not stop, even at a starved
+// router.
 func playOrdinaryShrinking(seed uint64, options ...simOption) *simWorld {
 	s := newShrinkingScene(seed, options)
 	if seed%2 == 0 {

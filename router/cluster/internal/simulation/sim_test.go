@@ -17,8 +17,8 @@ import (
 
 var (
 	simTrace   = flag.Int("sim.trace", 150, "how many lines of the trace of a failed seed are shown")
-	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are played twice and compared")
-	simCalm    = flag.Bool("sim.calm", false, "play the load without faults, so that almost no exception applies")
+	simRepeats = flag.Uint64("sim.repeats", 3, "how many seeds are run twice and compared")
+	simCalm    = flag.Bool("sim.calm", false, "run the load without faults, so that almost no exception applies")
 	simFocus   = flag.Bool("sim.focus", false, "put the whole load on a few procedures with few callees, so that rare races are frequent")
 	simOnly    = flag.String("sim.only", "", "in TestSimulationOfEditedServices, count only failures that contain this text")
 	simGoOn    = flag.Bool("sim.goon", false, "go on after a seed failed")
@@ -61,7 +61,7 @@ func eachSeed(t *testing.T, seeds []uint64, total *simStats, play func(uint64, .
 				w := play(seed)
 				mu.Lock()
 				if seed%100 == 0 && testing.Verbose() {
-					t.Logf("played seed %d", seed)
+					t.Logf("finished seed %d", seed)
 				}
 				total.add(w.stats)
 				if w.net.failed != nil {
@@ -96,10 +96,10 @@ func TestSimulationRepeatsItself(t *testing.T) {
 		a.play(t)
 		b.play(t)
 		if !slices.Equal(a.net.trace, b.net.trace) || a.stats != b.stats {
-			t.Errorf("seed %d went %v, then %v", seed, &a.stats, &b.stats)
+			t.Errorf("two runs of seed %d differ, want identical runs; the first has %v, the second %v", seed, &a.stats, &b.stats)
 			for i := range a.net.trace {
 				if i >= len(b.net.trace) || a.net.trace[i] != b.net.trace[i] {
-					t.Errorf("they part at line %d: %s", i, a.net.trace[i])
+					t.Errorf("the traces first differ at line %d: %s", i, a.net.trace[i])
 					break
 				}
 			}
@@ -132,10 +132,10 @@ func (s *simStats) check(t *testing.T) {
 	v := reflect.ValueOf(*s)
 	for i := range v.NumField() {
 		if v.Field(i).Int() == 0 {
-			t.Errorf("the simulation does not do what it should: %s is 0", v.Type().Field(i).Name)
+			t.Errorf("the counter %s is 0 after all seeds, want at least one such event", v.Type().Field(i).Name)
 		}
 	}
 	if s.Canceled > s.Calls/10 {
-		t.Errorf("%d of %d calls were canceled", s.Canceled, s.Calls)
+		t.Errorf("%d of %d calls were canceled, want at most a tenth", s.Canceled, s.Calls)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // them, and checks how the protocols behave until then.
 
 const (
-	// simDeadAfter is by how much the silence of one connection must exceed the link timeout before package link gives up.
+	// simDeadAfter is how long beyond the link timeout one connection may be silent before package link closes the link.
 	simDeadAfter = 3200 * time.Millisecond
 	// simMaxLinkTimeout is the largest value of linkTimeout.
 	simMaxLinkTimeout = 5 * time.Second
@@ -35,14 +35,14 @@ type simPath struct {
 	// congestions counts the faults that make messages late. hasStopped reports that a connection has stopped.
 	congestions int
 	hasStopped  bool
-	// onDead, unless it is nil, is called when a side gives the link up because of a stopped connection.
+	// onDead, if set, is called when a router closes the link because of a stopped connection.
 	onDead func()
 }
 
 // isImpaired reports whether the messages of a link are late or lost, although the link is up.
 func (p *simPair) isImpaired() bool { return p.hasStopped || p.congestions > 0 }
 
-// linkTimeout returns how long the member waits for a silent one.
+// linkTimeout returns how long the member keeps its link to a silent peer.
 func (n *simNode) linkTimeout() time.Duration { return cmp.Or(n.ownLinkTimeout, member.BreakAfter) }
 
 // withLinkTimeouts is a simOption that varies linkTimeout. A third of the seeds give all routers one value. In the others each run of
@@ -100,7 +100,7 @@ func (w *simWorld) someStop() {
 	}
 }
 
-// stop drops all further messages of this side on a connection, until the other side gives the link up.
+// stop drops all further messages that this side sends on the connection c, until the peer closes the link.
 func (l *simLink) stop(c *simConnection) {
 	s := l.from.net
 	s.note("a connection from %s to %s stops; it is that for calls: %t", l.from.id, l.to.id, c == &l.frames)
@@ -121,14 +121,14 @@ func (l *simLink) stop(c *simConnection) {
 	})
 }
 
-// someSizeLimit drops the large messages of a link. Once that has broken it, the two routers need a relay.
+// someSizeLimit makes a random link drop large messages. Once the link has broken for that reason, its routers need a relay.
 func (w *simWorld) someSizeLimit() {
 	l := w.someLink()
 	if l == nil {
 		return
 	}
 	s := w.net
-	l.pair.maxSize = 40 + s.random.IntN(200) // messages are small here
+	l.pair.maxSize = 40 + s.random.IntN(200) // the limit is low because simulated messages are small
 	s.note("messages above %d bytes between %s and %s vanish", l.pair.maxSize, l.from.id, l.to.id)
 	s.at(w.end, func() { l.pair.maxSize = 0 })
 	l.pair.onDead = func() {

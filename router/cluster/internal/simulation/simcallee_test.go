@@ -25,16 +25,16 @@ type simCallee struct {
 
 	asked     time.Time
 	confirmed time.Time // zero until REGISTERED
-	ended     time.Time // zero until the router reads its end
-	leaving   bool      // it has sent UNREGISTER
+	ended     time.Time // zero until the router has handled the end of the registration
+	leaving   bool      // the session has sent UNREGISTER
 	refused   bool
 
 	// busy lists the times at which the callee had no room for a call, and turned holds those calls.
 	busy   []time.Time
 	turned map[*simCall]bool
-	// newest is the most recent of the calls that it got.
+	// newest is the call that began last among those that the callee has received.
 	newest    *simCall
-	failures  int // calls that it failed or declined
+	failures  int // the number of calls that the callee has failed or declined
 	ejections []simEjection
 }
 
@@ -140,7 +140,7 @@ func (s *simSession) invoked(m *wamp.Message) {
 	if int(m.Request) > len(s.invocations) {
 		c := s.registration(m.ID)
 		if int(m.Request) != len(s.invocations)+1 {
-			w.net.fail("%v got the INVOCATION %d after %d others: %v", s, m.Request, len(s.invocations), call)
+			w.net.fail("%v got the INVOCATION %d after %d others, want consecutive request ids: %v", s, m.Request, len(s.invocations), call)
 			return
 		}
 		if c == nil {
@@ -176,7 +176,7 @@ func (c *simCallee) accept(call *simCall, m *wamp.Message) *simInvocation {
 	}
 	w.judgeDelivery(inv)
 	switch {
-	case c.client.caller: // the dealer would hold its next call back
+	case c.client.caller: // do not fill a caller's connection, since the dealer would hold back its next call
 	case s.chance(w.stallOnceIn):
 		c.client.fill(1500 * time.Millisecond)
 	case s.chance(w.fillOnceIn):

@@ -21,8 +21,8 @@ type simCall struct {
 	procedure *simProcedure
 	uri       string
 	record    judge.Call
-	message   string // of its error
-	// endless reports that its callee works until it is interrupted.
+	message   string // the text of the call's error, if it has failed
+	// endless is true if the callee does not answer the call until it gets INTERRUPT.
 	endless bool
 	// follows is the registration that the caller requested right before the call, or nil.
 	follows *simCallee
@@ -35,16 +35,16 @@ type simCall struct {
 	policy registry.Policy
 	// pause is the duration of the call's latest simWaiter.
 	pause time.Duration
-	// waited reports that it was in a queue.
+	// waited is true if the call has been in a queue.
 	waited  bool
 	returns []simReturn
-	// lost is how often the dealer sent it again.
+	// lost counts how often the dealer has resent the call after losing it.
 	lost int
-	// tried reports that its last delivery avoided callees that had declined it.
+	// tried is true if the call's last delivery avoided callees that had declined the call.
 	tried bool
 }
 
-// simReturn is a call that has come back to its router.
+// simReturn records that a call was refused and returned to the caller's router.
 type simReturn struct {
 	waiting.Refusal
 	at time.Time
@@ -115,7 +115,7 @@ func (s *simSession) call(p *simProcedure) {
 	net := s.w.net
 	c := s.newCall(p)
 	r := &c.record
-	// A reader that waits for memory would hold up the pieces, or the CANCEL, that a callee is waiting for.
+	// Send no progressive calls if memory is tight: a session that is blocked on memory would delay the pieces that a callee awaits.
 	if !s.w.tight && net.chance(20) {
 		r.Pieces = 1 + net.random.IntN(3)
 	}
@@ -128,7 +128,7 @@ func (s *simSession) call(p *simProcedure) {
 	case net.chance(60):
 		r.Timeout = net.between(time.Millisecond, 300*time.Millisecond).Truncate(time.Millisecond)
 	}
-	if mode == "skip" && r.Pieces > 0 { // its callee would wait for the other pieces forever
+	if mode == "skip" && r.Pieces > 0 { // with the mode skip, the callee would wait forever for the remaining pieces
 		mode = "kill"
 	}
 	if (r.Timeout > 0 || !s.w.tight && strings.HasPrefix(mode, "kill")) && net.chance(2) {

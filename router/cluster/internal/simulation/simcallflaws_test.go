@@ -23,28 +23,28 @@ func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 		rule string
 		with simOption
 	}{
-		{"turns", flaw.StuckRotation, "P2", calm},
-		{"hold", flaw.NoHold, "for its hold", calm},
-		{"queues", flaw.QueueBypass, "P7 (order)", calm},
-		{"position in the queue", flaw.LostPosition, "P7 (order)", calm},
-		{"lanes", flaw.RoutingKeyIgnored, "P3 (key)", calm},
-		{"arbiters", flaw.UnfairArbiter, "P5 (fairness)", calm},
-		{"renewal of tickets", flaw.NoCreditRequestRenewal, "P5", severed},
-		{"bars", flaw.OvertakesRefusedCall, "P7 (order)", calm},
-		{"recalls", flaw.ResendsWithCallsInFlight, "P7 (order)", calm},
-		{"recalls on a former path", flaw.EarlyPathSwitch, "P7 (order)", available(simTrouble{join: time.Second, leave: time.Second})},
-		{"binding", flaw.ReroutesOnFullConnection, "P7 (order)", calm},
-		{"chains", flaw.NoCrossProcedureOrdering, "P7 (order)", calm},
-		{"gathering", flaw.NoPatternQueueMerge, "P7 (order)", calm},
-		{"queue at the callee", flaw.EarlyInvocation, "before REGISTERED", calm},
-		{"lost calls", flaw.NoLostAnswers, "P5 (unanswered)", severed},
-		{"audits", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", available(simTrouble{crash: time.Second})},
-		{"cancellations", flaw.NoRemoteCancel, "P5", calm},
-		{"resending", flaw.NoResend, "P5 (wamp.error.canceled)", calm},
-		{"rerouting", flaw.NoReroute, "P6 (wamp.error.unavailable)", calm},
-		{"inbox", flaw.NoSessionRequestOrdering, "P7 (own change)", calm},
-		{"bound on memory", flaw.UnboundedMemory, "P5 (memory)", calm},
-		{"return of memory", flaw.LeakedMemory, "P5 (memory)", calm},
+		{"a rotation does not advance", flaw.StuckRotation, "P2", calm},
+		{"a call without a callee is not held", flaw.NoHold, "for its hold", calm},
+		{"a new call bypasses the queue", flaw.QueueBypass, "P7 (order)", calm},
+		{"a refused call loses its position in the queue", flaw.LostPosition, "P7 (order)", calm},
+		{"a waiting call ignores its routing key", flaw.RoutingKeyIgnored, "P3 (key)", calm},
+		{"free capacity goes to the newest request", flaw.UnfairArbiter, "P5 (fairness)", calm},
+		{"credit requests are not repeated", flaw.NoCreditRequestRenewal, "P5", severed},
+		{"later calls overtake a refused call", flaw.OvertakesRefusedCall, "P7 (order)", calm},
+		{"a queue resends while calls are in flight", flaw.ResendsWithCallsInFlight, "P7 (order)", calm},
+		{"calls switch to a new path too early", flaw.EarlyPathSwitch, "P7 (order)", available(simTrouble{join: time.Second, leave: time.Second})},
+		{"a call is rerouted because a connection is full", flaw.ReroutesOnFullConnection, "P7 (order)", calm},
+		{"calls to different procedures of a callee are not ordered", flaw.NoCrossProcedureOrdering, "P7 (order)", calm},
+		{"the queue of a pattern ignores calls queued under their URIs", flaw.NoPatternQueueMerge, "P7 (order)", calm},
+		{"an INVOCATION does not wait for REGISTERED", flaw.EarlyInvocation, "before REGISTERED", calm},
+		{"calls lost with a link get no answer", flaw.NoLostAnswers, "P5 (unanswered)", severed},
+		{"a callee keeps the invocations of lost callers", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", available(simTrouble{crash: time.Second})},
+		{"a cancellation does not reach another router", flaw.NoRemoteCancel, "P5", calm},
+		{"a lost idempotent call is not resent", flaw.NoResend, "P5 (wamp.error.canceled)", calm},
+		{"a declined call is not rerouted", flaw.NoReroute, "P6 (wamp.error.unavailable)", calm},
+		{"a call overtakes the REGISTER of its session", flaw.NoSessionRequestOrdering, "P7 (own change)", calm},
+		{"waiting calls exceed the memory limit", flaw.UnboundedMemory, "P5 (memory)", calm},
+		{"the memory of a waiting call is not released", flaw.LeakedMemory, "P5 (memory)", calm},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			defer flaw.Set(flaw.None)
@@ -62,11 +62,11 @@ func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 				}
 				t.Logf("seed %d: %v", seed, noticed)
 				if err := play(seed, flaw.None); err != nil {
-					t.Errorf("without the flaw: %v", err)
+					t.Errorf("the run fails even without the flaw: %v", err)
 				}
 				return
 			}
-			t.Errorf("not noticed in %d seeds", seeds)
+			t.Errorf("none of %d seeds failed with the flaw, want a violation", seeds)
 		})
 	}
 }

@@ -16,7 +16,7 @@ import (
 // state of the routers. The checks run at the moment of the delivery or the answer.
 
 const (
-	// audited is how long a callee may keep an invocation whose cancellation was lost: two audits.
+	// audited is how long a callee may keep an invocation whose cancellation was lost. It covers two checks for orphaned invocations.
 	audited = 2 * time.Second
 	// inTransit bounds the time that a change or a call needs between routers without faults.
 	inTransit = 50 * time.Millisecond
@@ -49,7 +49,7 @@ func (w *simWorld) newJudge() *judge.Judge {
 			return callOf(c).lost >= 2 || w.net.quorum > 0 && !w.calmSince(callOf(c).begun)
 		},
 		Refused: func(c *judge.Call) bool {
-			// Without memory for a copy, the answer of a callee that declines is final.
+			// A router without memory for a copy of the call cannot reroute it, so the error of a callee that declines is final.
 			return w.net.quorum > 0 || w.tight && (callOf(c).waitedInVain() || c.WasDeclined())
 		},
 		NoRoute: func(c *judge.Call) bool { return callOf(c).waitedInVain() && !w.calmSince(callOf(c).begun) },
@@ -103,12 +103,12 @@ func (w *simWorld) calleesChanged(uri string, since time.Time) bool {
 	})
 }
 
-// avoided reports whether a call may have passed over a callee that precedes its own.
+// avoided reports whether the call of inv was allowed to skip the callee other, which the invocation policy ranks first.
 func (w *simWorld) avoided(inv *simInvocation, other *simCallee) bool {
 	c := inv.callee
 	call := inv.call
 	s := w.net
-	// The parts of a split cluster may disagree on the policy, and the call may have left before it changed.
+	// The sides of a split may disagree on the invocation policy, and the call may have been routed before the policy changed.
 	view := call.node.view(c.uri)
 	disputed := slices.ContainsFunc(view.Entries, func(e registry.Entry) bool { return e.Invoke != c.invoke })
 	if disputed || other.invoke != c.invoke || view.Invoke != c.invoke || c.procedure.mixed && call.policy != c.invoke {
@@ -117,7 +117,7 @@ func (w *simWorld) avoided(inv *simInvocation, other *simCallee) bool {
 	if c.node.m.State != control.Ready || other.node.m.State != control.Ready || other.ejectedBetween(call.begun, s.now) {
 		return true
 	}
-	// The judge's own check covers only the last second. An older call was routed before that.
+	// Package judge checks the links only for the last second. For an older call, check them back to the time when it was routed.
 	age := s.now.Sub(call.begun)
 	return age >= settling/2 && call.node != other.node && !s.linked(call.node, other.node, age+settling)
 }
@@ -153,17 +153,17 @@ func (c *simCall) waitedInVain() bool { return c.w.net.now.Sub(c.begun) >= calls
 func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 	call := inv.call
 	return slices.ContainsFunc(call.returns, func(back simReturn) bool {
-		if later.lost > 0 { // a call that was lost is sent before all that wait
+		if later.lost > 0 { // a lost call is resent ahead of all waiting calls
 			return true
 		}
 		if back.Callee == inv.callee.stamp {
-			// Calls avoid an ejected callee, except those that the others have declined and that are sent again.
+			// Calls avoid an ejected callee, unless they are rerouted because the other callees have declined them.
 			return later.record.WasDeclined() && inv.callee.ejectedBetween(call.begun, w.net.now)
 		}
 		switch back.Reason {
-		case 0, waiting.Gone, waiting.Limit: // 0 is a callee of its own router that has left
+		case 0, waiting.Gone, waiting.Limit: // the reason 0 means that a callee at the caller's own router has left
 			return !back.at.Before(later.begun)
-		case waiting.Stale: // its turn is void; giving that callee the call anyway would break the rotation
+		case waiting.Stale: // a replaced owner chose the callee, and delivering the call there anyway would break the rotation
 			return back.Callee != 0 && !back.at.Before(later.begun)
 		case waiting.Busy: // the call waits for that callee while later calls go to other callees
 			gaveUp := w.net.now.Sub(call.begun) >= waiting.OrderWait*98/100
@@ -178,7 +178,7 @@ func (w *simWorld) orderGivenUp(call *simCall) bool {
 	if call.givenUp() || w.linkedOnTheWay(call) {
 		return true
 	}
-	// A recall does not wait for a router that seems paused, even if that returns the call a moment later.
+	// A router that recalls its calls does not wait for a peer that seems paused, even if the peer returns the call a moment later.
 	if len(call.returns) > 0 && call.node.foundSilent.After(call.begun) && call.node.foundSilent.Before(call.returns[len(call.returns)-1].at) {
 		return true
 	}
@@ -200,7 +200,7 @@ func (w *simWorld) linkedOnTheWay(call *simCall) bool {
 func (w *simWorld) mayBePassed(inv *simInvocation, later *simCall) bool {
 	call := inv.call
 	if inv.callee.confirmed.After(call.begun) {
-		return true // it may have waited for REGISTERED
+		return true // the call may have waited until the callee got REGISTERED
 	}
 	if !call.waited && len(call.returns) == 0 {
 		return false
@@ -217,7 +217,7 @@ func (w *simWorld) judgeDelivery(inv *simInvocation) {
 	s := w.net
 	c := inv.callee
 	call := inv.call
-	call.record.Procedure.Invoke = c.invoke.String() // the callees of sim.mixed disagree
+	call.record.Procedure.Invoke = c.invoke.String() // the callees of sim.mixed register with different policies, so use this callee's
 	w.judge.CheckDelivery(inv.record)
 	if call.waited || len(call.returns) > 0 {
 		w.stats.Ordered++
@@ -259,7 +259,7 @@ func (w *simWorld) judgeFairness(inv *simInvocation) {
 		c.newest = call
 		return
 	}
-	// A call that waits for memory is in no queue.
+	// Fairness is not checked if memory is tight, because a call that waits for memory is in no queue.
 	if c.newest.begun.Sub(call.begun) <= unfair || w.tight || w.calleesChanged(c.uri, call.begun) {
 		return
 	}
@@ -282,7 +282,7 @@ func (w *simWorld) judgeAnswer(c *simCall) {
 	w.judge.CheckOutcome(r)
 	w.judge.CheckPrompt(r, w.elapsed())
 	if took := w.net.now.Sub(c.begun); took > c.most() && c.pauses == c.node.pauses {
-		w.net.fail("P5: a call was answered after %v: %v", took, c)
+		w.net.fail("P5: a call was answered after %v, want at most %v: %v", took, c.most(), c)
 	}
 }
 
@@ -312,7 +312,7 @@ func (w *simWorld) judgeCalls() {
 	}
 	for _, n := range s.live() {
 		if used := n.calls.Memory.Used(); used != 0 && !open[n] {
-			s.fail("P5 (memory): %s has no calls and %d bytes of them", n.id, used)
+			s.fail("P5 (memory): %s has no open calls but counts %d bytes for calls, want 0", n.id, used)
 		}
 		if err := n.calls.CheckIdle(); err != nil && len(open) == 0 {
 			s.fail("P5 (leftovers): at %s: %v", n.id, err)

@@ -39,12 +39,12 @@ type simConn struct {
 	room chan struct{}
 }
 
-// simMessage is a message of a client. Without bytes it is the end of the connection.
+// simMessage is a message that a client sends. If bytes is nil, it stands for the end of the connection.
 type simMessage struct {
 	bytes []byte
-	// needsStep reports that the router handles it in a step of control.
+	// needsStep is true if the router handles the message in a step of its control loop.
 	needsStep bool
-	// piece reports that the dealer may start a goroutine for it.
+	// piece is true for a later part of a progressive call, for which the dealer may start a goroutine.
 	piece bool
 	// read, if it is not nil, is called right before the router handles the message.
 	read func()
@@ -190,7 +190,7 @@ func (c *simConn) Full() bool {
 }
 
 func (c *simConn) WaitRoom(ctx context.Context) error {
-	if ctx != c.node.net.bubble.ctx { // a piece of a call waits, and goes on to the cluster
+	if ctx != c.node.net.bubble.ctx { // a piece of a progressive call is waiting; it enters the cluster next, so an event must wake it
 		return simWaiter{c.node, 5 * time.Millisecond}.WaitRoom(ctx)
 	}
 	c.mu.Lock()

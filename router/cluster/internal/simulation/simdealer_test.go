@@ -16,19 +16,19 @@ import (
 )
 
 // The routers of a simWorld run the real dealer and real sessions. These use the clock of package time and start
-// goroutines, so a world runs in a bubble of testing/synctest. Three rules keep it deterministic:
+// goroutines, so a simulation runs in a bubble of testing/synctest. Three rules keep it deterministic:
 //
 //   - The clock of the bubble advances only in simBubble.sync, while the simulation waits. So timers of the dealer
 //     fire only there, and one at a time, because no two events have the same time.
 //   - A goroutine that has to wait for the cluster or a connection waits in a simWaiter, which an event ends. The
 //     simulation waits until that goroutine has blocked again.
-//   - What several goroutines can do at once, or one in the order of a map, is posted. Posts are sorted, and carried
-//     out after the event.
+//   - Actions whose order depends on goroutine scheduling or map iteration are queued as a simPost. They are sorted,
+//     and run after the event.
 
 // simBubble connects the clock and the goroutines of a bubble with a simNet.
 type simBubble struct {
 	net *simNet
-	// ctx ends with the world.
+	// ctx is canceled when the simulation ends.
 	ctx context.Context
 	// synced is the simNet time to which the clock of the bubble has advanced.
 	synced time.Time
@@ -40,7 +40,7 @@ type simBubble struct {
 
 	mu    sync.Mutex
 	posts []simPost
-	// resends are posted by timers without a delay, which can fire at any time. Only sync is sure to find them all.
+	// resends holds the retries of lost calls. Timers without a delay queue them at any moment, so only sync runs them.
 	resends []simPost
 }
 
@@ -93,7 +93,7 @@ func (b *simBubble) sync() {
 	b.shown = time.Now()
 	b.flush()
 	b.carryOut(&b.resends)
-	b.flush() // clients get what the resends have written before the event goes on
+	b.flush() // deliver the messages that the resent calls have caused, before the event continues
 }
 
 // afterEvent runs the actions that the dealers have posted.
@@ -145,7 +145,7 @@ func (w simWaiter) WaitRoom(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// simRealm is the cluster.Realm of a dealer. It applies the rules above, and reports to the world.
+// simRealm wraps the cluster.Realm of a dealer. It keeps the dealer deterministic, and records its calls for the judge.
 type simRealm struct {
 	*cluster.Realm
 	w    *simWorld

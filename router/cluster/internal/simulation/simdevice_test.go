@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// firstDevice is above the sessions of callers and callees.
+// firstDevice is the lowest session id for devices. It is above the ids of all callers and callees.
 const firstDevice = 1 << 40
 
 // simDevice is a callee that gets no calls.

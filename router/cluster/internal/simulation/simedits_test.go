@@ -33,7 +33,7 @@ type simEdits struct {
 	routers  map[*simNode]*simEditedRouter
 	// edits is the number of edits so far.
 	edits int
-	// documents are the latest ones.
+	// documents is the latest version of the configuration.
 	documents *config.Documents
 	// appliesRules reports that the routers also apply the permissions and timeouts of the documents.
 	appliesRules bool
@@ -44,13 +44,13 @@ type simEditedRouter struct {
 	dealer  *dealer.Dealer
 	clients []*simClient
 	access  atomic.Pointer[auth.Realm]
-	// edit is the number of the edit that it has loaded.
+	// edit is the number of the last edit that the router has loaded.
 	edit int
 	// quorum is the quorum in the documents that the router has loaded.
 	quorum int
 }
 
-// TestSimulationOfEditedServices plays the scenarios of package servicetest.
+// TestSimulationOfEditedServices runs the scenarios of package servicetest on simulated routers.
 func TestSimulationOfEditedServices(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
@@ -65,7 +65,7 @@ func TestSimulationOfEditedServices(t *testing.T) {
 	})
 	t.Logf("%+v", total)
 	if !failed && len(seeds) >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 8*total.Switchovers) < len(seeds) {
-		t.Error("too few edits, nested calls, finished jobs or switchovers")
+		t.Error("too few edits, nested calls, finished jobs or switchovers, want one per seed, and a switchover per eight seeds")
 	}
 }
 
@@ -77,7 +77,7 @@ func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
 		second := playEdits(t, seed, traced).net.trace
 		for i := range first {
 			if i >= len(second) || first[i] != second[i] {
-				t.Fatalf("the runs of seed %d part at line %d: %s", seed, i, first[i])
+				t.Fatalf("the traces of two runs of seed %d first differ at line %d, want identical traces: %s", seed, i, first[i])
 			}
 		}
 	}
@@ -122,20 +122,20 @@ func newSimEdits(seed uint64, scenario *servicetest.Scenario, options ...simOpti
 	return w
 }
 
-// inBubble calls play with the virtual clock that dealers need.
+// inBubble calls run in a synctest bubble, whose virtual clock the dealers need.
 func (w *simEdits) inBubble(t *testing.T, play func()) {
 	s := w.net
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		time.Sleep(time.Until(s.now)) // the election compares times of the dealer with its own
+		time.Sleep(time.Until(s.now)) // align both clocks, since the election compares the dealer's timestamps with its own
 		s.bubble = &simBubble{net: s, ctx: ctx, synced: s.now, shown: time.Now(), idle: make(chan func())}
 		play()
 	})
 }
 
-// troubleOf returns the faults of routers for a kind of scenario. An orderly restart needs the whole router, so only
-// the oracle has it where no call may fail.
+// troubleOf returns the router faults for a kind of scenario. Planned scenarios get none here: a restart that fails no call needs
+// a whole router, which only package oracle runs.
 func (w *simEdits) troubleOf(kind servicetest.Kind) simTrouble {
 	switch kind {
 	case servicetest.Crashes:

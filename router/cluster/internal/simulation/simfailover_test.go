@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simFailover is a world with the faults of simWorld, whose callees are hot standbys. Instead of making calls, it asks every replica
+// simFailover is a simWorld whose callees are hot standbys. Instead of making calls, it asks every replica
 // every few milliseconds whether it would deliver one. That includes paused replicas, as they may read a call before their next step.
 type simFailover struct {
 	*simWorld
@@ -38,7 +38,7 @@ type simService struct {
 	instance  string
 	closed    bool
 	busyUntil time.Time
-	// leasedUntil is when its background job stops.
+	// leasedUntil is when the session's lease expires and its background job stops.
 	leasedUntil time.Time
 }
 
@@ -103,7 +103,7 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 	w.every(3*time.Millisecond, w.healedAt(), w.judgeJoinedProcedures)
 	w.cause(w.trouble, w.end)
 	s.run(w.end)
-	if s.failed != nil || s.flaw != registry.FlawNone { // flaws show during the faults
+	if s.failed != nil || s.flaw != registry.FlawNone { // a planted flaw shows during the faults, so skip the quiet phase
 		return w
 	}
 	w.calm()
@@ -221,7 +221,7 @@ func (w *simFailover) judgeExclusive() {
 	}
 }
 
-// report fails the world if the judge has found a violation.
+// report fails the simulation if violation is not nil.
 func (w *simFailover) report(violation error) {
 	if violation != nil {
 		w.net.fail("%v", violation)
@@ -244,7 +244,7 @@ func (w *simFailover) judgeQuiet() {
 				for _, e := range v.Entries {
 					w.net.note("session %d at %s: %+v", e.Session, e.Member.ID, e.Standing())
 				}
-				w.net.fail("after quiet %d callees get calls of %s, or the list at %s is not at rest", len(all), p.uri, n.id)
+				w.net.fail("after the quiet phase, %d callees get calls of %s, want exactly the holder, and no rival or departed callee in the list at %s", len(all), p.uri, n.id)
 			}
 		}
 	}
@@ -263,7 +263,7 @@ func TestSimulationOfFailover(t *testing.T) {
 	})
 	t.Logf("%d activations of exclusive procedures and services, %d renewals of leases", activations.Load(), leases.Load())
 	if len(seeds) > 1 && min(activations.Load(), leases.Load()) < int64(len(seeds)) {
-		t.Error("too few activations or leases")
+		t.Error("too few activations or leases, want at least one of each per seed")
 	}
 }
 
@@ -282,7 +282,7 @@ func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
 					return
 				}
 			}
-			t.Error("not noticed")
+			t.Error("no seed had two active callees with the flaw, want a violation")
 		})
 	}
 }

@@ -18,7 +18,7 @@ type simTrouble struct {
 	toil                                       time.Duration
 	// starve is set only by the tests in starved_test.go.
 	starve time.Duration
-	// These are set only by withBrokenNetwork.
+	// The following faults are enabled only by withBrokenNetwork.
 	stop, sizeLimit, resets, outage, delay, narrow time.Duration
 }
 
@@ -27,7 +27,7 @@ func (w *simWorld) someTrouble() (t simTrouble) {
 	s := w.net
 	for _, f := range []struct {
 		mean *time.Duration
-		once int // enabled in one of this many seeds
+		once int // on average, one of this many seeds enables the fault
 		is   time.Duration
 	}{
 		{&t.crash, 2, 2 * time.Second},
@@ -369,7 +369,7 @@ func (w *simWorld) flap(c *simCut, times int, every time.Duration) {
 func (w *simWorld) calm() {
 	w.net.note("all is calm")
 	for _, n := range w.net.live() {
-		if n.slow != 0 { // disturbed holds heartbeats back, which would be a fault of its own
+		if n.slow != 0 { // skip the other members, since disturbed would delay their heartbeats
 			n.slow = 0
 			w.net.disturbed(n)
 		}

@@ -16,16 +16,16 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 		name  string
 		flaw  registry.Flaw
 		first uint64 // a seed that exposes the flaw, or one shortly before it
-		seeds uint64 // how many are tried
+		seeds uint64 // the number of seeds to try
 		with  simOption
 	}{
-		{"the turns of replaced owners are taken", registry.FlawNoFence, 8, 100, available(simTrouble{flap: time.Second, oneWay: time.Second, slow: time.Second})},
+		{"routers deliver the calls of a replaced owner", registry.FlawNoFence, 8, 100, available(simTrouble{flap: time.Second, oneWay: time.Second, slow: time.Second})},
 		{"a new owner begins the rotation anew", registry.FlawRotationReset, 1, 5, troubled(simTrouble{crash: time.Second, join: time.Second})},
 		{"a gap in a list is not filled", registry.FlawNoPull, 1, 5, lossy},
 		{"members that were lost are not looked for", registry.FlawNoRejoin, 1, 5, troubled(simTrouble{split: time.Second})},
-		{"a member comes back under its name", registry.FlawReusedName, 1, 20, troubled(simTrouble{crash: time.Second})},
-		{"REGISTERED does not wait", registry.FlawNoAcks, 1, 5, troubled(simTrouble{sever: time.Second})},
-		{"an owner in the minority goes on", registry.FlawNoLease, 1, 20, majority(simTrouble{split: 2 * time.Second})},
+		{"a restarted member keeps its old name", registry.FlawReusedName, 1, 20, troubled(simTrouble{crash: time.Second})},
+		{"REGISTERED does not wait for the other routers", registry.FlawNoAcks, 1, 5, troubled(simTrouble{sever: time.Second})},
+		{"an owner without a majority keeps acting", registry.FlawNoLease, 1, 20, majority(simTrouble{split: 2 * time.Second})},
 		{"two callees of a single procedure stay", registry.FlawNoRevocation, 1, 20, available(simTrouble{split: 2 * time.Second})},
 		{"a member is given up although others reach it", registry.FlawNoWitness, 1, 20, available(simTrouble{oneWay: 500 * time.Millisecond})},
 		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, available(simTrouble{})},
@@ -35,11 +35,11 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			if _, noticed := simFlaw(t, registry.FlawNone, c.first, min(c.seeds, 3), c.with); noticed != nil {
-				t.Fatalf("without the flaw: %v", noticed)
+				t.Fatalf("the run fails even without the flaw: %v", noticed)
 			}
 			seed, noticed := simFlaw(t, c.flaw, c.first, c.seeds, c.with)
 			if noticed == nil {
-				t.Fatalf("not noticed in %d seeds", c.seeds)
+				t.Fatalf("none of %d seeds failed with the flaw, want a violation", c.seeds)
 			}
 			t.Logf("seed %d: %v", seed, noticed)
 		})

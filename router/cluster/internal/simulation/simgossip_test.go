@@ -153,7 +153,7 @@ func (s *simNet) rejoin(from, to time.Duration) {
 	}
 }
 
-// spreadVersions carries the version of each member's list to all others, as gossip does in the end. Only that reveals the
+// spreadVersions sends the version of each member's list to all other members, as gossip eventually does. Only the version reveals the
 // loss of a list's last change, and the digests between random members can miss a pair until the lists are judged.
 func (s *simNet) spreadVersions() {
 	for _, from := range s.live() {

@@ -35,7 +35,7 @@ type simAct struct {
 	epoch uint64
 }
 
-// simSlots are the slots of the procedures of the simulation.
+// simSlots holds the ownership slot of each simulated procedure.
 var simSlots = func() (slots []registry.SlotID) {
 	for _, what := range simProcedures {
 		slots = append(slots, registry.SlotOf(simID(what.uri)))
@@ -59,14 +59,14 @@ func (w *simWorld) watch() {
 		}
 		for _, p := range n.m.Peers {
 			if p.Version != 0 && p.Version < seen.versions[p.ID] && s.flaw != registry.FlawReusedName {
-				s.fail("%s had version %d of the list of %s and has %d", n.id, seen.versions[p.ID], p.ID, p.Version)
+				s.fail("at %s, the list version fell from %d for %s to %d, want no decrease", n.id, seen.versions[p.ID], p.ID, p.Version)
 			}
 			seen.versions[p.ID] = p.Version
 		}
 		for _, slot := range simSlots {
 			promised := n.m.Table.Slots[slot].Promised.Load()
 			if active := n.m.Table.Slots[slot].Active.Load(); promised < seen.promised[slot] || active > promised {
-				s.fail("%s promised epoch %d of slot %d, before %d, and acts in %d", n.id, promised, slot, seen.promised[slot], active)
+				s.fail("%s promised epoch %d of slot %d, before %d, and acts in %d; want no decrease, and no active epoch above the promise", n.id, promised, slot, seen.promised[slot], active)
 			}
 			seen.promised[slot] = promised
 			if active := n.m.Table.Slots[slot].Active.Load(); active != 0 {
@@ -97,7 +97,7 @@ func (w *simWorld) watchPair(a, b *simNode) {
 	if s.linked(a, b, settling) {
 		for _, way := range [2]simWay{{a, b}, {b, a}} {
 			if p := way.from.m.Peer(way.to.id); p == nil || p.Gone || !p.Up.Load() {
-				s.fail("P1: %s and %s are linked, but the one avoids the other: %+v", way.from.id, way.to.id, p)
+				s.fail("P1: %s and %s are linked, but the first treats the second as down: %+v", way.from.id, way.to.id, p)
 			}
 		}
 	}
@@ -111,7 +111,7 @@ func (w *simWorld) leased(n *simNode) bool {
 // everywhere checks P1: when a change is confirmed, every ready member lists the callee if has is true, and no longer lists it
 // otherwise. Members that were unreachable, or did not answer within a second, are exempt.
 func (w *simWorld) everywhere(c *simCallee, has bool, waited time.Duration, what string) {
-	s := w.net // clocks differ by less than 2 %
+	s := w.net
 	for _, n := range w.ready() {
 		if n == c.node || n.has(c.uri, c.session) == has {
 			continue
@@ -123,7 +123,7 @@ func (w *simWorld) everywhere(c *simCallee, has bool, waited time.Duration, what
 			if has {
 				n.unheardOf = append(n.unheardOf, c)
 			}
-			continue // the wait is bounded, and the link was not good all the time
+			continue // the wait for an acknowledgment has timed out on a disturbed link
 		}
 		p := c.node.m.Peer(n.id)
 		s.fail("P1: session %d of %s at %s is %s, %s does not have that; after %v, separate %v, gone %v live %v sees %v", c.session, c.uri, c.node.id, what, n.id, waited, s.parts[sortedWay(c.node, n)], p != nil && p.Gone, p != nil && p.Live(), p != nil && c.node.m.ReachedByOthers(p))
@@ -165,10 +165,10 @@ func (w *simWorld) registered(c *simCallee, err error) {
 	}
 	// The sides of a split may settle on different policies. The policy of the oldest callee wins.
 	agrees := slices.ContainsFunc(w.of[c.uri], func(o *simCallee) bool {
-		// The end of a callee on the other side of a split is unknown here.
+		// The router of c cannot know that a callee on the other side of a split has left.
 		listed := o.ended.IsZero() || o.ended.After(c.asked) || s.separateThroughout(o.node, c.node, o.ended, c.asked)
 		return o != c && o.stamp != 0 && o.stamp < c.stamp && o.invoke == c.invoke && listed
-	}) || slices.ContainsFunc(c.node.view(c.uri).Entries, func(e registry.Entry) bool { // or an unconfirmed callee has the policy
+	}) || slices.ContainsFunc(c.node.view(c.uri).Entries, func(e registry.Entry) bool { // an older callee that is not confirmed yet can also have set the policy
 		return e.Stamp < c.stamp && e.Invoke == c.invoke
 	})
 	if oldest != nil && oldest.stamp < c.stamp && oldest.invoke != c.invoke && !agrees {
@@ -183,7 +183,7 @@ func (w *simWorld) apart(c, other *simCallee) bool {
 	return s.separate(other.node, c.node, c.asked, s.now) || owner != nil && s.separate(other.node, owner, c.asked, s.now)
 }
 
-// mayBothBeSingle is apart, unless the routers of both callees belong to a majority. A router that was paused during
+// mayBothBeSingle is like apart, but returns false if the routers of both callees belong to a majority. A router paused during
 // the request was lost, even if it has a lease again: by P3 one of the callees loses its registration afterwards.
 func (w *simWorld) mayBothBeSingle(c, other *simCallee) bool {
 	lost := other.node.paused || other.node.woke.After(c.asked)
@@ -223,7 +223,7 @@ func (w *simWorld) judgeRefusal(c *simCallee, err error) {
 				return
 			}
 		}
-		w.net.fail("P3: session %d was refused %s: %v; nobody else has had it for long", c.session, c.uri, err)
+		w.net.fail("P3: session %d was refused %s: %v; want success, since no other session has had the procedure recently", c.session, c.uri, err)
 	case wamp.ErrUnavailable:
 	default:
 		w.net.fail("a registration failed: %v", err)
@@ -250,10 +250,10 @@ func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
 		}
 		if !slices.ContainsFunc(w.of[k.URI], func(o *simCallee) bool {
 			return o != c && o.stamp != 0 && stays(o.stamp) && (o.ended.IsZero() || o.ended.After(decided))
-		}) && !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { // or the rival is not confirmed yet
+		}) && !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { // a rival that is not confirmed yet can also have precedence
 			return slices.ContainsFunc(o.view(k.URI).Entries, func(rival registry.Entry) bool { return rival.Handle != nil && stays(rival.Stamp) })
 		}) {
-			for _, o := range w.net.live() { // trace the lists behind the revocation
+			for _, o := range w.net.live() { // add all routers' lists to the trace, to explain the revocation
 				for _, e := range o.view(k.URI).Entries {
 					w.net.note("revocation of %d: %s knows session %d stamp %d at %s", c.session, o.id, e.Session, e.Stamp, e.Member.ID)
 				}
@@ -314,7 +314,7 @@ func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]in
 	}
 }
 
-// judgeLists checks P1, P3 and P6 when all trouble has been over for a while.
+// judgeLists checks P1, P3 and P6 once the routers have had time to recover from the last fault.
 func (w *simWorld) judgeLists() {
 	s := w.net
 	ready := w.ready()
@@ -328,13 +328,13 @@ func (w *simWorld) judgeLists() {
 	}
 	for _, n := range ready[1:] {
 		if n.m.ListHash() != ready[0].m.ListHash() {
-			s.fail("P1: after quiet %s and %s hold different lists", ready[0].id, n.id)
+			s.fail("P1: after the quiet phase, %s and %s hold different lists", ready[0].id, n.id)
 		}
 	}
 	majority := s.quorum == 0 || 2*len(ready) > s.quorum
 	for _, n := range ready {
 		if !n.m.Settled() && majority {
-			s.fail("after quiet %s does not own what it should", n.id)
+			s.fail("after the quiet phase, %s does not own the slots that are assigned to it", n.id)
 		}
 		for _, what := range simProcedures {
 			v := n.view(what.uri)
@@ -345,7 +345,7 @@ func (w *simWorld) judgeLists() {
 				}
 			}
 			if len(v.Entries) != len(live) {
-				s.fail("P1: %s knows %d callees of %s, there are %d", n.id, len(v.Entries), what.uri, len(live))
+				s.fail("P1: %s lists %d callees of %s, want %d", n.id, len(v.Entries), what.uri, len(live))
 			}
 			if len(live) > 1 && live[0].invoke == registry.Single {
 				s.fail("P6: %s is single, and %d callees have it after quiet", what.uri, len(live))
@@ -360,12 +360,12 @@ func (w *simWorld) judgeLists() {
 			}
 		}
 		if owners != 1 && majority {
-			s.fail("after quiet slot %d has %d owners", i, owners)
+			s.fail("after the quiet phase, slot %d has %d owners, want 1", i, owners)
 		}
 	}
 }
 
-// judgeEnd checks at the end that each registration was answered, and the rotations.
+// judgeEnd checks at the end of a run that each REGISTER was answered, and that each round-robin rotation was kept.
 func (w *simWorld) judgeEnd() {
 	s := w.net
 	for _, c := range w.callees {
@@ -382,5 +382,5 @@ func (w *simWorld) judgeEnd() {
 
 // failure describes a failed run, with its seed and faults.
 func (w *simWorld) failure() string {
-	return fmt.Sprintf("seed %d (%d members, quorum %d, trouble %+v): %v", w.seed, w.size, w.net.quorum, w.trouble, w.net.failed)
+	return fmt.Sprintf("seed %d (%d members, quorum %d, faults %+v): %v", w.seed, w.size, w.net.quorum, w.trouble, w.net.failed)
 }

@@ -25,15 +25,15 @@ type simPair struct {
 	simPath
 }
 
-// simLink is one side of a simPair: it carries the messages of its member, and tracks whether that member hears the peer. Both
+// simLink is one side of a simPair: it carries the messages of its member, and tracks whether the peer's messages arrive. Both
 // directions are FIFO.
 type simLink struct {
 	calls    int // call frames that wait for the process; later frames must not overtake them
 	from, to *simNode
-	member   *registry.Member // from's record of the member to
+	member   *registry.Member // the sender's record of the receiver
 	pair     *simPair
-	rev      *simLink  // the other side
-	upSince  time.Time // by the clock of from
+	rev      *simLink  // the same link in the opposite direction
+	upSince  time.Time // when the link came up, by the sender's clock
 	control  simConnection
 	frames   simConnection
 
@@ -44,12 +44,12 @@ type simLink struct {
 	held    []simArrival
 	read    []control.Message // messages that have arrived, and that the receiver has not read yet
 
-	closed bool // from has given the link up, and ignores further messages
+	closed bool // this side has closed the link, and ignores further messages
 	// deaf is when the peer fell silent, or zero. masked is true once the silence has been reported to the state machine.
 	deaf   time.Time
 	deafs  int
 	masked bool
-	// absent is like deaf, but a pause of its member does not reset it.
+	// absent is when the peer fell silent. Unlike deaf, it is not reset when this side's member is paused.
 	absent time.Time
 	// good is the time since which the link has worked in both directions, or zero.
 	good time.Time
@@ -138,7 +138,7 @@ func (l *simLink) stall() {
 	})
 }
 
-// listen checks whether l hears its peer. If not, the member reports the peer as silent after a while, and later gives the link up. A
+// listen checks whether the peer's messages arrive. If not, the member soon reports the peer as silent, and later closes the link. A
 // paused member does neither, since its own pause explains the silence.
 func (l *simLink) listen() {
 	s, n := l.from.net, l.from
@@ -347,7 +347,7 @@ func (n *simNode) use(l *simLink) {
 	n.links[l.to.id] = l
 	l.upSince = n.Now()
 	l.member, _ = n.core.LinkUp(l.to.id, l.to.replica, l)
-	if l.to.dead || l.rev.closed || !l.pair.broken.IsZero() { // it may have been severed before it was in use
+	if l.to.dead || l.rev.closed || !l.pair.broken.IsZero() { // the link may have broken before this side began to use it
 		l.noticeAt(maxTime(l.pair.broken, n.net.now.Add(l.pair.slow)))
 	}
 	l.stall()
@@ -452,7 +452,7 @@ func (l *simLink) say(b []byte) {
 	}
 	msg, err := control.Parse(b)
 	if err != nil {
-		s.fail("message: %v", err)
+		s.fail("parsing a control message: %v", err)
 		return
 	}
 	l.deliver(&l.control, len(b), func() {
@@ -477,7 +477,7 @@ func (l *simLink) Send(f *wire.Frame) bool {
 	l.deliver(&l.frames, len(b), nil, func() {
 		var f wire.Frame
 		if err := wire.Parse(b, &f); err != nil {
-			s.fail("frame: %v", err)
+			s.fail("parsing a frame: %v", err)
 			return
 		}
 		s.bubble.sync()

@@ -10,12 +10,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simProcedure is a procedure of the load.
+// simProcedure is a procedure that the simulated clients register and call.
 type simProcedure struct {
 	uri    string
 	match  registry.Match
 	invoke registry.Policy
-	// mixed reports that some callees ask for the policy last instead.
+	// mixed is true if some callees register with the policy last instead of invoke.
 	mixed bool
 	// concurrency is the largest concurrency that a callee requests, or 0.
 	concurrency int
@@ -42,7 +42,7 @@ var (
 		{uri: "sim.again", invoke: registry.RoundRobin, declared: registry.Declaration{Idempotent: true}},
 		{uri: "sim.hold", invoke: registry.First, declared: registry.Declaration{Hold: simHold}},
 	}
-	// simQueued has a backlog in some worlds.
+	// simQueued is the procedure that some seeds flood with calls, to build up a backlog.
 	simQueued = &simProcedure{uri: "sim.queue", invoke: registry.First, concurrency: 1, declared: registry.Declaration{Hold: simHold}}
 	// simFeatures cover concurrency limits, selections and patterns.
 	simFeatures = []*simProcedure{
@@ -114,7 +114,7 @@ func focused(w *simWorld) {
 	w.stallOnceIn = 300
 	switch s.random.IntN(4) {
 	case 0:
-		w.trouble = simTrouble{} // almost no exception applies
+		w.trouble = simTrouble{} // without faults, the judge allows almost no exception
 	case 1, 2:
 		w.trouble.slow = 700 * time.Millisecond // a slow router makes each race last a hundred times as long
 	}
@@ -144,7 +144,7 @@ func (w *simWorld) sessionsAt(n *simNode, keep func(*simSession) bool) []*simSes
 	return found
 }
 
-// someRegistration registers a procedure, with a new session or with one that has others.
+// someRegistration registers a random procedure, in a new session or in a session that already has registrations.
 func (w *simWorld) someRegistration(procedures []*simProcedure) {
 	n := w.idle()
 	if n == nil {
@@ -161,9 +161,9 @@ func (w *simWorld) someRegistration(procedures []*simProcedure) {
 	}
 	s := w.openSession(n)
 	c := s.register(p)
-	// A reader that waits for memory in a simWaiter would hold up the answers of its callee.
+	// If memory is tight, a callee makes no calls: a session that is blocked on memory could not answer its invocations.
 	if !w.tight && w.net.chance(8) {
-		call := s.newCall(p) // without waiting for REGISTERED
+		call := s.newCall(p) // the session calls its own procedure without waiting for REGISTERED
 		call.follows = c
 		call.send()
 	}
@@ -182,7 +182,7 @@ func (w *simWorld) someEnd() {
 		return
 	}
 	c := oneOf(w.net, live)
-	// The reader would sleep at the end of a session with a call in its inbox, and at an UNREGISTER with open calls.
+	// Avoid two cases in which the session would block the simulation: closing with a call in its inbox, and UNREGISTER with open calls.
 	if c.client.caller && (c.client.inbox.Waiting() > 0 || len(c.client.conn.unread) > 0) {
 		return
 	}
@@ -193,7 +193,7 @@ func (w *simWorld) someEnd() {
 	c.unregister()
 }
 
-// maxCallers bounds the callers at a router. It is reached while they wait for memory.
+// maxCallers limits the callers at a router. The limit is reached when callers are blocked on memory.
 const maxCallers = 8
 
 // someCaller returns one of about three callers at a router whose reader is not blocked, or nil.
@@ -283,7 +283,7 @@ func (w *simWorld) someCallerLeaves() {
 // URIs have not been notified yet. In a real router, the reader of any connection can run at that moment.
 func (w *simWorld) callDuringChange(n *simNode, changed *registry.Procedure) {
 	list := changed.Callees()
-	// A callee at this router may be locked, and a reader that waits for memory needs a goroutine.
+	// Skip local callees, whose lock may be held, and runs with tight memory, in which the call could block this goroutine.
 	if changed.Key.Match == registry.Exact || !list.Created() || list.Entries[0].Handle != nil || w.tight {
 		return
 	}

@@ -57,7 +57,7 @@ type simNet struct {
 	heeds func(failure string) bool
 
 	cuts      map[simWay]int // number of faults that drop the packets of each path
-	together  map[simWay]int // how often two members were reunited
+	together  map[simWay]int // counts how often two members became able to reach each other again
 	parts     map[simWay][]simPart
 	sent      func(l *simLink, f *wire.Frame)
 	arriving  func(l *simLink, f *wire.Frame)
@@ -66,7 +66,7 @@ type simNet struct {
 	// heldRecords counts the steps that held records back for a batch. gathered counts the steps after which waiting requests were
 	// admitted.
 	heldRecords, gathered int
-	devices               int // see connectDevice
+	devices               int // the number of sessions that connectDevice has opened
 }
 
 // simEpoch is when each simulation begins.
@@ -114,7 +114,7 @@ func (s *simNet) run(until time.Time) {
 	end := until.UnixNano()
 	for s.failed == nil && len(s.queue) > 0 && s.queue[0].at < end {
 		if s.maxQueued > 0 && len(s.queue) > s.maxQueued {
-			s.fail("a storm of messages: %d events are planned", len(s.queue))
+			s.fail("a message storm has scheduled %d events, want at most %d", len(s.queue), s.maxQueued)
 		}
 		e := s.queue.pop()
 		if s.bubble == nil {
@@ -122,7 +122,7 @@ func (s *simNet) run(until time.Time) {
 			e.do()
 			continue
 		}
-		s.now = time.Unix(0, max(e.at, s.now.UnixNano()+1)) // see simdealer_test.go
+		s.now = time.Unix(0, max(e.at, s.now.UnixNano()+1)) // distinct times make the dealer's timers fire one at a time
 		e.do()
 		s.bubble.afterEvent()
 	}

@@ -37,13 +37,13 @@ type simNode struct {
 	// The member's clock is ahead by skew, and gains drift every second.
 	skew, drift time.Duration
 
-	// starved reports that it pauses again and again, and announces that; see simstarve_test.go.
+	// starved is true while the member pauses repeatedly, as under a CPU limit; see simstarve_test.go.
 	starved bool
-	// starvedUntil is the end of its latest starvation, or zero.
+	// starvedUntil is when the member's latest starvation ends, or zero.
 	starvedUntil time.Time
-	// ownLinkTimeout is 0 for the default.
+	// ownLinkTimeout is the member's linkTimeout, or 0 for the default.
 	ownLinkTimeout time.Duration
-	// unlinked is when it last lost a link, or zero.
+	// unlinked is when the member last lost a link, or zero.
 	unlinked time.Time
 
 	// While paused is true, due timers wait in timers, and arriving input waits in inbox.
@@ -62,11 +62,11 @@ type simNode struct {
 	toiling     simToil
 	gentle      bool // the member shuts down gracefully
 	died        time.Time
-	served      time.Time // when it was first seen ready
+	served      time.Time // when the member was first seen ready
 	restartedAs *simNode
 	// unheardOf has callees that got REGISTERED while this member did not answer; see the exceptions of P1.
 	unheardOf []*simCallee
-	// foundSilent is when it last began to treat another member as paused.
+	// foundSilent is when this member last reported a peer as silent.
 	foundSilent time.Time
 
 	// pending are the calls that callees here have not answered.
@@ -88,9 +88,9 @@ type simNode struct {
 type simInput struct {
 	number int // position in the order of arrival
 	do     func()
-	broken bool // a link that broke
-	call   bool // came on the connection for calls
-	free   bool // it needs no step of the machine
+	broken bool // the input reports a broken link
+	call   bool // the input arrived on the connection for calls
+	free   bool // the input can be handled while the state machine is busy
 }
 
 type simPending struct {
@@ -98,7 +98,7 @@ type simPending struct {
 	caller cluster.Caller
 }
 
-// Now is the member's own clock.
+// Now returns the time on the member's own clock, with its skew and drift.
 func (n *simNode) Now() time.Time {
 	return n.net.now.Add(n.skew + time.Duration(n.net.now.Sub(n.born).Seconds()*float64(n.drift)))
 }
@@ -159,14 +159,14 @@ func (n *simNode) take(in simInput) {
 type simToil uint8
 
 const (
-	toilHeard simToil = iota // it sends heartbeats and reads the answers
-	toilDeaf                 // it sends heartbeats, but the answers wait
-	toilMute                 // it sends no heartbeats
+	toilHeard simToil = iota // the member sends heartbeats and reads the answers
+	toilDeaf                 // the member sends heartbeats, but does not read the answers
+	toilMute                 // the member sends no heartbeats
 )
 
 func (n *simNode) toils() bool { return n.toil.After(n.net.now) }
 
-// work makes the next step of the machine take a while.
+// work keeps the member's state machine busy for d.
 func (n *simNode) work(d time.Duration, how simToil) {
 	if n.dead || n.paused || n.slow > 0 || n.busy.After(n.net.now) {
 		return
@@ -202,7 +202,7 @@ func (n *simNode) wake() {
 	n.paused, n.woke = false, n.net.now
 	timers, inbox := n.timers, n.inbox
 	n.timers, n.inbox = nil, nil
-	slices.SortFunc(inbox, func(a, b simInput) int { return cmp.Compare(a.number, b.number) }) // some came before the pause
+	slices.SortFunc(inbox, func(a, b simInput) int { return cmp.Compare(a.number, b.number) }) // restore the order of arrival
 	if n.net.chance(2) {
 		inbox = first(inbox, func(in simInput) bool { return !in.call && !in.broken })
 	}
@@ -220,7 +220,7 @@ func (n *simNode) wake() {
 	n.net.rejoin(20*time.Millisecond, 800*time.Millisecond)
 }
 
-// first returns the inputs with those that match which moved to the front.
+// first returns the inputs, reordered so that those selected by the predicate come first.
 func first(inputs []simInput, which func(simInput) bool) []simInput {
 	var these, others []simInput
 	for _, in := range inputs {
@@ -275,7 +275,7 @@ func (s *simNet) startAs(replica string, id member.ID) *simNode {
 	n.m.Resume = func(f func(*control.Machine)) { n.later(0, func() { n.step(f) }) }
 	n.calls = n.core.Calls
 	n.calls.Random = s.random.IntN
-	// Backlogs are small here, so only small steps end in the middle of one.
+	// Simulated backlogs are short, so use small step sizes to make some steps end in the middle of a backlog.
 	maxStep := []int{3, 16, waiting.DefaultCallsPerStep}[s.random.IntN(3)]
 	n.calls.SetWaitingHooks(nil, func(m *waiting.Machine) {
 		m.MaxCallsPerStep = maxStep
@@ -343,7 +343,7 @@ func (s *simNet) crash(n *simNode, silent bool) {
 }
 
 func (n *simNode) onFrame(from *simLink, f *wire.Frame) {
-	if f.Kind == wire.KindFenceAck { // it needs a step of the machine
+	if f.Kind == wire.KindFenceAck { // this frame needs the state machine, so it waits while the machine is busy
 		own := f.Copy()
 		n.input(func() { n.core.ReceiveFrame(from.member, own) })
 		return
@@ -423,7 +423,7 @@ func (n *simNode) encode(m control.Message) []byte {
 	}
 	encoded, err := control.Append(nil, m)
 	if err != nil {
-		n.net.fail("message: %v", err)
+		n.net.fail("encoding a control message: %v", err)
 	}
 	n.lastMessage = m
 	n.encoded = encoded

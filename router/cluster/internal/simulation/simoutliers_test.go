@@ -8,13 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// In some worlds procedures have outlier detection, and callees that fail every call for a while.
+// With some seeds, procedures have outlier detection, and some callees fail every call for a while.
 
 // simOutliers is the declared outlier detection. An ejection lasts longer than a cluster needs to settle, and ends within the quiet
 // phase after the faults.
 var simOutliers = registry.OutlierDetection{Failures: 2, Base: 3 * settling / 2, Most: 3 * settling}
 
-// simEjection is a time in which a callee is ejected. to is zero until its replica ends it.
+// simEjection is a period in which a callee is ejected. The field to is zero until the callee's replica ends the ejection.
 type simEjection struct{ from, to time.Time }
 
 // withOutliers is a simOption that declares outlier detection for some procedures, and makes some callees fail.
@@ -36,7 +36,7 @@ func (c *simCallee) fails() bool {
 	return c.w.outliers && c.session%3 == 0 && age > 200*time.Millisecond && age < 1200*time.Millisecond && c.w.net.now.Before(c.w.end)
 }
 
-// eject ejects a callee, and records that.
+// eject ejects a callee, or readmits it if until is zero, and records the change for the judge.
 func (w *simWorld) eject(n *simNode, callee *registry.Record, until time.Time) {
 	found := n.core.Eject(callee, until)
 	at := slices.IndexFunc(w.of[callee.Key.URI], func(c *simCallee) bool { return c.session == callee.Key.Session })
@@ -51,7 +51,7 @@ func (w *simWorld) eject(n *simNode, callee *registry.Record, until time.Time) {
 	}
 	w.stats.Ejected++
 	if c.failures == 0 || len(c.ejections) == 0 && c.failures < simOutliers.Failures {
-		w.net.fail("session %d of %s was ejected after %d failures", c.session, c.uri, c.failures)
+		w.net.fail("session %d of %s was ejected after %d failures, too few for the outlier detection", c.session, c.uri, c.failures)
 	}
 	c.ejections = append(c.ejections, simEjection{from: w.net.now})
 }
@@ -99,7 +99,7 @@ func (w *simWorld) judgeEjections() {
 				}
 				lasts := !last.from.IsZero() && last.to.IsZero()
 				if lasts != (e.EjectedUntil != 0) || lasts && w.net.now.Sub(last.from) > simOutliers.Most+settling/2 {
-					w.net.fail("after quiet %s has session %d of %s at %s ejected until %d; it is since %v, until %v",
+					w.net.fail("after the quiet phase, %s lists session %d of %s at %s as ejected until %d, which is outdated or overdue; the ejection began at %v and ended at %v",
 						n.id, e.Session, what.uri, e.Member.ID, e.EjectedUntil, last.from, last.to)
 				}
 			}

@@ -27,7 +27,8 @@ func renamed(before map[registry.ProcedureKey]registry.Declaration, from, to str
 	return declared
 }
 
-// Two instances register different procedures, at routers that know their service under different names.
+// A service has one active instance even if its instances register different procedures, at routers that know the service under
+// different names.
 func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 	t.Parallel()
 	w := &simFailover{simWorld: newSimWorld(1)}
@@ -50,7 +51,7 @@ func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 		s.run(s.now.Add(healed))
 		active := append(w.admitted("billing.a"), w.admitted("billing.b")...)
 		if len(active) != 1 {
-			t.Errorf("%s: the active instances are %v", when, active)
+			t.Errorf("%s: the active instances are %v, want exactly one", when, active)
 		}
 	}
 	register(early, 1, "billing.a")
@@ -102,13 +103,13 @@ func TestFormerHolderDoesNotRecoverARenamedService(t *testing.T) {
 	for end := s.now.Add(healed); s.now.Before(end); s.run(s.now.Add(5 * time.Millisecond)) {
 		active := w.admitted("billing.a")
 		if len(active) > 1 {
-			t.Fatalf("the active instances are %v", active)
+			t.Fatalf("the active instances are %v, want at most one", active)
 		}
 	}
 	former.step(func(m *control.Machine) { m.SetDeclared(s.declare) })
 	s.run(s.now.Add(healed))
 	active := w.admitted("billing.a")
 	if len(active) != 1 {
-		t.Errorf("under one name the active instances are %v", active)
+		t.Errorf("under one name the active instances are %v, want exactly one", active)
 	}
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/shared/waiting"
 )
 
-// simTurn is a turn of a rotation.
+// simTurn records one round-robin choice of a callee (a turn), from the owner's decision to the delivery of the call.
 type simTurn struct {
 	registry.Turn
 	passed           []uint64 // callees that the call has tried, that accept no calls, or that the owner does not know yet
 	dealt, delivered time.Time
-	arrived          time.Time // at the callee's replica, delivered or not
+	arrived          time.Time // when the call reached the callee's replica, even if it was not delivered
 	by, at           *simNode  // the members that dealt and delivered the turn
 	link             *simLink  // the link that carried the turn; nil for a local delivery
 	deposedBy        *simNode  // the slot's new owner, as the callee's replica knew it on arrival
 	call             *simCall
-	gated            bool       // it arrived while calls that the callee had no room for still waited
+	gated            bool       // the call arrived while earlier calls were still waiting for the callee
 	unreachable      []*simNode // replicas that were leaving, or that the owner had no link to
 }
 
@@ -289,14 +289,14 @@ func (w *simWorld) swallowed(c *simCallee, a, b *simTurn) bool {
 func (w *simWorld) lost(c *simCallee, t *simTurn) bool {
 	s := w.net
 	switch {
-	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // the callee had ended
+	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // the callee had left when the call arrived
 	case t.deposedBy != nil && s.separate(t.by, t.deposedBy, t.dealt, t.arrived): // the owner had been replaced without knowing it
 	case c.turned[t.call], t.gated, t.call.record.CancelMode != "":
 	case t.endedBeforeDelivery():
-	case t.arrived.IsZero() && !t.link.pair.ended.IsZero(): // it was lost with the link
+	case t.arrived.IsZero() && !t.link.pair.ended.IsZero(): // the call was lost with the link
 	case t.arrived.IsZero() && t.link.from.dead && t.link.to.dead: // both ends died, so neither closed the link
 	case t.link.over(t.dealt):
-	case s.separate(t.call.node, c.node, t.dealt, s.now): // the callee's replica does not know the caller's
+	case s.separate(t.call.node, c.node, t.dealt, s.now): // the replicas of the caller and the callee were separated
 	default:
 		return false
 	}

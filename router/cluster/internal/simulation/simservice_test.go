@@ -122,12 +122,12 @@ func (w *simFailover) judgeQuietServices(n *simNode) {
 		election := n.view(registry.ServiceKey("realm1", name).URI)
 		holder := election.Holder()
 		if len(election.Entries) > 0 && holder == nil || election.Find((*registry.Entry).Left) != nil || len(election.Rivals()) > 0 {
-			w.net.fail("after quiet the service %s is not at rest at %s", name, n.id)
+			w.net.fail("after the quiet phase, the service %s lacks a holder, or has a rival or departed instance, at %s", name, n.id)
 		}
 		for _, procedure := range simServiceProcedures {
 			v, all := n.view(name+procedure), w.admitted(name+procedure)
 			if len(v.Entries) > 0 && holder == nil || v.SameSession(holder) != nil && (len(all) != 1 || all[0].Callee.session != holder.Session) {
-				w.net.fail("after quiet %s does not follow its service at %s", name+procedure, n.id)
+				w.net.fail("after the quiet phase, %s is not served by the active instance of its service at %s", name+procedure, n.id)
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func TestSimulationNoticesFlawsOfServices(t *testing.T) {
 					return
 				}
 			}
-			t.Error("not noticed")
+			t.Error("no seed had the expected violation with the flaw")
 		})
 	}
 }

@@ -30,10 +30,10 @@ type simSession struct {
 	caller bool
 
 	lastRequest wamp.ID
-	// callees has all its registrations. requests has those with an open REGISTER or UNREGISTER.
+	// callees holds all registrations of the session. requests holds those with an unanswered REGISTER or UNREGISTER.
 	callees  []*simCallee
 	requests map[wamp.ID]*simCallee
-	// calls has its calls, by request.
+	// calls holds the session's calls, by request id.
 	calls map[wamp.ID]*simCall
 	// invocations holds all invocations, indexed by request id minus one.
 	invocations []*simInvocation
@@ -43,7 +43,7 @@ type simSession struct {
 
 var (
 	simHello = encoded(wamptest.Hello("realm1", wamp.MessagePack))
-	// simAccess allows everything.
+	// simAccess lets anonymous sessions call and register every procedure.
 	simAccess = func() *atomic.Pointer[auth.Realm] {
 		everything := v1alpha1.Permission{Match: v1alpha1.PatternPrefix, Allow: []v1alpha1.Action{v1alpha1.ActionCall, v1alpha1.ActionRegister}}
 		var access atomic.Pointer[auth.Realm]

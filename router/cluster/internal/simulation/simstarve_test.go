@@ -7,14 +7,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A starved member pauses again and again, as under a CPU limit. It announces that, so the others keep their direct links to it. The
+// A starved member pauses repeatedly, as under a CPU limit. It announces that it is slow, so its peers keep their direct links. The
 // delay of each confirmation matters then, so its links carry real heartbeats and link checks instead of the estimate of
 // simNode.echoes.
 
 const (
-	// simPatience is slowGracePeriod of package link. No pause of a starved member is that long.
+	// simPatience equals slowGracePeriod of package link. Each pause of a starved member is shorter.
 	simPatience = 5 * time.Second
-	// simLateNotice is how much later a starved member gives up a silent one: simPatience, a run and a pause.
+	// simLateNotice is how much longer a starved member keeps its link to a silent peer: simPatience plus one cycle of running and pausing.
 	simLateNotice = simPatience + 2*time.Second
 	// simCheckLinkAfter is checkLinkAfter of package cluster.
 	simCheckLinkAfter = 2*link.HeartbeatInterval + link.CheckInterval
@@ -46,7 +46,7 @@ func (l *simLink) isPatient() bool {
 	return l.beats.peerSlow && l.to.starved && l.pair.via == nil && !l.from.net.cut(l.from, l.to)
 }
 
-// breakAfter returns for how long a member that begins to listen keeps a silent link; see absence in package link.
+// breakAfter returns how long from now the member keeps a silent link. It mirrors absence in package link.
 func (l *simLink) breakAfter() time.Duration {
 	if l.from.starved && l.from.net.now.Sub(l.absent) > simPatience+l.from.linkTimeout() {
 		return 0

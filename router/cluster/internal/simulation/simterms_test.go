@@ -12,7 +12,7 @@ import (
 // latest term are lost or cut off, the next term is taken from a clock that may be behind.
 type simTerms struct {
 	count int
-	// judges and latest are by the name of the procedure or service.
+	// judges holds the checker of each procedure or service, and latest its latest term. Both are keyed by name.
 	judges map[string]*judge.Terms[*simService]
 	latest map[string]uint64
 	// witnesses has, by term, the routers that have listed it.

@@ -29,15 +29,15 @@ type simWorld struct {
 	started  int
 	session  wamp.ID
 	callees  []*simCallee
-	of       map[string][]*simCallee // by URI
-	turns    map[string][]*simTurn   // by URI
+	of       map[string][]*simCallee // the callees of each procedure, by URI
+	turns    map[string][]*simTurn   // the round-robin choices of each procedure, by URI
 	via      *simLink                // link and call of the last turn that was sent; observe reads them next
 	carried  *simCall
 	calls    []*simCall
 	cuts     []*simCut
 	versions map[*simNode]*simSeen
 	acted    map[simAct]*simNode
-	outliers bool // see withOutliers
+	outliers bool // some procedures have outlier detection; see withOutliers
 	stats    simStats
 
 	judge    *judge.Judge
@@ -52,13 +52,13 @@ type simWorld struct {
 	endEvery time.Duration
 	// tight reports that routers have memory for only a few waiting calls.
 	tight bool
-	// deliveredBytes is the memory that deliveries have taken since the latest call began. A call can send waiting ones on.
+	// deliveredBytes is the memory that deliveries have reserved since the latest call began, which may have released waiting calls.
 	deliveredBytes int64
 	// backlog reports that simQueued is flooded once.
 	backlog bool
 	// fillOnceIn is after how many invocations, on average, the connection of a callee is full.
 	fillOnceIn int
-	// stallOnceIn is the same for a connection that stays full for longer than routers keep the order.
+	// stallOnceIn is after how many invocations, on average, a callee's connection stays full until routers give up the order of calls.
 	stallOnceIn int
 
 	// equip sets up the dealer of a new router. draining and killed end the sessions of a router that drains or was killed.
@@ -76,7 +76,7 @@ type simStats struct {
 	Virtual                                                                          time.Duration
 }
 
-// simOption changes a world before it plays.
+// simOption changes the settings of a simulation before it runs.
 type simOption func(*simWorld)
 
 func newSimWorld(seed uint64, options ...simOption) *simWorld {
@@ -136,7 +136,7 @@ func (w *simWorld) startAs(n *simNode) *simNode {
 	return w.adopt(w.net.start(n.replica))
 }
 
-// simMemory is how many bytes of calls a router keeps in a tight world. That is enough for about eight.
+// simMemory is a router's memory limit for calls if simWorld.tight is set. It is enough for about eight calls.
 const simMemory = 10 << 10
 
 func (w *simWorld) adopt(n *simNode) *simNode {
@@ -167,7 +167,7 @@ func (w *simWorld) equipForCalls(n *simNode) {
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
 }
 
-// play runs the world: a phase with faults, a quiet phase, and the final checks.
+// run runs the simulation: a phase with faults, a quiet phase, and the final checks.
 func (w *simWorld) play(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w.net.bubble = &simBubble{net: w.net, ctx: t.Context(), synced: w.net.now, shown: time.Now(), idle: make(chan func())}
@@ -177,7 +177,7 @@ func (w *simWorld) play(t *testing.T) {
 
 func (w *simWorld) playInBubble() {
 	s := w.net
-	s.note("size %d, quorum %d, trouble %+v", w.size, s.quorum, w.trouble)
+	s.note("size %d, quorum %d, faults %+v", w.size, s.quorum, w.trouble)
 	for range w.size {
 		w.start()
 	}
@@ -192,7 +192,7 @@ func (w *simWorld) playInBubble() {
 	quiet := w.healedAt()
 	s.run(quiet)
 	if s.quorum > 0 {
-		for _, n := range s.live() { // a member that has just started makes no promises yet
+		for _, n := range s.live() { // wait longer for a member that has just started, since it cannot vote for owners yet
 			quiet = maxTime(quiet, n.born.Add(control.LeaseExpiry+settling))
 		}
 		s.run(quiet)
@@ -212,7 +212,7 @@ func (w *simWorld) playInBubble() {
 	w.stats.Seeds = 1
 }
 
-// healedAt returns when the routers must have recovered from all trouble.
+// healedAt returns when the routers must have recovered from all faults.
 func (w *simWorld) healedAt() time.Time { return w.end.Add(healed + w.net.lateNotice) }
 
 // awaitLateCalls continues the run while a router that was out of memory reads the backlog of calls from its clients.
@@ -225,7 +225,7 @@ func (w *simWorld) awaitLateCalls() {
 	for s.failed == nil && s.now.Before(limit) && slices.ContainsFunc(w.calls, late) {
 		s.run(s.now.Add(calls.RouteWait))
 		if !slices.ContainsFunc(w.calls, late) {
-			s.run(s.now.Add(audited)) // time to clean up after the last call
+			s.run(s.now.Add(audited)) // let the routers drop their state of the last call
 		}
 	}
 }
@@ -272,7 +272,7 @@ func (w *simWorld) someDigest() {
 	}
 }
 
-// elapsed returns the time as the judge counts it.
+// elapsed returns the virtual time since the start of the simulation, which the judge uses for timestamps.
 func (w *simWorld) elapsed() time.Duration { return w.net.now.Sub(simEpoch) }
 
 // calleeOf returns the registration of a procedure by a session, or nil.

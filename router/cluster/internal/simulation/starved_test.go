@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// starvedFor is longer than a lease, and than a call waits for an owner.
+// starvedFor is how long routers are starved. It exceeds both a lease and the time for which a call waits for an owner.
 const starvedFor = 16 * time.Second
 
 // TestSimulationOfStarvedRouters simulates repeated pauses that break no link. Without other faults, no term may change and no call
@@ -48,7 +48,7 @@ func playStarvedCalls(t *testing.T, seed uint64, options ...simOption) *simWorld
 	return w
 }
 
-// playStarvedEdits plays a scenario with Majority whose only fault is starvation, so that simEdits.cutOff excuses nothing.
+// playStarvedEdits runs a scenario with Majority whose only fault is starvation, so the exception simEdits.cutOff never applies.
 func playStarvedEdits(t *testing.T, seed uint64, options ...simOption) *simWorld {
 	scenario := 100 * seed
 	suits := func(s *servicetest.Scenario) bool { return s.Kind == servicetest.Splits && s.Majority }
@@ -73,7 +73,7 @@ func newStarvedScene(seed uint64, policy func(simTrouble) simOption, options []s
 	w.size = 3
 	policy(simTrouble{})(w.simWorld)
 	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
-	w.started = -1 // the names count from 0
+	w.started = -1 // name the routers from r0 on, like the pods of a StatefulSet
 	w.net.sent = nil
 	w.net.arriving = nil
 	w.net.checksElection = true
@@ -136,7 +136,7 @@ func (s *starvedScene) finish() {
 	s.net.run(s.end.Add(healed))
 	began := s.end.Add(-starvedFor)
 	if !s.holder.hasKeptLink(s.voter, began) || !s.holder.hasKeptLink(s.standby, began) || !s.voter.hasKeptLink(s.standby, began) {
-		s.net.fail("a link broke")
+		s.net.fail("a link between the first three routers broke during the starvation, want all kept")
 	}
 }
 
@@ -203,7 +203,7 @@ func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWo
 	}
 	s.pass(time.Second)
 	s.begin()
-	// Owners refuse calls until their announcement is confirmed. These calls must get through afterwards.
+	// Reset the announcements of slowness. Owners then refuse calls until peers confirm a new one, and those calls must still succeed.
 	s.net.after(2*time.Second, func() {
 		for _, n := range routers {
 			for _, l := range n.links {
@@ -221,11 +221,11 @@ func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWo
 	})
 	s.finish()
 	if answers != calls || failures > 0 {
-		s.net.fail("of %d calls, %d were answered and %d have failed", calls, answers, failures)
+		s.net.fail("of %d calls, %d were answered and %d have failed, want all answered without an error", calls, answers, failures)
 	}
 	for procedure, callees := range turns {
 		if len(slices.Compact(slices.Clone(callees))) < len(callees) {
-			s.net.fail("P2: the turns of %s went to %v", uri(procedure), callees)
+			s.net.fail("P2: the turns of %s went to %v, want the two callees to alternate", uri(procedure), callees)
 		}
 	}
 	return s.simWorld
@@ -241,17 +241,17 @@ func TestStarvedOwnerDealsBeforeItsCheck(t *testing.T) {
 		table := w.n.m.Table
 		slot := &table.Slots[w.slot]
 		if deals := table.DealingEpoch(slot, w.n.Now()) != 0; deals != (quorum == 0) {
-			t.Errorf("quorum %d: it would deal: %t", quorum, deals)
+			t.Errorf("quorum %d: the resumed owner would route calls: %t, want that only without a quorum", quorum, deals)
 		}
 		if table.ActingEpoch(slot, w.n.Now()) != 0 {
-			t.Errorf("quorum %d: it would grant", quorum)
+			t.Errorf("quorum %d: the resumed owner would grant registrations, want it to wait for its ownership check", quorum)
 		}
 		if table.DealingEpoch(slot, w.n.Now().Add(simPatience)) != 0 {
-			t.Errorf("quorum %d: it would deal after the others have given it up", quorum)
+			t.Errorf("quorum %d: the owner would route calls after its peers have given it up, want DealingEpoch = 0", quorum)
 		}
 		w.n.links[w.net.nodes[1].id].beats.confirmed = time.Time{}
 		if table.DealingEpoch(slot, w.n.Now()) != 0 {
-			t.Errorf("quorum %d: it would deal although one router may not know that it is slow", quorum)
+			t.Errorf("quorum %d: the owner would route calls although a peer may not know that it is slow, want DealingEpoch = 0", quorum)
 		}
 	}
 }
@@ -264,13 +264,13 @@ func TestStarvedRoutersTakeTheSlotsOfALostOne(t *testing.T) {
 	lost := s.start()
 	s.pass(starvedFor / 2)
 	if !lost.m.Settled() {
-		t.Fatalf("the added router is %s", lost.m.WaitingFor())
+		t.Fatalf("the added router is %s, want it settled", lost.m.WaitingFor())
 	}
 	s.net.crash(lost, false)
 	s.net.run(s.end.Add(-time.Second))
 	for _, n := range s.net.live() {
 		if !n.m.Settled() {
-			t.Errorf("%s is %s", n.id, n.m.WaitingFor())
+			t.Errorf("%s is %s, want it settled", n.id, n.m.WaitingFor())
 		}
 	}
 }

@@ -31,10 +31,10 @@ func TestAsleepOwnerGrantsNothing(t *testing.T) {
 		requestPlace(m, k, registry.Single, nil, func(_ wamp.ID, err error) { granted = err == nil })
 	})
 	if _, ok := a.m.OwnRecord(k); ok {
-		t.Fatal("it granted a place although it may have been replaced")
+		t.Fatal("the owner granted the registration although it may have been replaced, want it to wait")
 	}
 	s.run(s.now.Add(2 * time.Second))
 	if !granted {
-		t.Error("it never granted the place")
+		t.Error("the registration is not granted 2 s after the pause, want it granted")
 	}
 }

@@ -43,7 +43,7 @@ func TestOwnLinksMakeNoTakeOver(t *testing.T) {
 					}
 					for _, e := range m.TakeOutput().MetaEvents {
 						if e.Kind == control.RegistrationActive {
-							t.Errorf("on_active: %+v", e.Active)
+							t.Errorf("the router published on_active with %+v, want no event", e.Active)
 						}
 					}
 				}

@@ -13,7 +13,7 @@ func TestClaimAsksEachRouterOnceAndWaitsForAll(t *testing.T) {
 	b.claim()
 	b.count(Pending)
 	b.count(Pending)
-	expect(t, "requests", len(take[*VoteRequest](b)), 2)
+	expect(t, "vote requests sent", len(take[*VoteRequest](b)), 2)
 	expect(t, "the vote backs a holder", b.answer(b.r2, true, true), false)
 	b.count(Pending)
 	expect(t, "votes before the win", len(b.Votes(ours)), 0)
@@ -33,7 +33,7 @@ func TestSilentRouterDelaysAClaimForVoteWait(t *testing.T) {
 	b.pass(VoteWait - 1)
 	b.count(Pending)
 	b.pass(1)
-	b.count(Restarted) // the vote of r1 is too old
+	b.count(Restarted) // the claim restarts because the vote of r1 has expired
 	b.count(Pending)
 	b.answer(b.r1, true, true)
 	b.count(Won)
@@ -63,8 +63,8 @@ func TestClaimThatIsNotStrictNeedsNoVotes(t *testing.T) {
 		b.sent = nil
 		b.list(theirs, b.r1, standing.Claiming, 1)
 		b.count(Won)
-		expect(t, "requests", len(b.sent), 0)
-		expect(t, "binding votes", len(b.Votes(ours)), 0)
+		expect(t, "vote requests sent", len(b.sent), 0)
+		expect(t, "the vote is binding votes", len(b.Votes(ours)), 0)
 
 		b.claim()
 		b.count(Pending)
@@ -84,14 +84,14 @@ func TestClaimNeedsTheVoteOfItsOwnRouter(t *testing.T) {
 		b.answer(b.r2, true, true)
 		b.count(Pending)
 		expect(t, "the claim has a rival", b.HasRival(ours), true)
-		expect(t, "a seat without a tenure has a rival", b.HasRival(third), false)
+		expect(t, "a candidate without a tenure has a rival", b.HasRival(third), false)
 		b.pass(VoteWait)
 		b.count(want)
 	}
 }
 
 func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
-	for _, granted := range []bool{false, true} { // a vote that is not binding is asked for again too
+	for _, granted := range []bool{false, true} { // the claim also asks again after a vote that is granted but not binding
 		b := newBench(t)
 		b.claim()
 		b.count(Pending)
@@ -103,7 +103,7 @@ func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
 		expect(t, "the time of the next count", b.wakesAt[0], b.now.Add(1))
 		b.pass(1)
 		b.count(Pending)
-		expect(t, "requests", len(b.sent), 1)
+		expect(t, "vote requests sent", len(b.sent), 1)
 		expect(t, "the router that is asked", b.sent[0].to, b.r1)
 	}
 }
@@ -140,7 +140,7 @@ func TestVoteThatIsNotBindingEndsTheWaitForItsRouter(t *testing.T) {
 	b.table.Quorum.Store(1)
 	b.claim()
 	b.answer(b.r2, true, false)
-	b.count(Pending) // r1 may still object
+	b.count(Pending) // the claim still waits, because r1 may refuse its vote
 }
 
 func TestClaimKeepsItsVotesWhenOtherFieldsChange(t *testing.T) {
@@ -152,7 +152,7 @@ func TestClaimKeepsItsVotesWhenOtherFieldsChange(t *testing.T) {
 	record.Pinned = true
 	b.Observe(ours.Election, record)
 	b.count(Won)
-	expect(t, "tenures in the territory", len(territory.tenures), 1)
+	expect(t, "tenures in the scope state", len(territory.tenures), 1)
 }
 
 func TestClaimWaitsForAHolderAndThenGetsANewTerm(t *testing.T) {
@@ -164,11 +164,11 @@ func TestClaimWaitsForAHolderAndThenGetsANewTerm(t *testing.T) {
 	linkDown(b.r1)
 	b.count(Blocked)
 	b.list(theirs, b.r1, standing.Standby, 0)
-	expect(t, "the seat that is woken", b.woken[0], ours)
+	expect(t, "the candidate that is woken", b.woken[0], ours)
 	b.count(Restarted)
 	b.answer(b.r2, true, true)
 	linkUp(b.r1, b.now)
-	b.count(Pending) // the wait for r1 has begun anew
+	b.count(Pending) // the restart of the claim has also restarted its wait for r1
 }
 
 func TestClaimThatIsNotStrictIgnoresAHolderOutOfReach(t *testing.T) {
@@ -215,7 +215,7 @@ func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
 	b.answer(b.r2, true, true)
 	b.count(Pending)
 	b.pass(1)
-	b.count(Won) // the two other routers have reported all leases
+	b.count(Won) // the claim wins, since both peers have reported all leases
 
 	linkDown(b.r2)
 	b.claim()
@@ -227,19 +227,19 @@ func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
 
 func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 	for name, deviate := range map[string]func(b *bench){
-		"another term":  func(b *bench) { b.list(ours, b.self, standing.Active, b.term()+1) },
-		"another scope": func(b *bench) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
-		"a new claim":   func(b *bench) { b.BeginVoting(ours, scopeA) },
-		"no win": func(b *bench) {
+		"the record has another term than the ballot":  func(b *bench) { b.list(ours, b.self, standing.Active, b.term()+1) },
+		"the record has another scope than the ballot": func(b *bench) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
+		"the holder begins a new claim":                func(b *bench) { b.BeginVoting(ours, scopeA) },
+		"the record becomes active without winning": func(b *bench) {
 			b.claim()
 			b.answer(b.r1, true, true)
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"back from HandedOver": func(b *bench) {
+		"the record returns from HandedOver to Active": func(b *bench) {
 			b.list(ours, b.self, standing.HandedOver, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"a win that is handed over": func(b *bench) {
+		"a winner is handed over before it becomes active": func(b *bench) {
 			b.claim()
 			b.answer(b.r1, true, true)
 			b.answer(b.r2, true, true)
@@ -247,7 +247,7 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 			b.list(ours, b.self, standing.HandedOver, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"back from Claiming": func(b *bench) {
+		"the holder returns to Claiming and then to Active": func(b *bench) {
 			b.list(ours, b.self, standing.Claiming, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
@@ -258,7 +258,7 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 			deviate(b)
 			b.answer(b.r2, true, true)
 			expect(t, "votes", len(b.Votes(ours)), 0)
-			expect(t, "it keeps its majority", b.KeepsMajority(ours), false)
+			expect(t, "the holder keeps its majority", b.KeepsMajority(ours), false)
 			expect(t, "the renewal", b.Renew(ours, procedureA, testLease), Renewal{})
 		})
 	}
@@ -268,7 +268,7 @@ func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
 	b := newBench(t)
 	b.BeginVoting(ours, scopeA)
 	b.count(Blocked)
-	expect(t, "it keeps its majority", b.KeepsMajority(ours), false)
+	expect(t, "the holder keeps its majority", b.KeepsMajority(ours), false)
 	b.list(ours, b.self, standing.Claiming, 0)
 	expect(t, "a claim without a term keeps its majority", b.KeepsMajority(ours), false)
 	b.count(Restarted)
@@ -290,18 +290,18 @@ func TestHolderIsBackedOnNewLinksUntilItLosesItsMajority(t *testing.T) {
 	b.win()
 	linkDown(b.r1)
 	linkUp(b.r1, b.now)
-	expect(t, "it keeps its majority", b.KeepsMajority(ours), true)
-	expect(t, "requests", len(take[*VoteRequest](b)), 1)
+	expect(t, "the holder keeps its majority", b.KeepsMajority(ours), true)
+	expect(t, "vote requests sent", len(take[*VoteRequest](b)), 1)
 	expect(t, "timers", len(b.wakesAt), 0)
-	expect(t, "the new vote backs it", b.answer(b.r1, true, true), true)
+	expect(t, "the new vote backs the holder", b.answer(b.r1, true, true), true)
 	expect(t, "votes", len(b.Votes(ours)), 2)
 
 	linkDown(b.r1)
 	linkDown(b.r2)
 	linkUp(b.r2, b.now)
-	expect(t, "a vote after the loss backs it", b.answer(b.r2, true, true), false)
-	expect(t, "it keeps its majority", b.KeepsMajority(ours), false)
-	expect(t, "it may renew", b.MayRenew(ours), false)
+	expect(t, "a vote after the loss backs the holder", b.answer(b.r2, true, true), false)
+	expect(t, "the holder keeps its majority", b.KeepsMajority(ours), false)
+	expect(t, "the holder may renew", b.MayRenew(ours), false)
 	expect(t, "timers after the loss", len(b.wakesAt), 0)
 }
 
@@ -318,28 +318,28 @@ func TestHolderWhoseElectionBecomesStrictGetsVoteWait(t *testing.T) {
 	b := newBench(t)
 	b.exclusive = false
 	b.win()
-	expect(t, "it needs no majority", b.KeepsMajority(ours), true)
+	expect(t, "the holder needs no majority", b.KeepsMajority(ours), true)
 	expect(t, "requests and timers", len(b.sent)+len(b.wakesAt), 0)
 	b.answer(b.r1, true, false)
 	b.exclusive = true
-	expect(t, "it goes on", b.KeepsMajority(ours), true)
-	expect(t, "requests", len(b.sent), 2)
-	expect(t, "the end of its time", b.wakesAt[0], b.now.Add(VoteWait))
+	expect(t, "the holder stays active", b.KeepsMajority(ours), true)
+	expect(t, "vote requests sent", len(b.sent), 2)
+	expect(t, "the deadline for the votes", b.wakesAt[0], b.now.Add(VoteWait))
 	b.pass(VoteWait - 1)
-	expect(t, "it still goes on", b.KeepsMajority(ours), true)
-	expect(t, "it may renew", b.MayRenew(ours), true)
+	expect(t, "the holder still stays active", b.KeepsMajority(ours), true)
+	expect(t, "the holder may renew", b.MayRenew(ours), true)
 	b.pass(1)
-	expect(t, "it goes on too long", b.KeepsMajority(ours), false)
+	expect(t, "the holder stays active too long", b.KeepsMajority(ours), false)
 	b.answer(b.r1, true, true)
-	expect(t, "it has a majority", b.KeepsMajority(ours), true)
+	expect(t, "the holder has a majority", b.KeepsMajority(ours), true)
 }
 
 func TestHolderWithoutATermIsBackedAndGetsNoLease(t *testing.T) {
 	b := newBench(t)
 	b.list(ours, b.self, standing.Active, 0)
-	expect(t, "it goes on", b.KeepsMajority(ours), true)
-	expect(t, "the vote backs it", b.answer(b.r1, true, true), true)
+	expect(t, "the holder stays active", b.KeepsMajority(ours), true)
+	expect(t, "the vote backs the holder", b.answer(b.r1, true, true), true)
 	b.list(ours, b.self, standing.Finishing, 0)
 	expect(t, "votes", len(b.Votes(ours)), 1)
-	expect(t, "it may renew", b.MayRenew(ours), false)
+	expect(t, "the holder may renew", b.MayRenew(ours), false)
 }

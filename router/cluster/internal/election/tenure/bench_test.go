@@ -17,7 +17,7 @@ var (
 	third  = CandidateID{serviceOne, 300}
 )
 
-// bench is the router under test, one of three in an exclusive election. The test plays the other two, r1 and r2.
+// fixture is the router under test, one of three in an exclusive election. The test simulates its peers r1 and r2.
 type bench struct {
 	*router
 	t      *testing.T
@@ -50,7 +50,7 @@ func expect[T comparable](t *testing.T, what string, got, want T) {
 	}
 }
 
-// pass lets time pass, in which the peers that are up confirm heartbeats.
+// pass advances the clock by d, and lets each connected peer confirm a heartbeat.
 func (b *bench) pass(d time.Duration) {
 	b.SetTime(b.now.Add(d))
 	for _, peer := range b.peers {
@@ -60,7 +60,7 @@ func (b *bench) pass(d time.Duration) {
 	}
 }
 
-// list sets a record with the scope svc.a.
+// list reports a candidate's record with the scope svc.a to the ledger.
 func (b *bench) list(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64) {
 	b.listWith(seat, at, phase, term, scopeA)
 }
@@ -76,7 +76,7 @@ func (b *bench) term() uint64 {
 
 func (b *bench) claim() { b.list(ours, b.self, standing.Claiming, b.BeginVoting(ours, scopeA)) }
 
-// count counts the votes for ours and checks the result. If the claim has restarted, it publishes the new term.
+// count counts the votes for the local candidate and checks the result. If the claim has restarted, count publishes the new term.
 func (b *bench) count(want Progress) {
 	b.t.Helper()
 	got, term := b.CountVotes(ours, false)
@@ -86,14 +86,14 @@ func (b *bench) count(want Progress) {
 	}
 }
 
-// answer delivers a vote for ours, and reports whether the vote backs a holder.
+// answer delivers a vote for the local candidate, and reports whether the vote backs a holder.
 func (b *bench) answer(from *registry.Member, granted, binding bool) bool {
 	request := VoteRequest{Election: ours.Election, Stamp: uint64(ours.Session), Term: b.term()}
 	_, backs := b.OnVote(from, &Vote{Request: request, Granted: granted, Binding: binding})
 	return backs
 }
 
-// win makes ours the holder.
+// win makes the local candidate the holder, with the votes of both peers.
 func (b *bench) win() {
 	b.t.Helper()
 	b.claim()

@@ -22,9 +22,9 @@ func (l *Ledger) Check() error {
 func (l *Ledger) checkScopeState(t *ScopeState) error {
 	switch {
 	case len(t.tenures) == 0 && t.lease == nil:
-		return fmt.Errorf("%s: a territory is empty", t.election.URI)
+		return fmt.Errorf("%s: a scope state has neither a tenure nor a lease", t.election.URI)
 	case t.lease != nil && (t.lease != l.leases[t.election] || t.lease.scopeState != t):
-		return fmt.Errorf("%s: the lease of a territory is not in the ledger", t.election.URI)
+		return fmt.Errorf("%s: the lease of a scope state is not in the ledger", t.election.URI)
 	}
 	for _, other := range t.overlaps {
 		if !slices.Contains(other.overlaps, t) {

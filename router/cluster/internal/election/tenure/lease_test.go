@@ -23,32 +23,32 @@ func allJobs(Key) bool { return true }
 
 func TestRenewalIsConfirmedByAMajority(t *testing.T) {
 	b := newBench(t)
-	b.acknowledge(b.r1, Renewal{serial: 9}) // there is no ballot yet
+	b.acknowledge(b.r1, Renewal{serial: 9}) // an acknowledgment that arrives before any claim must be ignored
 	b.win()
 	first := b.Renew(ours, procedureA, testLease)
 	second := b.Renew(ours, procedureA, testLease)
-	expect(t, "the news asks for an acknowledgement", take[*LeaseUpdate](b)[0].Confirm, true)
-	expect(t, "confirmed at once", b.Confirmed(ours, first), false)
+	expect(t, "the LeaseUpdate asks for an acknowledgment", take[*LeaseUpdate](b)[0].Confirm, true)
+	expect(t, "the renewal is confirmed at once", b.Confirmed(ours, first), false)
 	b.acknowledge(b.r1, first)
 	b.acknowledge(b.r2, Renewal{})
-	expect(t, "the first is confirmed", b.Confirmed(ours, first), true)
-	expect(t, "the second is confirmed", b.Confirmed(ours, second), false)
+	expect(t, "the first renewal is confirmed", b.Confirmed(ours, first), true)
+	expect(t, "the second renewal is confirmed", b.Confirmed(ours, second), false)
 	linkDown(b.r1)
 	linkDown(b.r2)
-	expect(t, "confirmed without a majority", b.Confirmed(ours, first), false)
+	expect(t, "the renewal is confirmed without a majority", b.Confirmed(ours, first), false)
 	b.exclusive = false
-	expect(t, "confirmed if none is needed", b.Confirmed(ours, second), true)
+	expect(t, "the renewal is confirmed if no majority is needed", b.Confirmed(ours, second), true)
 }
 
 func TestRenewalStandsWhileItsTermAndItsLeaseDo(t *testing.T) {
 	for name, end := range map[string]func(b *bench){
-		"a release": func(b *bench) { b.Release(ours, allJobs) },
-		"a shorter lease": func(b *bench) {
+		"the lease is released": func(b *bench) { b.Release(ours, allJobs) },
+		"a shorter lease replaces the lease": func(b *bench) {
 			b.Release(ours, allJobs)
 			b.Renew(ours, procedureA, testLease/2)
 		},
-		"the end of the tenure": func(b *bench) { b.list(ours, b.self, standing.Standby, 0) },
-		"another term": func(b *bench) {
+		"the holder becomes a standby": func(b *bench) { b.list(ours, b.self, standing.Standby, 0) },
+		"the holder renews in a new term": func(b *bench) {
 			b.Release(ours, allJobs)
 			b.win()
 			b.Renew(ours, procedureA, testLease)
@@ -59,9 +59,9 @@ func TestRenewalStandsWhileItsTermAndItsLeaseDo(t *testing.T) {
 			b.exclusive = false
 			b.win()
 			renewal := b.Renew(ours, procedureA, testLease)
-			expect(t, "confirmed", b.Confirmed(ours, renewal), true)
+			expect(t, "the renewal is confirmed", b.Confirmed(ours, renewal), true)
 			end(b)
-			expect(t, "confirmed afterwards", b.Confirmed(ours, renewal), false)
+			expect(t, "the renewal is confirmed afterwards", b.Confirmed(ours, renewal), false)
 		})
 	}
 }
@@ -72,7 +72,7 @@ func TestWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
 	b.answer(b.r1, true, true)
 	b.answer(b.r2, true, true)
 	b.count(Won)
-	expect(t, "it may renew", b.MayRenew(ours), false)
+	expect(t, "the holder may renew", b.MayRenew(ours), false)
 }
 
 func TestHolderWaitsForTheLeaseOfAnotherSession(t *testing.T) {
@@ -80,12 +80,12 @@ func TestHolderWaitsForTheLeaseOfAnotherSession(t *testing.T) {
 	b.win()
 	other := CandidateID{serviceTwo, theirs.Session}
 	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 1, time.Second))
-	expect(t, "it may renew", b.MayRenew(ours), false)
+	expect(t, "the holder may renew", b.MayRenew(ours), false)
 	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 2, time.Second))
-	expect(t, "seats that a renewal wakes", len(b.woken), 0)
+	expect(t, "candidates that a renewal wakes", len(b.woken), 0)
 	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 3, 0))
-	expect(t, "the seat that the release wakes", b.woken[0], ours)
-	expect(t, "it may renew afterwards", b.MayRenew(ours), true)
+	expect(t, "the candidate that the release wakes", b.woken[0], ours)
+	expect(t, "the holder may renew afterwards", b.MayRenew(ours), true)
 }
 
 func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
@@ -93,11 +93,11 @@ func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
 	b.win()
 	b.Renew(ours, procedureA, testLease)
 	b.Renew(ours, procedureA, testLease/2)
-	expect(t, "the end", b.expiresAt[1], b.now.Add(honored))
+	expect(t, "the expiry of the lease", b.expiresAt[1], b.now.Add(honored))
 	b.list(ours, b.self, standing.Standby, 0)
 	b.pass(honored - 1)
 	b.Expire(serviceOne)
-	expect(t, "the lessee", b.lessee(), ours.Session)
+	expect(t, "the lease holder", b.lessee(), ours.Session)
 	expect(t, "svc.a is leased", b.LeaseCovering(procedureA).Leased(), true)
 	expect(t, "the lease over svc.b", b.LeaseCovering(procedureB), nil)
 	b.claim()
@@ -105,7 +105,7 @@ func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
 	b.pass(1)
 	b.Expire(serviceOne)
 	b.Expire(serviceOne)
-	expect(t, "the lessee afterwards", b.lessee(), 0)
+	expect(t, "the lease holder afterwards", b.lessee(), 0)
 	expect(t, "reported changes", b.leaseChanges, 2)
 }
 
@@ -120,7 +120,7 @@ func TestLeaseEndsWithItsLastJob(t *testing.T) {
 		b.pass(elapsed - time.Second)
 		b.Release(theirs, allJobs)
 		b.Release(ours, isA)
-		expect(t, "the lessee", b.lessee(), want)
+		expect(t, "the lease holder", b.lessee(), want)
 	}
 }
 
@@ -168,11 +168,11 @@ func TestVoterForwardsEachRenewalOnceWhileItLasts(t *testing.T) {
 	}
 	b.OnLeaseUpdate(b.r2, leaseNews(third, 1, 1, time.Second))
 	b.pass(time.Second - 1)
-	expect(t, "forwarded", forwarded(), 1)
-	expect(t, "forwarded again", forwarded(), 0)
+	expect(t, "lease updates forwarded with the first vote", forwarded(), 1)
+	expect(t, "lease updates forwarded with the second vote", forwarded(), 0)
 	b.OnLeaseUpdate(b.r2, leaseNews(third, 1, 2, time.Second))
 	b.pass(time.Second)
-	expect(t, "forwarded at its end", forwarded(), 0)
+	expect(t, "lease updates forwarded after the expiry", forwarded(), 0)
 }
 
 func TestOnlyLaterNewsChangesALease(t *testing.T) {
@@ -185,9 +185,9 @@ func TestOnlyLaterNewsChangesALease(t *testing.T) {
 	b.pass(releasedLeaseTTL - 1)
 	b.Expire(serviceOne)
 	b.OnLeaseUpdate(b.r2, leaseNews(theirs, 5, 2, time.Second))
-	expect(t, "the lessee after a release", b.lessee(), 0)
+	expect(t, "the lease holder after a release", b.lessee(), 0)
 	b.OnLeaseUpdate(b.r2, leaseNews(third, 6, 1, time.Second))
-	expect(t, "the next lessee", b.lessee(), third.Session)
+	expect(t, "the next lease holder", b.lessee(), third.Session)
 }
 
 func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
@@ -198,13 +198,13 @@ func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
 		b.OnLeaseUpdate(b.r1, news)
 		return len(take[*LeaseAck](b))
 	}
-	expect(t, "without a tenure", acks(2, true), 0)
+	expect(t, "acknowledgments without a tenure", acks(2, true), 0)
 	b.list(theirs, b.r1, standing.Active, 2)
-	expect(t, "for the holder", acks(2, true), 1)
-	expect(t, "unasked", acks(2, false), 0)
-	expect(t, "for another term", acks(1, true), 0)
+	expect(t, "acknowledgments for the holder", acks(2, true), 1)
+	expect(t, "acknowledgments that were not requested", acks(2, false), 0)
+	expect(t, "acknowledgments for another term", acks(1, true), 0)
 	b.list(third, b.r2, standing.Active, 3)
-	expect(t, "beside a rival", acks(2, true), 0)
+	expect(t, "acknowledgments beside a rival", acks(2, true), 0)
 }
 
 func TestNewsWithoutAScopeGetsTheBestKnown(t *testing.T) {
@@ -226,5 +226,5 @@ func TestNewsWithoutAScopeGetsTheBestKnown(t *testing.T) {
 	b.registered = scopeB
 	b.listWith(CandidateID{procedureB, 200}, b.r1, standing.Active, 3, "")
 	scopeAfter(CandidateID{procedureB, 200}, 3, ScopeOf(procedureB))
-	expect(t, "territories of a procedure", len(b.Overlapping(procedureB, "")), 1)
+	expect(t, "scope states of a procedure", len(b.Overlapping(procedureB, "")), 1)
 }

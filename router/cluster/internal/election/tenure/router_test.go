@@ -52,7 +52,7 @@ type envelope struct {
 	message any
 }
 
-// newMember returns a run of a router. Its link is down.
+// newMember returns the member record for one start of a router, without a link.
 func newMember(index, run int) *registry.Member {
 	m := registry.NewMember(member.ID(fmt.Sprintf("r%d.%d", index, run)), fmt.Sprint("r", index))
 	m.Protocol.Store(protocol.VersionWithScopes)

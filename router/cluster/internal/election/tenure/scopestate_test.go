@@ -83,10 +83,10 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 			}
 			expect(t, fmt.Sprint(a, " overlaps ", its), slices.Contains(found, territory), a.overlaps(its))
 		}
-		expect(t, "territories", len(found), len(want))
+		expect(t, "scope states", len(found), len(want))
 		for _, uri := range sample {
 			expect(t, fmt.Sprint(a, " contains ", uri), a.scope.Contains(Key{Realm: a.election.Realm, URI: uri}), slices.Contains(a.members, uri))
-			expect(t, "it contains a procedure of another realm", a.scope.Contains(Key{Realm: "t", URI: uri}), false)
+			expect(t, "the scope contains a procedure of another realm", a.scope.Contains(Key{Realm: "t", URI: uri}), false)
 		}
 		held[session] = a
 		b.listWith(CandidateID{a.election, session}, b.r1, standing.Claiming, 1, a.scope.Encode())
@@ -118,7 +118,7 @@ func TestScopeLeavesOutWhatAPrefixSelects(t *testing.T) {
 func TestScopeThatCannotBeDecodedIsTheWholeRealm(t *testing.T) {
 	b := newBench(t)
 	b.listWith(theirs, b.r1, standing.Active, 1, "\xff")
-	expect(t, "territories over svc.b", len(b.Overlapping(procedureB, "")), 1)
+	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 1)
 }
 
 func TestTenureWithoutAScopeHasWhatItsSessionHasRegistered(t *testing.T) {
@@ -126,13 +126,13 @@ func TestTenureWithoutAScopeHasWhatItsSessionHasRegistered(t *testing.T) {
 	b.registered = scopeA
 	b.NoteRegistered(theirs, b.r1)
 	b.listWith(theirs, b.r1, standing.Active, 1, "")
-	expect(t, "territories over svc.b", len(b.Overlapping(procedureB, "")), 0)
+	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 0)
 	b.registered = scopePrefix
 	b.NoteRegistered(theirs, b.r1)
-	expect(t, "territories over svc.b after a registration", len(b.Overlapping(procedureB, "")), 1)
+	expect(t, "scope states over svc.b after a registration", len(b.Overlapping(procedureB, "")), 1)
 	b.NoteRegistered(theirs, b.r1)
 	b.list(theirs, b.r1, standing.Standby, 0)
-	expect(t, "territories after its end", len(b.Overlapping(procedureB, "")), 0)
+	expect(t, "scope states after its end", len(b.Overlapping(procedureB, "")), 0)
 }
 
 func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
@@ -143,21 +143,21 @@ func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
 	territory.WakeOnChange(ours)
 	b.list(theirs, b.r1, standing.Active, 1)
 	b.NoteRegistered(theirs, b.r1)
-	expect(t, "the territory", b.Overlapping(procedureA, "")[0], territory)
+	expect(t, "the scope state", b.Overlapping(procedureA, "")[0], territory)
 	expect(t, "woken without a change", len(b.woken), 0)
 	b.list(theirs, b.r1, standing.Finishing, 1)
 	expect(t, "woken in order", slices.Equal(b.woken, []CandidateID{ours, third}), true)
 	expect(t, "still waiting", len(territory.Waiting()), 0)
 	b.list(theirs, b.r1, standing.Standby, 0)
-	expect(t, "territories after its end", len(b.Overlapping(procedureA, "")), 0)
+	expect(t, "scope states after its end", len(b.Overlapping(procedureA, "")), 0)
 }
 
 func TestCheckFindsADamagedIndex(t *testing.T) {
 	for name, damage := range map[string]func(b *bench, t *ScopeState){
-		"an empty territory":           func(_ *bench, t *ScopeState) { t.tenures, t.lease = nil, nil },
-		"a lease outside of the table": func(b *bench, _ *ScopeState) { clear(b.leases) },
-		"a lease of another territory": func(_ *bench, t *ScopeState) { t.lease.scopeState = nil },
-		"an overlap in one direction":  func(_ *bench, t *ScopeState) { t.overlaps = append(t.overlaps, &ScopeState{}) },
+		"an empty scope state":           func(_ *bench, t *ScopeState) { t.tenures, t.lease = nil, nil },
+		"a lease outside of the table":   func(b *bench, _ *ScopeState) { clear(b.leases) },
+		"a lease of another scope state": func(_ *bench, t *ScopeState) { t.lease.scopeState = nil },
+		"an overlap in one direction":    func(_ *bench, t *ScopeState) { t.overlaps = append(t.overlaps, &ScopeState{}) },
 	} {
 		b := newBench(t)
 		b.win()

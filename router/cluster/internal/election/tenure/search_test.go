@@ -62,7 +62,7 @@ func (w *world) misbehave(c *candidate, random *rand.Rand) {
 	}
 }
 
-// mix has the weight of each kind of step. Each run has its own, so that some runs are calm and others lack a kind.
+// mix holds the weight of each kind of step. Each run draws its own weights, so that some runs have few faults or none of a kind.
 type mix struct{ deliver, advance, misbehave, pass, cut, notice, connect, starve, outage, restart int }
 
 func randomMix(random *rand.Rand) mix {
@@ -109,14 +109,14 @@ func (w *world) step(m mix, random *rand.Rand) {
 		w.note("r%d is slow: %t", a.index, a.slow)
 	case drawn(m.outage):
 		w.toggleOutage(a, b)
-	case w.now.Sub(w.crashedAt) > honored: // P8 allows for the loss of one of the routers that know a lease
+	case w.now.Sub(w.crashedAt) > honored: // restarts are a lease apart, since P8 covers the loss of only one router that knows a lease
 		w.restart(a)
 	}
 	w.judge()
 }
 
 // replaceUnnoticed cuts off the router of the first holder, which does not notice that. The next holder ends its tenure, so
-// the others would vote for the first one again. Random faults seldom lead to this worst case of a suspension.
+// the other routers would vote for the first holder again. Random faults seldom lead to this worst case of a suspension.
 func (w *world) replaceUnnoticed(random *rand.Rand, relinks bool) {
 	const maxSteps = 500
 	awaitHolder := func(except *node) *candidate {
@@ -155,7 +155,7 @@ func randomWait(random *rand.Rand) time.Duration {
 	return time.Duration(8+random.IntN(43)) * 100 * time.Millisecond
 }
 
-// randomRun returns the world at the end of the run with a seed. trace may be nil.
+// randomRun runs random steps from a seed, and returns the final state of the cluster. trace may be nil.
 func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	const steps = 1500
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -166,7 +166,7 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 		n.wait = randomWait(random)
 	}
 	shrinks := seed%8 < 2
-	if shrinks { // the router that stays has the first claim
+	if shrinks { // let the router that will remain after the scale-down claim first
 		w.claim(w.add(w.nodes[0], 9, ground{serviceOne, scopePrefix, 3}))
 		for range 100 {
 			w.step(mix{deliver: 400, advance: 100}, random)
@@ -180,7 +180,7 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	}
 	m := randomMix(random)
 	if shrinks {
-		m.restart = 0   // the removed routers are the loss that P8 allows for
+		m.restart = 0   // the removal of routers already uses up the loss that P8 covers
 		m.misbehave = 0 // a single router needs no votes, so nothing would stop a record that has not won
 		w.shrink(m, random)
 	}
@@ -216,10 +216,10 @@ func TestSearchWithArbitraryClaims(t *testing.T) {
 	}
 	t.Logf("%d runs with %d leases, and %d terms that went on after a suspension", len(seeds), leases, resumed)
 	if resumed < len(seeds)/100 {
-		t.Error("too few terms went on after a suspension to show anything")
+		t.Error("too few terms continued after a suspension, want at least one per 100 seeds")
 	}
 	if leases < len(seeds) {
-		t.Error("too few leases were granted to show anything")
+		t.Error("too few leases were granted, want at least one per seed")
 	}
 }
 
@@ -245,7 +245,7 @@ func TestSearchFindsFlaws(t *testing.T) {
 					return
 				}
 			}
-			t.Errorf("not found in %d runs", maxSeeds)
+			t.Errorf("none of %d runs had a violation, want one for the planted flaw", maxSeeds)
 		})
 	}
 }
@@ -255,7 +255,7 @@ func TestSearchFindsFlaws(t *testing.T) {
 type race struct {
 	*world
 	done [2]bool
-	// inputs has a hash of the order in which each router has got its packets. Together they determine the world.
+	// inputs holds, for each router, a hash of the order in which its packets arrived. These orders determine the whole state.
 	inputs [3]uint64
 }
 
@@ -276,7 +276,7 @@ func newRace(table *registry.Table, linked bool) *race {
 // react takes all possible steps for a candidate. The second candidate gives up when its router knows the claim of the first.
 func (r *race) react(i int) {
 	c := r.seats[i]
-	for range 5 { // a new term, a count, the activation, a renewal and its answer
+	for range 5 { // a candidate needs at most five steps: a new term, a count, the activation, a renewal and its answer
 		leases := r.leases
 		if r.done[i] {
 			return

@@ -11,7 +11,7 @@ import (
 // some, and need not have noticed that any link is broken.
 func (w *world) shrink(m mix, random *rand.Rand) {
 	const maxSteps = 40
-	if random.IntN(2) == 0 { // frozen routers
+	if random.IntN(2) == 0 { // in half of the runs, routers act as if frozen: they neither notice broken links nor reconnect
 		m.notice = 0
 		m.connect = 0
 	}
@@ -30,7 +30,7 @@ func (w *world) shrink(m mix, random *rand.Rand) {
 	}
 }
 
-// removeLast ends the last router for good. The leases that it knew run out, since P8 does not cover their loss.
+// removeLast removes the last router, and waits until the leases that it knew have expired, since P8 does not cover their loss.
 func (w *world) removeLast() {
 	last := w.nodes[len(w.nodes)-1]
 	w.note("r%d is removed", last.index)
@@ -47,7 +47,7 @@ func (w *world) removeLast() {
 func (w *world) learnSize(n *node) {
 	w.note("r%d learns that there are %d routers", n.index, len(w.nodes))
 	n.table.Quorum.Store(int64(len(w.nodes)))
-	w.judge() // calls do not wait for the ledger
+	w.judge() // check before the ledger is updated too, since calls are routed meanwhile
 	n.UpdateElectorates()
 	w.judge()
 }

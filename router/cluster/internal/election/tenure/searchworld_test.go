@@ -12,12 +12,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A world holds several ledgers, and replaces package control. Each link keeps its order, but links are independent and a packet may
+// A testCluster holds several ledgers, and replaces package control. Each link keeps its order, but links are independent and a packet may
 // take any time. Each side of a broken link notices the break at an arbitrary time, and drops the peer's records VoteTTL later. A slow
 // router keeps its links, but their confirmations are late. A link in an outage carries nothing, and resumes afterwards unless a side
 // has given it up. The judge sees only the answers that callees get, not the state of the ledger.
 
-// ground is an election with a scope. procedures has a bit for each procedure in it, so that the judge needs no index.
+// electionScope is an election with a scope. procedures has a bit for each procedure in the scope, so the judge needs no index.
 type ground struct {
 	election   Key
 	scope      cbor.ByteString
@@ -45,7 +45,7 @@ type world struct {
 	fences [2]uint64
 	// crashedAt is the time of the last crash, or zero.
 	crashedAt time.Time
-	// leases counts the leases that callees were told of.
+	// leases counts the leases that were granted to callees.
 	leases int
 	// resumed counts the holders that got calls again after a suspension.
 	resumed int
@@ -54,15 +54,15 @@ type world struct {
 	trace *[]string
 }
 
-// node is the present run of a router.
+// node is a router with the state that it has built up since its last start.
 type node struct {
 	*router
 	index, run int
-	// behind is how far its clock is behind.
+	// behind is how far the router's clock lags behind the true time.
 	behind time.Duration
 	// slow is true if the router is short of CPU. impatient is true if it ends a suspended term at once, as older releases do.
 	slow, impatient bool
-	// wait is how long it keeps a link that is in an outage.
+	// wait is how long the router keeps a link that carries no packets.
 	wait  time.Duration
 	links []link
 	// foreign has the records of other routers.
@@ -72,7 +72,7 @@ type node struct {
 // link is one side of a link.
 type link struct {
 	peer *registry.Member
-	// intact reports that packets get through. queue has those on their way to the peer.
+	// intact is true if packets get through. queue holds the packets on their way to the peer.
 	intact bool
 	queue  []any
 	synced bool
@@ -97,14 +97,14 @@ type candidate struct {
 	ground
 	phase standing.Phase
 	term  uint64
-	// won reports that Count has returned Won since the last claim.
+	// won is true if CountVotes has returned Won since the last claim.
 	won bool
-	// suspendedIn is the term in which it was last seen suspended, until it gets calls again.
+	// suspendedIn is the term in which the candidate was last suspended. It is reset when the candidate gets calls again.
 	suspendedIn uint64
 	// servedIn is the last term in which the candidate got calls. replacedIn is the last such term after which another session got
 	// calls.
 	servedIn, replacedIn uint64
-	// renewal is the one that the callee waits for, and askedAt the time of its request.
+	// renewal is the lease renewal that the callee waits for, and askedAt is when the callee requested it.
 	renewal Renewal
 	askedAt time.Time
 }
@@ -159,7 +159,7 @@ func (w *world) start(n *node) {
 	n.foreign = nil
 }
 
-// add adds a candidate. Sessions with the same number at one router are the same.
+// add adds a candidate at the router n. Candidates with the same number at one router share a session.
 func (w *world) add(n *node, number int, g ground) *candidate {
 	session := wamp.ID(1000*(n.index+1) + 10*n.run + number)
 	c := &candidate{node: n, seat: CandidateID{g.election, session}, ground: g}
@@ -342,8 +342,8 @@ func (n *node) flush() {
 	n.sent = n.sent[:0]
 }
 
-// pass lets time pass. Heartbeats are confirmed on intact links, however far behind their packets are. With a slow router,
-// only those are confirmed that are too old to back a holder now.
+// pass advances the clock. Heartbeats are confirmed on intact links, however many packets are queued. If either router is slow,
+// the confirmed heartbeats are too old to keep a vote valid.
 func (w *world) pass(d time.Duration) {
 	w.now = w.now.Add(d)
 	for _, n := range w.nodes {
@@ -413,7 +413,7 @@ func (w *world) renew(c *candidate) {
 	c.node.flush()
 }
 
-// tell answers the callee if its renewal is confirmed, and reports whether it did.
+// confirmLease grants the lease to the callee if its renewal is confirmed, and reports whether it did.
 func (w *world) tell(c *candidate) bool {
 	if !c.node.Confirmed(c.seat, c.renewal) {
 		return false
@@ -442,7 +442,7 @@ func (w *world) serves(c *candidate) bool {
 	return c.phase == standing.Active && c.term != 0 && c.node.table.BackedAmong(c.node.Electorate(c.seat), c.node.Votes(c.seat), c.node.now)
 }
 
-// judge checks P8.
+// judge checks that no two sessions have overlapping leases or get the same calls, and that terms grow (P8).
 func (w *world) judge() {
 	w.jobs = slices.DeleteFunc(w.jobs, func(j job) bool { return !w.now.Before(j.until) })
 	for i, a := range w.jobs {
@@ -488,7 +488,7 @@ func (w *world) judgeHolder(c *candidate) {
 		if c.procedures&(1<<i) == 0 {
 			continue
 		}
-		// After a crash terms rely on clocks, and on claims that are counted without delay.
+		// Skip this check after a crash: the order of terms then depends on synchronized clocks and on votes that are counted promptly.
 		if c.term < fence && w.crashedAt.IsZero() {
 			w.fail("session %d gets calls in term %d, after term %d", c.seat.Session, c.term, fence)
 		}

@@ -17,7 +17,7 @@ func suspendedBench(t *testing.T) *bench {
 	return b
 }
 
-// passWith lets time pass, at the end of which only some peers confirm a heartbeat.
+// passWith advances the clock by d, and then lets only the given peers confirm a heartbeat.
 func (b *bench) passWith(d time.Duration, peers ...*registry.Member) {
 	b.SetTime(b.now.Add(d))
 	for _, peer := range peers {
@@ -27,44 +27,44 @@ func (b *bench) passWith(d time.Duration, peers ...*registry.Member) {
 
 func TestLateVotersSuspendATerm(t *testing.T) {
 	b := suspendedBench(t)
-	expect(t, "it keeps its term", b.KeepsMajority(ours), true)
-	expect(t, "it is suspended", b.Suspended(ours), true)
-	expect(t, "it gets calls", b.table.Backed(b.Votes(ours), b.now), false)
-	expect(t, "it may renew", b.MayRenew(ours), false)
+	expect(t, "the holder keeps its term", b.KeepsMajority(ours), true)
+	expect(t, "the holder is suspended", b.Suspended(ours), true)
+	expect(t, "the holder gets calls", b.table.Backed(b.Votes(ours), b.now), false)
+	expect(t, "the holder may renew", b.MayRenew(ours), false)
 	expect(t, "requests and timers", len(b.sent)+len(b.wakesAt), 0)
 
 	b.passWith(time.Minute, b.r1)
-	expect(t, "it is still suspended", b.Suspended(ours), false)
-	expect(t, "it gets calls again", b.table.Backed(b.Votes(ours), b.now), true)
-	expect(t, "it may renew again", b.MayRenew(ours), true)
+	expect(t, "the holder is still suspended", b.Suspended(ours), false)
+	expect(t, "the holder gets calls again", b.table.Backed(b.Votes(ours), b.now), true)
+	expect(t, "the holder may renew again", b.MayRenew(ours), true)
 }
 
 func TestSuspendedTermEndsWithTheLinksOfItsMajority(t *testing.T) {
 	b := suspendedBench(t)
 	linkDown(b.r1)
-	expect(t, "it keeps its term with one voter", b.KeepsMajority(ours), true)
+	expect(t, "the holder keeps its term with one voter", b.KeepsMajority(ours), true)
 	linkDown(b.r2)
-	expect(t, "it keeps its term without voters", b.KeepsMajority(ours), false)
-	expect(t, "it is suspended", b.Suspended(ours), false)
+	expect(t, "the holder keeps its term without voters", b.KeepsMajority(ours), false)
+	expect(t, "the holder is suspended", b.Suspended(ours), false)
 }
 
 func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
 	b := suspendedBench(t)
 	linkUp(b.r2, b.now)
 	b.KeepsMajority(ours)
-	expect(t, "requests", len(take[*VoteRequest](b)), 1)
-	expect(t, "the new vote backs it", b.answer(b.r2, true, true), false)
+	expect(t, "vote requests sent", len(take[*VoteRequest](b)), 1)
+	expect(t, "the new vote backs the holder", b.answer(b.r2, true, true), false)
 	b.KeepsMajority(ours)
 	expect(t, "the end of the wait", b.wakesAt[0], b.now.Add(lateVoterWait))
 
-	b.passWith(time.Second, b.r1) // each answer of the former voter begins the wait anew
+	b.passWith(time.Second, b.r1) // each heartbeat that the original voter confirms restarts the wait
 	b.KeepsMajority(ours)
 	b.passWith(time.Minute, b.r2)
-	expect(t, "it keeps its term in the next suspension", b.KeepsMajority(ours), true)
+	expect(t, "the holder keeps its term in the next suspension", b.KeepsMajority(ours), true)
 	b.passWith(lateVoterWait-1, b.r2)
-	expect(t, "it still keeps its term", b.KeepsMajority(ours), true)
+	expect(t, "the holder still keeps its term", b.KeepsMajority(ours), true)
 	b.passWith(1, b.r2)
-	expect(t, "it keeps its term for too long", b.KeepsMajority(ours), false)
+	expect(t, "the holder keeps its term for too long", b.KeepsMajority(ours), false)
 }
 
 // A late heartbeat confirmation makes a deferred vote count. Routers that share a processor never answer within
@@ -88,7 +88,7 @@ func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
 	}
 }
 
-// The holder keeps asking for as long as it is suspended, so the answers must not pile up.
+// A suspended holder keeps requesting votes, so the ledger must store a repeated vote only once.
 func TestRepeatedVoteIsDeferredOnce(t *testing.T) {
 	b := suspendedBench(t)
 	for range 3 {

@@ -25,20 +25,20 @@ type event struct {
 	fault bool
 	// harmless is true for a fault after which the checks still forbid a lost lease, and a new term beside open calls.
 	harmless bool
-	possible func(w *world) bool
-	happen   func(w *world)
+	possible func(w *clusterState) bool
+	happen   func(w *clusterState)
 }
 
 var tickEvent = event{
 	name: "tick",
-	possible: func(w *world) bool {
+	possible: func(w *clusterState) bool {
 		lacksEdit := func(r router) bool { return r.version == 0 }
 		if slices.ContainsFunc(w.all(), func(r router) bool { return r.slowTicks > 0 }) {
 			return false
 		}
 		return w.isQuiet() && w.delayedTicks == 0 && (w.window != 1 || !slices.ContainsFunc(w.all(), lacksEdit))
 	},
-	happen: func(w *world) {
+	happen: func(w *clusterState) {
 		if w.window == 1 {
 			w.faults = 0
 			w.deviations = 0
@@ -50,11 +50,11 @@ var tickEvent = event{
 
 // routerEvents returns the events of one router.
 func routerEvents(i int) []event {
-	runs := func(w *world) bool { return w.routers[i].machine != nil }
+	runs := func(w *clusterState) bool { return w.routers[i].machine != nil }
 	return []event{{
 		name:     fmt.Sprintf("the edit reaches r%d", i),
-		possible: func(w *world) bool { return w.routers[i].version == 0 },
-		happen: func(w *world) {
+		possible: func(w *clusterState) bool { return w.routers[i].version == 0 },
+		happen: func(w *clusterState) {
 			w.routers[i].version = 1
 			if runs(w) {
 				w.routers[i].step(w.routers[i].declare)
@@ -62,18 +62,18 @@ func routerEvents(i int) []event {
 		},
 	}, {
 		name: fmt.Sprintf("r%d crashes", i), fault: true, possible: runs,
-		happen: func(w *world) { w.crash(i) },
+		happen: func(w *clusterState) { w.crash(i) },
 	}, {
 		name:     fmt.Sprintf("r%d starts again", i),
-		possible: func(w *world) bool { return !runs(w) },
-		happen: func(w *world) {
+		possible: func(w *clusterState) bool { return !runs(w) },
+		happen: func(w *clusterState) {
 			w.routers[i].start()
 			w.connectRouters()
 		},
 	}, {
 		name: fmt.Sprintf("r%d is isolated, and notices that late", i), fault: true,
-		possible: func(w *world) bool { return runs(w) && w.canDivide(i) },
-		happen:   func(w *world) { w.divide(i) },
+		possible: func(w *clusterState) bool { return runs(w) && w.canDivide(i) },
+		happen:   func(w *clusterState) { w.divide(i) },
 	}}
 }
 
@@ -81,50 +81,50 @@ func routerEvents(i int) []event {
 func starvationEvents(i int) []event {
 	return []event{{
 		name: fmt.Sprintf("r%d becomes slow", i), fault: true, harmless: true,
-		possible: func(w *world) bool { return !w.routers[i].slow },
-		happen:   func(w *world) { w.setSlow(i, true) },
+		possible: func(w *clusterState) bool { return !w.routers[i].slow },
+		happen:   func(w *clusterState) { w.setSlow(i, true) },
 	}, {
 		name:     fmt.Sprintf("r%d catches up", i),
-		possible: func(w *world) bool { return w.routers[i].slow },
-		happen:   func(w *world) { w.setSlow(i, false) },
+		possible: func(w *clusterState) bool { return w.routers[i].slow },
+		happen:   func(w *clusterState) { w.setSlow(i, false) },
 	}}
 }
 
 func linkEvent(i, j int) event {
 	return event{
 		name: fmt.Sprintf("the link between r%d and r%d is cut", i, j), fault: true,
-		possible: func(w *world) bool { return !w.cut[i][j] },
-		happen:   func(w *world) { w.cutLink(i, j, false) },
+		possible: func(w *clusterState) bool { return !w.cut[i][j] },
+		happen:   func(w *clusterState) { w.cutLink(i, j, false) },
 	}
 }
 
 // halvesEvent splits four routers into two halves, each with one instance.
 var halvesEvent = event{
 	name: "r0 and r2 are cut off from the other half, and notice that late", fault: true,
-	possible: func(w *world) bool { return w.canDivide(0, 2) },
-	happen:   func(w *world) { w.divide(0, 2) },
+	possible: func(w *clusterState) bool { return w.canDivide(0, 2) },
+	happen:   func(w *clusterState) { w.divide(0, 2) },
 }
 
 func instanceEvents(i int) []event {
 	name := string(rune('A' + i))
 	return []event{{
 		name: name + " loses its connection", fault: true,
-		possible: func(w *world) bool { return w.instances[i].session != 0 },
-		happen:   func(w *world) { w.disconnect(i) },
+		possible: func(w *clusterState) bool { return w.instances[i].session != 0 },
+		happen:   func(w *clusterState) { w.disconnect(i) },
 	}, {
 		name:     name + " can connect again",
-		possible: func(w *world) bool { return w.instances[i].offline },
-		happen:   func(w *world) { w.instances[i].offline = false },
+		possible: func(w *clusterState) bool { return w.instances[i].offline },
+		happen:   func(w *clusterState) { w.instances[i].offline = false },
 	}}
 }
 
 var switchoverEvent = event{
 	name: "a switchover of svc.b away from A is ordered", fault: true, harmless: true,
-	possible: func(w *world) bool {
+	possible: func(w *clusterState) bool {
 		_, serves := w.admitted(0, procedures[1])
 		return serves && !w.switched
 	},
-	happen: func(w *world) {
+	happen: func(w *clusterState) {
 		r := &w.routers[0]
 		w.switched = true
 		r.step(func() {
@@ -136,15 +136,15 @@ var switchoverEvent = event{
 func (s *scenario) events() []event {
 	events := []event{tickEvent, switchoverEvent, {
 		name:     "all links heal",
-		possible: func(w *world) bool { return w.cut != [maxRouters][maxRouters]bool{} },
-		happen: func(w *world) {
+		possible: func(w *clusterState) bool { return w.cut != [maxRouters][maxRouters]bool{} },
+		happen: func(w *clusterState) {
 			w.cut = [maxRouters][maxRouters]bool{}
 			w.connectRouters()
 		},
 	}, {
 		name:     "the delayed packets go on",
-		possible: func(w *world) bool { return w.delayed != 0 && w.isQuiet() },
-		happen: func(w *world) {
+		possible: func(w *clusterState) bool { return w.delayed != 0 && w.isQuiet() },
+		happen: func(w *clusterState) {
 			w.delayed = 0
 			w.delayedTicks = 0
 		},
@@ -187,7 +187,7 @@ type state struct {
 
 type search struct {
 	*scenario
-	stage      *stage
+	shared     *sharedTables
 	events     []event
 	reflection *reflection
 	states     []state
@@ -195,7 +195,7 @@ type search struct {
 }
 
 func newSearch(s *scenario, planted flaw.Flaw) *search {
-	st := &stage{scenario: s, members: map[[3]int]*registry.Member{}}
+	st := &sharedTables{scenario: s, members: map[[3]int]*registry.Member{}}
 	for i := range st.tables {
 		st.tables[i] = registry.New()
 		st.tables[i].Flaw = planted
@@ -203,13 +203,13 @@ func newSearch(s *scenario, planted flaw.Flaw) *search {
 			st.tables[i].Quorum.Store(int64(s.size()))
 		}
 	}
-	return &search{scenario: s, stage: st, events: s.events(), reflection: newReflection(), seen: map[uint64]int32{}}
+	return &search{scenario: s, shared: st, events: s.events(), reflection: newReflection(), seen: map[uint64]int32{}}
 }
 
 // start returns the initial state of the search. trace may be nil.
-func (s *search) start(trace *[]string) *world {
-	w := newWorld(s.stage)
-	s.stage.trace = trace
+func (s *search) start(trace *[]string) *clusterState {
+	w := newClusterState(s.shared)
+	s.shared.trace = trace
 	w.note("%v: A is at r0 and B at r1; the edit turns %q into %q", w.now.Sub(epoch), s.edit.versions[0], s.edit.versions[1])
 	if s.edit.versions[0] == s.edit.versions[1] {
 		for i := range w.all() {
@@ -225,7 +225,7 @@ func (s *search) start(trace *[]string) *world {
 }
 
 // choices returns the possible next steps from w, which must be loaded.
-func (s *search) choices(w *world) (choices []int8) {
+func (s *search) choices(w *clusterState) (choices []int8) {
 	quiet := w.isQuiet()
 	if !quiet {
 		choices = append(choices, chooseNext)
@@ -242,7 +242,7 @@ func (s *search) choices(w *world) (choices []int8) {
 }
 
 // apply executes a choice, and continues until the next choice is needed.
-func (s *search) apply(w *world, choice int8) {
+func (s *search) apply(w *clusterState, choice int8) {
 	if choice != chooseNext && !w.isQuiet() {
 		w.deviations--
 	}
@@ -271,24 +271,24 @@ func (s *search) apply(w *world, choice int8) {
 // run explores all states, and returns the trace of the first violation, or "".
 func (s *search) run() (trace string) {
 	type open struct {
-		id    int32
-		world *world
+		id      int32
+		cluster *clusterState
 	}
 	s.states = []state{{}, {}} // state 0 is unused, and means none
 	queue := []open{{1, s.start(nil)}}
-	if queue[0].world.failure != "" {
+	if queue[0].cluster.failure != "" {
 		return s.traceOf(nil, 0)
 	}
 	for len(queue) > 0 {
 		from := queue[0]
 		queue[0] = open{}
 		queue = queue[1:]
-		from.world.load()
-		repaired := from.world.isRepaired()
-		s.states[from.id].unfinished = repaired && from.world.isQuiet() && from.world.unfinished() != ""
-		choices := s.choices(from.world)
+		from.cluster.load()
+		repaired := from.cluster.isRepaired()
+		s.states[from.id].unfinished = repaired && from.cluster.isQuiet() && from.cluster.unfinished() != ""
+		choices := s.choices(from.cluster)
 		for i, choice := range choices {
-			w := from.world
+			w := from.cluster
 			if i < len(choices)-1 {
 				w = s.reflection.copyOf(w)
 			}
@@ -311,7 +311,7 @@ func (s *search) run() (trace string) {
 	return s.findStuck()
 }
 
-func (s *search) visit(w *world, parent int32, choice int8) (id int32, added bool) {
+func (s *search) visit(w *clusterState, parent int32, choice int8) (id int32, added bool) {
 	hash := s.reflection.hashOf(w)
 	id, known := s.seen[hash]
 	if known {

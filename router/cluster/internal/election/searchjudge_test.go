@@ -16,11 +16,11 @@ type history struct {
 	split, disturbed, switched bool
 }
 
-// promises reports whether P8 applies in this state. Without Majority mode it applies only until the first split.
-func (w *world) promises() bool { return w.stage.scenario.majority || !w.split }
+// guaranteesP8 reports whether P8 applies in this state. Without Majority mode it applies only until the first split.
+func (w *clusterState) guaranteesP8() bool { return w.shared.scenario.majority || !w.split }
 
 // admitted returns whether the router of an instance would deliver a call of a procedure to it now, and the term.
-func (w *world) admitted(index int, procedure Key) (term uint64, ok bool) {
+func (w *clusterState) admitted(index int, procedure Key) (term uint64, ok bool) {
 	r := &w.routers[index]
 	if r.machine == nil {
 		return 0, false
@@ -37,7 +37,7 @@ func (w *world) admitted(index int, procedure Key) (term uint64, ok bool) {
 }
 
 // judge checks P8 for each procedure, after each step of a router.
-func (w *world) judge() {
+func (w *clusterState) judge() {
 	for i, procedure := range procedures {
 		var terms [len(w.instances)]uint64
 		var serves [len(w.instances)]bool
@@ -47,7 +47,7 @@ func (w *world) judge() {
 				w.instances[index].calls[i] = call{open: true, term: terms[index]}
 			}
 		}
-		if !w.promises() || w.stage.scenario.isPool() {
+		if !w.guaranteesP8() || w.shared.scenario.isPool() {
 			continue
 		}
 		if terms[0] != 0 && terms[1] != 0 && serves[0] && serves[1] {
@@ -61,13 +61,13 @@ func (w *world) judge() {
 	}
 	a := w.instances[0].job
 	b := w.instances[1].job
-	if a.term != 0 && b.term != 0 && w.promises() {
+	if a.term != 0 && b.term != 0 && w.guaranteesP8() {
 		w.fail("A and B both have the lease of %s", procedures[0].URI)
 	}
 }
 
 // judgeCall checks that an instance may get a call of a procedure in a term, which is 0 without an election.
-func (w *world) judgeCall(index, procedure int, term uint64) {
+func (w *clusterState) judgeCall(index, procedure int, term uint64) {
 	name := string(rune('A' + index))
 	uri := procedures[procedure].URI
 	if term != 0 && term < w.fences[procedure] {
@@ -90,9 +90,9 @@ func (w *world) judgeCall(index, procedure int, term uint64) {
 
 // judgeStreams checks that a planned handover has ended the streams of the other instance when an instance gets a call. Only
 // with exclusive does that include the endless stream.
-func (w *world) judgeStreams(index, other, procedure int) {
+func (w *clusterState) judgeStreams(index, other, procedure int) {
 	streams := w.instances[other].streams
-	remains := streams[streamWithEnd] || (streams[endlessStream] && w.stage.scenario.majority)
+	remains := streams[streamWithEnd] || (streams[endlessStream] && w.shared.scenario.majority)
 	if remains && other != index && procedure == 1 && !w.disturbed {
 		w.fail("%c gets a call of %s, while a stream of %c is open", 'A'+index, procedures[procedure].URI, 'A'+other)
 	}
@@ -100,7 +100,7 @@ func (w *world) judgeStreams(index, other, procedure int) {
 
 // judgeCrash checks that a preferred, active instance that has lost its connection with the lease counts as crashed. before
 // is its record in the election key until then.
-func (w *world) judgeCrash(r *router, key Key, before *registry.Entry) {
+func (w *clusterState) judgeCrash(r *router, key Key, before *registry.Entry) {
 	s := before.Standing()
 	if s.Rank <= 0 || !s.Phase.Holds() || !r.machine.hasLease(key, before.Session) {
 		return
@@ -111,7 +111,7 @@ func (w *world) judgeCrash(r *router, key Key, before *registry.Entry) {
 }
 
 // noteLostLease checks that a job is stopped without notice only after a fault.
-func (w *world) noteLostLease() {
+func (w *clusterState) noteLostLease() {
 	if !w.disturbed {
 		w.fail("a lease was lost without a fault")
 	}
@@ -119,8 +119,8 @@ func (w *world) noteLostLease() {
 
 // noteCrash forgets the leases and terms that no running router knows, since P8 does not cover them. With Majority, that
 // exception applies only from the second crash on.
-func (w *world) noteCrash() {
-	if w.stage.scenario.majority && w.crashes < 2 {
+func (w *clusterState) noteCrash() {
+	if w.shared.scenario.majority && w.crashes < 2 {
 		return
 	}
 	var largest uint64
@@ -151,7 +151,7 @@ func (w *world) noteCrash() {
 }
 
 // isRepaired reports whether nothing is broken or late, and all routers have the same declarations.
-func (w *world) isRepaired() bool {
+func (w *clusterState) isRepaired() bool {
 	for i := range w.all() {
 		if w.cut[i] != [maxRouters]bool{} || w.routers[i].machine == nil || w.routers[i].slow || w.routers[i].version != w.routers[0].version {
 			return false
@@ -161,14 +161,14 @@ func (w *world) isRepaired() bool {
 }
 
 // unfinished describes how a cluster without faults still differs from its expected final state, or returns "".
-func (w *world) unfinished() string {
+func (w *clusterState) unfinished() string {
 	version := w.routers[0].version
-	want, insists := w.stage.scenario.holder(version, w.switched)
+	want, insists := w.shared.scenario.holder(version, w.switched)
 	for _, procedure := range procedures {
 		_, a := w.admitted(0, procedure)
 		_, b := w.admitted(1, procedure)
 		switch {
-		case w.stage.scenario.isPool():
+		case w.shared.scenario.isPool():
 			if !a || !b {
 				return "an instance of the pool gets no calls of " + procedure.URI
 			}
@@ -181,7 +181,7 @@ func (w *world) unfinished() string {
 	if _, serves := w.admitted(0, procedures[1]); !serves && w.instances[0].streams[streamWithEnd] {
 		return "A is a standby, and still has a stream with duringHandover: End"
 	}
-	hasLease := w.routers[0].table().Declaration(procedures[0]) != nil && !w.stage.scenario.quickRestart
+	hasLease := w.routers[0].table().Declaration(procedures[0]) != nil && !w.shared.scenario.quickRestart
 	if hasLease == (w.instances[0].job.term == w.instances[1].job.term) {
 		return "the job does not run as declared"
 	}

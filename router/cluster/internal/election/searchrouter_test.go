@@ -28,9 +28,9 @@ const (
 )
 
 // sharedTables holds the registry tables and members into which each clusterState of a search is loaded.
-type stage struct {
+type sharedTables struct {
 	scenario *scenario
-	world    *world
+	cluster  *clusterState
 	tables   [maxRouters]*registry.Table
 	// listed has the procedures that were added to each table since it was last emptied.
 	listed [maxRouters][]*registry.Procedure
@@ -42,7 +42,7 @@ type stage struct {
 }
 
 // member returns one router's record of a run of another router. at is the index of the first router, and of is that of the second.
-func (s *stage) member(at, of, run int) *registry.Member {
+func (s *sharedTables) member(at, of, run int) *registry.Member {
 	m := s.members[[3]int{at, of, run}]
 	if m == nil {
 		m = registry.NewMember(member.ID(fmt.Sprintf("r%d.%d", of, run)), fmt.Sprint("r", of))
@@ -54,8 +54,8 @@ func (s *stage) member(at, of, run int) *registry.Member {
 
 // router is the state of one router.
 type router struct {
-	stage *stage
-	index int
+	shared *sharedTables
+	index  int
 	// machine is nil while the router is down. run counts how often the router has started.
 	machine *Machine
 	run     int
@@ -99,20 +99,20 @@ type packet struct {
 // link returns a number for the link and the direction of a packet. It is not 0.
 func (p *packet) link() int { return p.from*maxRouters + p.to }
 
-func (r *router) table() *registry.Table { return r.stage.tables[r.index] }
+func (r *router) table() *registry.Table { return r.shared.tables[r.index] }
 
-func (r *router) self() *registry.Member { return r.stage.member(r.index, r.index, r.run) }
+func (r *router) self() *registry.Member { return r.shared.member(r.index, r.index, r.run) }
 
 func (r *router) peer(index int) *registry.Member {
-	return r.stage.member(r.index, index, r.links[index].run)
+	return r.shared.member(r.index, index, r.links[index].run)
 }
 
 // clock returns the time at the router. The clock of router 1 is an hour behind, to check that terms do not depend on clocks.
 func (r *router) clock() time.Time {
-	if r.index == 1 && !r.stage.scenario.quickRestart {
-		return r.stage.world.now.Add(-time.Hour)
+	if r.index == 1 && !r.shared.scenario.quickRestart {
+		return r.shared.cluster.now.Add(-time.Hour)
 	}
-	return r.stage.world.now
+	return r.shared.cluster.now
 }
 
 // start starts or restarts the router with empty state.
@@ -121,7 +121,7 @@ func (r *router) start() {
 	r.records = nil
 	r.machine = New(r, r.table(), r.self(), slog.New(slog.DiscardHandler))
 	r.ledgerField("serial").SetUint(firstSerial << r.index)
-	if r.stage.scenario.quickRestart {
+	if r.shared.scenario.quickRestart {
 		r.machine.SetTime(r.clock().Add(-quickLease * 3 / 2))
 	}
 	r.load()
@@ -134,12 +134,12 @@ func (r *router) load() {
 		return
 	}
 	t := r.table()
-	for _, p := range r.stage.listed[r.index] {
+	for _, p := range r.shared.listed[r.index] {
 		if len(p.Callees().Entries) > 0 {
 			t.UpdateCallees(p, nil, func(*registry.Entry) bool { return true })
 		}
 	}
-	r.stage.listed[r.index] = r.stage.listed[r.index][:0]
+	r.shared.listed[r.index] = r.shared.listed[r.index][:0]
 	r.loadDeclarations()
 	r.loadMembers()
 	for _, services := range []bool{true, false} {
@@ -163,15 +163,15 @@ func (r *router) procedure(key Key) *registry.Procedure {
 	p, ok := r.table().Find(key)
 	if !ok {
 		p = r.table().FindOrAdd(key)
-		r.stage.listed[r.index] = append(r.stage.listed[r.index], p)
+		r.shared.listed[r.index] = append(r.shared.listed[r.index], p)
 	}
 	return p
 }
 
 func (r *router) loadDeclarations() {
-	if r.stage.loaded[r.index] != r.version+1 {
-		r.stage.loaded[r.index] = r.version + 1
-		r.table().SetDeclared(r.stage.scenario.declarations(r.version))
+	if r.shared.loaded[r.index] != r.version+1 {
+		r.shared.loaded[r.index] = r.version + 1
+		r.table().SetDeclared(r.shared.scenario.declarations(r.version))
 	}
 }
 
@@ -184,7 +184,7 @@ func (r *router) loadMembers() {
 		}
 		for run := 1; run <= l.run; run++ {
 			up := l.up && run == l.run
-			m := r.stage.member(r.index, i, run)
+			m := r.shared.member(r.index, i, run)
 			m.Up.Store(up)
 			m.Connected.Store(up)
 			m.LinkCount.Store(uint64(l.count))
@@ -198,7 +198,7 @@ func (r *router) loadMembers() {
 
 // isLate reports whether the confirmations of another router are late.
 func (r *router) isLate(other int) bool {
-	return r.slow || r.stage.world.routers[other].slow || r.links[other].silentTicks > 0
+	return r.slow || r.shared.cluster.routers[other].slow || r.links[other].silentTicks > 0
 }
 
 func (r *router) declare() {
@@ -214,7 +214,7 @@ func (r *router) declare() {
 
 // step passes an input to the machine, and carries out the output.
 func (r *router) step(input func()) {
-	w := r.stage.world
+	w := r.shared.cluster
 	m := r.machine
 	r.loadMembers()
 	m.SetTime(r.clock())
@@ -270,7 +270,7 @@ func (r *router) send(to int, p *packet) {
 	if r.links[to].up && !r.links[to].silent {
 		p.from = r.index
 		p.to = to
-		r.stage.world.packets = append(r.stage.world.packets, p)
+		r.shared.cluster.packets = append(r.shared.cluster.packets, p)
 	}
 }
 
@@ -351,7 +351,7 @@ func (r *router) Put(own registry.Record, handle registry.CalleeHandle) {
 		described := r.machine.InitialState(p, &next.entry)
 		next.entry.SetStanding(described.Encode(), nil)
 	}
-	r.narrate(next.key, old, &next.entry)
+	r.addToTrace(next.key, old, &next.entry)
 	r.changes = append(r.changes, next)
 	r.apply(next)
 }
@@ -364,14 +364,14 @@ func (r *router) Remove(key registry.RecordKey) {
 	r.apply(next)
 }
 
-// narrate adds a change of a phase or a term to the trace. old may be nil.
-func (r *router) narrate(key Key, old, next *registry.Entry) {
+// addToTrace adds a change of a phase or a term to the trace. old may be nil.
+func (r *router) addToTrace(key Key, old, next *registry.Entry) {
 	s := next.Standing()
-	if r.stage.trace == nil || old == nil || (old.Standing().Phase == s.Phase && old.Standing().Term == s.Term) {
+	if r.shared.trace == nil || old == nil || (old.Standing().Phase == s.Phase && old.Standing().Term == s.Term) {
 		return
 	}
 	published := []string{"a standby", "claiming", "active", "finishing", "handed over"}
-	r.stage.world.note("    %s is %s in %s, term %s", instanceName(next.Session), published[s.Phase], key.URI, termName(s.Term))
+	r.shared.cluster.note("    %s is %s in %s, term %s", instanceName(next.Session), published[s.Phase], key.URI, termName(s.Term))
 }
 
 // Peers implements Host.
@@ -386,7 +386,7 @@ func (r *router) Peers() (peers []*registry.Member) {
 
 // HasAllRegistrations implements Host.
 func (r *router) HasAllRegistrations() bool {
-	for i := range r.stage.scenario.size() {
+	for i := range r.shared.scenario.size() {
 		if i != r.index && !r.links[i].synced {
 			return false
 		}
@@ -405,7 +405,7 @@ func (r *router) Ping(callee *registry.Entry, _ Key) PingResult {
 // Revoke implements Host.
 func (r *router) Revoke(key registry.RecordKey) {
 	p := r.procedure(key.Procedure())
-	r.stage.world.note("    %s loses its registration of %s", instanceName(key.Session), key.URI)
+	r.shared.cluster.note("    %s loses its registration of %s", instanceName(key.Session), key.URI)
 	r.machine.Withdraw(p, p.Callees().FindSession(r.self(), key.Session), false)
 }
 
@@ -426,7 +426,7 @@ func (r *router) register(session wamp.ID, stamp uint64) {
 			r.machine.NoteRefused(serviceKey(procedure, d.Service), procedure, session)
 		default:
 			key := registry.RecordKey{Realm: realm, URI: procedure.URI, Session: session}
-			r.Put(registry.Record{Key: key, Stamp: stamp, Invoke: invoke}, callee{stage: r.stage, session: session})
+			r.Put(registry.Record{Key: key, Stamp: stamp, Invoke: invoke}, callee{shared: r.shared, session: session})
 		}
 	}
 }
@@ -448,7 +448,7 @@ func (*router) Cause(Key, *registry.CalleeList, *registry.Entry) standing.Cause 
 // callee is the handle of a session. Its calls are never slow, so it needs no pause between them.
 type callee struct {
 	contract.IdleCallee
-	stage   *stage
+	shared  *sharedTables
 	session wamp.ID
 }
 
@@ -467,10 +467,10 @@ func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time)
 	if c.Disconnected() {
 		return work
 	}
-	own := c.stage.world.instanceOf(c.session)
+	own := c.shared.cluster.instanceOf(c.session)
 	for i, procedure := range procedures {
 		if own.calls[i].open && selects(procedure.Match, procedure.URI) {
-			id := wamp.ID(c.stage.world.now.UnixMicro()) // a call lasts for one tick; see also isCounter
+			id := wamp.ID(c.shared.cluster.now.UnixMicro()) // a call lasts for one tick; see also isCounter
 			work = contract.Work{Oldest: id, Newest: id, HasShort: true}
 		}
 	}
@@ -490,13 +490,15 @@ func (c callee) UnfinishedOf(selects func(wamp.Match, string) bool, _ time.Time)
 }
 
 // Disconnected implements contract.HandoverCallee. No instance sends GOODBYE.
-func (c callee) Disconnected() bool { return c.stage.world.instanceOf(c.session).session != c.session }
+func (c callee) Disconnected() bool {
+	return c.shared.cluster.instanceOf(c.session).session != c.session
+}
 
 // EndStreams implements contract.HandoverCallee.
 func (c callee) EndStreams(streams []wamp.ID, _ string) {
 	for _, id := range streams {
-		c.stage.world.note("    stream %d of %s is ended", id, instanceName(c.session))
-		c.stage.world.instanceOf(c.session).streams[id] = false
+		c.shared.cluster.note("    stream %d of %s is ended", id, instanceName(c.session))
+		c.shared.cluster.instanceOf(c.session).streams[id] = false
 	}
 }
 

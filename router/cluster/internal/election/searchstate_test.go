@@ -26,7 +26,7 @@ var shared = map[reflect.Type]bool{
 	reflect.TypeFor[Key]():                true,
 	reflect.TypeFor[time.Time]():          true,
 	reflect.TypeFor[*packet]():            true,
-	reflect.TypeFor[*stage]():             true,
+	reflect.TypeFor[*sharedTables]():      true,
 }
 
 // notCopied are the fields that a copy shares or rebuilds.
@@ -34,7 +34,7 @@ var notCopied = map[string]bool{"logger": true}
 
 // notCompared are the fields that are derived from other fields, or are only statistics.
 var notCompared = map[string]bool{
-	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "stage": true,
+	"logger": true, "parts": true, "headLengths": true, "timers": true, "polls": true, "declared": true, "table": true, "host": true, "shared": true,
 	"Evaluations": true, "overlaps": true, "scope": true, "phaseSince": true, "servedVersion": true, "callee": true,
 }
 
@@ -116,7 +116,7 @@ func (r *reflection) isFlat(t reflect.Type) bool {
 }
 
 // copyOf returns a deep copy of w.
-func (r *reflection) copyOf(w *world) *world {
+func (r *reflection) copyOf(w *clusterState) *clusterState {
 	clear(r.copies)
 	r.deepen(reflect.ValueOf(&w).Elem())
 	return w
@@ -193,7 +193,7 @@ func (r *reflection) deepenMap(v reflect.Value) {
 }
 
 // hashOf returns a hash of w that treats times as relative to now, and terms and serials only by their order.
-func (r *reflection) hashOf(w *world) uint64 {
+func (r *reflection) hashOf(w *clusterState) uint64 {
 	clear(r.visited)
 	r.tokens = append(r.tokens[:0], uint64(w.now.UnixMicro()))
 	r.now = w.now

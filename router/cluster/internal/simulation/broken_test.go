@@ -16,15 +16,15 @@ func TestSimulationOfBrokenNetworks(t *testing.T) {
 	seeds := testrun.Seeds(t, 0, 2, 25)
 	for name, given := range map[string][]simOption{"default": {withBrokenNetwork}, "timeouts": {withBrokenNetwork, withLinkTimeouts}} {
 		t.Run("calls,"+name, func(t *testing.T) {
-			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
-				w := newSimWorld(seed, slices.Concat(options, given)...)
-				w.play(t)
+			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+				w := newSimCluster(seed, slices.Concat(options, given)...)
+				w.run(t)
 				return w
 			})
 		})
 		t.Run("failover,"+name, func(t *testing.T) {
-			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
-				return playFailover(seed, slices.Concat(options, given)...).simWorld
+			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+				return runFailover(seed, slices.Concat(options, given)...).simCluster
 			})
 		})
 	}
@@ -34,12 +34,12 @@ func TestSimulationNoticesDeadConnectionsThatAreKept(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range uint64(20) {
-		w := newSimWorld(seed, available(simTrouble{stop: time.Second}))
+		w := newSimCluster(seed, available(simFaults{stop: time.Second}))
 		w.size = 3
 		w.net.keepsDeadConnections = true
 		w.net.lateNotice = time.Second + simDeadAfter
-		w.net.heeds = func(failure string) bool { return strings.HasPrefix(failure, "P5") }
-		w.play(t)
+		w.net.countsFailure = func(failure string) bool { return strings.HasPrefix(failure, "P5") }
+		w.run(t)
 		if w.net.failed != nil {
 			t.Log(w.failure())
 			return

@@ -53,7 +53,7 @@ func TestCallsWaitForRoomElsewhere(t *testing.T) {
 	s.run(s.now.Add(2 * time.Second))
 	callee := &fullCallee{}
 	k := registry.RecordKey{Realm: "realm1", URI: "com.example.full", Session: 1}
-	b.step(func(m *control.Machine) { requestPlace(m, k, registry.First, callee, func(wamp.ID, error) {}) })
+	b.step(func(m *control.Machine) { registerCallee(m, k, registry.First, callee, func(wamp.ID, error) {}) })
 	s.run(s.now.Add(time.Second))
 	answers, failures := 0, 0
 	for range calls {
@@ -97,7 +97,7 @@ func TestCallsGoOnWhenACalleeHereHasRoom(t *testing.T) {
 			here, there := &fullCallee{}, &fullCallee{}
 			for i, c := range []*fullCallee{there, here} {
 				k.Session = wamp.ID(i + 1)
-				[]*simNode{b, a}[i].step(func(m *control.Machine) { requestPlace(m, k, invoke, c, func(wamp.ID, error) {}) })
+				[]*simNode{b, a}[i].step(func(m *control.Machine) { registerCallee(m, k, invoke, c, func(wamp.ID, error) {}) })
 				s.run(s.now.Add(time.Second))
 			}
 			answers, failures := 0, 0

@@ -11,14 +11,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// fickleCallee refuses one call with ErrLimit, and has room again right afterwards.
-type fickleCallee struct {
+// refuseOnceCallee refuses one call with ErrLimit, and has room again right afterwards.
+type refuseOnceCallee struct {
 	meteredCallee
 	// refused, if set, makes the next delivery fail, and is called at that moment.
 	refused func()
 }
 
-func (c *fickleCallee) Deliver(d *cluster.Delivery) error {
+func (c *refuseOnceCallee) Deliver(d *cluster.Delivery) error {
 	if c.refused == nil {
 		return c.meteredCallee.Deliver(d)
 	}
@@ -31,11 +31,11 @@ func (c *fickleCallee) Deliver(d *cluster.Delivery) error {
 // returned. Call 2 is made before the caller's router knows that, and goes through the owner.
 func TestTurnAtTheOwnerStaysBehindAReturnedCallForACredit(t *testing.T) {
 	t.Parallel()
-	s := newOrderScene()
+	s := newOrderFixture()
 	var got []byte
-	callee := &fickleCallee{meteredCallee: meteredCallee{got: &got}}
-	k := registry.RecordKey{Realm: "realm1", URI: sceneURI, Session: 1}
-	s.owner.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
+	callee := &refuseOnceCallee{meteredCallee: meteredCallee{got: &got}}
+	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: 1}
+	s.owner.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 	s.pass(time.Second)
 	s.call(1)
 	s.pass(time.Second)

@@ -15,7 +15,7 @@ func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for split := 700 * time.Millisecond; split < 4*time.Second; split += 50 * time.Millisecond {
-		s := newLeaseSceneOf(0)
+		s := newLeaseFixtureOf(0)
 		s.net.declare[registry.ServiceKey("realm1", "billing")].Failover.Exclusive = false
 		s.declareAt(s.holder, s.voter, s.standby)
 		s.pass(2 * control.LeaseExpiry)
@@ -28,8 +28,8 @@ func TestHolderOfTheLargerSideStaysAfterASplit(t *testing.T) {
 		s.pass(split)
 		isolatedTerm, _ := termOf(s.services[1])
 
-		s.mend(s.standby, s.holder)
-		s.mend(s.standby, s.voter)
+		s.reconnect(s.standby, s.holder)
+		s.reconnect(s.standby, s.voter)
 		s.pass(healed)
 		term, active := termOf(s.services[0])
 		if !active || term <= isolatedTerm {

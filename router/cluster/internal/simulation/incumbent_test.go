@@ -11,9 +11,9 @@ import (
 // An incumbent is a callee that was already serving when failover was declared for its procedure. It stays the holder, without a term,
 // until its open calls end.
 
-// newIncumbentScene returns a cluster with two instances and no declarations. The first instance has calls that do not end.
-func newIncumbentScene() *leaseScene {
-	s := newLeaseSceneOf(3)
+// newIncumbentFixture returns a cluster with two instances and no declarations. The first instance has calls that do not end.
+func newIncumbentFixture() *leaseFixture {
+	s := newLeaseFixtureOf(3)
 	s.net.declare[registry.ServiceKey("realm1", "billing")].Failover.FinishWithin = time.Hour
 	s.pass(2 * control.LeaseExpiry)
 	for _, n := range s.net.nodes {
@@ -28,14 +28,14 @@ func newIncumbentScene() *leaseScene {
 }
 
 // declareAt applies the cluster's declarations at the given routers.
-func (s *leaseScene) declareAt(nodes ...*simNode) {
+func (s *leaseFixture) declareAt(nodes ...*simNode) {
 	for _, n := range nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(s.net.declare) })
 	}
 }
 
-// mend restores the network between two routers. Gossip introduces the two to each other, but to no third router.
-func (s *leaseScene) mend(a, b *simNode) {
+// reconnect restores the network between two routers. Gossip introduces the two to each other, but to no third router.
+func (s *leaseFixture) reconnect(a, b *simNode) {
 	s.net.impede(a, b, -1)
 	s.net.impede(b, a, -1)
 	s.net.refresh()
@@ -52,7 +52,7 @@ func termOf(callee *simService) (term uint64, ok bool) {
 
 // watchIncumbent waits for the standby to get a term. It fails the test if the incumbent can still get calls without a term after
 // that.
-func (s *leaseScene) watchIncumbent(t *testing.T) {
+func (s *leaseFixture) watchIncumbent(t *testing.T) {
 	t.Helper()
 	elected := false
 	for end := s.net.now.Add(2 * healed); s.net.now.Before(end); s.pass(5 * time.Millisecond) {
@@ -70,18 +70,18 @@ func (s *leaseScene) watchIncumbent(t *testing.T) {
 
 func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
 	t.Parallel()
-	faults := map[string]func(*leaseScene){
-		"split": func(s *leaseScene) {
+	faults := map[string]func(*leaseFixture){
+		"split": func(s *leaseFixture) {
 			s.cut(s.holder, s.voter)
 			s.cut(s.holder, s.standby)
 		},
-		"pause": func(s *leaseScene) { // a resumed router may read a call before its next step
+		"pause": func(s *leaseFixture) { // a resumed router may read a call before its next step
 			s.holder.pause()
 		},
 	}
 	for name, fault := range faults {
 		t.Run(name, func(t *testing.T) {
-			s := newIncumbentScene()
+			s := newIncumbentFixture()
 			s.declareAt(s.holder, s.voter, s.standby)
 			s.pass(3 * time.Second)
 			if term, ok := termOf(s.services[0]); !ok || term != 0 {
@@ -97,13 +97,13 @@ func TestIncumbentWithoutAMajorityGetsNoCall(t *testing.T) {
 // the voter again, but still cannot reach the standby's router.
 func TestIncumbentGetsNoVoteAfterATermHasBegun(t *testing.T) {
 	t.Parallel()
-	s := newIncumbentScene()
+	s := newIncumbentFixture()
 	s.cut(s.holder, s.voter)
 	s.cut(s.holder, s.standby)
 	s.declareAt(s.voter, s.standby)
 	s.pass(healed)
 
-	s.mend(s.holder, s.voter)
+	s.reconnect(s.holder, s.voter)
 	s.pass(time.Second)
 	s.declareAt(s.holder)
 	s.watchIncumbent(t)
@@ -113,7 +113,7 @@ func TestIncumbentGetsNoVoteAfterATermHasBegun(t *testing.T) {
 // from a split with a declaration that the others have deleted, so its record restarts the election.
 func TestElectionThatAnotherRouterBeginsWaitsForTheIncumbent(t *testing.T) {
 	t.Parallel()
-	s := newIncumbentScene()
+	s := newIncumbentFixture()
 	incumbent := s.services[0]
 	incumbent.busyUntil = s.net.now
 	s.declareAt(s.holder, s.voter, s.standby)
@@ -130,8 +130,8 @@ func TestElectionThatAnotherRouterBeginsWaitsForTheIncumbent(t *testing.T) {
 	}
 
 	incumbent.busyUntil = s.net.now.Add(time.Hour)
-	s.mend(s.standby, s.holder)
-	s.mend(s.standby, s.voter)
+	s.reconnect(s.standby, s.holder)
+	s.reconnect(s.standby, s.voter)
 	for end := s.net.now.Add(healed); s.net.now.Before(end); s.pass(5 * time.Millisecond) {
 		for _, active := range s.admitted(simLeased) {
 			if active.Term != 0 {

@@ -10,29 +10,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// sceneLease is the leaseDuration of a leaseScene. It is much longer than any other wait of a take-over.
-const sceneLease = 6 * time.Second
+// fixtureLease is the leaseDuration of a leaseFixture. It is much longer than any other wait of a take-over.
+const fixtureLease = 6 * time.Second
 
-// leaseScene is a cluster of three routers. The routers holder and standby each have an instance of the service billing, and the
+// leaseFixture is a cluster of three routers. The routers holder and standby each have an instance of the service billing, and the
 // instance at holder has the lease.
-type leaseScene struct {
+type leaseFixture struct {
 	*simFailover
 	holder, voter, standby *simNode
 }
 
-// newLeaseSceneOf starts three routers without callees. replicas is the cluster size for Majority mode, or 0 to turn that mode off.
-func newLeaseSceneOf(replicas int) *leaseScene {
-	w := &simFailover{simWorld: newSimWorld(1), terms: newSimTerms()}
+// newLeaseFixtureOf starts three routers without callees. replicas is the cluster size for Majority mode, or 0 to turn that mode off.
+func newLeaseFixtureOf(replicas int) *leaseFixture {
+	w := &simFailover{simCluster: newSimCluster(1), terms: newSimTerms()}
 	s := w.net
 	s.quorum = replicas
 	s.declare = map[registry.ProcedureKey]registry.Declaration{}
 	declareServices(s.declare)
-	s.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = sceneLease
-	return &leaseScene{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()}
+	s.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = fixtureLease
+	return &leaseFixture{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()}
 }
 
-func newLeaseScene() *leaseScene {
-	s := newLeaseSceneOf(3)
+func newLeaseFixture() *leaseFixture {
+	s := newLeaseFixtureOf(3)
 	s.pass(2 * control.LeaseExpiry)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
@@ -43,17 +43,17 @@ func newLeaseScene() *leaseScene {
 }
 
 // register adds an instance at a router.
-func (s *leaseScene) register(n *simNode) {
+func (s *leaseFixture) register(n *simNode) {
 	callee := &simService{node: n, session: wamp.ID(len(s.services) + 1)}
 	s.services = append(s.services, callee)
 	key := registry.RecordKey{Realm: "realm1", URI: simLeased, Session: callee.session}
 	n.step(func(m *control.Machine) { m.Register(key, registry.First, 0, callee, func(wamp.ID, error) {}) })
 }
 
-func (s *leaseScene) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
+func (s *leaseFixture) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
 
 // cut makes all packets between two routers vanish.
-func (s *leaseScene) cut(a, b *simNode) {
+func (s *leaseFixture) cut(a, b *simNode) {
 	s.net.impede(a, b, 1)
 	s.net.impede(b, a, 1)
 	s.net.refresh()
@@ -61,7 +61,7 @@ func (s *leaseScene) cut(a, b *simNode) {
 }
 
 // untilStandbyIsActive waits until the standby is the only active instance, and returns how long that took. It checks P8 meanwhile.
-func (s *leaseScene) untilStandbyIsActive(t *testing.T) time.Duration {
+func (s *leaseFixture) untilStandbyIsActive(t *testing.T) time.Duration {
 	t.Helper()
 	for began := s.net.now; s.net.now.Sub(began) < 2*healed; s.pass(5 * time.Millisecond) {
 		s.judgeServices()
@@ -81,7 +81,7 @@ func (s *leaseScene) untilStandbyIsActive(t *testing.T) time.Duration {
 // of a split.
 func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
 	t.Parallel()
-	s := newLeaseScene()
+	s := newLeaseFixture()
 	s.cut(s.standby, s.holder)
 	s.cut(s.standby, s.voter)
 	s.pass(healed)
@@ -93,8 +93,8 @@ func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
 	s.net.crash(s.voter, false)
 	s.net.starting = func(n *simNode) { s.cut(n, s.holder) }
 	s.startAs(s.voter)
-	if took := s.untilStandbyIsActive(t); took > sceneLease+time.Second {
-		t.Errorf("the take-over took %v, want at most %v", took, sceneLease+time.Second)
+	if took := s.untilStandbyIsActive(t); took > fixtureLease+time.Second {
+		t.Errorf("the take-over took %v, want at most %v", took, fixtureLease+time.Second)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestRestartedVoterHonorsTheLeaseThatItForgot(t *testing.T) {
 // takeover.
 func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 	t.Parallel()
-	s := newLeaseScene()
+	s := newLeaseFixture()
 	s.net.crash(s.voter, false)
 	s.startAs(s.voter)
 	s.pass(control.LeaseExpiry + 100*time.Millisecond)
@@ -123,7 +123,7 @@ func TestRestartedVoterThatHasHeardFromAllVotesAtOnce(t *testing.T) {
 // A restarted router also votes at once if it receives the lists of all others before it reads the cluster size from its documents.
 func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
 	t.Parallel()
-	s := newLeaseSceneOf(3)
+	s := newLeaseFixtureOf(3)
 	s.pass(2 * control.LeaseExpiry)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
@@ -147,7 +147,7 @@ func TestRestartedVoterThatReadsItsSizeLastVotesAtOnce(t *testing.T) {
 // router.
 func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
 	t.Parallel()
-	s := newLeaseSceneOf(5)
+	s := newLeaseFixtureOf(5)
 	restarted := s.start()
 	lost := s.start()
 	s.pass(healed)
@@ -165,7 +165,7 @@ func TestClaimAtARestartedRouterNeedsOnlyTheOthers(t *testing.T) {
 // A busy router refuses a lease request that has waited for more than half of leaseDuration, and grants the next request.
 func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
 	t.Parallel()
-	s := newLeaseSceneOf(3)
+	s := newLeaseFixtureOf(3)
 	s.pass(2 * control.LeaseExpiry)
 	s.register(s.holder)
 	s.pass(time.Second)
@@ -178,8 +178,8 @@ func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
 	}
 
 	ask()
-	s.holder.work(sceneLease*3/4, toilHeard)
-	s.pass(sceneLease*3/4 + time.Second)
+	s.holder.work(fixtureLease*3/4, busyWithHeartbeats)
+	s.pass(fixtureLease*3/4 + time.Second)
 	ask()
 	s.pass(time.Second)
 	if !slices.Equal(held, []bool{false, true}) {
@@ -191,12 +191,12 @@ func TestJobDoesNotBeginWithALeaseThatIsNearlyOver(t *testing.T) {
 // is refused, and a late renewal is answered without a further wait.
 func TestLeaseCountsTheWaitOfARequestInItsSession(t *testing.T) {
 	t.Parallel()
-	s := newLeaseSceneOf(3)
+	s := newLeaseFixtureOf(3)
 	s.pass(2 * control.LeaseExpiry)
 	s.register(s.holder)
 	s.pass(time.Second)
 	var held []bool
-	for _, age := range []time.Duration{sceneLease * 3 / 4, 0, sceneLease / 2} {
+	for _, age := range []time.Duration{fixtureLease * 3 / 4, 0, fixtureLease / 2} {
 		request := control.LeaseRequest{Procedure: registry.ProcedureKey{Realm: "realm1", URI: simLeased}, Session: s.services[0].session, Wait: true}
 		request.Age = age
 		s.holder.step(func(m *control.Machine) {
@@ -213,7 +213,7 @@ func TestLeaseCountsTheWaitOfARequestInItsSession(t *testing.T) {
 // router of the active callee falls silent, so the standby must refuse them until it has a term.
 func TestStandbyOfANewServiceGetsNoCallWithoutATerm(t *testing.T) {
 	t.Parallel()
-	s := newLeaseSceneOf(3)
+	s := newLeaseFixtureOf(3)
 	declare := func(declared map[registry.ProcedureKey]registry.Declaration, nodes ...*simNode) {
 		for _, n := range nodes {
 			n.step(func(m *control.Machine) { m.SetDeclared(declared) })

@@ -11,7 +11,7 @@ import (
 // holder. The other three are a majority, so the lease of the holder's router has expired by the time of that report.
 func TestLateReportOfALostLinkAddsNoWait(t *testing.T) {
 	t.Parallel()
-	s := newLeaseSceneOf(5)
+	s := newLeaseFixtureOf(5)
 	busy := s.start()
 	s.start()
 	s.pass(healed)
@@ -21,7 +21,7 @@ func TestLateReportOfALostLinkAddsNoWait(t *testing.T) {
 	}
 
 	const busyFor = 2500 * time.Millisecond
-	busy.work(busyFor, toilHeard)
+	busy.work(busyFor, busyWithHeartbeats)
 	s.net.crash(s.holder, true)
 	s.pass(busyFor + control.LeaseExpiry/4)
 	if s.standby.has(simLeased, s.services[0].session) {

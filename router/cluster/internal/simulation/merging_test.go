@@ -30,7 +30,7 @@ func TestOwnerGivesNoPlaceBeforeItHasMetAll(t *testing.T) {
 				}
 			}
 			a.step(func(m *control.Machine) { m.LinkDown(c.id) })
-			a.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, &echo{}, func(wamp.ID, error) {}) })
+			a.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, &echo{}, func(wamp.ID, error) {}) })
 			s.run(s.now.Add(control.MergeWait / 2))
 			if a.has(k.URI, k.Session) {
 				t.Fatal("the owner granted the registration without the list of c, want it to wait")

@@ -13,21 +13,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// orderScene is a cluster of three routers with one caller of a roundrobin procedure. The caller's router is not the procedure's
+// orderFixture is a cluster of three routers with one caller of a roundrobin procedure. The caller's router is not the procedure's
 // owner.
-type orderScene struct {
+type orderFixture struct {
 	*simNet
 	owner, from, third *simNode
 	order              cluster.Order
 }
 
-const sceneURI = "x.rotate"
+const fixtureURI = "x.rotate"
 
-func newOrderScene() *orderScene {
-	s := &orderScene{simNet: newSimNet(1)}
+func newOrderFixture() *orderFixture {
+	s := &orderFixture{simNet: newSimNet(1)}
 	nodes := []*simNode{s.start("a"), s.start("b"), s.start("c")}
 	s.pass(2 * time.Second)
-	ownerID := nodes[0].m.Table.Slots[registry.SlotOf(simID(sceneURI))].Owner.Load().ID
+	ownerID := nodes[0].m.Table.Slots[registry.SlotOf(simID(fixtureURI))].Owner.Load().ID
 	at := slices.IndexFunc(nodes, func(n *simNode) bool { return n.id == ownerID })
 	s.owner = nodes[at]
 	s.from = nodes[(at+1)%3]
@@ -35,31 +35,31 @@ func newOrderScene() *orderScene {
 	return s
 }
 
-func (s *orderScene) pass(d time.Duration) { s.run(s.now.Add(d)) }
+func (s *orderFixture) pass(d time.Duration) { s.run(s.now.Add(d)) }
 
 // register adds a callee of the procedure at a router.
-func (s *orderScene) register(n *simNode, session wamp.ID) *orderedCallee {
+func (s *orderFixture) register(n *simNode, session wamp.ID) *orderedCallee {
 	callee := &orderedCallee{early: map[cluster.Caller]byte{}}
-	k := registry.RecordKey{Realm: "realm1", URI: sceneURI, Session: session}
-	n.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
+	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: session}
+	n.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 	return callee
 }
 
 // call sends a call with the payload n from the router s.from.
-func (s *orderScene) call(n byte) {
+func (s *orderFixture) call(n byte) {
 	c := slotCall(n)
-	c.URI = sceneURI
+	c.URI = fixtureURI
 	c.Order = &s.order
 	s.from.realm.Call(c)
 }
 
 // delayFrames holds up the frames from one router to another, but not the control messages.
-func (s *orderScene) delayFrames(from, to *simNode, d time.Duration) {
+func (s *orderFixture) delayFrames(from, to *simNode, d time.Duration) {
 	from.links[to.id].frames.arrives = s.now.Add(d)
 }
 
 // delayLists holds up the control messages from one router to another, but not the frames.
-func (s *orderScene) delayLists(from, to *simNode, d time.Duration) {
+func (s *orderFixture) delayLists(from, to *simNode, d time.Duration) {
 	from.links[to.id].control.arrives = s.now.Add(d)
 }
 
@@ -67,7 +67,7 @@ func (s *orderScene) delayLists(from, to *simNode, d time.Duration) {
 // the next has registered. Call 2 is made while the caller's router knows neither callee.
 func TestCallForAnUnknownCalleeStaysBehindAReturnedCall(t *testing.T) {
 	t.Parallel()
-	s := newOrderScene()
+	s := newOrderFixture()
 	s.register(s.owner, 1)
 	s.pass(time.Second)
 
@@ -124,9 +124,9 @@ func (c *meteredCallee) Deliver(d *cluster.Delivery) error {
 	return nil
 }
 
-// keyScene is an orderScene whose procedure selects by key. All callees are at the router of the caller.
-type keyScene struct {
-	*orderScene
+// keyFixture is an orderFixture whose procedure selects by key. All callees are at the router of the caller.
+type keyFixture struct {
+	*orderFixture
 	// got lists the calls that the callees have accepted.
 	got []byte
 	// home is the callee that the caller's key selects, and others are the remaining callees. At first, no callee has room.
@@ -136,10 +136,10 @@ type keyScene struct {
 	sessions map[*meteredCallee]wamp.ID
 }
 
-// newKeyScene registers the callees, and makes call 1 to find out which of them the key selects.
-func newKeyScene(callees int) *keyScene {
-	s := &keyScene{orderScene: newOrderScene(), sessions: map[*meteredCallee]wamp.ID{}}
-	key := registry.ProcedureKey{Realm: "realm1", URI: sceneURI}
+// newKeyFixture registers the callees, and makes call 1 to find out which of them the key selects.
+func newKeyFixture(callees int) *keyFixture {
+	s := &keyFixture{orderFixture: newOrderFixture(), sessions: map[*meteredCallee]wamp.ID{}}
+	key := registry.ProcedureKey{Realm: "realm1", URI: fixtureURI}
 	declared := map[registry.ProcedureKey]registry.Declaration{key: {Invoke: registry.RoundRobin, Selection: registry.ByKey}}
 	for _, n := range s.nodes {
 		n.step(func(m *control.Machine) { m.SetDeclared(declared) })
@@ -149,9 +149,9 @@ func newKeyScene(callees int) *keyScene {
 		callee := &meteredCallee{room: 1, got: &s.got}
 		all = append(all, callee)
 		s.sessions[callee] = wamp.ID(1 + i)
-		s.registerAs(sceneURI, registry.RoundRobin, s.sessions[callee], callee)
+		s.registerAs(fixtureURI, registry.RoundRobin, s.sessions[callee], callee)
 	}
-	s.callWithKey(sceneURI, 1)
+	s.callWithKey(fixtureURI, 1)
 	for _, callee := range all {
 		if callee.room == 0 {
 			s.home = callee
@@ -163,13 +163,13 @@ func newKeyScene(callees int) *keyScene {
 	return s
 }
 
-func (s *keyScene) registerAs(uri string, invoke registry.Policy, session wamp.ID, callee cluster.Callee) {
+func (s *keyFixture) registerAs(uri string, invoke registry.Policy, session wamp.ID, callee cluster.Callee) {
 	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
-	s.from.step(func(m *control.Machine) { requestPlace(m, k, invoke, callee, func(wamp.ID, error) {}) })
+	s.from.step(func(m *control.Machine) { registerCallee(m, k, invoke, callee, func(wamp.ID, error) {}) })
 	s.pass(100 * time.Millisecond)
 }
 
-func (s *keyScene) callWithKey(uri string, n byte) {
+func (s *keyFixture) callWithKey(uri string, n byte) {
 	c := slotCall(n)
 	c.URI = uri
 	c.Order = &s.order
@@ -179,7 +179,7 @@ func (s *keyScene) callWithKey(uri string, n byte) {
 }
 
 // giveRoom lets a callee take one more call.
-func (s *keyScene) giveRoom(callee *meteredCallee) {
+func (s *keyFixture) giveRoom(callee *meteredCallee) {
 	callee.room = 1
 	s.pass(100 * time.Millisecond)
 }
@@ -188,13 +188,13 @@ func (s *keyScene) giveRoom(callee *meteredCallee) {
 // for which an earlier call waits.
 func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
 	t.Parallel()
-	s := newKeyScene(3)
+	s := newKeyFixture(3)
 	s.registerAs("x.other", registry.First, s.sessions[s.others[0]], &echo{fail: cluster.ErrBusy})
 
 	s.callWithKey("x.other", 0)
-	s.callWithKey(sceneURI, 2)
+	s.callWithKey(fixtureURI, 2)
 	s.giveRoom(s.others[0])
-	s.callWithKey(sceneURI, 3)
+	s.callWithKey(fixtureURI, 3)
 	s.giveRoom(s.others[1])
 	if !slices.Equal(s.got, []byte{1, 2, 3}) {
 		t.Errorf("the callees got the calls %v, want [1 2 3]", s.got)
@@ -205,12 +205,12 @@ func TestCallsOfAMovedKeyKeepTheirOrder(t *testing.T) {
 // because its router is stopping.
 func TestMovedKeyDoesNotWaitForAPausedCallee(t *testing.T) {
 	t.Parallel()
-	s := newKeyScene(2)
+	s := newKeyFixture(2)
 	s.others[0].paused = true
 
-	s.callWithKey(sceneURI, 2)
+	s.callWithKey(fixtureURI, 2)
 	s.giveRoom(s.home)
-	s.callWithKey(sceneURI, 3)
+	s.callWithKey(fixtureURI, 3)
 	s.giveRoom(s.home)
 	if !slices.Equal(s.got, []byte{1, 2, 3}) {
 		t.Errorf("the callees got the calls %v, want [1 2 3]", s.got)
@@ -222,7 +222,7 @@ func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 	t.Parallel()
 	for name, fromNotices := range map[string]bool{"all routers notice the silence": true, "only the owner notices the silence": false} {
 		t.Run(name, func(t *testing.T) {
-			s := newOrderScene()
+			s := newOrderFixture()
 			callee := s.register(s.third, 1)
 			s.pass(time.Second)
 			returns := 0
@@ -255,14 +255,14 @@ func TestCallWaitsForASilentCalleeWithoutTravelling(t *testing.T) {
 // credit that call 2 has asked for.
 func TestCallForACreditStaysBehindOneThatGoesThroughTheOwner(t *testing.T) {
 	t.Parallel()
-	s := &keyScene{orderScene: newOrderScene()}
+	s := &keyFixture{orderFixture: newOrderFixture()}
 	full := &echo{fail: cluster.ErrBusy}
 	s.registerAs("x.other", registry.First, 1, full)
-	s.registerAs(sceneURI, registry.RoundRobin, 1, full)
+	s.registerAs(fixtureURI, registry.RoundRobin, 1, full)
 	s.callWithKey("x.other", 0)
 	s.call(1)
 	ofOtherCaller := slotCall(2)
-	ofOtherCaller.URI = sceneURI
+	ofOtherCaller.URI = fixtureURI
 	ofOtherCaller.Order = new(cluster.Order)
 	s.from.realm.Call(ofOtherCaller)
 	s.pass(100 * time.Millisecond)
@@ -270,8 +270,8 @@ func TestCallForACreditStaysBehindOneThatGoesThroughTheOwner(t *testing.T) {
 
 	s.delayFrames(s.from, s.owner, 200*time.Millisecond)
 	joins := &meteredCallee{room: 3, got: &s.got}
-	k := registry.RecordKey{Realm: "realm1", URI: sceneURI, Session: 2}
-	s.third.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, joins, func(wamp.ID, error) {}) })
+	k := registry.RecordKey{Realm: "realm1", URI: fixtureURI, Session: 2}
+	s.third.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, joins, func(wamp.ID, error) {}) })
 	s.pass(time.Second)
 	if !slices.Equal(s.got, []byte{1, 2, 3}) {
 		t.Errorf("the callee got the calls %v, want [1 2 3]", s.got)

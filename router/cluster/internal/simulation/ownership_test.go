@@ -16,9 +16,9 @@ func TestBusyOwnerKeepsItsSlots(t *testing.T) {
 		keep           func(*simNode)
 		acts, replaced bool // whether the replica acts as the owner while it is busy, and whether another owner replaces it
 	}{
-		{"a busy owner that reads the answers to its heartbeats keeps acting", func(n *simNode) { n.work(3*time.Second, toilHeard) }, true, false},
-		{"a busy owner that reads no answers stops acting but keeps its slots", func(n *simNode) { n.work(3*time.Second, toilDeaf) }, false, false},
-		{"a busy owner that sends no heartbeats is replaced", func(n *simNode) { n.work(3*time.Second, toilMute) }, false, true},
+		{"a busy owner that reads the answers to its heartbeats keeps acting", func(n *simNode) { n.work(3*time.Second, busyWithHeartbeats) }, true, false},
+		{"a busy owner that reads no answers stops acting but keeps its slots", func(n *simNode) { n.work(3*time.Second, busyWithoutReading) }, false, false},
+		{"a busy owner that sends no heartbeats is replaced", func(n *simNode) { n.work(3*time.Second, busyWithoutHeartbeats) }, false, true},
 		{"a paused owner is replaced", pause3, false, true},
 	} {
 		for _, quorum := range []int{0, 3} {
@@ -91,11 +91,11 @@ func (w *slotWatch) acts(n *simNode) bool {
 // run advances the simulation by d, and samples the owners every millisecond.
 func (w *slotWatch) run(d time.Duration) {
 	for end := w.net.now.Add(d); w.net.now.Before(end); w.net.run(w.net.now.Add(time.Millisecond)) {
-		w.look()
+		w.sample()
 	}
 }
 
-func (w *slotWatch) look() {
+func (w *slotWatch) sample() {
 	acting := 0
 	for _, n := range w.net.nodes {
 		if w.acts(n) {

@@ -11,7 +11,7 @@ import (
 // The holder keeps its lease when an edit of partitionPolicy to Majority reaches its router long before the other routers.
 func TestHolderKeepsItsLeaseWhileOnlyItsRouterNeedsAMajority(t *testing.T) {
 	t.Parallel()
-	s := newLeaseSceneOf(0)
+	s := newLeaseFixtureOf(0)
 	declare := func(exclusive bool, nodes ...*simNode) {
 		declared := map[registry.ProcedureKey]registry.Declaration{}
 		declareServices(declared)

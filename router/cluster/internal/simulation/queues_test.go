@@ -38,7 +38,7 @@ func slotPair() (*simNet, *simNode, *slotCallee) {
 	a, callee := s.start("a"), &slotCallee{node: s.start("b"), limit: 1}
 	s.run(s.now.Add(2 * time.Second))
 	k := registry.RecordKey{Realm: "realm1", URI: "x.slot", Session: 1}
-	callee.node.step(func(m *control.Machine) { requestPlace(m, k, registry.First, callee, func(wamp.ID, error) {}) })
+	callee.node.step(func(m *control.Machine) { registerCallee(m, k, registry.First, callee, func(wamp.ID, error) {}) })
 	s.run(s.now.Add(time.Second))
 	return s, a, callee
 }
@@ -182,7 +182,7 @@ func TestLostCallDoesNotOvertakeAnEarlierCall(t *testing.T) {
 	callee := &orderedCallee{early: map[cluster.Caller]byte{}}
 	register := func(uri string, invoke registry.Policy, session wamp.ID) {
 		k := registry.RecordKey{Realm: "realm1", URI: uri, Session: session}
-		others[1].step(func(m *control.Machine) { requestPlace(m, k, invoke, callee, func(wamp.ID, error) {}) })
+		others[1].step(func(m *control.Machine) { registerCallee(m, k, invoke, callee, func(wamp.ID, error) {}) })
 	}
 	register("x.slot", registry.First, 1)
 	register("x.rotate", registry.RoundRobin, 1)

@@ -24,8 +24,8 @@ func TestSimulationOfRecoveries(t *testing.T) {
 	var mu sync.Mutex
 	total := map[string]int{}
 	seeds := testrun.Seeds(t, 30, 200, 2000)
-	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
-		w, stats := playRecovery(t, seed, options...)
+	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		w, stats := runRecovery(t, seed, options...)
 		mu.Lock()
 		defer mu.Unlock()
 		for name, count := range stats {
@@ -41,7 +41,7 @@ func TestSimulationOfRecoveries(t *testing.T) {
 	}
 }
 
-func playRecovery(t *testing.T, seed uint64, options ...simOption) (*simWorld, map[string]int) {
+func runRecovery(t *testing.T, seed uint64, options ...simOption) (*simCluster, map[string]int) {
 	recovery := servicetest.GenerateRecovery(seed)
 	w := newSimEdits(seed, recovery.Scenario, options...)
 	s := w.net
@@ -54,18 +54,18 @@ func playRecovery(t *testing.T, seed uint64, options ...simOption) (*simWorld, m
 	// Tick less often and skip the checks after each step, which would otherwise take most of the CPU time.
 	s.tickEvery = 50 * time.Millisecond
 	s.checksElection = false
-	var world *servicetest.RecoveryWorld
+	var workload *servicetest.RecoveryWorld
 	w.inBubble(t, func() {
 		w.startRouters(recovery.Documents())
-		world = recovery.Start(w)
-		for s.failed == nil && !world.Done() {
+		workload = recovery.Start(w)
+		for s.failed == nil && !workload.Done() {
 			s.run(s.now.Add(250 * time.Millisecond))
 			for _, n := range s.live() {
 				n.checkElection()
 			}
 		}
 	})
-	return w.simWorld, world.Stats
+	return w.simCluster, workload.Stats
 }
 
 // setRules passes the permissions of documents to the election and the sessions of a router.

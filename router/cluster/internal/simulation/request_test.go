@@ -7,8 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// requestPlace registers a callee with the owner of the procedure, and ends the step.
-func requestPlace(m *control.Machine, k registry.RecordKey, invoke registry.Policy, c cluster.Callee, done func(wamp.ID, error)) {
+// registerCallee registers a callee with the owner of the procedure, and ends the step.
+func registerCallee(m *control.Machine, k registry.RecordKey, invoke registry.Policy, c cluster.Callee, done func(wamp.ID, error)) {
 	m.Register(k, invoke, 0, c, done)
 	m.EndStep()
 }

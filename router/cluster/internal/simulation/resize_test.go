@@ -30,20 +30,20 @@ const (
 func TestSimulationOfResizing(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 24, 200)
-	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, playOrdinaryResizing) })
-	t.Run("scaling under faults", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playTroubledResizing) })
+	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds[:max(len(seeds)/8, 1)], &simStats{}, runOrdinaryResizing) })
+	t.Run("scaling under faults", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runResizingWithFaults) })
 }
 
 func TestSimulationNoticesFlawOfLinkChecks(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
 	for seed := range uint64(200) {
-		w := playTroubledResizing(seed, func(w *simWorld) { w.net.flaw = flaw.EarlyLinkCheck })
+		w := runResizingWithFaults(seed, func(w *simCluster) { w.net.flaw = flaw.EarlyLinkCheck })
 		if w.net.failed == nil {
 			continue
 		}
 		t.Logf("seed %d: %v", seed, w.net.failed)
-		sound := playTroubledResizing(seed)
+		sound := runResizingWithFaults(seed)
 		if sound.net.failed != nil {
 			t.Errorf("the run fails even without the flaw: %v", sound.net.failed)
 		}
@@ -52,8 +52,8 @@ func TestSimulationNoticesFlawOfLinkChecks(t *testing.T) {
 	t.Error("no seed failed with the flaw EarlyLinkCheck, want a violation")
 }
 
-// resizeScene is a cluster of numbered routers, each with an instance of the service billing that asks for the lease.
-type resizeScene struct {
+// resizeFixture is a cluster of numbered routers, each with an instance of the service billing that asks for the lease.
+type resizeFixture struct {
 	*simFailover
 	// pods is indexed by pod number. count is the cluster size in the latest documents.
 	pods  []*resizePod
@@ -72,9 +72,9 @@ type resizePod struct {
 	instance *simService
 }
 
-// newResizeScene returns a cluster whose first router has the active instance and the job.
-func newResizeScene(seed uint64, routers int, options []simOption) *resizeScene {
-	w := &simFailover{simWorld: newSimWorld(seed, options...), terms: newSimTerms()}
+// newResizeFixture returns a cluster whose first router has the active instance and the job.
+func newResizeFixture(seed uint64, routers int, options []simOption) *resizeFixture {
+	w := &simFailover{simCluster: newSimCluster(seed, options...), terms: newSimTerms()}
 	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
 	w.net.skew = 0
 	w.net.sent = nil
@@ -83,7 +83,7 @@ func newResizeScene(seed uint64, routers int, options []simOption) *resizeScene 
 	w.net.declare = map[registry.ProcedureKey]registry.Declaration{}
 	declareServices(w.net.declare)
 	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = resizeLease
-	s := &resizeScene{simFailover: w, count: routers}
+	s := &resizeFixture{simFailover: w, count: routers}
 	for range routers {
 		s.addPod()
 	}
@@ -101,10 +101,10 @@ func newResizeScene(seed uint64, routers int, options []simOption) *resizeScene 
 	return s
 }
 
-func (s *resizeScene) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
+func (s *resizeFixture) pass(d time.Duration) { s.net.run(s.net.now.Add(d)) }
 
 // connect registers an instance at a ready router that has none.
-func (s *resizeScene) connect(p *resizePod) {
+func (s *resizeFixture) connect(p *resizePod) {
 	if p.instance != nil || p.m.State != control.Ready {
 		return
 	}
@@ -123,27 +123,27 @@ func (s *resizeScene) connect(p *resizePod) {
 	})
 }
 
-func (s *resizeScene) addPod() {
+func (s *resizeFixture) addPod() {
 	p := &resizePod{file: s.count, current: true}
 	s.run(p, fmt.Sprint("r", len(s.pods)))
 	s.pods = append(s.pods, p)
 }
 
 // run starts the router of a pod with the size in its file.
-func (s *resizeScene) run(p *resizePod, replica string) {
+func (s *resizeFixture) run(p *resizePod, replica string) {
 	s.net.quorum = p.file
 	p.simNode = s.adopt(s.net.start(replica))
 	p.instance = nil
 }
 
-func (s *resizeScene) removePod() {
+func (s *resizeFixture) removePod() {
 	last := len(s.pods) - 1
 	s.net.crash(s.pods[last].simNode, false)
 	s.pods = s.pods[:last]
 }
 
 // publish sets the cluster size in the documents. Each router that is not stuck reads the new size within half a second.
-func (s *resizeScene) publish(count int) {
+func (s *resizeFixture) publish(count int) {
 	s.net.note("the count is %d", count)
 	s.count = count
 	for _, p := range s.pods {
@@ -153,7 +153,7 @@ func (s *resizeScene) publish(count int) {
 }
 
 // refresh makes a router read the latest documents.
-func (s *resizeScene) refresh(p *resizePod) {
+func (s *resizeFixture) refresh(p *resizePod) {
 	if p.stuck || p.dead || p.current {
 		return
 	}
@@ -169,10 +169,10 @@ func (s *resizeScene) refresh(p *resizePod) {
 	p.core.SetQuorum(p.file)
 }
 
-// playOrdinaryResizing scales a cluster from one router to five and back, in the same steps as the operator.
-func playOrdinaryResizing(seed uint64, options ...simOption) *simWorld {
+// runOrdinaryResizing scales a cluster from one router to five and back, in the same steps as the operator.
+func runOrdinaryResizing(seed uint64, options ...simOption) *simCluster {
 	const votesAfter = 2 * time.Second // the same delay as in the operator
-	s := newResizeScene(seed, 1, append(options, withLinkTimeouts))
+	s := newResizeFixture(seed, 1, append(options, withLinkTimeouts))
 	active := s.services[0]
 	s.every(5*time.Millisecond, s.net.now.Add(time.Hour), func() {
 		if s.terms.count > 1 || len(s.admitted(simLeased)) != 1 || !s.net.now.Before(active.leasedUntil) {
@@ -195,16 +195,16 @@ func playOrdinaryResizing(seed uint64, options ...simOption) *simWorld {
 	publish(1)
 	s.removePod()
 	s.pass(2 * resizeLease)
-	return s.simWorld
+	return s.simCluster
 }
 
-// playTroubledResizing changes the size as fast as the operator may, while routers restart, miss documents and are split from each
+// runResizingWithFaults changes the size as fast as the operator may, while routers restart, miss documents and are split from each
 // other.
-func playTroubledResizing(seed uint64, options ...simOption) *simWorld {
+func runResizingWithFaults(seed uint64, options ...simOption) *simCluster {
 	if seed%4 == 3 {
 		options = append(options, withLinkTimeouts)
 	}
-	s := newResizeScene(seed, []int{3, 3, 1, 3, 2, 3, 4, 5}[seed%8], options)
+	s := newResizeFixture(seed, []int{3, 3, 1, 3, 2, 3, 4, 5}[seed%8], options)
 	s.end = s.net.now.Add(resizeFor)
 	s.losesAnnouncements = s.net.chance(2)
 	for number, p := range s.pods {
@@ -232,11 +232,11 @@ func playTroubledResizing(seed uint64, options ...simOption) *simWorld {
 	if len(s.admitted(simLeased)) != 1 {
 		s.net.fail("after the quiet phase, %d instances get calls, want 1", len(s.admitted(simLeased)))
 	}
-	return s.simWorld
+	return s.simCluster
 }
 
 // operate takes one scaling step towards the desired size. It applies only those conditions of package scaling that safety needs.
-func (s *resizeScene) operate(desired int) {
+func (s *resizeFixture) operate(desired int) {
 	lacking := slices.DeleteFunc(slices.Clone(s.pods), func(p *resizePod) bool { return p.current })
 	switch {
 	case len(s.pods) > desired:
@@ -251,7 +251,7 @@ func (s *resizeScene) operate(desired int) {
 }
 
 // splitOffTheFirstHalf cuts the active instance and a bare majority off from all others, including those that start later.
-func (s *resizeScene) splitOffTheFirstHalf() {
+func (s *resizeFixture) splitOffTheFirstHalf() {
 	c := &simCut{part: map[*simNode]int{}, of: 1}
 	half := len(s.pods)/2 + 1
 	for _, p := range s.pods[:half] {
@@ -265,7 +265,7 @@ func (s *resizeScene) splitOffTheFirstHalf() {
 	s.last(c, s.net.between(resizeFor/2, resizeFor))
 }
 
-func (s *resizeScene) someRestart() {
+func (s *resizeFixture) someRestart() {
 	p := s.pods[s.net.random.IntN(len(s.pods))]
 	s.net.crash(p.simNode, s.net.chance(2))
 	s.run(p, p.replica)

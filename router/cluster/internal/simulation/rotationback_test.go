@@ -13,16 +13,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// noting is a callee that appends its name to a shared list for each call.
-type noting struct {
+// recordingCallee is a callee that appends its name to a shared list for each call.
+type recordingCallee struct {
 	plainCallee
 	name string
 	got  *[]string
 }
 
-func (noting) WaitRoom(context.Context) error { return nil }
+func (recordingCallee) WaitRoom(context.Context) error { return nil }
 
-func (c noting) Deliver(d *cluster.Delivery) error {
+func (c recordingCallee) Deliver(d *cluster.Delivery) error {
 	*c.got = append(*c.got, c.name)
 	d.Caller.Answer(&cluster.Answer{})
 	return nil
@@ -52,8 +52,8 @@ func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
 			var got []string
 			for i, n := range []*simNode{b, a, a} {
 				k.Session = wamp.ID(i + 1)
-				callee := noting{name: fmt.Sprintf("%d at %s", i+1, n.replica), got: &got}
-				n.step(func(m *control.Machine) { requestPlace(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
+				callee := recordingCallee{name: fmt.Sprintf("%d at %s", i+1, n.replica), got: &got}
+				n.step(func(m *control.Machine) { registerCallee(m, k, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 				s.run(s.now.Add(100 * time.Millisecond))
 			}
 			answers, failures := 0, 0
@@ -66,7 +66,7 @@ func TestRotationGoesOnAfterTheLastTurnOfAnOwnerThatIsBack(t *testing.T) {
 			before := s.ownership // excludes the ownership changes of the startup
 			call(a)
 			call(a)
-			a.work(4*time.Second, toilMute)
+			a.work(4*time.Second, busyWithoutHeartbeats)
 			s.run(s.now.Add(3 * time.Second))
 			if s.ownership == before {
 				t.Fatalf("quorum %d: no slot changed its owner, want the silent owner replaced", quorum)

@@ -26,7 +26,7 @@ func TestManyMembers(t *testing.T) {
 	members := testrun.ByLevel(30, 30, 100)
 	lost, procedures := members/10, 20*members
 	began := time.Now()
-	s := newSwarm(1)
+	s := newLargeCluster(1)
 	for i := range members {
 		s.at(time.Duration(i)*2*time.Second/time.Duration(members), func() { s.start(fmt.Sprintf("r%d", i)) })
 	}
@@ -41,7 +41,7 @@ func TestManyMembers(t *testing.T) {
 		n := s.nodes[s.random.IntN(len(s.nodes))]
 		k := registry.RecordKey{Realm: "realm1", URI: fmt.Sprintf("com.example.p%d", i%(procedures/2)), Session: wamp.ID(i + 1)}
 		n.step(func(m *control.Machine) {
-			requestPlace(m, k, registry.RoundRobin, nil, func(_ wamp.ID, err error) {
+			registerCallee(m, k, registry.RoundRobin, nil, func(_ wamp.ID, err error) {
 				if err != nil {
 					t.Errorf("registering %s: %v", k.URI, err)
 				}
@@ -67,39 +67,40 @@ func TestManyMembers(t *testing.T) {
 	t.Logf("settled %v after the loss of %d, %d messages, %d MB; %v in all", s.now.Sub(start), lost, s.messages, s.bytes>>20, time.Since(began))
 }
 
-// swarm is a cluster of state machines on one clock. Its network only delays messages, so it scales to many more members than simNet.
-type swarm struct {
+// largeCluster is a cluster of state machines on one clock. Its network only delays messages, so it scales to many more members than
+// simNet.
+type largeCluster struct {
 	random   *rand.Rand
 	now      time.Time
 	queue    simQueue
 	seq      uint64
-	nodes    []*swarmNode
+	nodes    []*largeClusterNode
 	messages int
 	bytes    int
 }
 
-type swarmNode struct {
-	s     *swarm
+type largeClusterNode struct {
+	s     *largeCluster
 	id    member.ID
 	m     *control.Machine
 	dead  bool
-	links map[member.ID]*swarmNode
+	links map[member.ID]*largeClusterNode
 }
 
-func newSwarm(seed uint64) *swarm {
-	return &swarm{random: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_700_000_000, 0)}
+func newLargeCluster(seed uint64) *largeCluster {
+	return &largeCluster{random: rand.New(rand.NewPCG(seed, 0)), now: time.Unix(1_700_000_000, 0)}
 }
 
-func (s *swarm) at(d time.Duration, f func()) {
+func (s *largeCluster) at(d time.Duration, f func()) {
 	s.seq++
 	s.queue.push(simEvent{s.now.Add(d).UnixNano(), s.seq, f})
 }
 
-func (s *swarm) within(d time.Duration) time.Duration {
+func (s *largeCluster) within(d time.Duration) time.Duration {
 	return time.Duration(s.random.Int64N(int64(d)))
 }
 
-func (s *swarm) run(d time.Duration) {
+func (s *largeCluster) run(d time.Duration) {
 	until := s.now.Add(d)
 	for len(s.queue) > 0 && s.queue[0].at < until.UnixNano() {
 		e := s.queue.pop()
@@ -109,7 +110,7 @@ func (s *swarm) run(d time.Duration) {
 	s.now = until
 }
 
-func (s *swarm) await(t *testing.T, most time.Duration, what string, so func() bool) {
+func (s *largeCluster) await(t *testing.T, most time.Duration, what string, so func() bool) {
 	t.Helper()
 	for end := s.now.Add(most); !so(); s.run(10 * time.Millisecond) {
 		if !s.now.Before(end) {
@@ -118,12 +119,12 @@ func (s *swarm) await(t *testing.T, most time.Duration, what string, so func() b
 	}
 }
 
-func (s *swarm) start(name string) {
+func (s *largeCluster) start(name string) {
 	self := registry.NewMember(member.ID(name+".1"), name)
-	n := &swarmNode{s: s, id: self.ID, links: map[member.ID]*swarmNode{}}
+	n := &largeClusterNode{s: s, id: self.ID, links: map[member.ID]*largeClusterNode{}}
 	n.m = control.New(self, registry.New(), slog.New(slog.DiscardHandler), s.random.Int64N)
 	for _, other := range s.nodes {
-		for _, pair := range [][2]*swarmNode{{n, other}, {other, n}} {
+		for _, pair := range [][2]*largeClusterNode{{n, other}, {other, n}} {
 			pair[0].later(s.within(30*time.Millisecond), func() {
 				pair[0].step(func(m *control.Machine) { m.MemberJoined(pair[1].id, string(pair[1].id)) })
 			})
@@ -140,7 +141,7 @@ func (s *swarm) start(name string) {
 	n.later(s.within(core.TickInterval), tick)
 }
 
-func (s *swarm) connect(a, b *swarmNode) {
+func (s *largeCluster) connect(a, b *largeClusterNode) {
 	if a.dead || b.dead {
 		return
 	}
@@ -150,9 +151,9 @@ func (s *swarm) connect(a, b *swarmNode) {
 }
 
 // crash stops a node. Its peers notice the broken links at once, and gossip reports its death more than a second later.
-func (s *swarm) crash(n *swarmNode) {
+func (s *largeCluster) crash(n *largeClusterNode) {
 	n.dead = true
-	s.nodes = slices.DeleteFunc(s.nodes, func(o *swarmNode) bool { return o == n })
+	s.nodes = slices.DeleteFunc(s.nodes, func(o *largeClusterNode) bool { return o == n })
 	for _, o := range s.nodes {
 		delete(o.links, n.id)
 		o.later(s.within(5*time.Millisecond), func() { o.step(func(m *control.Machine) { m.LinkDown(n.id) }) })
@@ -160,7 +161,7 @@ func (s *swarm) crash(n *swarmNode) {
 	}
 }
 
-func (n *swarmNode) later(d time.Duration, f func()) {
+func (n *largeClusterNode) later(d time.Duration, f func()) {
 	n.s.at(d, func() {
 		if !n.dead {
 			f()
@@ -169,7 +170,7 @@ func (n *swarmNode) later(d time.Duration, f func()) {
 }
 
 // step mirrors Node.step. The messages of one step to one member arrive together after half a millisecond, behind all earlier ones.
-func (n *swarmNode) step(f func(*control.Machine)) {
+func (n *largeClusterNode) step(f func(*control.Machine)) {
 	n.m.SetTime(n.s.now)
 	f(n.m)
 	for {
@@ -208,7 +209,7 @@ func (n *swarmNode) step(f func(*control.Machine)) {
 	}
 }
 
-func (n *swarmNode) take(from *swarmNode, wire [][]byte) {
+func (n *largeClusterNode) take(from *largeClusterNode, wire [][]byte) {
 	var msgs []control.Message
 	for _, b := range wire {
 		m, err := control.Parse(b)
@@ -223,7 +224,7 @@ func (n *swarmNode) take(from *swarmNode, wire [][]byte) {
 }
 
 // settled reports whether every member owns the slots that it should, and every slot has exactly one owner.
-func (s *swarm) settled() bool {
+func (s *largeCluster) settled() bool {
 	owners := make([]int, registry.SlotCount)
 	for _, n := range s.nodes {
 		if !n.m.Settled() {
@@ -239,13 +240,13 @@ func (s *swarm) settled() bool {
 }
 
 // agree reports whether all members have the same lists, and each peer without a link is marked as gone.
-func (s *swarm) agree() bool {
-	return !slices.ContainsFunc(s.nodes, func(n *swarmNode) bool {
+func (s *largeCluster) agree() bool {
+	return !slices.ContainsFunc(s.nodes, func(n *largeClusterNode) bool {
 		return n.m.ListHash() != s.nodes[0].m.ListHash() || slices.ContainsFunc(n.m.Peers, func(p *control.Peer) bool { return !p.Linked && !p.Gone })
 	})
 }
 
-func (n *swarmNode) callees() int {
+func (n *largeClusterNode) callees() int {
 	callees := 0
 	n.m.Table.Procedures.Each(func(_ wamp.ID, p *registry.Procedure) { callees += len(p.Callees().Entries) })
 	return callees
@@ -287,7 +288,7 @@ func BenchmarkList100k(b *testing.B) {
 		var kept *control.Machine
 		before := heapInUse()
 		for b.Loop() {
-			kept = swarmPair(b, wire)
+			kept = machineWithList(b, wire)
 		}
 		b.ReportMetric(float64(heapInUse()-before)/count, "heap-B/registration")
 		if n := kept.Table.ProcedureCount.Load(); n != count {
@@ -296,8 +297,8 @@ func BenchmarkList100k(b *testing.B) {
 	})
 }
 
-// swarmPair returns a state machine that has received the encoded list from another member.
-func swarmPair(b *testing.B, wire []byte) *control.Machine {
+// machineWithList returns a state machine that has received the encoded list from another member.
+func machineWithList(b *testing.B, wire []byte) *control.Machine {
 	m := control.New(registry.NewMember("a.1", "a"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
 	m.SetTime(time.Now())
 	m.LinkUp("b.1", "b")

@@ -11,14 +11,14 @@ import (
 func TestSimulationOfShrinking(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 4, 4, 25)
-	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playOrdinaryShrinking) })
-	t.Run("only a replaced holder remains", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, playShrinkingToAReplacedHolder) })
+	t.Run("planned scaling", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runOrdinaryShrinking) })
+	t.Run("only a replaced holder remains", func(t *testing.T) { eachSeed(t, seeds, &simStats{}, runShrinkingToAReplacedHolder) })
 }
 
-// newShrinkingScene returns a cluster whose first router has the active instance and the job.
-func newShrinkingScene(seed uint64, options []simOption) *starvedScene {
-	synchronized := func(w *simWorld) { w.net.skew = 0 }
-	s := newStarvedScene(seed, majority, append(options, withLinkTimeouts, synchronized))
+// newShrinkingFixture returns a cluster whose first router has the active instance and the job.
+func newShrinkingFixture(seed uint64, options []simOption) *starvedFixture {
+	synchronized := func(w *simCluster) { w.net.skew = 0 }
+	s := newStarvedFixture(seed, majority, append(options, withLinkTimeouts, synchronized))
 	for _, n := range []*simNode{s.holder, s.voter} {
 		s.register(n)
 		s.pass(time.Second)
@@ -31,17 +31,17 @@ func newShrinkingScene(seed uint64, options []simOption) *starvedScene {
 }
 
 // resize passes a new cluster size to each router, and waits three seconds. A paused router reads the size when it resumes.
-func (s *starvedScene) resize(routers int) {
+func (s *starvedFixture) resize(routers int) {
 	for _, n := range s.net.live() {
 		n.later(s.net.between(0, 500*time.Millisecond), func() { n.core.SetQuorum(routers) })
 	}
 	s.pass(3 * time.Second)
 }
 
-// playOrdinaryShrinking scales down in the operator's steps. The term must not change and the job must not stop, even at a starved
+// runOrdinaryShrinking scales down in the operator's steps. The term must not change and the job must not stop, even at a starved
 // router.
-func playOrdinaryShrinking(seed uint64, options ...simOption) *simWorld {
-	s := newShrinkingScene(seed, options)
+func runOrdinaryShrinking(seed uint64, options ...simOption) *simCluster {
+	s := newShrinkingFixture(seed, options)
 	if seed%2 == 0 {
 		s.holder.starve(simStarvation{stop: 900 * time.Millisecond, run: 200 * time.Millisecond, varies: true}, s.end)
 	}
@@ -54,16 +54,16 @@ func playOrdinaryShrinking(seed uint64, options ...simOption) *simWorld {
 	s.resize(2)
 	s.resize(1)
 	s.net.crash(s.voter, false)
-	s.pass(sceneLease + time.Second)
-	return s.simWorld
+	s.pass(fixtureLease + time.Second)
+	return s.simCluster
 }
 
-// playShrinkingToAReplacedHolder leaves only a frozen router, which reads the new size before it notices its broken links.
-func playShrinkingToAReplacedHolder(seed uint64, options ...simOption) *simWorld {
-	s := newShrinkingScene(seed, options)
+// runShrinkingToAReplacedHolder leaves only a frozen router, which reads the new size before it notices its broken links.
+func runShrinkingToAReplacedHolder(seed uint64, options ...simOption) *simCluster {
+	s := newShrinkingFixture(seed, options)
 	s.holder.pause()
 	s.isolate(s.holder, time.Minute)
-	s.pass(sceneLease + simMaxLinkTimeout)
+	s.pass(fixtureLease + simMaxLinkTimeout)
 	s.net.crash(s.standby, true)
 	s.resize(2)
 	s.net.crash(s.voter, true)
@@ -73,5 +73,5 @@ func playShrinkingToAReplacedHolder(seed uint64, options ...simOption) *simWorld
 	if s.terms.count != 3 || len(s.admitted(simLeased)) != 1 {
 		s.net.fail("%d instances get calls after %d terms, want one in the third", len(s.admitted(simLeased)), s.terms.count)
 	}
-	return s.simWorld
+	return s.simCluster
 }

@@ -29,15 +29,15 @@ var (
 func TestSimulation(t *testing.T) {
 	seeds := testrun.Seeds(t, 8, 30, 200)
 	var total simStats
-	failed := eachSeed(t, seeds, &total, func(seed uint64, options ...simOption) *simWorld {
+	failed := eachSeed(t, seeds, &total, func(seed uint64, options ...simOption) *simCluster {
 		if *simCalm {
-			options = append(options, available(simTrouble{}))
+			options = append(options, available(simFaults{}))
 		}
 		if *simFocus {
 			options = append(options, focused)
 		}
-		w := newSimWorld(seed, options...)
-		w.play(t)
+		w := newSimCluster(seed, options...)
+		w.run(t)
 		return w
 	})
 	t.Logf("%v", &total)
@@ -48,7 +48,7 @@ func TestSimulation(t *testing.T) {
 
 // eachSeed runs consecutive seeds on all processors, and adds their statistics to total. It reports whether a seed has failed, and
 // shows the trace of the lowest such seed.
-func eachSeed(t *testing.T, seeds []uint64, total *simStats, play func(uint64, ...simOption) *simWorld) bool {
+func eachSeed(t *testing.T, seeds []uint64, total *simStats, run func(uint64, ...simOption) *simCluster) bool {
 	var mu sync.Mutex
 	var failed []uint64
 	var next atomic.Uint64
@@ -58,7 +58,7 @@ func eachSeed(t *testing.T, seeds []uint64, total *simStats, play func(uint64, .
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for seed := next.Add(1) - 1; seed < end; seed = next.Add(1) - 1 {
-				w := play(seed)
+				w := run(seed)
 				mu.Lock()
 				if seed%100 == 0 && testing.Verbose() {
 					t.Logf("finished seed %d", seed)
@@ -77,24 +77,24 @@ func eachSeed(t *testing.T, seeds []uint64, total *simStats, play func(uint64, .
 	}
 	workers.Wait()
 	if len(failed) > 0 && *simTrace > 0 {
-		trace := play(slices.Min(failed), traced).net.trace
+		trace := run(slices.Min(failed), traced).net.trace
 		t.Log(strings.Join(trace[max(0, len(trace)-*simTrace):], "\n"))
 	}
 	return len(failed) > 0
 }
 
 // traced is a simOption that records a trace of the run.
-func traced(w *simWorld) { w.net.tracing = true }
+func traced(w *simCluster) { w.net.tracing = true }
 
 // Two runs of one seed produce the same trace, so that a failure can be replayed.
 func TestSimulationRepeatsItself(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := uint64(1); seed <= *simRepeats; seed++ {
-		a := newSimWorld(seed, traced)
-		b := newSimWorld(seed, traced)
-		a.play(t)
-		b.play(t)
+		a := newSimCluster(seed, traced)
+		b := newSimCluster(seed, traced)
+		a.run(t)
+		b.run(t)
 		if !slices.Equal(a.net.trace, b.net.trace) || a.stats != b.stats {
 			t.Errorf("two runs of seed %d differ, want identical runs; the first has %v, the second %v", seed, &a.stats, &b.stats)
 			for i := range a.net.trace {

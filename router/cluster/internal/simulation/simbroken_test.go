@@ -47,7 +47,7 @@ func (n *simNode) linkTimeout() time.Duration { return cmp.Or(n.ownLinkTimeout, 
 
 // withLinkTimeouts is a simOption that varies linkTimeout. A third of the seeds give all routers one value. In the others each run of
 // a router has its own, which may be the default, as in a router without that setting.
-func withLinkTimeouts(w *simWorld) {
+func withLinkTimeouts(w *simCluster) {
 	s := w.net
 	draw := func() time.Duration {
 		return []time.Duration{member.BreakAfter, s.between(member.BreakAfter, simMaxLinkTimeout), simMaxLinkTimeout}[s.random.IntN(3)]
@@ -61,8 +61,8 @@ func withLinkTimeouts(w *simWorld) {
 }
 
 // withBrokenNetwork is a simOption that adds one or more of this file's faults to those of the seed.
-func withBrokenNetwork(w *simWorld) {
-	t := &w.trouble
+func withBrokenNetwork(w *simCluster) {
+	t := &w.faults
 	means := []*time.Duration{&t.stop, &t.sizeLimit, &t.resets, &t.outage, &t.delay, &t.narrow}
 	for i, mean := range means {
 		if int(w.seed%uint64(len(means))) == i || w.net.chance(4) {
@@ -75,7 +75,7 @@ func withBrokenNetwork(w *simWorld) {
 }
 
 // someLink returns one side of a link that is in use, or nil.
-func (w *simWorld) someLink() *simLink {
+func (w *simCluster) someLink() *simLink {
 	a := w.pick()
 	b := w.pick()
 	if a == nil {
@@ -85,7 +85,7 @@ func (w *simWorld) someLink() *simLink {
 }
 
 // someStop stops one connection of a link in one or both directions, like a firewall that has dropped the connection's state.
-func (w *simWorld) someStop() {
+func (w *simCluster) someStop() {
 	l := w.someLink()
 	if l == nil {
 		return
@@ -122,7 +122,7 @@ func (l *simLink) stop(c *simConnection) {
 }
 
 // someSizeLimit makes a random link drop large messages. Once the link has broken for that reason, its routers need a relay.
-func (w *simWorld) someSizeLimit() {
+func (w *simCluster) someSizeLimit() {
 	l := w.someLink()
 	if l == nil {
 		return
@@ -139,7 +139,7 @@ func (w *simWorld) someSizeLimit() {
 }
 
 // someResets resets the link between two routers again and again.
-func (w *simWorld) someResets() {
+func (w *simCluster) someResets() {
 	l := w.someLink()
 	if l == nil {
 		return
@@ -150,14 +150,14 @@ func (w *simWorld) someResets() {
 }
 
 // someOutage cuts one router off for about its link timeout, so that some links break and others survive.
-func (w *simWorld) someOutage() {
+func (w *simCluster) someOutage() {
 	n := w.pick()
 	if n != nil {
 		w.isolate(n, w.net.between(n.linkTimeout()/4, n.linkTimeout()*5/4))
 	}
 }
 
-func (w *simWorld) isolate(n *simNode, d time.Duration) {
+func (w *simCluster) isolate(n *simNode, d time.Duration) {
 	w.net.note("%s is cut off for %v", n.id, d)
 	c := &simCut{}
 	for _, other := range w.net.live() {
@@ -168,16 +168,16 @@ func (w *simWorld) isolate(n *simNode, d time.Duration) {
 	w.last(c, d)
 }
 
-func (w *simWorld) someDelay() {
+func (w *simCluster) someDelay() {
 	w.congest(w.net.between(10*time.Millisecond, 200*time.Millisecond), 0)
 }
 
-func (w *simWorld) someNarrowLink() {
+func (w *simCluster) someNarrowLink() {
 	w.congest(0, w.net.between(10*time.Microsecond, 100*time.Microsecond))
 }
 
 // congest slows a link down for a while. It stays impaired until the messages of that time have arrived.
-func (w *simWorld) congest(delay, perByte time.Duration) {
+func (w *simCluster) congest(delay, perByte time.Duration) {
 	l := w.someLink()
 	if l == nil {
 		return

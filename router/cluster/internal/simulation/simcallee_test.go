@@ -11,7 +11,7 @@ import (
 
 // simCallee is a registration of a session.
 type simCallee struct {
-	w         *simWorld
+	w         *simCluster
 	client    *simSession
 	node      *simNode
 	session   wamp.ID

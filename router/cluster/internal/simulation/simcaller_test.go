@@ -13,9 +13,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simCall is a call of a client. Its number is its index in simWorld.calls.
+// simCall is a call of a client. Its number is its index in simCluster.calls.
 type simCall struct {
-	w         *simWorld
+	w         *simCluster
 	client    *simSession
 	node      *simNode
 	procedure *simProcedure
@@ -61,7 +61,7 @@ func callNumber(args []byte) int { return int(binary.BigEndian.Uint32(args[2:]))
 
 func partNumber(args []byte) int { return int(args[6]) }
 
-func (w *simWorld) callOf(p wamp.Payload) *simCall { return w.calls[callNumber(p.Args)] }
+func (w *simCluster) callOf(p wamp.Payload) *simCall { return w.calls[callNumber(p.Args)] }
 
 func simDict(entries map[string]any) wamp.Dict { return wamp.MustDict(wamp.MessagePack, entries) }
 
@@ -229,8 +229,8 @@ func (s *simSession) answered(m *wamp.Message) {
 	w.judgeAnswer(c)
 }
 
-// displaced records that a call has had to wait in a queue.
-func (w *simWorld) displaced(caller cluster.Caller) {
+// noteQueued records that a call has had to wait in a queue.
+func (w *simCluster) noteQueued(caller cluster.Caller) {
 	c := w.byCaller[caller]
 	if !c.waited {
 		w.stats.Waited++
@@ -239,7 +239,7 @@ func (w *simWorld) displaced(caller cluster.Caller) {
 }
 
 // returned records that a call has come back to its router.
-func (w *simWorld) returned(caller cluster.Caller, refusal waiting.Refusal) {
+func (w *simCluster) returned(caller cluster.Caller, refusal waiting.Refusal) {
 	c := w.byCaller[caller]
 	w.net.note("call %d is back at %s: callee %d, reason %d", c.record.Number, c.node.id, refusal.Callee, refusal.Reason)
 	w.stats.Returned++

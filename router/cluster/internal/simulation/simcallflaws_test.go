@@ -14,8 +14,8 @@ import (
 func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 	needFlaws(t)
 	const seeds = 200
-	calm := available(simTrouble{})
-	severed := available(simTrouble{sever: 300 * time.Millisecond})
+	calm := available(simFaults{})
+	severed := available(simFaults{sever: 300 * time.Millisecond})
 	for _, test := range []struct {
 		name string
 		flaw flaw.Flaw
@@ -32,13 +32,13 @@ func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 		{"credit requests are not repeated", flaw.NoCreditRequestRenewal, "P5", severed},
 		{"later calls overtake a refused call", flaw.OvertakesRefusedCall, "P7 (order)", calm},
 		{"a queue resends while calls are in flight", flaw.ResendsWithCallsInFlight, "P7 (order)", calm},
-		{"calls switch to a new path too early", flaw.EarlyPathSwitch, "P7 (order)", available(simTrouble{join: time.Second, leave: time.Second})},
+		{"calls switch to a new path too early", flaw.EarlyPathSwitch, "P7 (order)", available(simFaults{join: time.Second, leave: time.Second})},
 		{"a call is rerouted because a connection is full", flaw.ReroutesOnFullConnection, "P7 (order)", calm},
 		{"calls to different procedures of a callee are not ordered", flaw.NoCrossProcedureOrdering, "P7 (order)", calm},
 		{"the queue of a pattern ignores calls queued under their URIs", flaw.NoPatternQueueMerge, "P7 (order)", calm},
 		{"an INVOCATION does not wait for REGISTERED", flaw.EarlyInvocation, "before REGISTERED", calm},
 		{"calls lost with a link get no answer", flaw.NoLostAnswers, "P5 (unanswered)", severed},
-		{"a callee keeps the invocations of lost callers", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", available(simTrouble{crash: time.Second})},
+		{"a callee keeps the invocations of lost callers", flaw.KeepsOrphanedInvocations, "P5 (no interrupt)", available(simFaults{crash: time.Second})},
 		{"a cancellation does not reach another router", flaw.NoRemoteCancel, "P5", calm},
 		{"a lost idempotent call is not resent", flaw.NoResend, "P5 (wamp.error.canceled)", calm},
 		{"a declined call is not rerouted", flaw.NoReroute, "P6 (wamp.error.unavailable)", calm},
@@ -48,20 +48,20 @@ func TestSimulationNoticesFlawsOfCalls(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			defer flaw.Set(flaw.None)
-			play := func(seed uint64, f flaw.Flaw) error {
+			run := func(seed uint64, f flaw.Flaw) error {
 				flaw.Set(f)
-				w := newSimWorld(seed, test.with)
-				w.net.heeds = func(failure string) bool { return strings.Contains(failure, test.rule) }
-				w.play(t)
+				w := newSimCluster(seed, test.with)
+				w.net.countsFailure = func(failure string) bool { return strings.Contains(failure, test.rule) }
+				w.run(t)
 				return w.net.failed
 			}
 			for seed := range uint64(seeds) {
-				noticed := play(seed, test.flaw)
+				noticed := run(seed, test.flaw)
 				if noticed == nil {
 					continue
 				}
 				t.Logf("seed %d: %v", seed, noticed)
-				if err := play(seed, flaw.None); err != nil {
+				if err := run(seed, flaw.None); err != nil {
 					t.Errorf("the run fails even without the flaw: %v", err)
 				}
 				return

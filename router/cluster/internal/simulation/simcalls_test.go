@@ -24,7 +24,7 @@ const (
 	unfair = 150 * time.Millisecond
 )
 
-func (w *simWorld) newJudge() *judge.Judge {
+func (w *simCluster) newJudge() *judge.Judge {
 	exceptions := judge.Exceptions{
 		Unreachable: func(c *judge.Call, r *judge.Registration, during judge.Span) bool {
 			callee := calleeOf(r)
@@ -74,7 +74,7 @@ func calleeOf(r *judge.Registration) *simCallee { return r.Of.(*simCallee) }
 func invocationOf(inv *judge.Invocation) *simInvocation { return inv.Of.(*simInvocation) }
 
 // calmSince reports whether all routers have run and had good links since a time, and had settled by then.
-func (w *simWorld) calmSince(t time.Time) bool {
+func (w *simCluster) calmSince(t time.Time) bool {
 	s := w.net
 	since := t.Add(-settling)
 	for i, a := range s.nodes {
@@ -94,7 +94,7 @@ func (w *simWorld) calmSince(t time.Time) bool {
 }
 
 // calleesChanged reports whether the callees that routers choose from may have changed since a time.
-func (w *simWorld) calleesChanged(uri string, since time.Time) bool {
+func (w *simCluster) calleesChanged(uri string, since time.Time) bool {
 	from := since.Add(-inTransit)
 	return !w.calmSince(since) || slices.ContainsFunc(w.of[uri], func(c *simCallee) bool {
 		pending := c.confirmed.IsZero() && c.ended.IsZero()
@@ -104,7 +104,7 @@ func (w *simWorld) calleesChanged(uri string, since time.Time) bool {
 }
 
 // avoided reports whether the call of inv was allowed to skip the callee other, which the invocation policy ranks first.
-func (w *simWorld) avoided(inv *simInvocation, other *simCallee) bool {
+func (w *simCluster) avoided(inv *simInvocation, other *simCallee) bool {
 	c := inv.callee
 	call := inv.call
 	s := w.net
@@ -123,7 +123,7 @@ func (w *simWorld) avoided(inv *simInvocation, other *simCallee) bool {
 }
 
 // mayBeLost reports whether a router, a link, or a callee of the procedure was lost since a call began.
-func (w *simWorld) mayBeLost(call *simCall) bool {
+func (w *simCluster) mayBeLost(call *simCall) bool {
 	if !w.calmSince(call.begun) {
 		return true
 	}
@@ -135,7 +135,7 @@ func (w *simWorld) mayBeLost(call *simCall) bool {
 }
 
 // wasResent reports whether the dealer has sent a call again for each delivery that was not declined.
-func (w *simWorld) wasResent(call *simCall) bool {
+func (w *simCluster) wasResent(call *simCall) bool {
 	deliveries := 0
 	for _, inv := range call.record.Invocations {
 		if inv.Answer != judge.Declined {
@@ -150,7 +150,7 @@ func (c *simCall) waitedInVain() bool { return c.w.net.now.Sub(c.begun) >= calls
 
 // redirected reports whether a call was first sent to another callee, which had just left or become busy, or by
 // an owner that had just been replaced.
-func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
+func (w *simCluster) redirected(inv *simInvocation, later *simCall) bool {
 	call := inv.call
 	return slices.ContainsFunc(call.returns, func(back simReturn) bool {
 		if later.lost > 0 { // a lost call is resent ahead of all waiting calls
@@ -174,7 +174,7 @@ func (w *simWorld) redirected(inv *simInvocation, later *simCall) bool {
 }
 
 // orderGivenUp reports whether the routers were allowed to let later calls overtake a call.
-func (w *simWorld) orderGivenUp(call *simCall) bool {
+func (w *simCluster) orderGivenUp(call *simCall) bool {
 	if call.givenUp() || w.linkedOnTheWay(call) {
 		return true
 	}
@@ -189,7 +189,7 @@ func (w *simWorld) orderGivenUp(call *simCall) bool {
 
 // linkedOnTheWay reports whether an owner forwarded a call on a link that came up after the call began. A router does not wait for
 // calls from a router that it has no link to.
-func (w *simWorld) linkedOnTheWay(call *simCall) bool {
+func (w *simCluster) linkedOnTheWay(call *simCall) bool {
 	return slices.ContainsFunc(w.turns[call.procedure.uri], func(t *simTurn) bool {
 		return t.call == call && t.link != nil && t.link.pair.begun.After(call.begun)
 	})
@@ -197,7 +197,7 @@ func (w *simWorld) linkedOnTheWay(call *simCall) bool {
 
 // mayBePassed reports whether a later call of another procedure may overtake a call. It may not if the call has waited
 // only for the connection of its callee, and both calls could go to no other callee.
-func (w *simWorld) mayBePassed(inv *simInvocation, later *simCall) bool {
+func (w *simCluster) mayBePassed(inv *simInvocation, later *simCall) bool {
 	call := inv.call
 	if inv.callee.confirmed.After(call.begun) {
 		return true // the call may have waited until the callee got REGISTERED
@@ -213,7 +213,7 @@ func (w *simWorld) mayBePassed(inv *simInvocation, later *simCall) bool {
 }
 
 // judgeDelivery checks a call when a callee gets it.
-func (w *simWorld) judgeDelivery(inv *simInvocation) {
+func (w *simCluster) judgeDelivery(inv *simInvocation) {
 	s := w.net
 	c := inv.callee
 	call := inv.call
@@ -232,7 +232,7 @@ func (w *simWorld) judgeDelivery(inv *simInvocation) {
 
 // judgeOrderAtRouter checks more than P7 promises: calls that never waited keep their order among all callees of a router. Order
 // markers ensure that, and this check covers far more pairs of calls.
-func (w *simWorld) judgeOrderAtRouter(inv *simInvocation) {
+func (w *simCluster) judgeOrderAtRouter(inv *simInvocation) {
 	call := inv.call
 	if call.waited || len(call.returns) > 0 || inv.callee.confirmed.After(call.begun) {
 		return
@@ -249,7 +249,7 @@ func (w *simWorld) judgeOrderAtRouter(inv *simInvocation) {
 }
 
 // judgeFairness checks that the callers of no router starve: a callee with a backlog gets the oldest calls first.
-func (w *simWorld) judgeFairness(inv *simInvocation) {
+func (w *simCluster) judgeFairness(inv *simInvocation) {
 	c := inv.callee
 	call := inv.call
 	if c.procedure != simQueued || len(call.record.Invocations) > 1 {
@@ -267,7 +267,7 @@ func (w *simWorld) judgeFairness(inv *simInvocation) {
 }
 
 // judgeAnswer checks a call when it is answered.
-func (w *simWorld) judgeAnswer(c *simCall) {
+func (w *simCluster) judgeAnswer(c *simCall) {
 	r := &c.record
 	switch {
 	case r.Outcome == judge.Canceled && r.CancelMode == "":
@@ -292,7 +292,7 @@ func (c *simCall) most() time.Duration {
 }
 
 // judgeCalls checks at the end that each call was answered, and that the routers keep no state of ended calls.
-func (w *simWorld) judgeCalls() {
+func (w *simCluster) judgeCalls() {
 	s := w.net
 	open := map[*simNode]bool{}
 	for _, c := range w.calls {
@@ -322,7 +322,7 @@ func (w *simWorld) judgeCalls() {
 
 // judgeOwnChange checks that a call finds a registration that the same session requested before it. The call waits up to a second for
 // that registration.
-func (w *simWorld) judgeOwnChange(call *simCall) {
+func (w *simCluster) judgeOwnChange(call *simCall) {
 	c := call.follows
 	if c == nil || c.confirmed.IsZero() || c.confirmed.Sub(c.asked) >= time.Second {
 		return
@@ -334,7 +334,7 @@ func (w *simWorld) judgeOwnChange(call *simCall) {
 
 // judgeMemory checks that a call that has just begun to wait did not exceed the memory limit of its router. Returned calls and calls
 // that already have a copy are exempt.
-func (w *simWorld) judgeMemory(c *simCall, before int64) {
+func (w *simCluster) judgeMemory(c *simCall, before int64) {
 	used := c.node.calls.Memory.Used() - w.deliveredBytes
 	if w.tight && c.waited && len(c.returns) == 0 && !c.procedure.declared.Idempotent && used > max(before, simMemory) {
 		w.net.fail("P5 (memory): %s keeps %d bytes with a limit of %d: %v", c.node.id, used, simMemory, c)

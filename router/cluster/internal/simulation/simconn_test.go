@@ -68,7 +68,7 @@ func (c *simConn) schedule() {
 // read is the event in which the router reads one message.
 func (c *simConn) read() {
 	n := c.node
-	if n.dead || n.paused || n.toils() && len(c.unread) > 0 && c.unread[0].needsStep {
+	if n.dead || n.paused || n.isBusy() && len(c.unread) > 0 && c.unread[0].needsStep {
 		n.input(func() { n.net.after(0, c.read) })
 		return
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The routers of a simWorld run the real dealer and real sessions. These use the clock of package time and start
+// The routers of a simCluster run the real dealer and real sessions. These use the clock of package time and start
 // goroutines, so a simulation runs in a bubble of testing/synctest. Three rules keep it deterministic:
 //
 //   - The clock of the bubble advances only in simBubble.sync, while the simulation waits. So timers of the dealer
@@ -148,7 +148,7 @@ func (w simWaiter) WaitRoom(ctx context.Context) error {
 // simRealm wraps the cluster.Realm of a dealer. It keeps the dealer deterministic, and records its calls for the judge.
 type simRealm struct {
 	*cluster.Realm
-	w    *simWorld
+	w    *simCluster
 	node *simNode
 }
 
@@ -260,7 +260,7 @@ func (t *simTarget) Deliver(d *cluster.Delivery) error {
 }
 
 // pendingAt implements cluster.Host.Pending. The calls of a session are sorted, since the dealer keeps some in maps.
-func (w *simWorld) pendingAt(n *simNode, f func(cluster.Callee, cluster.Caller)) {
+func (w *simCluster) pendingAt(n *simNode, f func(cluster.Callee, cluster.Caller)) {
 	for _, s := range slices.Clone(w.sessions[n]) {
 		var open []cluster.Caller
 		s.dealer.Pending(func(c cluster.Caller) { open = append(open, c) })

@@ -23,12 +23,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/meta"
 )
 
-// simEdits is the servicetest.Driver of the simulation. It has the faults of simWorld. Its routers get their
+// simEdits is the servicetest.Driver of the simulation. It has the faults of simCluster. Its routers get their
 // declarations from documents, and run real sessions, dealers and meta procedures.
 type simEdits struct {
-	*simWorld
+	*simCluster
 	scenario *servicetest.Scenario
-	world    *servicetest.World
+	workload *servicetest.World
 	terms    simTerms
 	routers  map[*simNode]*simEditedRouter
 	// edits is the number of edits so far.
@@ -56,12 +56,12 @@ func TestSimulationOfEditedServices(t *testing.T) {
 	var mu sync.Mutex
 	var total servicetest.Stats
 	seeds := testrun.Seeds(t, 0, 16, 200)
-	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
-		w := playEdits(t, seed, options...)
+	failed := eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		w := runEdits(t, seed, options...)
 		mu.Lock()
 		defer mu.Unlock()
-		total.Add(w.world.Stats)
-		return w.simWorld
+		total.Add(w.workload.Stats)
+		return w.simCluster
 	})
 	t.Logf("%+v", total)
 	if !failed && len(seeds) >= 16 && min(total.Edits, total.NestedCalls, total.FinishedJobs, 8*total.Switchovers) < len(seeds) {
@@ -73,8 +73,8 @@ func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for seed := range *simRepeats {
-		first := playEdits(t, seed, traced).net.trace
-		second := playEdits(t, seed, traced).net.trace
+		first := runEdits(t, seed, traced).net.trace
+		second := runEdits(t, seed, traced).net.trace
 		for i := range first {
 			if i >= len(second) || first[i] != second[i] {
 				t.Fatalf("the traces of two runs of seed %d first differ at line %d, want identical traces: %s", seed, i, first[i])
@@ -83,26 +83,26 @@ func TestSimulationOfEditedServicesRepeatsItself(t *testing.T) {
 	}
 }
 
-func playEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
+func runEdits(t *testing.T, seed uint64, options ...simOption) *simEdits {
 	w := newSimEdits(seed, servicetest.Generate(seed), options...)
-	w.world = servicetest.New(w.scenario, w, w.size)
-	w.world.Fence.CutOff = w.cutOff
-	w.world.Fence.Forgotten = w.forgotten
-	w.world.Fence.LeaseLost = w.leaseLost
-	w.inBubble(t, w.playScenario)
+	w.workload = servicetest.New(w.scenario, w, w.size)
+	w.workload.Fence.CutOff = w.cutOff
+	w.workload.Fence.Forgotten = w.forgotten
+	w.workload.Fence.LeaseLost = w.leaseLost
+	w.inBubble(t, w.runScenario)
 	return w
 }
 
 func newSimEdits(seed uint64, scenario *servicetest.Scenario, options ...simOption) *simEdits {
-	w := &simEdits{simWorld: newSimWorld(seed), scenario: scenario, terms: newSimTerms(), routers: map[*simNode]*simEditedRouter{}}
+	w := &simEdits{simCluster: newSimCluster(seed), scenario: scenario, terms: newSimTerms(), routers: map[*simNode]*simEditedRouter{}}
 	s := w.net
 	w.size = min(w.size, 5)
 	s.quorum = 0
 	if w.scenario.Majority {
 		s.quorum = w.size
 	}
-	w.trouble = w.troubleOf(w.scenario.Kind)
-	s.heeds = func(failure string) bool { return strings.Contains(failure, *simOnly) }
+	w.faults = w.faultsOf(w.scenario.Kind)
+	s.countsFailure = func(failure string) bool { return strings.Contains(failure, *simOnly) }
 	s.checksElection = true
 	s.sent = nil
 	s.arriving = nil
@@ -117,33 +117,33 @@ func newSimEdits(seed uint64, scenario *servicetest.Scenario, options ...simOpti
 	w.killed = w.endClients
 	w.draining = w.sendClientsAway
 	for _, o := range options {
-		o(w.simWorld)
+		o(w.simCluster)
 	}
 	return w
 }
 
 // inBubble calls run in a synctest bubble, whose virtual clock the dealers need.
-func (w *simEdits) inBubble(t *testing.T, play func()) {
+func (w *simEdits) inBubble(t *testing.T, run func()) {
 	s := w.net
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		time.Sleep(time.Until(s.now)) // align both clocks, since the election compares the dealer's timestamps with its own
 		s.bubble = &simBubble{net: s, ctx: ctx, synced: s.now, shown: time.Now(), idle: make(chan func())}
-		play()
+		run()
 	})
 }
 
-// troubleOf returns the router faults for a kind of scenario. Planned scenarios get none here: a restart that fails no call needs
+// faultsOf returns the router faults for a kind of scenario. Planned scenarios get none here: a restart that fails no call needs
 // a whole router, which only package oracle runs.
-func (w *simEdits) troubleOf(kind servicetest.Kind) simTrouble {
+func (w *simEdits) faultsOf(kind servicetest.Kind) simFaults {
 	switch kind {
 	case servicetest.Crashes:
-		return simTrouble{crash: 3 * time.Second, leave: 6 * time.Second}
+		return simFaults{crash: 3 * time.Second, leave: 6 * time.Second}
 	case servicetest.Splits:
-		return w.someTrouble()
+		return w.randomFaults()
 	}
-	return simTrouble{}
+	return simFaults{}
 }
 
 // startRouters starts the routers, and lets them form a cluster.
@@ -156,26 +156,26 @@ func (w *simEdits) startRouters(documents string) {
 	s.run(s.now.Add(1500 * time.Millisecond))
 }
 
-func (w *simEdits) playScenario() {
+func (w *simEdits) runScenario() {
 	s := w.net
 	w.startRouters(w.scenario.Documents(w.size))
-	w.world.Start()
+	w.workload.Start()
 	s.run(s.now.Add(servicetest.Warmup))
 	w.end = s.now.Add(servicetest.Busy)
-	w.cause(w.trouble, w.end)
+	w.cause(w.faults, w.end)
 	s.run(w.end)
 	w.calm()
 	s.run(s.now.Add(servicetest.Quiet))
-	if w.world.Restarting() {
+	if w.workload.Restarting() {
 		s.run(s.now.Add(servicetest.Quiet))
 	}
-	s.after(0, w.world.Probe)
+	s.after(0, w.workload.Probe)
 	end := s.now.Add(servicetest.ProbeTime)
-	for answered := false; !answered && s.now.Before(end); answered = w.world.Answered() {
+	for answered := false; !answered && s.now.Before(end); answered = w.workload.Answered() {
 		s.run(s.now.Add(20 * time.Millisecond))
 	}
 	if s.failed == nil {
-		w.world.Judge()
+		w.workload.Judge()
 	}
 }
 

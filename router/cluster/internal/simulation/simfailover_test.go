@@ -19,10 +19,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simFailover is a simWorld whose callees are hot standbys. Instead of making calls, it asks every replica
+// simFailover is a simCluster whose callees are hot standbys. Instead of making calls, it asks every replica
 // every few milliseconds whether it would deliver one. That includes paused replicas, as they may read a call before their next step.
 type simFailover struct {
-	*simWorld
+	*simCluster
 	services    []*simService
 	terms       simTerms
 	leases      int
@@ -63,16 +63,16 @@ var simStandbys = []struct {
 	{"prefer", registry.First, true, []string{"i0", "i1"}}, {"lax", registry.First, false, []string{"i2"}}, {"lax.single", registry.Single, false, nil},
 }
 
-func playFailover(seed uint64, options ...simOption) *simFailover {
-	w := &simFailover{simWorld: newSimWorld(seed), switchovers: map[*simNode]int{}, terms: newSimTerms()}
+func runFailover(seed uint64, options ...simOption) *simFailover {
+	w := &simFailover{simCluster: newSimCluster(seed), switchovers: map[*simNode]int{}, terms: newSimTerms()}
 	s := w.net
 	s.checksElection = true
 	w.size, s.quorum = min(w.size, 5), 0
 	if seed%4 != 0 {
-		s.quorum, w.trouble.join, w.trouble.storm = w.size, 0, 0
+		s.quorum, w.faults.join, w.faults.storm = w.size, 0, 0
 	}
 	for _, o := range options {
-		o(w.simWorld)
+		o(w.simCluster)
 	}
 	s.declare = map[registry.ProcedureKey]registry.Declaration{}
 	for _, p := range simStandbys {
@@ -101,7 +101,7 @@ func playFailover(seed uint64, options ...simOption) *simFailover {
 	w.every(3*time.Millisecond, w.healedAt(), w.judgeExclusive)
 	w.every(3*time.Millisecond, w.healedAt(), w.judgeServices)
 	w.every(3*time.Millisecond, w.healedAt(), w.judgeJoinedProcedures)
-	w.cause(w.trouble, w.end)
+	w.cause(w.faults, w.end)
 	s.run(w.end)
 	if s.failed != nil || s.flaw != registry.FlawNone { // a planted flaw shows during the faults, so skip the quiet phase
 		return w
@@ -160,7 +160,7 @@ func (c *simService) repeat(f func(*control.Machine, wamp.ID) bool) {
 
 func (w *simFailover) someChange() {
 	s := w.net
-	open := slices.DeleteFunc(slices.Clone(w.services), func(c *simService) bool { return c.closed || c.node.dead || c.node.paused || c.node.toils() })
+	open := slices.DeleteFunc(slices.Clone(w.services), func(c *simService) bool { return c.closed || c.node.dead || c.node.paused || c.node.isBusy() })
 	if len(open) < 3 {
 		w.connect(fmt.Sprint("i", s.random.IntN(5)))
 		return
@@ -255,11 +255,11 @@ func TestSimulationOfFailover(t *testing.T) {
 	t.Parallel()
 	seeds := testrun.Seeds(t, 0, 12, 200)
 	var activations, leases atomic.Int64
-	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld {
-		w := playFailover(seed, options...)
+	eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster {
+		w := runFailover(seed, options...)
 		activations.Add(int64(w.terms.count))
 		leases.Add(int64(w.leases))
-		return w.simWorld
+		return w.simCluster
 	})
 	t.Logf("%d activations of exclusive procedures and services, %d renewals of leases", activations.Load(), leases.Load())
 	if len(seeds) > 1 && min(activations.Load(), leases.Load()) < int64(len(seeds)) {
@@ -276,7 +276,7 @@ func TestSimulationNoticesFlawsOfFailover(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(200) {
-				w := playFailover(seed, majority(simTrouble{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second}), func(w *simWorld) { w.net.flaw = flaw })
+				w := runFailover(seed, majority(simFaults{split: 4 * time.Second, oneWay: 700 * time.Millisecond, slow: time.Second}), func(w *simCluster) { w.net.flaw = flaw })
 				if err := w.net.failed; err != nil && strings.Contains(err.Error(), "both get calls") {
 					t.Logf("seed %d: %v", seed, err)
 					return

@@ -10,20 +10,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// simTrouble holds the mean interval of each kind of fault. Zero disables the fault. Each seed enables only some kinds, because one
+// simFaults holds the mean interval of each kind of fault. Zero disables the fault. Each seed enables only some kinds, because one
 // fault can hide the effects of another.
-type simTrouble struct {
+type simFaults struct {
 	crash, silent, join, storm, leave, rolling time.Duration
 	sever, pause, slow, oneWay, split, flap    time.Duration
-	toil                                       time.Duration
+	longStep                                   time.Duration
 	// starve is set only by the tests in starved_test.go.
 	starve time.Duration
 	// The following faults are enabled only by withBrokenNetwork.
 	stop, sizeLimit, resets, outage, delay, narrow time.Duration
 }
 
-// someTrouble picks the faults of a seed.
-func (w *simWorld) someTrouble() (t simTrouble) {
+// randomFaults picks the faults of a seed.
+func (w *simCluster) randomFaults() (t simFaults) {
 	s := w.net
 	for _, f := range []struct {
 		mean *time.Duration
@@ -42,7 +42,7 @@ func (w *simWorld) someTrouble() (t simTrouble) {
 		{&t.oneWay, 4, 2 * time.Second},
 		{&t.split, 3, 3 * time.Second},
 		{&t.flap, 6, 3 * time.Second},
-		{&t.toil, 4, 2 * time.Second},
+		{&t.longStep, 4, 2 * time.Second},
 	} {
 		if s.chance(f.once) {
 			*f.mean = f.is
@@ -55,7 +55,7 @@ func (w *simWorld) someTrouble() (t simTrouble) {
 }
 
 // cause schedules the faults of t until end.
-func (w *simWorld) cause(t simTrouble, end time.Time) {
+func (w *simCluster) cause(t simFaults, end time.Time) {
 	for _, f := range []struct {
 		mean time.Duration
 		do   func()
@@ -63,7 +63,7 @@ func (w *simWorld) cause(t simTrouble, end time.Time) {
 		{t.crash, func() { w.someCrash(false) }}, {t.silent, func() { w.someCrash(true) }},
 		{t.join, func() { w.someJoins(1) }}, {t.storm, func() { w.someJoins(2 + w.net.random.IntN(3)) }},
 		{t.leave, w.someLeave}, {t.sever, w.someSever}, {t.pause, w.somePause}, {t.slow, w.someSlow},
-		{t.oneWay, w.someOneWay}, {t.split, w.someSplit}, {t.flap, w.someFlap}, {t.toil, w.someToil},
+		{t.oneWay, w.someOneWay}, {t.split, w.someSplit}, {t.flap, w.someFlap}, {t.longStep, w.someLongStep},
 		{t.starve, w.someStarvation}, {t.stop, w.someStop}, {t.sizeLimit, w.someSizeLimit}, {t.resets, w.someResets},
 		{t.outage, w.someOutage}, {t.delay, w.someDelay}, {t.narrow, w.someNarrowLink},
 	} {
@@ -77,9 +77,9 @@ func (w *simWorld) cause(t simTrouble, end time.Time) {
 }
 
 // enough reports whether enough members are ready for another one to be removed.
-func (w *simWorld) enough() bool { return len(w.ready()) > max(2, w.size/2) }
+func (w *simCluster) enough() bool { return len(w.ready()) > max(2, w.size/2) }
 
-func (w *simWorld) someCrash(silent bool) {
+func (w *simCluster) someCrash(silent bool) {
 	if !w.enough() {
 		return
 	}
@@ -99,13 +99,13 @@ func (w *simWorld) someCrash(silent bool) {
 }
 
 // kill ends a member, and with it its sessions.
-func (w *simWorld) kill(n *simNode, silent bool) {
+func (w *simCluster) kill(n *simNode, silent bool) {
 	w.net.crash(n, silent)
 	n.died = w.net.now
 	w.killed(n)
 }
 
-func (w *simWorld) endSessions(n *simNode) {
+func (w *simCluster) endSessions(n *simNode) {
 	for _, s := range slices.Clone(w.sessions[n]) {
 		s.end()
 	}
@@ -113,7 +113,7 @@ func (w *simWorld) endSessions(n *simNode) {
 }
 
 // restart starts a new run of an ended member's replica after a delay.
-func (w *simWorld) restart(n *simNode, after time.Duration) {
+func (w *simCluster) restart(n *simNode, after time.Duration) {
 	w.net.after(after, func() {
 		if n.restartedAs == nil {
 			w.stats.Restarts++
@@ -123,7 +123,7 @@ func (w *simWorld) restart(n *simNode, after time.Duration) {
 }
 
 // someJoins starts members of new replicas.
-func (w *simWorld) someJoins(n int) {
+func (w *simCluster) someJoins(n int) {
 	for range n {
 		if len(w.net.live()) < w.size+3 {
 			w.stats.Joins++
@@ -133,7 +133,7 @@ func (w *simWorld) someJoins(n int) {
 }
 
 // someLeave drains a member as a rolling restart does.
-func (w *simWorld) someLeave() {
+func (w *simCluster) someLeave() {
 	if n := w.idle(); n != nil && w.enough() {
 		w.leave(n, func() {
 			if w.net.quorum > 0 {
@@ -143,7 +143,7 @@ func (w *simWorld) someLeave() {
 	}
 }
 
-func (w *simWorld) leave(n *simNode, then func()) {
+func (w *simCluster) leave(n *simNode, then func()) {
 	if n.m.State == control.Draining {
 		return
 	}
@@ -166,7 +166,7 @@ func (w *simWorld) leave(n *simNode, then func()) {
 }
 
 // roll restarts the members one after the other.
-func (w *simWorld) roll(end time.Time) {
+func (w *simCluster) roll(end time.Time) {
 	w.stats.RollingRestarts++
 	todo := w.ready()
 	var next func()
@@ -176,7 +176,7 @@ func (w *simWorld) roll(end time.Time) {
 		}
 		n := todo[0]
 		todo = todo[1:]
-		if n.dead || n.paused || n.toils() || n.m.State != control.Ready {
+		if n.dead || n.paused || n.isBusy() || n.m.State != control.Ready {
 			next()
 			return
 		}
@@ -198,14 +198,14 @@ func (w *simWorld) roll(end time.Time) {
 	next()
 }
 
-func (w *simWorld) someSever() {
+func (w *simCluster) someSever() {
 	if a, b := w.pick(), w.pick(); a != nil && a != b && w.net.sever(a, b) {
 		w.stats.Severed++
 	}
 }
 
 // somePause stops a process for a time between 0.1 and 10 s, shorter ones more often.
-func (w *simWorld) somePause() {
+func (w *simCluster) somePause() {
 	n := w.idle()
 	if n == nil || n.starved {
 		return
@@ -215,15 +215,15 @@ func (w *simWorld) somePause() {
 	w.net.after(time.Duration(float64(100*time.Millisecond)*math.Pow(100, w.net.random.Float64())), n.wake)
 }
 
-// someToil keeps the state machine of a member busy for 0.1 to 3 s.
-func (w *simWorld) someToil() {
+// someLongStep keeps the state machine of a member busy for 0.1 to 3 s.
+func (w *simCluster) someLongStep() {
 	if n := w.idle(); n != nil {
-		w.stats.Toils++
-		n.work(time.Duration(float64(100*time.Millisecond)*math.Pow(30, w.net.random.Float64())), simToil(w.net.random.IntN(3)))
+		w.stats.LongSteps++
+		n.work(time.Duration(float64(100*time.Millisecond)*math.Pow(30, w.net.random.Float64())), simBusyMode(w.net.random.IntN(3)))
 	}
 }
 
-func (w *simWorld) someSlow() {
+func (w *simCluster) someSlow() {
 	n := w.idle()
 	if n == nil || n.slow > 0 {
 		return
@@ -245,7 +245,7 @@ func (w *simWorld) someSlow() {
 	}
 }
 
-func (w *simWorld) mask(l *simLink) {
+func (w *simCluster) mask(l *simLink) {
 	l.from.later(w.net.between(0, time.Second), func() {
 		if l.from.links[l.to.id] != l || l.masked || l.from.slow+l.to.slow == 0 {
 			return
@@ -268,7 +268,7 @@ type simCut struct {
 }
 
 // last applies a cut for d, but not beyond the end of the fault phase.
-func (w *simWorld) last(c *simCut, d time.Duration) {
+func (w *simCluster) last(c *simCut, d time.Duration) {
 	for _, way := range c.ways {
 		w.net.impede(way.from, way.to, 1)
 	}
@@ -289,7 +289,7 @@ func (w *simWorld) last(c *simCut, d time.Duration) {
 }
 
 // place puts a member that starts during a split on one of its sides.
-func (w *simWorld) place(n *simNode) {
+func (w *simCluster) place(n *simNode) {
 	for _, c := range w.cuts {
 		if c.part == nil {
 			continue
@@ -314,7 +314,7 @@ func minTime(a, b time.Time) time.Time {
 	return b
 }
 
-func (w *simWorld) someOneWay() {
+func (w *simCluster) someOneWay() {
 	a, b := w.pick(), w.pick()
 	if a == nil || a == b {
 		return
@@ -325,12 +325,12 @@ func (w *simWorld) someOneWay() {
 }
 
 // someSplit splits the cluster into two or three parts.
-func (w *simWorld) someSplit() {
+func (w *simCluster) someSplit() {
 	w.stats.Splits++
 	w.last(w.parts(2+w.net.random.IntN(2)), w.net.between(200*time.Millisecond, 6*time.Second))
 }
 
-func (w *simWorld) parts(parts int) *simCut {
+func (w *simCluster) parts(parts int) *simCut {
 	live := w.net.live()
 	part := map[*simNode]int{}
 	c := &simCut{part: part, of: parts}
@@ -351,13 +351,13 @@ func (w *simWorld) parts(parts int) *simCut {
 }
 
 // someFlap splits and heals the network several times in a row.
-func (w *simWorld) someFlap() {
+func (w *simCluster) someFlap() {
 	w.stats.Flaps++
 	c := w.parts(2)
 	w.flap(c, 3+w.net.random.IntN(6), w.net.between(50*time.Millisecond, 1500*time.Millisecond))
 }
 
-func (w *simWorld) flap(c *simCut, times int, every time.Duration) {
+func (w *simCluster) flap(c *simCut, times int, every time.Duration) {
 	if times == 0 || !w.net.now.Before(w.end) {
 		return
 	}
@@ -366,7 +366,7 @@ func (w *simWorld) flap(c *simCut, times int, every time.Duration) {
 }
 
 // calm ends slowness, pauses and the loss of list changes. The other faults end by themselves.
-func (w *simWorld) calm() {
+func (w *simCluster) calm() {
 	w.net.note("all is calm")
 	for _, n := range w.net.live() {
 		if n.slow != 0 { // skip the other members, since disturbed would delay their heartbeats

@@ -19,16 +19,16 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 		seeds uint64 // the number of seeds to try
 		with  simOption
 	}{
-		{"routers deliver the calls of a replaced owner", registry.FlawNoFence, 8, 100, available(simTrouble{flap: time.Second, oneWay: time.Second, slow: time.Second})},
-		{"a new owner begins the rotation anew", registry.FlawRotationReset, 1, 5, troubled(simTrouble{crash: time.Second, join: time.Second})},
+		{"routers deliver the calls of a replaced owner", registry.FlawNoFence, 8, 100, available(simFaults{flap: time.Second, oneWay: time.Second, slow: time.Second})},
+		{"a new owner begins the rotation anew", registry.FlawRotationReset, 1, 5, withFaults(simFaults{crash: time.Second, join: time.Second})},
 		{"a gap in a list is not filled", registry.FlawNoPull, 1, 5, lossy},
-		{"members that were lost are not looked for", registry.FlawNoRejoin, 1, 5, troubled(simTrouble{split: time.Second})},
-		{"a restarted member keeps its old name", registry.FlawReusedName, 1, 20, troubled(simTrouble{crash: time.Second})},
-		{"REGISTERED does not wait for the other routers", registry.FlawNoAcks, 1, 5, troubled(simTrouble{sever: time.Second})},
-		{"an owner without a majority keeps acting", registry.FlawNoLease, 1, 20, majority(simTrouble{split: 2 * time.Second})},
-		{"two callees of a single procedure stay", registry.FlawNoRevocation, 1, 20, available(simTrouble{split: 2 * time.Second})},
-		{"a member is given up although others reach it", registry.FlawNoWitness, 1, 20, available(simTrouble{oneWay: 500 * time.Millisecond})},
-		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, available(simTrouble{})},
+		{"members that were lost are not looked for", registry.FlawNoRejoin, 1, 5, withFaults(simFaults{split: time.Second})},
+		{"a restarted member keeps its old name", registry.FlawReusedName, 1, 20, withFaults(simFaults{crash: time.Second})},
+		{"REGISTERED does not wait for the other routers", registry.FlawNoAcks, 1, 5, withFaults(simFaults{sever: time.Second})},
+		{"an owner without a majority keeps acting", registry.FlawNoLease, 1, 20, majority(simFaults{split: 2 * time.Second})},
+		{"two callees of a single procedure stay", registry.FlawNoRevocation, 1, 20, available(simFaults{split: 2 * time.Second})},
+		{"a member is given up although others reach it", registry.FlawNoWitness, 1, 20, available(simFaults{oneWay: 500 * time.Millisecond})},
+		{"calls on different paths overtake each other", registry.FlawNoMarks, 1, 5, available(simFaults{})},
 		{"an ejected callee gets no more calls", registry.FlawNoReadmission, 1, 5, failing},
 		{"other members do not know that a callee is ejected", registry.FlawSecretEjection, 1, 5, failing},
 	} {
@@ -49,45 +49,45 @@ func TestSimulationNoticesFlaws(t *testing.T) {
 // simFlaw runs seeds with a flaw until one fails.
 func simFlaw(t *testing.T, f registry.Flaw, first, seeds uint64, with simOption) (uint64, error) {
 	for seed := first; seed < first+seeds; seed++ {
-		w := newSimWorld(seed, with, func(w *simWorld) { w.net.flaw = f })
-		if w.play(t); w.net.failed != nil {
+		w := newSimCluster(seed, with, func(w *simCluster) { w.net.flaw = f })
+		if w.run(t); w.net.failed != nil {
 			return seed, w.net.failed
 		}
 	}
 	return 0, nil
 }
 
-// troubled returns a simOption with only the given faults, and without clock skew.
-func troubled(trouble simTrouble) simOption {
-	return func(w *simWorld) { w.trouble, w.net.skew = trouble, 0 }
+// withFaults returns a simOption with only the given faults, and without clock skew.
+func withFaults(faults simFaults) simOption {
+	return func(w *simCluster) { w.faults, w.net.skew = faults, 0 }
 }
 
-func available(trouble simTrouble) simOption {
-	return func(w *simWorld) {
-		troubled(trouble)(w)
+func available(faults simFaults) simOption {
+	return func(w *simCluster) {
+		withFaults(faults)(w)
 		w.net.quorum = 0
 	}
 }
 
-func majority(trouble simTrouble) simOption {
-	return func(w *simWorld) {
-		troubled(trouble)(w)
+func majority(faults simFaults) simOption {
+	return func(w *simCluster) {
+		withFaults(faults)(w)
 		w.net.quorum = w.size
 	}
 }
 
 // failing is a simOption whose only fault is callees that fail calls.
-func failing(w *simWorld) {
-	available(simTrouble{})(w)
+func failing(w *simCluster) {
+	available(simFaults{})(w)
 	withOutliers(w)
 }
 
 // lossy is a simOption that drops some list changes although the links are up. TCP does not do that, and the guarantees do not hold
 // meanwhile. But the list versions in gossip must repair the lists afterwards.
-func lossy(w *simWorld) {
-	troubled(simTrouble{})(w)
+func lossy(w *simCluster) {
+	withFaults(simFaults{})(w)
 	w.net.loses = 20_000
-	w.net.heeds = func(failure string) bool { return strings.Contains(failure, "P1: after quiet") }
+	w.net.countsFailure = func(failure string) bool { return strings.Contains(failure, "P1: after quiet") }
 }
 
 // needFlaws skips the test unless it is built with the tag flaws. make test-flaws sets the tag, and runs the tests with Flaw in their

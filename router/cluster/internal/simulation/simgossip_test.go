@@ -44,14 +44,14 @@ func (s *simNet) introduce(a, b *simNode, from, to time.Duration) {
 	for _, way := range [2]simWay{{a, b}, {b, a}} {
 		s.after(s.between(from, to), func() {
 			if !a.dead && !b.dead && !s.apart(a, b) {
-				way.from.hear(way.to, true)
+				way.from.receiveGossip(way.to, true)
 			}
 		})
 	}
 }
 
-// hear delivers a gossip report that another member is alive or dead.
-func (n *simNode) hear(of *simNode, alive bool) {
+// receiveGossip delivers a gossip report that another member is alive or dead.
+func (n *simNode) receiveGossip(of *simNode, alive bool) {
 	if n.dead || n.knows[of] == alive {
 		return
 	}
@@ -69,8 +69,8 @@ func (n *simNode) hear(of *simNode, alive bool) {
 	})
 }
 
-// mourn reports the death of a member to all others after a delay, unless the member was only paused and has resumed by then.
-func (s *simNet) mourn(n *simNode, pauses int, from, to time.Duration) {
+// gossipDeath reports the death of a member to all others after a delay, unless the member was only paused and has resumed by then.
+func (s *simNet) gossipDeath(n *simNode, pauses int, from, to time.Duration) {
 	at := s.between(from, to)
 	for _, other := range s.nodes {
 		if other == n || other.dead {
@@ -81,7 +81,7 @@ func (s *simNet) mourn(n *simNode, pauses int, from, to time.Duration) {
 				return // memberlist mistakes the new run for the old one
 			}
 			if n.dead || n.paused && n.pauses == pauses {
-				other.hear(n, false)
+				other.receiveGossip(n, false)
 			}
 		})
 	}
@@ -128,7 +128,7 @@ func (s *simNet) parted() {
 				before := s.together[simWay{a, b}]
 				s.after(at+s.between(0, 200*time.Millisecond), func() {
 					if s.together[simWay{a, b}] == before && s.apart(a, b) {
-						a.hear(b, false)
+						a.receiveGossip(b, false)
 					}
 				})
 			}

@@ -29,8 +29,8 @@ type simSeen struct {
 	promised map[registry.SlotID]uint64
 }
 
-// simAct is an epoch of a slot, in which one member acts as its owner.
-type simAct struct {
+// simSlotEpoch is an epoch of a slot, in which one member acts as its owner.
+type simSlotEpoch struct {
 	slot  registry.SlotID
 	epoch uint64
 }
@@ -44,7 +44,7 @@ var simSlots = func() (slots []registry.SlotID) {
 }()
 
 // watch checks the invariants that must hold at every moment.
-func (w *simWorld) watch() {
+func (w *simCluster) watch() {
 	s := w.net
 	ready := w.ready()
 	for _, n := range ready {
@@ -70,7 +70,7 @@ func (w *simWorld) watch() {
 			}
 			seen.promised[slot] = promised
 			if active := n.m.Table.Slots[slot].Active.Load(); active != 0 {
-				act := simAct{slot, active}
+				act := simSlotEpoch{slot, active}
 				o := w.acted[act]
 				if o != nil && o != n && !o.dead && !s.separate(o, n, s.now, s.now) {
 					s.fail("P2: %s and %s both act as owners of slot %d in epoch %d", o.id, n.id, slot, active)
@@ -86,7 +86,7 @@ func (w *simWorld) watch() {
 	}
 }
 
-func (w *simWorld) watchPair(a, b *simNode) {
+func (w *simCluster) watchPair(a, b *simNode) {
 	s := w.net
 	for _, slot := range simSlots {
 		x, y := &a.m.Table.Slots[slot], &b.m.Table.Slots[slot]
@@ -104,13 +104,13 @@ func (w *simWorld) watchPair(a, b *simNode) {
 }
 
 // leased reports whether a member may act as an owner in Majority mode.
-func (w *simWorld) leased(n *simNode) bool {
+func (w *simCluster) leased(n *simNode) bool {
 	return w.net.quorum > 0 && n.m.Table.HasLease(n.Now())
 }
 
-// everywhere checks P1: when a change is confirmed, every ready member lists the callee if has is true, and no longer lists it
+// checkReplicated checks P1: when a change is confirmed, every ready member lists the callee if has is true, and no longer lists it
 // otherwise. Members that were unreachable, or did not answer within a second, are exempt.
-func (w *simWorld) everywhere(c *simCallee, has bool, waited time.Duration, what string) {
+func (w *simCluster) checkReplicated(c *simCallee, has bool, waited time.Duration, what string) {
 	s := w.net
 	for _, n := range w.ready() {
 		if n == c.node || n.has(c.uri, c.session) == has {
@@ -131,7 +131,7 @@ func (w *simWorld) everywhere(c *simCallee, has bool, waited time.Duration, what
 }
 
 // registered checks P1 and P3 at the moment of REGISTERED.
-func (w *simWorld) registered(c *simCallee, err error) {
+func (w *simCluster) registered(c *simCallee, err error) {
 	if c.node.dead {
 		return
 	}
@@ -155,7 +155,7 @@ func (w *simWorld) registered(c *simCallee, err error) {
 	if !c.ended.IsZero() {
 		return
 	}
-	w.everywhere(c, true, s.now.Sub(c.asked), "REGISTERED")
+	w.checkReplicated(c, true, s.now.Sub(c.asked), "REGISTERED")
 	w.judge.CheckSingle(&c.record)
 	var oldest *simCallee
 	for _, o := range w.of[c.uri] {
@@ -177,7 +177,7 @@ func (w *simWorld) registered(c *simCallee, err error) {
 }
 
 // apart reports whether the router of a newly confirmed callee, or the owner that granted it, may not have known the other callee.
-func (w *simWorld) apart(c, other *simCallee) bool {
+func (w *simCluster) apart(c, other *simCallee) bool {
 	s := w.net
 	owner := w.ownerOf(c)
 	return s.separate(other.node, c.node, c.asked, s.now) || owner != nil && s.separate(other.node, owner, c.asked, s.now)
@@ -185,14 +185,14 @@ func (w *simWorld) apart(c, other *simCallee) bool {
 
 // mayBothBeSingle is like apart, but returns false if the routers of both callees belong to a majority. A router paused during
 // the request was lost, even if it has a lease again: by P3 one of the callees loses its registration afterwards.
-func (w *simWorld) mayBothBeSingle(c, other *simCallee) bool {
+func (w *simCluster) mayBothBeSingle(c, other *simCallee) bool {
 	lost := other.node.paused || other.node.woke.After(c.asked)
 	inMajority := !lost && w.leased(other.node) && w.leased(c.node)
 	return w.apart(c, other) && !inMajority
 }
 
 // ownerOf returns the member that granted a registration that has just been confirmed.
-func (w *simWorld) ownerOf(c *simCallee) *simNode {
+func (w *simCluster) ownerOf(c *simCallee) *simNode {
 	if m := c.node.m.Table.Slots[registry.SlotOf(simID(c.uri))].Owner.Load(); m != nil {
 		return w.nodeOf(m.ID)
 	}
@@ -200,7 +200,7 @@ func (w *simWorld) ownerOf(c *simCallee) *simNode {
 }
 
 // nodeOf returns the latest member with an id, or nil.
-func (w *simWorld) nodeOf(id member.ID) *simNode {
+func (w *simCluster) nodeOf(id member.ID) *simNode {
 	for _, n := range slices.Backward(w.net.nodes) {
 		if n.id == id {
 			return n
@@ -210,7 +210,7 @@ func (w *simWorld) nodeOf(id member.ID) *simNode {
 }
 
 // judgeRefusal checks that a registration was refused only because another session had the procedure, or with wamp.error.unavailable.
-func (w *simWorld) judgeRefusal(c *simCallee, err error) {
+func (w *simCluster) judgeRefusal(c *simCallee, err error) {
 	e, ok := err.(*registry.Error)
 	if !ok {
 		w.net.fail("a registration failed: %v", err)
@@ -231,7 +231,7 @@ func (w *simWorld) judgeRefusal(c *simCallee, err error) {
 }
 
 // revoked checks that a revoked callee of a single procedure is the younger of two, or in Majority mode the older.
-func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
+func (w *simCluster) revoked(n *simNode, k registry.RecordKey) {
 	for _, c := range w.of[k.URI] {
 		if c.session != k.Session || !c.ended.IsZero() {
 			continue
@@ -267,15 +267,15 @@ func (w *simWorld) revoked(n *simNode, k registry.RecordKey) {
 }
 
 // unregistered checks P1 at the moment of UNREGISTERED.
-func (w *simWorld) unregistered(c *simCallee) {
+func (w *simCluster) unregistered(c *simCallee) {
 	if !c.node.dead {
 		w.stats.Unregistered++
-		w.everywhere(c, false, w.net.now.Sub(c.ended), "UNREGISTERED")
+		w.checkReplicated(c, false, w.net.now.Sub(c.ended), "UNREGISTERED")
 	}
 }
 
 // watchDeath checks P4: the callees of a dead member are removed from all lists in time.
-func (w *simWorld) watchDeath(n *simNode) {
+func (w *simCluster) watchDeath(n *simNode) {
 	s := w.net
 	died := s.now
 	pauses := map[*simNode]int{}
@@ -286,7 +286,7 @@ func (w *simWorld) watchDeath(n *simNode) {
 	s.after(forgotten+s.lateNotice, func() { w.judgeDeath(n, died, pauses, true) })
 }
 
-func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]int, gone bool) {
+func (w *simCluster) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]int, gone bool) {
 	s := w.net
 	if n.restartedAs != nil && n.restartedAs.id == n.id {
 		return
@@ -299,7 +299,7 @@ func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]in
 		return
 	}
 	for _, o := range w.ready() {
-		if pauses[o] != o.pauses || o.slow > 0 || o.toil.After(died) || o.born.After(died) || slices.ContainsFunc(s.nodes, func(x *simNode) bool {
+		if pauses[o] != o.pauses || o.slow > 0 || o.longStep.After(died) || o.born.After(died) || slices.ContainsFunc(s.nodes, func(x *simNode) bool {
 			return x != o && x != n && (!x.dead || x.died.After(died)) && s.separate(o, x, died, s.now)
 		}) {
 			continue
@@ -315,7 +315,7 @@ func (w *simWorld) judgeDeath(n *simNode, died time.Time, pauses map[*simNode]in
 }
 
 // judgeLists checks P1, P3 and P6 once the routers have had time to recover from the last fault.
-func (w *simWorld) judgeLists() {
+func (w *simCluster) judgeLists() {
 	s := w.net
 	ready := w.ready()
 	for _, n := range s.live() {
@@ -366,7 +366,7 @@ func (w *simWorld) judgeLists() {
 }
 
 // judgeEnd checks at the end of a run that each REGISTER was answered, and that each round-robin rotation was kept.
-func (w *simWorld) judgeEnd() {
+func (w *simCluster) judgeEnd() {
 	s := w.net
 	for _, c := range w.callees {
 		if c.confirmed.IsZero() && c.ended.IsZero() && !c.node.dead {
@@ -381,6 +381,6 @@ func (w *simWorld) judgeEnd() {
 }
 
 // failure describes a failed run, with its seed and faults.
-func (w *simWorld) failure() string {
-	return fmt.Sprintf("seed %d (%d members, quorum %d, faults %+v): %v", w.seed, w.size, w.net.quorum, w.trouble, w.net.failed)
+func (w *simCluster) failure() string {
+	return fmt.Sprintf("seed %d (%d members, quorum %d, faults %+v): %v", w.seed, w.size, w.net.quorum, w.faults, w.net.failed)
 }

@@ -145,7 +145,7 @@ func (l *simLink) listen() {
 	if l.closed || n.dead || n.links[l.to.id] != l {
 		return
 	}
-	hears := !l.rev.stalled && !l.rev.closed && !l.to.dead && (!l.to.paused || l.isPatient()) && (!l.to.toils() || l.to.toiling != toilMute)
+	hears := !l.rev.stalled && !l.rev.closed && !l.to.dead && (!l.to.paused || l.isPatient()) && (!l.to.isBusy() || l.to.busyMode != busyWithoutHeartbeats)
 	if fine := hears && !l.pair.isImpaired() && !l.stalled && l.since.IsZero() && l.rev.since.IsZero() && !n.paused && !l.to.paused && l.to.links[n.id] == l.rev; !fine {
 		l.good, l.rev.good = time.Time{}, time.Time{}
 	} else if l.good.IsZero() {
@@ -357,7 +357,7 @@ func (n *simNode) use(l *simLink) {
 // echoes updates the time at which each peer last confirmed the member's heartbeat. A confirmation comes with the peer's next
 // heartbeat.
 func (n *simNode) echoes() {
-	if n.paused || n.toils() && n.toiling != toilHeard {
+	if n.paused || n.isBusy() && n.busyMode != busyWithHeartbeats {
 		return
 	}
 	for _, o := range n.net.nodes {
@@ -439,13 +439,13 @@ func (l *simLink) pass(a simArrival) {
 func (l *simLink) Version() int { return protocol.Current }
 
 // SendMessage implements core.Link.
-func (l *simLink) SendMessage(m control.Message) { l.say(l.from.encode(m)) }
+func (l *simLink) SendMessage(m control.Message) { l.sendControl(l.from.encode(m)) }
 
 // FlushControl implements core.Link.
 func (*simLink) FlushControl(bool) {}
 
-// say sends a control message.
-func (l *simLink) say(b []byte) {
+// sendControl sends a control message.
+func (l *simLink) sendControl(b []byte) {
 	s := l.from.net
 	if s.loses > 0 && control.MessageKind(b[0]) == control.KindListChange && s.random.IntN(1_000_000) < s.loses {
 		return
@@ -506,7 +506,7 @@ func (s *simNet) disturbed(n *simNode) {
 // linked reports whether two members have used the same link without a disturbance for at least d.
 func (s *simNet) linked(a, b *simNode, d time.Duration) bool {
 	l := a.links[b.id]
-	return l != nil && l.to == b && b.links[a.id] == l.rev && !a.paused && !b.paused && a.slow == 0 && b.slow == 0 && !a.toils() && !b.toils() &&
+	return l != nil && l.to == b && b.links[a.id] == l.rev && !a.paused && !b.paused && a.slow == 0 && b.slow == 0 && !a.isBusy() && !b.isBusy() &&
 		!l.good.IsZero() && !l.rev.good.IsZero() && s.now.Sub(l.good) >= d && s.now.Sub(l.rev.good) >= d
 }
 

@@ -105,7 +105,7 @@ func simDeclarations() map[registry.ProcedureKey]registry.Declaration {
 func oneOf[T any](s *simNet, from []T) T { return from[s.random.IntN(len(from))] }
 
 // focused is a simOption that puts the load on four procedures, whose callees leave about as fast as they come.
-func focused(w *simWorld) {
+func focused(w *simCluster) {
 	s := w.net
 	w.policies = []*simProcedure{oneOf(s, simPolicies), oneOf(s, simPolicies)}
 	w.features = []*simProcedure{oneOf(s, simFeatures), oneOf(s, simFeatures)}
@@ -114,14 +114,14 @@ func focused(w *simWorld) {
 	w.stallOnceIn = 300
 	switch s.random.IntN(4) {
 	case 0:
-		w.trouble = simTrouble{} // without faults, the judge allows almost no exception
+		w.faults = simFaults{} // without faults, the judge allows almost no exception
 	case 1, 2:
-		w.trouble.slow = 700 * time.Millisecond // a slow router makes each race last a hundred times as long
+		w.faults.slow = 700 * time.Millisecond // a slow router makes each race last a hundred times as long
 	}
 }
 
 // startLoad makes clients register, call and leave until the end of the fault phase.
-func (w *simWorld) startLoad() {
+func (w *simCluster) startLoad() {
 	w.every(8*time.Millisecond, w.end, func() { w.someCalls(w.policies) })
 	w.every(60*time.Millisecond, w.end, w.someBurst)
 	w.every(40*time.Millisecond, w.end, func() { w.someRegistration(w.policies) })
@@ -134,7 +134,7 @@ func (w *simWorld) startLoad() {
 }
 
 // sessionsAt returns the sessions at a router that are not leaving, and for which keep returns true.
-func (w *simWorld) sessionsAt(n *simNode, keep func(*simSession) bool) []*simSession {
+func (w *simCluster) sessionsAt(n *simNode, keep func(*simSession) bool) []*simSession {
 	var found []*simSession
 	for _, s := range w.sessions[n] {
 		if !s.leaving && keep(s) {
@@ -145,7 +145,7 @@ func (w *simWorld) sessionsAt(n *simNode, keep func(*simSession) bool) []*simSes
 }
 
 // someRegistration registers a random procedure, in a new session or in a session that already has registrations.
-func (w *simWorld) someRegistration(procedures []*simProcedure) {
+func (w *simCluster) someRegistration(procedures []*simProcedure) {
 	n := w.idle()
 	if n == nil {
 		return
@@ -170,10 +170,10 @@ func (w *simWorld) someRegistration(procedures []*simProcedure) {
 }
 
 // someEnd closes the session of a random callee, or unregisters the callee.
-func (w *simWorld) someEnd() {
+func (w *simCluster) someEnd() {
 	var live []*simCallee
 	for _, c := range w.callees {
-		runs := !c.node.dead && !c.node.paused && !c.node.toils()
+		runs := !c.node.dead && !c.node.paused && !c.node.isBusy()
 		if runs && c.ended.IsZero() && !c.leaving && !c.client.leaving && (c.given != 0 || w.net.chance(4)) {
 			live = append(live, c)
 		}
@@ -197,7 +197,7 @@ func (w *simWorld) someEnd() {
 const maxCallers = 8
 
 // someCaller returns one of about three callers at a router whose reader is not blocked, or nil.
-func (w *simWorld) someCaller(n *simNode) *simSession {
+func (w *simCluster) someCaller(n *simNode) *simSession {
 	callers := w.sessionsAt(n, func(s *simSession) bool { return len(s.callees) == 0 })
 	mayOpen := len(callers) < maxCallers
 	free := slices.DeleteFunc(callers, func(s *simSession) bool { return s.conn.reading })
@@ -211,7 +211,7 @@ func (w *simWorld) someCaller(n *simNode) *simSession {
 }
 
 // someCalls calls a procedure up to three times.
-func (w *simWorld) someCalls(procedures []*simProcedure) {
+func (w *simCluster) someCalls(procedures []*simProcedure) {
 	n := w.pick()
 	if n == nil {
 		return
@@ -226,7 +226,7 @@ func (w *simWorld) someCalls(procedures []*simProcedure) {
 }
 
 // someBurst makes one caller call quickly: one procedure, or all procedures of one callee.
-func (w *simWorld) someBurst() {
+func (w *simCluster) someBurst() {
 	n := w.pick()
 	if n == nil {
 		return
@@ -254,7 +254,7 @@ func (w *simWorld) someBurst() {
 }
 
 // flood calls a procedure from all routers faster than its callee answers.
-func (w *simWorld) flood() {
+func (w *simCluster) flood() {
 	w.every(5*time.Millisecond, w.net.now.Add(600*time.Millisecond), func() {
 		n := w.pick()
 		if n == nil {
@@ -267,7 +267,7 @@ func (w *simWorld) flood() {
 	})
 }
 
-func (w *simWorld) someCallerLeaves() {
+func (w *simCluster) someCallerLeaves() {
 	n := w.idle()
 	if n == nil {
 		return
@@ -281,7 +281,7 @@ func (w *simWorld) someCallerLeaves() {
 
 // callDuringChange makes a call at a moment between two simulation events: a pattern has got its first callee, but the queues of its
 // URIs have not been notified yet. In a real router, the reader of any connection can run at that moment.
-func (w *simWorld) callDuringChange(n *simNode, changed *registry.Procedure) {
+func (w *simCluster) callDuringChange(n *simNode, changed *registry.Procedure) {
 	list := changed.Callees()
 	// Skip local callees, whose lock may be held, and runs with tight memory, in which the call could block this goroutine.
 	if changed.Key.Match == registry.Exact || !list.Created() || list.Entries[0].Handle != nil || w.tight {

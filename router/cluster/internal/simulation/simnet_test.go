@@ -53,8 +53,8 @@ type simNet struct {
 	maxQueued int
 	// checksElection checks the invariants of the election after each step.
 	checksElection bool
-	// heeds selects the failures that count. If it is nil, all count.
-	heeds func(failure string) bool
+	// countsFailure selects the failures that count. If it is nil, all count.
+	countsFailure func(failure string) bool
 
 	cuts      map[simWay]int // number of faults that drop the packets of each path
 	together  map[simWay]int // counts how often two members became able to reach each other again
@@ -83,7 +83,7 @@ func newSimNet(seed uint64) *simNet {
 }
 
 func (s *simNet) fail(format string, args ...any) {
-	if s.failed == nil && (s.heeds == nil || s.heeds(fmt.Sprintf(format, args...))) {
+	if s.failed == nil && (s.countsFailure == nil || s.countsFailure(fmt.Sprintf(format, args...))) {
 		s.failed = fmt.Errorf("after %v: %w", s.now.Sub(simEpoch), fmt.Errorf(format, args...))
 		s.note("FAILED: %v", s.failed)
 	}

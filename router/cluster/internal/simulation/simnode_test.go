@@ -58,8 +58,8 @@ type simNode struct {
 	slow        time.Duration // the current maximum delay of an input
 	slowest     time.Duration // the largest value of slow so far
 	busy        time.Time     // when the earlier inputs have been processed
-	toil        time.Time     // when the current long step ends; calls continue meanwhile
-	toiling     simToil
+	longStep    time.Time     // when the current long step ends; calls continue meanwhile
+	busyMode    simBusyMode
 	gentle      bool // the member shuts down gracefully
 	died        time.Time
 	served      time.Time // when the member was first seen ready
@@ -130,7 +130,7 @@ func (n *simNode) take(in simInput) {
 	case n.dead:
 	case n.paused:
 		n.inbox = append(n.inbox, in)
-	case in.free && n.toils():
+	case in.free && n.isBusy():
 		in.do()
 	case n.slow > 0 || n.busy.After(n.net.now):
 		at := n.net.now
@@ -155,27 +155,27 @@ func (n *simNode) take(in simInput) {
 	}
 }
 
-// simToil describes how a member handles heartbeats while its state machine is busy.
-type simToil uint8
+// simBusyMode describes how a member handles heartbeats while its state machine is busy.
+type simBusyMode uint8
 
 const (
-	toilHeard simToil = iota // the member sends heartbeats and reads the answers
-	toilDeaf                 // the member sends heartbeats, but does not read the answers
-	toilMute                 // the member sends no heartbeats
+	busyWithHeartbeats    simBusyMode = iota // the member sends heartbeats and reads the answers
+	busyWithoutReading                       // the member sends heartbeats, but does not read the answers
+	busyWithoutHeartbeats                    // the member sends no heartbeats
 )
 
-func (n *simNode) toils() bool { return n.toil.After(n.net.now) }
+func (n *simNode) isBusy() bool { return n.longStep.After(n.net.now) }
 
 // work keeps the member's state machine busy for d.
-func (n *simNode) work(d time.Duration, how simToil) {
+func (n *simNode) work(d time.Duration, how simBusyMode) {
 	if n.dead || n.paused || n.slow > 0 || n.busy.After(n.net.now) {
 		return
 	}
 	n.net.note("%s is busy for %v, its heartbeats: %d", n.id, d, how)
-	n.toil, n.toiling = n.net.now.Add(d), how
-	n.busy = n.toil
+	n.longStep, n.busyMode = n.net.now.Add(d), how
+	n.busy = n.longStep
 	n.net.refresh()
-	n.net.at(n.toil, func() {
+	n.net.at(n.longStep, func() {
 		n.net.disturbed(n)
 		n.net.refresh()
 	})
@@ -184,12 +184,12 @@ func (n *simNode) work(d time.Duration, how simToil) {
 // pause suspends the process. The other members keep sending, and notice the silence after a while.
 func (n *simNode) pause() {
 	n.net.note("pause %s", n.id)
-	n.paused, n.stopped, n.toil = true, n.net.now, time.Time{}
+	n.paused, n.stopped, n.longStep = true, n.net.now, time.Time{}
 	n.pauses++
 	n.inbox, n.planned = append(n.inbox, n.planned...), nil
 	n.net.refresh()
 	n.net.parted()
-	n.net.mourn(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
+	n.net.gossipDeath(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
 }
 
 // wake resumes the process, which handles first its due timers and then the waiting input. It notices a link that the peer has closed
@@ -336,9 +336,9 @@ func (s *simNet) crash(n *simNode, silent bool) {
 	s.refresh()
 	s.parted()
 	if n.gentle {
-		s.mourn(n, n.pauses, 0, 300*time.Millisecond)
+		s.gossipDeath(n, n.pauses, 0, 300*time.Millisecond)
 	} else {
-		s.mourn(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
+		s.gossipDeath(n, n.pauses, 1200*time.Millisecond, 1900*time.Millisecond)
 	}
 }
 

@@ -18,7 +18,7 @@ var simOutliers = registry.OutlierDetection{Failures: 2, Base: 3 * settling / 2,
 type simEjection struct{ from, to time.Time }
 
 // withOutliers is a simOption that declares outlier detection for some procedures, and makes some callees fail.
-func withOutliers(w *simWorld) {
+func withOutliers(w *simCluster) {
 	w.outliers = true
 	for _, what := range simProcedures {
 		if slices.Contains([]string{"sim.rotate.c", "sim.last", "sim.random", "sim.local"}, what.uri) {
@@ -37,7 +37,7 @@ func (c *simCallee) fails() bool {
 }
 
 // eject ejects a callee, or readmits it if until is zero, and records the change for the judge.
-func (w *simWorld) eject(n *simNode, callee *registry.Record, until time.Time) {
+func (w *simCluster) eject(n *simNode, callee *registry.Record, until time.Time) {
 	found := n.core.Eject(callee, until)
 	at := slices.IndexFunc(w.of[callee.Key.URI], func(c *simCallee) bool { return c.session == callee.Key.Session })
 	if !found || at < 0 {
@@ -64,7 +64,7 @@ func (c *simCallee) ejectedBetween(from, to time.Time) bool {
 }
 
 // judgeEjected checks that an ejected callee gets no call that another one could have had.
-func (w *simWorld) judgeEjected(c *simCallee, call *simCall) {
+func (w *simCluster) judgeEjected(c *simCallee, call *simCall) {
 	s := w.net
 	if len(c.ejections) == 0 || call.tried {
 		return
@@ -82,12 +82,12 @@ func (w *simWorld) judgeEjected(c *simCallee, call *simCall) {
 }
 
 // settled reports whether a member has had good links to all others for a while.
-func (w *simWorld) settled(n *simNode) bool {
+func (w *simCluster) settled(n *simNode) bool {
 	return !slices.ContainsFunc(w.net.live(), func(o *simNode) bool { return o != n && !w.net.linked(n, o, settling) })
 }
 
 // judgeEjections checks after the quiet phase that the members agree on the ejected callees, and that no ejection lasts too long.
-func (w *simWorld) judgeEjections() {
+func (w *simCluster) judgeEjections() {
 	for _, n := range w.ready() {
 		for _, what := range simProcedures {
 			for _, e := range n.view(what.uri).Entries {

@@ -52,7 +52,7 @@ func (s *simNet) isolated(n *simNode) {
 		if l == nil || l.to != n || o.dead || o.paused || s.givenUp(o) {
 			continue
 		}
-		if !o.toils() || l.pair.broken.IsZero() || !l.rev.closed {
+		if !o.isBusy() || l.pair.broken.IsZero() || !l.rev.closed {
 			return
 		}
 	}
@@ -64,7 +64,7 @@ func (s *simNet) isolated(n *simNode) {
 }
 
 // mute reports whether a member is so busy that it sends no heartbeats.
-func (n *simNode) mute() bool { return n.toils() && n.toiling == toilMute }
+func (n *simNode) mute() bool { return n.isBusy() && n.busyMode == busyWithoutHeartbeats }
 
 // givenUp reports whether a member is mute, and only other mute ones still have a link to it.
 func (s *simNet) givenUp(n *simNode) bool {

@@ -31,7 +31,7 @@ func renamed(before map[registry.ProcedureKey]registry.Declaration, from, to str
 // different names.
 func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 	t.Parallel()
-	w := &simFailover{simWorld: newSimWorld(1)}
+	w := &simFailover{simCluster: newSimCluster(1)}
 	s := w.net
 	s.quorum = 3
 	s.declare = map[registry.ProcedureKey]registry.Declaration{}
@@ -66,7 +66,7 @@ func TestServiceUnderTwoNamesHasOneActiveInstance(t *testing.T) {
 // to send its list.
 func TestFormerHolderDoesNotRecoverARenamedService(t *testing.T) {
 	t.Parallel()
-	w := &simFailover{simWorld: newSimWorld(1)}
+	w := &simFailover{simCluster: newSimCluster(1)}
 	s := w.net
 	s.quorum = 3
 	s.declare = map[registry.ProcedureKey]registry.Declaration{}
@@ -97,7 +97,7 @@ func TestFormerHolderDoesNotRecoverARenamedService(t *testing.T) {
 	}
 	s.run(s.now.Add(time.Second))
 
-	successor.work(3*time.Second, toilHeard)
+	successor.work(3*time.Second, busyWithHeartbeats)
 	cutOff(-1)
 	s.rejoin(0, 50*time.Millisecond)
 	for end := s.now.Add(healed); s.now.Before(end); s.run(s.now.Add(5 * time.Millisecond)) {

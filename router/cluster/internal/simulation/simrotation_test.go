@@ -28,14 +28,14 @@ type simTurn struct {
 }
 
 // sending records the link on which a turn is sent.
-func (w *simWorld) sending(l *simLink, f *wire.Frame) {
+func (w *simCluster) sending(l *simLink, f *wire.Frame) {
 	if f.Kind == wire.KindDispatchedCall {
 		w.via, w.carried = l, w.calls[callNumber(f.DispatchedCall().Payload.Args)]
 	}
 }
 
 // arriving records that a turn has reached the callee's replica.
-func (w *simWorld) arriving(l *simLink, f *wire.Frame) {
+func (w *simCluster) arriving(l *simLink, f *wire.Frame) {
 	if f.Kind != wire.KindDispatchedCall {
 		return
 	}
@@ -71,7 +71,7 @@ func gated(n *simNode, f *wire.Frame) bool {
 }
 
 // observe records a turn that was dealt or delivered.
-func (w *simWorld) observe(n *simNode, p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
+func (w *simCluster) observe(n *simNode, p *registry.Procedure, t registry.Turn, passed []uint64, delivered bool) {
 	turns := w.turns[p.Key.URI]
 	var known *simTurn
 	for i := len(turns) - 1; i >= 0 && known == nil; i-- {
@@ -120,7 +120,7 @@ func (n *simNode) reaches(o *simNode) bool {
 //
 // That rule applies to the turns of one owner. A new owner continues after the last turn that a reachable member knows. It cannot know
 // turns that only dead or separated members knew.
-func (w *simWorld) judgeRotation(uri string) {
+func (w *simCluster) judgeRotation(uri string) {
 	s := w.net
 	var turns []*simTurn
 	for _, t := range w.turns[uri] {
@@ -132,7 +132,7 @@ func (w *simWorld) judgeRotation(uri string) {
 		return cmp.Or(cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Seq, b.Seq))
 	})
 	if s.quorum > 0 {
-		w.judgeReigns(uri, turns)
+		w.judgeOwnerEpochs(uri, turns)
 	}
 	last := map[*simNode]*simTurn{}
 	for i, b := range turns {
@@ -181,29 +181,29 @@ func (w *simWorld) judgeRotation(uri string) {
 	}
 }
 
-// judgeReigns checks that in Majority mode no member dealt a turn between two turns of another owner, even during a split.
-func (w *simWorld) judgeReigns(uri string, turns []*simTurn) {
+// judgeOwnerEpochs checks that in Majority mode no member dealt a turn between two turns of another owner, even during a split.
+func (w *simCluster) judgeOwnerEpochs(uri string, turns []*simTurn) {
 	turns = slices.SortedStableFunc(slices.Values(turns), func(a, b *simTurn) int { return a.dealt.Compare(b.dealt) })
-	over := map[simReign]*simTurn{}
+	over := map[simOwnerEpoch]*simTurn{}
 	for i, t := range turns {
-		if before := over[simReign{t.by, t.Epoch}]; before != nil {
+		if before := over[simOwnerEpoch{t.by, t.Epoch}]; before != nil {
 			w.net.fail("P6: %s: %+v was dealt by %s at %s, between turns of %s in epoch %d", uri, before.Turn, before.by.id, before.dealt.Format("05.000000"), t.by.id, t.Epoch)
 		}
 		if i > 0 && (turns[i-1].by != t.by || turns[i-1].Epoch != t.Epoch) {
-			over[simReign{turns[i-1].by, turns[i-1].Epoch}] = t
+			over[simOwnerEpoch{turns[i-1].by, turns[i-1].Epoch}] = t
 		}
 	}
 }
 
-// simReign identifies an epoch in which one member deals the turns.
-type simReign struct {
+// simOwnerEpoch identifies an epoch in which one member deals the turns.
+type simOwnerEpoch struct {
 	by    *simNode
 	epoch uint64
 }
 
 // merged reports whether the turn b continues the rotation of another side of a split than the side that dealt the latest earlier turn
 // (after). When a split heals, the rotation of either side may continue. In Majority mode only one side has a rotation.
-func (w *simWorld) merged(uri string, turns []*simTurn, after, b *simTurn) bool {
+func (w *simCluster) merged(uri string, turns []*simTurn, after, b *simTurn) bool {
 	s := w.net
 	if s.quorum > 0 {
 		return false
@@ -222,13 +222,13 @@ func (w *simWorld) merged(uri string, turns []*simTurn, after, b *simTurn) bool 
 	})
 }
 
-func (w *simWorld) broken(uri string, a, b *simTurn, passed *simCallee) {
+func (w *simCluster) broken(uri string, a, b *simTurn, passed *simCallee) {
 	w.net.fail("P2: %s: after %+v (%s, by %s at %s) came %+v (%s, by %s at %s), callee %d of session %d at %s was passed over",
 		uri, a.Turn, a.dealt.Format("05.000000"), a.by.id, a.at.id, b.Turn, b.dealt.Format("05.000000"), b.by.id, b.at.id, passed.stamp, passed.session, passed.node.id)
 }
 
 // known reports whether the owner that dealt b must have known of a, because it could reach a member that dealt or delivered a.
-func (w *simWorld) known(a, b *simTurn) bool {
+func (w *simCluster) known(a, b *simTurn) bool {
 	for _, n := range [2]*simNode{a.by, a.at} {
 		if n == b.by || (!n.dead || n.died.After(b.dealt)) && !w.net.separate(n, b.by, a.dealt, b.dealt) {
 			return true
@@ -240,7 +240,7 @@ func (w *simWorld) known(a, b *simTurn) bool {
 // survived reports whether a member that served at the first turn was still alive at the later turn, and connected to the owner that
 // dealt it. Such a member has promised the epoch of the first turn, or has learned it after a split. If no such member is left, epochs
 // may start over.
-func (w *simWorld) survived(first, later *simTurn) bool {
+func (w *simCluster) survived(first, later *simTurn) bool {
 	end := later.dealt
 	if first.by.dead && first.by.died.Before(end) {
 		end = first.by.died
@@ -252,13 +252,13 @@ func (w *simWorld) survived(first, later *simTurn) bool {
 }
 
 // passedOver returns a callee that should have had a turn between a and b, or nil.
-func (w *simWorld) passedOver(uri string, a, b *simTurn) *simCallee {
+func (w *simCluster) passedOver(uri string, a, b *simTurn) *simCallee {
 	for _, c := range w.of[uri] {
 		if c.stamp == 0 || !between(a.Stamp, c.stamp, b.Stamp) {
 			continue
 		}
 		there := !c.confirmed.IsZero() && c.confirmed.Before(a.dealt) && (c.ended.IsZero() || c.ended.After(b.delivered))
-		if there && !c.ejectedBetween(a.dealt, b.dealt) && !w.unreached(c, a, b) && !w.swallowed(c, a, b) {
+		if there && !c.ejectedBetween(a.dealt, b.dealt) && !w.unreached(c, a, b) && !w.missedTurn(c, a, b) {
 			return c
 		}
 	}
@@ -267,14 +267,14 @@ func (w *simWorld) passedOver(uri string, a, b *simTurn) *simCallee {
 
 // unreached reports whether the owner could not reach the callee, or the call had to skip it, at any turn from a to b, delivered or
 // not.
-func (w *simWorld) unreached(c *simCallee, a, b *simTurn) bool {
+func (w *simCluster) unreached(c *simCallee, a, b *simTurn) bool {
 	return slices.ContainsFunc(w.turns[c.uri], func(t *simTurn) bool {
 		return (slices.Contains(t.passed, c.stamp) || slices.Contains(t.unreachable, c.node)) && !a.After(t.Turn) && !t.After(b.Turn)
 	})
 }
 
-// swallowed reports whether the callee had no room for its turn between a and b, or that turn was lost for an accepted reason.
-func (w *simWorld) swallowed(c *simCallee, a, b *simTurn) bool {
+// missedTurn reports whether the callee had no room for its turn between a and b, or that turn was lost for an accepted reason.
+func (w *simCluster) missedTurn(c *simCallee, a, b *simTurn) bool {
 	if slices.ContainsFunc(c.busy, func(at time.Time) bool {
 		return !at.Before(a.dealt) && !at.After(b.dealt)
 	}) {
@@ -286,7 +286,7 @@ func (w *simWorld) swallowed(c *simCallee, a, b *simTurn) bool {
 }
 
 // lost reports whether there is an accepted reason why a dealt turn was not delivered.
-func (w *simWorld) lost(c *simCallee, t *simTurn) bool {
+func (w *simCluster) lost(c *simCallee, t *simTurn) bool {
 	s := w.net
 	switch {
 	case !t.arrived.IsZero() && !c.ended.IsZero() && !c.ended.After(t.arrived): // the callee had left when the call arrived

@@ -140,7 +140,7 @@ func TestSimulationNoticesFlawsOfServices(t *testing.T) {
 		t.Run(failure, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(50) {
-				w := playFailover(seed, majority(simTrouble{split: 4 * time.Second}), func(w *simWorld) { w.net.flaw = flaw })
+				w := runFailover(seed, majority(simFaults{split: 4 * time.Second}), func(w *simCluster) { w.net.flaw = flaw })
 				if err := w.net.failed; err != nil && strings.Contains(err.Error(), failure) {
 					t.Logf("seed %d: %v", seed, err)
 					return

@@ -17,7 +17,7 @@ import (
 // simSession is a client with its session at a router. It is also the session.Router and the session.Handler of that
 // session.
 type simSession struct {
-	w      *simWorld
+	w      *simCluster
 	node   *simNode
 	id     wamp.ID
 	conn   *simConn
@@ -56,7 +56,7 @@ var (
 )
 
 // openSession opens a session at a router.
-func (w *simWorld) openSession(n *simNode) *simSession {
+func (w *simCluster) openSession(n *simNode) *simSession {
 	w.session++
 	s := &simSession{
 		w: w, node: n, id: w.session,

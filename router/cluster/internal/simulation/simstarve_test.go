@@ -136,7 +136,7 @@ func (n *simNode) starve(pattern simStarvation, end time.Time) {
 	s.after(simAnnouncement+pattern.offset, stop)
 }
 
-func (w *simWorld) someStarvation() {
+func (w *simCluster) someStarvation() {
 	n := w.idle()
 	if n == nil || n.starved {
 		return

@@ -21,57 +21,57 @@ const starvedFor = 16 * time.Second
 // may fail. With other faults, all guarantees must hold.
 func TestSimulationOfStarvedRouters(t *testing.T) {
 	t.Parallel()
-	seeds := testrun.Seeds(t, 6, 6, 25) // six seeds cover each kind of starvedScene
-	for name, play := range map[string]func(*testing.T, uint64, ...simOption) *simWorld{
-		"term": playStarvedTerm, "rotation": playStarvedRotation, "failover": playStarvedFailover,
-		"edits": playStarvedEdits, "calls": playStarvedCalls,
+	seeds := testrun.Seeds(t, 6, 6, 25) // six seeds cover each kind of starvedFixture
+	for name, run := range map[string]func(*testing.T, uint64, ...simOption) *simCluster{
+		"term": runStarvedTerm, "rotation": runStarvedRotation, "failover": runStarvedFailover,
+		"edits": runStarvedEdits, "calls": runStarvedCalls,
 	} {
 		t.Run(name, func(t *testing.T) {
 			if name != "term" && name != "rotation" {
 				testrun.Need(t, testrun.Gate)
 			}
-			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simWorld { return play(t, seed, options...) })
+			eachSeed(t, seeds, &simStats{}, func(seed uint64, options ...simOption) *simCluster { return run(t, seed, options...) })
 		})
 	}
 }
 
 // withStarvation is a simOption that adds starvation to the faults.
-func withStarvation(w *simWorld) { w.trouble.starve = time.Second }
+func withStarvation(w *simCluster) { w.faults.starve = time.Second }
 
-func playStarvedFailover(_ *testing.T, seed uint64, options ...simOption) *simWorld {
-	return playFailover(seed, append(options, withStarvation)...).simWorld
+func runStarvedFailover(_ *testing.T, seed uint64, options ...simOption) *simCluster {
+	return runFailover(seed, append(options, withStarvation)...).simCluster
 }
 
-func playStarvedCalls(t *testing.T, seed uint64, options ...simOption) *simWorld {
-	w := newSimWorld(seed, append(options, withStarvation)...)
-	w.play(t)
+func runStarvedCalls(t *testing.T, seed uint64, options ...simOption) *simCluster {
+	w := newSimCluster(seed, append(options, withStarvation)...)
+	w.run(t)
 	return w
 }
 
-// playStarvedEdits runs a scenario with Majority whose only fault is starvation, so the exception simEdits.cutOff never applies.
-func playStarvedEdits(t *testing.T, seed uint64, options ...simOption) *simWorld {
+// runStarvedEdits runs a scenario with Majority whose only fault is starvation, so the exception simEdits.cutOff never applies.
+func runStarvedEdits(t *testing.T, seed uint64, options ...simOption) *simCluster {
 	scenario := 100 * seed
 	suits := func(s *servicetest.Scenario) bool { return s.Kind == servicetest.Splits && s.Majority }
 	for !suits(servicetest.Generate(scenario)) {
 		scenario++
 	}
-	w := playEdits(t, scenario, append(options, troubled(simTrouble{}), withStarvation)...).simWorld
+	w := runEdits(t, scenario, append(options, withFaults(simFaults{}), withStarvation)...).simCluster
 	w.seed = seed
 	return w
 }
 
-// starvedScene is a cluster in which the seed selects the starved routers, and whether routers are added meanwhile.
-type starvedScene struct {
-	*leaseScene
+// starvedFixture is a cluster in which the seed selects the starved routers, and whether routers are added meanwhile.
+type starvedFixture struct {
+	*leaseFixture
 	// onlyFirst reports that only the first router is starved. inTurn reports that all are, and that no two run at once.
 	onlyFirst, inTurn bool
 	scales            bool
 }
 
-func newStarvedScene(seed uint64, policy func(simTrouble) simOption, options []simOption) *starvedScene {
-	w := &simFailover{simWorld: newSimWorld(seed, options...), terms: newSimTerms()}
+func newStarvedFixture(seed uint64, policy func(simFaults) simOption, options []simOption) *starvedFixture {
+	w := &simFailover{simCluster: newSimCluster(seed, options...), terms: newSimTerms()}
 	w.size = 3
-	policy(simTrouble{})(w.simWorld)
+	policy(simFaults{})(w.simCluster)
 	w.equip = func(n *simNode) { n.step(func(m *control.Machine) { m.SetNamePrefix("r") }) }
 	w.started = -1 // name the routers from r0 on, like the pods of a StatefulSet
 	w.net.sent = nil
@@ -79,17 +79,17 @@ func newStarvedScene(seed uint64, policy func(simTrouble) simOption, options []s
 	w.net.checksElection = true
 	w.net.declare = map[registry.ProcedureKey]registry.Declaration{}
 	declareServices(w.net.declare)
-	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = sceneLease
-	s := &starvedScene{
-		leaseScene: &leaseScene{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()},
-		onlyFirst:  seed%3 == 0, inTurn: seed%3 == 1, scales: seed%2 == 0,
+	w.net.declare[registry.ServiceKey("realm1", "billing")].Failover.LeaseDuration = fixtureLease
+	s := &starvedFixture{
+		leaseFixture: &leaseFixture{simFailover: w, holder: w.start(), voter: w.start(), standby: w.start()},
+		onlyFirst:    seed%3 == 0, inTurn: seed%3 == 1, scales: seed%2 == 0,
 	}
 	s.pass(3 * time.Second)
 	return s
 }
 
 // begin starts the starvation, and sets its end.
-func (s *starvedScene) begin() {
+func (s *starvedFixture) begin() {
 	s.end = s.net.now.Add(starvedFor)
 	turn := s.net.between(280*time.Millisecond, 450*time.Millisecond)
 	for i, n := range s.net.nodes {
@@ -106,7 +106,7 @@ func (s *starvedScene) begin() {
 }
 
 // addRouter adds routers as the operator does: each is counted when it is ready, and then the next one starts.
-func (s *starvedScene) addRouter() {
+func (s *starvedFixture) addRouter() {
 	const maxRouters = 7
 	if s.size == maxRouters || !s.net.now.Before(s.end) {
 		return
@@ -132,7 +132,7 @@ func (s *starvedScene) addRouter() {
 }
 
 // finish lets the starvation end, and checks that it has broken no link between the first routers.
-func (s *starvedScene) finish() {
+func (s *starvedFixture) finish() {
 	s.net.run(s.end.Add(healed))
 	began := s.end.Add(-starvedFor)
 	if !s.holder.hasKeptLink(s.voter, began) || !s.holder.hasKeptLink(s.standby, began) || !s.voter.hasKeptLink(s.standby, began) {
@@ -140,10 +140,10 @@ func (s *starvedScene) finish() {
 	}
 }
 
-// playStarvedTerm checks with Majority that the term stays. The job may stop only when its lease has run out, which one
+// runStarvedTerm checks with Majority that the term stays. The job may stop only when its lease has run out, which one
 // starved router does not cause.
-func playStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simWorld {
-	s := newStarvedScene(seed, majority, options)
+func runStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simCluster {
+	s := newStarvedFixture(seed, majority, options)
 	for _, n := range []*simNode{s.holder, s.standby} {
 		s.register(n)
 		s.pass(time.Second)
@@ -168,7 +168,7 @@ func playStarvedTerm(_ *testing.T, seed uint64, options ...simOption) *simWorld 
 	if len(s.admitted(simLeased)) != 1 || !s.net.now.Before(active.leasedUntil) {
 		s.net.fail("after the starvation, the instance gets no calls or has no lease")
 	}
-	return s.simWorld
+	return s.simCluster
 }
 
 // starvedCaller counts no failure for a call that was lost with a link. The link to an added router breaks if a pause
@@ -188,18 +188,18 @@ func (c *starvedCaller) Answer(a *cluster.Answer) {
 	c.countedCaller.Answer(a)
 }
 
-// playStarvedRotation checks without Majority that the calls of each router succeed, in one rotation.
-func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWorld {
+// runStarvedRotation checks without Majority that the calls of each router succeed, in one rotation.
+func runStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simCluster {
 	const procedures = 6
-	s := newStarvedScene(seed, available, options)
+	s := newStarvedFixture(seed, available, options)
 	routers := slices.Clone(s.net.nodes)
 	uri := func(procedure int) string { return fmt.Sprint("work.", procedure) }
 	// The two callees of a procedure share a router, so that turns arrive in the order in which they were dealt.
 	var turns [procedures][]string
 	for i := range 2 * procedures {
 		key := registry.RecordKey{Realm: "realm1", URI: uri(i / 2), Session: wamp.ID(i + 1)}
-		callee := noting{name: fmt.Sprint(i), got: &turns[i/2]}
-		routers[i/2%len(routers)].step(func(m *control.Machine) { requestPlace(m, key, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
+		callee := recordingCallee{name: fmt.Sprint(i), got: &turns[i/2]}
+		routers[i/2%len(routers)].step(func(m *control.Machine) { registerCallee(m, key, registry.RoundRobin, callee, func(wamp.ID, error) {}) })
 	}
 	s.pass(time.Second)
 	s.begin()
@@ -228,7 +228,7 @@ func playStarvedRotation(_ *testing.T, seed uint64, options ...simOption) *simWo
 			s.net.fail("P2: the turns of %s went to %v, want the two callees to alternate", uri(procedure), callees)
 		}
 	}
-	return s.simWorld
+	return s.simCluster
 }
 
 // A starved owner that resumes deals turns at once, but grants no registration. In Majority mode it does neither.
@@ -259,7 +259,7 @@ func TestStarvedOwnerDealsBeforeItsCheck(t *testing.T) {
 // Starved routers take over the slots of a lost router, although a claim takes several round trips, each of which spans a pause.
 func TestStarvedRoutersTakeTheSlotsOfALostOne(t *testing.T) {
 	t.Parallel()
-	s := newStarvedScene(1, available, nil)
+	s := newStarvedFixture(1, available, nil)
 	s.begin()
 	lost := s.start()
 	s.pass(starvedFor / 2)

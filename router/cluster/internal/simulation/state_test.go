@@ -28,7 +28,7 @@ func TestAsleepOwnerGrantsNothing(t *testing.T) {
 	s.now = s.now.Add(registry.LeaseDuration + time.Millisecond)
 	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: 1}
 	a.step(func(m *control.Machine) {
-		requestPlace(m, k, registry.Single, nil, func(_ wamp.ID, err error) { granted = err == nil })
+		registerCallee(m, k, registry.Single, nil, func(_ wamp.ID, err error) { granted = err == nil })
 	})
 	if _, ok := a.m.OwnRecord(k); ok {
 		t.Fatal("the owner granted the registration although it may have been replaced, want it to wait")

@@ -15,7 +15,7 @@ import (
 func TestOldestOfEqualStandbysSucceedsAnInstanceWithMoreProcedures(t *testing.T) {
 	t.Parallel()
 	for delay := 90 * time.Millisecond; delay < 160*time.Millisecond; delay += 10 * time.Millisecond {
-		w := &simFailover{simWorld: newSimWorld(1)}
+		w := &simFailover{simCluster: newSimCluster(1)}
 		s := w.net
 		s.quorum = 0
 		s.tickEvery = 50 * time.Millisecond

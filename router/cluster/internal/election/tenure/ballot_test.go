@@ -9,7 +9,7 @@ import (
 )
 
 func TestClaimAsksEachRouterOnceAndWaitsForAll(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.claim()
 	b.count(Pending)
 	b.count(Pending)
@@ -26,7 +26,7 @@ func TestClaimAsksEachRouterOnceAndWaitsForAll(t *testing.T) {
 }
 
 func TestSilentRouterDelaysAClaimForVoteWait(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.claim()
 	b.count(Pending)
 	b.answer(b.r1, true, true)
@@ -41,7 +41,7 @@ func TestSilentRouterDelaysAClaimForVoteWait(t *testing.T) {
 
 func TestVotesLastForVoteLife(t *testing.T) {
 	for age, want := range map[time.Duration]Progress{VoteTTL - 1: Won, VoteTTL: Restarted} {
-		b := newBench(t)
+		b := newFixture(t)
 		linkDown(b.r2)
 		b.claim()
 		b.count(Pending)
@@ -53,7 +53,7 @@ func TestVotesLastForVoteLife(t *testing.T) {
 
 func TestClaimThatIsNotStrictNeedsNoVotes(t *testing.T) {
 	for _, quorum := range []int64{0, 3} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.table.Quorum.Store(quorum)
 		b.exclusive = quorum == 0
 		b.claim()
@@ -75,7 +75,7 @@ func TestClaimThatIsNotStrictNeedsNoVotes(t *testing.T) {
 
 func TestClaimNeedsTheVoteOfItsOwnRouter(t *testing.T) {
 	for strict, want := range map[bool]Progress{true: Pending, false: Won} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.exclusive = strict
 		b.list(theirs, b.r1, standing.Claiming, 1)
 		b.ask(theirs, b.r1, 1)
@@ -92,7 +92,7 @@ func TestClaimNeedsTheVoteOfItsOwnRouter(t *testing.T) {
 
 func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
 	for _, granted := range []bool{false, true} { // the claim also asks again after a vote that is granted but not binding
-		b := newBench(t)
+		b := newFixture(t)
 		b.claim()
 		b.count(Pending)
 		b.answer(b.r1, granted, !granted)
@@ -109,7 +109,7 @@ func TestRefusedClaimAsksAgainAfterAPause(t *testing.T) {
 }
 
 func TestPauseGrowsWithTheAgeOfAPhase(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.win()
 	pause := func() time.Duration {
 		linkUp(b.r1, b.now)
@@ -129,7 +129,7 @@ func TestPauseGrowsWithTheAgeOfAPhase(t *testing.T) {
 }
 
 func TestVoteThatIsNotBindingEndsTheWaitForItsRouter(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.claim()
 	b.answer(b.r1, true, true)
 	b.answer(b.r2, false, false)
@@ -144,19 +144,19 @@ func TestVoteThatIsNotBindingEndsTheWaitForItsRouter(t *testing.T) {
 }
 
 func TestClaimKeepsItsVotesWhenOtherFieldsChange(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.claim()
 	b.answer(b.r1, true, true)
 	b.answer(b.r2, true, true)
-	record, territory := b.TenureOf(ours, b.self)
+	record, scopeState := b.TenureOf(ours, b.self)
 	record.Pinned = true
 	b.Observe(ours.Election, record)
 	b.count(Won)
-	expect(t, "tenures in the scope state", len(territory.tenures), 1)
+	expect(t, "tenures in the scope state", len(scopeState.tenures), 1)
 }
 
 func TestClaimWaitsForAHolderAndThenGetsANewTerm(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.claim()
 	b.count(Pending)
 	b.pass(VoteWait)
@@ -172,7 +172,7 @@ func TestClaimWaitsForAHolderAndThenGetsANewTerm(t *testing.T) {
 }
 
 func TestClaimThatIsNotStrictIgnoresAHolderOutOfReach(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.exclusive = false
 	b.list(theirs, b.r1, standing.Active, 1)
 	b.claim()
@@ -184,7 +184,7 @@ func TestClaimThatIsNotStrictIgnoresAHolderOutOfReach(t *testing.T) {
 }
 
 func TestTermIsAboveAllThatAreKnown(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.claim()
 	b.OnVote(b.r1, &Vote{Ended: b.term() - 1})
 	b.NoteLargestTerm(ours.Election, b.term())
@@ -199,7 +199,7 @@ func TestTermIsAboveAllThatAreKnown(t *testing.T) {
 
 func TestLargestTermIsThatOfAHolder(t *testing.T) {
 	for phase, want := range map[standing.Phase]uint64{standing.Claiming: 0, standing.Active: 7, standing.HandedOver: 7} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.list(theirs, b.r1, phase, 7)
 		expect(t, "the largest term", b.LargestTerm(theirs.Election), want)
 		b.Forget(theirs.Election)
@@ -226,20 +226,20 @@ func TestRouterThatHasJustStartedCannotWin(t *testing.T) {
 }
 
 func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
-	for name, deviate := range map[string]func(b *bench){
-		"the record has another term than the ballot":  func(b *bench) { b.list(ours, b.self, standing.Active, b.term()+1) },
-		"the record has another scope than the ballot": func(b *bench) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
-		"the holder begins a new claim":                func(b *bench) { b.BeginVoting(ours, scopeA) },
-		"the record becomes active without winning": func(b *bench) {
+	for name, deviate := range map[string]func(b *fixture){
+		"the record has another term than the ballot":  func(b *fixture) { b.list(ours, b.self, standing.Active, b.term()+1) },
+		"the record has another scope than the ballot": func(b *fixture) { b.listWith(ours, b.self, standing.Active, b.term(), scopePrefix) },
+		"the holder begins a new claim":                func(b *fixture) { b.BeginVoting(ours, scopeA) },
+		"the record becomes active without winning": func(b *fixture) {
 			b.claim()
 			b.answer(b.r1, true, true)
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"the record returns from HandedOver to Active": func(b *bench) {
+		"the record returns from HandedOver to Active": func(b *fixture) {
 			b.list(ours, b.self, standing.HandedOver, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"a winner is handed over before it becomes active": func(b *bench) {
+		"a winner is handed over before it becomes active": func(b *fixture) {
 			b.claim()
 			b.answer(b.r1, true, true)
 			b.answer(b.r2, true, true)
@@ -247,13 +247,13 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 			b.list(ours, b.self, standing.HandedOver, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
-		"the holder returns to Claiming and then to Active": func(b *bench) {
+		"the holder returns to Claiming and then to Active": func(b *fixture) {
 			b.list(ours, b.self, standing.Claiming, b.term())
 			b.list(ours, b.self, standing.Active, b.term())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t)
+			b := newFixture(t)
 			b.win()
 			deviate(b)
 			b.answer(b.r2, true, true)
@@ -265,7 +265,7 @@ func TestRecordThatDeviatesVoidsTheBallot(t *testing.T) {
 }
 
 func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.BeginVoting(ours, scopeA)
 	b.count(Blocked)
 	expect(t, "the holder keeps its majority", b.KeepsMajority(ours), false)
@@ -286,7 +286,7 @@ func TestOnlyAPublishedClaimIsCounted(t *testing.T) {
 }
 
 func TestHolderIsBackedOnNewLinksUntilItLosesItsMajority(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.win()
 	linkDown(b.r1)
 	linkUp(b.r1, b.now)
@@ -306,7 +306,7 @@ func TestHolderIsBackedOnNewLinksUntilItLosesItsMajority(t *testing.T) {
 }
 
 func TestVoteOfADroppedRouterIsForgotten(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.win()
 	b.r2.Dropped.Store(true)
 	b.answer(b.r1, true, true)
@@ -315,7 +315,7 @@ func TestVoteOfADroppedRouterIsForgotten(t *testing.T) {
 }
 
 func TestHolderWhoseElectionBecomesStrictGetsVoteWait(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.exclusive = false
 	b.win()
 	expect(t, "the holder needs no majority", b.KeepsMajority(ours), true)
@@ -335,7 +335,7 @@ func TestHolderWhoseElectionBecomesStrictGetsVoteWait(t *testing.T) {
 }
 
 func TestHolderWithoutATermIsBackedAndGetsNoLease(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.list(ours, b.self, standing.Active, 0)
 	expect(t, "the holder stays active", b.KeepsMajority(ours), true)
 	expect(t, "the vote backs the holder", b.answer(b.r1, true, true), true)

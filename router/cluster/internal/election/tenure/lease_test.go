@@ -10,19 +10,19 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-func (b *bench) lessee() wamp.ID {
+func (b *fixture) leaseHolder() wamp.ID {
 	session, _ := b.LeaseOf(serviceOne)
 	return session
 }
 
-func (b *bench) acknowledge(from *registry.Member, r Renewal) {
+func (b *fixture) acknowledge(from *registry.Member, r Renewal) {
 	b.OnLeaseAck(from, &LeaseAck{Election: ours.Election, Session: ours.Session, Serial: r.serial})
 }
 
 func allJobs(Key) bool { return true }
 
 func TestRenewalIsConfirmedByAMajority(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.acknowledge(b.r1, Renewal{serial: 9}) // an acknowledgment that arrives before any claim must be ignored
 	b.win()
 	first := b.Renew(ours, procedureA, testLease)
@@ -41,21 +41,21 @@ func TestRenewalIsConfirmedByAMajority(t *testing.T) {
 }
 
 func TestRenewalStandsWhileItsTermAndItsLeaseDo(t *testing.T) {
-	for name, end := range map[string]func(b *bench){
-		"the lease is released": func(b *bench) { b.Release(ours, allJobs) },
-		"a shorter lease replaces the lease": func(b *bench) {
+	for name, end := range map[string]func(b *fixture){
+		"the lease is released": func(b *fixture) { b.Release(ours, allJobs) },
+		"a shorter lease replaces the lease": func(b *fixture) {
 			b.Release(ours, allJobs)
 			b.Renew(ours, procedureA, testLease/2)
 		},
-		"the holder becomes a standby": func(b *bench) { b.list(ours, b.self, standing.Standby, 0) },
-		"the holder renews in a new term": func(b *bench) {
+		"the holder becomes a standby": func(b *fixture) { b.list(ours, b.self, standing.Standby, 0) },
+		"the holder renews in a new term": func(b *fixture) {
 			b.Release(ours, allJobs)
 			b.win()
 			b.Renew(ours, procedureA, testLease)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t)
+			b := newFixture(t)
 			b.exclusive = false
 			b.win()
 			renewal := b.Renew(ours, procedureA, testLease)
@@ -67,7 +67,7 @@ func TestRenewalStandsWhileItsTermAndItsLeaseDo(t *testing.T) {
 }
 
 func TestWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.claim()
 	b.answer(b.r1, true, true)
 	b.answer(b.r2, true, true)
@@ -76,20 +76,20 @@ func TestWinnerGetsNoLeaseBeforeItIsActive(t *testing.T) {
 }
 
 func TestHolderWaitsForTheLeaseOfAnotherSession(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.win()
 	other := CandidateID{serviceTwo, theirs.Session}
-	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 1, time.Second))
+	b.OnLeaseUpdate(b.r1, leaseUpdate(other, 1, 1, time.Second))
 	expect(t, "the holder may renew", b.MayRenew(ours), false)
-	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 2, time.Second))
+	b.OnLeaseUpdate(b.r1, leaseUpdate(other, 1, 2, time.Second))
 	expect(t, "candidates that a renewal wakes", len(b.woken), 0)
-	b.OnLeaseUpdate(b.r1, leaseNews(other, 1, 3, 0))
+	b.OnLeaseUpdate(b.r1, leaseUpdate(other, 1, 3, 0))
 	expect(t, "the candidate that the release wakes", b.woken[0], ours)
 	expect(t, "the holder may renew afterwards", b.MayRenew(ours), true)
 }
 
 func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.win()
 	b.Renew(ours, procedureA, testLease)
 	b.Renew(ours, procedureA, testLease/2)
@@ -97,7 +97,7 @@ func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
 	b.list(ours, b.self, standing.Standby, 0)
 	b.pass(honored - 1)
 	b.Expire(serviceOne)
-	expect(t, "the lease holder", b.lessee(), ours.Session)
+	expect(t, "the lease holder", b.leaseHolder(), ours.Session)
 	expect(t, "svc.a is leased", b.LeaseCovering(procedureA).Leased(), true)
 	expect(t, "the lease over svc.b", b.LeaseCovering(procedureB), nil)
 	b.claim()
@@ -105,14 +105,14 @@ func TestLeaseOutlastsItsTenureByTheLongestRenewal(t *testing.T) {
 	b.pass(1)
 	b.Expire(serviceOne)
 	b.Expire(serviceOne)
-	expect(t, "the lease holder afterwards", b.lessee(), 0)
+	expect(t, "the lease holder afterwards", b.leaseHolder(), 0)
 	expect(t, "reported changes", b.leaseChanges, 2)
 }
 
 func TestLeaseEndsWithItsLastJob(t *testing.T) {
 	isA := func(job Key) bool { return job == procedureA }
 	for elapsed, want := range map[time.Duration]wamp.ID{honored - 1: ours.Session, honored: 0} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.win()
 		b.Renew(ours, procedureB, testLease)
 		b.pass(time.Second)
@@ -120,12 +120,12 @@ func TestLeaseEndsWithItsLastJob(t *testing.T) {
 		b.pass(elapsed - time.Second)
 		b.Release(theirs, allJobs)
 		b.Release(ours, isA)
-		expect(t, "the lease holder", b.lessee(), want)
+		expect(t, "the lease holder", b.leaseHolder(), want)
 	}
 }
 
 func TestReleasedLeaseDoesNotProlongTheNext(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.win()
 	b.Renew(ours, procedureA, time.Hour)
 	b.Release(ours, allJobs)
@@ -136,13 +136,13 @@ func TestReleasedLeaseDoesNotProlongTheNext(t *testing.T) {
 }
 
 func TestScopeIsSentOnceOnEachLink(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.win()
 	withScope := func() (count int) {
 		b.sent = nil
 		b.Renew(ours, procedureA, testLease)
-		for _, news := range take[*LeaseUpdate](b) {
-			count += len(news.Scope.Procedures)
+		for _, update := range take[*LeaseUpdate](b) {
+			count += len(update.Scope.Procedures)
 		}
 		return count
 	}
@@ -154,48 +154,48 @@ func TestScopeIsSentOnceOnEachLink(t *testing.T) {
 	b.r1.Protocol.Store(protocol.VersionWithScopes - 1)
 	expect(t, "scopes beside an older router", withScope(), 1)
 	b.r1.Protocol.Store(protocol.VersionWithScopes)
-	b.OnLeaseUpdate(b.r1, leaseNews(ours, b.term()+1, 1, time.Second))
+	b.OnLeaseUpdate(b.r1, leaseUpdate(ours, b.term()+1, 1, time.Second))
 	b.leases[serviceOne].sentTo = []registry.Vote{linkTo(b.r1), linkTo(b.r2)}
 	expect(t, "scopes after a lease of another term", withScope(), 2)
 }
 
 func TestVoterForwardsEachRenewalOnceWhileItLasts(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.list(theirs, b.r1, standing.Claiming, 2)
 	forwarded := func() int {
 		b.ask(theirs, b.r1, 2)
 		return len(take[*LeaseUpdate](b))
 	}
-	b.OnLeaseUpdate(b.r2, leaseNews(third, 1, 1, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseUpdate(third, 1, 1, time.Second))
 	b.pass(time.Second - 1)
 	expect(t, "lease updates forwarded with the first vote", forwarded(), 1)
 	expect(t, "lease updates forwarded with the second vote", forwarded(), 0)
-	b.OnLeaseUpdate(b.r2, leaseNews(third, 1, 2, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseUpdate(third, 1, 2, time.Second))
 	b.pass(time.Second)
 	expect(t, "lease updates forwarded after the expiry", forwarded(), 0)
 }
 
 func TestOnlyLaterNewsChangesALease(t *testing.T) {
-	b := newBench(t)
-	b.OnLeaseUpdate(b.r1, leaseNews(theirs, 5, 2, time.Second))
-	b.OnLeaseUpdate(b.r2, leaseNews(theirs, 5, 2, time.Hour))
-	b.OnLeaseUpdate(b.r2, leaseNews(third, 4, 9, time.Hour))
+	b := newFixture(t)
+	b.OnLeaseUpdate(b.r1, leaseUpdate(theirs, 5, 2, time.Second))
+	b.OnLeaseUpdate(b.r2, leaseUpdate(theirs, 5, 2, time.Hour))
+	b.OnLeaseUpdate(b.r2, leaseUpdate(third, 4, 9, time.Hour))
 	expect(t, "the remaining time", b.Leases()[0].Remaining, time.Second)
-	b.OnLeaseUpdate(b.r1, leaseNews(theirs, 5, 3, 0))
+	b.OnLeaseUpdate(b.r1, leaseUpdate(theirs, 5, 3, 0))
 	b.pass(releasedLeaseTTL - 1)
 	b.Expire(serviceOne)
-	b.OnLeaseUpdate(b.r2, leaseNews(theirs, 5, 2, time.Second))
-	expect(t, "the lease holder after a release", b.lessee(), 0)
-	b.OnLeaseUpdate(b.r2, leaseNews(third, 6, 1, time.Second))
-	expect(t, "the next lease holder", b.lessee(), third.Session)
+	b.OnLeaseUpdate(b.r2, leaseUpdate(theirs, 5, 2, time.Second))
+	expect(t, "the lease holder after a release", b.leaseHolder(), 0)
+	b.OnLeaseUpdate(b.r2, leaseUpdate(third, 6, 1, time.Second))
+	expect(t, "the next lease holder", b.leaseHolder(), third.Session)
 }
 
 func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	acks := func(term uint64, confirm bool) int {
-		news := leaseNews(theirs, term, 1, time.Second)
-		news.Confirm = confirm
-		b.OnLeaseUpdate(b.r1, news)
+		update := leaseUpdate(theirs, term, 1, time.Second)
+		update.Confirm = confirm
+		b.OnLeaseUpdate(b.r1, update)
 		return len(take[*LeaseAck](b))
 	}
 	expect(t, "acknowledgments without a tenure", acks(2, true), 0)
@@ -208,14 +208,14 @@ func TestLeaseIsAcknowledgedOnlyForAHolderWithoutARival(t *testing.T) {
 }
 
 func TestNewsWithoutAScopeGetsTheBestKnown(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.declared = scopePrefix
 	serial := uint64(0)
-	scopeAfter := func(seat CandidateID, term uint64, scope Scope) Scope {
+	scopeAfter := func(id CandidateID, term uint64, scope Scope) Scope {
 		serial++
-		b.OnLeaseUpdate(b.r1, &LeaseUpdate{CandidateID: seat, Term: term, Serial: serial, Remaining: time.Second, Scope: scope})
-		_, territory := b.LeaseOf(seat.Election)
-		return territory.Scope()
+		b.OnLeaseUpdate(b.r1, &LeaseUpdate{CandidateID: id, Term: term, Serial: serial, Remaining: time.Second, Scope: scope})
+		_, scopeState := b.LeaseOf(id.Election)
+		return scopeState.Scope()
 	}
 	expect(t, "the declared scope", scopeAfter(theirs, 1, Scope{}).Encode(), scopePrefix)
 	expect(t, "its own scope", scopeAfter(theirs, 1, ScopeOf(procedureB)).Encode(), scopeB)

@@ -81,8 +81,8 @@ func linkDown(m *registry.Member) {
 }
 
 // recordOf returns the record of a candidate. Its RegistrationSeq is the number of its session.
-func recordOf(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) Record {
-	r := Record{Member: at, Session: seat.Session, RegistrationSeq: uint64(seat.Session)}
+func recordOf(id CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) Record {
+	r := Record{Member: at, Session: id.Session, RegistrationSeq: uint64(id.Session)}
 	if phase != standing.Standby {
 		r.Tenure = standing.Tenure{Phase: phase, Term: term, Scope: scope}
 	}
@@ -98,7 +98,7 @@ func (r *router) RegisteredScope(CandidateID) cbor.ByteString { return r.registe
 func (r *router) Send(to *registry.Member, message any) {
 	r.sent = append(r.sent, envelope{to, message})
 }
-func (r *router) Wake(seat CandidateID)              { r.woken = append(r.woken, seat) }
+func (r *router) Wake(id CandidateID)                { r.woken = append(r.woken, id) }
 func (r *router) WakeAt(_ CandidateID, at time.Time) { r.wakesAt = append(r.wakesAt, at) }
 func (r *router) ExpireAt(_ Key, at time.Time)       { r.expiresAt = append(r.expiresAt, at) }
 func (r *router) LeaseChanged(Key)                   { r.leaseChanges++ }

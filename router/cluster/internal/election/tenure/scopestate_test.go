@@ -67,7 +67,7 @@ func (a area) overlaps(other area) bool {
 
 func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
-	b := newBench(t)
+	b := newFixture(t)
 	held := map[wamp.ID]area{}
 	for range 1500 {
 		session := wamp.ID(1 + random.IntN(8))
@@ -77,11 +77,11 @@ func TestIndexFindsExactlyTheScopesThatOverlap(t *testing.T) {
 		found := b.Overlapping(a.election, a.scope.Encode())
 		want := map[*ScopeState]bool{}
 		for other, its := range held {
-			_, territory := b.TenureOf(CandidateID{its.election, other}, b.r1)
+			_, scopeState := b.TenureOf(CandidateID{its.election, other}, b.r1)
 			if a.overlaps(its) {
-				want[territory] = true
+				want[scopeState] = true
 			}
-			expect(t, fmt.Sprint(a, " overlaps ", its), slices.Contains(found, territory), a.overlaps(its))
+			expect(t, fmt.Sprint(a, " overlaps ", its), slices.Contains(found, scopeState), a.overlaps(its))
 		}
 		expect(t, "scope states", len(found), len(want))
 		for _, uri := range sample {
@@ -116,13 +116,13 @@ func TestScopeLeavesOutWhatAPrefixSelects(t *testing.T) {
 }
 
 func TestScopeThatCannotBeDecodedIsTheWholeRealm(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.listWith(theirs, b.r1, standing.Active, 1, "\xff")
 	expect(t, "scope states over svc.b", len(b.Overlapping(procedureB, "")), 1)
 }
 
 func TestTenureWithoutAScopeHasWhatItsSessionHasRegistered(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.registered = scopeA
 	b.NoteRegistered(theirs, b.r1)
 	b.listWith(theirs, b.r1, standing.Active, 1, "")
@@ -136,30 +136,30 @@ func TestTenureWithoutAScopeHasWhatItsSessionHasRegistered(t *testing.T) {
 }
 
 func TestOnlyAChangeOfATenureWakesThoseThatWait(t *testing.T) {
-	b := newBench(t)
+	b := newFixture(t)
 	b.list(theirs, b.r1, standing.Active, 1)
-	_, territory := b.TenureOf(theirs, b.r1)
-	territory.WakeOnChange(third)
-	territory.WakeOnChange(ours)
+	_, scopeState := b.TenureOf(theirs, b.r1)
+	scopeState.WakeOnChange(third)
+	scopeState.WakeOnChange(ours)
 	b.list(theirs, b.r1, standing.Active, 1)
 	b.NoteRegistered(theirs, b.r1)
-	expect(t, "the scope state", b.Overlapping(procedureA, "")[0], territory)
+	expect(t, "the scope state", b.Overlapping(procedureA, "")[0], scopeState)
 	expect(t, "woken without a change", len(b.woken), 0)
 	b.list(theirs, b.r1, standing.Finishing, 1)
 	expect(t, "woken in order", slices.Equal(b.woken, []CandidateID{ours, third}), true)
-	expect(t, "still waiting", len(territory.Waiting()), 0)
+	expect(t, "still waiting", len(scopeState.Waiting()), 0)
 	b.list(theirs, b.r1, standing.Standby, 0)
 	expect(t, "scope states after its end", len(b.Overlapping(procedureA, "")), 0)
 }
 
 func TestCheckFindsADamagedIndex(t *testing.T) {
-	for name, damage := range map[string]func(b *bench, t *ScopeState){
-		"an empty scope state":           func(_ *bench, t *ScopeState) { t.tenures, t.lease = nil, nil },
-		"a lease outside of the table":   func(b *bench, _ *ScopeState) { clear(b.leases) },
-		"a lease of another scope state": func(_ *bench, t *ScopeState) { t.lease.scopeState = nil },
-		"an overlap in one direction":    func(_ *bench, t *ScopeState) { t.overlaps = append(t.overlaps, &ScopeState{}) },
+	for name, damage := range map[string]func(b *fixture, t *ScopeState){
+		"an empty scope state":           func(_ *fixture, t *ScopeState) { t.tenures, t.lease = nil, nil },
+		"a lease outside of the table":   func(b *fixture, _ *ScopeState) { clear(b.leases) },
+		"a lease of another scope state": func(_ *fixture, t *ScopeState) { t.lease.scopeState = nil },
+		"an overlap in one direction":    func(_ *fixture, t *ScopeState) { t.overlaps = append(t.overlaps, &ScopeState{}) },
 	} {
-		b := newBench(t)
+		b := newFixture(t)
 		b.win()
 		b.Renew(ours, procedureA, testLease)
 		damage(b, b.LeaseCovering(procedureA))

@@ -14,7 +14,7 @@ import (
 )
 
 // advance takes the next step that a correct election would take for a candidate.
-func (w *world) advance(c *candidate) {
+func (w *testCluster) advance(c *candidate) {
 	switch {
 	case c.phase == standing.Standby:
 		w.claim(c)
@@ -22,18 +22,18 @@ func (w *world) advance(c *candidate) {
 		w.publish(c, standing.Active, c.term)
 	case c.phase == standing.Claiming:
 		w.count(c)
-	case c.phase == standing.HandedOver, !c.node.KeepsMajority(c.seat), c.node.impatient && c.node.Suspended(c.seat):
+	case c.phase == standing.HandedOver, !c.node.KeepsMajority(c.id), c.node.impatient && c.node.Suspended(c.id):
 		w.publish(c, standing.Standby, 0)
-	case !c.node.IsValid(c.seat, c.renewal):
+	case !c.node.IsValid(c.id, c.renewal):
 		w.renew(c)
 	default:
-		w.tell(c)
+		w.confirmLease(c)
 	}
 	c.node.flush()
 }
 
 // misbehave takes a random step for a candidate, regardless of its state.
-func (w *world) misbehave(c *candidate, random *rand.Rand) {
+func (w *testCluster) misbehave(c *candidate, random *rand.Rand) {
 	switch random.IntN(10) {
 	case 0:
 		w.claim(c)
@@ -42,17 +42,17 @@ func (w *world) misbehave(c *candidate, random *rand.Rand) {
 	case 2:
 		w.publish(c, standing.Phase(random.IntN(int(standing.HandedOver)+1)), c.term)
 	case 3:
-		w.publish(c, standing.Phase(1+random.IntN(2)), w.seats[random.IntN(len(w.seats))].term)
+		w.publish(c, standing.Phase(1+random.IntN(2)), w.candidates[random.IntN(len(w.candidates))].term)
 	case 4:
-		other := grounds[random.IntN(len(grounds))]
+		other := electionScopes[random.IntN(len(electionScopes))]
 		if other.election == c.election {
-			c.ground = other
+			c.electionScope = other
 			w.publish(c, c.phase, c.term)
 		}
 	case 5:
 		w.renew(c)
 	case 6:
-		w.tell(c)
+		w.confirmLease(c)
 	case 7:
 		w.release(c)
 	case 8:
@@ -74,7 +74,7 @@ func randomMix(random *rand.Rand) mix {
 	}
 }
 
-func (w *world) step(m mix, random *rand.Rand) {
+func (w *testCluster) step(m mix, random *rand.Rand) {
 	left := random.IntN(m.deliver + m.advance + m.misbehave + m.pass + m.cut + m.notice + m.connect + m.starve + m.outage + m.restart)
 	drawn := func(weight int) bool {
 		left -= weight
@@ -82,7 +82,7 @@ func (w *world) step(m mix, random *rand.Rand) {
 	}
 	a := w.nodes[random.IntN(len(w.nodes))]
 	b := w.nodes[(a.index+1+random.IntN(max(len(w.nodes)-1, 1)))%len(w.nodes)]
-	c := w.seats[random.IntN(len(w.seats))]
+	c := w.candidates[random.IntN(len(w.candidates))]
 	switch {
 	case drawn(m.deliver):
 		for range 1 + random.IntN(3) {
@@ -117,14 +117,14 @@ func (w *world) step(m mix, random *rand.Rand) {
 
 // replaceUnnoticed cuts off the router of the first holder, which does not notice that. The next holder ends its tenure, so
 // the other routers would vote for the first holder again. Random faults seldom lead to this worst case of a suspension.
-func (w *world) replaceUnnoticed(random *rand.Rand, relinks bool) {
+func (w *testCluster) replaceUnnoticed(random *rand.Rand, relinks bool) {
 	const maxSteps = 500
 	awaitHolder := func(except *node) *candidate {
 		for range maxSteps {
 			w.step(mix{deliver: 400, advance: 100, pass: 20}, random)
-			at := slices.IndexFunc(w.seats, func(c *candidate) bool { return c.node != except && w.serves(c) })
+			at := slices.IndexFunc(w.candidates, func(c *candidate) bool { return c.node != except && w.serves(c) })
 			if at >= 0 {
-				return w.seats[at]
+				return w.candidates[at]
 			}
 		}
 		return nil
@@ -156,10 +156,10 @@ func randomWait(random *rand.Rand) time.Duration {
 }
 
 // randomRun runs random steps from a seed, and returns the final state of the cluster. trace may be nil.
-func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
+func randomRun(table *registry.Table, seed uint64, trace *[]string) *testCluster {
 	const steps = 1500
 	random := rand.New(rand.NewPCG(seed, 0))
-	w := newWorld(table, []int{2, 3, 3, 3, 4, 5}[random.IntN(6)], random.IntN(2) == 0)
+	w := newTestCluster(table, []int{2, 3, 3, 3, 4, 5}[random.IntN(6)], random.IntN(2) == 0)
 	w.trace = trace
 	for _, n := range w.nodes {
 		n.impatient = random.IntN(4) == 0
@@ -167,13 +167,13 @@ func randomRun(table *registry.Table, seed uint64, trace *[]string) *world {
 	}
 	shrinks := seed%8 < 2
 	if shrinks { // let the router that will remain after the scale-down claim first
-		w.claim(w.add(w.nodes[0], 9, ground{serviceOne, scopePrefix, 3}))
+		w.claim(w.add(w.nodes[0], 9, electionScope{serviceOne, scopePrefix, 3}))
 		for range 100 {
 			w.step(mix{deliver: 400, advance: 100}, random)
 		}
 	}
 	for number := range 2 + random.IntN(2) {
-		w.add(w.nodes[random.IntN(len(w.nodes))], number, grounds[random.IntN(len(grounds))])
+		w.add(w.nodes[random.IntN(len(w.nodes))], number, electionScopes[random.IntN(len(electionScopes))])
 	}
 	if seed%4 == 0 {
 		w.replaceUnnoticed(random, !shrinks)
@@ -253,20 +253,20 @@ func TestSearchFindsFlaws(t *testing.T) {
 // race is two overlapping claims that begin at once, on three routers. Each takes one lease if it wins, and then ends its
 // tenure. So the other one can win next, and must wait for the lease.
 type race struct {
-	*world
+	*testCluster
 	done [2]bool
 	// inputs holds, for each router, a hash of the order in which its packets arrived. These orders determine the whole state.
 	inputs [3]uint64
 }
 
 func newRace(table *registry.Table, linked bool) *race {
-	r := &race{world: newWorld(table, 3, true)}
+	r := &race{testCluster: newTestCluster(table, 3, true)}
 	if !linked {
 		r.cut(r.nodes[0], r.nodes[1])
 		r.notice(r.nodes[0], r.nodes[1])
 		r.notice(r.nodes[1], r.nodes[0])
 	}
-	for i, g := range []ground{{procedureA, "", 1}, {serviceTwo, scopePrefix, 3}} {
+	for i, g := range []electionScope{{procedureA, "", 1}, {serviceTwo, scopePrefix, 3}} {
 		r.claim(r.add(r.nodes[i], 0, g))
 		r.react(i)
 	}
@@ -275,7 +275,7 @@ func newRace(table *registry.Table, linked bool) *race {
 
 // react takes all possible steps for a candidate. The second candidate gives up when its router knows the claim of the first.
 func (r *race) react(i int) {
-	c := r.seats[i]
+	c := r.candidates[i]
 	for range 5 { // a candidate needs at most five steps: a new term, a count, the activation, a renewal and its answer
 		leases := r.leases
 		if r.done[i] {
@@ -283,7 +283,7 @@ func (r *race) react(i int) {
 		}
 		r.advance(c)
 		r.judge()
-		_, first := c.node.TenureOf(r.seats[0].seat, r.nodes[0].self)
+		_, first := c.node.TenureOf(r.candidates[0].id, r.nodes[0].self)
 		if r.leases > leases || (i == 1 && first != nil && c.phase == standing.Claiming) {
 			r.done[i] = true
 			r.publish(c, standing.Standby, 0)
@@ -296,7 +296,7 @@ func (r *race) move(link int) {
 	from, to := link/3, link%3
 	r.deliver(r.nodes[from], r.nodes[to])
 	r.inputs[to] = r.inputs[to]*3 + uint64(from) + 1
-	if to < len(r.seats) {
+	if to < len(r.candidates) {
 		r.react(to)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// suspendedBench returns a holder whose voters have kept their links, and have not answered for a minute.
-func suspendedBench(t *testing.T) *bench {
-	b := newBench(t)
+// suspendedFixture returns a holder whose voters have kept their links, and have not answered for a minute.
+func suspendedFixture(t *testing.T) *fixture {
+	b := newFixture(t)
 	expect(t, "a standby is suspended", b.Suspended(ours), false)
 	b.win()
 	b.passWith(time.Minute)
@@ -18,7 +18,7 @@ func suspendedBench(t *testing.T) *bench {
 }
 
 // passWith advances the clock by d, and then lets only the given peers confirm a heartbeat.
-func (b *bench) passWith(d time.Duration, peers ...*registry.Member) {
+func (b *fixture) passWith(d time.Duration, peers ...*registry.Member) {
 	b.SetTime(b.now.Add(d))
 	for _, peer := range peers {
 		peer.LastConfirmed.Store(registry.MonotonicNanos(b.now))
@@ -26,7 +26,7 @@ func (b *bench) passWith(d time.Duration, peers ...*registry.Member) {
 }
 
 func TestLateVotersSuspendATerm(t *testing.T) {
-	b := suspendedBench(t)
+	b := suspendedFixture(t)
 	expect(t, "the holder keeps its term", b.KeepsMajority(ours), true)
 	expect(t, "the holder is suspended", b.Suspended(ours), true)
 	expect(t, "the holder gets calls", b.table.Backed(b.Votes(ours), b.now), false)
@@ -40,7 +40,7 @@ func TestLateVotersSuspendATerm(t *testing.T) {
 }
 
 func TestSuspendedTermEndsWithTheLinksOfItsMajority(t *testing.T) {
-	b := suspendedBench(t)
+	b := suspendedFixture(t)
 	linkDown(b.r1)
 	expect(t, "the holder keeps its term with one voter", b.KeepsMajority(ours), true)
 	linkDown(b.r2)
@@ -49,7 +49,7 @@ func TestSuspendedTermEndsWithTheLinksOfItsMajority(t *testing.T) {
 }
 
 func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
-	b := suspendedBench(t)
+	b := suspendedFixture(t)
 	linkUp(b.r2, b.now)
 	b.KeepsMajority(ours)
 	expect(t, "vote requests sent", len(take[*VoteRequest](b)), 1)
@@ -71,7 +71,7 @@ func TestSuspendedTermEndsIfANewOneWouldHaveAMajority(t *testing.T) {
 // voteValidAfterHeartbeat, so at no moment does their holder have fresh confirmations.
 func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
 	for _, relinks := range []bool{false, true} {
-		b := suspendedBench(t)
+		b := suspendedFixture(t)
 		linkUp(b.r2, b.now)
 		expect(t, "the vote counts at once", b.answer(b.r2, true, true), false)
 		votedAt := b.now
@@ -90,7 +90,7 @@ func TestLateAnswerMakesADeferredVoteCount(t *testing.T) {
 
 // A suspended holder keeps requesting votes, so the ledger must store a repeated vote only once.
 func TestRepeatedVoteIsDeferredOnce(t *testing.T) {
-	b := suspendedBench(t)
+	b := suspendedFixture(t)
 	for range 3 {
 		linkUp(b.r2, b.now)
 		b.answer(b.r2, true, true)

@@ -18,17 +18,17 @@ var (
 )
 
 // fixture is the router under test, one of three in an exclusive election. The test simulates its peers r1 and r2.
-type bench struct {
+type fixture struct {
 	*router
 	t      *testing.T
 	r1, r2 *registry.Member
 }
 
 // justStarted returns a router that has linked to its peers, and lacks their lists.
-func justStarted(t *testing.T) *bench {
+func justStarted(t *testing.T) *fixture {
 	table := &registry.Table{}
 	table.Quorum.Store(3)
-	b := &bench{router: startRouter(table, newMember(0, 1), epoch), t: t, r1: newMember(1, 1), r2: newMember(2, 1)}
+	b := &fixture{router: startRouter(table, newMember(0, 1), epoch), t: t, r1: newMember(1, 1), r2: newMember(2, 1)}
 	b.peers = []*registry.Member{b.r1, b.r2}
 	linkUp(b.r1, epoch)
 	linkUp(b.r2, epoch)
@@ -36,8 +36,8 @@ func justStarted(t *testing.T) *bench {
 	return b
 }
 
-// newBench returns a router that has run for a while.
-func newBench(t *testing.T) *bench {
+// newFixture returns a router that has run for a while.
+func newFixture(t *testing.T) *fixture {
 	b := justStarted(t)
 	b.pass(time.Minute)
 	return b
@@ -51,7 +51,7 @@ func expect[T comparable](t *testing.T, what string, got, want T) {
 }
 
 // pass advances the clock by d, and lets each connected peer confirm a heartbeat.
-func (b *bench) pass(d time.Duration) {
+func (b *fixture) pass(d time.Duration) {
 	b.SetTime(b.now.Add(d))
 	for _, peer := range b.peers {
 		if peer.Up.Load() {
@@ -61,23 +61,23 @@ func (b *bench) pass(d time.Duration) {
 }
 
 // list reports a candidate's record with the scope svc.a to the ledger.
-func (b *bench) list(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64) {
-	b.listWith(seat, at, phase, term, scopeA)
+func (b *fixture) list(id CandidateID, at *registry.Member, phase standing.Phase, term uint64) {
+	b.listWith(id, at, phase, term, scopeA)
 }
 
-func (b *bench) listWith(seat CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) {
-	b.Observe(seat.Election, recordOf(seat, at, phase, term, scope))
+func (b *fixture) listWith(id CandidateID, at *registry.Member, phase standing.Phase, term uint64, scope cbor.ByteString) {
+	b.Observe(id.Election, recordOf(id, at, phase, term, scope))
 }
 
-func (b *bench) term() uint64 {
+func (b *fixture) term() uint64 {
 	record, _ := b.TenureOf(ours, b.self)
 	return record.Term
 }
 
-func (b *bench) claim() { b.list(ours, b.self, standing.Claiming, b.BeginVoting(ours, scopeA)) }
+func (b *fixture) claim() { b.list(ours, b.self, standing.Claiming, b.BeginVoting(ours, scopeA)) }
 
 // count counts the votes for the local candidate and checks the result. If the claim has restarted, count publishes the new term.
-func (b *bench) count(want Progress) {
+func (b *fixture) count(want Progress) {
 	b.t.Helper()
 	got, term := b.CountVotes(ours, false)
 	expect(b.t, "the progress", got, want)
@@ -87,14 +87,14 @@ func (b *bench) count(want Progress) {
 }
 
 // answer delivers a vote for the local candidate, and reports whether the vote backs a holder.
-func (b *bench) answer(from *registry.Member, granted, binding bool) bool {
+func (b *fixture) answer(from *registry.Member, granted, binding bool) bool {
 	request := VoteRequest{Election: ours.Election, Stamp: uint64(ours.Session), Term: b.term()}
 	_, backs := b.OnVote(from, &Vote{Request: request, Granted: granted, Binding: binding})
 	return backs
 }
 
 // win makes the local candidate the holder, with the votes of both peers.
-func (b *bench) win() {
+func (b *fixture) win() {
 	b.t.Helper()
 	b.claim()
 	b.answer(b.r1, true, true)
@@ -104,15 +104,15 @@ func (b *bench) win() {
 }
 
 // ask sends a vote request to the router and returns its answer. Any messages sent before the answer stay in b.sent.
-func (b *bench) ask(seat CandidateID, from *registry.Member, term uint64) *Vote {
-	b.OnVoteRequest(from, &VoteRequest{Election: seat.Election, Stamp: uint64(seat.Session), Term: term})
+func (b *fixture) ask(id CandidateID, from *registry.Member, term uint64) *Vote {
+	b.OnVoteRequest(from, &VoteRequest{Election: id.Election, Stamp: uint64(id.Session), Term: term})
 	last := b.sent[len(b.sent)-1]
 	b.sent = b.sent[:len(b.sent)-1]
 	return last.message.(*Vote)
 }
 
 // take returns the messages of a type that were sent since the last call, and forgets all others.
-func take[T any](b *bench) (messages []T) {
+func take[T any](b *fixture) (messages []T) {
 	for _, e := range b.sent {
 		message, ok := e.message.(T)
 		if ok {
@@ -123,7 +123,7 @@ func take[T any](b *bench) (messages []T) {
 	return messages
 }
 
-// leaseNews returns a LeaseUpdate for a candidate with the scope svc.a.
-func leaseNews(seat CandidateID, term, serial uint64, remaining time.Duration) *LeaseUpdate {
-	return &LeaseUpdate{CandidateID: seat, Term: term, Serial: serial, Remaining: remaining, Scope: ScopeOf(procedureA)}
+// leaseUpdate returns a LeaseUpdate for a candidate with the scope svc.a.
+func leaseUpdate(id CandidateID, term, serial uint64, remaining time.Duration) *LeaseUpdate {
+	return &LeaseUpdate{CandidateID: id, Term: term, Serial: serial, Remaining: remaining, Scope: ScopeOf(procedureA)}
 }

@@ -28,8 +28,8 @@ var (
 )
 
 // clusterState is the state of all routers, instances and links at one point of the search.
-type world struct {
-	stage     *stage
+type clusterState struct {
+	shared    *sharedTables
 	now       time.Time
 	routers   [maxRouters]router
 	instances [2]instance
@@ -85,27 +85,27 @@ func termName(term uint64) string {
 	return fmt.Sprintf("%d.%d", elapsed/time.Second, elapsed%time.Second/time.Microsecond)
 }
 
-func (w *world) instanceOf(session wamp.ID) *instance { return &w.instances[session/100-1] }
+func (w *clusterState) instanceOf(session wamp.ID) *instance { return &w.instances[session/100-1] }
 
-func (w *world) note(format string, args ...any) {
-	if w.stage.trace != nil {
-		*w.stage.trace = append(*w.stage.trace, fmt.Sprintf(format, args...))
+func (w *clusterState) note(format string, args ...any) {
+	if w.shared.trace != nil {
+		*w.shared.trace = append(*w.shared.trace, fmt.Sprintf(format, args...))
 	}
 }
 
-func (w *world) fail(format string, args ...any) {
+func (w *clusterState) fail(format string, args ...any) {
 	if w.failure == "" {
 		w.failure = fmt.Sprintf(format, args...)
 		w.note("VIOLATION: %s", w.failure)
 	}
 }
 
-// newWorld returns a state in which the instance A has been active for a while.
-func newWorld(s *stage) *world {
-	w := &world{stage: s, now: epoch}
-	s.world = w
+// newClusterState returns a state in which the instance A has been active for a while.
+func newClusterState(s *sharedTables) *clusterState {
+	w := &clusterState{shared: s, now: epoch}
+	s.cluster = w
 	for i := range w.all() {
-		w.routers[i] = router{stage: s, index: i}
+		w.routers[i] = router{shared: s, index: i}
 		w.routers[i].start()
 	}
 	w.connectRouters()
@@ -122,16 +122,16 @@ func newWorld(s *stage) *world {
 }
 
 // all returns the routers of the scenario.
-func (w *world) all() []router { return w.routers[:w.stage.scenario.size()] }
+func (w *clusterState) all() []router { return w.routers[:w.shared.scenario.size()] }
 
 // load copies w into the registry tables that all states share.
-func (w *world) load() {
-	w.stage.world = w
+func (w *clusterState) load() {
+	w.shared.cluster = w
 	for i := range w.all() {
 		w.routers[i].load()
 	}
 	for i := range w.instances {
-		for session := wamp.ID(100 * (i + 1)); session <= wamp.ID(100*(i+1)+w.stage.scenario.faults+len(w.stage.scenario.given)+1); session++ {
+		for session := wamp.ID(100 * (i + 1)); session <= wamp.ID(100*(i+1)+w.shared.scenario.faults+len(w.shared.scenario.given)+1); session++ {
 			w.listSession(session, session == w.instances[i].session)
 		}
 	}
@@ -142,8 +142,8 @@ var sessionDetails = map[string]string{
 	"B": string(wamp.MustDict(wamp.CBOR, map[string]any{"instance": "B"}).Raw),
 }
 
-func (w *world) listSession(session wamp.ID, listed bool) {
-	for _, t := range w.stage.tables {
+func (w *clusterState) listSession(session wamp.ID, listed bool) {
+	for _, t := range w.shared.tables {
 		if !listed {
 			t.Sessions.Delete(session)
 			continue
@@ -155,19 +155,19 @@ func (w *world) listSession(session wamp.ID, listed bool) {
 
 // next makes the step that comes next unless the search deviates, and reports whether there was one. Packets arrive in the
 // order in which they were sent, and then the instances act.
-func (w *world) next() bool {
+func (w *clusterState) next() bool {
 	at := slices.IndexFunc(w.packets, func(p *packet) bool { return p.link() != w.delayed })
 	if at >= 0 {
 		p := w.packets[at]
 		w.packets = slices.Delete(w.packets, at, at+1)
-		w.narrate(p)
+		w.addToTrace(p)
 		w.routers[p.to].step(func() { w.routers[p.to].receive(p) })
 		return true
 	}
 	return w.act(0) || w.act(1)
 }
 
-func (w *world) settle() {
+func (w *clusterState) settle() {
 	for steps := 0; w.failure == "" && w.next(); steps++ {
 		if steps > 1000 {
 			w.fail("the routers exchange messages without end")
@@ -176,13 +176,13 @@ func (w *world) settle() {
 }
 
 // isQuiet reports whether no packet can arrive and no instance wants to act, so that only an event can follow.
-func (w *world) isQuiet() bool {
+func (w *clusterState) isQuiet() bool {
 	flows := slices.ContainsFunc(w.packets, func(p *packet) bool { return p.link() != w.delayed })
 	return !flows && !w.wantsToAct(0) && !w.wantsToAct(1)
 }
 
-func (w *world) narrate(p *packet) {
-	if w.stage.trace == nil {
+func (w *clusterState) addToTrace(p *packet) {
+	if w.shared.trace == nil {
 		return
 	}
 	switch m := p.message.(type) {
@@ -199,17 +199,17 @@ func (w *world) narrate(p *packet) {
 	}
 }
 
-func (w *world) wantsToAct(index int) bool {
+func (w *clusterState) wantsToAct(index int) bool {
 	own := &w.instances[index]
 	if w.routers[index].machine == nil || own.offline {
 		return false
 	}
-	hasRequest := (own.releases || own.askedAt.IsZero()) && !w.stage.scenario.quickRestart
+	hasRequest := (own.releases || own.askedAt.IsZero()) && !w.shared.scenario.quickRestart
 	return own.session == 0 || own.registers || (hasRequest && !own.rests)
 }
 
 // act lets an instance connect, release its lease or ask for it, and reports whether it did.
-func (w *world) act(index int) bool {
+func (w *clusterState) act(index int) bool {
 	if !w.wantsToAct(index) {
 		return false
 	}
@@ -238,7 +238,7 @@ func (w *world) act(index int) bool {
 }
 
 // answer passes the reply to a lease request to the instance that sent the request.
-func (w *world) answer(a LeaseReply) {
+func (w *clusterState) answer(a LeaseReply) {
 	own := w.instanceOf(a.Request.Session)
 	if own.session != a.Request.Session {
 		return
@@ -254,7 +254,7 @@ func (w *world) answer(a LeaseReply) {
 		}
 	case a.Grant.Recalled:
 		own.releases = true
-		own.rests = w.stage.scenario.slowJob
+		own.rests = w.shared.scenario.slowJob
 	case w.now.Before(until):
 		if own.job.term != a.Grant.Term {
 			w.note("  %s starts its job in term %s", instanceName(own.session), termName(a.Grant.Term))
@@ -264,7 +264,7 @@ func (w *world) answer(a LeaseReply) {
 }
 
 // tick lets a unit of time pass.
-func (w *world) tick() {
+func (w *clusterState) tick() {
 	w.now = w.now.Add(tick)
 	w.note("%v", w.now.Sub(epoch))
 	if w.delayed != 0 {
@@ -273,7 +273,7 @@ func (w *world) tick() {
 	for i := range w.instances {
 		own := &w.instances[i]
 		own.rests = false
-		own.registers = w.stage.scenario.invoke == registry.Single
+		own.registers = w.shared.scenario.invoke == registry.Single
 		own.calls = [len(procedures)]call{}
 		if !w.now.Before(own.job.until) {
 			own.job = job{}
@@ -288,7 +288,7 @@ func (w *world) tick() {
 			if r.links[j].silent {
 				r.links[j].silentTicks++
 			}
-			if r.links[j].silentTicks > w.stage.scenario.waits[i] {
+			if r.links[j].silentTicks > w.shared.scenario.waits[i] {
 				r.links[j] = link{run: r.links[j].run, count: r.links[j].count}
 			}
 		}
@@ -309,17 +309,17 @@ func (w *world) tick() {
 }
 
 // isGone reports whether a member has no link to the router r, nor to any router that r is linked to.
-func (w *world) isGone(r *router, m *registry.Member) bool {
+func (w *clusterState) isGone(r *router, m *registry.Member) bool {
 	of := int(m.Replica[1] - '0')
 	if of == r.index || m.Up.Load() {
 		return false
 	}
 	isWitness := func(third router) bool { return r.links[third.index].up && third.links[of].up }
-	return !slices.ContainsFunc(w.all(), isWitness) || m != w.stage.member(r.index, of, w.routers[of].run)
+	return !slices.ContainsFunc(w.all(), isWitness) || m != w.shared.member(r.index, of, w.routers[of].run)
 }
 
 // connectRouters brings up each link that is not cut, between routers that run.
-func (w *world) connectRouters() {
+func (w *clusterState) connectRouters() {
 	for i := range w.all() {
 		for j := range i {
 			if !w.cut[i][j] && w.routers[i].machine != nil && w.routers[j].machine != nil {
@@ -340,7 +340,7 @@ func connect(a, b *router) {
 }
 
 // canDivide reports whether a link between some routers and the others is not cut yet.
-func (w *world) canDivide(side ...int) bool {
+func (w *clusterState) canDivide(side ...int) bool {
 	for other := range w.all() {
 		if !slices.Contains(side, other) && slices.ContainsFunc(side, func(i int) bool { return !w.cut[i][other] }) {
 			return true
@@ -350,7 +350,7 @@ func (w *world) canDivide(side ...int) bool {
 }
 
 // divide cuts the given routers off from the rest. The given routers notice the broken links late.
-func (w *world) divide(side ...int) {
+func (w *clusterState) divide(side ...int) {
 	for _, i := range side {
 		for other := range w.all() {
 			if !slices.Contains(side, other) {
@@ -361,7 +361,7 @@ func (w *world) divide(side ...int) {
 }
 
 // cutLink breaks a link like breakLink, and keeps it from reconnecting until the network heals.
-func (w *world) cutLink(first, second int, late bool) {
+func (w *clusterState) cutLink(first, second int, late bool) {
 	w.split = true
 	w.cut[first][second] = true
 	w.cut[second][first] = true
@@ -370,14 +370,14 @@ func (w *world) cutLink(first, second int, late bool) {
 
 // breakLink drops the packets between two routers. Both notice at once, unless late is set. Then only the first router does, and only
 // if it has the default timeout for a silent peer.
-func (w *world) breakLink(first, second int, late bool) {
+func (w *clusterState) breakLink(first, second int, late bool) {
 	w.packets = slices.DeleteFunc(w.packets, func(p *packet) bool {
 		return (p.from == first && p.to == second) || (p.from == second && p.to == first)
 	})
 	for _, side := range [][2]int{{second, first}, {first, second}} {
 		r := &w.routers[side[0]]
 		l := &r.links[side[1]]
-		if late && (side[0] == second || w.stage.scenario.waits[r.index] > 0) && l.up {
+		if late && (side[0] == second || w.shared.scenario.waits[r.index] > 0) && l.up {
 			l.silent = true
 			continue
 		}
@@ -389,7 +389,7 @@ func (w *world) breakLink(first, second int, late bool) {
 }
 
 // setSlow sets whether the confirmations on the links of a router are late.
-func (w *world) setSlow(index int, slow bool) {
+func (w *clusterState) setSlow(index int, slow bool) {
 	w.routers[index].slow = slow
 	w.routers[index].slowTicks = 0
 	for i := range w.all() {
@@ -399,7 +399,7 @@ func (w *world) setSlow(index int, slow bool) {
 	}
 }
 
-func (w *world) crash(index int) {
+func (w *clusterState) crash(index int) {
 	w.crashes++
 	w.routers[index].machine = nil
 	w.routers[index].records = nil
@@ -416,14 +416,14 @@ func (w *world) crash(index int) {
 }
 
 // dropSession ends the session of an instance, which does not notice: its job goes on.
-func (w *world) dropSession(index int) {
+func (w *clusterState) dropSession(index int) {
 	own := &w.instances[index]
 	w.listSession(own.session, false)
 	*own = instance{sessions: own.sessions, offline: own.offline, job: own.job}
 }
 
 // disconnect ends the session of an instance at a router that runs.
-func (w *world) disconnect(index int) {
+func (w *clusterState) disconnect(index int) {
 	r := &w.routers[index]
 	session := w.instances[index].session
 	w.instances[index].offline = true

@@ -18,27 +18,27 @@ import (
 // has given it up. The judge sees only the answers that callees get, not the state of the ledger.
 
 // electionScope is an election with a scope. procedures has a bit for each procedure in the scope, so the judge needs no index.
-type ground struct {
+type electionScope struct {
 	election   Key
 	scope      cbor.ByteString
 	procedures int
 }
 
-var grounds = []ground{
+var electionScopes = []electionScope{
 	{procedureA, "", 1}, {serviceOne, scopeA, 1}, {serviceOne, scopePrefix, 3}, {serviceTwo, scopePrefix, 3},
 	{serviceOne, scopeB, 2}, {serviceTwo, scopeB, 2},
 }
 
-func (g ground) overlaps(other ground) bool {
+func (g electionScope) overlaps(other electionScope) bool {
 	return g.election == other.election || g.procedures&other.procedures != 0
 }
 
-type world struct {
+type testCluster struct {
 	table *registry.Table
 	now   time.Time
 	// nodes holds the routers by index. removed holds the routers that a scale-down has removed.
 	nodes, removed []*node
-	seats          []*candidate
+	candidates     []*candidate
 	// jobs holds the leases that callees believe they have, including callees whose session has ended.
 	jobs []job
 	// fences has the largest term in which each procedure has been served.
@@ -93,8 +93,8 @@ type wholeList []listed
 // candidate is a session in an election.
 type candidate struct {
 	node *node
-	seat CandidateID
-	ground
+	id   CandidateID
+	electionScope
 	phase standing.Phase
 	term  uint64
 	// won is true if CountVotes has returned Won since the last claim.
@@ -110,15 +110,15 @@ type candidate struct {
 }
 
 type job struct {
-	seat CandidateID
-	ground
+	id CandidateID
+	electionScope
 	until time.Time
 }
 
-// newWorld returns routers that have been linked for a while. With skewed, the clock of router 1 is an hour behind.
-func newWorld(table *registry.Table, routers int, skewed bool) *world {
+// newTestCluster returns routers that have been linked for a while. With skewed, the clock of router 1 is an hour behind.
+func newTestCluster(table *registry.Table, routers int, skewed bool) *testCluster {
 	table.Quorum.Store(int64(routers))
-	w := &world{table: table, now: epoch}
+	w := &testCluster{table: table, now: epoch}
 	for i := range routers {
 		w.nodes = append(w.nodes, &node{index: i})
 	}
@@ -139,20 +139,20 @@ func newWorld(table *registry.Table, routers int, skewed bool) *world {
 	return w
 }
 
-func (w *world) note(format string, args ...any) {
+func (w *testCluster) note(format string, args ...any) {
 	if w.trace != nil {
 		*w.trace = append(*w.trace, fmt.Sprintf("%v: ", w.now.Sub(epoch))+fmt.Sprintf(format, args...))
 	}
 }
 
-func (w *world) fail(format string, args ...any) {
+func (w *testCluster) fail(format string, args ...any) {
 	if w.failure == "" {
 		w.failure = fmt.Sprintf(format, args...)
 		w.note("VIOLATION: %s", w.failure)
 	}
 }
 
-func (w *world) start(n *node) {
+func (w *testCluster) start(n *node) {
 	n.run++
 	n.router = startRouter(w.table, newMember(n.index, n.run), w.now.Add(-n.behind))
 	n.links = make([]link, len(w.nodes))
@@ -160,30 +160,30 @@ func (w *world) start(n *node) {
 }
 
 // add adds a candidate at the router n. Candidates with the same number at one router share a session.
-func (w *world) add(n *node, number int, g ground) *candidate {
+func (w *testCluster) add(n *node, number int, g electionScope) *candidate {
 	session := wamp.ID(1000*(n.index+1) + 10*n.run + number)
-	c := &candidate{node: n, seat: CandidateID{g.election, session}, ground: g}
-	w.seats = append(w.seats, c)
+	c := &candidate{node: n, id: CandidateID{g.election, session}, electionScope: g}
+	w.candidates = append(w.candidates, c)
 	return c
 }
 
 // restart ends a run of a router without notice, and begins the next. Its callees come back with new sessions.
-func (w *world) restart(n *node) {
+func (w *testCluster) restart(n *node) {
 	w.note("r%d restarts", n.index)
 	w.crashedAt = w.now
 	for _, other := range w.nodes {
 		w.cut(n, other)
 	}
 	w.start(n)
-	for _, c := range w.seats {
+	for _, c := range w.candidates {
 		if c.node == n {
-			*c = candidate{node: n, seat: CandidateID{c.election, c.seat.Session + 10}, ground: c.ground}
+			*c = candidate{node: n, id: CandidateID{c.election, c.id.Session + 10}, electionScope: c.electionScope}
 		}
 	}
 }
 
 // cut breaks a link, and neither side notices.
-func (w *world) cut(a, b *node) {
+func (w *testCluster) cut(a, b *node) {
 	if a.links[b.index].intact {
 		w.note("the link between r%d and r%d breaks", a.index, b.index)
 	}
@@ -195,7 +195,7 @@ func (w *world) cut(a, b *node) {
 }
 
 // toggleOutage begins or ends an outage of a link.
-func (w *world) toggleOutage(a, b *node) {
+func (w *testCluster) toggleOutage(a, b *node) {
 	var since time.Time
 	if l := a.links[b.index]; l.intact && l.outageSince.IsZero() {
 		since = w.now
@@ -206,7 +206,7 @@ func (w *world) toggleOutage(a, b *node) {
 }
 
 // notice lets a router see that its link to another one is broken.
-func (w *world) notice(n, other *node) {
+func (w *testCluster) notice(n, other *node) {
 	l := &n.links[other.index]
 	if l.intact || l.peer == nil || !l.peer.Up.Load() {
 		return
@@ -222,7 +222,7 @@ func (w *world) notice(n, other *node) {
 	}
 }
 
-func (w *world) connect(a, b *node) {
+func (w *testCluster) connect(a, b *node) {
 	if a == b || a.links[b.index].intact {
 		return
 	}
@@ -233,7 +233,7 @@ func (w *world) connect(a, b *node) {
 	w.greet(b, a)
 }
 
-func (w *world) greet(n, other *node) {
+func (w *testCluster) greet(n, other *node) {
 	l := &n.links[other.index]
 	if l.peer == nil || l.peer.ID != other.self.ID {
 		n.peers = without(n.peers, l.peer)
@@ -250,11 +250,11 @@ func (w *world) greet(n, other *node) {
 	if n.EndedTerm() != 0 {
 		l.queue = append(l.queue, &Vote{Ended: n.EndedTerm()})
 	}
-	for _, news := range n.Leases() {
-		l.queue = append(l.queue, news)
+	for _, update := range n.Leases() {
+		l.queue = append(l.queue, update)
 	}
 	var list wholeList
-	for _, c := range w.seats {
+	for _, c := range w.candidates {
 		if c.node == n {
 			list = append(list, c.listed())
 		}
@@ -263,11 +263,11 @@ func (w *world) greet(n, other *node) {
 }
 
 func (c *candidate) listed() listed {
-	return listed{election: c.election, record: recordOf(c.seat, c.node.self, c.phase, c.term, c.scope)}
+	return listed{election: c.election, record: recordOf(c.id, c.node.self, c.phase, c.term, c.scope)}
 }
 
 // deliver lets the oldest packet on a link arrive, and reports whether there was one.
-func (w *world) deliver(from, to *node) bool {
+func (w *testCluster) deliver(from, to *node) bool {
 	l := &from.links[to.index]
 	if len(l.queue) == 0 || !l.outageSince.IsZero() {
 		return false
@@ -344,7 +344,7 @@ func (n *node) flush() {
 
 // pass advances the clock. Heartbeats are confirmed on intact links, however many packets are queued. If either router is slow,
 // the confirmed heartbeats are too old to keep a vote valid.
-func (w *world) pass(d time.Duration) {
+func (w *testCluster) pass(d time.Duration) {
 	w.now = w.now.Add(d)
 	for _, n := range w.nodes {
 		n.SetTime(w.now.Add(-n.behind))
@@ -378,7 +378,7 @@ func (w *world) pass(d time.Duration) {
 }
 
 // publish changes the record of a candidate, whether or not the ledger has allowed that.
-func (w *world) publish(c *candidate, phase standing.Phase, term uint64) {
+func (w *testCluster) publish(c *candidate, phase standing.Phase, term uint64) {
 	c.phase = phase
 	c.term = term
 	record := c.listed()
@@ -393,13 +393,13 @@ func (w *world) publish(c *candidate, phase standing.Phase, term uint64) {
 	}
 }
 
-func (w *world) claim(c *candidate) {
+func (w *testCluster) claim(c *candidate) {
 	c.won = false
-	w.publish(c, standing.Claiming, c.node.BeginVoting(c.seat, c.scope))
+	w.publish(c, standing.Claiming, c.node.BeginVoting(c.id, c.scope))
 }
 
-func (w *world) count(c *candidate) {
-	progress, term := c.node.CountVotes(c.seat, false)
+func (w *testCluster) count(c *candidate) {
+	progress, term := c.node.CountVotes(c.id, false)
 	c.won = progress == Won
 	if progress == Restarted {
 		w.publish(c, standing.Claiming, term)
@@ -407,81 +407,83 @@ func (w *world) count(c *candidate) {
 	c.node.flush()
 }
 
-func (w *world) renew(c *candidate) {
-	c.renewal = c.node.Renew(c.seat, procedureA, testLease)
+func (w *testCluster) renew(c *candidate) {
+	c.renewal = c.node.Renew(c.id, procedureA, testLease)
 	c.askedAt = w.now
 	c.node.flush()
 }
 
 // confirmLease grants the lease to the callee if its renewal is confirmed, and reports whether it did.
-func (w *world) tell(c *candidate) bool {
-	if !c.node.Confirmed(c.seat, c.renewal) {
+func (w *testCluster) confirmLease(c *candidate) bool {
+	if !c.node.Confirmed(c.id, c.renewal) {
 		return false
 	}
-	w.note("session %d has the lease of %s", c.seat.Session, c.election.URI)
+	w.note("session %d has the lease of %s", c.id.Session, c.election.URI)
 	w.stopJob(c)
-	w.jobs = append(w.jobs, job{seat: c.seat, ground: c.ground, until: c.askedAt.Add(testLease)})
+	w.jobs = append(w.jobs, job{id: c.id, electionScope: c.electionScope, until: c.askedAt.Add(testLease)})
 	w.leases++
 	c.renewal = Renewal{}
 	return true
 }
 
-func (w *world) stopJob(c *candidate) {
-	w.jobs = slices.DeleteFunc(w.jobs, func(j job) bool { return j.seat == c.seat })
+func (w *testCluster) stopJob(c *candidate) {
+	w.jobs = slices.DeleteFunc(w.jobs, func(j job) bool { return j.id == c.id })
 }
 
-func (w *world) release(c *candidate) {
-	w.note("session %d releases the lease of %s", c.seat.Session, c.election.URI)
+func (w *testCluster) release(c *candidate) {
+	w.note("session %d releases the lease of %s", c.id.Session, c.election.URI)
 	w.stopJob(c)
-	c.node.Release(c.seat, func(Key) bool { return true })
+	c.node.Release(c.id, func(Key) bool { return true })
 	c.node.flush()
 }
 
 // serves reports whether the router of a candidate would deliver a call to it, as registry.Table.Admits does.
-func (w *world) serves(c *candidate) bool {
-	return c.phase == standing.Active && c.term != 0 && c.node.table.BackedAmong(c.node.Electorate(c.seat), c.node.Votes(c.seat), c.node.now)
+func (w *testCluster) serves(c *candidate) bool {
+	return c.phase == standing.Active && c.term != 0 && c.node.table.BackedAmong(c.node.Electorate(c.id), c.node.Votes(c.id), c.node.now)
 }
 
 // judge checks that no two sessions have overlapping leases or get the same calls, and that terms grow (P8).
-func (w *world) judge() {
+func (w *testCluster) judge() {
 	w.jobs = slices.DeleteFunc(w.jobs, func(j job) bool { return !w.now.Before(j.until) })
 	for i, a := range w.jobs {
 		for _, b := range w.jobs[:i] {
-			if a.seat.Session != b.seat.Session && a.overlaps(b.ground) {
-				w.fail("sessions %d and %d both have a lease", a.seat.Session, b.seat.Session)
+			if a.id.Session != b.id.Session && a.overlaps(b.electionScope) {
+				w.fail("sessions %d and %d both have a lease", a.id.Session, b.id.Session)
 			}
 		}
 	}
-	for _, c := range w.seats {
+	for _, c := range w.candidates {
 		if w.serves(c) {
 			w.judgeHolder(c)
-		} else if c.node.Suspended(c.seat) {
+		} else if c.node.Suspended(c.id) {
 			c.suspendedIn = c.term
 		}
 	}
 }
 
-func (w *world) judgeHolder(c *candidate) {
+func (w *testCluster) judgeHolder(c *candidate) {
 	if c.suspendedIn == c.term {
 		c.suspendedIn = 0
 		w.resumed++
 	}
-	excludes := func(seat CandidateID, g ground) bool { return seat.Session != c.seat.Session && g.overlaps(c.ground) }
+	excludes := func(id CandidateID, g electionScope) bool {
+		return id.Session != c.id.Session && g.overlaps(c.electionScope)
+	}
 	if c.replacedIn == c.term {
-		w.fail("session %d gets calls again in term %d, in which it was replaced", c.seat.Session, c.term)
+		w.fail("session %d gets calls again in term %d, in which it was replaced", c.id.Session, c.term)
 	}
 	c.servedIn = c.term
-	for _, other := range w.seats {
-		if excludes(other.seat, other.ground) {
+	for _, other := range w.candidates {
+		if excludes(other.id, other.electionScope) {
 			other.replacedIn = other.servedIn
 		}
-		if excludes(other.seat, other.ground) && w.serves(other) {
-			w.fail("sessions %d and %d both get calls", c.seat.Session, other.seat.Session)
+		if excludes(other.id, other.electionScope) && w.serves(other) {
+			w.fail("sessions %d and %d both get calls", c.id.Session, other.id.Session)
 		}
 	}
 	for _, j := range w.jobs {
-		if excludes(j.seat, j.ground) {
-			w.fail("session %d gets calls while session %d has a lease", c.seat.Session, j.seat.Session)
+		if excludes(j.id, j.electionScope) {
+			w.fail("session %d gets calls while session %d has a lease", c.id.Session, j.id.Session)
 		}
 	}
 	for i, fence := range w.fences {
@@ -490,7 +492,7 @@ func (w *world) judgeHolder(c *candidate) {
 		}
 		// Skip this check after a crash: the order of terms then depends on synchronized clocks and on votes that are counted promptly.
 		if c.term < fence && w.crashedAt.IsZero() {
-			w.fail("session %d gets calls in term %d, after term %d", c.seat.Session, c.term, fence)
+			w.fail("session %d gets calls in term %d, after term %d", c.id.Session, c.term, fence)
 		}
 		w.fences[i] = max(fence, c.term)
 	}

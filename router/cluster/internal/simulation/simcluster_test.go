@@ -18,13 +18,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// simWorld is a simulated cluster with its load (simload_test.go), its faults (simfaults_test.go), and the checks of
+// simCluster is a simulated cluster with its load (simload_test.go), its faults (simfaults_test.go), and the checks of
 // lists (simjudge_test.go) and calls (simcalls_test.go).
-type simWorld struct {
+type simCluster struct {
 	net      *simNet
 	seed     uint64
 	size     int
-	trouble  simTrouble
+	faults   simFaults
 	end      time.Time // end of the fault phase
 	started  int
 	session  wamp.ID
@@ -36,7 +36,7 @@ type simWorld struct {
 	calls    []*simCall
 	cuts     []*simCut
 	versions map[*simNode]*simSeen
-	acted    map[simAct]*simNode
+	acted    map[simSlotEpoch]*simNode
 	outliers bool // some procedures have outlier detection; see withOutliers
 	stats    simStats
 
@@ -72,17 +72,17 @@ type simStats struct {
 	Again, Held, Ordered, KeptBack, Ejected, HeldRecords, Gathered                   int
 	Waited, Returned, Busy, Blocked, Pieces, Results, TimedOut, CallersLeft          int
 	Crashes, SilentCrashes, Restarts, Joins, Leaves, RollingRestarts                 int
-	Severed, Pauses, Slow, Toils, OneWay, Splits, Flaps, Skewed                      int
+	Severed, Pauses, Slow, LongSteps, OneWay, Splits, Flaps, Skewed                  int
 	Virtual                                                                          time.Duration
 }
 
 // simOption changes the settings of a simulation before it runs.
-type simOption func(*simWorld)
+type simOption func(*simCluster)
 
-func newSimWorld(seed uint64, options ...simOption) *simWorld {
-	w := &simWorld{
+func newSimCluster(seed uint64, options ...simOption) *simCluster {
+	w := &simCluster{
 		net: newSimNet(seed), seed: seed, of: map[string][]*simCallee{}, turns: map[string][]*simTurn{},
-		versions: map[*simNode]*simSeen{}, acted: map[simAct]*simNode{},
+		versions: map[*simNode]*simSeen{}, acted: map[simSlotEpoch]*simNode{},
 		records: map[*simProcedure]*judge.Procedure{}, dealers: map[*simNode]*dealer.Dealer{},
 		sessions: map[*simNode][]*simSession{}, byCaller: map[cluster.Caller]*simCall{},
 		tight: seed%4 == 1, backlog: seed%3 != 0, fillOnceIn: []int{10, 40, 200}[seed/3%3],
@@ -113,7 +113,7 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 	s.declare = simDeclarations()
 	s.sent, s.arriving = w.sending, w.arriving
 	s.starting = w.place
-	w.trouble = w.someTrouble()
+	w.faults = w.randomFaults()
 	if seed%5 == 1 || seed%5 == 2 {
 		withOutliers(w)
 	}
@@ -123,29 +123,29 @@ func newSimWorld(seed uint64, options ...simOption) *simWorld {
 	return w
 }
 
-func (w *simWorld) start() *simNode {
+func (w *simCluster) start() *simNode {
 	w.started++
 	return w.adopt(w.net.start(fmt.Sprintf("r%d", w.started)))
 }
 
 // startAs restarts the replica of an ended member.
-func (w *simWorld) startAs(n *simNode) *simNode {
+func (w *simCluster) startAs(n *simNode) *simNode {
 	if w.net.flaw == registry.FlawReusedName {
 		return w.adopt(w.net.startAs(n.replica, n.id))
 	}
 	return w.adopt(w.net.start(n.replica))
 }
 
-// simMemory is a router's memory limit for calls if simWorld.tight is set. It is enough for about eight calls.
+// simMemory is a router's memory limit for calls if simCluster.tight is set. It is enough for about eight calls.
 const simMemory = 10 << 10
 
-func (w *simWorld) adopt(n *simNode) *simNode {
+func (w *simCluster) adopt(n *simNode) *simNode {
 	w.stats.Members++
 	w.equip(n)
 	return n
 }
 
-func (w *simWorld) equipForCalls(n *simNode) {
+func (w *simCluster) equipForCalls(n *simNode) {
 	limit := int64(0)
 	if w.tight {
 		limit = simMemory
@@ -161,23 +161,23 @@ func (w *simWorld) equipForCalls(n *simNode) {
 		w.callDuringChange(n, p)
 		notify(p)
 	}
-	n.calls.OnQueued = w.displaced
+	n.calls.OnQueued = w.noteQueued
 	n.calls.OnRequeued = w.returned
 	n.calls.Eject = func(callee *registry.Record, until time.Time) { w.eject(n, callee, until) }
 	n.revoked = func(k registry.RecordKey) { w.revoked(n, k) }
 }
 
 // run runs the simulation: a phase with faults, a quiet phase, and the final checks.
-func (w *simWorld) play(t *testing.T) {
+func (w *simCluster) run(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w.net.bubble = &simBubble{net: w.net, ctx: t.Context(), synced: w.net.now, shown: time.Now(), idle: make(chan func())}
-		w.playInBubble()
+		w.runInBubble()
 	})
 }
 
-func (w *simWorld) playInBubble() {
+func (w *simCluster) runInBubble() {
 	s := w.net
-	s.note("size %d, quorum %d, faults %+v", w.size, s.quorum, w.trouble)
+	s.note("size %d, quorum %d, faults %+v", w.size, s.quorum, w.faults)
 	for range w.size {
 		w.start()
 	}
@@ -186,7 +186,7 @@ func (w *simWorld) playInBubble() {
 	w.startLoad()
 	w.every(60*time.Millisecond, w.healedAt(), w.someDigest)
 	w.every(50*time.Millisecond, w.healedAt(), w.watch)
-	w.cause(w.trouble, w.end)
+	w.cause(w.faults, w.end)
 	s.run(w.end)
 	w.calm()
 	quiet := w.healedAt()
@@ -213,10 +213,10 @@ func (w *simWorld) playInBubble() {
 }
 
 // healedAt returns when the routers must have recovered from all faults.
-func (w *simWorld) healedAt() time.Time { return w.end.Add(healed + w.net.lateNotice) }
+func (w *simCluster) healedAt() time.Time { return w.end.Add(healed + w.net.lateNotice) }
 
 // awaitLateCalls continues the run while a router that was out of memory reads the backlog of calls from its clients.
-func (w *simWorld) awaitLateCalls() {
+func (w *simCluster) awaitLateCalls() {
 	s := w.net
 	late := func(c *simCall) bool {
 		return c.record.Ended() == judge.Forever && (c.begun.IsZero() || s.now.Sub(c.begun) <= c.most())
@@ -230,7 +230,7 @@ func (w *simWorld) awaitLateCalls() {
 	}
 }
 
-func (w *simWorld) every(mean time.Duration, end time.Time, f func()) {
+func (w *simCluster) every(mean time.Duration, end time.Time, f func()) {
 	w.net.after(w.net.between(0, 2*mean), func() {
 		if w.net.now.Before(end) {
 			f()
@@ -240,7 +240,7 @@ func (w *simWorld) every(mean time.Duration, end time.Time, f func()) {
 }
 
 // ready returns the members that serve clients.
-func (w *simWorld) ready() []*simNode {
+func (w *simCluster) ready() []*simNode {
 	var ready []*simNode
 	for _, n := range w.net.nodes {
 		if !n.dead && !n.paused && n.m.State == control.Ready {
@@ -250,7 +250,7 @@ func (w *simWorld) ready() []*simNode {
 	return ready
 }
 
-func (w *simWorld) pick() *simNode {
+func (w *simCluster) pick() *simNode {
 	ready := w.ready()
 	if len(ready) == 0 {
 		return nil
@@ -259,24 +259,24 @@ func (w *simWorld) pick() *simNode {
 }
 
 // idle is like pick, but returns nil if the member's state machine is busy.
-func (w *simWorld) idle() *simNode {
-	if n := w.pick(); n != nil && !n.toils() {
+func (w *simCluster) idle() *simNode {
+	if n := w.pick(); n != nil && !n.isBusy() {
 		return n
 	}
 	return nil
 }
 
-func (w *simWorld) someDigest() {
+func (w *simCluster) someDigest() {
 	if a, b := w.idle(), w.idle(); a != nil && b != nil && a != b {
 		w.net.digest(a, b)
 	}
 }
 
 // elapsed returns the virtual time since the start of the simulation, which the judge uses for timestamps.
-func (w *simWorld) elapsed() time.Duration { return w.net.now.Sub(simEpoch) }
+func (w *simCluster) elapsed() time.Duration { return w.net.now.Sub(simEpoch) }
 
 // calleeOf returns the registration of a procedure by a session, or nil.
-func (w *simWorld) calleeOf(uri string, session wamp.ID) *simCallee {
+func (w *simCluster) calleeOf(uri string, session wamp.ID) *simCallee {
 	for _, c := range w.of[uri] {
 		if c.session == session {
 			return c

@@ -23,18 +23,18 @@ func TestAuthorizerDecidesOnAddressedCalls(t *testing.T) {
 		caller := join(2, "shop")
 		outcomes, err := caller.CallAll(t.Context(), uri)
 		if err != nil || outcomes[0].Err != nil {
-			t.Fatalf("%v, %v", outcomes, err)
+			t.Fatalf("CallAll = %v, %v, want a successful outcome", outcomes, err)
 		}
 		for _, denied := range []string{uri, addressed.FindProcedure} {
 			r.set(func(asked, _ string) any { return asked != denied })
 			r.questions()
 			_, ofList := caller.Call(t.Context(), addressed.FindProcedure, uri)
 			if asked := r.questions(); !slices.Contains(asked, "shop user call "+denied+" <nil>") {
-				t.Errorf("the authorizer was asked %q", asked)
+				t.Errorf("the authorizer was asked %q, want a request to call %s", asked, denied)
 			}
 			_, ofCall := caller.Call(t.Context(), uri, client.Options{addressed.Option: outcomes[0].Session})
 			if !errors.Is(ofList, client.ErrNotAuthorized) || !errors.Is(ofCall, client.ErrNotAuthorized) {
-				t.Errorf("without %s: %v and %v", denied, ofList, ofCall)
+				t.Errorf("without permission for %s, listing the callees returned %v and calling one returned %v, want not_authorized for both", denied, ofList, ofCall)
 			}
 		}
 	})

@@ -16,7 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// authenticator registers an authenticator on the last replica. It returns the result of know, or an error if that is nil.
+// authenticator registers a dynamic authenticator on the last replica. The authenticator answers with the result of know, or with
+// an error if know returns nil.
 func authenticator(t *testing.T, s *site, know func(authID string, details map[string]any) any) *wamptest.Client {
 	t.Helper()
 	last := len(s.dev.Routers) - 1
@@ -60,7 +61,7 @@ func TestDynamicAuthenticator(t *testing.T) {
 		for i, c := range []struct {
 			realm   string
 			login   *wamptest.Login
-			authID  string // empty if the login is refused
+			authID  string // authID is empty if the login must be refused.
 			refusal string
 		}{
 			{"dynamic", wamptest.WithTicket("dave", suite.Password), "dave", ""},
@@ -78,15 +79,15 @@ func TestDynamicAuthenticator(t *testing.T) {
 			switch {
 			case c.authID == "":
 				if wamptest.URI(err) != c.refusal {
-					t.Errorf("%v of %s: %v, want %s", c.login.Methods, c.login.AuthID, err, c.refusal)
+					t.Errorf("login with %v as %s: got error %v, want %s", c.login.Methods, c.login.AuthID, err, c.refusal)
 				}
 			case err != nil:
-				t.Errorf("%v: %v", c.login.Methods, err)
+				t.Errorf("logging in with %v: %v", c.login.Methods, err)
 			case client.Welcome["authid"] != c.authID || client.Welcome["authprovider"] != "dynamic":
-				t.Errorf("%v: WELCOME %v", c.login.Methods, client.Welcome)
+				t.Errorf("login with %v: WELCOME details = %v, want authid %q and authprovider dynamic", c.login.Methods, client.Welcome, c.authID)
 			case c.realm == "dynamic":
 				if extra, _ := client.Welcome["authextra"].(map[string]any); fmt.Sprint(extra["floor"]) != "3" {
-					t.Errorf("%v: authextra %v", c.login.Methods, extra)
+					t.Errorf("login with %v: authextra = %v, want floor 3", c.login.Methods, extra)
 				}
 			}
 		}
@@ -121,12 +122,12 @@ func TestSlowAuthenticatorHoldsUpNobodyElse(t *testing.T) {
 		}
 		select {
 		case r := <-slow:
-			t.Fatalf("the others waited for the authenticator: %v", r.err)
+			t.Fatalf("the slow login ended (error %v) before the other logins, want it still pending", r.err)
 		default:
 		}
 		callee.Yield(invocation, "user")
 		if r := <-slow; r.err != nil || r.client.Welcome["authid"] != "dave" {
-			t.Errorf("after the answer: %v", r.err)
+			t.Errorf("the slow login did not join as dave after the authenticator answered; error: %v", r.err)
 		}
 	})
 }
@@ -144,12 +145,12 @@ func TestNoAuthenticator(t *testing.T) {
 			{"gates", &wamptest.Login{}},
 		} {
 			if _, err := s.logIn(t, i, c.realm, c.login); wamptest.URI(err) != wamp.ErrAuthenticationFailed {
-				t.Errorf("%v: %v", c.login.Methods, err)
+				t.Errorf("login with %v without an authenticator: got error %v, want %v", c.login.Methods, err, wamp.ErrAuthenticationFailed)
 			}
 		}
-		authenticator(t, s, func(string, map[string]any) any { return "king" }) // a role that the realm does not have
+		authenticator(t, s, func(string, map[string]any) any { return "king" }) // The realm has no role "king".
 		if _, err := s.logIn(t, 0, "dynamic", wamptest.WithTicket("dave", suite.Password)); wamptest.URI(err) != wamp.ErrAuthenticationFailed {
-			t.Errorf("a role that is not there: %v", err)
+			t.Errorf("login with an undeclared role: got error %v, want %v", err, wamp.ErrAuthenticationFailed)
 		}
 	})
 }
@@ -183,7 +184,7 @@ func TestChallengesOfAnAuthenticatorTellNothing(t *testing.T) {
 			return answer(conn, m)
 		}
 		if _, err := wamptest.LogIn(t, suite.Dial(t, dev.Routers[replica], wamp.JSON), "salting", login); err == nil {
-			t.Errorf("%s is let in", authID)
+			t.Errorf("the login of %s succeeded, want a refusal", authID)
 		}
 		return salt, challenge
 	}
@@ -191,7 +192,7 @@ func TestChallengesOfAnAuthenticatorTellNothing(t *testing.T) {
 	second, _ := ask(1, "mallory")
 	known, signed := ask(0, "dave")
 	if first == nil || first != second || known == nil || challenge["authid"] != "mallory" || signed["authid"] != "dave" {
-		t.Errorf("mallory is asked with the salts %v and %v, %v; dave with %v, %v", first, second, challenge, known, signed)
+		t.Errorf("mallory got the salts %v and %v and the challenge %v; dave got %v and %v; want a stable salt and the requested authid for each", first, second, challenge, known, signed)
 	}
 }
 

@@ -84,7 +84,7 @@ func TestAuthenticatorChoosesTheRealm(t *testing.T) {
 			{"east", "west", "west", ""},
 			{"east", "east", "east", ""},
 			{"", "west", "west", ""},
-			{"", "", "", wamp.ErrNoSuchRealm}, // the answer names none either
+			{"", "", "", wamp.ErrNoSuchRealm}, // Neither the client nor the authenticator names a realm.
 			{"east", "vault", "", wamp.ErrNotAuthorized},
 			{"", "vault", "", wamp.ErrNotAuthorized},
 			{"east", "nowhere", "", wamp.ErrNoSuchRealm},
@@ -94,7 +94,7 @@ func TestAuthenticatorChoosesTheRealm(t *testing.T) {
 				client, err = s.logIn(t, i, c.realm, &wamptest.Login{})
 			}
 			if wamptest.URI(err) != c.refusal || err == nil && client.Welcome["realm"] != c.in {
-				t.Errorf("from %q to %q: %v", c.realm, c.sentTo, err)
+				t.Errorf("login to realm %q, redirected to %q: got error %v, want error %q and realm %q", c.realm, c.sentTo, err, c.refusal, c.in)
 			}
 		}
 	})
@@ -132,10 +132,10 @@ func TestAuthenticatorRefusesInItsWords(t *testing.T) {
 		want := map[string]any{"message": "log in again", "args": []any{"log in again", int64(7)}, "kwargs": map[string]any{"at": "com.example.login"}}
 		for _, login := range []*wamptest.Login{wamptest.WithTicket("joe", "x"), wamptest.WithCRA("joe", "x")} {
 			if uri, details := refusal("joe", login); uri != "com.example.ticket_expired" || !reflect.DeepEqual(details, want) {
-				t.Errorf("%v: %s %v", login.Methods, uri, details)
+				t.Errorf("login with %v was refused with %s %v, want com.example.ticket_expired %v", login.Methods, uri, details, want)
 			}
 			if uri, details := refusal("crash", login); uri != wamp.ErrAuthenticationDenied || len(details) != 1 {
-				t.Errorf("%v, after a failure: %s %v", login.Methods, uri, details)
+				t.Errorf("login with %v at a crashing authenticator was refused with %s %v, want authentication_denied with one detail", login.Methods, uri, details)
 			}
 		}
 	})
@@ -155,7 +155,7 @@ func TestClientWaitsForTheAuthenticator(t *testing.T) {
 		}
 		authenticator(t, s, func(string, map[string]any) any { return "guest" })
 		if m := wamptest.Read(t, conn); m.Type != wamp.Welcome {
-			t.Errorf("%s %v", m.URI, wamptest.Details(m))
+			t.Errorf("the login ended with %s %v, want WELCOME", m.URI, wamptest.Details(m))
 		}
 	})
 }
@@ -184,7 +184,7 @@ func TestAuthenticatorSeesHeaders(t *testing.T) {
 		headers, _ := about["http_headers_received"].(map[string]any)
 		if headers["x-tenant"] != "7" || headers["host"] != s.dev.Routers[0].Address() ||
 			!reflect.DeepEqual(about["http_cookies"], map[string]any{"sid": "abc", "theme": "dark"}) {
-			t.Errorf("the authenticator is told %v", about)
+			t.Errorf("the authenticator received %v, want the request's headers and cookies", about)
 		}
 	})
 }
@@ -203,11 +203,11 @@ func TestSaltedSecretOfAnAuthenticator(t *testing.T) {
 		})
 		for authID := range secrets {
 			if _, err := s.logIn(t, 0, "east", wamptest.WithCRA(authID, suite.Password)); err != nil {
-				t.Errorf("the %s secret: %v", authID, err)
+				t.Errorf("logging in with the %s secret: %v", authID, err)
 			}
 		}
 		if _, err := s.logIn(t, 0, "east", wamptest.WithCRA("plain", "another")); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-			t.Errorf("a wrong one: %v", err)
+			t.Errorf("login with a wrong password: got error %v, want %v", err, wamp.ErrAuthenticationDenied)
 		}
 	})
 }

@@ -26,16 +26,16 @@ func TestWrongLoginsAreDelayed(t *testing.T) {
 	}
 	for range 5 {
 		if err := logIn("ann", "guessed"); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-			t.Fatalf("a wrong ticket: %v", err)
+			t.Fatalf("login with a wrong ticket: got error %v, want %v", err, wamp.ErrAuthenticationDenied)
 		}
 	}
 	for _, name := range []string{"ann", "bob"} {
 		if err := logIn(name, "of "+name); err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("logging in as %s with the correct ticket: %v", name, err)
 		}
 	}
 	if err := logIn("bob", "guessed"); err == nil {
-		t.Error("a wrong ticket of another name is taken")
+		t.Error("the login of bob with a wrong ticket succeeded, want a refusal")
 	}
 	suite.Join(t, dev, 0)
 	suite.Metric(t, dev.Routers[0], "wamp_router_authentications_delayed_total 2")
@@ -52,7 +52,7 @@ func TestWrongLoginsInDevelopment(t *testing.T) {
 	for range 20 {
 		_, err := wamptest.LogIn(t, suite.Dial(t, dev.Routers[0], wamp.MessagePack), "realm1", wamptest.WithTicket("ann", "guessed"))
 		if wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-			t.Fatalf("a wrong ticket: %v", err)
+			t.Fatalf("login with a wrong ticket: got error %v, want %v", err, wamp.ErrAuthenticationDenied)
 		}
 	}
 	suite.Metric(t, dev.Routers[0], "wamp_router_authentications_delayed_total 0")

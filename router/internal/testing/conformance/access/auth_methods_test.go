@@ -27,19 +27,19 @@ func TestRightSecretsGetIn(t *testing.T) {
 			{"wampcra salted", wamptest.WithCRA("bob", suite.Password), "bob", "wampcra"},
 			{"scram argon2", wamptest.WithSCRAM("alice", suite.Password, ""), "alice", "wamp-scram"},
 			{"scram pbkdf2", wamptest.WithSCRAM("bob", suite.Password, ""), "bob", "wamp-scram"},
-			{"scram as Crossbar.io has it", wamptest.WithCrossbarSCRAM("dora", suite.Password), "dora", "scram"},
+			{"Crossbar.io's variant of scram", wamptest.WithCrossbarSCRAM("dora", suite.Password), "dora", "scram"},
 			{"cryptosign", wamptest.WithCryptosign("alice", suite.AliceKey, ""), "alice", "cryptosign"},
-			{"cryptosign without a name", wamptest.WithCryptosign("", suite.AliceKey, ""), "alice", "cryptosign"},
-			{"second choice", wamptest.WithTicket("alice", suite.Password).Offering("tls", "kerberos", "ticket"), "alice", "ticket"},
+			{"cryptosign without an authid", wamptest.WithCryptosign("", suite.AliceKey, ""), "alice", "cryptosign"},
+			{"ticket, offered after unusable methods", wamptest.WithTicket("alice", suite.Password).Offering("tls", "kerberos", "ticket"), "alice", "ticket"},
 		} {
 			client, err := s.logIn(t, i, "gates", c.login)
 			if err != nil {
-				t.Errorf("%s: %v", c.name, err)
+				t.Errorf("%s: the login failed: %v", c.name, err)
 				continue
 			}
 			w := client.Welcome
 			if w["authid"] != c.authID || w["authmethod"] != c.method || w["authrole"] != "user" || w["authprovider"] != "static" || w["realm"] != "gates" {
-				t.Errorf("%s: WELCOME %v", c.name, w)
+				t.Errorf("%s: WELCOME details = %v, want the static user %s in realm gates with method %s", c.name, w, c.authID, c.method)
 			}
 			if _, err := client.Subscribe("com.example.topic", nil); err != nil {
 				t.Errorf("%s: subscribing with the role: %v", c.name, err)
@@ -65,17 +65,17 @@ func TestWrongSecretsAndUnknownNamesAreRefusedAlike(t *testing.T) {
 		} {
 			_, err := s.logIn(t, i, "gates", l)
 			if err == nil {
-				t.Errorf("%s got in by %v", l.AuthID, l.Methods)
+				t.Errorf("the login of %s with %v succeeded, want a refusal", l.AuthID, l.Methods)
 				continue
 			}
 			refused[err.Error()] = append(refused[err.Error()], fmt.Sprint(l.AuthID, l.Methods))
 		}
 		if len(refused) != 1 {
-			t.Errorf("refused in different words: %v", refused)
+			t.Errorf("the refusals are %v, want all to be identical", refused)
 		}
 		for text := range refused {
 			if !strings.Contains(text, wamp.ErrAuthenticationDenied) {
-				t.Errorf("refused with %s", text)
+				t.Errorf("the refusal is %s, want authentication_denied", text)
 			}
 		}
 	})
@@ -95,7 +95,7 @@ func TestMethodsThatAreNotThere(t *testing.T) {
 	} {
 		_, err := s.logIn(t, 0, "gates", c.login)
 		if wamptest.URI(err) != c.uri {
-			t.Errorf("%v as %q: %v, want %s", c.login.Methods, c.login.AuthID, err, c.uri)
+			t.Errorf("login with %v as %q: got error %v, want %s", c.login.Methods, c.login.AuthID, err, c.uri)
 		}
 	}
 }
@@ -117,10 +117,10 @@ func TestSignaturesCannotBeReplayed(t *testing.T) {
 				return signature, extra
 			}
 			if _, err := s.logIn(t, i, "gates", l); err != nil {
-				t.Fatalf("%v: %v", l.Methods, err)
+				t.Fatalf("the first login with %v failed: %v", l.Methods, err)
 			}
 			if _, err := s.logIn(t, i+1, "gates", l); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-				t.Errorf("%v: the same signature again: %v", l.Methods, err)
+				t.Errorf("login with %v and a replayed signature: got error %v, want %v", l.Methods, err, wamp.ErrAuthenticationDenied)
 			}
 		}
 	})
@@ -139,7 +139,7 @@ func TestChannelBinding(t *testing.T) {
 			{"tls-exporter", nil, ""},
 			{"tls-exporter", twelve, ""},
 			{"tls-unique", twelve, ""},
-			{"tls-unique", nil, wamp.ErrAuthenticationFailed}, // TLS 1.3 has none
+			{"tls-unique", nil, wamp.ErrAuthenticationFailed}, // TLS 1.3 does not support tls-unique.
 			{"tls-server-end-point", nil, wamp.ErrAuthenticationFailed},
 		} {
 			for _, l := range []*wamptest.Login{
@@ -147,7 +147,7 @@ func TestChannelBinding(t *testing.T) {
 			} {
 				_, err := wamptest.LogIn(t, s.secureDial(t, i, c.change), "gates", l)
 				if wamptest.URI(err) != c.uri {
-					t.Errorf("%v over %s: %v", l.Methods, c.binding, err)
+					t.Errorf("login with %v and channel binding %s: got error %v, want %q", l.Methods, c.binding, err, c.uri)
 				}
 				if c.uri != "" {
 					continue
@@ -158,7 +158,7 @@ func TestChannelBinding(t *testing.T) {
 					return answer(other, challenge)
 				}
 				if _, err := wamptest.LogIn(t, s.secureDial(t, i, c.change), "gates", l); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-					t.Errorf("%v over %s through another connection: %v", l.Methods, c.binding, err)
+					t.Errorf("login with %v and channel binding %s, signed for another connection: got error %v, want %v", l.Methods, c.binding, err, wamp.ErrAuthenticationDenied)
 				}
 			}
 		}
@@ -173,7 +173,7 @@ func TestChannelBindingNeedsTLS(t *testing.T) {
 		wamptest.WithCryptosign("alice", suite.AliceKey, "tls-exporter"), wamptest.WithSCRAM("alice", suite.Password, "tls-unique"),
 	} {
 		if _, err := s.logIn(t, 0, "gates", l); wamptest.URI(err) != wamp.ErrAuthenticationFailed {
-			t.Errorf("%v: %v", l.Methods, err)
+			t.Errorf("login with %v and channel binding without TLS: got error %v, want %v", l.Methods, err, wamp.ErrAuthenticationFailed)
 		}
 	}
 }
@@ -188,12 +188,12 @@ func TestClientCertificates(t *testing.T) {
 			uri   string
 		}{
 			{"subject", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate("alice"), ""},
-			{"subject, no name", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate(""), ""},
-			{"subject, other name", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate("bob"), wamp.ErrAuthenticationDenied},
+			{"known subject without an authid", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate(""), ""},
+			{"known subject with another principal's authid", suite.NewCertificate(t, "alice", s.authority), wamptest.WithCertificate("bob"), wamp.ErrAuthenticationDenied},
 			{"fingerprint", s.alice, wamptest.WithCertificate(""), ""},
-			{"other subject", suite.NewCertificate(t, "mallory", s.authority), wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
+			{"unknown subject", suite.NewCertificate(t, "mallory", s.authority), wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
 			{"none", nil, wamptest.WithCertificate("alice"), wamp.ErrAuthenticationDenied},
-			{"none, but a ticket", nil, wamptest.WithTicket("alice", suite.Password).Offering("tls", "ticket"), ""},
+			{"no certificate, with a ticket as fallback", nil, wamptest.WithTicket("alice", suite.Password).Offering("tls", "ticket"), ""},
 		} {
 			conn := s.secureDial(t, i, func(config *tls.Config) {
 				if c.shown != nil {
@@ -202,7 +202,7 @@ func TestClientCertificates(t *testing.T) {
 			})
 			client, err := wamptest.LogIn(t, conn, "gates", c.login)
 			if wamptest.URI(err) != c.uri || err == nil && client.Welcome["authid"] != "alice" {
-				t.Errorf("%s: %v", c.name, err)
+				t.Errorf("%s: got error %v, want error %q, or a session of alice if that is empty", c.name, err, c.uri)
 			}
 		}
 	})

@@ -24,8 +24,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// gates declares a realm with every authentication method. Alice has most methods, and bob has their variants. An authenticator
-// in the realm "people" handles all other principals.
+// gates declares a realm with every authentication method. The principal alice uses most methods, and bob uses variants such as
+// salted WAMP-CRA. An authenticator in the realm "people" handles all other principals.
 var gates = template.Must(template.New("gates").Parse(`
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm

@@ -54,15 +54,15 @@ func TestSecretsRotate(t *testing.T) {
 				func(p string) *wamptest.Login { return wamptest.WithSCRAM("alice", p, "") },
 			} {
 				if _, err := s.logIn(t, i, "gates", with(suite.Password)); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-					t.Errorf("with the old secret: %v", err)
+					t.Errorf("login with the old secret: got error %v, want %v", err, wamp.ErrAuthenticationDenied)
 				}
 				if _, err := s.logIn(t, i, "gates", with(next)); err != nil {
-					t.Errorf("with the new secret: %v", err)
+					t.Errorf("logging in with the new secret: %v", err)
 				}
 			}
 		}
 		if _, err := there.Subscribe("com.example.topic", nil); err != nil {
-			t.Errorf("the session from before: %v", err)
+			t.Errorf("subscribing in a session that predates the new secret: %v", err)
 		}
 	})
 }
@@ -74,7 +74,7 @@ func TestMissingSecretsAreReported(t *testing.T) {
 	documents := s.dev.Routers[0].State().Documents
 	const want = "principal carol of realm gates cannot log in by ticket: there is no Secret carol"
 	if documents.Warnings != want || documents.Error != "" {
-		t.Errorf("the state says %+v", documents)
+		t.Errorf("document state = %+v, want no error and the warning %q", documents, want)
 	}
 	if _, err := s.logIn(t, 0, "gates", wamptest.WithTicket("alice", suite.Password)); err != nil {
 		t.Error(err)
@@ -104,16 +104,16 @@ func TestRemovedPrincipalsLeave(t *testing.T) {
 		s.everybodyServes(t)
 		for _, alice := range alices {
 			if end := alice.End(); end == nil || end.Type != wamp.Goodbye || end.URI != wamp.CloseKilled {
-				t.Errorf("alice is told %+v", end)
+				t.Errorf("alice's session ended with %+v, want GOODBYE with wamp.close.killed", end)
 			}
 		}
 		for _, bob := range others {
 			if _, err := bob.Subscribe("com.example.topic", nil); err != nil {
-				t.Errorf("bob: %v", err)
+				t.Errorf("subscribing as bob, who was not removed: %v", err)
 			}
 		}
 		if _, err := s.logIn(t, 0, "gates", wamptest.WithTicket("alice", suite.Password)); err == nil {
-			t.Error("alice got in after she was removed")
+			t.Error("alice logged in after her principal was removed")
 		}
 	})
 }

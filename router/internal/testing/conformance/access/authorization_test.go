@@ -123,7 +123,7 @@ func TestAuthorizerDecides(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := callee.Register(ctx, "com.", answers, client.Options{"match": "prefix"}); refusal(err) != wamp.ErrNotAuthorized {
-			t.Errorf("a pattern with private procedures: %v", err)
+			t.Errorf("registering a prefix that covers private procedures: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 		want := []string{"shop user register com.shop.open <nil>", "shop user register com.shop.closed <nil>", "shop user register com.other. prefix"}
 		if got := r.questions(); fmt.Sprint(got) != fmt.Sprint(want) {
@@ -134,15 +134,15 @@ func TestAuthorizerDecides(t *testing.T) {
 			"com.shop.private.open": wamp.ErrNotAuthorized, "wamp.session.count": wamp.ErrNotAuthorized,
 		} {
 			if _, err := caller.Call(ctx, uri); refusal(err) != want {
-				t.Errorf("%s: %v, want %s", uri, err, want)
+				t.Errorf("calling %s: got error %v, want %s", uri, err, want)
 			}
 		}
 		if _, err := caller.Subscribe(ctx, "com.shop.closed", func(*client.Event) {}); refusal(err) != wamp.ErrNotAuthorized {
-			t.Errorf("subscribing: %v", err)
+			t.Errorf("subscribing to a denied topic: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 		r.set(func(string, string) any { return 7 })
 		if _, err := caller.Call(ctx, "com.shop.open"); refusal(err) != wamp.ErrNotAuthorized {
-			t.Errorf("an answer that makes no sense: %v", err)
+			t.Errorf("call with a malformed answer from the authorizer: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 	})
 }
@@ -174,11 +174,11 @@ func TestAuthorizerIsCached(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := result.Decode(&role); err != nil || role != "user" {
-				t.Errorf("the callee learns the role %q, %v", role, err)
+				t.Errorf("the callee saw the caller's role as %q (error %v), want user", role, err)
 			}
 		}
 		if got := r.questions(); len(got) != 1 {
-			t.Errorf("the authorizer was asked %q", got)
+			t.Errorf("the authorizer was asked %q, want one request", got)
 		}
 		r.mu.Lock()
 		allow = false
@@ -186,7 +186,7 @@ func TestAuthorizerIsCached(t *testing.T) {
 		if err := join(1, "back").Publish(ctx, "com.back.authorize.clear", client.Options{"acknowledge": true}); err != nil {
 			t.Fatal(err)
 		}
-		suite.Eventually(t, "the answer is forgotten", func() bool {
+		suite.Eventually(t, "the cached authorization is cleared", func() bool {
 			_, err := caller.Call(ctx, "com.shop.who")
 			return refusal(err) == wamp.ErrNotAuthorized
 		})
@@ -196,13 +196,13 @@ func TestAuthorizerIsCached(t *testing.T) {
 		if err := back.Publish(ctx, "com.back.authorize.clear", client.Options{"acknowledge": true}); err != nil {
 			t.Fatal(err)
 		}
-		suite.Eventually(t, "it is allowed again", func() bool {
+		suite.Eventually(t, "the permission is restored", func() bool {
 			_, err := caller.Call(ctx, "com.shop.who")
 			return err == nil
 		})
 		back.Close()
 		if _, err := caller.Call(ctx, "com.shop.who"); err != nil {
-			t.Errorf("with a cached answer and without the authorizer: %v", err)
+			t.Errorf("calling with a cached authorization while the authorizer is absent: %v", err)
 		}
 		next := make(chan error)
 		go func() {
@@ -210,7 +210,7 @@ func TestAuthorizerIsCached(t *testing.T) {
 			next <- err
 		}()
 		if err := <-next; refusal(err) != wamp.ErrNoSuchProcedure {
-			t.Errorf("what is declared needs no authorizer: %v", err)
+			t.Errorf("call with a declared permission, which needs no authorizer: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 		}
 		go func() {
 			_, err := caller.Call(ctx, "com.shop.other")

@@ -40,12 +40,12 @@ func TestClientLogsIn(t *testing.T) {
 					t.Fatal(err)
 				}
 				if got := in.Session(); got.AuthID != c.want || got.AuthRole != "user" {
-					t.Errorf("the session is that of %+v", got)
+					t.Errorf("Session() = %+v, want authid %s with role user", got, c.want)
 				}
 				in.Close()
 				_, err = client.Dial(ctx, client.Config{Addresses: []string{url}, Realm: "gates", TLS: c.tls, Login: c.wrong})
 				if e := (*client.Error)(nil); !errors.As(err, &e) || e.URI != wamp.ErrAuthenticationDenied {
-					t.Errorf("the wrong secret: %v", err)
+					t.Errorf("login with a wrong secret: got error %v, want authentication_denied", err)
 				}
 			}
 		})

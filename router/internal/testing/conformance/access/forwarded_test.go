@@ -96,9 +96,9 @@ func TestForwardedAddressIsShownButIdentifiesNoPod(t *testing.T) {
 		for _, r := range dev.Routers {
 			listed := suite.Inspect[v1alpha1.RouterRealm](t, r, "/v1/realm?realm=realm1&match=203.0.113").Sessions
 			if len(listed) != 1 || listed[0].Address != "203.0.113.9:0" {
-				t.Errorf("a search for the client's address finds the sessions %+v", listed)
+				t.Errorf("a search for the client's address finds the sessions %+v, want one at 203.0.113.9:0", listed)
 			}
-			// The operator finds the pod of a callee by this address.
+			// The operator finds a callee's pod by the callee's listed address, so a forwarded address must not replace it.
 			callees := r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees
 			if len(callees) != 1 || !strings.HasPrefix(callees[0].Address, "127.0.0.1:") {
 				t.Errorf("the callees are %+v, want one with the proxy's address", callees)
@@ -114,7 +114,7 @@ func TestFailedLoginsCountForTheForwardedAddress(t *testing.T) {
 	for _, host := range []string{"1", "2", "1", "2", "1", "2", "1"} {
 		_, err := logInFor(t, r, "203.0.113."+host, wamptest.WithTicket("ann", "wrong"))
 		if wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-			t.Fatalf("a wrong ticket: %v", err)
+			t.Fatalf("login with a wrong ticket: got error %v, want %v", err, wamp.ErrAuthenticationDenied)
 		}
 	}
 	suite.Metric(t, r, "wamp_router_authentications_delayed_total 1")
@@ -131,14 +131,14 @@ func TestRateLimitBehindAProxy(t *testing.T) {
 		refused              bool
 		warning              string
 	}{
-		"many visitors":           {proxy: "127.0.0.1", header: visitors},
-		"one visitor":             {proxy: "127.0.0.1", header: "X-Forwarded-For: 198.51.100.1:5N, 127.0.0.1", refused: true},
-		"unlisted load balancer":  {proxy: "127.0.0.1", header: visitors + ", 198.51.100.1", refused: true, warning: "peer=tcp:198.51.100.1:0"},
-		"listed proxy, no header": {proxy: "127.0.0.1", refused: true, warning: "without X-Forwarded-For"},
-		"no usable entry":         {proxy: "127.0.0.1", header: visitors + ", unknown", refused: true, warning: "no usable entry"},
-		"unlisted proxy":          {proxy: "192.0.2.1", header: visitors, refused: true, warning: "listener.trustedProxies"},
-		"no header":               {proxy: "192.0.2.1", refused: true},
-		"one principal":           {proxy: "192.0.2.1", header: visitors, login: "Authorization: Basic YW5uOnNlY3JldA==", refused: true},
+		"many clients behind a trusted proxy":    {proxy: "127.0.0.1", header: visitors},
+		"one client behind a trusted proxy":      {proxy: "127.0.0.1", header: "X-Forwarded-For: 198.51.100.1:5N, 127.0.0.1", refused: true},
+		"unlisted load balancer":                 {proxy: "127.0.0.1", header: visitors + ", 198.51.100.1", refused: true, warning: "peer=tcp:198.51.100.1:0"},
+		"listed proxy, no header":                {proxy: "127.0.0.1", refused: true, warning: "without X-Forwarded-For"},
+		"header without a usable entry":          {proxy: "127.0.0.1", header: visitors + ", unknown", refused: true, warning: "no usable entry"},
+		"unlisted proxy":                         {proxy: "192.0.2.1", header: visitors, refused: true, warning: "listener.trustedProxies"},
+		"direct client without a header":         {proxy: "192.0.2.1", refused: true},
+		"one principal behind an unlisted proxy": {proxy: "192.0.2.1", header: visitors, login: "Authorization: Basic YW5uOnNlY3JldA==", refused: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var log suite.Logbook
@@ -151,7 +151,7 @@ func TestRateLimitBehindAProxy(t *testing.T) {
 				if reply.Status == http.StatusTooManyRequests {
 					refused = true
 				} else if reply.Status != http.StatusOK {
-					t.Fatalf("%d %s", reply.Status, reply.Text)
+					t.Fatalf("the request returned %d %s, want status 200 or a rate limit error", reply.Status, reply.Text)
 				}
 			}
 			if refused != test.refused {
@@ -170,7 +170,7 @@ func TestConnectionLimitWarnsOfAnUnlistedProxy(t *testing.T) {
 	for _, kind := range []transport.Kind{transport.WebSocket, transport.LongPoll} {
 		var log suite.Logbook
 		r := suite.Start(t, 1, trusting("192.0.2.1", v1alpha1.Limits{ConnectionsPerAddress: new(int32(1))}, &log)).Routers[0]
-		if kind == transport.LongPoll { // the request's connection is within the limit, and the session is not
+		if kind == transport.LongPoll { // The HTTP connection is within the limit, but the long-poll session exceeds it.
 			suite.NewWeb(t, r, "longpoll").Post("open", `{"protocols": ["wamp.2.json"]}`, "X-Forwarded-For: 203.0.113.9")
 		} else {
 			suite.Dial(t, r, wamp.JSON)

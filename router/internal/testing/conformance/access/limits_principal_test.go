@@ -63,14 +63,14 @@ func TestSessionsPerPrincipal(t *testing.T) {
 			for i := range replicas {
 				suite.Eventually(t, fmt.Sprintf("a third session is refused on replica %d", i), func() bool {
 					third, err := as(i, "ann")
-					if err == nil { // this replica did not know of the other sessions yet
+					if err == nil { // The login can succeed until this replica learns of the other sessions.
 						third.Kill()
 					}
 					return wamptest.URI(err) == wamp.ErrNotAuthorized
 				})
 			}
 			if _, err := as(1, "bob"); err != nil {
-				t.Errorf("somebody else: %v", err)
+				t.Errorf("logging in as another principal: %v", err)
 			}
 			for i := range 4 {
 				suite.Join(t, dev, i)

@@ -16,7 +16,7 @@ func TestLoginsAreCounted(t *testing.T) {
 	suite.Join(t, dev, 0)
 	for _, realm := range []string{"com.example.nowhere", "com.example.elsewhere"} {
 		if _, err := wamptest.TryJoin(t, suite.RawSocket(dev.Routers[0]), realm, wamp.JSON); err == nil {
-			t.Fatalf("joined %s", realm)
+			t.Fatalf("joining the unknown realm %s succeeded, want a refusal", realm)
 		}
 	}
 	_, body := suite.Get(t, dev.Routers[0], "/metrics")

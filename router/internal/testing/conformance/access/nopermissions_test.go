@@ -23,12 +23,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A role without permissions learns nothing and changes nothing. The procedures, topics, arguments and routes that
-// it tries are read from the router's source, so a new one is covered when it is added.
+// The tests in this file check that a role without permissions can neither learn nor change anything. They read the procedures,
+// topics, arguments and routes to try from the router's source, so new ones are covered automatically.
 
 const routerSource = "../../../.."
 
-// eachNode visits the syntax of the packages in some folders, without their tests.
+// eachNode calls visit for each AST node of the non-test Go files in the given directories.
 func eachNode(t *testing.T, visit func(ast.Node), folders ...string) {
 	t.Helper()
 	for _, folder := range folders {
@@ -72,7 +72,7 @@ func metaURIs(t *testing.T) []string {
 		}
 	}, "meta", "dealer", "broker", "internal/base/contract")
 	if !found["wamp.session.kill"] || !found["wamp.session.on_join"] || !found["wamp.service.lease"] {
-		t.Fatalf("the source was not understood: found %v", found)
+		t.Fatalf("parsing the router's source found the meta URIs %v, but some known ones are missing", found)
 	}
 	return slices.Sorted(maps.Keys(found))
 }
@@ -91,12 +91,12 @@ func metaKeywords(t *testing.T) []string {
 		}
 	}, "meta")
 	if !found["service"] || !found["registration"] {
-		t.Fatalf("the source was not understood: found %v", found)
+		t.Fatalf("parsing the router's source found the keywords %v, want service and registration among them", found)
 	}
 	return slices.Sorted(maps.Keys(found))
 }
 
-// httpOperations returns the keys of the table of the HTTP API.
+// httpOperations returns the names of the HTTP API's operations, which it reads from the source of package httpapi.
 func httpOperations(t *testing.T) (operations []string) {
 	eachNode(t, func(n ast.Node) {
 		variable, ok := n.(*ast.ValueSpec)
@@ -107,7 +107,7 @@ func httpOperations(t *testing.T) (operations []string) {
 		}
 	}, "httpapi")
 	if !slices.Contains(operations, "call") {
-		t.Fatalf("the source was not understood: found %v", operations)
+		t.Fatalf("parsing the router's source found the operations %v, want call among them", operations)
 	}
 	return operations
 }
@@ -203,7 +203,7 @@ func newGuardedRealm(t *testing.T, c *routertest.Cluster) *guardedRealm {
 	lease, err := g.owner.Call("wamp.service.lease", "com.billing.refund")
 	g.must(err)
 	if lease.Args[0].(map[string]any)["held"] != true {
-		t.Fatalf("the lease is %v", lease.Args)
+		t.Fatalf("the lease is %v, want it to be held", lease.Args)
 	}
 	const unusedID uint64 = 4_000_000_000_000_001
 	g.secrets = []secret{
@@ -237,7 +237,7 @@ func (g *guardedRealm) state() string {
 	return fmt.Sprint(state, active.Args, leases, g.Metrics().Sum("history_events"))
 }
 
-// compare checks that ask has the same answer for each secret and for its absent counterpart, apart from the name.
+// compare checks that ask returns the same answer for each existing name or ID as for an absent one, apart from the name itself.
 func (g *guardedRealm) compare(what string, ask func(value any) string) {
 	g.t.Helper()
 	for _, s := range g.secrets {
@@ -256,7 +256,7 @@ func withGuardedRealm(t *testing.T, test func(g *guardedRealm)) {
 		before := g.state()
 		test(g)
 		if noticed := g.takeNoticed(); len(noticed) > 0 {
-			t.Errorf("these messages arrived: %v", noticed)
+			t.Errorf("the guest's requests caused the messages %v, want none", noticed)
 		}
 		if after := g.state(); after != before {
 			t.Errorf("the realm has changed\nfrom %s\n  to %s", before, after)
@@ -327,7 +327,7 @@ func TestGuestLearnsNothingFromRequests(t *testing.T) {
 			}
 			return fmt.Sprint(guest.Unregister(wamp.ID(id)), guest.Unsubscribe(wamp.ID(id)))
 		})
-		visitor := g.logIn(1) // causes meta events
+		visitor := g.logIn(1) // This session causes meta events, which the guest must not receive.
 		_, err := visitor.Register("com.twin.one", nil, g.notice)
 		g.must(err)
 		visitor.Kill()
@@ -339,7 +339,7 @@ func TestGuestLearnsNothingByHTTP(t *testing.T) {
 	operations := httpOperations(t)
 	withGuardedRealm(t, func(g *guardedRealm) {
 		client := g.HTTP()
-		client.Timeout = 5 * time.Second // ends a stream that the router should have refused
+		client.Timeout = 5 * time.Second // The timeout ends a stream that the router wrongly accepts.
 		send := func(method, path string, body map[string]any) string {
 			encoded, _ := json.Marshal(body)
 			request, err := http.NewRequest(method, "http://"+g.Address(0)+"/realm1/"+path, strings.NewReader(string(encoded)))

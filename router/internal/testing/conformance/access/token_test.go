@@ -100,7 +100,7 @@ func callWhileTokensExpire(t *testing.T, routers *routertest.Cluster) {
 	dialed.Store(callee)
 	slow := func(ctx context.Context, _ *client.Invocation) (any, error) {
 		select {
-		case <-time.After(20 * time.Millisecond): // so that calls are open when the token expires
+		case <-time.After(20 * time.Millisecond): // The delay keeps calls open while the token expires.
 			return nil, nil
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -121,14 +121,14 @@ func callWhileTokensExpire(t *testing.T, routers *routertest.Cluster) {
 	}
 	for calls := 0; !enough(); calls++ {
 		if _, err := caller.Call(ctx, "com.shop.slow"); err != nil {
-			t.Fatalf("call %d: %v", calls, err)
+			t.Fatalf("call %d: unexpected error: %v", calls, err)
 		}
 	}
 	mu.Lock()
 	defer mu.Unlock()
 	for id, named := range sessions {
 		if !named {
-			t.Errorf("session %d does not have the name of the token", id)
+			t.Errorf("the authid of session %d is not the token's subject", id)
 		}
 	}
 }
@@ -166,6 +166,6 @@ func TestTokenInTheHeader(t *testing.T) {
 	}
 	m := wamptest.Read(t, conn)
 	if details := wamptest.Details(m); m.Type != wamp.Welcome || details["authid"] != "worker" || details["authprovider"] != "token" {
-		t.Errorf("%s %v", m.URI, details)
+		t.Errorf("the login ended with %s %v, want WELCOME with authid worker and authprovider token", m.URI, details)
 	}
 }

@@ -38,7 +38,7 @@ func TestUnknownTokenKeyReachesTheStateStream(t *testing.T) {
 		}
 		for lines := bufio.NewScanner(stream.Body); !strings.Contains(lines.Text(), `"unknownTokenKeys":{"https://login.example.com"`); {
 			if !lines.Scan() {
-				t.Fatalf("the stream has no report: %v", lines.Err())
+				t.Fatalf("the state stream ended without reporting unknownTokenKeys: %v", lines.Err())
 			}
 		}
 	})

@@ -99,7 +99,7 @@ func (p *pool) send(session wamp.ID, order string) <-chan *wamptest.Message {
 func (p *pool) answeredBy(w *poolWorker, answer <-chan *wamptest.Message) {
 	p.t.Helper()
 	if m := wamptest.Receive(p.t, answer); m.URI != "" || m.Args[0] != w.name {
-		p.t.Errorf("the call for %s ended in %q %v", w.name, m.URI, m.Args)
+		p.t.Errorf("the call for %s ended in %q %v, want a result from that worker", w.name, m.URI, m.Args)
 	}
 }
 
@@ -183,9 +183,9 @@ func TestAddressedCallWaitsForItsCalleeAlone(t *testing.T) {
 				allEndIn(t, "", p.caller.StartCall(poolURI, "answer"))
 			}
 			p.answeredBy(p.c, p.send(p.c.ID, "answer"))
-			time.Sleep(15 * time.Second) // longer than a call waits for a route
+			time.Sleep(15 * time.Second) // This exceeds the time for which a call waits for a route.
 			if len(first)+len(second)+len(w.kept) > 0 {
-				t.Fatalf("a call for %s has not waited", w.name)
+				t.Fatalf("a call addressed to the busy worker %s was answered or delivered, want it to wait", w.name)
 			}
 			w.Yield(invocation, w.name)
 			p.answeredBy(w, running)
@@ -208,7 +208,7 @@ func TestWaitingAddressedCallEndsWithItsCallee(t *testing.T) {
 			w.Kill()
 			p.refusedAtOnce(waiting, wamp.ErrNoAvailableCallee, "")
 			if newcomer.calls.Load() != 0 {
-				t.Error("another callee has got the call")
+				t.Error("the new callee received a call that was addressed to another session")
 			}
 			newcomer.Kill()
 		}
@@ -240,7 +240,7 @@ func TestAddressedCallsAndTraffic(t *testing.T) {
 		before := counted()
 		allEndIn(t, "", p.caller.StartCall(poolURI, "answer"))
 		if before != 0 || counted() != 1 {
-			t.Errorf("the entries of traffic count %v addressed calls, and %v with an ordinary one", before, counted())
+			t.Errorf("the traffic entries counted %v calls after addressed calls and %v after an ordinary call, want 0 and 1", before, counted())
 		}
 
 		p.send(p.c.ID, "keep")
@@ -307,10 +307,10 @@ func TestFindCalleesByName(t *testing.T) {
 		p.refusedAtOnce(p.find(poolURI, ""), wamp.ErrInvalidArgument, "is empty")
 		p.refusedAtOnce(p.find("pool..work"), wamp.ErrInvalidURI, "")
 		if _, err := p.caller.CallWith(addressed.FindProcedure, []any{poolURI}, map[string]any{"name": "b"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
-			t.Errorf("with an unknown keyword: %v", err)
+			t.Errorf("finding callees with an unknown keyword: got error %v, want %v", err, wamp.ErrInvalidArgument)
 		}
 
-		// While b is between two sessions, the routers keep its entry in the pool, but must not list it.
+		// While worker b is disconnected, the routers keep its entry in the pool for its return, but must not list the worker.
 		p.b.Kill()
 		time.Sleep(100 * time.Millisecond)
 		p.lists(p.find(poolURI), p.a, p.c, unnamed, twin)

@@ -28,7 +28,7 @@ func BenchmarkCallAll(b *testing.B) {
 		for _, workers := range []int{100, 1000} {
 			b.Run(fmt.Sprint(state, "/", workers), func(b *testing.B) {
 				p := newMeasuredPool(b, workers)
-				p.callAll(state == "busy") // warms up the connections and tables
+				p.callAll(state == "busy") // The first round warms up the connections and tables.
 				var used time.Duration
 				for b.Loop() {
 					used += p.callAll(state == "busy")
@@ -85,7 +85,7 @@ func newMeasuredPool(b *testing.B, workers int) *measuredPool {
 	return p
 }
 
-// callAll returns the CPU time of the routers from the request for the list until the last answer.
+// callAll lists the workers and calls each of them. It returns the CPU time that the routers used until the last answer.
 func (p *measuredPool) callAll(busy bool) time.Duration {
 	var answers []<-chan *wamptest.Message
 	var release []func()
@@ -131,13 +131,13 @@ func (p *measuredPool) callOrdinarily(order string) (answers []<-chan *wamptest.
 // awaitRouting returns when the routers have read all calls so far.
 func (p *measuredPool) awaitRouting() {
 	for _, caller := range p.callers {
-		_ = caller.Unsubscribe(wamp.MaxID) // this request fails, but only after the earlier ones were read
+		_ = caller.Unsubscribe(wamp.MaxID) // The router refuses this request only after it has read the earlier calls.
 	}
 }
 
 func (p *measuredPool) processorTime() (sum time.Duration) {
 	for _, r := range p.routers {
-		clock := ^int32(r.Pid)<<3 | 2 // the clock ID that clock_getcpuclockid(3) returns
+		clock := ^int32(r.Pid)<<3 | 2 // This is the clock ID that clock_getcpuclockid(3) returns.
 		var used unix.Timespec
 		p.must(unix.ClockGettime(clock, &used))
 		sum += time.Duration(used.Nano())

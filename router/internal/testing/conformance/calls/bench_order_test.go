@@ -55,7 +55,7 @@ func BenchmarkCallOverOwners(b *testing.B) {
 			}
 			for range b.N {
 				if m := wamptest.Read(b, caller); m.Type != wamp.Result {
-					b.Fatalf("got %v %s", m.Type, m.URI)
+					b.Fatalf("the call ended with %v %s, want RESULT", m.Type, m.URI)
 				}
 				if sent < b.N {
 					send()

@@ -52,7 +52,7 @@ func benchCaller(b *testing.B, conn transport.Conn, uri string, n, inFlight int,
 			err = wamp.Decode(conn.Format(), frame, &m)
 		}
 		if err != nil || m.Type != wamp.Result {
-			b.Errorf("got %v %s, %v", m.Type, m.URI, err)
+			b.Errorf("the call ended with %v %s (error %v), want RESULT", m.Type, m.URI, err)
 			return
 		}
 		if got+inFlight < n {

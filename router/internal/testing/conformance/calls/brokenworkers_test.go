@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// raisingPool registers four workers that announce no feature. The first raising workers answer each call with the error uri.
+// raisingPool registers four workers that announce no features. The parameter raising is the number of workers that fail every
+// call with the error uri.
 func raisingPool(t *testing.T, c *routertest.Cluster, procedure string, raising int, uri string, kwargs map[string]any) {
 	t.Helper()
 	for i := range 4 {
@@ -58,17 +59,17 @@ func TestListedErrorsEjectAWorker(t *testing.T) {
 		kwargs       map[string]any
 		wantFailed   int
 	}{
-		{"a listed error", listed, 1, diskFull, nil, 0},
-		{"another error", listed, 1, "com.example.no_such_item", nil, 6},
-		{"no list", "", 1, wamp.ErrRuntime, nil, 6},
-		{"the error of a nested call", listed, 1, wamp.ErrRuntime, map[string]any{"cause": wamp.ErrTimeout}, 6},
-		{"the application's own cause", listed, 1, wamp.ErrRuntime, map[string]any{"cause": "the disk"}, 0},
-		{"a timeout", "", 1, wamp.ErrTimeout, nil, 0},
-		{"the refusal of another queue", "", 1, wamp.ErrTimeout, map[string]any{"refused_by_router": true}, 6},
-		{"half of the workers", listed, 2, diskFull, nil, 0},
-		{"more than half", listed, 3, diskFull, nil, 18},
-		{"more than half with an error that needs no list", listed, 3, wamp.ErrUnavailable, nil, 0},
-		{"more than half without a list", "", 3, wamp.ErrTimeout, nil, 0},
+		{"a listed error ejects", listed, 1, diskFull, nil, 0},
+		{"an unlisted error does not eject", listed, 1, "com.example.no_such_item", nil, 6},
+		{"a runtime error does not eject without a list", "", 1, wamp.ErrRuntime, nil, 6},
+		{"an error caused by a nested call does not eject", listed, 1, wamp.ErrRuntime, map[string]any{"cause": wamp.ErrTimeout}, 6},
+		{"an error with an application's cause ejects", listed, 1, wamp.ErrRuntime, map[string]any{"cause": "the disk"}, 0},
+		{"a timeout ejects without a list", "", 1, wamp.ErrTimeout, nil, 0},
+		{"a forwarded refusal of another queue does not eject", "", 1, wamp.ErrTimeout, map[string]any{"refused_by_router": true}, 6},
+		{"a listed error ejects half of the workers", listed, 2, diskFull, nil, 0},
+		{"a listed error in most workers is ignored", listed, 3, diskFull, nil, 18},
+		{"unavailable ejects most workers despite a list", listed, 3, wamp.ErrUnavailable, nil, 0},
+		{"a timeout ejects most workers without a list", "", 3, wamp.ErrTimeout, nil, 0},
 	}
 	documents := routertest.OpenRealm
 	for i, test := range tests {
@@ -116,7 +117,7 @@ func TestUnavailableWorkerIsAvoidedWhileListedErrorsAreIgnored(t *testing.T) {
 				worker.Fail(m, wamp.ErrUnavailable)
 			}
 		})
-		for range 2 { // before and after breaksAt, each worker gets more than five calls
+		for range 2 { // Two rounds give each worker more than five calls before and after breaksAt.
 			errorsOf(c, "pool.work")
 			errorsOf(c, "pool.work")
 			time.Sleep(time.Until(breaksAt))
@@ -166,8 +167,8 @@ func TestStandbyReplacesAnInstanceThatHangsInTwoProcedures(t *testing.T) {
 		fields  string
 		cancels bool
 	}{
-		"a callee that gets no INTERRUPT": {},
-		"calls that keep their places":    {", queue: {}", true},
+		"a callee that gets no INTERRUPT":                      {},
+		"interrupted calls that still count against the limit": {", queue: {}", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fields := "invoke: first, timeout: 1s, instanceConcurrency: 2, outlierDetection: {}" + test.fields
@@ -184,7 +185,7 @@ func TestStandbyReplacesAnInstanceThatHangsInTwoProcedures(t *testing.T) {
 				caller := c.Join(1)
 				caller.StartCall("jobs.a")
 				if _, err := caller.Call("jobs.b"); wamptest.URI(err) != wamp.ErrTimeout {
-					t.Fatalf("a call of the hung instance got %v", err)
+					t.Fatalf("a call of the hung instance got %v, want %v", err, wamp.ErrTimeout)
 				}
 				time.Sleep(20 * time.Second)
 				if _, err := caller.Call("jobs.a"); err != nil {

@@ -56,7 +56,7 @@ func TestEachSelectionGivesEvenShares(t *testing.T) {
 						serveCombined(t, worker, func(m *wamptest.Message) { worker.Yield(m, i) })
 					}
 					for worker, calls := range callsByWorker(t, c.Join(0), chosen*share, workers)[:chosen] {
-						if calls < share*2/5 || calls > share*7/4 { // more than five standard deviations
+						if calls < share*2/5 || calls > share*7/4 { // These bounds are more than five standard deviations from the mean.
 							t.Errorf("worker %d got %d calls, want about %d", worker, calls, share)
 						}
 					}
@@ -102,7 +102,7 @@ func TestLeastBusyDeclaredAgainForgetsOldLoads(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		for worker, calls := range callsByWorker(t, caller, 30, 3) {
 			if calls < 5 {
-				t.Errorf("idle worker %d got %d of 30 calls", worker, calls)
+				t.Errorf("idle worker %d got %d of 30 calls, want at least 5", worker, calls)
 			}
 		}
 	})
@@ -124,7 +124,7 @@ func TestPiecesForALocalCalleeDoNotPause(t *testing.T) {
 			request, reply := caller.StartOptions(combinedURI, map[string]any{"progress": true}, nil)
 			caller.More(request, combinedURI, true)
 			if _, err := caller.Await(reply); err != nil || time.Since(began) > 50*time.Millisecond {
-				t.Errorf("at r%d the call took %v, error: %v", replica, time.Since(began), err)
+				t.Errorf("at r%d the call took %v with error %v, want a result within 50 ms", replica, time.Since(began), err)
 			}
 			callee.Kill()
 			time.Sleep(100 * time.Millisecond)
@@ -173,7 +173,7 @@ func TestDeclinedCallKeepsItsSerialization(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !result.Args[0].(bool) {
-			t.Error("the argument has changed")
+			t.Error("the rerouted call's argument differs from the one that was sent")
 		}
 	})
 }

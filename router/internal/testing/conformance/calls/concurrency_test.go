@@ -17,7 +17,7 @@ type holding struct {
 	*wamptest.Client
 	mu   sync.Mutex
 	got  []*wamptest.Message
-	most int // the largest number of invocations open at the same time
+	most int // most is the largest number of invocations that were open at once.
 }
 
 func (h *holding) take(m *wamptest.Message) {
@@ -93,12 +93,12 @@ func TestDeclaredConcurrency(t *testing.T) {
 				}
 				for i, a := range answers {
 					if _, err := callers[i].Await(a); err != nil {
-						t.Errorf("call %d: %v", i, err)
+						t.Errorf("call %d: unexpected error: %v", i, err)
 					}
 				}
 				for i, most := range []int{2, 1, 2} {
 					if callees[i].most > most {
-						t.Errorf("callee %d had %d calls at once, not %d", i, callees[i].most, most)
+						t.Errorf("callee %d had %d open calls at once, want at most %d", i, callees[i].most, most)
 					}
 				}
 			})
@@ -135,14 +135,14 @@ func TestDeclaredConcurrencyChanges(t *testing.T) {
 		rewrite(suite.Declaration())
 		has(8)
 		if callee.most != 8 {
-			t.Errorf("there were %d calls at once", callee.most)
+			t.Errorf("the callee had up to %d open calls at once, want 8", callee.most)
 		}
 		for callee.answer() {
 		}
 		for i, a := range answers {
 			if i != 2 {
 				if _, err := caller.Await(a); err != nil {
-					t.Errorf("call %d: %v", i, err)
+					t.Errorf("call %d: unexpected error: %v", i, err)
 				}
 			}
 		}
@@ -168,7 +168,7 @@ func TestDeclaredConcurrencyRefusesNothing(t *testing.T) {
 				}
 				for n, a := range answers {
 					if _, err := caller.Await(a); err != nil {
-						t.Errorf("call %d of caller %d: %v", n, i, err)
+						t.Errorf("call %d of caller %d: unexpected error: %v", n, i, err)
 						return
 					}
 				}

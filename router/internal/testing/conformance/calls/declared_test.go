@@ -49,7 +49,7 @@ func TestRotationOfEachReplica(t *testing.T) {
 			got = append(got, suite.Who(t, suite.Join(t, dev, i)))
 		}
 		if want := []string{suite.Name(1), suite.Name(2), suite.Name(3)}; !slices.Equal(got, slices.Repeat(want, 3)) {
-			t.Errorf("declared to be one rotation, it went to %v", got)
+			t.Errorf("with one rotation for the cluster, the calls went to %v, want %v three times", got, want)
 		}
 		rewrite(suite.Declaration("invoke: roundrobin", "rotation: Replica"))
 		if got, want := turns(suite.Join(t, dev, 0), 3), []string{suite.Name(3), suite.Name(1), suite.Name(2)}; !slices.Equal(got, want) {
@@ -93,7 +93,7 @@ func TestRotationOfAReplicaUnderLoad(t *testing.T) {
 		callers.Wait()
 		for i, n := range counts {
 			if n != 200 {
-				t.Errorf("of 1000 calls %d went to callee %d: %v", n, i, counts)
+				t.Errorf("%d of 1000 calls went to callee %d, want 200; all counts: %v", n, i, counts)
 			}
 		}
 	})
@@ -117,9 +117,9 @@ func TestRotationOfAReplicaMindsConcurrency(t *testing.T) {
 		held := boxes[0].Next(t)
 		clients[1].Yield(boxes[1].Next(t), "1")
 		if m, err := caller.Await(second); err != nil || m.Args[0] != "1" {
-			t.Fatalf("the second call: %v, %v", m, err)
+			t.Fatalf("the second call returned %v, %v, want a result from callee 1", m, err)
 		}
-		for range 3 { // every second turn would go to the busy callee
+		for range 3 { // Without the limit, every second call would go to the busy callee.
 			answer := caller.StartCall(suite.URI)
 			clients[1].Yield(boxes[1].Next(t), "1")
 			if _, err := caller.Await(answer); err != nil {
@@ -139,7 +139,7 @@ func TestRotationOfAReplicaMindsConcurrency(t *testing.T) {
 		}
 		for i, answer := range []<-chan *wamptest.Message{first, fourth, fifth} {
 			if _, err := caller.Await(answer); err != nil {
-				t.Errorf("call %d: %v", i, err)
+				t.Errorf("call %d: unexpected error: %v", i, err)
 			}
 		}
 	})

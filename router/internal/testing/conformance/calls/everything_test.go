@@ -28,11 +28,11 @@ func TestEmptyPrefix(t *testing.T) {
 			"com.example.other": {"gateway", "com.example.other"}, "x": {"gateway", "x"}, "com.example.log": {"logger", nil},
 		} {
 			if m, err := client.Call(procedure); err != nil || m.Args[0] != want[0] || m.Args[1] != want[1] {
-				t.Errorf("%s: %v, %v, want %v", procedure, m, err, want)
+				t.Errorf("calling %s returned %v, %v, want %v", procedure, m, err, want)
 			}
 		}
 		if _, err := client.Call("wamp.example"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-			t.Errorf("a procedure of the router: %v", err)
+			t.Errorf("call of an unknown procedure below wamp.: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 		}
 
 		got := make(chan *wamptest.Message, 99)
@@ -45,7 +45,7 @@ func TestEmptyPrefix(t *testing.T) {
 		}
 		for m := wamptest.Receive(t, got); wamptest.Details(m)["topic"] != "com.example.topic"; m = wamptest.Receive(t, got) {
 			if topic, _ := wamptest.Details(m)["topic"].(string); topic[:5] != "wamp." {
-				t.Errorf("an event on %v", topic)
+				t.Errorf("got an event on %v, want only meta events", topic)
 			}
 		}
 
@@ -65,7 +65,7 @@ func TestEmptyPrefix(t *testing.T) {
 				t.Errorf("%s match: %v, want %d", procedure, m.Args, id)
 			}
 			if m, err := client.Call("wamp."+procedure+".get", id); err != nil || m.Args[0].(map[string]any)["uri"] != "" {
-				t.Errorf("%s get: %v, %v", procedure, m, err)
+				t.Errorf("wamp.%s.get returned %v, %v, want an empty uri", procedure, m, err)
 			}
 		}
 	}
@@ -77,9 +77,9 @@ func TestEmptyPrefixNeedsAllPermissions(t *testing.T) {
 	dev := suite.Start(t, 1, suite.WithDocument(t, narrow))
 	c := suite.Join(t, dev, 0)
 	if _, err := c.Register("", suite.ByPrefix, nil); wamptest.URI(err) != wamp.ErrNotAuthorized {
-		t.Errorf("REGISTER: %v", err)
+		t.Errorf("registering the empty prefix: got error %v, want %v", err, wamp.ErrNotAuthorized)
 	}
 	if _, err := c.SubscribeWith("", suite.ByPrefix, nil); wamptest.URI(err) != wamp.ErrNotAuthorized {
-		t.Errorf("SUBSCRIBE: %v", err)
+		t.Errorf("subscribing to the empty prefix: got error %v, want %v", err, wamp.ErrNotAuthorized)
 	}
 }

@@ -26,27 +26,27 @@ func TestHungCalleeOfImpatientCallers(t *testing.T) {
 		// ejectedAfter is when the callee must be ejected, or 0 if it must not be.
 		ejectedAfter time.Duration
 	}{
-		"timeouts":                {every: second, patience: 10 * second, handle: never, ejectedAfter: 30 * second},
-		"CANCEL":                  {every: second, patience: 10 * second, cancel: "killnowait", handle: never, ejectedAfter: 30 * second},
-		"CANCEL that is answered": {every: second, patience: 10 * second, cancel: "kill", handle: never, ejectedAfter: 30 * second},
-		"five failures take time": {every: 10 * second, patience: 10 * second, handle: never, ejectedAfter: 50 * second},
-		"rare calls":              {every: 15 * second, patience: 4 * second, handle: never},
-		"given up at once":        {every: second, patience: 2 * second, handle: never},
-		"progressive results": {every: 5 * second, patience: 20 * second, cancel: "killnowait", handle: func(c *wamptest.Client, m *wamptest.Message) {
+		"timeouts": {every: second, patience: 10 * second, handle: never, ejectedAfter: 30 * second},
+		"CANCEL":   {every: second, patience: 10 * second, cancel: "killnowait", handle: never, ejectedAfter: 30 * second},
+		"ejected although it answers each INTERRUPT": {every: second, patience: 10 * second, cancel: "kill", handle: never, ejectedAfter: 30 * second},
+		"ejected only after five failures":           {every: 10 * second, patience: 10 * second, handle: never, ejectedAfter: 50 * second},
+		"not ejected if calls are rare":              {every: 15 * second, patience: 4 * second, handle: never},
+		"not ejected if callers give up quickly":     {every: second, patience: 2 * second, handle: never},
+		"not ejected while it sends progressive results": {every: 5 * second, patience: 20 * second, cancel: "killnowait", handle: func(c *wamptest.Client, m *wamptest.Message) {
 			c.YieldOptions(m, map[string]any{"progress": true})
 		}},
-		"late answers": {every: second, patience: 5 * second, cancel: "skip", handle: func(c *wamptest.Client, m *wamptest.Message) {
+		"not ejected if it answers late": {every: second, patience: 5 * second, cancel: "skip", handle: func(c *wamptest.Client, m *wamptest.Message) {
 			time.AfterFunc(8*second, func() { c.Yield(m) })
 		}},
-		"waiting for another service": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, _ *wamptest.Message) {
+		"not ejected while it waits for another service": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, _ *wamptest.Message) {
 			callWithin(c, "absent", 11*second)
 		}},
-		"answers of another procedure": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, m *wamptest.Message) {
+		"not ejected while it answers another procedure": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, m *wamptest.Message) {
 			if m.Request%7 == 1 {
 				c.StartCall("other")
 			}
 		}},
-		"one answer in twenty": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, m *wamptest.Message) {
+		"not ejected if it answers one call in twenty": {every: second, patience: 10 * second, handle: func(c *wamptest.Client, m *wamptest.Message) {
 			if m.Request%20 == 0 {
 				c.Yield(m)
 			}
@@ -61,7 +61,7 @@ func TestHungCalleeOfImpatientCallers(t *testing.T) {
 				callee := c.Join(0)
 				callee.On(wamp.Interrupt, func(m *wamptest.Message) { callee.Fail(m, wamp.ErrCanceled) })
 				mustRegister(t, callee, suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { test.handle(callee, m) })
-				mustRegister(t, c.Join(1), suite.URI, map[string]any{"invoke": "first"}, func(*wamptest.Message) {}) // the standby
+				mustRegister(t, c.Join(1), suite.URI, map[string]any{"invoke": "first"}, func(*wamptest.Message) {}) // This callee is the standby.
 				mustRegister(t, callee, "other", map[string]any{"invoke": "first"}, func(m *wamptest.Message) { callee.Yield(m) })
 				caller := c.Join(1)
 				var ejectedAfter time.Duration

@@ -129,11 +129,11 @@ func TestAuthorizerIsAskedAheadAndOrderIsKept(t *testing.T) {
 		}
 		for i := range 300 {
 			if got := wamptest.Receive(t, events).Args[0]; fmt.Sprint(got) != fmt.Sprint(i) {
-				t.Fatalf("event %v in place of %d", got, i)
+				t.Fatalf("got event %v, want %d", got, i)
 			}
 		}
 		if took := time.Since(began); took > time.Second || asked.Load() != 301 {
-			t.Errorf("%d questions in %v", asked.Load(), took)
+			t.Errorf("the authorizer got %d requests in %v, want 301 within a second", asked.Load(), took)
 		}
 	})
 }
@@ -148,7 +148,7 @@ func TestBurstUsesTheCachedAnswerToItsFirstRequest(t *testing.T) {
 			_ = user.Tell("asked.topic")
 		}
 		if _, err := user.Publish("asked.topic", nil); err != nil || asked.Load() != 1 {
-			t.Errorf("%d questions, error %v", asked.Load(), err)
+			t.Errorf("the authorizer got %d requests and Publish returned %v, want 1 request and no error", asked.Load(), err)
 		}
 	})
 }
@@ -171,7 +171,7 @@ func TestPiecesWaitForTheAuthorizer(t *testing.T) {
 			user.More(id, "asked.upload", piece == "e", piece, strings.Repeat("x", 400_000))
 		}
 		if got, err := user.Await(answer); err != nil || fmt.Sprint(got.Args) != "[a b c d e]" {
-			t.Errorf("%v, %v", got, err)
+			t.Errorf("the progressive call returned %v, %v, want [a b c d e]", got, err)
 		}
 	})
 }
@@ -197,7 +197,7 @@ func TestDeadlockedInboxRefusesTheNewestCalls(t *testing.T) {
 				want = wamp.ErrUnavailable
 			}
 			if _, err := user.Await(answer); wamptest.URI(err) != want {
-				t.Errorf("call %d: %v, want %s", i, err, want)
+				t.Errorf("call %d: got error %v, want %s", i, err, want)
 			}
 		}
 	})
@@ -243,7 +243,7 @@ func TestMessagesArriveBetweenJoinAndLeave(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.Net.SetDelay(0, 20*time.Millisecond) // messages on one link often overtake those on another
+		c.Net.SetDelay(0, 20*time.Millisecond) // With random delays, messages on one link often overtake those on another.
 		for range 30 {
 			conn := c.Dial(1, wamp.JSON)
 			for _, m := range []*wamp.Message{
@@ -254,7 +254,7 @@ func TestMessagesArriveBetweenJoinAndLeave(t *testing.T) {
 			}
 			c.Eventually("all events arrive", func() bool { return len(seen) == len(want) })
 			if got := []string{<-seen, <-seen, <-seen, <-seen}; !slices.Equal(got, want) {
-				t.Fatalf("the events arrived as %v", got)
+				t.Fatalf("the events arrived as %v, want %v", got, want)
 			}
 		}
 	})

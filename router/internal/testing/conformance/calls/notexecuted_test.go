@@ -110,7 +110,7 @@ func TestShortCallsBesideAStreamAtAStoppingRouter(t *testing.T) {
 		lastBegun, named := end.Dict.Uint("x_last_request")
 		message, _ := end.Dict.Str("message")
 		if end.URI != wamp.CloseSystemShutdown || !named || !strings.Contains(message, "drainTimeout") {
-			t.Fatalf("the session ended with %s %v", end.URI, wamptest.Details(end))
+			t.Fatalf("the session ended with %s %v, want system_shutdown with the last request ID and a mention of drainTimeout", end.URI, wamptest.Details(end))
 		}
 		for i, call := range calls {
 			ranAt, ran := executed.Load(int64(i))
@@ -119,9 +119,9 @@ func TestShortCallsBesideAStreamAtAStoppingRouter(t *testing.T) {
 			case m == nil && (ran || uint64(call.request) <= lastBegun):
 				t.Fatalf("call %d has no answer; executed: %v; the last request is %d", call.request, ran, lastBegun)
 			case m != nil && m.Type == wamp.Error && (ran || m.Kwargs["refused_by_router"] != true):
-				t.Fatalf("call %d: %s %v; executed: %v", call.request, m.URI, m.Kwargs, ran)
+				t.Fatalf("call %d failed with %s %v (executed: %v), want refused_by_router and no execution", call.request, m.URI, m.Kwargs, ran)
 			case ran && ranAt.(time.Time).Sub(call.at) > 100*time.Millisecond:
-				t.Fatalf("call %d waited for %v", call.request, ranAt.(time.Time).Sub(call.at))
+				t.Fatalf("call %d waited for %v, want at most 100 ms", call.request, ranAt.(time.Time).Sub(call.at))
 			}
 		}
 	})
@@ -142,7 +142,7 @@ func TestPublicationsAtAStoppingRouter(t *testing.T) {
 		})
 		time.Sleep(time.Second)
 		if end := publisher.End(); end.URI != wamp.CloseDrained || publisher.Welcome["x_drains_publications"] != true {
-			t.Fatalf("the session began with %v, and ended with %s", publisher.Welcome, end.URI)
+			t.Fatalf("the session began with %v and ended with %s, want x_drains_publications and %s", publisher.Welcome, end.URI, wamp.CloseDrained)
 		}
 		acknowledged := 0
 		for _, answer := range answers {
@@ -161,7 +161,7 @@ func TestWelcomeAnnouncesTheSizeLimit(t *testing.T) {
 	configure := func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.MessageSize = new(resource.MustParse("1Mi")) }
 	routertest.Run(t, routertest.Config{Configure: configure}, func(t *testing.T, c *routertest.Cluster) {
 		if got := c.Join(0).Welcome["x_max_message_size"]; got != int64(1<<20) {
-			t.Errorf("the limit is %v", got)
+			t.Errorf("x_max_message_size = %v, want 1 MiB", got)
 		}
 	})
 }

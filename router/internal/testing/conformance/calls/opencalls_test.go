@@ -16,7 +16,7 @@ func TestOpenCallsBelowAPrefixAreFoundByTheirURI(t *testing.T) {
 	routertest.Run(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		serveInPool(t, c.Join(0), "shop.checkout", func(*wamptest.Message) {})
 		c.Join(0).StartCall("shop.checkout")
-		c.Join(0).StartCall("shop.refund") // it waits for a callee
+		c.Join(0).StartCall("shop.refund") // This call waits for a callee.
 		time.Sleep(time.Second)
 		for text, want := range map[string]int{"": 2, "shop": 2, "checkout": 1, "refund": 1, "search": 0} {
 			var got view.OpenCalls

@@ -83,7 +83,7 @@ func TestCallBehindRegisterAndUnregister(t *testing.T) {
 			unregistered, called := c.Start(&wamp.Message{Type: wamp.Unregister, ID: wamptest.Receive(t, registered).ID}), c.StartCall(uri)
 			succeeds(t, c, unregistered)
 			if _, err := c.Await(called); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-				t.Fatalf("a call behind UNREGISTER: %v", err)
+				t.Fatalf("call sent right after UNREGISTER: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 			}
 		}
 	})
@@ -131,7 +131,7 @@ func TestRegisterAfterOnDelete(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := wamptest.Receive(t, answers); got.Type != wamp.Registered {
-				t.Fatalf("%d: %v %v", i, got.URI, got.Args)
+				t.Fatalf("round %d: REGISTER returned %v %v, want REGISTERED", i, got.URI, got.Args)
 			}
 		}
 	})
@@ -149,7 +149,7 @@ func TestSessionsAreKnownAtOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			if n, _ := got.Args[0].(int64); n < 1 {
-				t.Fatalf("%d: %v sessions were killed", i, got.Args[0])
+				t.Fatalf("round %d: %v sessions were killed, want at least 1", i, got.Args[0])
 			}
 			c.End()
 		}

@@ -115,7 +115,7 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 				bad.answer.Store("com.example.refused")
 				until("errors of the application", func() bool { return bad.calls.Load() > 10 })
 				if now := ejected(dev.Routers[0]); len(now) > 0 {
-					t.Fatalf("ejected for errors of the application: %v", now)
+					t.Fatalf("errors of the application ejected the sessions %v, want none", now)
 				}
 				bad.answer.Store(c.failure)
 				until("ejected", func() bool { return len(ejected(dev.Routers[0])) == 1 })
@@ -123,11 +123,11 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 				before := bad.calls.Load()
 				for range 30 {
 					if call() {
-						t.Error("a call failed")
+						t.Error("a call failed although the failing callee is ejected")
 					}
 				}
 				if now := bad.calls.Load(); now != before {
-					t.Errorf("it got %d calls while it was ejected", now-before)
+					t.Errorf("the ejected callee got %d calls, want 0", now-before)
 				}
 
 				bad.answer.Store("")
@@ -162,7 +162,7 @@ func TestLastCalleeIsNotEjected(t *testing.T) {
 			everywhereEjected(t, dev, a, b)
 			for range 10 {
 				if got := suite.Who(t, caller); got != suite.Name(2) {
-					t.Errorf("a call went to %s", got)
+					t.Errorf("a call went to %s, want %v", got, suite.Name(2))
 				}
 			}
 			third.Kill()

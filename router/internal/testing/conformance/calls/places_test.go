@@ -26,15 +26,15 @@ func TestPlaceOfACallThatWasNotInterrupted(t *testing.T) {
 		// freed is when the ended call stops counting against the concurrency limit, or 0 if it counts until the callee answers.
 		freed time.Duration
 	}{
-		"stays without a timeout":   {fields: pool + ", queue: {}"},
-		"stays without queue":       {fields: pool + ", timeout: 2s"},
-		"is freed":                  {fields: pool + ", queue: {}, timeout: 2s", freed: 30 * time.Second},
-		"is freed after skip":       {fields: pool + ", queue: {}, timeout: 2s", skips: true, freed: 30 * time.Second},
-		"is freed in an instance":   {fields: "invoke: random, instanceConcurrency: 1, queue: {}, timeout: 2s", freed: 30 * time.Second},
-		"is freed with outliers":    {fields: pool + ", queue: {}, timeout: 4s, outlierDetection: {}", freed: 30 * time.Second},
-		"lasts for a long timeout":  {fields: pool + ", queue: {}, timeout: 40s", freed: 40 * time.Second},
-		"lasts while a stream runs": {fields: pool + ", queue: {}, timeout: 2s", streams: true, freed: time.Minute},
-		"lasts for finishWithin": {
+		"slot stays taken without a timeout":      {fields: pool + ", queue: {}"},
+		"slot stays taken without a queue":        {fields: pool + ", timeout: 2s"},
+		"slot is freed after a timeout":           {fields: pool + ", queue: {}, timeout: 2s", freed: 30 * time.Second},
+		"slot is freed after CANCEL with skip":    {fields: pool + ", queue: {}, timeout: 2s", skips: true, freed: 30 * time.Second},
+		"slot of an instance is freed":            {fields: "invoke: random, instanceConcurrency: 1, queue: {}, timeout: 2s", freed: 30 * time.Second},
+		"slot is freed with outlier detection":    {fields: pool + ", queue: {}, timeout: 4s, outlierDetection: {}", freed: 30 * time.Second},
+		"slot is kept longer with a long timeout": {fields: pool + ", queue: {}, timeout: 40s", freed: 40 * time.Second},
+		"slot is kept while results stream":       {fields: pool + ", queue: {}, timeout: 2s", streams: true, freed: time.Minute},
+		"slot is kept for finishWithin": {
 			fields: "invoke: first, concurrency: 1, queue: {}, timeout: 2s, failover: {finishWithin: 45s}", freed: 45 * time.Second,
 		},
 	} {

@@ -22,7 +22,7 @@ func TestRoundRobinIsOneRotation(t *testing.T) {
 		callers := []*wamptest.Client{suite.Join(t, dev, 0), suite.Join(t, dev, 1), suite.Join(t, dev, 2)}
 		for i := range 300 {
 			if got := suite.Who(t, callers[i%3]); got != suite.Name(i%3) {
-				t.Fatalf("call %d went to %s", i, got)
+				t.Fatalf("call %d went to %s, want %v", i, got, suite.Name(i%3))
 			}
 		}
 		// The last call went to callee 2. When callee 0 leaves and another callee joins, the rotation skips no callee.
@@ -54,7 +54,7 @@ func TestFirstAndLastChooseTheSameFromEverywhere(t *testing.T) {
 					active := order[3-left]
 					for i := range 9 {
 						if got := suite.Who(t, callers[i%3]); got != suite.Name(active) {
-							t.Fatalf("%s with %d callees went to %s", policy, left, got)
+							t.Fatalf("with policy %s and %d callees, the call went to %s, want %v", policy, left, got, suite.Name(active))
 						}
 					}
 					callees[active].Kill()
@@ -63,7 +63,7 @@ func TestFirstAndLastChooseTheSameFromEverywhere(t *testing.T) {
 					}
 				}
 				if _, err := callers[1].Call(suite.URI); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-					t.Errorf("call without callees: %v", err)
+					t.Errorf("call without callees: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 				}
 			})
 		})
@@ -82,7 +82,7 @@ func TestRandomReachesEveryCallee(t *testing.T) {
 		}
 		for i := range 3 {
 			if seen[suite.Name(i)] < 50 {
-				t.Errorf("of 300 calls %d went to %s: %v", seen[suite.Name(i)], suite.Name(i), seen)
+				t.Errorf("%d of 300 calls went to %s, want at least 50; all counts: %v", seen[suite.Name(i)], suite.Name(i), seen)
 			}
 		}
 	})
@@ -94,13 +94,13 @@ func TestSingleIsGrantedOnce(t *testing.T) {
 		first, id := suite.Callee(t, dev, 0, "single")
 		second := suite.Join(t, dev, 1)
 		if _, err := second.Register(suite.URI, nil, nil); wamptest.URI(err) != wamp.ErrProcedureAlreadyExists {
-			t.Errorf("second REGISTER on single: %v", err)
+			t.Errorf("second REGISTER on single: got error %v, want %v", err, wamp.ErrProcedureAlreadyExists)
 		}
 		if _, err := first.Register(suite.URI, map[string]any{"invoke": "single"}, nil); wamptest.URI(err) != wamp.ErrProcedureAlreadyExists {
-			t.Errorf("REGISTER again by the callee of single: %v", err)
+			t.Errorf("REGISTER again by the callee of single: got error %v, want %v", err, wamp.ErrProcedureAlreadyExists)
 		}
 		if got := suite.Who(t, second); got != suite.Name(0) {
-			t.Errorf("the call went to %s", got)
+			t.Errorf("the call went to %s, want %v", got, suite.Name(0))
 		}
 		if err := first.Unregister(id); err != nil {
 			t.Fatal(err)
@@ -110,7 +110,7 @@ func TestSingleIsGrantedOnce(t *testing.T) {
 			t.Errorf("after UNREGISTER: id %d, %v; want another id than %d", again, err, id)
 		}
 		if got := suite.Who(t, first); got != suite.Name(1) {
-			t.Errorf("the call went to %s", got)
+			t.Errorf("the call went to %s, want %v", got, suite.Name(1))
 		}
 	})
 }
@@ -136,7 +136,7 @@ func TestSingleAtTheSameInstant(t *testing.T) {
 				}
 			}
 			if n != 1 {
-				t.Fatalf("%s was granted %d times", procedure, n)
+				t.Fatalf("%s was granted %d times, want once", procedure, n)
 			}
 		}
 	})
@@ -149,7 +149,7 @@ func TestPolicyMismatchIsRefused(t *testing.T) {
 		other := suite.Join(t, dev, 1)
 		for _, options := range []map[string]any{nil, {"invoke": "first"}, {"invoke": "single"}} {
 			if _, err := other.Register(suite.URI, options, nil); wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch {
-				t.Errorf("REGISTER with %v on last: %v", options, err)
+				t.Errorf("REGISTER with %v on last: got error %v, want %v", options, err, wamp.ErrInvocationPolicyMismatch)
 			}
 		}
 		got, err := other.Register(suite.URI, map[string]any{"invoke": "last"}, nil)
@@ -174,7 +174,7 @@ func TestSameSessionRegistersAgain(t *testing.T) {
 		caller := suite.Join(t, dev, 2)
 		for i := range 4 {
 			if got := suite.Who(t, caller); got != suite.Name(i%2) {
-				t.Errorf("call %d went to %s", i, got)
+				t.Errorf("call %d went to %s, want %v", i, got, suite.Name(i%2))
 			}
 		}
 	})
@@ -186,13 +186,13 @@ func TestUnregisterNotOnTheList(t *testing.T) {
 		first, id := suite.Callee(t, dev, 0, "first")
 		other := suite.Join(t, dev, 1)
 		if err := other.Unregister(id); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
-			t.Errorf("UNREGISTER by a session not on the list: %v", err)
+			t.Errorf("UNREGISTER by a session not on the list: got error %v, want %v", err, wamp.ErrNoSuchRegistration)
 		}
 		if err := first.Unregister(id); err != nil {
 			t.Error(err)
 		}
 		if err := first.Unregister(id); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
-			t.Errorf("UNREGISTER twice: %v", err)
+			t.Errorf("UNREGISTER twice: got error %v, want %v", err, wamp.ErrNoSuchRegistration)
 		}
 	})
 }
@@ -210,7 +210,7 @@ func TestCalleeLostDuringACall(t *testing.T) {
 		<-invoked
 		lost.Kill()
 		if _, err := caller.Await(answer); wamptest.URI(err) != wamp.ErrCanceled {
-			t.Errorf("the call ended with %v", err)
+			t.Errorf("the call ended with %v, want %v", err, wamp.ErrCanceled)
 		}
 	})
 }
@@ -236,7 +236,7 @@ func TestRegisterArguments(t *testing.T) {
 		{"com.example.a", map[string]any{"match": "exact", "invoke": "single", "x_unknown": 1}, ""},
 	} {
 		if _, err := c.Register(r.uri, r.options, nil); wamptest.URI(err) != r.want {
-			t.Errorf("REGISTER %q %v: %v, want %q", r.uri, r.options, err, r.want)
+			t.Errorf("REGISTER %q %v: got error %v, want %q", r.uri, r.options, err, r.want)
 		}
 	}
 }

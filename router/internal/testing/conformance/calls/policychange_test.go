@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// After an edit of invoke alone, each refused REGISTER names enforcement: Override as the remedy. Changing the policy with the steps
-// of docs/procedures.md then fails no call.
+// If only the declared invoke policy changes, each refused REGISTER names enforcement: Override as the remedy. No call fails when
+// the policy is then changed with the steps in docs/procedures.md.
 func TestChangeOfPolicyUnderTraffic(t *testing.T) {
 	for _, change := range []struct{ from, to string }{{"first", "roundrobin"}, {"roundrobin", "first"}, {"single", "last"}} {
 		t.Run(change.from+" to "+change.to, func(t *testing.T) {
@@ -44,7 +44,7 @@ func changePolicy(t *testing.T, c *routertest.Cluster, from, to string) {
 		defer close(called)
 		for range 100 {
 			if _, err := caller.Call(uri); err != nil {
-				t.Errorf("a call during the change: %v", err)
+				t.Errorf("a call during the change: unexpected error: %v", err)
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -54,19 +54,19 @@ func changePolicy(t *testing.T, c *routertest.Cluster, from, to string) {
 	for _, invoke := range []string{from, to} {
 		_, err := register(c.Join(1), invoke)
 		if wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch || !strings.Contains(err.Error(), "enforcement: Override") {
-			t.Errorf("a callee with %s after the edit: %v", invoke, err)
+			t.Errorf("REGISTER with policy %s after the edit: got error %v, want a policy mismatch that mentions enforcement: Override", invoke, err)
 		}
 	}
 	declare("enforcement: Override, invoke: " + to)
 	if _, err := register(c.Join(1), to); err != nil {
-		t.Errorf("a new callee beside the old one: %v", err)
+		t.Errorf("a new callee beside the old one: unexpected error: %v", err)
 	}
 	if err := old.Unregister(registration); err != nil {
 		t.Error(err)
 	}
 	declare("invoke: " + to)
 	if _, err := register(c.Join(0), to); err != nil {
-		t.Errorf("a new callee after the return to Require: %v", err)
+		t.Errorf("a new callee after the return to Require: unexpected error: %v", err)
 	}
 	<-called
 }

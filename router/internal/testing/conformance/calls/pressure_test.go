@@ -35,7 +35,7 @@ func promptly(t *testing.T, what string, f func()) {
 	t.Helper()
 	began := time.Now()
 	if f(); time.Since(began) > 50*time.Millisecond {
-		t.Fatalf("%s took %v", what, time.Since(began))
+		t.Fatalf("%s took %v, want at most 50 ms", what, time.Since(began))
 	}
 }
 
@@ -83,7 +83,7 @@ func TestSessionIsReadWhileOthersUseUpTheMemory(t *testing.T) {
 			allEndIn(t, "", answer)
 		})
 		if used := int(c.Metrics(0).Sum("client_memory_bytes")); used < smallMemory*3/4 || used > smallMemory*9/8 {
-			t.Errorf("%d bytes are used, with a limit of %d", used, smallMemory)
+			t.Errorf("client_memory_bytes = %d, want close to the limit of %d", used, smallMemory)
 		}
 		w := newLineWorker(t, c, 1, 0, suite.URI)
 		allEndIn(t, "", <-flood...)
@@ -98,7 +98,7 @@ func TestFullConnectionOfOneCalleeKeepsTheOrderAtAll(t *testing.T) {
 		allEndIn(t, "", numberedCalls(c.Join(0), 200, 10_000, suite.URI)...)
 		for _, w := range []*lineWorker{slow, other} {
 			if got, _ := w.seen(); !slices.IsSorted(got) {
-				t.Errorf("calls arrived as %v", got)
+				t.Errorf("calls arrived as %v, want ascending order", got)
 			}
 		}
 
@@ -121,7 +121,7 @@ func TestHeldBacklogDoesNotTravelToItsFirstCallee(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		w.gotInOrder(t, 1)
 		if sent := c.LinkBytes() - before; sent > 100_000 {
-			t.Errorf("the replicas exchanged %d bytes for one call of 10 kB", sent)
+			t.Errorf("the replicas exchanged %d bytes for one call of 10 kB, want at most 100 kB", sent)
 		}
 	})
 }
@@ -159,7 +159,7 @@ func TestWaitForMemoryUsesNoHoldWhileThereIsACallee(t *testing.T) {
 			}
 			return w
 		}
-		uris := make([]string, 200) // distinct URIs, so that held calls do not queue behind each other
+		uris := make([]string, 200) // The URIs are distinct, so that held calls do not queue behind each other.
 		for i := range uris {
 			uris[i] = fmt.Sprint(suite.URI, ".", i)
 		}
@@ -169,7 +169,7 @@ func TestWaitForMemoryUsesNoHoldWhileThereIsACallee(t *testing.T) {
 		busy.Kill()
 		time.Sleep(500 * time.Millisecond)
 		register(0)
-		allEndIn(t, "", (<-flood)[1:]...) // the first call was lost with its callee
+		allEndIn(t, "", (<-flood)[1:]...) // Skip the first call, which was lost with its callee.
 	})
 }
 
@@ -177,9 +177,9 @@ func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
 	withLines(t, "invoke: roundrobin, hold: 1s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		w, caller := newLineWorker(t, c, 0, 0, spreadURIs...), c.Join(0)
 		c.Split(0)
-		for n := 0; c.Metrics(0).Sum("calls_held") == 0; n++ { // until the router detects the loss of the owners
+		for n := 0; c.Metrics(0).Sum("calls_held") == 0; n++ { // Wait until the router detects that the procedures' owners are unreachable.
 			if n == 100 {
-				t.Fatal("no call waits for an owner")
+				t.Fatal("calls_held is still 0, want calls that wait for an owner")
 			}
 			numberedCalls(caller, len(spreadURIs), 0, spreadURIs...)
 			time.Sleep(20 * time.Millisecond)
@@ -190,7 +190,7 @@ func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
 		waiting := c.Metrics(0).Sum("calls_held")
 		time.Sleep(950 * time.Millisecond)
 		if n := c.Metrics(0).Sum("calls_held"); n < waiting || n == 0 {
-			t.Errorf("%v of %v calls are still held", n, waiting)
+			t.Errorf("%v of %v calls are still held, want all, and at least one", n, waiting)
 		}
 	})
 }

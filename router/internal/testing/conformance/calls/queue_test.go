@@ -22,7 +22,7 @@ func withJobs(t *testing.T, realm, fields string, test func(*testing.T, *routert
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: routertest.OpenRealm + realm + routertest.Service("jobs", fields)}, test)
 }
 
-// manualWorker returns a callee that answers only when the test does, and its invocations.
+// manualWorker registers a callee and returns it with an inbox of its invocations. The test must answer the invocations itself.
 func manualWorker(t *testing.T, c *routertest.Cluster, replica int, uris ...string) (*wamptest.Client, suite.Inbox) {
 	worker := c.Join(replica)
 	invocations := suite.NewInbox()
@@ -55,7 +55,7 @@ func TestQueueRefusesEachKindOfCaller(t *testing.T) {
 				refusal := wamptest.Receive(t, caller.StartCall(queuedURI))
 				took := time.Since(began).Truncate(50 * time.Millisecond)
 				if refusal.URI != uri || refusal.Kwargs[refusals.NotExecutedKey] != true || took != 200*time.Millisecond {
-					t.Errorf("got %s %v %v after %v", refusal.URI, refusal.Args, refusal.Kwargs, took)
+					t.Errorf("the call ended with %s %v %v after %v, want %s marked as not executed after 200 ms", refusal.URI, refusal.Args, refusal.Kwargs, took, uri)
 				}
 				response, err := c.HTTP().Post("http://"+c.Address(0)+"/realm1/call/"+queuedURI, "application/json", strings.NewReader("{}"))
 				if err != nil {
@@ -63,7 +63,7 @@ func TestQueueRefusesEachKindOfCaller(t *testing.T) {
 				}
 				defer response.Body.Close()
 				if response.StatusCode != http.StatusServiceUnavailable || response.Header.Get("Retry-After") == "" {
-					t.Errorf("HTTP got %s with %v", response.Status, response.Header)
+					t.Errorf("the HTTP call returned %s with the headers %v, want 503 with Retry-After", response.Status, response.Header)
 				}
 
 				payload := wamp.MustPayload(wamp.MessagePack, refusal.Args, refusal.Kwargs)
@@ -101,11 +101,11 @@ func TestInterruptedCallKeepsItsPlace(t *testing.T) {
 		// answers is when the callee answers the INTERRUPT, or 0 for never. freed is when the callee can get the next call.
 		answers, freed time.Duration
 	}{
-		"not without queue":           {fields: "concurrency: 1", mode: "killnowait"},
-		"not without a limit":         {fields: "queue: {}", mode: "killnowait"},
-		"until the answer":            {fields: "concurrency: 1, queue: {}", mode: "kill", answers: 2 * time.Second, freed: 2 * time.Second},
-		"for 30 seconds":              {fields: "instanceConcurrency: 1, queue: {}", mode: "kill", freed: 30 * time.Second},
-		"for a long declared timeout": {fields: "concurrency: 1, queue: {}, timeout: 40s", mode: "kill", freed: 40 * time.Second},
+		"slot is freed at once without a queue":         {fields: "concurrency: 1", mode: "killnowait"},
+		"slot is freed at once without a limit":         {fields: "queue: {}", mode: "killnowait"},
+		"slot is kept until the callee answers":         {fields: "concurrency: 1, queue: {}", mode: "kill", answers: 2 * time.Second, freed: 2 * time.Second},
+		"slot is kept for 30 seconds without an answer": {fields: "instanceConcurrency: 1, queue: {}", mode: "kill", freed: 30 * time.Second},
+		"slot is kept for a longer declared timeout":    {fields: "concurrency: 1, queue: {}, timeout: 40s", mode: "kill", freed: 40 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withJobs(t, "", "invoke: random, "+test.fields, func(t *testing.T, c *routertest.Cluster) {
@@ -116,7 +116,7 @@ func TestInterruptedCallKeepsItsPlace(t *testing.T) {
 				answer := callWithin(caller, queuedURI, time.Second)
 				first := invocations.Next(t)
 				if mode := wamptest.Details(interrupts.Next(t))["mode"]; mode != test.mode {
-					t.Errorf("INTERRUPT has the mode %v", mode)
+					t.Errorf("INTERRUPT has the mode %v, want %v", mode, test.mode)
 				}
 				began := time.Now()
 				if test.answers > 0 {
@@ -214,7 +214,7 @@ func TestLargestFlowLacksMemoryFirst(t *testing.T) {
 		}
 		for _, answer := range imports {
 			if m := wamptest.Receive(t, answer); m.Type != wamp.Result {
-				t.Fatalf("a call of the large flow got %s %v", m.URI, m.Args)
+				t.Fatalf("a call of the large flow got %s %v, want RESULT", m.URI, m.Args)
 			}
 		}
 	})
@@ -250,7 +250,7 @@ func TestProceduresShareTheInstanceConcurrency(t *testing.T) {
 			got += fmt.Sprint(running.Args[0])
 		}
 		if got != "abcabcabc" {
-			t.Errorf("the procedures ran as %s", got)
+			t.Errorf("the procedures ran in the order %s, want %q", got, "abcabcabc")
 		}
 		c.Declare(service(3))
 		wantPending(t, invocations, 2, "invocations after the limit was raised")

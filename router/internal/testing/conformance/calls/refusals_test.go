@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The names on the wire are spelled out, because programs in other languages depend on them.
+// These keys are literals rather than the router's constants, because clients in other languages depend on the exact spelling.
 var (
 	refusalMark  = map[string]any{"refused_by_router": true}
 	repeatsCalls = map[string]any{"authextra": map[string]any{"repeats_calls": true}}
@@ -51,7 +51,7 @@ func TestRefusalsAreMarked(t *testing.T) {
 			expectError(t, caller.StartCall("absent"), wamp.ErrNoSuchProcedure, refusalMark)
 			expectError(t, caller.StartCall("held"), wamp.ErrNoSuchProcedure, refusalMark)
 			expectError(t, caller.StartCall("declines"), wamp.ErrNoAvailableCallee, refusalMark)
-			for range 4 { // a session may have four times limits.callsInFlight open
+			for range 4 { // Reach the session's limit of open calls, which is four times limits.callsInFlight.
 				caller.StartCall("hangs")
 			}
 			expectError(t, caller.StartCall("hangs"), wamp.ErrUnavailable, refusalMark)
@@ -98,7 +98,7 @@ func TestRefusalThatIsPassedOn(t *testing.T) {
 			}
 		}
 		if n := executed.Load(); n != 9 {
-			t.Errorf("9 calls were executed %d times", n)
+			t.Errorf("9 calls were executed %d times, want once each", n)
 		}
 	})
 }
@@ -126,7 +126,7 @@ func TestCallsAtAStoppingRouter(t *testing.T) {
 				}
 			}
 			if end := caller.End(); end == nil || end.URI != "wamp.close.drained" {
-				t.Fatalf("seed %d: the session ended with %v", seed, end)
+				t.Fatalf("seed %d: the session ended with %v, want wamp.close.drained", seed, end)
 			}
 			refused := 0
 			for i, answer := range answers {
@@ -136,12 +136,12 @@ func TestCallsAtAStoppingRouter(t *testing.T) {
 				}
 				_, ran := executed.Load(int64(i))
 				if ran != (m != nil && m.Type == wamp.Result) {
-					t.Fatalf("seed %d: call %d: executed: %v, answer: %v", seed, i, ran, m)
+					t.Fatalf("seed %d: call %d has executed = %v and the answer %v, want RESULT if and only if it was executed", seed, i, ran, m)
 				}
 				if m != nil && m.Type == wamp.Error {
 					refused++
 					if m.URI != wamp.ErrUnavailable || !reflect.DeepEqual(m.Kwargs, refusalMark) {
-						t.Fatalf("seed %d: call %d: %s %v", seed, i, m.URI, m.Kwargs)
+						t.Fatalf("seed %d: call %d failed with %s %v, want unavailable with refused_by_router", seed, i, m.URI, m.Kwargs)
 					}
 				}
 			}
@@ -195,13 +195,13 @@ func TestTransactionHash(t *testing.T) {
 		first.Kill()
 		repeat := wamptest.Details(wamptest.Receive(t, invocations))
 		if original["transaction_hash"] != longest || repeat["transaction_hash"] != longest {
-			t.Errorf("details of the call: %v, of its repeat: %v", original, repeat)
+			t.Errorf("the call had the details %v and its repetition %v, want the caller's transaction_hash in both", original, repeat)
 		}
 
 		for _, dropped := range []any{nil, longest + "a", 7, []any{"a"}} {
 			caller.StartOptions("pay", map[string]any{"transaction_hash": dropped}, nil)
 			if hash, found := wamptest.Details(wamptest.Receive(t, invocations))["transaction_hash"]; found {
-				t.Errorf("%v is passed on as %v", dropped, hash)
+				t.Errorf("transaction_hash %v was passed on as %v, want it dropped", dropped, hash)
 			}
 		}
 	})
@@ -213,7 +213,7 @@ func TestAbilitiesInWelcome(t *testing.T) {
 		routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + dialect}, func(t *testing.T, c *routertest.Cluster) {
 			welcome := c.Join(0).Welcome
 			if welcome["x_heartbeats"] != true || welcome["x_marks_refusals"] != true || welcome["x_timeout_unit"] != unit {
-				t.Errorf("unit %s: %v", unit, welcome)
+				t.Errorf("with timeout unit %s: WELCOME details = %v, want x_heartbeats, x_marks_refusals and that x_timeout_unit", unit, welcome)
 			}
 		})
 	}

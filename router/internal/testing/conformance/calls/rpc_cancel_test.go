@@ -58,9 +58,9 @@ func TestCancelKillNoWait(t *testing.T) {
 				interrupt := interrupts.Next(t)
 				details := wamptest.Details(interrupt)
 				if interrupt.Request != invocation.Request || details["mode"] != "killnowait" || details["reason"] != wamp.ErrCanceled {
-					t.Errorf("INTERRUPT of %d: %v", interrupt.Request, details)
+					t.Errorf("got INTERRUPT for invocation %d with %v, want invocation %d with mode killnowait and reason canceled", interrupt.Request, details, invocation.Request)
 				}
-				callee.Yield(invocation) // simulates a YIELD that crosses the INTERRUPT
+				callee.Yield(invocation) // Simulate a YIELD that crosses the INTERRUPT.
 			}
 			callee.Kill()
 		}
@@ -77,7 +77,7 @@ func TestCancelKill(t *testing.T) {
 		invocations.Next(t)
 		caller.Cancel(id, map[string]any{"mode": "kill"})
 		if m := interrupts.Next(t); wamptest.Details(m)["mode"] != "kill" {
-			t.Errorf("INTERRUPT %v", wamptest.Details(m))
+			t.Errorf("INTERRUPT options = %v, want mode kill", wamptest.Details(m))
 		}
 		select {
 		case m := <-answer:
@@ -107,7 +107,7 @@ func TestCancelSkip(t *testing.T) {
 			t.Error(err)
 		}
 		if len(interrupts) > 0 {
-			t.Error("the callee was interrupted")
+			t.Error("the callee got INTERRUPT although the mode was skip")
 		}
 		callee.Kill()
 	})
@@ -129,7 +129,7 @@ func TestCancelAtACalleeThatCannot(t *testing.T) {
 		again := caller.StartCall(uri)
 		callee.Yield(invocations.Next(t))
 		if _, err := caller.Await(again); err != nil || len(interrupts) > 0 {
-			t.Errorf("%v, %d interrupts", err, len(interrupts))
+			t.Errorf("the next call returned error %v and the callee got %d INTERRUPTs, want no error and 0", err, len(interrupts))
 		}
 		callee.Kill()
 	})
@@ -153,7 +153,7 @@ func TestCallerLeavesDuringACall(t *testing.T) {
 			for range 3 {
 				m := interrupts.Next(t)
 				if !open[m.Request] || wamptest.Details(m)["mode"] != "killnowait" {
-					t.Errorf("INTERRUPT of %d: %v", m.Request, wamptest.Details(m))
+					t.Errorf("got INTERRUPT for invocation %d with %v, want an open invocation and mode killnowait", m.Request, wamptest.Details(m))
 				}
 				delete(open, m.Request)
 			}
@@ -181,11 +181,11 @@ func TestCancelOfNothing(t *testing.T) {
 	invocation := invocations.Next(t)
 	say(&wamp.Message{Type: wamp.Cancel, Request: 1, Dict: wamp.MustDict(wamp.JSON, map[string]any{"mode": "gently"})})
 	if m := wamptest.Read(t, caller); m.Type != wamp.Error || m.Of != wamp.Cancel || m.URI != wamp.ErrInvalidArgument {
-		t.Errorf("unknown mode: %v of %v %s", m.Type, m.Of, m.URI)
+		t.Errorf("CANCEL with an unknown mode got %v for %v with %s, want ERROR for CANCEL with invalid_argument", m.Type, m.Of, m.URI)
 	}
 	callee.Yield(invocation)
 	if m := wamptest.Read(t, caller); m.Type != wamp.Result {
-		t.Errorf("the call ended with %v", m.Type)
+		t.Errorf("the call ended with %v, want RESULT", m.Type)
 	}
 	say(&wamp.Message{Type: wamp.Cancel, Request: 1})
 }
@@ -200,14 +200,14 @@ func TestCallTimeout(t *testing.T) {
 		_, answer := caller.StartOptions(uri, map[string]any{"timeout": 50}, nil)
 		invocation := invocations.Next(t)
 		if _, told := wamptest.Details(invocation)["timeout"]; told {
-			t.Error("the callee was told of a timeout that it did not ask for")
+			t.Error("INVOCATION has a timeout although the callee did not set forward_timeout")
 		}
 		suite.Fails(t, caller, answer, wamp.ErrTimeout)
 		if took := time.Since(began); took < 50*time.Millisecond {
-			t.Errorf("after %v", took)
+			t.Errorf("the call timed out after %v, want at least 50 ms", took)
 		}
 		if m := interrupts.Next(t); m.Request != invocation.Request || wamptest.Details(m)["reason"] != wamp.ErrTimeout {
-			t.Errorf("INTERRUPT of %d: %v", m.Request, wamptest.Details(m))
+			t.Errorf("got INTERRUPT for invocation %d with %v, want invocation %d with reason timeout", m.Request, wamptest.Details(m), invocation.Request)
 		}
 		callee.Yield(invocation)
 		_, quick := caller.StartOptions(uri, map[string]any{"timeout": 60_000}, nil)
@@ -232,11 +232,11 @@ func TestForwardedTimeout(t *testing.T) {
 		_, answer := caller.StartOptions(uri, map[string]any{"timeout": 50}, nil)
 		invocation := invocations.Next(t)
 		if got := wamptest.Details(invocation)["timeout"]; got != int64(50) {
-			t.Errorf("INVOCATION with timeout %v", got)
+			t.Errorf("timeout in INVOCATION = %v, want 50", got)
 		}
 		suite.Fails(t, caller, answer, wamp.ErrTimeout)
 		if took := time.Since(began); took < time.Second {
-			t.Errorf("the router ended the call after %v", took)
+			t.Errorf("the router ended the call after %v, want at least 1 s", took)
 		}
 		interrupts.Next(t)
 		callee.Kill()

@@ -40,13 +40,13 @@ func TestCallerIdentificationIsPerCallee(t *testing.T) {
 					got := wamptest.Details(seen.Next(t))
 					for _, key := range []string{"caller", "caller_authid", "caller_authrole"} {
 						if _, told := got[key]; told != (curious || disclose) {
-							t.Errorf("callee that asked %v, caller that asked %v: %s is there %v", curious, disclose, key, told)
+							t.Errorf("with disclose_caller = %v and disclose_me = %v, the presence of %s is %v, want true only if either is set", curious, disclose, key, told)
 						}
 					}
 				}
 			}
 			if len(asked) != 2 {
-				t.Errorf("calls went only to %s", fmt.Sprint(asked))
+				t.Errorf("the calls reached only the callees with disclose_caller in %s, want both kinds", fmt.Sprint(asked))
 			}
 		}
 	})

@@ -50,7 +50,7 @@ func TestRequestIDsOfClientsInUse(t *testing.T) {
 				}
 				m := wamptest.Read(t, conn)
 				if m.Type != c.want || m.Request != id {
-					t.Fatalf("%v %d: got %v %d %v", c.send.Type, id, m.Type, m.Request, m.URI)
+					t.Fatalf("%v with request ID %d: got %v %d %v, want %v with the same ID", c.send.Type, id, m.Type, m.Request, m.URI, c.want)
 				}
 				if m.Type == wamp.Subscribed {
 					subscription = m.ID
@@ -77,11 +77,11 @@ func TestRequestIDOfAnOpenCall(t *testing.T) {
 			first := wamptest.Receive(t, invoked)
 			_ = conn.Send(&call)
 			if m := wamptest.Read(t, conn); m.Type != wamp.Error || m.Request != 9 || m.URI != wamp.ErrInvalidArgument {
-				t.Fatalf("the second got %v %d %v", m.Type, m.Request, m.URI)
+				t.Fatalf("the call with the duplicate ID got %v %d %v, want ERROR 9 with invalid_argument", m.Type, m.Request, m.URI)
 			}
 			c.Yield(first, "first")
 			if m := wamptest.Read(t, conn); m.Type != wamp.Result || m.Request != 9 || m.Args[0] != "first" {
-				t.Fatalf("the first got %v %d %v", m.Type, m.Request, m.Args)
+				t.Fatalf("the original call got %v %d %v, want RESULT 9 [first]", m.Type, m.Request, m.Args)
 			}
 		}
 		if len(invoked) > 0 {

@@ -26,7 +26,7 @@ func TestPayloadPassthru(t *testing.T) {
 			got := wamptest.Details(m)
 			delete(got, "receive_progress")
 			if !reflect.DeepEqual(got, passthru) || !reflect.DeepEqual(m.Args, []any{blob}) {
-				t.Errorf("INVOCATION %v %v", got, m.Args)
+				t.Errorf("INVOCATION has the details %v and the arguments %v, want both unchanged", got, m.Args)
 			}
 			progress := maps.Clone(passthru)
 			progress["progress"] = true
@@ -41,12 +41,12 @@ func TestPayloadPassthru(t *testing.T) {
 		_, answer := caller.StartOptions(uri, options, pieces.Put, blob)
 		m, err := caller.Await(answer)
 		if err != nil || !reflect.DeepEqual(wamptest.Details(m), passthru) || !reflect.DeepEqual(m.Args, []any{blob}) {
-			t.Errorf("RESULT %v, %v", m, err)
+			t.Errorf("the call returned %v, %v, want a RESULT with unchanged ppt_ options and payload", m, err)
 		}
 		piece := wamptest.Details(pieces.Next(t))
 		delete(piece, "progress")
 		if !reflect.DeepEqual(piece, passthru) {
-			t.Errorf("progressive RESULT %v", piece)
+			t.Errorf("details of the progressive RESULT = %v, want %v", piece, passthru)
 		}
 		callee.Kill()
 	})
@@ -81,7 +81,7 @@ func TestPayloadPassthruUnannounced(t *testing.T) {
 	caller := plain(t, dev, 0, "caller.payload_passthru_mode")
 	caller.StartOptions(suite.URI, passthru, nil, []byte{1})
 	if end := caller.End(); end == nil || end.Type != wamp.Abort || end.URI != wamp.ErrProtocolViolation {
-		t.Errorf("the caller's session ended with %v", end)
+		t.Errorf("the caller's session ended with %v, want ABORT with protocol_violation", end)
 	}
 	callee := plain(t, dev, 0, "callee.payload_passthru_mode")
 	if _, err := callee.Register(suite.URI, nil, func(m *wamptest.Message) { callee.YieldOptions(m, passthru, []byte{1}) }); err != nil {
@@ -90,7 +90,7 @@ func TestPayloadPassthruUnannounced(t *testing.T) {
 	good := suite.Join(t, dev, 0)
 	suite.Fails(t, good, good.StartCall(suite.URI), wamp.ErrCanceled)
 	if end := callee.End(); end == nil || end.Type != wamp.Abort || end.URI != wamp.ErrProtocolViolation {
-		t.Errorf("the callee's session ended with %v", end)
+		t.Errorf("the callee's session ended with %v, want ABORT with protocol_violation", end)
 	}
 }
 
@@ -99,7 +99,7 @@ func TestPayloadPassthruUnannounced(t *testing.T) {
 func TestTransparentPieceNeedsATransparentCall(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		callee := c.Dial(0, wamp.JSON) // wamptest.Client cannot decode a transparent payload
+		callee := c.Dial(0, wamp.JSON) // Use a raw connection, because wamptest.Client cannot decode a transparent payload.
 		expect := func(want wamp.MessageType) {
 			t.Helper()
 			var m wamp.Message

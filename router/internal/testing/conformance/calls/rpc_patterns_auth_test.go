@@ -48,7 +48,7 @@ func TestPatternIsRefusedWhereOneOfItsURIsIs(t *testing.T) {
 		{"org.", "prefix", wamp.ErrNotAuthorized},
 	} {
 		if _, err := c.Register(test.uri, map[string]any{"match": test.match}, nil); wamptest.URI(err) != test.want {
-			t.Errorf("%s %s: %v, want %q", test.match, test.uri, err, test.want)
+			t.Errorf("registering the %s pattern %s: got error %v, want %q", test.match, test.uri, err, test.want)
 		}
 	}
 }
@@ -83,14 +83,14 @@ func TestWildcardPermissionTakesAway(t *testing.T) {
 				_, registering := c.Register(uri, map[string]any{"invoke": "roundrobin"}, nil)
 				_, subscribing := c.Subscribe(uri, nil)
 				if got := wamptest.URI(registering); got != want {
-					t.Errorf("replica %d of %d: registering %s: %v", i, replicas, uri, registering)
+					t.Errorf("replica %d of %d: registering %s: got error %v, want %v", i, replicas, uri, registering, want)
 				}
 				if got := wamptest.URI(subscribing); got != want {
-					t.Errorf("replica %d of %d: subscribing to %s: %v", i, replicas, uri, subscribing)
+					t.Errorf("replica %d of %d: subscribing to %s: got error %v, want %v", i, replicas, uri, subscribing, want)
 				}
 			}
 			if _, err := c.Call("com.shop.hr.private", nil); wamptest.URI(err) != wamp.ErrNotAuthorized {
-				t.Errorf("replica %d of %d: calling: %v", i, replicas, err)
+				t.Errorf("replica %d of %d: calling a denied URI: got error %v, want %v", i, replicas, err, wamp.ErrNotAuthorized)
 			}
 		}
 	}

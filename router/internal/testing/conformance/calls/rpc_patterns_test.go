@@ -50,12 +50,12 @@ func TestPatternRegistrations(t *testing.T) {
 				m, err := suite.Join(t, dev, i).Call(called)
 				if want == "" {
 					if wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-						t.Errorf("%s: %v, %v", called, m, err)
+						t.Errorf("calling %s returned %v, %v, want no_such_procedure", called, m, err)
 					}
 					continue
 				}
 				if err != nil {
-					t.Errorf("%s: %v", called, err)
+					t.Errorf("calling %s: %v", called, err)
 					continue
 				}
 				var procedure any = called
@@ -63,7 +63,7 @@ func TestPatternRegistrations(t *testing.T) {
 					procedure = nil
 				}
 				if m.Args[0] != want || m.Args[1] != procedure {
-					t.Errorf("%s reached %v", called, m.Args)
+					t.Errorf("the call of %s reached %v, want [%v %v]", called, m.Args, want, procedure)
 				}
 			}
 		}
@@ -82,10 +82,10 @@ func TestSharedPatternRegistration(t *testing.T) {
 			}
 		}
 		if _, err := suite.Join(t, dev, 1).Register("com.shared.", map[string]any{"match": "prefix"}, nil); wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch {
-			t.Errorf("another policy: %v", err)
+			t.Errorf("registering the same prefix with another policy: got error %v, want %v", err, wamp.ErrInvocationPolicyMismatch)
 		}
 		if _, err := suite.Join(t, dev, 1).Register("com.shared.", map[string]any{"match": "wildcard"}, nil); err != nil {
-			t.Errorf("another match: %v", err)
+			t.Errorf("registering the same URI with another match policy: %v", err)
 		}
 		caller := suite.Join(t, dev, 2)
 		var got []any
@@ -98,7 +98,7 @@ func TestSharedPatternRegistration(t *testing.T) {
 		}
 		for i := range 3 {
 			if got[i] != got[i+3] || got[i] == got[(i+1)%3] {
-				t.Fatalf("the turns were %v", got)
+				t.Fatalf("the calls went to %v, want a rotation over three callees", got)
 			}
 		}
 	})
@@ -143,12 +143,12 @@ func TestCallerIdentification(t *testing.T) {
 				seen.Put(m)
 				callee.Yield(m)
 			}); err != nil {
-				t.Fatalf("%s: %v", procedure, err)
+				t.Fatalf("registering %s: %v", procedure, err)
 			}
 		}
 		_, err := callee.Register("com.secret.curious", map[string]any{"disclose_caller": true}, nil)
 		if wamptest.URI(err) != wamp.ErrOptionDisallowedDiscloseMe {
-			t.Errorf("a curious callee: %v", err)
+			t.Errorf("REGISTER with disclose_caller without the permission: got error %v, want %v", err, wamp.ErrOptionDisallowedDiscloseMe)
 		}
 		for _, call := range []struct {
 			procedure string
@@ -165,16 +165,16 @@ func TestCallerIdentification(t *testing.T) {
 		} {
 			_, answer := caller.StartOptions(call.procedure, call.options, nil)
 			if _, err := caller.Await(answer); err != nil {
-				t.Errorf("%s %v: %v", call.procedure, call.options, err)
+				t.Errorf("calling %s with %v: %v", call.procedure, call.options, err)
 				continue
 			}
 			details := wamptest.Details(seen.Next(t))
 			if call.named && (details["caller"] != int64(caller.ID) || details["caller_authid"] != caller.Welcome["authid"] || details["caller_authrole"] != "guest") ||
 				!call.named && (details["caller"] != nil || details["caller_authid"] != nil || details["caller_authrole"] != nil) {
-				t.Errorf("%s %v, %d replicas: INVOCATION.Details are %v", call.procedure, call.options, replicas, details)
+				t.Errorf("call of %s with %v on %d replicas: INVOCATION details = %v, want the caller disclosed: %v", call.procedure, call.options, replicas, details, call.named)
 			}
 			if details["trustlevel"] != int64(3) {
-				t.Errorf("%s: trust level %v", call.procedure, details["trustlevel"])
+				t.Errorf("call of %s: trustlevel = %v, want 3", call.procedure, details["trustlevel"])
 			}
 		}
 		_, answer := caller.StartOptions("com.secret.plain", map[string]any{"disclose_me": true}, nil)

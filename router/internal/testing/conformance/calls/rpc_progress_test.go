@@ -25,13 +25,13 @@ func TestProgressiveResults(t *testing.T) {
 			uri, callee, caller := suite.FreshURI(), suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
 			if _, err := callee.Register(uri, map[string]any{"invoke": policy}, func(m *wamptest.Message) {
 				if wamptest.Details(m)["receive_progress"] != true {
-					t.Errorf("INVOCATION.Details are %v", wamptest.Details(m))
+					t.Errorf("INVOCATION.Details are %v, want receive_progress", wamptest.Details(m))
 				}
 				for i := range pieces {
 					callee.YieldOptions(m, map[string]any{"progress": true}, i)
 				}
 				callee.Yield(m, "done")
-				callee.YieldOptions(m, map[string]any{"progress": true}, "late") // dropped, because the call has ended
+				callee.YieldOptions(m, map[string]any{"progress": true}, "late") // The router drops this result, because the call has ended.
 			}); err != nil {
 				t.Fatal(err)
 			}
@@ -39,11 +39,11 @@ func TestProgressiveResults(t *testing.T) {
 			_, answer := caller.StartOptions(uri, map[string]any{"receive_progress": true}, func(m *wamptest.Message) { got = append(got, m.Args[0]) })
 			m, err := caller.Await(answer)
 			if err != nil || m.Args[0] != "done" {
-				t.Fatalf("%v, %v", m, err)
+				t.Fatalf("the call returned %v, %v, want the final result done", m, err)
 			}
 			for i := range pieces {
 				if len(got) != pieces || got[i] != int64(i) {
-					t.Fatalf("%d pieces: %v", len(got), got)
+					t.Fatalf("got %d progressive results %v, want %d in order", len(got), got, pieces)
 				}
 			}
 			callee.Kill()
@@ -60,7 +60,7 @@ func TestProgressThatNobodyAskedFor(t *testing.T) {
 			uri, callee, caller := suite.FreshURI(), plain(t, dev, calleeAt, without), suite.Join(t, dev, callerAt)
 			if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
 				if _, told := wamptest.Details(m)["receive_progress"]; told {
-					t.Errorf("without %q: receive_progress", without)
+					t.Errorf("without feature %q: INVOCATION has receive_progress, want it absent", without)
 				}
 				callee.YieldOptions(m, map[string]any{"progress": true}, "early")
 				callee.Yield(m, "done")
@@ -68,9 +68,11 @@ func TestProgressThatNobodyAskedFor(t *testing.T) {
 				t.Fatal(err)
 			}
 			options := map[string]any{"receive_progress": without != ""}
-			_, answer := caller.StartOptions(uri, options, func(m *wamptest.Message) { t.Errorf("without %q: progress %v", without, m.Args) })
+			_, answer := caller.StartOptions(uri, options, func(m *wamptest.Message) {
+				t.Errorf("without feature %q: the caller got the progressive result %v, want none", without, m.Args)
+			})
 			if m, err := caller.Await(answer); err != nil || m.Args[0] != "done" {
-				t.Errorf("without %q: %v, %v", without, m, err)
+				t.Errorf("without feature %q: the call returned %v, %v, want the final result done", without, m, err)
 			}
 			callee.Kill()
 		}
@@ -88,13 +90,13 @@ func TestTimeoutBetweenProgressiveResults(t *testing.T) {
 		_, answer := caller.StartOptions(uri, map[string]any{"receive_progress": true, "timeout": 1000}, progress.Put)
 		invocation := invocations.Next(t)
 		for range 4 {
-			time.Sleep(300 * time.Millisecond) // the callee works
+			time.Sleep(300 * time.Millisecond) // Simulate the callee's work.
 			callee.YieldOptions(invocation, map[string]any{"progress": true})
 			progress.Next(t)
 		}
 		suite.Fails(t, caller, answer, wamp.ErrTimeout)
 		if took := time.Since(began); took < 2200*time.Millisecond {
-			t.Errorf("after %v", took)
+			t.Errorf("the call timed out after %v, want at least 2.2 s", took)
 		}
 		interrupts.Next(t)
 		callee.YieldOptions(invocation, map[string]any{"progress": true})
@@ -124,11 +126,11 @@ func TestProgressToASlowCaller(t *testing.T) {
 		got := 0
 		_, answer := caller.StartOptions(uri, map[string]any{"receive_progress": true}, func(*wamptest.Message) {
 			if got++; got%20 == 0 {
-				time.Sleep(20 * time.Millisecond) // the caller reads slowly
+				time.Sleep(20 * time.Millisecond) // Simulate a slow caller.
 			}
 		})
 		if _, err := caller.Await(answer); err != nil || got != pieces {
-			t.Errorf("%d pieces, %v", got, err)
+			t.Errorf("got %d progressive results and error %v, want %d and no error", got, err, pieces)
 		}
 	})
 }
@@ -163,7 +165,7 @@ func TestStreamThatIsNeverResentKeepsItsReadersPace(t *testing.T) {
 			caller := c.Join(0)
 			_, answer := caller.StartOptions(uri, options, func(*wamptest.Message) { time.Sleep(20 * time.Millisecond) })
 			if _, err := caller.Await(answer); err != nil {
-				t.Errorf("%s: %v", uri, err)
+				t.Errorf("calling %s: %v", uri, err)
 			}
 		}
 	})
@@ -183,12 +185,12 @@ func TestEachPieceHasTheTermOfItsCall(t *testing.T) {
 		first := wamptest.Details(invocations.Next(t))["_term"]
 		last := wamptest.Details(invocations.Next(t))["_term"]
 		if first == nil || last != first {
-			t.Errorf("the pieces have the terms %v and %v", first, last)
+			t.Errorf("the first and last chunk have the terms %v and %v, want the same term", first, last)
 		}
 	})
 }
 
-// The pieces of a progressive call reach one callee, under one invocation, in order.
+// The chunks of a progressive call reach one callee in order, with the same invocation ID.
 func TestProgressiveInvocations(t *testing.T) {
 	t.Parallel()
 	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
@@ -219,16 +221,16 @@ func TestProgressiveInvocations(t *testing.T) {
 			}
 			m, err := caller.Await(answer)
 			if err != nil || m.Args[0] != want {
-				t.Errorf("%s: %v, %v, want %d", policy, m, err, want)
+				t.Errorf("policy %s: the call returned %v, %v, want %d", policy, m, err, want)
 			}
 			first := invocations.Next(t)
 			for i := 1; i <= pieces; i++ {
 				if m := invocations.Next(t); m.Request != first.Request || m.ID != first.ID {
-					t.Errorf("piece %d is invocation %d of %d, the first was %d of %d", i, m.Request, m.ID, first.Request, first.ID)
+					t.Errorf("chunk %d has invocation ID %d and registration %d, want %d and %d like the first chunk", i, m.Request, m.ID, first.Request, first.ID)
 				}
 			}
 			if m, err := caller.Call(uri, 1); err != nil {
-				t.Errorf("%s: after the end: %v, %v", policy, m, err)
+				t.Errorf("policy %s: a call after the progressive call returned %v, %v, want a result", policy, m, err)
 			}
 			for _, c := range callees {
 				c.Kill()
@@ -257,7 +259,7 @@ func TestProgressBothWays(t *testing.T) {
 			caller.More(id, uri, i == 19, i+1)
 		}
 		if m, err := caller.Await(answer); err != nil || m.Args[0] != int64(20) {
-			t.Errorf("%v, %v", m, err)
+			t.Errorf("the call returned %v, %v, want the final result 20", m, err)
 		}
 		callee.Kill()
 	})
@@ -296,7 +298,7 @@ func TestCallerLeavesDuringAProgressiveCall(t *testing.T) {
 		invocations.Next(t)
 		caller.Kill()
 		if m := interrupts.Next(t); m.Request != first.Request || wamptest.Details(m)["mode"] != "killnowait" {
-			t.Errorf("INTERRUPT of %d: %v", m.Request, wamptest.Details(m))
+			t.Errorf("got INTERRUPT for invocation %d with %v, want invocation %d with mode killnowait", m.Request, wamptest.Details(m), first.Request)
 		}
 		callee.Kill()
 	})
@@ -309,7 +311,7 @@ func TestCalleeIsInterruptedWhenAPieceIsTooLargeForIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 				caller := c.Join(0)
-				format := caller.Payload(1).Format // a conversion would refuse the piece before it is queued
+				format := caller.Payload(1).Format // The callee uses the caller's format, because a conversion would refuse the chunk too early.
 				dialer := transport.Dialer{NetDial: c.NetDial, Config: transport.Config{MaxMessage: 4096}}
 				conn, err := dialer.Dial(t.Context(), "tcp://"+c.Address(0), format)
 				if err != nil {
@@ -331,7 +333,7 @@ func TestCalleeIsInterruptedWhenAPieceIsTooLargeForIt(t *testing.T) {
 				suite.Fails(t, caller, answer, wamp.ErrPayloadSizeExceeded)
 				box.Next(t)
 				if m := box.Next(t); m.Type != wamp.Interrupt {
-					t.Errorf("the callee got %v after the first piece", m.Type)
+					t.Errorf("the callee got %v after the first chunk, want INTERRUPT", m.Type)
 				}
 			})
 		})

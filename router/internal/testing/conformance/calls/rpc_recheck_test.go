@@ -100,7 +100,7 @@ func TestPermissionTakenAwayEndsCalls(t *testing.T) {
 		suite.Fails(t, caller, held, wamp.ErrNotAuthorized)
 		callee.Yield(first, "done")
 		if m, err := caller.Await(running); err != nil || m.Args[0] != "done" {
-			t.Errorf("the call that the callee had: %v, %v", m, err)
+			t.Errorf("the call that was already delivered returned %v, %v, want done", m, err)
 		}
 		suite.Fails(t, caller, queued, wamp.ErrNotAuthorized)
 		caller.More(request, "com.lost.pieces", false, 2)

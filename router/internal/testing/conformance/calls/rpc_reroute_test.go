@@ -40,7 +40,7 @@ func TestReroute(t *testing.T) {
 			for range 3 {
 				m, err := caller.Call(uri, "argument")
 				if err != nil || m.Args[0] != want[2] || m.Args[1] != "argument" {
-					t.Errorf("%s: %v, %v", policy, m, err)
+					t.Errorf("policy %s: the call returned %v, %v, want [%v argument]", policy, m, err, want[2])
 				}
 				for _, callee := range want {
 					if got := <-asked; got != callee {
@@ -72,7 +72,7 @@ func TestRerouteOfARotation(t *testing.T) {
 			}
 			for i := range 6 {
 				if m, err := suite.Join(t, dev, i).Call(uri); err != nil || m.Args[0] != suite.Name(2) {
-					t.Errorf("%s: %v, %v", policy, m, err)
+					t.Errorf("policy %s: the call returned %v, %v, want a result from callee 2", policy, m, err)
 				}
 			}
 		}
@@ -97,7 +97,7 @@ func TestNoCalleeIsAvailable(t *testing.T) {
 			}
 			for i := range dev.Routers {
 				if _, err := suite.Join(t, dev, i).Call(uri); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
-					t.Errorf("%s: %v", policy, err)
+					t.Errorf("call with policy %s: got error %v, want %v", policy, err, wamp.ErrNoAvailableCallee)
 				}
 			}
 		}
@@ -132,7 +132,7 @@ func TestConcurrency(t *testing.T) {
 				c := suite.Join(t, dev, i)
 				callees = append(callees, c)
 				if _, err := c.Register(uri, map[string]any{"invoke": policy, "concurrency": 2}, func(m *wamptest.Message) {
-					m.Publication = wamp.ID(i) // records which callee got the invocation
+					m.Publication = wamp.ID(i) // The unused field records which callee got the invocation.
 					all.Put(m)
 				}); err != nil {
 					t.Fatal(err)
@@ -155,7 +155,7 @@ func TestConcurrency(t *testing.T) {
 					m := all.Next(t)
 					queue = append(queue, m)
 					if open[m.Publication]++; open[m.Publication] > 2 {
-						t.Errorf("%s: %d open invocations", policy, open[m.Publication])
+						t.Errorf("policy %s: a callee has %d open invocations, want at most 2", policy, open[m.Publication])
 					}
 					continue
 				}
@@ -168,7 +168,7 @@ func TestConcurrency(t *testing.T) {
 			}
 			for i, a := range answers {
 				if m, err := caller.Await(a); err != nil || m.Args[0] != int64(i) {
-					t.Errorf("%s: call %d: %v, %v", policy, i, m, err)
+					t.Errorf("policy %s: call %d returned %v, %v, want its own number", policy, i, m, err)
 				}
 			}
 			if policy == "single" && !slices.IsSorted(order) {
@@ -194,14 +194,14 @@ func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 			ids, answers = append(ids, id), append(answers, answer)
 		}
 		first := invocations.Next(t)
-		suite.Metric(t, dev.Routers[callerAt], `wamp_router_calls_queued{realm="realm1"} 3`) // a call in transit could outrun its CANCEL
+		suite.Metric(t, dev.Routers[callerAt], `wamp_router_calls_queued{realm="realm1"} 3`) // Wait until the calls are queued, or one could outrun its CANCEL.
 		for i, mode := range []string{"killnowait", "kill"} {
 			caller.Cancel(ids[i+1], map[string]any{"mode": mode})
 			suite.Fails(t, caller, answers[i+1], wamp.ErrCanceled)
 		}
 		callee.Yield(first)
 		if m := invocations.Next(t); m.Args[0] != int64(3) {
-			t.Errorf("call %v was delivered", m.Args)
+			t.Errorf("call %v was delivered, want call 3, which was not canceled", m.Args)
 		}
 		if _, err := caller.Await(answers[0]); err != nil {
 			t.Error(err)
@@ -211,13 +211,13 @@ func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 		if _, err := other.Register(uri, map[string]any{"invoke": "last"}, func(m *wamptest.Message) { other.Yield(m, "other") }); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := caller.Call(uri); err != nil { // after this call, the fifth is queued at the first callee
+		if _, err := caller.Call(uri); err != nil { // Once this call returns, the fifth call is queued at the first callee.
 			t.Error(err)
 		}
 		callee.Kill()
 		suite.Fails(t, caller, answers[3], wamp.ErrCanceled)
 		if m, err := caller.Await(fifth); err != nil || m.Args[0] != "other" {
-			t.Errorf("a call that waited: %v, %v", m, err)
+			t.Errorf("the queued call returned %v, %v, want a result from the other callee", m, err)
 		}
 	})
 }
@@ -264,7 +264,7 @@ func TestKilledCallThatWasLostIsNotSaidToBeUndelivered(t *testing.T) {
 		time.Sleep(time.Second)
 		caller.Cancel(request, map[string]any{"mode": "kill"})
 		if _, err := caller.Await(answer); wamptest.URI(err) != wamp.ErrCanceled || strings.Contains(err.Error(), "before") {
-			t.Errorf("a call that has run ended with %v", err)
+			t.Errorf("a call that has run ended with %v, want canceled without a claim that it was undelivered", err)
 		}
 	})
 }

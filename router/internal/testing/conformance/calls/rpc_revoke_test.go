@@ -18,7 +18,7 @@ func TestRegistrationRevocation(t *testing.T) {
 		revoked := suite.NewInbox()
 		callee.On(wamp.Unregistered, revoked.Put)
 		uri, invocations, _ := silent(t, callee, map[string]any{"invoke": "first"})
-		deaf := plain(t, dev, calleeAt, "callee.registration_revocation") // fails the test if it gets UNREGISTERED
+		deaf := plain(t, dev, calleeAt, "callee.registration_revocation") // This client fails the test if it gets UNREGISTERED.
 		if _, err := deaf.Register(uri, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { deaf.Yield(m, "deaf") }); err != nil {
 			t.Fatal(err)
 		}
@@ -33,7 +33,7 @@ func TestRegistrationRevocation(t *testing.T) {
 		}
 		remove(callee)
 		if m := revoked.Next(t); m.Request != 0 || wamptest.Details(m)["registration"] != int64(invocation.ID) {
-			t.Errorf("UNREGISTERED %d %v", m.Request, wamptest.Details(m))
+			t.Errorf("got UNREGISTERED with request %d and %v, want request 0 and registration %d", m.Request, wamptest.Details(m), invocation.ID)
 		}
 		suite.Eventually(t, "calls go to the other callee", func() bool {
 			m, err := caller.Call(uri)
@@ -41,10 +41,10 @@ func TestRegistrationRevocation(t *testing.T) {
 		})
 		callee.Yield(invocation, "late")
 		if m, err := caller.Await(answer); err != nil || m.Args[0] != "late" {
-			t.Errorf("a call that was open: %v, %v", m, err)
+			t.Errorf("the call that was open during the revocation returned %v, %v, want late", m, err)
 		}
 		remove(deaf)
-		suite.Eventually(t, "nobody is left", func() bool {
+		suite.Eventually(t, "no callee is left", func() bool {
 			_, err := caller.Call(uri)
 			return wamptest.URI(err) == wamp.ErrNoSuchProcedure
 		})

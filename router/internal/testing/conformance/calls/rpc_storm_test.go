@@ -27,7 +27,7 @@ func TestEveryCallEndsOnce(t *testing.T) {
 			}
 			stop := make(chan struct{})
 			var comers, callers sync.WaitGroup
-			comers.Go(func() { // callees that come and go
+			comers.Go(func() { // This goroutine keeps adding and removing callees.
 				for i := 0; ; i++ {
 					select {
 					case <-stop:
@@ -53,7 +53,7 @@ func TestEveryCallEndsOnce(t *testing.T) {
 // moody registers a callee that answers at random with results, progressive results or errors, or does not answer.
 func moody(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Rand, steady bool) {
 	c.On(wamp.Interrupt, func(m *wamptest.Message) {
-		if wamptest.Details(m)["mode"] == "kill" { // may arrive before the last chunk
+		if wamptest.Details(m)["mode"] == "kill" { // The INTERRUPT may arrive before the last chunk.
 			c.Fail(m, wamp.ErrCanceled)
 		}
 	})
@@ -66,7 +66,7 @@ func moody(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Ra
 		switch mood := random.IntN(10); {
 		case details["progress"] == true:
 			c.YieldOptions(m, map[string]any{"progress": true})
-		case m.Args[0] == true: // no answer: the caller cancels this call or has a short timeout
+		case m.Args[0] == true: // Send no answer, because the caller cancels this call or lets it time out.
 		case mood == 0 && !steady:
 			c.Fail(m, wamp.ErrUnavailable)
 		case mood == 1:

@@ -30,7 +30,7 @@ func TestSerializationsMeet(t *testing.T) {
 				caller := wamptest.Join(t, suite.RawSocket(dev.Routers[j%len(dev.Routers)]), "realm1", from)
 				m, err := caller.Call(name, sent...)
 				if err != nil || !reflect.DeepEqual(m.Args, sent) {
-					t.Errorf("%s: %v, %v", name, m, err)
+					t.Errorf("calling %s returned %v, %v, want the arguments unchanged", name, m, err)
 				}
 			}
 		}
@@ -50,10 +50,10 @@ func TestForeignValuesArrive(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m, err := binary.Call("com.example.json", math.Inf(1), "x"); err != nil || m.Args[0] != nil || m.Args[1] != "x" {
-			t.Errorf("infinity to a callee that speaks JSON: %v, %v", m, err)
+			t.Errorf("sending infinity to a JSON callee: got %v, %v, want [null x]", m, err)
 		}
 		if m, err := inJSON.Call("com.example.binary"); err != nil || m.Args[0] != nil || m.Args[1] != "x" {
-			t.Errorf("infinity to a caller that speaks JSON: %v, %v", m, err)
+			t.Errorf("returning infinity to a JSON caller: got %v, %v, want [null x]", m, err)
 		}
 		python := wamptest.Join(t, suite.WebSocket(dev.Routers[0]), "realm1", wamp.JSON)
 		if _, err := python.Register("com.example.python", nil, func(m *wamptest.Message) {
@@ -62,10 +62,10 @@ func TestForeignValuesArrive(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m, err := binary.Call("com.example.python"); err != nil || !math.IsNaN(m.Args[0].(float64)) || m.Args[1] != "x" {
-			t.Errorf("NaN that was written into JSON: %v, %v", m, err)
+			t.Errorf("returning NaN from a JSON callee to a binary caller: got %v, %v, want [NaN x]", m, err)
 		}
 		if m, err := inJSON.Call("com.example.python"); err != nil || m.Args[0] != nil || m.Args[1] != "x" {
-			t.Errorf("NaN from JSON to JSON: %v, %v", m, err)
+			t.Errorf("returning NaN from a JSON callee to a JSON caller: got %v, %v, want [null x]", m, err)
 		}
 	})
 }
@@ -81,20 +81,20 @@ func TestErrorOfACallee(t *testing.T) {
 		for sent, want := range map[string]string{"com.example.broken": "com.example.broken", "": wamp.ErrInvalidURI, "a b": wamp.ErrInvalidURI} {
 			_, err := caller.Call(suite.URI, sent)
 			if wamptest.URI(err) != want {
-				t.Errorf("error %q reached the caller as %v", sent, err)
+				t.Errorf("error %q reached the caller as %v, want %q", sent, err, want)
 			}
 		}
 		// A YIELD for an invocation that is not open is ignored.
 		_ = c.Send(&wamp.Message{Type: wamp.Yield, Request: 1})
 		_ = c.Send(&wamp.Message{Type: wamp.Yield, Request: 4711})
 		if _, err := caller.Call(suite.URI, "com.example.broken"); wamptest.URI(err) != "com.example.broken" {
-			t.Errorf("after stray YIELDs: %v", err)
+			t.Errorf("after stray YIELDs: got error %v, want %q", err, "com.example.broken")
 		}
 		if _, err := caller.Call("com..x"); wamptest.URI(err) != wamp.ErrInvalidURI {
-			t.Errorf("CALL with a bad URI: %v", err)
+			t.Errorf("CALL with a bad URI: got error %v, want %v", err, wamp.ErrInvalidURI)
 		}
 		if _, err := caller.Call("com.example.nobody"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-			t.Errorf("CALL of nothing: %v", err)
+			t.Errorf("CALL of an unregistered procedure: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 		}
 	})
 }
@@ -155,7 +155,7 @@ func TestManyLargeCallsInFlight(t *testing.T) {
 		for i, a := range answers {
 			m, err := caller.Await(a)
 			if err != nil {
-				t.Fatalf("call %d: %v", i, err)
+				t.Fatalf("call %d: unexpected error: %v", i, err)
 			}
 			if got, _ := m.Args[0].([]byte); !bytes.Equal(got, blob) {
 				t.Fatalf("call %d: the answer is not what was sent", i)

@@ -46,7 +46,7 @@ func TestSelectionByKey(t *testing.T) {
 					if got := m.Args[0].(string); where == "" {
 						where = got
 					} else if got != where {
-						t.Fatalf("key %v goes to %s and to %s", key, where, got)
+						t.Fatalf("key %v goes to %s and to %s, want one callee", key, where, got)
 					}
 				}
 				return where
@@ -57,10 +57,10 @@ func TestSelectionByKey(t *testing.T) {
 				used[before[key]] = true
 			}
 			if len(used) != len(callees) {
-				t.Errorf("120 keys go to %v alone", used)
+				t.Errorf("120 keys went only to %v, want all callees", used)
 			}
 			if got := at("whatever", map[string]any{"rkey": 7}); got != before[7] {
-				t.Errorf("rkey 7 goes to %s, the argument 7 to %s", got, before[7])
+				t.Errorf("rkey 7 goes to %s, the argument 7 to %s, want the same callee", got, before[7])
 			}
 			callees[2].Kill()
 			for _, r := range dev.Routers {
@@ -68,7 +68,7 @@ func TestSelectionByKey(t *testing.T) {
 			}
 			for key, where := range before {
 				if after := at(key, nil); after == suite.Name(2) || where != suite.Name(2) && after != where {
-					t.Errorf("key %d went from %s to %s when %s left", key, where, after, suite.Name(2))
+					t.Errorf("key %d went from %s to %s when %s left, want only the keys of that callee to move", key, where, after, suite.Name(2))
 				}
 			}
 		})
@@ -92,7 +92,7 @@ func TestSelectionLocalFirst(t *testing.T) {
 				caller := suite.Join(t, dev, i)
 				for range 20 {
 					if got := suite.Who(t, caller); got != suite.Name(i) {
-						t.Fatalf("%s: a call at replica %d went to %s", invoke, i, got)
+						t.Fatalf("%s: a call at replica %d went to %s, want the local callee", invoke, i, got)
 					}
 				}
 			}
@@ -103,7 +103,7 @@ func TestSelectionLocalFirst(t *testing.T) {
 				got[suite.Who(t, caller)] = true
 			}
 			if want := fmt.Sprint(map[string]bool{suite.Name(0): true, suite.Name(2): true}); fmt.Sprint(got) != want {
-				t.Errorf("%s: without a callee here calls went to %v", invoke, got)
+				t.Errorf("policy %s: without a local callee, calls went to %v, want %v", invoke, got, want)
 			}
 		})
 	}
@@ -160,7 +160,7 @@ func TestSelectionLeastBusy(t *testing.T) {
 			got[m.Args[0].(string)]++
 		}
 		if got[suite.Name(0)] != 2 || got[suite.Name(1)]+got[suite.Name(2)] != 28 {
-			t.Errorf("answers came from %v", got)
+			t.Errorf("the answers by callee are %v, want 2 from callee 0 and 28 from the others", got)
 		}
 	})
 }
@@ -191,7 +191,7 @@ func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 			}
 			for i, messages := range got {
 				for k, m := range messages {
-					if i != slow || k == 0 { // the slow callee's load is reported when one of its calls ends
+					if i != slow || k == 0 { // The slow callee answers one call, because that makes its router report its load.
 						callees[i].Yield(m)
 					}
 				}
@@ -217,7 +217,7 @@ func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 				if _, err := callers[call%3].Await(answer); err != nil {
 					t.Fatal(err)
 				}
-				if avoided++; at == slow { // may happen until the other callees' loads are reported
+				if avoided++; at == slow { // The slow callee may get calls until the other callees' loads are reported.
 					avoided = 0
 				}
 				return avoided == 20
@@ -239,7 +239,7 @@ func TestLeastBusyAvoidsASlowCallee(t *testing.T) {
 // replicas.
 func TestLeastBusyOwnerLeaves(t *testing.T) {
 	t.Parallel()
-	const procedures, calls = 6, 40 // enough procedures for each replica to own some
+	const procedures, calls = 6, 40 // With this many procedures, each replica owns at least one.
 	uriOf := func(i int) string { return fmt.Sprintf("%s.p%d", suite.URI, i) }
 	var content strings.Builder
 	content.WriteString(suite.RealmYAML("realm1", suite.Everything))
@@ -275,7 +275,7 @@ func TestLeastBusyOwnerLeaves(t *testing.T) {
 	dev.Routers[2].Close()
 	for i, answer := range answers {
 		if _, err := caller.Await(answer); err != nil {
-			t.Fatalf("call %d: %v", i, err)
+			t.Fatalf("call %d: unexpected error: %v", i, err)
 		}
 	}
 }
@@ -294,11 +294,11 @@ func TestCancelWhileAllAreBusy(t *testing.T) {
 				request, answer := caller.StartOptions(suite.URI, nil, nil, mode)
 				caller.Cancel(request, map[string]any{"mode": mode})
 				if _, err := caller.Await(answer); wamptest.URI(err) != wamp.ErrCanceled {
-					t.Errorf("%s: %v", mode, err)
+					t.Errorf("call canceled with mode %s: got error %v, want %v", mode, err, wamp.ErrCanceled)
 				}
 			}
 			last := caller.StartCall(suite.URI, "last")
-			for busy.Yield(m); m.Args[0] != "last"; busy.Yield(m) { // a call may reach the callee while it is canceled
+			for busy.Yield(m); m.Args[0] != "last"; busy.Yield(m) { // Answer canceled calls too, since one may have reached the callee before its CANCEL.
 				m = box.Next(t)
 			}
 			for _, answer := range []<-chan *wamptest.Message{first, last} {

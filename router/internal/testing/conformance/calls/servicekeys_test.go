@@ -12,9 +12,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// joinWorker joins a router with an instance name, unless that is empty.
+// joinWorker opens a session with the given instance name. An empty name opens a session without an instance name.
 func joinWorker(c *routertest.Cluster, router int, name string) *wamptest.Client {
-	time.Sleep(time.Millisecond) // gives the sessions different start times
+	time.Sleep(time.Millisecond) // The pause gives the sessions different start times.
 	if name == "" {
 		return c.Join(router)
 	}

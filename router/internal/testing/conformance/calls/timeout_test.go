@@ -18,16 +18,16 @@ func ends(t *testing.T, caller *wamptest.Client, uri string, options map[string]
 	_, answer := caller.StartOptions(uri, options, nil)
 	_, err := caller.Await(answer)
 	if wamptest.URI(err) != wamp.ErrTimeout {
-		t.Fatalf("%s with %v: %v", uri, options, err)
+		t.Fatalf("call of %s with %v: got error %v, want %v", uri, options, err, wamp.ErrTimeout)
 	}
 	if took := time.Since(began); took < atLeast {
-		t.Errorf("%s with %v: ended after %v", uri, options, took)
+		t.Errorf("the call of %s with %v ended after %v, want at least %v", uri, options, took, atLeast)
 	}
 	if atLeast == 100*time.Millisecond && !strings.Contains(err.Error(), "100ms, the declared timeout") {
-		t.Errorf("the caller is told %v", err)
+		t.Errorf("the error is %v, want it to name the declared timeout of 100ms", err)
 	}
 	if m := interrupts.Next(t); wamptest.Details(m)["reason"] != wamp.ErrTimeout {
-		t.Errorf("INTERRUPT: %v", wamptest.Details(m))
+		t.Errorf("INTERRUPT options = %v, want reason timeout", wamptest.Details(m))
 	}
 }
 
@@ -49,7 +49,7 @@ func TestDeclaredTimeout(t *testing.T) {
 			ends(t, caller, suite.URI, map[string]any{"timeout": 20}, interrupts, 20*time.Millisecond)
 		}
 		for len(invocations) > 0 {
-			callee.Yield(invocations.Next(t)) // simulates answers that cross their INTERRUPTs
+			callee.Yield(invocations.Next(t)) // Simulate answers that cross their INTERRUPTs.
 		}
 		caller := suite.Join(t, dev, 1)
 		unbound := caller.StartCall(other)
@@ -66,7 +66,7 @@ func TestDeclaredTimeout(t *testing.T) {
 		wamptest.Nothing(t, long, callee, caller)
 		callee.Yield(invocation)
 		if _, err := caller.Await(long); err != nil {
-			t.Errorf("a call that began under a longer timeout: %v", err)
+			t.Errorf("a call that began under a longer timeout: unexpected error: %v", err)
 		}
 		wamptest.Nothing(t, unbound, callee, caller)
 	})
@@ -86,13 +86,13 @@ func TestDeclaredTimeoutBetweenProgressiveResults(t *testing.T) {
 		_, answer := caller.StartOptions(suite.URI, map[string]any{"receive_progress": true}, progress.Put)
 		invocation := invocations.Next(t)
 		for range 3 {
-			time.Sleep(400 * time.Millisecond) // the callee works
+			time.Sleep(400 * time.Millisecond) // Simulate the callee's work.
 			callee.YieldOptions(invocation, map[string]any{"progress": true})
 			progress.Next(t)
 		}
 		suite.Fails(t, caller, answer, wamp.ErrTimeout)
 		if took := time.Since(began); took < 2200*time.Millisecond {
-			t.Errorf("after %v", took)
+			t.Errorf("the call timed out after %v, want at least 2.2 s", took)
 		}
 		interrupts.Next(t)
 	})
@@ -108,7 +108,7 @@ func TestDeclaredTimeoutOfAPattern(t *testing.T) {
 		began := time.Now()
 		suite.Fails(t, caller, caller.StartCall("com.example.held"), wamp.ErrTimeout)
 		if took := time.Since(began); took < 100*time.Millisecond {
-			t.Errorf("a call without a callee ended after %v", took)
+			t.Errorf("a call without a callee ended after %v, want at least 100 ms", took)
 		}
 		invocations, interrupts, own := suite.NewInbox(), suite.NewInbox(), suite.NewInbox()
 		callee.On(wamp.Interrupt, interrupts.Put)
@@ -124,7 +124,7 @@ func TestDeclaredTimeoutOfAPattern(t *testing.T) {
 		ends(t, caller, "com.example.x", nil, interrupts, 100*time.Millisecond)
 		callee.Yield(invocation)
 		if _, err := caller.Await(unbound); err != nil {
-			t.Errorf("a call that does not go to the pattern: %v", err)
+			t.Errorf("a call that does not go to the pattern: unexpected error: %v", err)
 		}
 	})
 }

@@ -61,7 +61,7 @@ func TestOneSlowCallAtATimeLeavesRoomForQuickOnes(t *testing.T) {
 					}
 				}
 				if err := <-slowFailure; err != nil || refused > quickCalls/20 {
-					t.Errorf("%d of %d quick calls were refused, and the slow ones ended with %v", refused, quickCalls, err)
+					t.Errorf("%d of %d quick calls were refused, and the slow ones ended with %v, want at most one in twenty and no error", refused, quickCalls, err)
 				}
 			})
 		})

@@ -35,7 +35,8 @@ func trafficInstance(t *testing.T, c *routertest.Cluster, replica int, name stri
 	return calls
 }
 
-// callFromAllReplicas makes 1,000 calls at each of three replicas, and keeps open calls in flight at each.
+// callFromAllReplicas makes 1,000 calls at each of three replicas. The parameter open is the number of concurrent calls per
+// replica.
 func callFromAllReplicas(t *testing.T, c *routertest.Cluster, open int) {
 	t.Helper()
 	var callers sync.WaitGroup
@@ -75,11 +76,11 @@ func TestCanaryGetsItsShare(t *testing.T) {
 				}
 				callFromAllReplicas(t, c, 50)
 				if share := float64(canary.Load()) / 30; share < 3.5 || share > 6.5 {
-					t.Errorf("the canary got %.1f %% of the calls", share)
+					t.Errorf("the canary got %.1f %% of the calls, want 3.5 to 6.5 %%", share)
 				}
 				for i, calls := range stable {
 					if calls.Load() < 800 {
-						t.Errorf("stable-%d got only %d calls", i, calls.Load())
+						t.Errorf("stable-%d got only %d calls, want at least 800", i, calls.Load())
 					}
 				}
 			})
@@ -98,12 +99,12 @@ func TestDrainUnderLoadFailsNoCall(t *testing.T) {
 				var before atomic.Int64
 				time.AfterFunc(100*time.Millisecond, func() {
 					c.Declare(trafficDocuments(fields, "{instances: a, percent: 0}"))
-					time.Sleep(10 * time.Millisecond) // lets invocations in transit reach the callee
+					time.Sleep(10 * time.Millisecond) // Wait for invocations in transit to reach the callee.
 					before.Store(drained.Load())
 				})
 				callFromAllReplicas(t, c, 10)
 				if before.Load() == 0 || drained.Load() != before.Load() {
-					t.Errorf("the instance had %d calls when it was drained, and %d in the end", before.Load(), drained.Load())
+					t.Errorf("the instance had %d calls when it was drained, and %d in the end, want the same nonzero count", before.Load(), drained.Load())
 				}
 			})
 		})
@@ -119,7 +120,7 @@ func TestCallsWhileAllInstancesAreDrained(t *testing.T) {
 		caller := c.Join(1)
 		_, err := caller.Call(trafficURI)
 		if wamptest.URI(err) != wamp.ErrNoAvailableCallee || !strings.Contains(err.Error(), "drained") {
-			t.Errorf("after the hold: %v", err)
+			t.Errorf("call after the hold expired: got error %v, want no_available_callee that mentions the drain", err)
 		}
 		held := caller.StartCall(trafficURI)
 		time.Sleep(time.Second)
@@ -168,7 +169,7 @@ func TestTrafficDrainsAPrincipal(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				callFromAllReplicas(t, c, 50)
 				if calls.Load() != 3000 {
-					t.Errorf("the drained principal got %d calls", 3000-calls.Load())
+					t.Errorf("the drained principal got %d calls, want 0", 3000-calls.Load())
 				}
 			})
 		})
@@ -178,9 +179,9 @@ func TestTrafficDrainsAPrincipal(t *testing.T) {
 func TestCallsWaitForTheOnlyInstanceToReturn(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ traffic, next string }{
-		"without groups":            {"", "stable"},
-		"with groups":               {"{instances: canary, percent: 5}", "stable"},
-		"another group comes first": {"{instances: canary, percent: 5}", "canary"},
+		"without groups": {"", "stable"},
+		"with groups":    {"{instances: canary, percent: 5}", "stable"},
+		"an instance of another group returns first": {"{instances: canary, percent: 5}", "canary"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -190,7 +191,7 @@ func TestCallsWaitForTheOnlyInstanceToReturn(t *testing.T) {
 				exited := c.Drain(2)
 				time.Sleep(3 * time.Second)
 				answers := []<-chan *wamptest.Message{c.Join(0).StartCall(trafficURI), c.Join(1).StartCall(trafficURI)}
-				time.Sleep(11 * time.Second) // longer than a call waits for an unreachable callee
+				time.Sleep(11 * time.Second) // This exceeds the time for which a call waits for an unreachable callee.
 				calls := trafficInstance(t, c, 1, tc.next)
 				time.Sleep(time.Second)
 				if calls.Load() != 2 {

@@ -14,7 +14,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// largeService returns a pool with the procedures api.pN, and an entry of traffic for each instance api-N.
+// largeService returns a WampService document for a pool with the procedures api.pN, and a spec.traffic entry for each instance
+// api-N.
 func largeService(procedures, entries int) string {
 	var uris, traffic []string
 	for i := range procedures {
@@ -79,14 +80,14 @@ func TestLargeServiceCountsTrafficByProcedure(t *testing.T) {
 			}
 		}
 		if got := fmt.Sprint(calls); got != "map[api.p3:2 api.p7:1]" {
-			t.Errorf("/v1/figures has the calls %s", got)
+			t.Errorf("/v1/figures has the calls %s, want %q", got, "map[api.p3:2 api.p7:1]")
 		}
 	})
 }
 
 func TestTrafficOfAServiceAddsUpBeyondItsLimits(t *testing.T) {
 	t.Parallel()
-	const procedures, entries = 40, 24 // exceeds both the memory for counters and the limit of 10,000 series
+	const procedures, entries = 40, 24 // These counts exceed both the memory for counters and the limit of 10,000 series.
 	smallest := func(_ int, c *v1alpha1.RouterConfiguration) {
 		c.Limits.Memory = resource.NewQuantity(16<<20, resource.BinarySI)
 	}
@@ -105,21 +106,21 @@ func TestTrafficOfAServiceAddsUpBeyondItsLimits(t *testing.T) {
 		callEach(t, caller, 0)
 		after := c.Metrics()
 		if got := after.Sum("traffic_calls_total"); got != entries*(procedures-1)+1 {
-			t.Errorf("the service has %v calls", got)
+			t.Errorf("traffic_calls_total = %v, want %v", got, entries*(procedures-1)+1)
 		}
 		remainder := after.Sum("traffic_calls_total", `procedure=""`)
 		if remainder != before.Sum("traffic_calls_total", `procedure=""`)+1 || remainder == after.Sum("traffic_calls_total") {
-			t.Errorf("the remainder has %v calls, and had %v before one more call", remainder, before.Sum("traffic_calls_total", `procedure=""`))
+			t.Errorf("the series without a procedure label counts %v calls after one more call and %v before, want an increase of 1 and less than the total", remainder, before.Sum("traffic_calls_total", `procedure=""`))
 		}
 		if omitted := after.Sum("series_omitted"); omitted != 0 {
-			t.Errorf("%v series are omitted", omitted)
+			t.Errorf("series_omitted = %v, want 0", omitted)
 		}
 	})
 }
 
 func TestRemainderOfAServiceKeepsItsCallsWhenSeriesAreFreed(t *testing.T) {
 	t.Parallel()
-	const procedures, entries = 40, 24 // more than 10,000 series
+	const procedures, entries = 40, 24 // These counts need more than 10,000 series.
 	smallest := func(_ int, c *v1alpha1.RouterConfiguration) {
 		c.Limits.Memory = resource.NewQuantity(16<<20, resource.BinarySI)
 	}
@@ -133,7 +134,7 @@ func TestRemainderOfAServiceKeepsItsCallsWhenSeriesAreFreed(t *testing.T) {
 		c.Declare(largeService(procedures, 1))
 		after := c.Metrics()
 		if got := after.Sum("traffic_calls_total", `procedure=""`, `outcome="ok"`); got != before || before == 0 {
-			t.Errorf("the remainder went from %v to %v calls", before, got)
+			t.Errorf("the series without a procedure label went from %v to %v calls, want the same nonzero count", before, got)
 		}
 		if got := after.Sum("traffic_calls_total"); got != procedures {
 			t.Errorf("the service has %v calls, want %d", got, procedures)

@@ -24,13 +24,13 @@ type lineWorker struct {
 	mu         sync.Mutex
 	got        []int
 	interrupts int
-	stall      time.Duration // how long the worker stops reading after the next invocation
+	stall      time.Duration // stall is how long the worker stops reading after the next invocation.
 }
 
 const neverAnswers = -1
 
-// newLineWorker registers procedures that answer after the time takes, or never for neverAnswers. A progressive call is answered
-// only after its last chunk.
+// newLineWorker registers procedures that answer after the duration in takes. They never answer if takes is neverAnswers. A
+// progressive call is answered only after its last chunk.
 func newLineWorker(t *testing.T, c *routertest.Cluster, replica int, takes time.Duration, uris ...string) *lineWorker {
 	t.Helper()
 	w := &lineWorker{Client: c.Join(replica)}
@@ -130,7 +130,7 @@ func TestBurstWaitsInOrderAndIsCountedOnce(t *testing.T) {
 					before := c.LinkBytes()
 					time.Sleep(3 * time.Second)
 					if sent := c.LinkBytes() - before; sent > 100_000 {
-						t.Errorf("the replicas exchanged %d bytes while the calls waited", sent)
+						t.Errorf("the replicas exchanged %d bytes while the calls waited, want at most 100 kB", sent)
 					}
 					if n := c.Metrics().Sum("procedure_calls_waiting"); n != 1090 {
 						t.Errorf("%v calls wait, want 1090", n)
@@ -156,10 +156,10 @@ func TestFullConnectionKeepsOrderAcrossProcedures(t *testing.T) {
 					caller, began := c.Join(at), time.Now()
 					answers := numberedCalls(caller, 80, 100_000, uris...)
 					if allEndIn(t, "", caller.StartCall(suite.URI, 0)); time.Since(began) > time.Second {
-						t.Errorf("a call of another callee took %v", time.Since(began))
+						t.Errorf("a call of another callee took %v, want at most 1 s", time.Since(began))
 					}
 					if time.Sleep(time.Second); c.Metrics(at).Sum("calls_queued") == 0 {
-						t.Error("no call waits")
+						t.Error("calls_queued = 0, want calls that wait for the full connection")
 					}
 					allEndIn(t, "", answers...)
 					w.gotInOrder(t, 80)
@@ -201,7 +201,7 @@ func TestNoCallWaitsWhileACalleeIsIdle(t *testing.T) {
 		began := time.Now()
 		allEndIn(t, "", numberedCalls(c.Join(2), 10, 0, suite.URI)[1:]...)
 		if quick.gotInOrder(t, 9); time.Since(began) > time.Second {
-			t.Errorf("nine calls of 100ms took %v", time.Since(began))
+			t.Errorf("nine calls of 100ms took %v, want at most 1 s", time.Since(began))
 		}
 	})
 }
@@ -259,7 +259,7 @@ func TestEveryInvocationIsInterruptedOnce(t *testing.T) {
 				}
 				time.Sleep(3 * time.Second) // the routers' periodic audits must not interrupt open calls
 				if _, n := w.seen(); n != 0 {
-					t.Fatalf("%d INTERRUPTs without a cause", n)
+					t.Fatalf("the callee got %d INTERRUPTs before any call was canceled, want 0", n)
 				}
 				fault(c, func() {
 					for request, answer := range calls {
@@ -269,7 +269,7 @@ func TestEveryInvocationIsInterruptedOnce(t *testing.T) {
 				})
 				time.Sleep(time.Second)
 				if _, n := w.seen(); n != len(calls) || c.Metrics(0).Sum("procedure_calls_in_flight") != 0 {
-					t.Errorf("%d INTERRUPTs for %d calls, or some are still counted", n, len(calls))
+					t.Errorf("the callee got %d INTERRUPTs for %d calls, want one each and procedure_calls_in_flight = 0", n, len(calls))
 				}
 			})
 		})
@@ -327,7 +327,7 @@ func TestWhenAKeyLeavesItsCallee(t *testing.T) {
 		fields string
 		key    any
 		size   int
-		want   string // calls by callee, sorted
+		want   string // want is the sorted list of each callee's number of calls.
 	}{
 		"no key":          {"}", nil, 0, "[20 20 20]"},
 		"full connection": {"}", "alice", 100_000, "[0 0 60]"},
@@ -370,7 +370,7 @@ func TestOnlyTimeAtTheCalleeEjectsIt(t *testing.T) {
 	}{
 		"overload":      {300 * time.Millisecond, 0, 0},
 		"short timeout": {300 * time.Millisecond, 20, 0},
-		"it hangs":      {neverAnswers, 0, 1},
+		"callee hangs":  {neverAnswers, 0, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withLines(t, "invoke: first, concurrency: 1, timeout: 1s, outlierDetection: {}", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
@@ -403,7 +403,7 @@ func TestSlowReaderDelaysNoOtherCaller(t *testing.T) {
 				w.YieldOptions(stream, map[string]any{"progress": true}, strings.Repeat("x", 100_000))
 				began := time.Now()
 				if allEndIn(t, "", other.StartCall(suite.URI, i)); time.Since(began) > 100*time.Millisecond {
-					t.Errorf("a call of another caller took %v", time.Since(began))
+					t.Errorf("a call of another caller took %v, want at most 100 ms", time.Since(began))
 				}
 			}
 			close(reads)
@@ -424,7 +424,7 @@ func TestCallerBeyondItsMemoryIsOnlySlowedDown(t *testing.T) {
 		answers := numberedCalls(caller, 30, 10_000, suite.URI)
 		caller.Cancel(request, nil)
 		if allEndIn(t, wamp.ErrCanceled, canceled); time.Since(began) > 100*time.Millisecond {
-			t.Errorf("CANCEL took %v", time.Since(began))
+			t.Errorf("CANCEL took %v, want at most 100 ms", time.Since(began))
 		}
 		time.Sleep(30 * time.Second)
 		w := newLineWorker(t, c, 0, time.Millisecond, suite.URI)
@@ -445,7 +445,7 @@ func TestBacklogDoesNotTravelToEachNewCallee(t *testing.T) {
 			w.gotInOrder(t, 1)
 		}
 		if sent := c.LinkBytes() - before; sent > 100_000 {
-			t.Errorf("the replicas exchanged %d bytes for three calls of 10 kB", sent)
+			t.Errorf("the replicas exchanged %d bytes for three calls of 10 kB, want at most 100 kB", sent)
 		}
 	})
 }
@@ -497,13 +497,14 @@ func TestCallsWithoutAKeyKeepTheirOrderBesideKeys(t *testing.T) {
 				}
 			}
 			if !slices.Equal(got, []int64{1, 2}) {
-				t.Errorf("%s: the calls without a key arrived as %v", uri, got)
+				t.Errorf("%s: the calls without a key arrived as %v, want [1 2]", uri, got)
 			}
 		}
 	})
 }
 
-// Calls that a full connection has returned to the caller's router follow their key, in order, when the router of the key's callee stops.
+// Calls return to the caller's router if their callee's connection is full. When that callee's router stops, they reach the new
+// callee of their key in order.
 func TestReturnedCallsMoveWithTheirKey(t *testing.T) {
 	fields := "invoke: random, selection: {by: Key, key: {argument: 1}}"
 	withLines(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
@@ -528,7 +529,7 @@ func TestReturnedCallsMoveWithTheirKey(t *testing.T) {
 		allEndIn(t, "", answers...)
 		<-stopped
 		if got, _ := other.seen(); len(got) == 0 || !slices.IsSorted(got) {
-			t.Errorf("the new callee of the key got %v", got)
+			t.Errorf("the new callee of the key got %v, want at least one call, in ascending order", got)
 		}
 	})
 }

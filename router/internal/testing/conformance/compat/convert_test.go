@@ -126,7 +126,7 @@ func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 	secrets, _ := docs.Secret("", "shop-people")
 	directory, err := logIn(wamptest.WithTicket("directory", string(secrets["directory"])))
 	if err != nil {
-		t.Fatalf("the component that is a client now: %v", err)
+		t.Fatalf("logging in as the converted component: %v", err)
 	}
 	if _, err := directory.Register("com.shop.authenticate", nil, func(m *wamptest.Message) {
 		if details, _ := m.Args[2].(map[string]any); m.Args[1] == "diana" && details["ticket"] == suite.Password {
@@ -154,17 +154,17 @@ func TestClientsOfCrossbarJoinTheConvertedRealm(t *testing.T) {
 	} {
 		client, err := logIn(c.login, c.shown...)
 		if err != nil {
-			t.Errorf("%v of %q: %v", c.login.Methods, c.authID, err)
+			t.Errorf("logging in with %v as %q: %v", c.login.Methods, c.authID, err)
 			continue
 		}
 		if w := client.Welcome; c.authID != "" && w["authid"] != c.authID || w["authrole"] != c.role {
-			t.Errorf("%v of %q: WELCOME %v", c.login.Methods, c.authID, w)
+			t.Errorf("login with %v as %q: WELCOME details = %v, want that authid and role %s", c.login.Methods, c.authID, w, c.role)
 		}
 		if _, err := client.Subscribe("com.shop.orders", nil); (err == nil) != (c.role == "user") {
-			t.Errorf("%q subscribes with the role %s: %v", c.authID, c.role, err)
+			t.Errorf("subscribing as %q with role %s returned error %v, want success only for role user", c.authID, c.role, err)
 		}
 	}
 	if _, err := logIn(wamptest.WithTicket("tina", "wrong")); wamptest.URI(err) != wamp.ErrNotAuthorized {
-		t.Errorf("the wrong ticket: %v", err)
+		t.Errorf("login with a wrong ticket: got error %v, want %v", err, wamp.ErrNotAuthorized)
 	}
 }

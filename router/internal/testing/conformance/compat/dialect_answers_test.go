@@ -34,7 +34,7 @@ spec:
   - {name: asked, authorizer: {procedure: app.may}}
 `
 
-// wantFields fails the test unless a value has the fields of a JSON text, at any depth.
+// wantFields fails the test unless got contains all fields of the JSON value want, including nested ones.
 func wantFields(t *testing.T, got any, want string) {
 	t.Helper()
 	var wanted any
@@ -42,7 +42,7 @@ func wantFields(t *testing.T, got any, want string) {
 		t.Fatal(err)
 	}
 	if !hasFields(got, wanted) {
-		t.Errorf("got %v, want %s", got, want)
+		t.Errorf("value = %v, want one with the fields %s", got, want)
 	}
 }
 
@@ -82,7 +82,7 @@ func TestCrossbarSessions(t *testing.T) {
 	wantFields(t, details, `[{"realm": "realm1", "authextra": {}, "transport": {"channel_type": "tcp", "channel_framing": "websocket",
 		"is_secure": false, "websocket_protocol": "wamp.2.json", "http_headers_received": {"x-forwarded-for": "203.0.113.9"}}}]`)
 	if text := fmt.Sprint(details); strings.Contains(text, "private") || !strings.Contains(text, "peer:tcp4:127.0.0.1:") {
-		t.Errorf("on_join has %s", text)
+		t.Errorf("on_join has %s, want a tcp4 peer and no private data", text)
 	}
 	if err := c.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm}); err != nil {
 		t.Fatal(err)
@@ -96,7 +96,7 @@ func TestCrossbarSessions(t *testing.T) {
 	wantFields(t, wamptest.Receive(t, watcher.StartCall("wamp.session.kill", victim.ID)).Args, `[null]`)
 	wantFields(t, victim.End().URI, `"wamp.close.normal"`)
 	if id := wamptest.Receive(t, wills).Publication; !slices.Equal(added.Args, []any{int64(id)}) {
-		t.Errorf("add_testament returned %v for the publication %d", added.Args, id)
+		t.Errorf("add_testament returned %v, want the publication ID %d", added.Args, id)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestCrossbarAuthenticatorsAndAuthorizers(t *testing.T) {
 	for _, procedure := range []string{"app.login", "app.may", "app.work"} {
 		if _, err := backend.Register(procedure, nil, func(m *wamptest.Message) {
 			asked <- m
-			backend.Yield(m, map[string]any{"role": m.Args[1], "secret": "s"}) // invalid for an authorizer
+			backend.Yield(m, map[string]any{"role": m.Args[1], "secret": "s"}) // This answer is valid for an authenticator, but not for an authorizer.
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +116,7 @@ func TestCrossbarAuthenticatorsAndAuthorizers(t *testing.T) {
 	logIn := func(role, refusal string) *wamptest.Client {
 		c, err := wamptest.LogIn(t, suite.Dial(t, dev.Routers[0], wamp.JSON), "realm1", wamptest.WithCRA(role, "s"))
 		if wamptest.URI(err) != refusal {
-			t.Fatalf("%s: %v", role, err)
+			t.Fatalf("login as %s: got error %v, want %q", role, err, refusal)
 		}
 		wantFields(t, wamptest.Receive(t, asked).Args[2], `{"authid": "`+role+`", "authrole": null, "transport": {"is_server": true}}`)
 		return c
@@ -154,7 +154,7 @@ func TestCrossbarBridgeBodies(t *testing.T) {
 	publish := func(path, body, contentType string, status int) []any {
 		t.Helper()
 		if got := w.Post(path, body, "Content-Type: "+contentType); got.Status != status || got.Err() != "" {
-			t.Fatalf("%s: %d %s", body, got.Status, got.Text)
+			t.Fatalf("POST of %s returned %d %s, want status %d and no error", body, got.Status, got.Text, status)
 		}
 		return wamptest.Receive(t, events).Args
 	}
@@ -164,7 +164,7 @@ func TestCrossbarBridgeBodies(t *testing.T) {
 		`"options": {"eligible_authrole": "all"}`, fmt.Sprintf(`"options": {"eligible": %d}`, c.ID),
 	} {
 		if args := publish("publish", `{"topic": "app.news", `+field+`}`, "application/json; utf-8", 200); len(args) > 0 {
-			t.Errorf("%s: the event has %v", field, args)
+			t.Errorf("publishing with %s: the event has the arguments %v, want none", field, args)
 		}
 	}
 	for contentType, body := range map[string]string{
@@ -175,7 +175,7 @@ func TestCrossbarBridgeBodies(t *testing.T) {
 		wantFields(t, publish("publish/app.news?webhook", body, contentType, 200), fmt.Sprintf("[%q]", body))
 	}
 	if got := w.Post("publish/app.news?webhook&format=crossbar", "\xff"); got.Status != 400 {
-		t.Errorf("a body that is not UTF-8 gets %d", got.Status)
+		t.Errorf("a body that is not UTF-8 gets %d, want 400", got.Status)
 	}
 }
 
@@ -200,11 +200,13 @@ func TestCrossbarMetaArguments(t *testing.T) {
 	wantFields(t, call("subscription.remove_subscriber", subscription, victim.ID).URI, `"wamp.error.no_such_subscription"`)
 	wantFields(t, call("subscription.remove_subscriber", subscription, 12345).URI, `"wamp.error.no_such_session"`)
 	wantFields(t, call("session.kill", victim.ID, "go away").Args, `[null]`)
-	// Crossbar.io sends the sentence as the reason, which is a protocol error.
+	// Crossbar.io sends the text "go away" as the GOODBYE reason, which violates the protocol. This router sends it as the
+	// message.
 	wantFields(t, wamptest.Details(victim.End()), `{"message": "go away"}`)
 }
 
-// Subscribers receive the signature headers of a webhook, because they must verify the webhooks that Crossbar.io cannot.
+// Subscribers receive a webhook's signature headers, so that they can verify the kinds of signature that Crossbar.io does not
+// support.
 func TestCrossbarWebhookSignatures(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1, suite.Documents(t, bridgedRealm))
@@ -228,7 +230,7 @@ func TestCrossbarTimeout(t *testing.T) {
 	}
 	_, reply := c.StartOptions("app.slow", map[string]any{"timeout": 1}, nil)
 	if got := suite.NewWeb(t, dev.Routers[0], "realm1").Post("call/app.slow", `{"options": {"timeout": 1}}`); got.Status != http.StatusGatewayTimeout {
-		t.Errorf("an HTTP request gets %d %s", got.Status, got.Text)
+		t.Errorf("an HTTP request gets %d %s, want status 504", got.Status, got.Text)
 	}
 	_, err := c.Await(reply)
 	wantFields(t, wamptest.URI(err), `"wamp.error.canceled"`)

@@ -42,7 +42,7 @@ spec:
   roles: [{name: user}]
 `
 
-// loginTest returns a function that logs in, and returns the authid of the session or the reason of ABORT.
+// loginTest starts a router and returns a login function. That function returns the session's authid, or the reason of the ABORT.
 func loginTest(t *testing.T, methods string, answer func(backend *wamptest.Client, m *wamptest.Message)) func(string, *wamptest.Login) string {
 	t.Helper()
 	dev := suite.Start(t, 1, suite.Documents(t, strings.ReplaceAll(loginRealms, "METHODS", methods)))
@@ -78,31 +78,31 @@ func TestCrossbarLogins(t *testing.T) {
 		login        *wamptest.Login
 		moved, plain string
 	}{
-		"ticket without an authid":   {wamptest.WithTicket("", "right"), "assigned", "authentication_required"},
-		"WAMP-CRA without an authid": {wamptest.WithCRA("", "right"), "assigned", "authentication_required"},
-		"no authid and wrong secret": {wamptest.WithCRA("", "wrong"), "not_authorized", "authentication_required"},
-		"no authid at all":           {wamptest.WithTicket("", "nameless"), "no_such_principal", "authentication_required"},
-		"wrong secret":               {wamptest.WithCRA("ann", "wrong"), "not_authorized", "authentication_denied"},
-		"error of the authenticator": {wamptest.WithTicket("bob", "relayed"), "authentication_denied", "authentication_denied"},
-		"another method":             {wamptest.WithCertificate("ann"), "no_auth_method", "no_matching_auth_method"},
-		"anonymous":                  {&wamptest.Login{}, "no_auth_method", "authentication_required"},
+		"ticket without an authid":               {wamptest.WithTicket("", "right"), "assigned", "authentication_required"},
+		"WAMP-CRA without an authid":             {wamptest.WithCRA("", "right"), "assigned", "authentication_required"},
+		"no authid and wrong secret":             {wamptest.WithCRA("", "wrong"), "not_authorized", "authentication_required"},
+		"no authid from client or authenticator": {wamptest.WithTicket("", "nameless"), "no_such_principal", "authentication_required"},
+		"wrong secret":                           {wamptest.WithCRA("ann", "wrong"), "not_authorized", "authentication_denied"},
+		"error of the authenticator":             {wamptest.WithTicket("bob", "relayed"), "authentication_denied", "authentication_denied"},
+		"method that the realm does not offer":   {wamptest.WithCertificate("ann"), "no_auth_method", "no_matching_auth_method"},
+		"anonymous":                              {&wamptest.Login{}, "no_auth_method", "authentication_required"},
 	} {
 		if moved, plain := logIn("moved", c.login), logIn("plain", c.login); moved != c.moved || plain != c.plain {
 			t.Errorf("%s: %s with the dialect and %s without, want %s and %s", name, moved, plain, c.moved, c.plain)
 		}
 	}
 	if got := logIn("", wamptest.WithCertificate("ann")); got != "no_such_realm" {
-		t.Errorf("without a realm and an authenticator: %s", got)
+		t.Errorf("a login without a realm and an authenticator ended with %s, want %q", got, "no_such_realm")
 	}
 }
 
-// An authenticator that answers with its argument authid does not give an anonymous client the name that it claims.
+// An anonymous client does not get the authid that it claims, even if the authenticator echoes its authid argument.
 func TestCrossbarAnonymousName(t *testing.T) {
 	t.Parallel()
 	logIn := loginTest(t, "anonymous", func(backend *wamptest.Client, m *wamptest.Message) {
 		backend.Yield(m, map[string]any{"role": "user", "authid": m.Args[1]})
 	})
 	if got := logIn("moved", &wamptest.Login{AuthID: "admin"}); !strings.HasPrefix(got, "anonymous-") {
-		t.Errorf("the session is %s", got)
+		t.Errorf("authid = %s, want the prefix anonymous-", got)
 	}
 }

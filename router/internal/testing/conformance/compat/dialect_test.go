@@ -60,11 +60,11 @@ func TestCrossbarCalls(t *testing.T) {
 		_, reply := caller.StartOptions("com.example.work", map[string]any{"timeout": 5, "disclose_me": true}, nil)
 		m, err := caller.Await(reply)
 		if err != nil || m.Args[0] != "done" {
-			t.Errorf("with a timeout of 5: %v", err)
+			t.Errorf("a call with a timeout of 5 seconds did not return done; error: %v", err)
 		}
 		details := wamptest.Details(<-got)
 		if details["timeout"] != int64(5) || details["caller"] != nil {
-			t.Errorf("the callee is told %v", details)
+			t.Errorf("INVOCATION details = %v, want timeout 5 and no caller", details)
 		}
 	})
 }
@@ -82,7 +82,7 @@ func TestCrossbarEvents(t *testing.T) {
 				t.Fatal(err)
 			}
 			if m := <-events; wamptest.Details(m)["publisher"] != nil {
-				t.Errorf("the subscriber is told %v", wamptest.Details(m))
+				t.Errorf("EVENT details = %v, want no publisher", wamptest.Details(m))
 			}
 		}
 		id, err := watcher.Call("wamp.subscription.lookup", "com.example.price")
@@ -100,18 +100,18 @@ func TestCrossbarEvents(t *testing.T) {
 			}
 			list, _ := m.Args[0].([]any)
 			if len(list) != want || len(m.Args) != 1 {
-				t.Fatalf("with limit %d: %v", limit, m.Args)
+				t.Fatalf("get_events with limit %d returned %v, want one list of %d events", limit, m.Args, want)
 			}
 			for i, e := range list {
 				event := e.(map[string]any)
 				if args, _ := event["args"].([]any); len(args) != 1 || args[0] != int64(11-i) || event["topic"] != "com.example.price" {
-					t.Errorf("event %d is %v", i, event)
+					t.Errorf("event %d is %v, want the argument %d on com.example.price", i, event, 11-i)
 				}
 			}
 		}
 		leaver.Kill()
 		if m := <-left; !slices.Equal(m.Args, []any{int64(leaver.ID)}) {
-			t.Errorf("on_leave has %v", m.Args)
+			t.Errorf("on_leave has %v, want only the session ID", m.Args)
 		}
 	})
 }
@@ -125,11 +125,11 @@ func TestCrossbarPermissions(t *testing.T) {
 			"com.shop.it.private": wamp.ErrNotAuthorized, "com.closed.shop.open": "", "com.closed.shop": wamp.ErrNotAuthorized, "com.shop.it": "",
 		} {
 			if _, err := c.Subscribe(uri, nil); wamptest.URI(err) != want {
-				t.Errorf("%s: %v, want %q", uri, err, want)
+				t.Errorf("subscribing to %s: got error %v, want %q", uri, err, want)
 			}
 		}
 		if _, err := c.Call("com.shop.hr.private"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-			t.Errorf("the exact permission does not decide: %v", err)
+			t.Errorf("call that an exact permission allows: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 		}
 		victim := suite.Join(t, dev, 1)
 		m, err := c.Call("wamp.session.kill_by_authrole", "web")
@@ -137,7 +137,7 @@ func TestCrossbarPermissions(t *testing.T) {
 			t.Fatal(err)
 		}
 		if killed, _ := m.Args[0].([]any); !slices.Equal(killed, []any{int64(victim.ID)}) {
-			t.Errorf("killed %v", m.Args)
+			t.Errorf("the kill procedure returned %v, want a list with session %d", m.Args, victim.ID)
 		}
 	})
 }
@@ -154,7 +154,7 @@ func TestCrossbarTestaments(t *testing.T) {
 		}
 		for _, want := range []int64{2, 0} {
 			if m, err := c.Call("wamp.session.flush_testaments"); err != nil || !slices.Equal(m.Args, []any{want}) {
-				t.Errorf("got %v, %v, want %d", m, err, want)
+				t.Errorf("flush_testaments returned %v, %v, want %d", m, err, want)
 			}
 		}
 	})
@@ -190,7 +190,7 @@ func TestCrossbarListsOfASession(t *testing.T) {
 				}
 			}
 			if _, err := other.Call(list, 1); wamptest.URI(err) != wamp.ErrNoSuchSession {
-				t.Errorf("%s of nobody: %v", list, err)
+				t.Errorf("%s for an unknown session: got error %v, want %v", list, err, wamp.ErrNoSuchSession)
 			}
 		}
 	})
@@ -228,7 +228,7 @@ func TestCrossbarAuthExtra(t *testing.T) {
 			for where, details := range map[string]any{"WELCOME": client.Welcome, "get": got.Args[0], "on_join": (<-joined).Args[0]} {
 				extra, _ := details.(map[string]any)["authextra"].(map[string]any)
 				if extra["device"] != c.want {
-					t.Errorf("%s has the authextra %v", where, extra)
+					t.Errorf("%s has the authextra %v, want device %v", where, extra, c.want)
 				}
 			}
 		}
@@ -258,7 +258,7 @@ func TestCrossbarAuthExtraTooDeepForMetaAPIIsLeftOut(t *testing.T) {
 		for where, details := range map[string]any{"get": got.Args[0], "on_join": event.Args[0]} {
 			extra, ok := details.(map[string]any)["authextra"].(map[string]any)
 			if !ok || len(extra) != c.entries {
-				t.Errorf("with %d levels, %s has the authextra %v", c.depth, where, extra)
+				t.Errorf("with %d levels, %s has the authextra %v, want %d entries", c.depth, where, extra, c.entries)
 			}
 		}
 	}
@@ -274,7 +274,7 @@ func TestCrossbarRetainedEvent(t *testing.T) {
 		}
 		m := <-c.Listen("com.example.price", map[string]any{"get_retained": true})
 		if wamptest.Details(m)["retained"] != true || !slices.Equal(m.Args, []any{int64(7)}) {
-			t.Errorf("got %v %v", wamptest.Details(m), m.Args)
+			t.Errorf("got an event with %v %v, want the retained event [7]", wamptest.Details(m), m.Args)
 		}
 	})
 }

@@ -29,7 +29,7 @@ type foreignLibrary struct {
 	hello, anonymous, login string
 	// sign answers the CHALLENGE.
 	sign func(extra map[string]any) string
-	// says holds the messages that differ from those in usual.
+	// says holds the library's messages that differ from the defaults in usual.
 	says map[string]string
 	// acknowledged is true if the PUBLISH in says asks for PUBLISHED.
 	acknowledged bool
@@ -39,7 +39,7 @@ type foreignLibrary struct {
 	reads map[string]kind
 }
 
-// usual are messages that most libraries write alike.
+// usual holds the default form of each message, which most libraries use.
 var usual = map[string]string{
 	"AUTHENTICATE": `[5,"$signature",{}]`,
 	"SUBSCRIBE":    `[32,$id,{},"com.example.topic"]`,
@@ -263,7 +263,7 @@ func (s *wireSession) join(who string) (session int64) {
 		}
 	}
 	if method := details["authmethod"]; (method == "anonymous") != (who == s.lib.anonymous) {
-		s.t.Errorf("logged in by %v", method)
+		s.t.Errorf("authmethod = %v, want anonymous only for a HELLO without credentials", method)
 	}
 	return welcome[1].(int64)
 }
@@ -288,7 +288,7 @@ func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 		caller.expect(17, published, anID)
 	}
 	if event := callee.expect(36, subscription, anID, aDict, args); event[3].(map[string]any)["publisher"] != callerID {
-		t.Errorf("the publisher is not %d: %v", callerID, event)
+		t.Errorf("the EVENT does not disclose publisher %d: %v", callerID, event)
 	}
 
 	registration := uint64(callee.expect(65, callee.send("REGISTER", 0), anID)[2].(int64))
@@ -305,7 +305,7 @@ func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 	call = caller.send("CALL", 0)
 	callee.send("ERROR", invoked(args))
 	if m := caller.read(); len(m) < 6 || !matches(m[:6], []any{8, 48, call, aDict, "com.example.error", []any{"no"}}) {
-		t.Fatalf("ERROR of the callee: %v", m)
+		t.Fatalf("the caller got %v, want the callee's ERROR com.example.error", m)
 	}
 
 	if cancel := lib.message("CANCEL"); cancel != "" {
@@ -313,14 +313,14 @@ func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 		invocation := invoked(args)
 		caller.write(strings.ReplaceAll(cancel, "$id", fmt.Sprint(call)))
 		if m := caller.read(); len(m) < 5 || !matches(m[:5], []any{8, 48, call, aDict, wamp.ErrCanceled}) {
-			t.Fatalf("ERROR of a canceled call: %v", m)
+			t.Fatalf("the canceled call got %v, want ERROR with wamp.error.canceled", m)
 		}
 		if !strings.Contains(cancel, "skip") {
 			callee.expect(69, invocation, aDict)
 		}
-		callee.send("YIELD", invocation) // the call has already ended
+		callee.send("YIELD", invocation) // The router must ignore this YIELD, because the call has ended.
 	}
-	if !lib.interrupts { // a caller that leaves during its call would be a reason for INTERRUPT
+	if !lib.interrupts { // A caller that leaves during its call must not cause an INTERRUPT either.
 		leaver := dialAs(t, dev.Routers[len(dev.Routers)-1], lib)
 		id := leaver.join(lib.anonymous)
 		leaver.send("CALL", 0)
@@ -336,12 +336,12 @@ func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 	callee.expect(35, callee.send("UNSUBSCRIBE", subscription))
 	call = caller.send("CALL", 0)
 	if m := caller.read(); len(m) < 5 || !matches(m[:5], []any{8, 48, call, aDict, wamp.ErrNoSuchProcedure}) {
-		t.Errorf("ERROR without a callee: %v", m)
+		t.Errorf("a call without a callee got %v, want ERROR with no_such_procedure", m)
 	}
 
 	killed := dialAs(t, dev.Routers[0], lib)
 	if m := caller.ask("wamp.session.kill", killed.join(lib.anonymous)); m[0] != int64(50) {
-		t.Errorf("killing a session: %v", m)
+		t.Errorf("wamp.session.kill got %v, want RESULT", m)
 	}
 	killed.expect(6, aDict, aText)
 
@@ -353,6 +353,6 @@ func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 	refused := dialAs(t, dev.Routers[0], lib)
 	refused.write(`[1,"nowhere",` + with(lib.hello, lib.anonymous) + `]`)
 	if m := refused.expect(3, aDict, wamp.ErrNoSuchRealm); !aText.takes(m[1].(map[string]any)["message"]) {
-		t.Errorf("ABORT %v", m)
+		t.Errorf("ABORT = %v, want a string in the detail message", m)
 	}
 }

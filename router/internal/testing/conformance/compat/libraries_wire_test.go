@@ -43,7 +43,7 @@ func dialAs(t *testing.T, r *router.Router, lib *foreignLibrary) *wireSession {
 		answer := make([]byte, 4)
 		_, _ = io.WriteString(conn, lib.handshake)
 		if _, err := io.ReadFull(s.in, answer); err != nil || string(answer) != lib.handshake {
-			t.Fatalf("RawSocket handshake % x: % x, %v", lib.handshake, answer, err)
+			t.Fatalf("the RawSocket handshake % x got % x, %v, want the same bytes back", lib.handshake, answer, err)
 		}
 		return s
 	}
@@ -100,7 +100,7 @@ func (s *wireSession) read() []any {
 	if s.lib.handshake != "" {
 		head := make([]byte, 4)
 		if _, err := io.ReadFull(s.in, head); err != nil {
-			s.t.Fatalf("%s: %v", s.lib.name, err)
+			s.t.Fatalf("%s: reading a RawSocket header: %v", s.lib.name, err)
 		}
 		frame = make([]byte, binary.BigEndian.Uint32(head))
 		if _, err := io.ReadFull(s.in, frame); err != nil {
@@ -109,7 +109,7 @@ func (s *wireSession) read() []any {
 	} else {
 		head, err := ws.ReadHeader(s.in)
 		if err != nil {
-			s.t.Fatalf("%s: %v", s.lib.name, err)
+			s.t.Fatalf("%s: reading a WebSocket header: %v", s.lib.name, err)
 		}
 		frame = make([]byte, head.Length)
 		if _, err := io.ReadFull(s.in, frame); err != nil {
@@ -132,7 +132,7 @@ func (s *wireSession) expect(elements ...any) []any {
 	s.t.Helper()
 	m := s.read()
 	if !matches(m, elements) {
-		s.t.Fatalf("%s got %v, want %v", s.lib.name, m, elements)
+		s.t.Fatalf("%s read the message %v, want %v", s.lib.name, m, elements)
 	}
 	for i, want := range elements {
 		if want != aDict {

@@ -34,7 +34,7 @@ spec:
 func named(t *testing.T, details map[string]any, key string, c *wamptest.Client) bool {
 	t.Helper()
 	if details["trustlevel"] != int64(3) {
-		t.Errorf("no trust level in %v", details)
+		t.Errorf("details = %v, want trustlevel 3", details)
 	}
 	_, id := details[key]
 	_, authid := details[key+"_authid"]
@@ -43,7 +43,7 @@ func named(t *testing.T, details map[string]any, key string, c *wamptest.Client)
 		return false
 	}
 	if details[key] != int64(c.ID) || details[key+"_authid"] != c.Welcome["authid"] || details[key+"_authrole"] != "guest" {
-		t.Errorf("%v does not name %d", details, c.ID)
+		t.Errorf("details = %v, want the ID, authid and role of session %d", details, c.ID)
 	}
 	return true
 }
@@ -75,13 +75,13 @@ func TestAlwaysDisclosed(t *testing.T) {
 				t.Helper()
 				_, answer := client.StartOptions(uri, options, nil)
 				if _, err := client.Await(answer); err != nil {
-					t.Fatalf("CALL %s %v: %v", uri, options, err)
+					t.Fatalf("CALL %s %v: unexpected error: %v", uri, options, err)
 				}
 				if got := named(t, wamptest.Details(calls.Next(t)), "caller", client); got != want {
 					t.Errorf("CALL %s %v: named %v, want %v", uri, options, got, want)
 				}
 				if _, err := client.Publish(uri, options); err != nil {
-					t.Fatalf("PUBLISH %s %v: %v", uri, options, err)
+					t.Fatalf("PUBLISH %s %v: unexpected error: %v", uri, options, err)
 				}
 				if got := named(t, wamptest.Details(receive(t, events)), "publisher", client); got != want {
 					t.Errorf("PUBLISH %s %v: named %v, want %v", uri, options, got, want)
@@ -98,11 +98,11 @@ func TestAlwaysDisclosed(t *testing.T) {
 			check("com.example.asked.add", nil, false) // the narrower permission decides
 			check("com.example.asked.add", me(true), true)
 
-			documents.Router = dev.Routers[0] // the client's router
+			documents.Router = dev.Routers[0] // Rewrite must wait for the router that the client uses.
 			documents.Rewrite(disclosingYAML("Asked"))
 			check("com.example.add", nil, false)
 			if _, err := client.Publish("com.example.add", me(true)); wamptest.URI(err) != wamp.ErrOptionDisallowedDiscloseMe {
-				t.Errorf("disclose_me where the role may not disclose: %v", err)
+				t.Errorf("disclose_me where the role may not disclose: got error %v, want %v", err, wamp.ErrOptionDisallowedDiscloseMe)
 			}
 		})
 	}

@@ -21,19 +21,19 @@ func TestKilledSessionIsGoneAtOnce(t *testing.T) {
 		conn := suite.Dial(t, dev.Routers[len(dev.Routers)-1], wamp.MessagePack)
 		victim := suite.Request(t, conn, wamptest.Hello("realm1", wamp.MessagePack)).ID
 		if m := suite.Request(t, conn, &wamp.Message{Type: wamp.Register, Request: 1, URI: suite.URI}); m.Type != wamp.Registered {
-			t.Fatalf("got %v", m.Type)
+			t.Fatalf("REGISTER got %v, want REGISTERED", m.Type)
 		}
 		if _, err := killer.Call("wamp.session.kill", victim); err != nil {
 			t.Fatal(err)
 		}
 		if m := wamptest.Receive(t, left); m.Args[0] != int64(victim) {
-			t.Errorf("%v left, want %d", m.Args[0], victim)
+			t.Errorf("on_leave names session %v, want %d", m.Args[0], victim)
 		}
 		if _, err := heir.Register(suite.URI, nil, func(m *wamptest.Message) { heir.Yield(m, "heir") }); err != nil {
-			t.Errorf("its procedure is not free: %v", err)
+			t.Errorf("registering the killed session's procedure: %v", err)
 		}
 		if got := suite.Who(t, killer); got != "heir" {
-			t.Errorf("a call got %v", got)
+			t.Errorf("the call was answered by %v, want %q", got, "heir")
 		}
 		select {
 		case <-conn.Done():
@@ -41,7 +41,7 @@ func TestKilledSessionIsGoneAtOnce(t *testing.T) {
 		default:
 		}
 		if m := wamptest.Read(t, conn); m.Type != wamp.Goodbye || m.URI != wamp.CloseKilled {
-			t.Errorf("the victim got %v %v", m.Type, m.URI)
+			t.Errorf("the killed session got %v %v, want GOODBYE with wamp.close.killed", m.Type, m.URI)
 		}
 	})
 }
@@ -54,7 +54,7 @@ func TestSessionIsNotToldOfItsOwnEnd(t *testing.T) {
 			conn := suite.Dial(t, dev.Routers[i%len(dev.Routers)], wamp.MessagePack)
 			own := suite.Request(t, conn, wamptest.Hello("realm1", wamp.MessagePack)).ID
 			if m := suite.Request(t, conn, &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: "wamp.session.on_leave"}); m.Type != wamp.Subscribed {
-				t.Fatalf("got %v", m.Type)
+				t.Fatalf("SUBSCRIBE got %v, want SUBSCRIBED", m.Type)
 			}
 			m := suite.Request(t, conn, &wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm})
 			for m.Type == wamp.Event && m.Args[0] != int64(own) { // skip events about earlier sessions

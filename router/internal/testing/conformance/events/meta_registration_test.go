@@ -38,32 +38,32 @@ func TestRegistrationMetaProcedures(t *testing.T) {
 			c := suite.Join(t, dev, i)
 			list := suite.Call(t, c, "wamp.registration.list", nil, nil).(map[string]any)
 			if !same(list["exact"], suite.IDs(first)) || !same(list["prefix"], suite.IDs(prefix)) || !same(list["wildcard"], suite.IDs(wildcard)) {
-				t.Errorf("list %v", list)
+				t.Errorf("wamp.registration.list = %v, want exact [%d], prefix [%d] and wildcard [%d]", list, first, prefix, wildcard)
 			}
 			for name, x := range map[string]struct {
 				procedure string
 				args      []any
 				want      any
 			}{
-				"lookup":           {"lookup", []any{"com.example.shared"}, int64(first)},
-				"lookup exact":     {"lookup", []any{"com.example.shared", map[string]any{"match": "exact"}}, int64(first)},
-				"lookup prefix":    {"lookup", []any{"com.example.", suite.ByPrefix}, int64(prefix)},
-				"lookup wildcard":  {"lookup", []any{"com..shared", suite.ByWildcard}, int64(wildcard)},
-				"lookup nothing":   {"lookup", []any{"com.example.other"}, nil},
-				"lookup no prefix": {"lookup", []any{"com.example.shared", suite.ByPrefix}, nil},
-				"match exact":      {"match", []any{"com.example.shared"}, int64(first)},
-				"match prefix":     {"match", []any{"com.example.other"}, int64(prefix)},
-				"match wildcard":   {"match", []any{"com.other.shared"}, int64(wildcard)},
-				"match nothing":    {"match", []any{"org.example"}, nil},
-				"count":            {"count_callees", []any{uint64(first)}, int64(3)},
+				"lookup":                             {"lookup", []any{"com.example.shared"}, int64(first)},
+				"lookup exact":                       {"lookup", []any{"com.example.shared", map[string]any{"match": "exact"}}, int64(first)},
+				"lookup prefix":                      {"lookup", []any{"com.example.", suite.ByPrefix}, int64(prefix)},
+				"lookup wildcard":                    {"lookup", []any{"com..shared", suite.ByWildcard}, int64(wildcard)},
+				"lookup of an unregistered URI":      {"lookup", []any{"com.example.other"}, nil},
+				"lookup of an exact URI as a prefix": {"lookup", []any{"com.example.shared", suite.ByPrefix}, nil},
+				"match exact":                        {"match", []any{"com.example.shared"}, int64(first)},
+				"match prefix":                       {"match", []any{"com.example.other"}, int64(prefix)},
+				"match wildcard":                     {"match", []any{"com.other.shared"}, int64(wildcard)},
+				"match of an unregistered URI":       {"match", []any{"org.example"}, nil},
+				"count":                              {"count_callees", []any{uint64(first)}, int64(3)},
 			} {
 				m, err := c.CallWith("wamp.registration."+x.procedure, x.args, nil)
 				if err != nil || len(m.Args) != 1 || m.Args[0] != x.want {
-					t.Errorf("%s: %+v, %v, want %v", name, m, err, x.want)
+					t.Errorf("%s: the meta procedure returned %+v, %v, want %v", name, m, err, x.want)
 				}
 			}
 			got := suite.Call(t, c, "wamp.registration.list_callees", []any{uint64(first)}, nil).([]any)
-			for j, id := range callees { // in the order of the list
+			for j, id := range callees { // The result must list the callees in the order of their registration.
 				if len(got) != 3 || got[j] != int64(id) {
 					t.Errorf("list_callees %v, want %v", got, callees)
 				}
@@ -71,14 +71,14 @@ func TestRegistrationMetaProcedures(t *testing.T) {
 			d := suite.Call(t, c, "wamp.registration.get", []any{uint64(first)}, nil).(map[string]any)
 			created, err := time.Parse(time.RFC3339, fmt.Sprint(d["created"]))
 			if err != nil || time.Since(created).Abs() > time.Minute {
-				t.Errorf("created %v", d["created"])
+				t.Errorf("created = %v, want an RFC 3339 time within a minute of now", d["created"])
 			}
 			if d["id"] != int64(first) || d["uri"] != "com.example.shared" || d["match"] != "exact" || d["invoke"] != "roundrobin" {
-				t.Errorf("details %v", d)
+				t.Errorf("wamp.registration.get = %v, want the exact roundrobin registration %d of com.example.shared", d, first)
 			}
 			for procedure, args := range map[string][]any{"get": {5}, "list_callees": {5}, "count_callees": {5}, "remove_callee": {5, 5}} {
 				if _, err := c.CallWith("wamp.registration."+procedure, args, nil); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
-					t.Errorf("%s: %v", procedure, err)
+					t.Errorf("%s of an unknown registration: got error %v, want %v", procedure, err, wamp.ErrNoSuchRegistration)
 				}
 			}
 		}
@@ -106,7 +106,7 @@ func TestRegistrationMetaArguments(t *testing.T) {
 	} {
 		for _, of := range []string{"wamp.registration.", "wamp.subscription."} {
 			if _, err := c.CallWith(of+x.procedure, x.args, nil); wamptest.URI(err) != x.want {
-				t.Errorf("%s%s %v: %v, want %s", of, x.procedure, x.args, err, x.want)
+				t.Errorf("calling %s%s with %v: got error %v, want %s", of, x.procedure, x.args, err, x.want)
 			}
 		}
 	}
@@ -143,7 +143,7 @@ func TestMetaArgumentsByName(t *testing.T) {
 		{"wamp.session.kill", map[string]any{"session_id": peer.ID}},
 	} {
 		if _, err := c.CallWith(x.procedure, nil, x.args); err != nil {
-			t.Errorf("%s %v: %v", x.procedure, x.args, err)
+			t.Errorf("calling %s with the keywords %v: %v", x.procedure, x.args, err)
 		}
 	}
 }
@@ -181,12 +181,12 @@ func (w *told) expect(t *testing.T, want ...string) {
 				t.Errorf("was told %q, want %q", got, want[i])
 			}
 		case <-time.After(suite.Patience):
-			t.Fatalf("was not told %q", want[i])
+			t.Fatalf("the meta event %q did not arrive", want[i])
 		}
 	}
 	select {
 	case got := <-w.from:
-		t.Errorf("was told %q, too", got)
+		t.Errorf("got the unexpected meta event %q", got)
 	default:
 	}
 }
@@ -239,20 +239,20 @@ func TestRemoveCallee(t *testing.T) {
 			}
 		}
 		if _, err := admin.Call("wamp.registration.remove_callee", uint64(id), uint64(admin.ID)); wamptest.URI(err) != wamp.ErrNoSuchSession {
-			t.Errorf("who is no callee: %v", err)
+			t.Errorf("remove_callee for a session that is not a callee: got error %v, want %v", err, wamp.ErrNoSuchSession)
 		}
 		if _, err := admin.CallWith("wamp.registration.remove_callee", []any{uint64(id), uint64(goes.ID)}, map[string]any{"reason": "com.example.enough"}); err != nil {
 			t.Fatal(err)
 		}
 		d := wamptest.Details(receive(t, revoked))
 		if d["registration"] != int64(id) || d["reason"] != "com.example.enough" {
-			t.Errorf("UNREGISTERED.Details %v", d)
+			t.Errorf("UNREGISTERED details = %v, want registration %d and reason com.example.enough", d, id)
 		}
 		if got := suite.Call(t, admin, suite.URI, nil, nil); got != int64(stays.ID) {
-			t.Errorf("the call went to %v", got)
+			t.Errorf("the call went to %v, want the remaining callee %d", got, stays.ID)
 		}
 		if got := suite.Call(t, admin, "wamp.registration.list_callees", []any{uint64(id)}, nil); !slices.Equal(got.([]any), suite.IDs(stays.ID)) {
-			t.Errorf("list_callees %v", got)
+			t.Errorf("list_callees = %v, want [%d]", got, stays.ID)
 		}
 	})
 }

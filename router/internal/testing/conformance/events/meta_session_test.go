@@ -31,7 +31,7 @@ func TestSessionsAreTheSameEverywhere(t *testing.T) {
 				"all": {nil, 3}, "role": {[]any{[]any{"anonymous"}}, 3}, "another": {[]any{[]any{"x"}}, 0}, "none": {[]any{[]any{}}, 0}, "null": {[]any{nil}, 3},
 			} {
 				if got := suite.Call(t, c, "wamp.session.count", x.filter, nil); got != x.count {
-					t.Errorf("count, %s: %v", procedure, got)
+					t.Errorf("%s: wamp.session.count = %v, want %v", procedure, got, x.count)
 				}
 			}
 			for _, other := range clients {
@@ -39,12 +39,12 @@ func TestSessionsAreTheSameEverywhere(t *testing.T) {
 				transport := d["transport"].(map[string]any)
 				if d["session"] != int64(other.ID) || d["authid"] != other.Welcome["authid"] || d["authrole"] != "anonymous" || d["authmethod"] != "anonymous" ||
 					transport["type"] != "rawsocket" || !strings.HasPrefix(transport["peer"].(string), "tcp:127.0.0.1:") {
-					t.Errorf("details %v", d)
+					t.Errorf("wamp.session.get = %v, want the anonymous RawSocket session %d from 127.0.0.1", d, other.ID)
 				}
 			}
 		}
 		if _, err := clients[0].Call("wamp.session.get", 5); wamptest.URI(err) != wamp.ErrNoSuchSession {
-			t.Errorf("get of nobody: %v", err)
+			t.Errorf("wamp.session.get of an unknown session: got error %v, want %v", err, wamp.ErrNoSuchSession)
 		}
 	})
 }
@@ -56,7 +56,7 @@ func TestSessionEvents(t *testing.T) {
 		var joins, leaves []<-chan *wamptest.Message
 		for i := range 3 {
 			c := suite.Join(t, dev, i)
-			suite.Eventually(t, "it is known everywhere", func() bool {
+			suite.Eventually(t, "all replicas know the session", func() bool {
 				for j := range 3 {
 					if _, err := suite.Join(t, dev, j).Call("wamp.session.get", uint64(c.ID)); err != nil {
 						return false
@@ -73,10 +73,10 @@ func TestSessionEvents(t *testing.T) {
 				for {
 					d := receive(t, inbox).Args[0].(map[string]any)
 					if d["session"] != int64(c.ID) {
-						continue // an event about an earlier session
+						continue // Skip an event about an earlier session.
 					}
 					if d["authid"] != authID || d["authrole"] != "anonymous" || d["transport"] == nil {
-						t.Errorf("on_join %v", d)
+						t.Errorf("on_join details = %v, want authid %v, role anonymous and a transport", d, authID)
 					}
 					break
 				}
@@ -89,7 +89,7 @@ func TestSessionEvents(t *testing.T) {
 						continue
 					}
 					if !slices.Equal(args, []any{int64(c.ID), authID, "anonymous"}) {
-						t.Errorf("on_leave %v", args)
+						t.Errorf("on_leave arguments = %v, want [%d %v anonymous]", args, c.ID, authID)
 					}
 					break
 				}
@@ -117,7 +117,7 @@ func TestSessionKill(t *testing.T) {
 				})
 				end := victim.End()
 				if end == nil || end.Type != wamp.Goodbye || end.URI != x.reason || wamptest.Details(end)["message"] != x.message {
-					t.Errorf("%s: the session ended with %+v", name, end)
+					t.Errorf("%s: the session ended with %+v, want GOODBYE with reason %v and message %v", name, end, x.reason, x.message)
 				}
 			}
 		}
@@ -127,22 +127,22 @@ func TestSessionKill(t *testing.T) {
 			kwargs    map[string]any
 			want      string
 		}{
-			"oneself":        {"wamp.session.kill", []any{uint64(killer.ID)}, nil, wamp.ErrNoSuchSession},
-			"nobody":         {"wamp.session.kill", []any{7}, nil, wamp.ErrNoSuchSession},
-			"no id":          {"wamp.session.kill", []any{"x"}, nil, wamp.ErrInvalidArgument},
-			"missing":        {"wamp.session.kill", nil, nil, wamp.ErrInvalidArgument},
-			"bad reason":     {"wamp.session.kill", []any{7}, map[string]any{"reason": "a b"}, wamp.ErrInvalidURI},
-			"empty reason":   {"wamp.session.kill_all", nil, map[string]any{"reason": ""}, wamp.ErrInvalidURI},
-			"numeric reason": {"wamp.session.kill_by_authid", []any{"x"}, map[string]any{"reason": 1}, wamp.ErrInvalidURI},
-			"bad message":    {"wamp.session.kill_by_authrole", []any{"x"}, map[string]any{"message": 1}, wamp.ErrInvalidArgument},
-			"no authid":      {"wamp.session.kill_by_authid", nil, nil, wamp.ErrInvalidArgument},
-			"no authrole":    {"wamp.session.kill_by_authrole", []any{1}, nil, wamp.ErrInvalidArgument},
-			"filter":         {"wamp.session.count", []any{"anonymous"}, nil, wamp.ErrInvalidArgument},
-			"filter inside":  {"wamp.session.list", []any{[]any{1}}, nil, wamp.ErrInvalidArgument},
-			"unknown":        {"wamp.session.kiss", nil, nil, wamp.ErrNoSuchProcedure},
+			"oneself":                         {"wamp.session.kill", []any{uint64(killer.ID)}, nil, wamp.ErrNoSuchSession},
+			"nobody":                          {"wamp.session.kill", []any{7}, nil, wamp.ErrNoSuchSession},
+			"session ID that is not a number": {"wamp.session.kill", []any{"x"}, nil, wamp.ErrInvalidArgument},
+			"missing":                         {"wamp.session.kill", nil, nil, wamp.ErrInvalidArgument},
+			"bad reason":                      {"wamp.session.kill", []any{7}, map[string]any{"reason": "a b"}, wamp.ErrInvalidURI},
+			"empty reason":                    {"wamp.session.kill_all", nil, map[string]any{"reason": ""}, wamp.ErrInvalidURI},
+			"numeric reason":                  {"wamp.session.kill_by_authid", []any{"x"}, map[string]any{"reason": 1}, wamp.ErrInvalidURI},
+			"bad message":                     {"wamp.session.kill_by_authrole", []any{"x"}, map[string]any{"message": 1}, wamp.ErrInvalidArgument},
+			"no authid":                       {"wamp.session.kill_by_authid", nil, nil, wamp.ErrInvalidArgument},
+			"numeric authrole":                {"wamp.session.kill_by_authrole", []any{1}, nil, wamp.ErrInvalidArgument},
+			"filter":                          {"wamp.session.count", []any{"anonymous"}, nil, wamp.ErrInvalidArgument},
+			"filter with a numeric role":      {"wamp.session.list", []any{[]any{1}}, nil, wamp.ErrInvalidArgument},
+			"unknown":                         {"wamp.session.kiss", nil, nil, wamp.ErrNoSuchProcedure},
 		} {
 			if _, err := killer.CallWith(x.procedure, x.args, x.kwargs); wamptest.URI(err) != x.want {
-				t.Errorf("%s: %v, want %s", name, err, x.want)
+				t.Errorf("%s: got error %v, want %s", name, err, x.want)
 			}
 		}
 	})
@@ -157,40 +157,40 @@ func TestSessionKillMany(t *testing.T) {
 			for i := range 3 {
 				all = append(all, suite.Join(t, dev, i))
 			}
-			suite.Eventually(t, "all are known", func() bool { return suite.Call(t, killer, "wamp.session.count", nil, nil) == int64(4) })
+			suite.Eventually(t, "all sessions are known", func() bool { return suite.Call(t, killer, "wamp.session.count", nil, nil) == int64(4) })
 			return all
 		}
 		gone := func(all []*wamptest.Client) {
 			t.Helper()
 			for _, c := range all {
 				if end := c.End(); end == nil || end.URI != "com.example.bye" {
-					t.Errorf("the session ended with %+v", end)
+					t.Errorf("the session ended with %+v, want reason com.example.bye", end)
 				}
 			}
-			suite.Eventually(t, "all are gone", func() bool { return suite.Call(t, killer, "wamp.session.count", nil, nil) == int64(1) })
+			suite.Eventually(t, "all killed sessions are gone", func() bool { return suite.Call(t, killer, "wamp.session.count", nil, nil) == int64(1) })
 		}
 		bye := map[string]any{"reason": "com.example.bye"}
 
 		all := crowd()
 		for _, c := range all {
 			if got := suite.Call(t, killer, "wamp.session.kill_by_authid", []any{c.Welcome["authid"]}, bye); !same(got, suite.IDs(c.ID)) {
-				t.Errorf("kill_by_authid: %v", got)
+				t.Errorf("kill_by_authid = %v, want [%d]", got, c.ID)
 			}
 		}
 		gone(all)
 		if got := suite.Call(t, killer, "wamp.session.kill_by_authid", []any{killer.Welcome["authid"]}, bye); !same(got, []any{}) {
-			t.Errorf("kill_by_authid of oneself: %v", got)
+			t.Errorf("kill_by_authid with the caller's own authid = %v, want an empty list", got)
 		}
 
 		all = crowd()
 		if got := suite.Call(t, killer, "wamp.session.kill_by_authrole", []any{"anonymous"}, bye); got != int64(3) {
-			t.Errorf("kill_by_authrole: %v", got)
+			t.Errorf("kill_by_authrole = %v, want 3", got)
 		}
 		gone(all)
 
 		all = crowd()
 		if got := suite.Call(t, killer, "wamp.session.kill_all", nil, bye); got != int64(3) {
-			t.Errorf("kill_all: %v", got)
+			t.Errorf("kill_all = %v, want 3", got)
 		}
 		gone(all)
 	})

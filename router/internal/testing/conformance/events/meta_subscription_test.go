@@ -35,27 +35,27 @@ func TestSubscriptionMetaProcedures(t *testing.T) {
 			c := suite.Join(t, dev, i)
 			list := suite.Call(t, c, "wamp.subscription.list", nil, nil).(map[string]any)
 			if !same(list["exact"], suite.IDs(exact)) || !same(list["prefix"], suite.IDs(prefix)) || !same(list["wildcard"], suite.IDs(wildcard)) {
-				t.Errorf("list %v", list)
+				t.Errorf("wamp.subscription.list = %v, want exact [%d], prefix [%d] and wildcard [%d]", list, exact, prefix, wildcard)
 			}
 			for name, x := range map[string]struct {
 				procedure string
 				args      []any
 				want      any
 			}{
-				"lookup":          {"lookup", []any{suite.Topic}, int64(exact)},
-				"lookup prefix":   {"lookup", []any{"com.", suite.ByPrefix}, int64(prefix)},
-				"lookup wildcard": {"lookup", []any{"com..news", suite.ByWildcard}, int64(wildcard)},
-				"lookup nothing":  {"lookup", []any{"com.example.other"}, nil},
-				"match nothing":   {"match", []any{"org.example"}, nil},
-				"count":           {"count_subscribers", []any{uint64(exact)}, int64(3)},
+				"lookup":                                {"lookup", []any{suite.Topic}, int64(exact)},
+				"lookup prefix":                         {"lookup", []any{"com.", suite.ByPrefix}, int64(prefix)},
+				"lookup wildcard":                       {"lookup", []any{"com..news", suite.ByWildcard}, int64(wildcard)},
+				"lookup of a topic without subscribers": {"lookup", []any{"com.example.other"}, nil},
+				"match of a topic without subscribers":  {"match", []any{"org.example"}, nil},
+				"count":                                 {"count_subscribers", []any{uint64(exact)}, int64(3)},
 			} {
 				m, err := c.CallWith("wamp.subscription."+x.procedure, x.args, nil)
 				if err != nil || len(m.Args) != 1 || m.Args[0] != x.want {
-					t.Errorf("%s: %+v, %v, want %v", name, m, err, x.want)
+					t.Errorf("%s: the meta procedure returned %+v, %v, want %v", name, m, err, x.want)
 				}
 			}
 			if got := suite.Call(t, c, "wamp.subscription.match", []any{suite.Topic}, nil); !same(got, suite.IDs(exact, prefix, wildcard)) {
-				t.Errorf("match %v", got)
+				t.Errorf("wamp.subscription.match = %v, want %d, %d and %d", got, exact, prefix, wildcard)
 			}
 			got := suite.Call(t, c, "wamp.subscription.list_subscribers", []any{uint64(exact)}, nil).([]any)
 			for j, id := range sessions {
@@ -65,11 +65,11 @@ func TestSubscriptionMetaProcedures(t *testing.T) {
 			}
 			d := suite.Call(t, c, "wamp.subscription.get", []any{uint64(wildcard)}, nil).(map[string]any)
 			if d["id"] != int64(wildcard) || d["uri"] != "com..news" || d["match"] != "wildcard" || d["created"] == nil {
-				t.Errorf("details %v", d)
+				t.Errorf("wamp.subscription.get = %v, want the wildcard subscription %d of com..news with its creation time", d, wildcard)
 			}
 			for procedure, args := range map[string][]any{"get": {5}, "list_subscribers": {5}, "count_subscribers": {5}, "remove_subscriber": {5, 5}} {
 				if _, err := c.CallWith("wamp.subscription."+procedure, args, nil); wamptest.URI(err) != wamp.ErrNoSuchSubscription {
-					t.Errorf("%s: %v", procedure, err)
+					t.Errorf("%s of an unknown subscription: got error %v, want %v", procedure, err, wamp.ErrNoSuchSubscription)
 				}
 			}
 		}
@@ -120,7 +120,7 @@ func TestRemoveSubscriber(t *testing.T) {
 		got, gotQuiet := goes.Listen(suite.Topic, nil), quiet.Listen(suite.Topic, nil)
 		id := suite.Call(t, admin, "wamp.subscription.lookup", []any{suite.Topic}, nil).(int64)
 		if _, err := admin.Call("wamp.subscription.remove_subscriber", id, uint64(admin.ID)); wamptest.URI(err) != wamp.ErrNoSuchSession {
-			t.Errorf("who is no subscriber: %v", err)
+			t.Errorf("remove_subscriber for a session that is not a subscriber: got error %v, want %v", err, wamp.ErrNoSuchSession)
 		}
 		for _, c := range []*wamptest.Client{goes, quiet} {
 			if _, err := admin.Call("wamp.subscription.remove_subscriber", id, uint64(c.ID), "com.example.enough"); err != nil {
@@ -129,7 +129,7 @@ func TestRemoveSubscriber(t *testing.T) {
 		}
 		d := wamptest.Details(receive(t, revoked))
 		if d["subscription"] != id || d["reason"] != "com.example.enough" {
-			t.Errorf("UNSUBSCRIBED.Details %v", d)
+			t.Errorf("UNSUBSCRIBED details = %v, want subscription %v and reason com.example.enough", d, id)
 		}
 		suite.Eventually(t, "nobody subscribes any more", func() bool {
 			return suite.Call(t, admin, "wamp.subscription.lookup", []any{suite.Topic}, nil) == nil
@@ -147,10 +147,10 @@ func TestNobodySpeaksForTheRouter(t *testing.T) {
 	t.Parallel()
 	c := suite.Join(t, suite.Start(t, 1), 0)
 	if _, err := c.Register("wamp.session.count", nil, nil); wamptest.URI(err) != wamp.ErrInvalidURI {
-		t.Errorf("REGISTER: %v", err)
+		t.Errorf("registering a meta procedure: got error %v, want %v", err, wamp.ErrInvalidURI)
 	}
 	if _, err := c.Publish("wamp.session.on_join", nil); wamptest.URI(err) != wamp.ErrInvalidURI {
-		t.Errorf("PUBLISH: %v", err)
+		t.Errorf("publishing to a meta topic: got error %v, want %v", err, wamp.ErrInvalidURI)
 	}
 }
 

@@ -18,10 +18,10 @@ func TestHistoryOfOtherTopicsCausesNoGap(t *testing.T) {
 		orders   = 5
 	)
 	for name, test := range map[string]struct{ match, uri, other, added string }{
-		"wildcard beside prefix":   {"wildcard", "shop..placed", prefix, ""},
-		"prefix beside wildcard":   {"prefix", "shop.", wildcard, ""},
-		"wildcard beside wildcard": {"wildcard", "shop..placed", wildcard, ""},
-		"added meanwhile":          {"wildcard", "shop..placed", "", prefix},
+		"wildcard beside prefix":              {"wildcard", "shop..placed", prefix, ""},
+		"prefix beside wildcard":              {"prefix", "shop.", wildcard, ""},
+		"wildcard beside wildcard":            {"wildcard", "shop..placed", wildcard, ""},
+		"history rule added while subscribed": {"wildcard", "shop..placed", "", prefix},
 	} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Documents: realm + test.other}, func(t *testing.T, c *routertest.Cluster) {
@@ -38,7 +38,7 @@ func TestHistoryOfOtherTopicsCausesNoGap(t *testing.T) {
 				time.Sleep(time.Second)
 				c.Declare(realm + test.other + test.added)
 				events := c.Join(0).Listen(test.uri, options)
-				wamptest.Receive(t, events) // the start notice
+				wamptest.Receive(t, events) // Skip the notice that starts the stream.
 				for i := range int64(orders) {
 					if m := wamptest.Receive(t, events); len(m.Args) != 1 || m.Args[0] != i {
 						t.Fatalf("got %v %v, want order %d", m.Args, wamptest.Details(m), i)
@@ -67,7 +67,7 @@ func TestEventFromARouterThatLacksItsHistoryRule(t *testing.T) {
 					time.Sleep(time.Second)
 				}
 				placed := c.Join(2).Listen("shop.placed", map[string]any{"_position": ""})
-				wamptest.Receive(t, placed) // the start notice
+				wamptest.Receive(t, placed) // Skip the notice that starts the stream.
 				c.Join(1).Listen("shop.paid", nil)
 				c.Join(2).Listen("shop.paid", nil)
 				c.Declare(added, edited...)
@@ -148,13 +148,13 @@ func TestRouterThatGetsAHistoryRuleLateCausesAGapNotice(t *testing.T) {
 				after := c.Join(1).Listen("shop.paid", resume)
 
 				for _, events := range []<-chan *wamptest.Message{before, after} {
-					wamptest.Receive(t, events) // the start notice
+					wamptest.Receive(t, events) // Skip the notice that starts the stream.
 					got, isNotice := wamptest.Details(wamptest.Receive(t, events))["_notice"]
 					if !isNotice {
 						got = "event"
 					}
 					if got != want {
-						t.Errorf("got %v, want %s", got, want)
+						t.Errorf("the event's _notice = %v, want %s", got, want)
 					}
 				}
 				if len(unaffected) != 1 {

@@ -40,7 +40,7 @@ func TestSubscriberBlackAndWhitelisting(t *testing.T) {
 		} {
 			publication, err := publisher.Publish(suite.Topic, c.options)
 			if err != nil {
-				t.Fatalf("%v: %v", c.options, err)
+				t.Fatalf("publishing with %v: %v", c.options, err)
 			}
 			end, err := publisher.Publish(suite.Topic, nil, "the end")
 			if err != nil {
@@ -49,10 +49,10 @@ func TestSubscriberBlackAndWhitelisting(t *testing.T) {
 			for i, inbox := range inboxes {
 				m := receive(t, inbox)
 				if got := m.Publication == publication; got != c.want[i] {
-					t.Errorf("%v: client %d got it: %v", c.options, i, got)
+					t.Errorf("options %v: delivery to client %d = %v, want %v", c.options, i, got, c.want[i])
 				}
 				if m.Publication != end && receive(t, inbox).Publication != end {
-					t.Errorf("%v: client %d got more", c.options, i)
+					t.Errorf("options %v: client %d got an extra event", c.options, i)
 				}
 			}
 		}
@@ -83,11 +83,11 @@ func TestAudienceByAttribute(t *testing.T) {
 			{map[string]any{"eligible_floor": []any{"1"}, "exclude_group": []any{"b"}}, [3]bool{true, false, false}},
 			{map[string]any{"eligible_floor": []any{"1"}, "eligible": []any{ids[1], ids[2]}}, [3]bool{false, true, false}},
 			{map[string]any{"eligible_authmethod": []any{"anonymous"}}, [3]bool{true, true, true}},
-			{map[string]any{"eligible_group": "a", "exclude_floor": []any{}}, [3]bool{true, true, true}}, // neither lists any string
+			{map[string]any{"eligible_group": "a", "exclude_floor": []any{}}, [3]bool{true, true, true}}, // Both options are ignored, because neither is a list with strings.
 		} {
 			publication, err := publisher.Publish(suite.Topic, c.options)
 			if err != nil {
-				t.Fatalf("%v: %v", c.options, err)
+				t.Fatalf("publishing with %v: %v", c.options, err)
 			}
 			if _, err := publisher.Publish(suite.Topic, nil, "the end"); err != nil {
 				t.Fatal(err)
@@ -95,7 +95,7 @@ func TestAudienceByAttribute(t *testing.T) {
 			for i, inbox := range inboxes {
 				m := receive(t, inbox)
 				if got := m.Publication == publication; got != c.want[i] {
-					t.Errorf("%v: client %d got it: %v", c.options, i, got)
+					t.Errorf("options %v: delivery to client %d = %v, want %v", c.options, i, got, c.want[i])
 				} else if got {
 					receive(t, inbox)
 				}
@@ -115,10 +115,10 @@ func TestPublishOptionsOfTheWrongType(t *testing.T) {
 		{"ppt_serializer": "cbor"}, {"ppt_scheme": 1},
 	} {
 		if _, err := publisher.Publish(suite.Topic, options); wamptest.URI(err) != wamp.ErrInvalidArgument {
-			t.Errorf("%v: %v", options, err)
+			t.Errorf("publishing with %v: got error %v, want %v", options, err, wamp.ErrInvalidArgument)
 		}
 	}
 	if _, err := publisher.Publish(suite.Topic, nil, "good"); err != nil || receive(t, got).Args[0] != "good" {
-		t.Errorf("an event in order: %v", err)
+		t.Errorf("the first event is not that of the valid publication; Publish error: %v", err)
 	}
 }

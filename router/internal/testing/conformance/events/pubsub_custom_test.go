@@ -87,7 +87,7 @@ func TestCustomOptionsReachEverySubscriber(t *testing.T) {
 		}
 		for _, f := range wamp.Formats {
 			publisher := enterOver(t, c.Dial(0, f))
-			for _, size := range []int{1, 20_000} { // the subscriber's session converts a large event from another router
+			for _, size := range []int{1, 20_000} { // A large event from another router takes another path: the subscriber's session converts it.
 				args := []any{strings.Repeat("x", size)}
 				publishWithOptions(t, publisher, topic, args, requestOptions)
 				publishWithOptions(t, publisher, topic, args)
@@ -167,7 +167,7 @@ func TestOptionsThatAreNotPassedOn(t *testing.T) {
 		{"Thruway's recipients", map[string]any{"_thruway_eligible_authroles": []any{"all"}}, id, ""},
 		{"JavaScript's prototype", map[string]any{"__proto__": "x"}, id, "option=__proto__"},
 		{"the key that routers use", map[string]any{"custom": map[string]any{"_position": "forged", "publisher": "forged"}}, id, ""},
-		{"other names", map[string]any{"_id": "short", "request_id": "plain"}, id, ""},
+		{"names that are not custom options", map[string]any{"_id": "short", "request_id": "plain"}, id, ""},
 		{"null", map[string]any{"_null": nil}, id, ""},
 		{"number", map[string]any{"_number": 1}, id, "the value is not a string"},
 		{"list", map[string]any{"_list": []any{"a"}}, id, "option=_list"},
@@ -182,7 +182,7 @@ func TestOptionsThatAreNotPassedOn(t *testing.T) {
 		for _, f := range wamp.Formats {
 			publisher := enterOver(t, c.Dial(0, f))
 			for _, row := range rows {
-				time.Sleep(time.Second) // the log has a rate limit
+				time.Sleep(time.Second) // Wait out the log's rate limit.
 				publishWithOptions(t, publisher, "com.news", nil, id, row.options)
 				for _, events := range subscribers {
 					details := wamptest.Details(wamptest.Receive(t, events))
@@ -210,7 +210,7 @@ func TestEventThatFitsOnlyWithoutCustomOptions(t *testing.T) {
 		outboundHard string
 		size         int
 	}{
-		{"limit that RawSocket announces", "tcp://%s", 4096, "64Mi", 1000},
+		{"size limit that RawSocket announces", "tcp://%s", 4096, "64Mi", 1000},
 		{"announced limit and a deferred conversion", "tcp://%s", 32 << 10, "64Mi", 30_000},
 		{"limit of Autobahn|Python, which is not announced", "ws://%s/ws", 1 << 20, "64Mi", 1<<20 - 1000},
 		{"outboundHard", "ws://%s/ws", 1 << 20, "64Ki", 63_000},

@@ -20,7 +20,7 @@ func TestPublisherIdentification(t *testing.T) {
 		for _, inbox := range []<-chan *wamptest.Message{got, pattern} {
 			d := wamptest.Details(receive(t, inbox))
 			if d["publisher"] != int64(publisher.ID) || d["publisher_authid"] != publisher.Welcome["authid"] || d["publisher_authrole"] != publisher.Welcome["authrole"] {
-				t.Errorf("EVENT.Details %v", d)
+				t.Errorf("EVENT details = %v, want the publisher's ID, authid and role", d)
 			}
 		}
 		if _, err := publisher.Publish(suite.Topic, nil); err != nil {
@@ -40,13 +40,13 @@ func TestDisclosureIsForThoseWhoMay(t *testing.T) {
 	got, open := c.Listen(suite.Topic, nil), c.Listen("com.example.open.a", nil)
 	me := map[string]any{"disclose_me": true}
 	if _, err := publisher.Publish(suite.Topic, me); wamptest.URI(err) != wamp.ErrOptionDisallowedDiscloseMe {
-		t.Errorf("disclose_me where the role may not: %v", err)
+		t.Errorf("disclose_me without the permission: got error %v, want %v", err, wamp.ErrOptionDisallowedDiscloseMe)
 	}
 	if _, err := publisher.Publish("com.example.open.a", me); err != nil {
 		t.Fatal(err)
 	}
 	if d := wamptest.Details(receive(t, open)); d["publisher"] != int64(publisher.ID) || d["trustlevel"] != int64(3) {
-		t.Errorf("EVENT.Details %v", d)
+		t.Errorf("EVENT details = %v, want the publisher's ID and trustlevel 3", d)
 	}
 	wamptest.Nothing(t, got, publisher, c)
 }
@@ -60,6 +60,6 @@ func TestPublicationTrustLevels(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := wamptest.Details(receive(t, got)); len(d) != 1 || d["trustlevel"] != int64(3) {
-		t.Errorf("EVENT.Details %v", d)
+		t.Errorf("EVENT details = %v, want only trustlevel 3", d)
 	}
 }

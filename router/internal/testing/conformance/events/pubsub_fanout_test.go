@@ -19,7 +19,8 @@ func subscribeTo(t *testing.T, subscriber *wamptest.Client, topic string, handle
 	}
 }
 
-// Large events, which a link's reader does not deliver itself, still arrive before the result that follows them.
+// A large event arrives before the result that follows it, although the goroutine that reads the link queues large events for
+// later delivery.
 func TestResultStaysBehindQueuedEvents(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
@@ -44,21 +45,21 @@ func TestResultStaysBehindQueuedEvents(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := events.Load(); got != 2*(call+1) {
-				t.Fatalf("result %d came behind %d events", call+1, got)
+				t.Fatalf("result %d arrived after %d events, want %v", call+1, got, 2*(call+1))
 			}
 		}
 	})
 }
 
-// One subscriber that is slower than a feed holds up neither another subscriber nor the calls to the publisher.
+// A subscriber that reads more slowly than events are published delays neither another subscriber nor the calls to the publisher.
 func TestSlowSubscriberHoldsUpNoOneElse(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	const size, interval = 50_000, 10 * time.Millisecond // 5 MB/s
+	const size, interval = 50_000, 10 * time.Millisecond // The publisher sends 5 MB/s.
 	for _, test := range []struct {
-		rate   int // of the slow subscriber, in bytes a second
+		rate   int // rate is how many bytes per second the slow subscriber reads.
 		slowAt int
-		fastAt int // -1 if there is no other subscriber
+		fastAt int // fastAt is the replica of the fast subscriber, or -1 if there is none.
 	}{{10_000, 1, 2}, {800_000, 1, -1}, {2_500_000, 0, 2}, {2_500_000, 1, 1}, {2_500_000, 1, 2}} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Replicas: 3}, func(t *testing.T, c *routertest.Cluster) {
@@ -92,14 +93,14 @@ func TestSlowSubscriberHoldsUpNoOneElse(t *testing.T) {
 				}
 				c.Eventually("all events have arrived", func() bool { return test.fastAt < 0 || received.Load() == events })
 				if late := time.Since(began); late > time.Second {
-					t.Errorf("others are %v late", late)
+					t.Errorf("the other clients were delayed by %v, want at most 1 s", late)
 				}
 			})
 		})
 	}
 }
 
-// A service reports a step and returns its result. A subscriber that does not read must not delay that result.
+// A callee publishes a progress event and then returns its result. A subscriber that does not read must not delay that result.
 func TestOccasionalEventDoesNotWaitForASlowSubscriber(t *testing.T) {
 	t.Parallel()
 	routertest.Everywhere(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -128,7 +129,7 @@ func TestOccasionalEventDoesNotWaitForASlowSubscriber(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took > 50*time.Millisecond {
-			t.Errorf("the call took %v", took)
+			t.Errorf("the call took %v, want at most 50 ms", took)
 		}
 	})
 }

@@ -32,7 +32,7 @@ func history(t *testing.T, c *wamptest.Client, subscription wamp.ID, kwargs map[
 	t.Helper()
 	m, err := c.CallWith("wamp.subscription.get_events", []any{uint64(subscription)}, kwargs)
 	if err != nil {
-		t.Fatalf("get_events %v: %v", kwargs, err)
+		t.Fatalf("get_events %v: unexpected error: %v", kwargs, err)
 	}
 	var events []map[string]any
 	for _, e := range m.Args {
@@ -97,11 +97,11 @@ func TestEventHistory(t *testing.T) {
 				"another topic":      {map[string]any{"topic": "com.example.b"}, nil},
 			} {
 				if got := firsts(history(t, c, id, x.kwargs)); !slices.Equal(got, x.want) {
-					t.Errorf("%s: got %v, want %v", name, got, x.want)
+					t.Errorf("%s: history = %v, want %v", name, got, x.want)
 				}
 			}
 			if second["subscription"] != int64(id) || len(second["details"].(map[string]any)) != 0 {
-				t.Errorf("the event is %v", second)
+				t.Errorf("the event is %v, want subscription %d and empty details", second, id)
 			}
 		}
 	}
@@ -119,14 +119,14 @@ func TestHistoryOfAPattern(t *testing.T) {
 	}
 	m, err := c.CallWith("wamp.subscription.lookup", []any{"com..news", suite.ByWildcard}, nil)
 	if err != nil || m.Args[0] == nil {
-		t.Fatalf("lookup: %v, %v", m, err)
+		t.Fatalf("wamp.subscription.lookup returned %v, %v, want an ID", m, err)
 	}
 	var topics []string
 	for _, e := range history(t, c, wamp.ID(m.Args[0].(int64)), nil) {
 		topics = append(topics, fmt.Sprint(e["details"].(map[string]any)["topic"]))
 	}
 	if !slices.Equal(topics, []string{"com.a.news", "com.b.news"}) {
-		t.Errorf("topics %v", topics)
+		t.Errorf("the history has the topics %v, want [com.a.news com.b.news]", topics)
 	}
 }
 
@@ -146,14 +146,14 @@ func TestHistoryArguments(t *testing.T) {
 	} {
 		for _, kwargs := range calls {
 			if _, err := c.CallWith("wamp.subscription.get_events", []any{uint64(id)}, kwargs); wamptest.URI(err) != want {
-				t.Errorf("%v: %v, want %q", kwargs, err, want)
+				t.Errorf("get_events with %v: got error %v, want %q", kwargs, err, want)
 			}
 		}
 	}
 	if _, err := c.CallWith("wamp.subscription.get_events", []any{5}, nil); wamptest.URI(err) != wamp.ErrNoSuchSubscription {
-		t.Errorf("a subscription that is not there: %v", err)
+		t.Errorf("get_events of an unknown subscription: got error %v, want %v", err, wamp.ErrNoSuchSubscription)
 	}
 	if _, err := c.CallWith("wamp.subscription.get_events", nil, nil); wamptest.URI(err) != wamp.ErrInvalidArgument {
-		t.Errorf("no subscription: %v", err)
+		t.Errorf("get_events without arguments: got error %v, want %v", err, wamp.ErrInvalidArgument)
 	}
 }

@@ -43,7 +43,7 @@ func TestPublishInPayloadPassthruMode(t *testing.T) {
 				}
 			}
 			if string(m.Args[0].([]byte)) != "\x01\x02\x03" {
-				t.Errorf("payload %v", m.Args)
+				t.Errorf("payload = %v, want the bytes 1, 2, 3", m.Args)
 			}
 		}
 	})
@@ -54,9 +54,9 @@ func TestPassthruUnannouncedIsAViolation(t *testing.T) {
 	dev := suite.Start(t, 1)
 	publisher := without(t, dev, 0, "publisher.payload_passthru_mode")
 	if _, err := publisher.Publish(suite.Topic, ppt, []byte{1}); err == nil {
-		t.Error("PUBLISHED")
+		t.Error("a passthru publication succeeded although the feature was not announced")
 	}
 	if end := publisher.End(); end == nil || end.Type != wamp.Abort || end.URI != wamp.ErrProtocolViolation {
-		t.Errorf("the session ended with %+v", end)
+		t.Errorf("the session ended with %+v, want ABORT with protocol_violation", end)
 	}
 }

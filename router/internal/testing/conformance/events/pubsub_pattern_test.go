@@ -46,11 +46,11 @@ func TestPatternSubscriptions(t *testing.T) {
 				}
 				got = append(got, m.Args[0].(string))
 				if topic, told := wamptest.Details(m)["topic"]; told == (name == "exact") || told && topic != m.Args[0] {
-					t.Errorf("%s: EVENT.Details %v for %v", name, wamptest.Details(m), m.Args[0])
+					t.Errorf("%s: got the details %v for an event on %v, want the topic only for a pattern subscription", name, wamptest.Details(m), m.Args[0])
 				}
 			}
 			if !slices.Equal(got, want.topics) {
-				t.Errorf("%s: got %v, want %v", name, got, want.topics)
+				t.Errorf("%s: received topics = %v, want %v", name, got, want.topics)
 			}
 		}
 	})
@@ -71,7 +71,7 @@ func TestPatternsAreSubscriptionsOfTheirOwn(t *testing.T) {
 			again, err := c.SubscribeWith(suite.Topic, options, handle)
 			elsewhere, err2 := other.SubscribeWith(suite.Topic, options, func(*wamptest.Message) {})
 			if err != nil || err2 != nil || again != id || elsewhere != id {
-				t.Errorf("%v: ids %d, again %d, of another session %d: %v %v", options, id, again, elsewhere, err, err2)
+				t.Errorf("subscribing with %v gave ID %d, then %d, and %d in another session (errors %v, %v), want the same ID", options, id, again, elsewhere, err, err2)
 			}
 			ids[id] = true
 		}
@@ -84,7 +84,7 @@ func TestPatternsAreSubscriptionsOfTheirOwn(t *testing.T) {
 				publications[receive(t, got).Publication] = true
 			}
 			if len(publications) != 1 {
-				t.Errorf("one publication came as %d", len(publications))
+				t.Errorf("one publication arrived with %d publication IDs, want 1", len(publications))
 			}
 			if err := c.Unsubscribe(id); err != nil {
 				t.Fatal(err)
@@ -104,12 +104,12 @@ func TestPatternArguments(t *testing.T) {
 		"com.example": "",
 	} {
 		if _, err := c.SubscribeWith(pattern, suite.ByPrefix, nil); wamptest.URI(err) != want {
-			t.Errorf("prefix %q: %v, want %q", pattern, err, want)
+			t.Errorf("prefix %q: got error %v, want %q", pattern, err, want)
 		}
 	}
 	for _, options := range []map[string]any{{"match": 1}, {"match": "regex"}, {"get_retained": "yes"}} {
 		if _, err := c.SubscribeWith(suite.Topic, options, nil); wamptest.URI(err) != wamp.ErrInvalidArgument {
-			t.Errorf("%v: %v", options, err)
+			t.Errorf("subscribing with %v: got error %v, want %v", options, err, wamp.ErrInvalidArgument)
 		}
 	}
 }
@@ -136,7 +136,7 @@ func TestPatternSubscribersGetOnlyWhatTheyMaySubscribeTo(t *testing.T) {
 	dev := &router.Dev{Routers: []*router.Router{suite.Serve(t, narrowDocument).Router}}
 	c, publisher := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
 	if _, err := c.Subscribe("com.example.secret.a", nil); wamptest.URI(err) != wamp.ErrNotAuthorized {
-		t.Errorf("SUBSCRIBE to what is not allowed: %v", err)
+		t.Errorf("subscribing to a denied topic: got error %v, want %v", err, wamp.ErrNotAuthorized)
 	}
 	prefix, wildcard := c.Listen("com.example.", suite.ByPrefix), c.Listen("com.example..", suite.ByWildcard)
 	for _, topic := range []string{"com.example.secret.a", "com.example.open.a"} {
@@ -146,7 +146,7 @@ func TestPatternSubscribersGetOnlyWhatTheyMaySubscribeTo(t *testing.T) {
 	}
 	for _, got := range []<-chan *wamptest.Message{prefix, wildcard} {
 		if m := receive(t, got); m.Args[0] != "com.example.open.a" {
-			t.Errorf("got %v", m.Args)
+			t.Errorf("got the event %v, want %q", m.Args, "com.example.open.a")
 		}
 	}
 }

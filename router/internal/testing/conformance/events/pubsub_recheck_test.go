@@ -64,7 +64,7 @@ func TestRevokedPermissionEndsWhatItAllowed(t *testing.T) {
 			m := receive(t, c.over)
 			d := wamptest.Details(m)
 			if m.Request != 0 || d["reason"] != wamp.ErrNotAuthorized {
-				t.Errorf("replica %d: told %v %v", i, m.Type, d)
+				t.Errorf("replica %d: got %v with %v, want a revocation with reason not_authorized", i, m.Type, d)
 			}
 			for _, key := range []string{"subscription", "registration"} {
 				if id, ok := d[key]; ok {

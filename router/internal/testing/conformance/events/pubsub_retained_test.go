@@ -38,7 +38,7 @@ func TestEventRetention(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 3 {
-			receive(t, inboxes[i]) // the event that is not retained
+			receive(t, inboxes[i]) // Skip the event that was published without retain.
 			c := suite.Join(t, dev, i)
 			got, without := c.Listen(suite.Topic, getRetained), suite.Join(t, dev, i).Listen(suite.Topic, nil)
 			if _, err := publisher.Publish(suite.Topic, nil, "new"); err != nil {
@@ -46,13 +46,13 @@ func TestEventRetention(t *testing.T) {
 			}
 			m := receive(t, got)
 			if d := wamptest.Details(m); m.Publication != last || m.Args[0] != int64(3) || d["retained"] != true || len(d) != 1 {
-				t.Errorf("retained on replica %d: %v %v", i, m.Args, d)
+				t.Errorf("replica %d: got the event %v with %v, want [3] with only the detail retained", i, m.Args, d)
 			}
 			if m := receive(t, got); m.Args[0] != "new" || len(wamptest.Details(m)) != 0 {
-				t.Errorf("after it came %v %v", m.Args, wamptest.Details(m))
+				t.Errorf("the event after the retained one is %v with %v, want [new] without details", m.Args, wamptest.Details(m))
 			}
 			if m := receive(t, without); m.Args[0] != "new" {
-				t.Errorf("who did not ask for it got %v", m.Args)
+				t.Errorf("a subscriber without get_retained got %v, want %q", m.Args, "new")
 			}
 		}
 	})
@@ -72,7 +72,7 @@ func TestRetainedEventsOfAPattern(t *testing.T) {
 			for _, topic := range want {
 				m := receive(t, got)
 				if d := wamptest.Details(m); m.Args[0] != topic || d["topic"] != topic || d["retained"] != true {
-					t.Errorf("%s: %v %v, want %s", pattern, m.Args, d, topic)
+					t.Errorf("pattern %s: got the event %v with %v, want the retained event of %s", pattern, m.Args, d, topic)
 				}
 			}
 			wamptest.Nothing(t, got, publisher, c)
@@ -89,7 +89,7 @@ func TestRetainedEventsKeepTheirAudience(t *testing.T) {
 		if _, err := publisher.Publish(suite.Topic, options, "for one"); err != nil {
 			t.Fatal(err)
 		}
-		suite.Eventually(t, "it comes to the chosen one", func() bool {
+		suite.Eventually(t, "the eligible subscriber gets the retained event", func() bool {
 			got := chosen.Listen(suite.Topic, getRetained)
 			if _, err := publisher.Publish(suite.Topic, nil, "for all"); err != nil {
 				t.Fatal(err)
@@ -99,7 +99,7 @@ func TestRetainedEventsKeepTheirAudience(t *testing.T) {
 		if _, err := publisher.Publish(suite.Topic, map[string]any{"retain": true, "exclude": []any{uint64(chosen.ID)}}, "for others"); err != nil {
 			t.Fatal(err)
 		}
-		suite.Eventually(t, "each gets the last one that it may have", func() bool {
+		suite.Eventually(t, "each subscriber gets the last retained event that it is eligible for", func() bool {
 			got, others := chosen.Listen(suite.Topic, getRetained), suite.Join(t, dev, 2).Listen(suite.Topic, getRetained)
 			if _, err := publisher.Publish(suite.Topic, nil, "for all"); err != nil {
 				t.Fatal(err)
@@ -112,7 +112,7 @@ func TestRetainedEventsKeepTheirAudience(t *testing.T) {
 				t.Fatal(err)
 			}
 			if m := receive(t, got); m.Args[0] != "for all" {
-				t.Errorf("%v came to session %d", m.Args, c.ID)
+				t.Errorf("the event %v reached session %d, want %q", m.Args, c.ID, "for all")
 			}
 		}
 	})

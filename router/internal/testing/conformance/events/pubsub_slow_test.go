@@ -29,7 +29,7 @@ func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 		got := 0
 		if _, err := subscriber.Subscribe("com.example.topic", func(*wamptest.Message) {
 			if got++; got%30 == 0 {
-				time.Sleep(30 * time.Millisecond) // makes the subscriber slow
+				time.Sleep(30 * time.Millisecond) // Simulate a slow subscriber.
 			}
 			if got == events {
 				close(all)
@@ -46,7 +46,7 @@ func TestPublisherKeepsTheSubscribersPace(t *testing.T) {
 		select {
 		case <-all:
 		case <-time.After(suite.Patience):
-			t.Errorf("%d of %d events", got, events)
+			t.Errorf("only %d of %d events arrived", got, events)
 		}
 	})
 }
@@ -77,7 +77,7 @@ func TestHTTPPublicationsKeepTheSubscribersPace(t *testing.T) {
 			}
 			_ = response.Body.Close()
 			if response.StatusCode >= 300 {
-				t.Fatal(response.Status)
+				t.Fatalf("publishing by HTTP returned %s, want a 2xx status", response.Status)
 			}
 		}
 		c.Eventually("all events have arrived", func() bool { return got.Load() == events })

@@ -91,12 +91,12 @@ func TestStopEndsTheWaitForTheJoin(t *testing.T) {
 		if err := conn.Send(wamptest.Hello(routertest.Realm, wamp.JSON)); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(100 * time.Millisecond) // the HELLO has arrived
+		time.Sleep(100 * time.Millisecond) // Wait for the HELLO to arrive.
 		began := time.Now()
 		<-c.Drain(1)
 		took := time.Since(began)
 		if took > 1500*time.Millisecond {
-			t.Errorf("the router stopped after %v", took)
+			t.Errorf("the router stopped after %v, want at most 1.5 s", took)
 		}
 		c.Heal()
 		c.Start(1)

@@ -71,7 +71,7 @@ func TestPublisherIsExcludedUnlessItAsks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := receive(t, got); m.Args[0] != "seen" {
-		t.Errorf("got %v", m.Args)
+		t.Errorf("the publisher got the event %v, want %q", m.Args, "seen")
 	}
 }
 
@@ -92,7 +92,7 @@ func TestUnsubscribe(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := c.Unsubscribe(id); wamptest.URI(err) != wamp.ErrNoSuchSubscription {
-			t.Errorf("UNSUBSCRIBE twice: %v", err)
+			t.Errorf("UNSUBSCRIBE twice: got error %v, want %v", err, wamp.ErrNoSuchSubscription)
 		}
 		if _, err := publisher.Publish(suite.Topic, nil, "nobody"); err != nil {
 			t.Fatal(err)
@@ -104,7 +104,7 @@ func TestUnsubscribe(t *testing.T) {
 			t.Fatal(err)
 		}
 		if m := receive(t, got); m.Args[0] != "somebody" {
-			t.Errorf("got %v", m.Args)
+			t.Errorf("got the event %v, want %q", m.Args, "somebody")
 		}
 	})
 }
@@ -114,14 +114,14 @@ func TestPubSubArguments(t *testing.T) {
 	dev := suite.Start(t, 1)
 	c := suite.Join(t, dev, 0)
 	if _, err := c.Subscribe("com..x", nil); wamptest.URI(err) != wamp.ErrInvalidURI {
-		t.Errorf("SUBSCRIBE with a bad URI: %v", err)
+		t.Errorf("SUBSCRIBE with a bad URI: got error %v, want %v", err, wamp.ErrInvalidURI)
 	}
 	if _, err := c.Publish("wamp.x", nil); wamptest.URI(err) != wamp.ErrInvalidURI {
-		t.Errorf("PUBLISH to the protocol's own: %v", err)
+		t.Errorf("PUBLISH to a reserved topic: got error %v, want %v", err, wamp.ErrInvalidURI)
 	}
 	m := &wamp.Message{Type: wamp.Subscribe, URI: "com.x", Dict: wamp.MustDict(wamp.MessagePack, map[string]any{"match": "regex"})}
 	if _, err := c.Await(c.Start(m)); wamptest.URI(err) != wamp.ErrInvalidArgument {
-		t.Errorf("SUBSCRIBE by a match that does not exist: %v", err)
+		t.Errorf("SUBSCRIBE with an unknown match policy: got error %v, want %v", err, wamp.ErrInvalidArgument)
 	}
 }
 

@@ -15,7 +15,7 @@ func bequeath(t *testing.T, c *wamptest.Client) {
 	for _, x := range []struct{ what, scope string }{{"first", "destroyed"}, {"second", "destroyed"}, {"detached", "detached"}} {
 		m, err := c.CallWith("wamp.session.add_testament", []any{suite.Topic, []any{x.what}, map[string]any{"of": uint64(c.ID)}}, map[string]any{"scope": x.scope})
 		if err != nil || len(m.Args) != 0 {
-			t.Fatalf("add_testament: %v, %v", m, err)
+			t.Fatalf("add_testament returned %v, %v, want an empty result", m, err)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestTestamentsAreFlushedByScope(t *testing.T) {
 		}
 		c.Kill()
 		if m := receive(t, got); m.Args[0] != "detached" {
-			t.Errorf("got %v", m.Args)
+			t.Errorf("got the testament %v, want %q", m.Args, "detached")
 		}
 		d := suite.Join(t, dev, 1)
 		bequeath(t, d)
@@ -74,7 +74,7 @@ func TestTestamentsAreFlushedByScope(t *testing.T) {
 		d.Kill()
 		for _, want := range []string{"first", "second"} {
 			if m := receive(t, got); m.Args[0] != want {
-				t.Errorf("got %v, want %s", m.Args, want)
+				t.Errorf("got the event %v, want %s", m.Args, want)
 			}
 		}
 	})
@@ -109,7 +109,7 @@ func TestTestamentArguments(t *testing.T) {
 	}{
 		"no topic":        {nil, nil, wamp.ErrInvalidArgument},
 		"topic":           {[]any{"com..x"}, nil, wamp.ErrInvalidURI},
-		"protocol's own":  {[]any{"wamp.x"}, nil, wamp.ErrInvalidURI},
+		"reserved topic":  {[]any{"wamp.x"}, nil, wamp.ErrInvalidURI},
 		"args":            {[]any{suite.Topic, "x"}, nil, wamp.ErrInvalidArgument},
 		"kwargs":          {[]any{suite.Topic, []any{}, 1}, nil, wamp.ErrInvalidArgument},
 		"scope":           {[]any{suite.Topic}, map[string]any{"scope": "dead"}, wamp.ErrInvalidArgument},
@@ -117,10 +117,10 @@ func TestTestamentArguments(t *testing.T) {
 		"too large":       {[]any{suite.Topic, []any{make([]byte, 2<<20)}}, nil, wamp.ErrUnavailable},
 	} {
 		if _, err := c.CallWith("wamp.session.add_testament", x.args, x.kwargs); wamptest.URI(err) != x.want {
-			t.Errorf("%s: %v, want %s", name, err, x.want)
+			t.Errorf("%s: got error %v, want %s", name, err, x.want)
 		}
 	}
 	if _, err := c.CallWith("wamp.session.flush_testaments", nil, map[string]any{"scope": 1}); wamptest.URI(err) != wamp.ErrInvalidArgument {
-		t.Errorf("flush_testaments: %v", err)
+		t.Errorf("flush_testaments with a numeric scope: got error %v, want %v", err, wamp.ErrInvalidArgument)
 	}
 }

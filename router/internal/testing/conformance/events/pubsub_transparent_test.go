@@ -42,7 +42,7 @@ func TestPayloadTransparency(t *testing.T) {
 		for i, conn := range []*transport.Conn{&a, &b} {
 			*conn = suite.Dial(t, dev.Routers[i%len(dev.Routers)], wamp.JSON)
 			if m := suite.Request(t, *conn, wamptest.Hello("realm1", wamp.JSON)); m.Type != wamp.Welcome {
-				t.Fatalf("got %v", m.Type)
+				t.Fatalf("HELLO got %v, want WELCOME", m.Type)
 			}
 		}
 		send := func(conn transport.Conn, text string) {
@@ -54,7 +54,7 @@ func TestPayloadTransparency(t *testing.T) {
 		check := func(what string, got any, details map[string]any) {
 			t.Helper()
 			if got != blob || details["enc_algo"] != "cryptobox" || details["enc_key"] != "k" || details["enc_serializer"] != "json" {
-				t.Errorf("%s: %q %v", what, got, details)
+				t.Errorf("%s has the payload %q and the details %v, want the payload and the enc_ options unchanged", what, got, details)
 			}
 		}
 		send(b, `[32,1,{},"com.example.topic"]`)

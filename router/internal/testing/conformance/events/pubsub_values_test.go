@@ -25,11 +25,11 @@ func TestValuesInTestamentsAndHistory(t *testing.T) {
 	_ = python.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})
 	m := receive(t, inbox)
 	if f, _ := m.Args[0].(float64); !math.IsNaN(f) || m.Args[1] != "1180591620717411303425" {
-		t.Errorf("MessagePack got %v", m.Args)
+		t.Errorf("the MessagePack subscriber got %v, want NaN and the big integer as a string", m.Args)
 	}
 	reader := wamptest.Join(t, url, "realm1", wamp.JSON)
 	m, err := reader.Call("wamp.subscription.get_events", uint64(m.ID))
 	if err != nil || !bytes.Contains(m.Payload.Args, []byte(`"args":[null,1180591620717411303425]`)) {
-		t.Errorf("remembered %v, %v", m, err)
+		t.Errorf("get_events returned %v, %v, want null and the big integer as arguments", m, err)
 	}
 }

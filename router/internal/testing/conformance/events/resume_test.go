@@ -35,7 +35,7 @@ func withResumer(t *testing.T, limit int, test func(t *testing.T, c *routertest.
 	})
 }
 
-// read returns the arguments of up to n events that arrive within a time. A notice is "gap".
+// read returns the arguments of up to n events that arrive within the given time. It returns the string "gap" for a gap notice.
 func (r *resumer) read(replica, n int, within time.Duration) (got []string) {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), within)
@@ -98,13 +98,13 @@ func TestResumeWithPublishersAtThreeReplicas(t *testing.T) {
 			for _, v := range got {
 				var i, k int
 				if _, err := fmt.Sscan(v, &i, &k); err != nil || k != next[i] {
-					t.Fatalf("got %q after %v", v, next)
+					t.Fatalf("got the event %q out of order; the next numbers by publisher are %v", v, next)
 				}
 				next[i]++
 			}
 		}
 		if slices.Min(next[:]) != each {
-			t.Errorf("got %v events of %d each", next, each)
+			t.Errorf("the event counts by publisher are %v, want %d each", next, each)
 		}
 	})
 }
@@ -120,7 +120,7 @@ func TestResumeAfterARollout(t *testing.T) {
 		}
 		r.want(2, "c", "d", "e")
 		late.want(0, "gap", "c", "d", "e")
-		time.Sleep(10 * time.Second) // routers that have left are not reported as crashed
+		time.Sleep(10 * time.Second) // Allow time for a false gap notice: routers that left in order must not count as crashed.
 		late.want(1)
 		r.want(0)
 	})
@@ -163,7 +163,7 @@ func TestStreamAcrossASplit(t *testing.T) {
 				r.publish(1, "h.t", nil, "a", "b", "c")
 				c.Heal()
 				if got := <-got; !slices.Equal(got, want) {
-					t.Errorf("got %q, want %q", got, want)
+					t.Errorf("streamed events = %q, want %q", got, want)
 				}
 			})
 		})
@@ -206,7 +206,7 @@ func TestHistoryAfterAPosition(t *testing.T) {
 			r.publish(i, "h.t", nil, step.publish...)
 			m, err := c.Join(i+1).CallWith("wamp.subscription.get_events", []any{id}, map[string]any{"position": at})
 			if err != nil || len(m.Args) != step.events || m.Kwargs["gap"] != step.gap {
-				t.Fatalf("after %v: %+v, %v", step.publish, m, err)
+				t.Fatalf("after publishing %v, get_events returned %+v, %v, want %d events and gap = %v", step.publish, m, err, step.events, step.gap)
 			}
 			at = m.Kwargs["position"]
 		}
@@ -237,11 +237,11 @@ func TestTemporaryRefusalOfEventSource(t *testing.T) {
 		}
 		get("*/*")
 		if answer := get("*/*"); answer.StatusCode != http.StatusTooManyRequests {
-			t.Fatalf("a script gets %s", answer.Status)
+			t.Fatalf("a request that accepts */* got %s, want 429", answer.Status)
 		}
 		answer := get("text/event-stream")
 		if text, _ := io.ReadAll(answer.Body); answer.StatusCode != http.StatusOK || !strings.Contains(string(text), "\nretry: ") {
-			t.Errorf("a browser gets %s %q", answer.Status, text)
+			t.Errorf("an EventSource request got %s %q, want 200 with a retry field", answer.Status, text)
 		}
 	})
 }

@@ -42,7 +42,7 @@ func TestNewTermAfterASplitPausesNoShortCallAndEndsNoStream(t *testing.T) {
 		f.hasTermAbove("a", old)
 		waitedAtMost(t, stop(), 500*time.Millisecond)
 
-		time.Sleep(8 * time.Second) // other handovers end a stream at three times finishWithin
+		time.Sleep(8 * time.Second) // Outlast three times finishWithin, after which other handovers end a stream.
 		isOpen(t, stream)
 	})
 }
@@ -58,9 +58,9 @@ func TestLongCallFinishesBeforeTheNewTermAfterASplit(t *testing.T) {
 		old := f.servedBy("a", "svc.a")
 		stop := f.load()
 		f.c.Split(1)
-		time.Sleep(8 * time.Second) // b becomes active when the lease of a has run out
+		time.Sleep(8 * time.Second) // Wait for the lease of instance a to expire, so that b becomes active.
 		long := f.startCall("svc.long", 15*time.Second)
-		time.Sleep(time.Second) // from this age a call counts as long
+		time.Sleep(time.Second) // A call counts as long once it is a second old.
 		f.c.Heal()
 		f.c.Settle()
 

@@ -25,7 +25,7 @@ func (f *fenced) startOwner(replica int, name string) *job {
 	return job
 }
 
-// declareRoles declares the permissions of the role owner and the entries of the service, and lets them take effect.
+// declareRoles declares the permissions of the role owner and the service's spec.procedures, and waits until they take effect.
 func (f *fenced) declareRoles(permissions, entries string, replicas ...int) {
 	f.c.Declare(rolesRealm(permissions)+serviceWith("svc", entries, "hold: 1s"), replicas...)
 	time.Sleep(7 * time.Second)
@@ -53,7 +53,7 @@ func (f *fenced) isNotServed(uri string) {
 	f.t.Helper()
 	answer := f.startCall(uri, 0).await()
 	if answer.err == nil {
-		f.t.Errorf("a call of %s got %v", uri, answer)
+		f.t.Errorf("a call of %s got %v, want an error", uri, answer)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestActiveRoleServesWithoutAListedPermission(t *testing.T) {
 				active.runsIn(f.servedBy("active", "svc.a", "svc.b"))
 				f.reportsLimitation(`Permit the role "owner" to register "svc.future".`)
 
-				// A restarted router learns the role although it has no instance.
+				// A restarted router learns the active role, although no instance is connected to that router.
 				<-f.c.Drain(1)
 				f.c.Start(1)
 				f.c.Settle()

@@ -23,7 +23,7 @@ func TestStandbyTakesOverWhenAReplicaIsKilled(t *testing.T) {
 	caller := wamptest.Join(t, replicas[2].Address, "realm1", wamp.MessagePack)
 	for range 100 {
 		if got := suite.Who(t, caller); got != suite.Name(0) {
-			t.Fatalf("before the kill %s answers", got)
+			t.Fatalf("before the kill, %s answered, want %v", got, suite.Name(0))
 		}
 	}
 	if err := replicas[0].Kill(); err != nil {
@@ -36,11 +36,11 @@ func TestStandbyTakesOverWhenAReplicaIsKilled(t *testing.T) {
 		case wamptest.URI(err) == wamp.ErrCanceled:
 			failed++
 		case err != nil:
-			t.Fatalf("a call ended with %v", err)
+			t.Fatalf("a call ended with the unexpected error %v", err)
 		case m.Args[0] == suite.Name(1):
 			took := time.Since(killed)
 			t.Logf("the standby answered %v after the kill; %d calls were canceled", took, failed)
-			if failed > 1 { // TestBubbleDeath checks the take-over time, in virtual time
+			if failed > 1 { // The take-over time is not checked here. TestBubbleDeath checks it in virtual time.
 				t.Errorf("%d calls failed, want at most the 1 in flight", failed)
 			}
 			return

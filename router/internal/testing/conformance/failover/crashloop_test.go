@@ -59,7 +59,7 @@ func TestLeaseOfACrashedInstanceDoesNotDelayItsRoutersStop(t *testing.T) {
 		began := time.Now()
 		<-f.c.Drain(0)
 		if took := time.Since(began); took > 2*time.Second {
-			t.Errorf("the stop took %v", took)
+			t.Errorf("the stop took %v, want at most 2 s", took)
 		}
 	})
 }
@@ -95,7 +95,7 @@ func TestWorkerThatGaveUpTheJobIsLastInLine(t *testing.T) {
 		healthy := f.start(2, "healthy").runJob("svc.a", 0)
 		for _, i := range failing {
 			if healthy.state().starts > 0 {
-				t.Fatalf("%v was passed over", i)
+				t.Fatalf("the healthy worker started the job before %v had its turn", i)
 			}
 			ask(i, "wamp.service.lease")
 			ask(i, "wamp.service.release")

@@ -66,7 +66,7 @@ func TestOnlyCrashesAtWorkCostThePreference(t *testing.T) {
 						ending.end(east[i])
 						east[i].Kill()
 						time.Sleep(2 * time.Second)
-						if ending.demotes && step == 3 { // each preferred instance has crashed twice
+						if ending.demotes && step == 3 { // By this step, each preferred instance has crashed twice.
 							f.servedBy("west", "svc.a")
 							return
 						}

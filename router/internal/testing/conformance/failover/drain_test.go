@@ -42,24 +42,24 @@ func TestDrainFinishesCalls(t *testing.T) {
 		}()
 		suite.Eventually(t, "the replica not ready", func() bool { return len(leaving.Missing()) > 0 })
 		if code, body := suite.Get(t, leaving, "/readyz"); code != 503 || body != "not ready:\n- the router is stopping\n" {
-			t.Errorf("readyz: %d %q", code, body)
+			t.Errorf("/readyz returned %d %q, want 503 because the router is stopping", code, body)
 		}
-		suite.Eventually(t, "nobody is let in", func() bool {
+		suite.Eventually(t, "new clients are refused", func() bool {
 			_, err := wamptest.TryJoin(t, suite.RawSocket(leaving), "realm1", wamp.MessagePack)
 			return wamptest.URI(err) == wamp.CloseSystemShutdown
 		})
 		select {
 		case <-drained:
-			t.Fatal("drained with a call in flight")
+			t.Fatal("the drain ended while a call was in flight")
 		default:
 		}
 		slow.Yield(invocation, "done")
 		m, err := caller.Await(answer)
 		if err != nil || m.Args[0] != "done" {
-			t.Errorf("the call in flight: %v, %v", m, err)
+			t.Errorf("the call in flight returned %v, %v, want done", m, err)
 		}
 		if end := slow.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
-			t.Errorf("the callee's session ended with %+v", end)
+			t.Errorf("the callee's session ended with %+v, want system_shutdown", end)
 		}
 		select {
 		case <-drained:
@@ -74,7 +74,7 @@ func TestDrainFinishesCalls(t *testing.T) {
 func TestDrainDelayAdmitsClients(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	const delay = 5 * time.Second // long enough for the clients to join
+	const delay = 5 * time.Second // The delay is long enough for the clients to join.
 	dev := suite.Start(t, 2, func(cfg *router.DevConfig) {
 		cfg.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.DrainDelay = &metav1.Duration{Duration: delay} }
 	})
@@ -87,10 +87,10 @@ func TestDrainDelayAdmitsClients(t *testing.T) {
 	stop()
 	suite.Eventually(t, "the replica not ready", func() bool { return len(leaving.Missing()) > 0 })
 	if state := leaving.State(); state.Ready || !state.Draining {
-		t.Errorf("the replica reports %+v", state)
+		t.Errorf("the replica reports %+v, want draining and not ready", state)
 	}
 	if code, body := suite.Get(t, leaving, "/servingz"); code != 200 {
-		t.Errorf("servingz: %d %q", code, body)
+		t.Errorf("/servingz returned %d %q, want 200", code, body)
 	}
 	late := suite.Join(t, dev, 0)
 	if _, err := late.Register(suite.URI, nil, func(m *wamptest.Message) { late.Yield(m, "done") }); err != nil {
@@ -101,10 +101,10 @@ func TestDrainDelayAdmitsClients(t *testing.T) {
 	}
 	for _, c := range []*wamptest.Client{there, late} {
 		if end := c.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
-			t.Errorf("the session ended with %+v", end)
+			t.Errorf("the session ended with %+v, want system_shutdown", end)
 		}
 		if stayed := time.Since(began); stayed < delay {
-			t.Errorf("a session was told to go after %s", stayed)
+			t.Errorf("a session got GOODBYE after %s, want at least %v", stayed, delay)
 		}
 	}
 	if err := <-ended; err != nil {
@@ -142,9 +142,9 @@ func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 	}
 	there := dial()
 	if m := wamptest.Read(t, there); m.Type != wamp.Welcome {
-		t.Fatalf("got %v", m.Type)
+		t.Fatalf("HELLO got %v, want WELCOME", m.Type)
 	}
-	busy := suite.Join(t, dev, 0) // prolongs the drain, so that a new client can connect during it
+	busy := suite.Join(t, dev, 0) // This session's call prolongs the drain, so that a new client can connect meanwhile.
 	invoked := make(chan *wamptest.Message, 1)
 	if _, err := busy.Register(suite.URI, nil, func(m *wamptest.Message) { invoked <- m }); err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func TestDrainLetsJavaScriptConnectAgain(t *testing.T) {
 	wamptest.Receive(t, answer)
 	<-drained
 	if end := busy.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
-		t.Errorf("the session of another library ended with %+v", end)
+		t.Errorf("the session of another library ended with %+v, want system_shutdown", end)
 	}
 }
 

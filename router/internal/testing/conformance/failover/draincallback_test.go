@@ -26,7 +26,7 @@ func TestCallbackPassesTheLastPauseOfADrain(t *testing.T) {
 			return func(m *wamptest.Message) {
 				running.Go(func() {
 					time.Sleep(after)
-					_, _ = callee.Call(uri) // the test checks only the outer call
+					_, _ = callee.Call(uri) // The error is ignored, because the test checks only the outer call.
 					callee.Yield(m)
 				})
 			}

@@ -44,13 +44,13 @@ func TestLongCallAtACalleeThatAStreamKeeps(t *testing.T) {
 			time.Sleep(time.Second)
 			began := time.Now()
 			if _, err := caller.Call("shop.price"); err != nil || time.Since(began) > 100*time.Millisecond {
-				t.Fatalf("a short call took %v: %v", time.Since(began), err)
+				t.Fatalf("a short call took %v with error %v, want a result within 100 ms", time.Since(began), err)
 			}
 		}
 		<-drained
 		serve(c.Join(1))
 		if _, err := caller.Await(report); err != nil {
-			t.Errorf("the long call: %v", err)
+			t.Errorf("the long call: unexpected error: %v", err)
 		}
 	})
 }
@@ -70,12 +70,12 @@ func TestCallThatStillWaitsAtTheDeadlineWasNotExecuted(t *testing.T) {
 
 		answer := wamptest.Receive(t, waiting)
 		if answer.URI != wamp.ErrUnavailable || !strings.Contains(fmt.Sprint(answer.Args), "not executed") {
-			t.Errorf("the waiting call ended with %s %v", answer.URI, answer.Args)
+			t.Errorf("the waiting call ended with %s %v, want unavailable with the words \"not executed\"", answer.URI, answer.Args)
 		}
 		select {
 		case answer := <-running:
 			if answer != nil && answer.URI == wamp.ErrUnavailable {
-				t.Errorf("the running call ended with %s %v", answer.URI, answer.Args)
+				t.Errorf("the running call ended with %s %v, which wrongly implies that it was not executed", answer.URI, answer.Args)
 			}
 		default:
 		}

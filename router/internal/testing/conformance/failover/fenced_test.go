@@ -24,11 +24,11 @@ type fenced struct {
 	// caller is a session at the last replica.
 	caller *wamptest.Client
 	began  time.Time
-	hosts  map[string]*memnet.Host // by instance
+	hosts  map[string]*memnet.Host // hosts is keyed by instance name.
 
 	// The fields below are guarded by standbyService.mu, like the state of the jobs.
 	fence  judge.Fence
-	called map[string]bool // the instances that got calls
+	called map[string]bool // called holds the names of the instances that got calls.
 }
 
 // withFenced runs a test on three replicas. Instances register with the policy invoke.
@@ -39,7 +39,7 @@ func withFenced(t *testing.T, invoke, documents string, test func(*testing.T, *f
 		reported := map[string]bool{}
 		f.fence.Report = func(v judge.Violation) {
 			if !reported[v.Rule] {
-				t.Errorf("after %v: %v", f.now(), v)
+				t.Errorf("fencing was violated after %v: %v", f.now(), v)
 			}
 			reported[v.Rule] = true
 		}
@@ -47,7 +47,7 @@ func withFenced(t *testing.T, invoke, documents string, test func(*testing.T, *f
 	})
 }
 
-// eachPartitionPolicy runs a test with the WampCluster of each partitionPolicy.
+// eachPartitionPolicy runs a test once for each partitionPolicy, and passes it the WampCluster document that sets the policy.
 func eachPartitionPolicy(t *testing.T, test func(t *testing.T, cluster string)) {
 	t.Run("Available", func(t *testing.T) { test(t, "") })
 	t.Run("Majority", func(t *testing.T) { test(t, majorityOfThree) })
@@ -55,7 +55,7 @@ func eachPartitionPolicy(t *testing.T, test func(t *testing.T, cluster string)) 
 
 func (f *fenced) now() time.Duration { return time.Since(f.began) }
 
-// declareInTurn gives documents to some replicas, with a pause after each.
+// declareInTurn applies the documents to the given replicas one at a time, with a pause after each.
 func (f *fenced) declareInTurn(documents string, replicas ...int) {
 	for _, replica := range replicas {
 		f.c.Declare(routertest.OpenRealm+documents, replica)
@@ -130,7 +130,7 @@ func (i *instance) tryRegister(uri string) error {
 	return err
 }
 
-// calledOnly checks which instances have got calls so far.
+// calledOnly checks that exactly the named instances have received calls so far.
 func (f *fenced) calledOnly(want ...string) {
 	f.t.Helper()
 	f.mu.Lock()
@@ -191,12 +191,13 @@ func (f *fenced) servedBy(want string, uris ...string) uint64 {
 		terms = append(terms, f.startCall(uri, 0).answeredBy(want))
 	}
 	if slices.Min(terms) != slices.Max(terms) {
-		f.t.Errorf("%v are served in the terms %v", uris, terms)
+		f.t.Errorf("%v are served in the terms %v, want one term", uris, terms)
 	}
 	return terms[0]
 }
 
-// load calls svc.a and svc.b until stop is called, which returns the longest wait. No call may fail.
+// load keeps calling svc.a and svc.b, and fails the test if a call fails. The function stop ends the calls and returns the longest
+// wait.
 func (f *fenced) load() (stop func() time.Duration) {
 	const takes = 30 * time.Millisecond
 	var stopped atomic.Bool
@@ -233,7 +234,7 @@ type job struct {
 	finishing time.Duration
 
 	history jobState
-	// work is nil unless the job has begun and was not stopped. It outlasts a lost session, as the lease does.
+	// work is the fence's record of the running job, or nil if the job is stopped. Like the lease, it outlasts a lost session.
 	work *judge.Work
 	// asked reports that the running job was asked to finish.
 	asked bool
@@ -337,7 +338,7 @@ func (j *job) state() jobState {
 	return state
 }
 
-// runsIn checks the term in which the job runs. It is 0 if the job must not run.
+// runsIn checks that the job runs in the given term. A term of 0 means that the job must not be running.
 func (j *job) runsIn(term uint64) {
 	j.f.t.Helper()
 	if state := j.state(); state.term != term {

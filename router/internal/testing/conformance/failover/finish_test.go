@@ -10,14 +10,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// relay registers uri with a handler that calls the procedure calls before it answers.
+// relay registers uri with a handler that makes a nested call before it answers. The parameter calls is the URI of the nested
+// call.
 func (s *standbyService) relay(replica int, uri, calls string, args ...any) {
 	s.t.Helper()
 	callee := s.c.Join(replica)
 	if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
 		go func() {
 			if _, err := callee.Call(calls, args...); err != nil {
-				s.t.Errorf("%s calls %s: %v", uri, calls, err)
+				s.t.Errorf("the handler of %s failed to call %s: %v", uri, calls, err)
 			}
 			callee.Yield(m)
 		}()
@@ -26,7 +27,8 @@ func (s *standbyService) relay(replica int, uri, calls string, args ...any) {
 	}
 }
 
-// stream starts a call at each interval for the time total. The returned function waits for all calls and returns the longest duration.
+// stream starts one call per interval until total has elapsed. The returned function waits for all calls and returns the longest
+// duration.
 func (s *standbyService) stream(every, total time.Duration, uri string, args ...any) (wait func() time.Duration) {
 	var calls sync.WaitGroup
 	var longest time.Duration
@@ -36,7 +38,7 @@ func (s *standbyService) stream(every, total time.Duration, uri string, args ...
 			time.Sleep(at)
 			began := time.Now()
 			if _, err := caller.Call(uri, args...); err != nil {
-				s.t.Errorf("%s at %v: %v", uri, at, err)
+				s.t.Errorf("the call of %s at %v failed: %v", uri, at, err)
 			}
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -54,12 +56,12 @@ func TestHandoverWithCallbacks(t *testing.T) {
 		replica                   int
 		drain                     bool
 	}{
-		"same replica":     {entry: "svc.a", back: "svc.b"},
-		"same procedure":   {entry: "svc.a", back: "svc.a", replica: 1},
-		"third service":    {entry: "svc.a", back: "third", replica: 1},
-		"behind a gateway": {entry: "gateway", back: "svc.b", replica: 1},
-		"exclusive":        {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {exclusive: true}", more: majorityOfThree},
-		"drain":            {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {}", drain: true},
+		"callback from the same replica":       {entry: "svc.a", back: "svc.b"},
+		"callback to the same procedure":       {entry: "svc.a", back: "svc.a", replica: 1},
+		"callback through a third service":     {entry: "svc.a", back: "third", replica: 1},
+		"callback of a call through a gateway": {entry: "gateway", back: "svc.b", replica: 1},
+		"exclusive":                            {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {exclusive: true}", more: majorityOfThree},
+		"drain":                                {entry: "svc.a", back: "svc.b", replica: 1, fields: "failover: {}", drain: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withStandbys(t, "first", tc.fields, tc.more, func(_ *testing.T, s *standbyService) {
@@ -124,7 +126,7 @@ func TestRegisteringAgainWithAnOpenCall(t *testing.T) {
 				}
 				standbyFor("single")
 				if err := s.register(a, "a"); (err != nil) != (invoke == "single") {
-					t.Errorf("the second REGISTER: %v", err)
+					t.Errorf("the second REGISTER returned error %v, want an error only with policy single", err)
 				}
 				wait()
 				s.worked(want...)
@@ -139,7 +141,7 @@ func TestRegisteringAgainWithAnOpenCall(t *testing.T) {
 
 func TestCallThatIsNeverAnswered(t *testing.T) {
 	withStandbys(t, "first", "timeout: 1s, failover: {finishWithin: 2s}", "", func(t *testing.T, s *standbyService) {
-		a := s.c.JoinWith(0, map[string]any{"roles": map[string]any{"callee": map[string]any{}}}) // this callee gets no INTERRUPT
+		a := s.c.JoinWith(0, map[string]any{"roles": map[string]any{"callee": map[string]any{}}}) // Without call_canceling, this callee gets no INTERRUPT.
 		if _, err := a.Register("svc.a", map[string]any{"invoke": "first"}, func(*wamptest.Message) {}); err != nil {
 			t.Fatal(err)
 		}
@@ -158,9 +160,9 @@ func TestCallThatIsNeverAnswered(t *testing.T) {
 func TestFailbackBehindLongCalls(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ every, total, takes, delay time.Duration }{
-		{time.Second, time.Second, 5 * time.Second, 200 * time.Millisecond},                 // one call
-		{3 * time.Second, 4 * time.Second, 5 * time.Second, 1200 * time.Millisecond},        // longer than finishWithin
-		{500 * time.Millisecond, 9 * time.Second, 2 * time.Second, 2200 * time.Millisecond}, // never idle
+		{time.Second, time.Second, 5 * time.Second, 200 * time.Millisecond},                 // There is only one call.
+		{3 * time.Second, 4 * time.Second, 5 * time.Second, 1200 * time.Millisecond},        // The overlapping calls outlast finishWithin.
+		{500 * time.Millisecond, 9 * time.Second, 2 * time.Second, 2200 * time.Millisecond}, // The callee is never idle.
 	} {
 		t.Run(fmt.Sprint(tc.takes, " every ", tc.every), func(t *testing.T) {
 			withStandbys(t, "first", "failover: {prefer: [a], failbackAfter: 1s, finishWithin: 3s}", "", func(t *testing.T, s *standbyService) {

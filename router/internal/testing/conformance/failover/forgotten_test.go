@@ -36,12 +36,12 @@ func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
 		// drainTimeout is 0 for the default. works is how long another call of the callee takes. waits is how long the stop must take.
 		drainTimeout, works, waits time.Duration
 	}{
-		"in a pool":             {fields: "invoke: roundrobin"},
-		"with an active callee": {fields: "invoke: first"},
-		"beside an open call":   {fields: "invoke: roundrobin", works: 5 * time.Second, waits: 5 * time.Second},
-		"within drainTimeout":   {fields: "invoke: roundrobin", drainTimeout: 31 * time.Second, waits: 6 * time.Second},
-		"within finishWithin":   {fields: "invoke: first, failover: {finishWithin: 32s}", waits: 7 * time.Second},
-		"within timeout":        {fields: "invoke: roundrobin, timeout: 33s", waits: 8 * time.Second},
+		"no wait in a pool":                              {fields: "invoke: roundrobin"},
+		"no wait with an active callee":                  {fields: "invoke: first"},
+		"waits for another open call":                    {fields: "invoke: roundrobin", works: 5 * time.Second, waits: 5 * time.Second},
+		"waits for calls that ended within drainTimeout": {fields: "invoke: roundrobin", drainTimeout: 31 * time.Second, waits: 6 * time.Second},
+		"waits for calls that ended within finishWithin": {fields: "invoke: first, failover: {finishWithin: 32s}", waits: 7 * time.Second},
+		"waits for calls that ended within the timeout":  {fields: "invoke: roundrobin, timeout: 33s", waits: 8 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := routertest.Config{Replicas: 2, Documents: routertest.OpenRealm + routertest.Service("jobs", test.fields)}
@@ -68,7 +68,7 @@ func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
 					t.Errorf("the router stopped after %v, want a wait of %v", took, test.waits)
 				}
 				if m := wamptest.Receive(t, answer); m.Type != wamp.Result {
-					t.Errorf("another call got %s %v", m.URI, m.Args)
+					t.Errorf("another call got %s %v, want RESULT", m.URI, m.Args)
 				}
 			})
 		})
@@ -78,7 +78,7 @@ func TestStopWaitsOnlyForCallsThatEndedRecently(t *testing.T) {
 func TestForgottenCallsDoNotKeepASessionUntilItsTokenExpires(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + standbyTokens()}, func(t *testing.T, c *routertest.Cluster) {
-		const valid = 50 * time.Second // the router starts to end a callee's session at least a tenth of this before the expiry
+		const valid = 50 * time.Second // The router starts to end a callee's session when at least a tenth of the token's lifetime remains.
 		token, err := suite.LoginToken(valid)
 		if err != nil {
 			t.Fatal(err)
@@ -92,7 +92,7 @@ func TestForgottenCallsDoNotKeepASessionUntilItsTokenExpires(t *testing.T) {
 		abandonCalls(caller, 1000)
 		time.Sleep(valid - valid/10 + time.Second)
 		if _, err := caller.Call("wamp.session.get", uint64(callee.ID)); wamptest.URI(err) != wamp.ErrNoSuchSession {
-			t.Errorf("the session is still open: %v", err)
+			t.Errorf("wamp.session.get for the session that should have ended: got error %v, want %v", err, wamp.ErrNoSuchSession)
 		}
 	})
 }

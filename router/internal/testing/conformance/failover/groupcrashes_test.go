@@ -82,7 +82,7 @@ func TestCrashingGroupYieldsToAHealthyInstanceUntilItRecovers(t *testing.T) {
 			g.add()
 			time.Sleep(2 * time.Second)
 		}
-		time.Sleep(10 * time.Second) // failbackAfter has doubled
+		time.Sleep(10 * time.Second) // Wait longer, because the crashes have doubled failbackAfter.
 		if state := spare.state(); state.term == 0 {
 			t.Errorf("the job of the healthy instance is %+v, want it to run", state)
 		}

@@ -94,7 +94,7 @@ func TestStoppingInstanceMayCallItsOwnService(t *testing.T) {
 			_, err = caller.Await(other)
 			s.must(err)
 			if took := time.Since(began); took > 2*time.Second {
-				t.Errorf("callers waited %v for a call of 1.5 s", took)
+				t.Errorf("callers waited %v for a call of 1.5 s, want at most 2 s", took)
 			}
 			s.answers(2, "b")
 		})
@@ -116,7 +116,7 @@ func TestHandlerMayCallAProcedureThatItsInstanceHasUnregistered(t *testing.T) {
 					time.Sleep(100 * time.Millisecond)
 					s.must(active.Unregister(s.registration(active)))
 					if took := wait(); took > 2*time.Second {
-						t.Errorf("a call of 1.5 s took %v", took)
+						t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 					}
 					s.answers(2, "b")
 					if !overlaps {
@@ -141,7 +141,7 @@ func TestHandlerMayCallTheServiceThatTakesItsName(t *testing.T) {
 		s.c.Declare(routertest.OpenRealm + documents("green", "red"))
 		s.must(s.register(active, "a", "svc.b"))
 		if took := wait(); took > 2*time.Second {
-			t.Errorf("a call of 1.5 s took %v", took)
+			t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 		}
 		s.answers(2, "a")
 		s.worked("a")
@@ -215,11 +215,11 @@ func TestBusySessionIsNotEndedForItsName(t *testing.T) {
 				host.Resume()
 				_, err := caller.Await(open)
 				if err != nil {
-					t.Errorf("the call of the busy worker: %v", err)
+					t.Errorf("the call of the busy worker: unexpected error: %v", err)
 				}
 				_, err = busy.Call("wamp.session.count")
 				if err != nil {
-					t.Errorf("the session of the busy worker: %v", err)
+					t.Errorf("the session of the busy worker: unexpected error: %v", err)
 				}
 			})
 		})

@@ -31,19 +31,19 @@ func TestCallIsHeldUntilThereIsACallee(t *testing.T) {
 						answers = append(answers, caller.StartCall(suite.URI, i))
 					}
 					if _, err := caller.Call("com.example.nobody"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-						t.Errorf("a call that is not held: %v", err)
+						t.Errorf("a call that is not held: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 					}
 					callee, box, _ := suite.Taker(t, dev, at, policy)
 					for i := range answers {
 						m := box.Next(t)
 						if m.Args[0] != int64(i) && policy != "roundrobin" {
-							t.Errorf("call %v came as number %d", m.Args[0], i)
+							t.Errorf("call %v arrived at position %d, want the calls in order", m.Args[0], i)
 						}
 						callee.Yield(m, m.Args[0])
 					}
 					for i, answer := range answers {
 						if m, err := caller.Await(answer); err != nil || m.Args[0] != int64(i) {
-							t.Errorf("call %d: %v, %v", i, m, err)
+							t.Errorf("call %d returned %v, %v, want its own number", i, m, err)
 						}
 					}
 					callee.Kill()
@@ -81,16 +81,16 @@ func TestHeldCallEnds(t *testing.T) {
 			}
 			suite.Fails(t, caller, late, wamp.ErrTimeout)
 			if len(held[i]) > 0 {
-				t.Error("the call that is held ended before")
+				t.Error("the held call ended before its hold expired")
 			}
 		}
 		for i, caller := range callers {
 			_, err := caller.Await(held[i])
 			if said := fmt.Sprint(err); wamptest.URI(err) != wamp.ErrNoSuchProcedure || !strings.Contains(said, "within 5s, the hold") {
-				t.Errorf("the call ended with %s", said)
+				t.Errorf("the call ended with %s, want no_such_procedure that names the hold of 5s", said)
 			}
 			if took := time.Since(began); took < hold {
-				t.Errorf("held for %v", took)
+				t.Errorf("the call was held for %v, want at least %v", took, hold)
 			}
 		}
 	})
@@ -109,7 +109,7 @@ func TestHeldCallEndsWithItsSession(t *testing.T) {
 		callee, box, _ := suite.Taker(t, dev, 1, "single")
 		m := box.Next(t)
 		if m.Args[0] != "stays" {
-			t.Errorf("the callee got %v", m.Args)
+			t.Errorf("the callee got %v, want only the call of the remaining session", m.Args)
 		}
 		callee.Yield(m)
 		if _, err := stays.Await(answer); err != nil {
@@ -131,13 +131,13 @@ func TestPatternHoldsACall(t *testing.T) {
 		}
 		m := box.Next(t)
 		if d := wamptest.Details(m); d["procedure"] != suite.URI || d["receive_progress"] != true || m.Args[0] != "this" {
-			t.Errorf("the callee got %v %v", d, m.Args)
+			t.Errorf("the callee got %v %v, want the call's original URI, options and arguments", d, m.Args)
 		}
 		callee.YieldOptions(m, map[string]any{"progress": true}, 1)
 		parts.Next(t)
 		callee.Yield(m, 2)
 		if m, err := caller.Await(answer); err != nil || m.Args[0] != int64(2) {
-			t.Errorf("the call ended with %v, %v", m, err)
+			t.Errorf("the call ended with %v, %v, want the result 2", m, err)
 		}
 	})
 }
@@ -162,12 +162,12 @@ func TestQueuedCallsAreHeldWhenTheirCalleeLeaves(t *testing.T) {
 			}
 			first.Yield(m, "first")
 			if m, err := caller.Await(served); err != nil || m.Args[0] != "first" {
-				t.Errorf("the call in flight: %v, %v", m, err)
+				t.Errorf("the call in flight returned %v, %v, want a result from the first callee", m, err)
 			}
 			second, next, _ := suite.Taker(t, dev, at+1, "single")
 			second.Yield(next.Next(t), "second")
 			if m, err := caller.Await(queued); err != nil || m.Args[0] != "second" {
-				t.Errorf("the call that waited: %v, %v", m, err)
+				t.Errorf("the queued call returned %v, %v, want a result from the second callee", m, err)
 			}
 			second.Kill()
 			for _, r := range dev.Routers {

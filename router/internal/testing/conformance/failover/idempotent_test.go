@@ -34,11 +34,11 @@ func TestCallOfALostCalleeIsSentAgain(t *testing.T) {
 					}
 					i, m := invoked(t, boxes)
 					if len(m.Args) != 2 || m.Args[0] != "this" {
-						t.Errorf("the last callee got %v", m.Args)
+						t.Errorf("the last callee got %v, want the original arguments", m.Args)
 					}
 					clients[i].Yield(m, "done")
 					if m, err := caller.Await(answer); err != nil || m.Args[0] != "done" {
-						t.Errorf("the call ended with %v, %v", m, err)
+						t.Errorf("the call ended with %v, %v, want done", m, err)
 					}
 					clients[i].Kill()
 					for _, r := range dev.Routers {
@@ -78,11 +78,11 @@ func TestLostCallWaitsForACallee(t *testing.T) {
 			box.Next(t)
 			first.Kill()
 			suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
-			time.Sleep(50 * time.Millisecond) // a restart takes a while
+			time.Sleep(50 * time.Millisecond) // Simulate the time that a callee needs to restart.
 			second, box, _ := suite.Taker(t, dev, at+1, "single")
 			second.Yield(box.Next(t), "done")
 			if m, err := caller.Await(answer); err != nil || m.Args[0] != "done" {
-				t.Errorf("the call ended with %v, %v", m, err)
+				t.Errorf("the call ended with %v, %v, want done", m, err)
 			}
 			second.Kill()
 			suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
@@ -108,7 +108,7 @@ func TestLateAnswerOfALostCallee(t *testing.T) {
 			first.Yield(late, "late")
 			second.Yield(m, "done")
 			if m, err := caller.Await(answer); err != nil || m.Args[0] != "done" {
-				t.Errorf("the call ended with %v, %v", m, err)
+				t.Errorf("the call ended with %v, %v, want the second callee's result", m, err)
 			}
 			second.Kill()
 			suite.Eventually(t, "the list empty", func() bool { return len(suite.Listed(dev.Routers[0])) == 0 })
@@ -187,7 +187,7 @@ func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
 			for i := range 3 {
 				c := wamptest.Join(t, replicas[i].Address, "realm1", wamp.MessagePack)
 				if _, err := c.Register(suite.URI, map[string]any{"invoke": policy}, func(m *wamptest.Message) {
-					time.AfterFunc(time.Millisecond, func() { c.Yield(m, suite.Name(i)) }) // keeps some calls in flight
+					time.AfterFunc(time.Millisecond, func() { c.Yield(m, suite.Name(i)) }) // The delay keeps some calls in flight.
 				}); err != nil {
 					t.Fatal(err)
 				}
@@ -199,13 +199,13 @@ func TestNoIdempotentCallFailsWhenAReplicaIsKilled(t *testing.T) {
 					n := 0
 					for end := time.Now().Add(2 * time.Second); time.Now().Before(end); n++ {
 						if _, err := caller.Call(suite.URI); err != nil {
-							t.Errorf("a call ended with %v", err)
+							t.Errorf("a call ended with %v, want a result", err)
 						}
 					}
 					ended <- n
 				}()
 			}
-			time.Sleep(500 * time.Millisecond) // calls are under way
+			time.Sleep(500 * time.Millisecond) // Wait until calls are in flight.
 			if err := replicas[0].Kill(); err != nil {
 				t.Fatal(err)
 			}

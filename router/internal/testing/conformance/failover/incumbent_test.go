@@ -43,7 +43,7 @@ func TestDrainOfAStandbyWithoutFailoverDelaysNoCall(t *testing.T) {
 			f.must(slow.await().err)
 		}
 		if longest := stop(); longest > 250*time.Millisecond {
-			t.Errorf("a call waited %v", longest)
+			t.Errorf("a call waited %v, want at most 250 ms", longest)
 		}
 	})
 }

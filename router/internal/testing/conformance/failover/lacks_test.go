@@ -26,7 +26,8 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 	const drain = "traffic: [{instances: old, percent: 0}]"
 	for _, test := range []struct {
 		name, invoke, entries, fields string
-		// want has the served procedures that the instance "new" lacks, the listed procedures that it lacks, and the missing procedures.
+		// want holds three lists: the served procedures that the instance "new" lacks, the declared ones that it lacks, and those
+		// that are unserved.
 		want string
 	}{
 		{"a standby", "first", "{uri: svc.a}", "", "[svc.b] [] []"},
@@ -45,7 +46,7 @@ func TestStateNamesLackedProcedures(t *testing.T) {
 				successor := state.Instances[1]
 				got := fmt.Sprint(successor.Lacked.URIs(), successor.LackedListed.URIs(), state.Missing)
 				if got != test.want || successor.Lacks != len(successor.Lacked.URIs()) || state.Instances[0].Lacks != 0 {
-					t.Errorf("got %s, want %s: %+v", got, test.want, state)
+					t.Errorf("lacked, lacked listed and missing procedures = %s, want %s; state: %+v", got, test.want, state)
 				}
 			})
 		})
@@ -66,14 +67,14 @@ func TestStateComparesInstances(t *testing.T) {
 			sets[instance.Instance] = instance.ProcedureSet
 		}
 		if sets["old"] != sets["twin"] {
-			t.Errorf("an optional procedure makes another set: %v", sets)
+			t.Errorf("the procedure sets are %v, want the same set for old and twin, which differ only in an optional procedure", sets)
 		}
 		want := []v1alpha1.RouterSetComparison{
 			{Set: sets["old"], Other: sets["new"], Lacks: 2, Lacked: "svc.c svc.d"},
 			{Set: sets["new"], Other: sets["old"], Lacks: 1, Lacked: "svc.b"},
 		}
 		if got := s.state(2).Comparisons; !slices.Equal(got, want) {
-			t.Errorf("got %+v, want %+v", got, want)
+			t.Errorf("Comparisons = %+v, want %+v", got, want)
 		}
 	})
 }

@@ -12,9 +12,9 @@ import (
 
 // In these tests, an edit has reached only some routers when the next edit or a fault occurs.
 
-// An instance keeps its term while its job finishes for a rename, even if a router with an outdated declaration granted its
-// candidacy. The instance registers with invoke single while the other routers still declare a pool. One of those routers decides on
-// the candidacy, unless the instance's own router does.
+// While its job finishes for a rename of the service, an instance keeps its term. That also holds if a router with an outdated
+// declaration admitted the instance to the election. Here, the instance registers with the policy single while the other routers
+// still declare a pool.
 func TestCandidacyThatARouterWithAPoolGrantsKeepsItsTermInARename(t *testing.T) {
 	t.Parallel()
 	for replica := range 3 {
@@ -78,8 +78,8 @@ func TestHolderOfAServiceDoesNotDisplaceTheHolderOfAProcedureOutsideIt(t *testin
 	})
 }
 
-// A claim that a merge has made obsolete does not win the merged service. The drain of all instances of svc.b's service ends, and
-// the oldest instance is still collecting votes when the services are merged.
+// An election that is still running when two services are merged does not decide who is active in the merged service. Here, all
+// instances of the service of svc.b are undrained, and the oldest is still collecting votes at the time of the merge.
 func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
 	drained := serviceWith("two", "{uri: svc.b}", "traffic: [{instances: a, percent: 0}, {instances: older, percent: 0}]")
 	withFenced(t, "first", serviceOf("one", "{uri: svc.a}")+drained, func(_ *testing.T, f *fenced) {
@@ -89,7 +89,7 @@ func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
 		f.switchOver("svc.a")
 		f.servedBy("a", "svc.a")
 
-		f.c.Pause(2) // delays this router's vote
+		f.c.Pause(2) // The pause delays this router's vote.
 		f.c.Declare(routertest.OpenRealm + separateServices)
 		time.Sleep(50 * time.Millisecond)
 		f.c.Declare(routertest.OpenRealm + serviceOf("merged", belowSvc))
@@ -100,9 +100,9 @@ func TestClaimThatAMergeOutdatesGetsNoPrecedence(t *testing.T) {
 	})
 }
 
-// A procedure stays with its active instance while that instance finishes a job for a merge. The instance is claiming the renamed
-// service of svc.a when the merge makes that claim obsolete. It cannot bring svc.a into the merged service until its job there has
-// finished. The router of the standby has received only the rename.
+// A procedure stays with its active instance while that instance finishes a job for a merge of services. The service of svc.a is
+// renamed, and is merged into the service of svc.b during the resulting election. The instance cannot serve svc.a in the merged
+// service until its job there has finished. The standby's router has received only the rename.
 func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T) {
 	withFenced(t, "first", separateServices, func(_ *testing.T, f *fenced) {
 		job := f.start(0, "a").runJob("svc.b", 3*time.Second)
@@ -110,7 +110,7 @@ func TestProcedureStaysWithItsInstanceWhileTheRestOfAMergeFinishes(t *testing.T)
 		time.Sleep(2 * time.Second)
 
 		merged := serviceOf("two", belowSvc)
-		f.c.Pause(2) // delays this router's vote
+		f.c.Pause(2) // The pause delays this router's vote.
 		f.c.Declare(routertest.OpenRealm + serviceOf("renamed", "{uri: svc.a}") + serviceOf("two", "{uri: svc.b}"))
 		time.Sleep(50 * time.Millisecond)
 		f.c.Declare(routertest.OpenRealm+merged, 0)
@@ -152,7 +152,7 @@ func mergeBesideCall(t *testing.T, takes time.Duration) {
 		_, err := caller.Await(open)
 		s.must(err)
 		if took := time.Since(began); took > takes+800*time.Millisecond {
-			t.Errorf("a call of %v took %v", takes, took)
+			t.Errorf("a call of %v took %v, want at most 800 ms more", takes, took)
 		}
 	})
 }
@@ -178,7 +178,7 @@ func TestTermOutlastsANestedCallThatAPoolAnswers(t *testing.T) {
 		term := slow.answeredBy("a")
 		time.Sleep(2 * time.Second)
 		if state := job.state(); state.term <= term {
-			t.Errorf("after term %d the job is %+v", term, state)
+			t.Errorf("after term %d the job is %+v, want a larger term", term, state)
 		}
 	})
 }

@@ -43,7 +43,7 @@ var declarationChanges = map[string][]string{
 	"preference changed": {routertest.Service("svc", "failover: {prefer: [b], leaseDuration: 2s}")},
 }
 
-// declareInTurn gives each declaration to the routers in an order, with a pause after each router.
+// declareInTurn applies each declaration to the routers in the given order, with a pause after each router.
 func (s *standbyService) declareInTurn(declarations []string, order ...int) {
 	for _, documents := range declarations {
 		for _, replica := range order {
@@ -88,7 +88,7 @@ func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
 					defer holder.mu.Unlock()
 					last := s.terms[len(s.terms)-1]
 					if holder.losses > 0 || holder.term != last || (last == 0) != (name == "deleted") {
-						t.Errorf("the lease was lost %d times and has term %d, and the calls had the terms %v", holder.losses, holder.term, s.terms)
+						t.Errorf("the lease was lost %d times and has term %d, and the calls had the terms %v, want no loss and the last call's term, which is 0 only after a deletion", holder.losses, holder.term, s.terms)
 					}
 				})
 			})
@@ -147,7 +147,7 @@ func TestDeletionInAMinorityHonorsTheLeaseOfTheMajority(t *testing.T) {
 		}
 		answer := f.startCall("svc.a", 0).await()
 		if answer.err == nil {
-			t.Errorf("during the job of a, the call got %v", answer)
+			t.Errorf("while instance a ran the job, a call in the minority got %v, want an error", answer)
 		}
 	})
 }
@@ -201,12 +201,12 @@ func TestMergedServicesHandTheirLeasesOver(t *testing.T) {
 					return answered
 				}
 				if answered := callAll(); answered != "ab" {
-					t.Fatalf("the procedures were answered by %s", answered)
+					t.Fatalf("the procedures were answered by %s, want %q", answered, "ab")
 				}
 				s.declareInTurn([]string{serviceOf(name, belowSvc)}, 0, 1, 2)
 				time.Sleep(8 * time.Second)
 				if answered := callAll(); answered != "aa" && answered != "bb" || !slices.IsSorted(s.terms) {
-					t.Errorf("the procedures were answered by %s, in the terms %v", answered, s.terms)
+					t.Errorf("the procedures were answered by %s, in the terms %v, want one instance and no decreasing term", answered, s.terms)
 				}
 				held := 0
 				for _, h := range holders {
@@ -215,12 +215,12 @@ func TestMergedServicesHandTheirLeasesOver(t *testing.T) {
 						held++
 					}
 					if h.losses > 0 {
-						t.Errorf("a lease was lost %d times", h.losses)
+						t.Errorf("a lease was lost %d times, want 0", h.losses)
 					}
 					h.mu.Unlock()
 				}
 				if held != 1 {
-					t.Errorf("%d leases are held", held)
+					t.Errorf("%d leases are held, want 1", held)
 				}
 			})
 		})

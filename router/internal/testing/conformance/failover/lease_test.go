@@ -20,12 +20,13 @@ type leaseHolder struct {
 	// first is when the callee first got the lease. until is when its last renewal expires, by the callee's clock.
 	first, until time.Time
 	recalledAt   time.Time
-	// term is that of the lease while it is held. losses counts the leases that ended without a release.
+	// term is the lease's term while the lease is held. losses counts the leases that ended without a release.
 	term   int64
 	losses int
 }
 
-// keepLease renews the lease of svc.a until the session ends. After a recall, it waits for the time finishing and releases the lease.
+// keepLease renews the lease of svc.a until the session ends. If the router recalls the lease, it is released after the duration
+// finishing.
 func keepLease(callee *wamptest.Client, finishing time.Duration) *leaseHolder {
 	return keepLeaseOf(callee, "svc.a", finishing)
 }
@@ -36,7 +37,7 @@ func keepLeaseOf(callee *wamptest.Client, procedure string, finishing time.Durat
 		for {
 			sent := time.Now()
 			result, err := callee.CallWith("wamp.service.lease", []any{procedure}, map[string]any{"wait": true})
-			if wamptest.URI(err) == wamp.ErrInvalidArgument { // nothing is declared
+			if wamptest.URI(err) == wamp.ErrInvalidArgument { // No service declares the procedure at the moment.
 				h.note(sent, nil, finishing)
 				time.Sleep(100 * time.Millisecond)
 				continue
@@ -78,7 +79,7 @@ func (h *leaseHolder) note(sent time.Time, lease map[string]any, finishing time.
 	return release
 }
 
-// precedes checks that the next holder got the lease after this one had lost it.
+// precedes checks that next got the lease only after the lease of h had ended.
 func (h *leaseHolder) precedes(t *testing.T, next *leaseHolder) {
 	t.Helper()
 	time.Sleep(100 * time.Millisecond)
@@ -87,7 +88,7 @@ func (h *leaseHolder) precedes(t *testing.T, next *leaseHolder) {
 	next.mu.Lock()
 	defer next.mu.Unlock()
 	if h.first.IsZero() || next.first.Before(h.until) {
-		t.Errorf("one lease lasted from %v until %v, the next one began at %v", h.first, h.until, next.first)
+		t.Errorf("one lease lasted from %v until %v, the next one began at %v, want no overlap", h.first, h.until, next.first)
 	}
 }
 
@@ -107,7 +108,7 @@ func TestStandbyWaitsForTheLease(t *testing.T) {
 				}[fault]()
 				time.Sleep(6500 * time.Millisecond)
 				if took := s.answers(2, "b"); took > 100*time.Millisecond {
-					t.Errorf("the standby served %v after leaseDuration + 1.5s", took)
+					t.Errorf("the standby served %v after leaseDuration + 1.5s, want at most 100 ms", took)
 				}
 				old.precedes(t, next)
 			})
@@ -133,13 +134,13 @@ func TestPlannedChangeWaitsForTheLease(t *testing.T) {
 				}
 				time.Sleep(2 * time.Second)
 				if took := s.answers(2, "a"); took > 100*time.Millisecond {
-					t.Errorf("a call waited %v for the lease", took)
+					t.Errorf("a call waited %v for the lease, want at most 100 ms", took)
 				}
 				time.Sleep(10 * time.Second)
 				s.answers(2, "b")
 				old.precedes(t, next)
 				if old.recalledAt.IsZero() || next.first.Sub(old.until) > 2*time.Second {
-					t.Errorf("recalled at %v, released at %v, taken at %v", old.recalledAt, old.until, next.first)
+					t.Errorf("the lease was recalled at %v, released at %v and taken at %v, want a recall and a take-over within 2 s of the release", old.recalledAt, old.until, next.first)
 				}
 			})
 		})
@@ -153,13 +154,13 @@ func TestSwitchoverFailsWhileTheLeaseIsKept(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		admin := s.c.Join(2)
 		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrTimeout {
-			t.Errorf("switchover: %v", err)
+			t.Errorf("switchover while the holder keeps the lease: got error %v, want %v", err, wamp.ErrTimeout)
 		}
 		s.answers(2, "a")
 		s.meta(admin, switchoverURI, map[string]any{"force": true})
 		old.precedes(t, next)
 		if _, err := admin.Call("wamp.service.lease", "svc.a"); wamptest.URI(err) != wamp.ErrNoSuchRegistration {
-			t.Errorf("the lease of a session that is no callee: %v", err)
+			t.Errorf("lease request from a session that is not a callee: got error %v, want %v", err, wamp.ErrNoSuchRegistration)
 		}
 	})
 }
@@ -184,12 +185,12 @@ spec:
 		result, err := callee.CallWith("wamp.service.lease", []any{"svc.a"}, map[string]any{"wait": true})
 		s.must(err)
 		if lease := result.Args[0].(map[string]any); lease["held"] != true {
-			t.Errorf("lease: %v", lease)
+			t.Errorf("lease = %v, want held", lease)
 		}
 		_, err = callee.Call("wamp.service.release", "svc.a")
 		s.must(err)
 		if _, err := callee.Call("wamp.registration.get_active", "svc.a"); wamptest.URI(err) != wamp.ErrNotAuthorized {
-			t.Errorf("another meta procedure: %v", err)
+			t.Errorf("calling another meta procedure without a permission: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 	})
 }
@@ -211,10 +212,10 @@ func TestReleaseAnswersAnOpenRenewal(t *testing.T) {
 			renewed, err := active.Await(open)
 			s.must(err)
 			if taken.Args[0].(map[string]any)["held"] != true || renewed.Args[0].(map[string]any)["held"] != false {
-				t.Errorf("the answers before and after the release are %v and %v", taken.Args, renewed.Args)
+				t.Errorf("the answers before and after the release are %v and %v, want held and then not held", taken.Args, renewed.Args)
 			}
 			if took := time.Since(began); took > 100*time.Millisecond {
-				t.Errorf("taking and releasing the lease took %v", took)
+				t.Errorf("taking and releasing the lease took %v, want at most 100 ms", took)
 			}
 		}
 	})
@@ -244,10 +245,10 @@ func TestNewTermWaitsForTheLeaseOfTheOldOne(t *testing.T) {
 		_, err = active.Call("wamp.service.release", "svc.a")
 		s.must(err)
 		if took := s.answers(2, "a"); took > time.Second {
-			t.Errorf("a call waited %v after the release", took)
+			t.Errorf("a call waited %v after the release, want at most 1 s", took)
 		}
 		if term := activeTerm(); term <= leased {
-			t.Errorf("the term is %d after the term %d was lost", term, leased)
+			t.Errorf("the term is %d after the term %d was lost, want a larger term", term, leased)
 		}
 	})
 }
@@ -263,7 +264,7 @@ func TestOpenLeaseRequestIsNotAnsweredAfterGoodbye(t *testing.T) {
 		first := wamp.MustDict(wamp.MessagePack, map[string]any{"invoke": "first"})
 		registered := suite.Request(t, standby, &wamp.Message{Type: wamp.Register, Request: 1, URI: "svc.a", Dict: first})
 		if registered.Type != wamp.Registered {
-			t.Fatalf("the answer to REGISTER is %v", registered.Type)
+			t.Fatalf("the answer to REGISTER is %v, want REGISTERED", registered.Type)
 		}
 		wait := wamp.MustPayload(wamp.MessagePack, []any{"svc.a"}, map[string]any{"wait": true})
 		s.must(standby.Send(&wamp.Message{Type: wamp.Call, Request: 2, URI: "wamp.service.lease", Payload: wait}))
@@ -294,7 +295,7 @@ func TestReleaseOfAServiceKeepsTheLeasesOfOthers(t *testing.T) {
 		standby := f.start(1, "b", "svc.a", "mail.a")
 		kept := standby.runJob("svc.a", 0)
 		released := standby.runJob("mail.a", 0)
-		for range 2 { // the second release finds no lease
+		for range 2 { // The second release finds no lease, and must be harmless.
 			_, err := holder.CallWith("wamp.service.release", nil, map[string]any{"service": "mail"})
 			f.must(err)
 		}
@@ -355,7 +356,7 @@ func TestJobsWithoutARegistrationAreLimited(t *testing.T) {
 		}
 		s.must(ask("svc.job0"))
 		s.must(ask("svc.b"))        // svc.b is registered, so the limit does not apply
-		time.Sleep(6 * time.Second) // the leases of these jobs run out
+		time.Sleep(6 * time.Second) // Wait for the leases of these jobs to expire.
 		s.must(ask("svc.further"))
 	})
 }

@@ -25,9 +25,9 @@ const (
 	packageTimeout = 10 * time.Second
 )
 
-// longWork is the traffic of svc.work.
+// longWork describes the calls of svc.work in one test case.
 type longWork struct {
-	// A call begins once in each interval every. Its duration is between least and most.
+	// every is the interval between the starts of two calls. The duration of a call is between least and most.
 	every, least, most time.Duration
 	timeout            time.Duration
 	streams            bool
@@ -36,12 +36,12 @@ type longWork struct {
 }
 
 var longWorks = map[string]longWork{
-	"calls of 1 s":                {every: 300 * time.Millisecond, least: time.Second, most: time.Second, timeout: packageTimeout},
-	"calls of 4 s":                {every: 500 * time.Millisecond, least: 4 * time.Second, most: 4 * time.Second, timeout: packageTimeout},
-	"calls of 15 s":               {every: 2 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute},
-	"streams of 5 to 15 s":        {every: time.Second, least: 5 * time.Second, most: 15 * time.Second, timeout: time.Minute, streams: true},
-	"rare calls among short ones": {every: 29 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute, besideShort: true},
-	"a tail among short ones":     {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: packageTimeout, besideShort: true},
+	"calls of 1 s":                       {every: 300 * time.Millisecond, least: time.Second, most: time.Second, timeout: packageTimeout},
+	"calls of 4 s":                       {every: 500 * time.Millisecond, least: 4 * time.Second, most: 4 * time.Second, timeout: packageTimeout},
+	"calls of 15 s":                      {every: 2 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute},
+	"streams of 5 to 15 s":               {every: time.Second, least: 5 * time.Second, most: 15 * time.Second, timeout: time.Minute, streams: true},
+	"rare calls among short ones":        {every: 29 * time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: time.Minute, besideShort: true},
+	"calls of 1 to 3 s among short ones": {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: packageTimeout, besideShort: true},
 }
 
 // workday is a service with the active instance a and the standby b.
@@ -151,7 +151,8 @@ func (w *workday) call(uri string, takes, timeout time.Duration, stream bool) <-
 	return reply
 }
 
-// expect records an error of a call. For a short call it also records the duration, all of which counts as waiting.
+// expect waits in the background for a call's reply, and records an error. For a short call, it also records the duration as
+// waiting time.
 func (w *workday) expect(reply <-chan *wamptest.Message, short bool) {
 	began := time.Now()
 	w.running.Go(func() {
@@ -205,7 +206,7 @@ func (w *workday) atMost(what string, got, limit time.Duration) {
 	}
 }
 
-// awaitJobAt returns how long it takes until an instance runs the job, at most two minutes.
+// awaitJobAt waits up to two minutes for the named instance to run the job, and returns how long it waited.
 func (w *workday) awaitJobAt(name string) time.Duration {
 	began := time.Now()
 	for time.Since(began) < 2*time.Minute {
@@ -239,7 +240,7 @@ var plannedSteps = map[string]func(w *workday) string{
 	},
 	"release": func(w *workday) string {
 		w.startInstance(1, "c", "svc.added")
-		time.Sleep(5 * time.Second) // the probation of the new release
+		time.Sleep(5 * time.Second) // Wait for the probation period of the new release.
 		return "c"
 	},
 }
@@ -266,7 +267,7 @@ func TestUndeclaredWorkRunsOut(t *testing.T) {
 					w.t.Error("two instances had calls at the same time")
 				}
 				limit := work.most + 2*time.Second
-				if work.least != work.most && work.besideShort { // the calls from before the step end first
+				if work.least != work.most && work.besideShort { // The calls that began before the handover must end first.
 					limit += work.most
 				}
 				w.atMost("the handover took", took, limit)
@@ -292,7 +293,7 @@ func TestOverlappingWorkDelaysNothing(t *testing.T) {
 				w.begin(longWorks[name])
 				w.atMost("the handover took", w.awaitJobAt(take()), time.Second)
 				if w.workAt("a") == 0 {
-					w.t.Error("no call runs on at the old instance")
+					w.t.Error("the old instance has no open call after the handover, want overlapping calls")
 				}
 				w.end()
 				w.atMost("the job was idle for", w.jobIdle, time.Second)
@@ -323,7 +324,7 @@ func (w *workday) wasEnded(reply <-chan *wamptest.Message, text string) {
 	}
 	m := <-reply
 	if m.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(m.Args), text) || m.Kwargs[refusals.NotExecutedKey] != nil {
-		w.t.Errorf("the call ended with %s %v %v", m.URI, m.Args, m.Kwargs)
+		w.t.Errorf("the call ended with %s %v %v, want canceled with %q and no not-executed mark", m.URI, m.Args, m.Kwargs, text)
 	}
 }
 
@@ -372,7 +373,7 @@ func TestStoppingMemberOfAPoolEndsItsCallsWithEnd(t *testing.T) {
 		time.Sleep(time.Second)
 		f.must(member.Unregister(id))
 		if end := wamptest.Receive(t, stream); end.URI != wamp.ErrCanceled {
-			t.Errorf("the stream ended with %s", end.URI)
+			t.Errorf("the stream ended with %s, want %v", end.URI, wamp.ErrCanceled)
 		}
 	})
 }
@@ -399,7 +400,7 @@ func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
 		time.Sleep(time.Second)
 		switchOver()
 		if end := wamptest.Receive(t, watch); end.URI != wamp.ErrCanceled {
-			t.Errorf("the call with End got %v %s", end.Type, end.URI)
+			t.Errorf("the call with duringHandover: End got %v %s, want %v", end.Type, end.URI, wamp.ErrCanceled)
 		}
 		report := f.caller.StartCall("svc.report")
 		time.Sleep(time.Second)
@@ -454,7 +455,7 @@ func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
 		w.expect(w.call(workURI, 15*time.Second, 0, true), false)
 		time.Sleep(time.Second)
 		took := w.awaitJobAt(take())
-		if step != "failback" && step != "leave" { // these two wait for all streams
+		if step != "failback" && step != "leave" { // A failback and a leave wait for all streams to end.
 			w.atMost("the handover took", took, time.Second)
 		}
 		w.end()
@@ -609,11 +610,11 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 		workers           int
 		apart, wait, took time.Duration
 	}{
-		"one worker":    {1, 0, time.Second, takes},
-		"three in step": {3, 10 * time.Millisecond, time.Second, takes},
-		"two in turn":   {2, takes / 2, takes/2 + time.Second, takes * 3 / 2},
-		"two unevenly":  {2, takes / 4, takes/4 + time.Second, 2 * takes},
-		"three in turn": {3, takes/3 - time.Second, takes * 2 / 3, takes * 5 / 2},
+		"one worker":                        {1, 0, time.Second, takes},
+		"three workers that start together": {3, 10 * time.Millisecond, time.Second, takes},
+		"two evenly staggered workers":      {2, takes / 2, takes/2 + time.Second, takes * 3 / 2},
+		"two unevenly staggered workers":    {2, takes / 4, takes/4 + time.Second, 2 * takes},
+		"three staggered workers":           {3, takes/3 - time.Second, takes * 2 / 3, takes * 5 / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
@@ -631,7 +632,7 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				w.atMost("the handover took", w.awaitJobAt(take()), c.took)
 				w.end()
-				if step != "leave" || c.wait == time.Second { // an instance that is about to be killed uses the first gap
+				if step != "leave" || c.wait == time.Second { // A leaving instance cannot wait for a better moment, so it may pause calls for longer.
 					w.atMost("a short call waited", w.longestWait, c.wait)
 				}
 			})
@@ -639,15 +640,15 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 	}
 }
 
-// A handover gives up its pause if a call that began soon after a finished call turns out to be far longer. The short calls of that
-// procedure do not wait for it.
+// A router pauses a procedure for a handover when it expects the last open call to end soon. If that call takes far longer, the
+// router ends the pause, so that short calls do not wait.
 func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
 		w.callShort(workURI)
 		first := 5 * time.Second
 		if step == "release" {
-			first += 5 * time.Second // the probation of the new release
+			first += 5 * time.Second // Allow for the probation period of the new release.
 		}
 		w.expect(w.call(workURI, first, 0, false), false)
 		time.Sleep(time.Second)
@@ -698,8 +699,8 @@ func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
 	})
 }
 
-// A handover does not pause short calls for a long call that began well before another call that has already ended. Such a call is
-// known to take longer, so a short pause would not be enough.
+// Suppose that one long call has ended while a much older call is still open. The older call is then known to take longer, so a
+// handover does not pause short calls in the hope that it ends soon.
 func TestNoShortPauseBesideAnEarlierCall(t *testing.T) {
 	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
 		w.callShort(workURI)

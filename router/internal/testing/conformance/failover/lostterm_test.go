@@ -17,7 +17,7 @@ func TestLostTermEndsOnlyCallsWithEnd(t *testing.T) {
 		cluster string
 		apart   time.Duration
 	}{
-		"another holder stays": {"", 5 * time.Second},
+		"the standby takes over during a pause": {"", 5 * time.Second},
 		// A longer split would end the sessions in the minority.
 		"the majority is lost": {majorityOfThree, 1200 * time.Millisecond},
 	} {
@@ -41,7 +41,7 @@ func TestLostTermEndsOnlyCallsWithEnd(t *testing.T) {
 				f.c.Resume(0)
 				time.Sleep(5 * time.Second)
 				if end := wamptest.Receive(t, watch); end.URI != wamp.ErrCanceled || end.Kwargs["ended_by_handover"] != true {
-					t.Errorf("the stream with End got %s %v", end.URI, end.Args)
+					t.Errorf("the stream with duringHandover: End got %s %v, want canceled with ended_by_handover", end.URI, end.Args)
 				}
 				isOpen(t, report)
 				isOpen(t, undeclared)

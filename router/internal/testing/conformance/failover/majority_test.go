@@ -39,7 +39,7 @@ func TestMajorityByDocument(t *testing.T) {
 	dev := suite.Start(t, 3, func(c *router.DevConfig) { c.Documents = []string{folder} })
 	left := dev.Routers[0]
 	if code, body := suite.Get(t, left, "/readyz"); code != 200 || left.State().Minority {
-		t.Fatalf("with all replicas there: %d %s", code, body)
+		t.Fatalf("with all replicas, /readyz returned %d %s, want 200 and no minority in the state", code, body)
 	}
 	c := suite.Join(t, dev, 0)
 	for uri, policy := range map[string]string{"com.example.rotate": "roundrobin", "com.example.first": "first"} {
@@ -55,29 +55,29 @@ func TestMajorityByDocument(t *testing.T) {
 		suite.Eventually(t, "the replica says that it is in the minority", func() bool { return left.State().Minority })
 		code, body := suite.Get(t, left, "/readyz")
 		if want := "the router cannot reach more than half of the 3 routers"; code != 503 || !strings.Contains(body, want) || left.State().Ready {
-			t.Errorf("in the minority: %d %s", code, body)
+			t.Errorf("in the minority, /readyz returned %d %s, want 503 with %q and a state that is not ready", code, body, want)
 		}
 	}
 	alone()
 	if _, err := c.Register("com.example.late", nil, nil); wamptest.URI(err) != wamp.ErrUnavailable || !strings.Contains(err.Error(), "partitionPolicy is Majority") {
-		t.Errorf("a registration in the minority: %v", err)
+		t.Errorf("REGISTER in the minority: got error %v, want unavailable that names the partitionPolicy", err)
 	}
 	// A replica in the minority ends the session of a caller that it has refused, so this call uses a new session.
 	if _, err := suite.Join(t, dev, 0).Call("com.example.rotate"); wamptest.URI(err) != wamp.ErrUnavailable {
-		t.Errorf("a rotation in the minority: %v", err)
+		t.Errorf("roundrobin call in the minority: got error %v, want %v", err, wamp.ErrUnavailable)
 	}
 	if _, err := c.Call("com.example.first"); err != nil {
-		t.Errorf("first in the minority: %v", err)
+		t.Errorf("calling a procedure with policy first in the minority: %v", err)
 	}
 
 	dev.Routers = dev.Routers[:1]
 	late := suite.LateReplica(t, dev, "late", suite.Logger(), func(c *v1alpha1.RouterConfiguration) { c.Documents = []string{folder} })
 	suite.Eventually(t, "two of three are a majority", func() bool { return left.State().Ready && late.State().Ready })
 	if _, err := c.Register("com.example.late", nil, func(m *wamptest.Message) { c.Yield(m) }); err != nil {
-		t.Errorf("a registration in the majority: %v", err)
+		t.Errorf("a registration in the majority: unexpected error: %v", err)
 	}
 	if _, err := c.Call("com.example.rotate"); err != nil {
-		t.Errorf("a rotation in the majority: %v", err)
+		t.Errorf("calling a roundrobin procedure in the majority: %v", err)
 	}
 
 	late.Close()
@@ -85,6 +85,6 @@ func TestMajorityByDocument(t *testing.T) {
 	write("Available")
 	suite.Eventually(t, "ready without a majority", func() bool { s := left.State(); return s.Ready && !s.Minority })
 	if _, err := c.Call("com.example.rotate"); err != nil {
-		t.Errorf("a rotation of one replica: %v", err)
+		t.Errorf("calling a roundrobin procedure on a lone replica: %v", err)
 	}
 }

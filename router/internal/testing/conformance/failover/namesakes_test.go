@@ -16,7 +16,7 @@ import (
 // The tests keep the default timeouts where they can, because unresponsiveAfter would end a silent session anyway. A paused host
 // still acknowledges TCP, as a proxy does.
 
-// expectOpen checks whether the router has kept a session.
+// expectOpen checks that the callee's session is open if want is true, and that it has ended otherwise.
 func (s *standbyService) expectOpen(callee *wamptest.Client, want bool) {
 	s.t.Helper()
 	_, err := s.c.Join(2).Call("wamp.session.get", uint64(callee.ID))
@@ -44,7 +44,7 @@ func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 				old, host := s.startOn("10.0.2.1", 0, "a")
 				twin := s.join(1, "a")
 				if err := s.register(twin, "twin", "svc.b"); (err != nil) != (c.invoke == "single") {
-					t.Errorf("beside a session that answers: %v", err)
+					t.Errorf("REGISTER beside a responsive session of the same name returned error %v, want an error only with policy single", err)
 				}
 				time.Sleep(15 * time.Second)
 				twin.Kill()
@@ -54,7 +54,7 @@ func TestReturningInstanceReplacesItsGhost(t *testing.T) {
 				began := time.Now()
 				s.must(s.register(s.join(1, "a"), "returned"))
 				if took := time.Since(began); c.ended && took.Round(time.Second) != 10*time.Second {
-					t.Errorf("registering took %v", took)
+					t.Errorf("registering took %v, want 10 s", took)
 				}
 				time.Sleep(2 * time.Second)
 				s.answers(2, "returned")
@@ -84,7 +84,7 @@ func TestBusyNamesakeGetsCallsAgain(t *testing.T) {
 		time.Sleep(time.Second)
 		stop()
 		if len(s.order) < 2 {
-			t.Errorf("calls went only to %v", s.order)
+			t.Errorf("calls went only to %v, want both sessions", s.order)
 		}
 	})
 }
@@ -157,7 +157,7 @@ func TestLeaseOfASilentNamesakeIsHonored(t *testing.T) {
 				host.Pause()
 				paused := time.Now()
 				twin := s.join(1, "a")
-				_, _ = twin.Register("job", options, nil) // refused with single
+				_, _ = twin.Register("job", options, nil) // The error is ignored, because the policy single refuses this request.
 				time.Sleep(25*time.Second - time.Since(paused))
 				s.expectOpen(holder, true)
 				if unreachable := s.c.Metrics(0).Sum("callees_unreachable_total"); unreachable != 0 {
@@ -206,7 +206,7 @@ func TestRequestsThatWaitForAGhostBlockNoOtherRealm(t *testing.T) {
 		twin := s.join(1, "a")
 		other, err := wamptest.Enter(t, s.c.Dial(1, wamp.MessagePack), wamptest.Hello("other", wamp.MessagePack), nil)
 		s.must(err)
-		for _, requests := range []int{10, 5000} { // a router handles 4096 requests at a time
+		for _, requests := range []int{10, 5000} { // 5000 exceeds the 4096 requests that a router handles at a time.
 			for range requests {
 				twin.StartRegister("svc.a", nil, nil)
 			}
@@ -215,7 +215,7 @@ func TestRequestsThatWaitForAGhostBlockNoOtherRealm(t *testing.T) {
 			_, err = other.Register("own"+strconv.Itoa(requests), nil, nil)
 			s.must(err)
 			if took := time.Since(began); took > 100*time.Millisecond {
-				t.Errorf("beside %d waiting requests, registering took %v", requests, took)
+				t.Errorf("beside %d waiting requests, registering took %v, want at most 100 ms", requests, took)
 			}
 		}
 	})

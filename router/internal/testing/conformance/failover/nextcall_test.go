@@ -10,14 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// afterAnswerInDrain runs a test just after a caller has got a result from a stopping router. details are added to the caller's
-// HELLO. The caller's messages take the time delay to reach the router.
+// afterAnswerInDrain runs a test just after a caller has received a result from a stopping router. details are added to the
+// caller's HELLO. delay is the network latency from the caller to the router.
 func afterAnswerInDrain(t *testing.T, details map[string]any, delay time.Duration, test func(*testing.T, *routertest.Cluster, *wamptest.Client)) {
 	t.Helper()
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 		callee, caller := c.Join(1), c.JoinWith(0, details)
 		_, err := callee.Register("app.work", nil, func(m *wamptest.Message) {
-			time.AfterFunc(1400*time.Millisecond, func() { callee.Yield(m) }) // longer than drainDelay
+			time.AfterFunc(1400*time.Millisecond, func() { callee.Yield(m) }) // The call outlasts drainDelay.
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -38,7 +38,7 @@ func TestStoppingRouterRefusesTheNextCall(t *testing.T) {
 	t.Parallel()
 	for _, delay := range []time.Duration{0, 30 * time.Millisecond, 100 * time.Millisecond, 170 * time.Millisecond} {
 		afterAnswerInDrain(t, nil, delay, func(t *testing.T, _ *routertest.Cluster, caller *wamptest.Client) {
-			time.Sleep(15 * time.Millisecond) // the pong precedes the call
+			time.Sleep(15 * time.Millisecond) // Let the client answer the router's ping before it sends the call.
 			if _, err := caller.Call("app.work"); wamptest.URI(err) != wamp.ErrUnavailable {
 				t.Errorf("with a delay of %v the next call ended with %v, want %s", delay, err, wamp.ErrUnavailable)
 			}

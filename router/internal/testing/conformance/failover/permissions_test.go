@@ -40,7 +40,7 @@ func TestRoleWithPartOfAServiceGetsNoLeaseWhileItsOwnerRestarts(t *testing.T) {
 				time.Sleep(3 * time.Second)
 				hook := f.startCall("svc.hook", 0).await()
 				if hook.term != 0 || job.state().starts > 0 {
-					t.Errorf("a call of the plugin got %v, and its job is %+v", hook, job.state())
+					t.Errorf("a call of the plugin got %v, and its job is %+v, want no term and no job start", hook, job.state())
 				}
 
 				f.c.Declare(rolesRealm("") + service)
@@ -76,12 +76,12 @@ func TestRoleNeedNotCoverThePatternOfItsService(t *testing.T) {
 	}
 }
 
-// wasNotRenewedAfter checks that the job has stopped, and that no lease request sent after the time revoked succeeded.
+// wasNotRenewedAfter checks that the job has stopped, and that no lease request succeeded if it was sent after the revocation.
 func (j *job) wasNotRenewedAfter(revoked time.Time) {
 	j.f.t.Helper()
 	state := j.state()
 	if state.starts == 0 || state.term != 0 || state.renewed.After(revoked) {
-		j.f.t.Errorf("the job of %s is %+v after a revocation at %v", j.name, state, revoked)
+		j.f.t.Errorf("the job of %s is %+v after a revocation at %v, want it started, stopped and not renewed since", j.name, state, revoked)
 	}
 }
 
@@ -181,7 +181,7 @@ func TestAuthorizerEndsNoRegistrationWithoutAJob(t *testing.T) {
 		asked := time.Now()
 		time.Sleep(7 * time.Second)
 		if state := job.state(); state.term != 0 || state.renewed.After(asked) {
-			t.Errorf("a job that began after the revocation is %+v", state)
+			t.Errorf("a job that began after the revocation is %+v, want it stopped and not renewed", state)
 		}
 	})
 }
@@ -195,7 +195,7 @@ func TestProblemNamesTheRoleOfABarredInstance(t *testing.T) {
 		state := f.state(2)
 		found := view.EvaluateService(&v1alpha1.WampService{Spec: v1alpha1.WampServiceSpec{Invoke: v1alpha1.InvokeFirst}}, &state)
 		if len(found) != 1 || found[0].Reason != view.NoUsableCallee || !strings.Contains(found[0].Text, `the role "plugin"`) {
-			t.Errorf("the problems are %+v", found)
+			t.Errorf("the problems are %+v, want one NoUsableCallee that names the role plugin", found)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 // router is the last to get the edit.
 func TestPoolThatGetsStandbysActivatesTheInstanceWithTheJob(t *testing.T) {
 	t.Parallel()
-	// The URIs sort before and after the list of the service.
+	// One URI sorts before the key of the service's own callee list and one after it, which covers both orders of processing.
 	const procedures = "{uri: svc.a}, {uri: x.b}"
 	for name, starts := range map[string]int{"svc": 1, "renamed": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestNewPoolWaitsOnlyForCallsWithATerm(t *testing.T) {
 				time.Sleep(time.Second)
 				longest := stop()
 				if state := job.state(); state.term <= term || state.cutOff > 0 || longest > 250*time.Millisecond {
-					t.Errorf("after term %d the job is %+v, and a call waited %v", term, state, longest)
+					t.Errorf("after term %d the job is %+v, and a call waited %v, want a larger term, no lost lease and at most 250 ms", term, state, longest)
 				}
 				f.must(slower.await().err)
 			})

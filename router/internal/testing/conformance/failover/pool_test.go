@@ -12,8 +12,8 @@ import (
 
 // A pool is a service with roundrobin or random. All its instances serve calls, and one of them has the lease.
 
-// withPool runs a test for both policies of a pool, with both partition policies. declare replaces further fields of
-// the service.
+// withPool runs a test for roundrobin and random, with both partition policies. The test can call declare to change the service's
+// other fields.
 func withPool(t *testing.T, fields string, test func(t *testing.T, f *fenced, declare func(fields string))) {
 	t.Parallel()
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
@@ -77,10 +77,10 @@ func TestOneInstanceOfAPoolRunsTheJob(t *testing.T) {
 		stop := f.load()
 		time.Sleep(7 * time.Second)
 		if longest := stop(); longest > 250*time.Millisecond {
-			t.Errorf("a call waited %v for the lease of the lost instance", longest)
+			t.Errorf("a call waited %v for the lease of the lost instance, want at most 250 ms", longest)
 		}
 		if _, next := runningJob(t, jobs); next <= term {
-			t.Errorf("the term is %d after %d", next, term)
+			t.Errorf("the term is %d after %d, want a larger term", next, term)
 		}
 	})
 }
@@ -95,10 +95,10 @@ func TestDrainedInstanceOfAPoolHandsItsLeaseOver(t *testing.T) {
 		declare(drainOf("a"))
 		time.Sleep(4 * time.Second)
 		if longest := stop(); longest > 250*time.Millisecond {
-			t.Errorf("a call waited %v for the job", longest)
+			t.Errorf("a call waited %v for the job, want at most 250 ms", longest)
 		}
 		if holder, _ := runningJob(t, jobs); holder != "b" || old.state().finished != 1 {
-			t.Errorf("%s runs the job, and that of the drained instance is %+v", holder, old.state())
+			t.Errorf("%s runs the job and the drained instance's job is %+v, want b and one finished run", holder, old.state())
 		}
 		f.answeredByAll("b")
 	})
@@ -121,12 +121,12 @@ func TestCanaryGetsTheLeaseLast(t *testing.T) {
 		first.Kill()
 		time.Sleep(7 * time.Second)
 		if holder, _ := runningJob(t, jobs); holder != "b" || canary.state().starts > 0 {
-			t.Errorf("%s runs the job, and that of the canary is %+v", holder, canary.state())
+			t.Errorf("%s runs the job and the canary's job is %+v, want b and no start", holder, canary.state())
 		}
 		youngest.Kill()
 		time.Sleep(7 * time.Second)
 		if holder, _ := runningJob(t, jobs); holder != "canary" {
-			t.Errorf("%s runs the job", holder)
+			t.Errorf("%s runs the job, want %q", holder, "canary")
 		}
 	})
 }
@@ -140,7 +140,7 @@ func TestPoolHasOneJobInASplit(t *testing.T) {
 		f.c.Split(0)
 		time.Sleep(10 * time.Second)
 		if holder, _ := runningJob(t, jobs); holder != "b" {
-			t.Errorf("%s runs the job", holder)
+			t.Errorf("%s runs the job, want %q", holder, "b")
 		}
 		f.c.Heal()
 		f.c.Settle()

@@ -57,7 +57,7 @@ func (f *fenced) startHung(replica int, name string, uris ...string) {
 	time.Sleep(2 * time.Second)
 }
 
-// answersWithin calls svc.a until an instance answers, and fails if that takes too long.
+// answersWithin calls svc.a until the named instance answers, and fails the test if that takes longer than limit.
 func (f *fenced) answersWithin(name string, limit time.Duration) {
 	f.t.Helper()
 	deadline := time.Now().Add(limit)
@@ -140,8 +140,8 @@ func TestStandbyWithTheMostProceduresTakesOver(t *testing.T) {
 	}
 }
 
-// After a drain is undone, a procedure without failover is not exclusive. By the guarantee P6, a router in the minority then still
-// delivers calls to its own callee.
+// After a drain is undone, a procedure without failover is not exclusive. A router in the minority therefore still delivers calls
+// to its own callee (guarantee P6).
 func TestUndoneDrainLeavesAProcedureNonExclusive(t *testing.T) {
 	plain := majorityOfThree + routertest.Procedure("svc.a", "invoke: first")
 	drained := majorityOfThree + routertest.Procedure("svc.a", "invoke: first, "+drainOf("a"))

@@ -113,7 +113,7 @@ func TestForcedSwitchoverOutlastsAnEjection(t *testing.T) {
 	withEjectedRelease(t, func(f *fenced, _ *instance) {
 		f.forceSwitchover()
 		f.servedBy("v1", "svc.a")
-		time.Sleep(30 * time.Second) // the ejection of 20 s, and then a probation of 5 s
+		time.Sleep(30 * time.Second) // Outlast the ejection of 20 s and the probation period of 5 s.
 		f.servedBy("v1", "svc.a")
 	})
 }
@@ -149,7 +149,7 @@ func TestEditInTransitMovesNothing(t *testing.T) {
 					if test.invoke == "roundrobin" {
 						west.runJob("svc.a", 0)
 					}
-					time.Sleep(31 * time.Second) // failbackAfter is 30 s
+					time.Sleep(31 * time.Second) // Outlast the default failbackAfter of 30 s.
 					term := east.state().term
 
 					for _, replica := range order {
@@ -170,7 +170,7 @@ func TestOptionalProceduresDelayNoRelease(t *testing.T) {
 		v1 := f.start(0, "v1", "svc.a")
 		time.Sleep(2 * time.Second)
 		f.start(1, "v2", "svc.a", "svc.added")
-		for i := range 12 { // the probation of v2 takes 5 s
+		for i := range 12 { // The loop outlasts the 5 s probation period of v2.
 			v1.register(fmt.Sprint("svc.tmp.", i))
 			time.Sleep(500 * time.Millisecond)
 		}

@@ -30,7 +30,7 @@ func TestRebalanceMovesOnlyIdleClients(t *testing.T) {
 			c.Join(0)
 		}
 		if m := call(admin, "wamp.session.rebalance", 2); fmt.Sprint(m.Kwargs["asked"]) != "2" || len(m.Kwargs["sessions"].(map[string]any)) != 3 {
-			t.Errorf("the first round: %v", m.Kwargs)
+			t.Errorf("the first wamp.session.rebalance returned %v, want 2 asked sessions and the counts of 3 routers", m.Kwargs)
 		}
 		for range 30 {
 			time.Sleep(100 * time.Millisecond)

@@ -26,11 +26,11 @@ spec:
 		for _, uri := range []string{"com.example.add", "svc.b", "org.undeclared", "com.example.add"} {
 			_, err := callee.Register(uri, map[string]any{"invoke": "random"}, nil)
 			if err == nil {
-				t.Fatalf("%s is registered", uri)
+				t.Fatalf("registering %s succeeded, want a refusal", uri)
 			}
 			time.Sleep(2 * time.Second)
 		}
-		// The repetition has not renewed the entry of com.example.add, so it is the older one.
+		// A repeated refusal does not refresh its entry in the state, so the entry of com.example.add must be the older one.
 		var state v1alpha1.RouterState
 		err := json.Unmarshal([]byte(c.Admin(0, "/v1/state")), &state)
 		if err != nil {
@@ -39,7 +39,7 @@ spec:
 		got := state.Router.RefusedRegistrations
 		if len(got) != 2 || got[0].URI != "svc.b" || got[0].Service == "" || !strings.Contains(got[0].Reason, `"guest" may not register`) ||
 			got[1].URI != "com.example.add" || !strings.Contains(got[1].Reason, "first") {
-			t.Errorf("got %+v", got)
+			t.Errorf("refused registrations = %+v, want svc.b for its permission and then com.example.add for its policy", got)
 		}
 	})
 }

@@ -60,20 +60,20 @@ func TestRegroupingWaitsForOpenCalls(t *testing.T) {
 	together := serviceOf("svc", belowSvc)
 	procedures := routertest.Procedure("svc.a", "invoke: first, failover: {}") + routertest.Procedure("svc.b", "invoke: first, failover: {}")
 	edits := map[string][2]string{
-		"merge":               {separateServices, serviceOf("one", belowSvc)},
-		"merge into the next": {separateServices, serviceOf("two", belowSvc)},
-		"split":               {together, separateServices},
-		"rename":              {together, serviceOf("renamed", belowSvc)},
-		"move":                {together, serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
-		"to WampProcedures":   {together, procedures},
-		"from WampProcedures": {procedures, together},
+		"merge":                         {separateServices, serviceOf("one", belowSvc)},
+		"merge into the second service": {separateServices, serviceOf("two", belowSvc)},
+		"split":                         {together, separateServices},
+		"rename":                        {together, serviceOf("renamed", belowSvc)},
+		"move":                          {together, serviceOf("svc", "{uri: svc.b}") + serviceOf("two", "{uri: svc.a}")},
+		"to WampProcedures":             {together, procedures},
+		"from WampProcedures":           {procedures, together},
 	}
 	eachPartitionPolicy(t, func(t *testing.T, cluster string) {
 		for name, edit := range edits {
 			t.Run(name, func(t *testing.T) {
 				withFenced(t, "first", cluster+edit[0], func(_ *testing.T, f *fenced) {
 					a := f.start(0, "a", "svc.a")
-					time.Sleep(time.Second) // svc.b gets the larger term
+					time.Sleep(time.Second) // Registering later gives svc.b the larger term.
 					a.register("svc.b")
 					f.start(1, "b").runJob("svc.a", 0)
 					job := a.runJob("svc.a", time.Second)
@@ -136,7 +136,7 @@ func TestMergeWaitsForACallFromOneServiceToTheOther(t *testing.T) {
 				_, err := caller.Await(open)
 				s.must(err)
 				if took := time.Since(began); took > 2*time.Second {
-					t.Errorf("a call of 1.5 s took %v", took)
+					t.Errorf("a call of 1.5 s took %v, want at most 2 s", took)
 				}
 			})
 		})
@@ -168,7 +168,7 @@ func TestMergeWithAServiceThatLosesItsActiveInstance(t *testing.T) {
 					s.must(err)
 					s.answers(2, "a")
 					if took := time.Since(began); took > 2*time.Second {
-						t.Errorf("callers waited %v for a call of 1.5 s", took)
+						t.Errorf("callers waited %v for a call of 1.5 s, want at most 2 s", took)
 					}
 				})
 			})
@@ -197,7 +197,7 @@ func TestMergeWithAServiceWhoseActiveInstanceLacksACalledProcedure(t *testing.T)
 		_, err := caller.Await(open)
 		s.must(err)
 		if took := time.Since(began); took > 2*time.Second {
-			t.Errorf("the call waited %v after svc.b was registered", took)
+			t.Errorf("the call waited %v after svc.b was registered, want at most 2 s", took)
 		}
 	})
 }
@@ -263,7 +263,7 @@ func TestRegroupedPoolLetsItsJobFinish(t *testing.T) {
 		longest := stop()
 		holder, _ := runningJob(t, jobs)
 		if state := jobs["a"].state(); holder != "a" || state.finished != 1 || state.cutOff > 0 || longest > 250*time.Millisecond {
-			t.Errorf("%s runs the job, that of a is %+v, and a call waited %v", holder, state, longest)
+			t.Errorf("%s runs the job, the job of a is %+v and a call waited %v, want a with one finished run, no lost lease and at most 250 ms", holder, state, longest)
 		}
 	})
 }
@@ -333,7 +333,7 @@ func TestChangesOfManyServicesLeaveAnotherAlone(t *testing.T) {
 		longest := stop()
 		state := job.state()
 		if state.starts != 1 || state.term == 0 || longest > 250*time.Millisecond {
-			t.Errorf("the untouched service has the job %+v, and a call waited %v", state, longest)
+			t.Errorf("the untouched service has the job %+v, and a call waited %v, want one uninterrupted run and at most 250 ms", state, longest)
 		}
 	})
 }

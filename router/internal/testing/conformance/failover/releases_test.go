@@ -24,8 +24,8 @@ func withReleases(t *testing.T, procedures, fields string, test func(*testing.T,
 
 func TestReleaseThatDropsAProcedureStaysAStandby(t *testing.T) {
 	for name, procedures := range map[string]string{
-		"unlisted":                  belowSvc,
-		"the dropped one is listed": belowSvc + ", {uri: svc.old}",
+		"unlisted":                        belowSvc,
+		"the dropped procedure is listed": belowSvc + ", {uri: svc.old}",
 	} {
 		t.Run(name, func(t *testing.T) {
 			withReleases(t, procedures, "", func(_ *testing.T, f *fenced) {
@@ -72,7 +72,7 @@ func TestVacancyGoesToAnInstanceWithTheSameProcedures(t *testing.T) {
 					active.unregister("svc.old", "svc.a")
 				default:
 					f.c.Kill(0)
-					time.Sleep(100 * time.Millisecond) // a call that is on its way to the router would be lost
+					time.Sleep(100 * time.Millisecond) // Wait until the loss is detected, because a call on its way to the killed router would be lost.
 				}
 				f.servedBy("old-1", "svc.a", "svc.old")
 				f.calledOnly("old-1")
@@ -200,7 +200,7 @@ func TestEjectedInstanceIsReplacedByAStandbyThatLacksAProcedure(t *testing.T) {
 			}
 		}
 		f.startCall("svc.b", 0).await()
-		f.calledOnly() // a standby without the failing procedure would repair nothing
+		f.calledOnly() // No standby may get calls, because one without the failing procedure would not help.
 
 		f.start(2, "old")
 		time.Sleep(2 * time.Second)
@@ -223,7 +223,7 @@ func TestCanaryWithMoreProceduresDoesNotGetTheJob(t *testing.T) {
 				first.Kill()
 				time.Sleep(7 * time.Second)
 				if ran == 0 || canary.state().starts > 0 || second.state().term == 0 {
-					t.Errorf("the jobs are %+v, %+v at the canary, and %+v", job.state(), canary.state(), second.state())
+					t.Errorf("the first job is %+v, the canary's %+v and the second %+v, want the job to move from the first to the second", job.state(), canary.state(), second.state())
 				}
 			})
 		})
@@ -249,7 +249,7 @@ func TestJobOfAPoolMovesWhenItsHolderStopsAsking(t *testing.T) {
 			runs = append(runs, runOnce())
 		}
 		if !slices.Equal(runs, []bool{true, true, true, false, false}) || healthy.state().term == 0 {
-			t.Errorf("the first instance got the lease %v, and the job of the second is %+v", runs, healthy.state())
+			t.Errorf("the first instance got the lease %v, and the job of the second is %+v, want three grants, two refusals and a running job", runs, healthy.state())
 		}
 		f.answeredByAll("broken", "healthy")
 	})
@@ -265,7 +265,7 @@ func TestUnusedRoleBarsNoInstance(t *testing.T) {
 		job.runsIn(f.servedBy("plugin-0", "svc.hook"))
 
 		f.logIn(2, "owner", "owner-0").register("svc.a")
-		time.Sleep(6 * time.Second) // the lease runs out
+		time.Sleep(6 * time.Second) // Wait for the lease to expire.
 		f.servedBy("owner-0", "svc.a")
 	})
 }

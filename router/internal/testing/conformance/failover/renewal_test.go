@@ -60,7 +60,7 @@ func TestRenewalMayNameItsProcedureInAnyWay(t *testing.T) {
 			began := time.Now()
 			_, err = active.CallWith("wamp.service.lease", nil, map[string]any{"registration": procedure})
 			if took := time.Since(began); err != nil || took > time.Second {
-				t.Errorf("the renewal for %v took %v: %v", procedure, took, err)
+				t.Errorf("the renewal for %v took %v with error %v, want success within 1 s", procedure, took, err)
 			}
 			<-slow
 		}

@@ -38,14 +38,14 @@ func TestFirstHolderIsAnnouncedWithItsCause(t *testing.T) {
 		for replica := range 3 {
 			all = append(all, s.c.Join(replica).Listen("wamp.registration.on_active", nil))
 		}
-		s.c.Net.Cut(s.c.IP(0), s.c.IP(2)) // the claim of b reaches replica 2 before the release of a
+		s.c.Net.Cut(s.c.IP(0), s.c.IP(2)) // The cut makes replica 2 learn that b is active before it learns that a has stepped down.
 		time.AfterFunc(200*time.Millisecond, s.c.Heal)
 		s.meta(b, switchoverURI, nil)
 		for replica, events := range all {
 			for active := int64(0); active != int64(b.ID); {
 				e := wamptest.Receive(t, events)
 				if active = wholeNumber(e.Args[0]); e.Args[2].(map[string]any)["cause"] != "Switchover" {
-					t.Errorf("replica %d: %v", replica, e.Args)
+					t.Errorf("replica %d published %v, want the cause Switchover", replica, e.Args)
 				}
 			}
 		}

@@ -42,7 +42,7 @@ func (r *rollout) service(replica int, procedures map[string]string) *wamptest.C
 	if replica == 0 {
 		r.calls.Go(func() {
 			if end := s.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
-				r.t.Errorf("the session ended with %v", end)
+				r.t.Errorf("the session ended with %v, want system_shutdown", end)
 			}
 			time.Sleep(500 * time.Millisecond)
 			r.service(1, procedures)
@@ -57,7 +57,7 @@ func (r *rollout) call(from *wamptest.Client, uri string, work time.Duration, ma
 	if _, answered := err.(*wamptest.Err); err == nil {
 		r.results.Add(1)
 	} else if !mayBeDropped || answered && wamptest.URI(err) != wamp.ErrUnavailable || !answered && time.Since(began) > 20*time.Millisecond {
-		r.t.Errorf("%s: %v", uri, err)
+		r.t.Errorf("the call of %s failed: %v", uri, err)
 	}
 	for waited, most := int64(time.Since(began)-work), r.longest.Load(); waited > most && !r.longest.CompareAndSwap(most, waited); {
 		most = r.longest.Load()
@@ -86,37 +86,37 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 		documents += routertest.Procedure(uri, "hold: 1s")
 	}
 	for name, test := range map[string]struct {
-		drain, wait int // upper bounds in seconds for the drain and for the wait of a call
+		drain, wait int // drain and wait are upper bounds, in seconds, for the drain and for the wait of a call.
 		load        func(r *rollout)
 	}{
-		"always invoked": {3, 1, func(r *rollout) {
+		"service that is always invoked": {3, 1, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": ""})
 			r.steadily(r.caller, "a.front", short)
 		}},
-		"always calling": {7, 2, func(r *rollout) {
+		"service that is always calling": {7, 2, func(r *rollout) {
 			r.service(1, map[string]string{"a.back": ""})
 			r.steadily(r.service(0, map[string]string{"a.front": ""}), "a.back", short)
 			r.steadily(r.caller, "a.front", short)
 		}},
-		"always calling itself": {12, 1, func(r *rollout) {
+		"service that always calls itself": {12, 1, func(r *rollout) {
 			r.steadily(r.service(0, map[string]string{"a.front": ""}), "a.front", short)
 		}},
-		"calling each other": {17, 3, func(r *rollout) {
+		"services that call each other": {17, 3, func(r *rollout) {
 			one, other := r.service(0, map[string]string{"a.front": ""}), r.service(0, map[string]string{"a.back": ""})
 			r.steadily(one, "a.back", short)
 			r.steadily(other, "a.front", short)
 		}},
-		"nested in itself": {3, 1, func(r *rollout) {
+		"nested calls within one service": {3, 1, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": "a.back", "a.back": ""})
 			r.steadily(r.caller, "a.front", short)
 		}},
-		"called back": {4, 2, func(r *rollout) {
+		"service that is called back": {4, 2, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": "a.middle", "a.back": ""})
 			r.service(1, map[string]string{"a.middle": "a.back"})
 			r.steadily(r.caller, "a.front", short)
 			r.steadily(r.caller, "a.back", short)
 		}},
-		"nested in each other": {6, 3, func(r *rollout) {
+		"nested calls between two services": {6, 3, func(r *rollout) {
 			r.service(0, map[string]string{"a.front": "a.back", "a.other": ""})
 			r.service(0, map[string]string{"a.middle": "a.other", "a.back": ""})
 			r.steadily(r.caller, "a.front", short)
@@ -142,7 +142,7 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 			r.once(r.caller, "a.other", 17*time.Second)
 			r.steadily(r.caller, "a.front", 7*time.Second)
 		}},
-		"a long call of its own": {13, 3, func(r *rollout) {
+		"service that waits for a long outgoing call": {13, 3, func(r *rollout) {
 			r.service(1, map[string]string{"a.back": ""})
 			r.once(r.service(0, map[string]string{"a.front": ""}), "a.back", long)
 			r.steadily(r.caller, "a.front", short)
@@ -171,7 +171,7 @@ func TestBusyServicesAreSentAwayWithoutAFailedCall(t *testing.T) {
 					t.Errorf("the drain took %v and a call waited %v, want at most %d s and %d s", took, waited, test.drain, test.wait)
 				}
 				if executed, results := r.executed.Load(), r.results.Load(); executed != results || results == 0 {
-					t.Errorf("%d calls were executed, and %d got a result", executed, results)
+					t.Errorf("%d calls were executed, and %d got a result, want the same nonzero count", executed, results)
 				}
 			})
 		})

@@ -32,7 +32,7 @@ func (f *fenced) openStream(replica int, uri string) <-chan *wamptest.Message {
 	return end
 }
 
-// succeeded checks that a request has its result.
+// succeeded checks that a request has already been answered with RESULT.
 func (f *fenced) succeeded(what string, reply <-chan *wamptest.Message) {
 	f.t.Helper()
 	select {
@@ -71,8 +71,8 @@ var plannedHandovers = map[string]plannedHandover{
 	"rename":   {edit(serviceOf("renamed", belowSvc)), "a"},
 }
 
-// eachPlannedHandover runs a test with the active instance a, its job, and the standby b. handOver returns a function that
-// checks the end of the handover.
+// eachPlannedHandover runs a test for each kind of planned handover from the active instance a to a successor. The test calls
+// handOver to start the handover, and the returned isOver to check that it has completed.
 func eachPlannedHandover(t *testing.T, test func(t *testing.T, f *fenced, old *job, handOver func() (isOver func())), except ...string) {
 	t.Parallel()
 	for name, handover := range plannedHandovers {
@@ -130,7 +130,7 @@ func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
 		time.Sleep(14 * time.Second)
 		state := old.state()
 		if len(stream) > 0 || state.starts != 1 || state.term == 0 && !strings.HasSuffix(t.Name(), "leave") {
-			t.Errorf("while the long call runs, the stream has %d answers and the job is %+v", len(stream), state)
+			t.Errorf("while the long call runs, the stream has %d answers and the job is %+v, want an open stream and the job's first run", len(stream), state)
 		}
 		long.answeredBy("a")
 		time.Sleep(2 * time.Second)
@@ -142,7 +142,7 @@ func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
 			viewer.Kill()
 			time.Sleep(time.Second)
 		case "leave":
-			limit = 1500 * time.Millisecond // a stopping instance pauses ahead of the expected end of its last call
+			limit = 1500 * time.Millisecond // A leaving instance pauses new calls shortly before it expects its last call to end.
 			isOpen(t, stream)
 		default:
 			wasEndedByHandover(t, stream)
@@ -155,7 +155,7 @@ func TestStreamAndLongCallStopNoShortCall(t *testing.T) {
 func isOpen(t *testing.T, stream <-chan *wamptest.Message) {
 	t.Helper()
 	if len(stream) > 0 {
-		t.Errorf("the stream ended with %s", (<-stream).URI)
+		t.Errorf("the stream ended with %s, want it still open", (<-stream).URI)
 	}
 }
 
@@ -163,7 +163,7 @@ func wasEndedByHandover(t *testing.T, stream <-chan *wamptest.Message) {
 	t.Helper()
 	end := wamptest.Receive(t, stream)
 	if end.URI != wamp.ErrCanceled || !strings.Contains(fmt.Sprint(end.Args), "finishWithin") {
-		t.Errorf("the stream ended with %s %v", end.URI, end.Args)
+		t.Errorf("the stream ended with %s %v, want canceled with a mention of finishWithin", end.URI, end.Args)
 	}
 }
 
@@ -186,7 +186,7 @@ func TestNewViewersOfAnEndlessStreamDelayNoHandover(t *testing.T) {
 		for _, stream := range streams {
 			wasEndedByHandover(t, stream)
 		}
-	}, "failback", "leave") // these end no stream
+	}, "failback", "leave") // These two handovers are skipped, because they never end a stream.
 }
 
 // A handover completes under traffic that keeps a long call open at all times. The fence fails the test if the term changes during
@@ -236,9 +236,9 @@ func TestFailbackWaitsForAGapBetweenLongCalls(t *testing.T) {
 		every, takes time.Duration
 		pauses       int
 	}{
-		"within finishWithin": {[]string{"svc.b"}, 3 * time.Second, 15 * time.Second, 0},
-		"beyond finishWithin": {[]string{"svc.b"}, 5 * time.Second, 25 * time.Second, 0},
-		"two procedures":      {[]string{"svc.b", "svc.long"}, 12 * time.Second, 23 * time.Second, 3},
+		"calls shorter than finishWithin": {[]string{"svc.b"}, 3 * time.Second, 15 * time.Second, 0},
+		"calls longer than finishWithin":  {[]string{"svc.b"}, 5 * time.Second, 25 * time.Second, 0},
+		"long calls of two procedures":    {[]string{"svc.b", "svc.long"}, 12 * time.Second, 23 * time.Second, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withFenced(t, "first", serviceWith("svc", belowSvc, "failover: {prefer: [b], failbackAfter: 1s}"), func(t *testing.T, f *fenced) {
@@ -430,7 +430,7 @@ func TestStreamOfAnEjectedInstanceDoesNotDelayTheTakeOver(t *testing.T) {
 		f.servedBy("standby", "svc.a")
 		waitedAtMost(t, time.Since(began), time.Second)
 		if end := wamptest.Receive(t, stream); end.URI != wamp.ErrCanceled {
-			t.Errorf("the stream ended with %s %v", end.URI, end.Args)
+			t.Errorf("the stream ended with %s %v, want %v", end.URI, end.Args, wamp.ErrCanceled)
 		}
 	})
 }

@@ -52,7 +52,7 @@ func TestScalingInStepsFailsNoCall(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		for size := 2; size <= *scaleTo; size++ {
 			c.Start(size - 1)
-			time.Sleep(200 * time.Millisecond) // the kubelet reports the pod as ready, and refreshes the volumes
+			time.Sleep(200 * time.Millisecond) // Simulate the kubelet's delay in reporting the pod as ready and refreshing the volumes.
 			count(size)
 		}
 		time.Sleep(3 * time.Second)
@@ -60,7 +60,7 @@ func TestScalingInStepsFailsNoCall(t *testing.T) {
 		service.mu.Lock()
 		defer service.mu.Unlock()
 		if len(service.terms) != 1 {
-			t.Errorf("the active instance had the terms %v", service.terms)
+			t.Errorf("the active instance had the terms %v, want one term", service.terms)
 		}
 	})
 }

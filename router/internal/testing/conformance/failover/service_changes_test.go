@@ -18,7 +18,7 @@ func TestUnregisteringAProcedureAnnouncesNoChangeOfTheService(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		for replica := range 3 {
 			_, err := s.c.Join(replica).Subscribe("wamp.service.on_active", func(m *wamptest.Message) {
-				t.Errorf("replica %d published %v", replica, m.Args)
+				t.Errorf("replica %d published wamp.service.on_active with %v, want no event", replica, m.Args)
 			})
 			s.must(err)
 		}
@@ -38,7 +38,8 @@ func TestWhatASwitchoverMoves(t *testing.T) {
 		// incomplete makes the standby lack a procedure of the service svc.
 		incomplete bool
 		refusal    string
-		// active has the instances that then answer svc.a, other.a and plain; moved is the list in the result.
+		// active names the instances that answer svc.a, other.a and plain afterwards. moved is the list of procedures in the
+		// switchover's result.
 		active, moved string
 	}{
 		{name: "service", asked: "svc.a", active: "baa", moved: "[svc.a]"},
@@ -64,7 +65,7 @@ func TestWhatASwitchoverMoves(t *testing.T) {
 						t.Errorf("the result lists %s, want %s", moved, c.moved)
 					}
 				} else if wamptest.URI(err) != c.refusal {
-					t.Errorf("switchover: %v", err)
+					t.Errorf("switchover: got error %v, want %q", err, c.refusal)
 				}
 				time.Sleep(time.Second)
 				answered := ""
@@ -141,12 +142,12 @@ func TestProcedureRefinesItsServiceButNotTheElection(t *testing.T) {
 	withStandbys(t, "first", "", documents, func(t *testing.T, s *standbyService) {
 		a := s.join(0, "a")
 		s.must(s.register(a, "a", "svc.b"))
-		s.start(1, "b") // the first callee of svc.a
+		s.start(1, "b") // Instance b is the first to register svc.a.
 		s.must(s.register(a, "a", "svc.a"))
 		time.Sleep(2 * time.Second)
 		caller := s.c.Join(2)
 		if _, err := caller.Call("svc.a", 2000); wamptest.URI(err) != wamp.ErrTimeout {
-			t.Errorf("a call of 2 s with a timeout of 1 s: %v", err)
+			t.Errorf("a call of 2 s with a timeout of 1 s: got error %v, want %v", err, wamp.ErrTimeout)
 		}
 		_, err := caller.Call("svc.b", 2000)
 		s.must(err)
@@ -154,7 +155,7 @@ func TestProcedureRefinesItsServiceButNotTheElection(t *testing.T) {
 		s.load(0, 2)()
 		s.worked("a", "b")
 		if len(s.terms) != 2 {
-			t.Errorf("two activations had the terms %v", s.terms)
+			t.Errorf("two activations had the terms %v, want two terms", s.terms)
 		}
 	})
 }

@@ -22,7 +22,7 @@ func withService(t *testing.T, invoke, fields string, test func(*testing.T, *sta
 	withStandbys(t, invoke, "", majorityOfThree+routertest.Service("svc", "invoke: "+invoke+", "+fields), test)
 }
 
-// startOn is start for a callee on a host of its own, which the test can pause.
+// startOn is like start, but connects the callee from its own host, which the test can pause.
 func (s *standbyService) startOn(ip string, replica int, instance string) (*wamptest.Client, *memnet.Host) {
 	s.t.Helper()
 	host := s.c.ClientHost(ip)
@@ -48,7 +48,7 @@ func (s *standbyService) state(replica int) v1alpha1.RouterServiceState {
 	var state v1alpha1.RouterState
 	s.must(json.Unmarshal([]byte(s.c.Admin(replica, "/v1/state?procedures=declared")), &state))
 	if len(state.Services) != 1 || len(state.Procedures) != 0 {
-		s.t.Fatalf("state: %+v", state)
+		s.t.Fatalf("state = %+v, want one service and no procedures", state)
 	}
 	return state.Services[0]
 }
@@ -78,10 +78,10 @@ func TestServiceHasOneActiveInstance(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				s.load(0, 2)()
 				if len(s.order) != 1 || len(s.terms) != 1 || s.terms[0] == 0 || (refused.Load() == 1) != (invoke == "single") {
-					t.Errorf("calls went to %v in the terms %v; %d instances were refused", s.order, s.terms, refused.Load())
+					t.Errorf("calls went to %v in the terms %v, and %d instances were refused; want one instance, one nonzero term, and a refusal only with single", s.order, s.terms, refused.Load())
 				}
 				if state := s.state(2); state.Procedures != 20 || state.Term != uint64(s.terms[0]) || state.MissingCount != 0 {
-					t.Errorf("state: %+v", state)
+					t.Errorf("service state = %+v, want 20 procedures, none missing, and the term of the calls", state)
 				}
 			})
 		})
@@ -96,13 +96,13 @@ func TestStandbyOfAServiceServesNothing(t *testing.T) {
 		s.answers(2, wamp.ErrNoSuchProcedure)
 		s.answers(1, wamp.ErrNoSuchProcedure)
 		if state := s.state(2); !slices.Equal(state.Missing, []string{"svc.a"}) {
-			t.Errorf("state: %+v", state)
+			t.Errorf("service state = %+v, want svc.a missing", state)
 		}
 		s.must(s.register(standby, "b", "svc.c")) // the standby now has more procedures than the active instance
 		time.Sleep(6 * time.Second)
 		s.answers(2, "b")
 		if _, err := active.CallWith(switchoverURI, nil, map[string]any{"service": "svc"}); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
-			t.Errorf("a switchover to an instance that lacks a procedure: %v", err)
+			t.Errorf("a switchover to an instance that lacks a procedure: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 		}
 		s.worked("b")
 	})
@@ -124,7 +124,7 @@ func TestTermArrivesBeforeTheFirstInvocation(t *testing.T) {
 			for _, uri := range s.uris {
 				_, err = callee.Register(uri, nil, func(m *wamptest.Message) {
 					if term := wholeNumber(wamptest.Details(m)["_term"]); term != ofService.Load() || term != ofProcedure.Load() {
-						t.Errorf("an INVOCATION of term %d came after the events of %d and %d", term, ofService.Load(), ofProcedure.Load())
+						t.Errorf("an INVOCATION of term %d came after the events of %d and %d, want the same term in all three", term, ofService.Load(), ofProcedure.Load())
 					}
 					time.AfterFunc(10*time.Millisecond, func() { callee.Yield(m, "") })
 				})
@@ -199,7 +199,7 @@ func TestPlannedChangesAvoidASilentStandby(t *testing.T) {
 		_, frozen := s.startOn("10.0.2.1", 1, "b")
 		frozen.Pause()
 		if _, err := active.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
-			t.Errorf("switchover: %v", err)
+			t.Errorf("switchover to a silent standby: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 		}
 		time.Sleep(3 * time.Second)
 		s.answers(2, "a")
@@ -225,7 +225,7 @@ func TestSwitchoverIsCanceled(t *testing.T) {
 			time.Sleep(time.Second)
 			cancel(admin, request)
 			if took := s.answers(1, "a"); took > 200*time.Millisecond {
-				t.Errorf("a call waited %v", took)
+				t.Errorf("a call waited %v, want at most 200 ms", took)
 			}
 		}
 		time.Sleep(8 * time.Second)
@@ -261,7 +261,7 @@ func TestActiveCalleeHasTheLargestTermAfterAHeal(t *testing.T) {
 		time.Sleep(time.Second)
 		healed := s.meta(active, "wamp.registration.get_active", nil)
 		if apart["instance"] != "b" || healed["instance"] != "a" || wholeNumber(healed["term"]) <= wholeNumber(apart["term"]) {
-			t.Errorf("%v after %v", healed, apart)
+			t.Errorf("get_active = %v after the split and %v during it, want instance a in a larger term than instance b", healed, apart)
 		}
 	})
 }
@@ -274,11 +274,11 @@ func TestMinoritySendsAwayThoseItCannotServe(t *testing.T) {
 		s.c.Split(0)
 		time.Sleep(time.Second)
 		if _, err := caller.Call("svc.a", 0); wamptest.URI(err) != wamp.ErrUnavailable {
-			t.Errorf("call: %v", err)
+			t.Errorf("call in the minority: got error %v, want %v", err, wamp.ErrUnavailable)
 		}
 		for _, client := range []*wamptest.Client{callee, caller} {
 			if end := client.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
-				t.Errorf("the session ended with %v", end)
+				t.Errorf("the session ended with %v, want system_shutdown", end)
 			}
 		}
 		time.Sleep(5 * time.Second)

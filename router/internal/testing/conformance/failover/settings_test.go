@@ -70,7 +70,7 @@ func TestEntriesOfAServiceApplyToEachCall(t *testing.T) {
 					time.Sleep(3 * time.Second)
 					got := outcome{wamptest.URI(err), runs.Load()}
 					if got != want {
-						t.Errorf("got %+v, want %+v", got, want)
+						t.Errorf("the call's error and number of runs = %+v, want %+v", got, want)
 					}
 				})
 			})
@@ -93,7 +93,7 @@ func TestProcedureThatAPatternServesIsNotMissing(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			problems := c.Admin(0, "/v1/problems")
 			if strings.Contains(problems, "ProceduresMissing") != step.missing {
-				t.Errorf("with %s registered: %s", step.prefix, problems)
+				t.Errorf("with %s registered, /v1/problems = %s, want ProceduresMissing: %v", step.prefix, problems, step.missing)
 			}
 		}
 	})
@@ -156,11 +156,11 @@ func TestAnswerAboveTheLimitFailsItsCallOnce(t *testing.T) {
 					small := caller.StartCall(countURI, "small")
 					_, err := caller.Call(countURI, "large")
 					if wamptest.URI(err) != wamp.ErrPayloadSizeExceeded || !strings.Contains(err.Error(), "limits.messageSize") || largeAnswers.Load() != 1 {
-						t.Errorf("the call ended with %v after %d deliveries", err, largeAnswers.Load())
+						t.Errorf("the call ended with %v after %d deliveries, want payload_size_exceeded that names limits.messageSize after 1", err, largeAnswers.Load())
 					}
 					_, err = caller.Await(small)
 					if err != nil {
-						t.Errorf("the other call: %v", err)
+						t.Errorf("the other call: unexpected error: %v", err)
 					}
 				})
 			})
@@ -186,7 +186,7 @@ func TestIdempotentCallWithoutACalleeOutlivesItsOwner(t *testing.T) {
 				for _, answer := range answers {
 					_, err := caller.Await(answer)
 					if wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-						t.Errorf("a call ended with %v", err)
+						t.Errorf("a call ended with %v, want %v", err, wamp.ErrNoSuchProcedure)
 					}
 				}
 			})

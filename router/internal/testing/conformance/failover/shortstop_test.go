@@ -51,7 +51,7 @@ func TestConnectionWithoutARequestDoesNotDelayClose(t *testing.T) {
 		began := time.Now()
 		r.Close()
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("Close took %v", took)
+			t.Errorf("Close took %v, want at most 1 s", took)
 		}
 	})
 }

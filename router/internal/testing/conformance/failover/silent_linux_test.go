@@ -50,7 +50,7 @@ func joinOverLine(t *testing.T, r *router.Router, scheme string) (c *wamptest.Cl
 	return c, func(drop bool) {
 		keep := unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}
 		if !drop {
-			keep.K = 1 << 30 // bytes
+			keep.K = 1 << 30 // The filter returns how many bytes of a packet to keep, so this value accepts everything.
 		}
 		_ = raw.Control(func(fd uintptr) {
 			err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &keep})
@@ -66,7 +66,7 @@ func joinOverLine(t *testing.T, r *router.Router, scheme string) (c *wamptest.Cl
 func awaitUnreachable(t *testing.T, dev *router.Dev, want bool) {
 	t.Helper()
 	for _, r := range dev.Routers {
-		suite.Eventually(t, "the mark of the first callee", func() bool {
+		suite.Eventually(t, "the expected reachability of the first callee", func() bool {
 			return r.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Callees[0].Unreachable == want
 		})
 	}
@@ -91,7 +91,7 @@ func TestCallsThatHangAtALostCalleeAreAProblem(t *testing.T) {
 				return p.Reason == view.CallsHang && strings.Contains(p.Text, "1 open call")
 			}
 			if slices.ContainsFunc(problems, named) != want {
-				t.Errorf("the problems are %+v", problems)
+				t.Errorf("the problems are %+v, want the hanging calls among them: %v", problems, want)
 			}
 		})
 	}
@@ -209,7 +209,7 @@ func TestRawSocketClientsOfADeadHostAreDropped(t *testing.T) {
 	}
 	suite.Metric(t, dev.Routers[0], `wamp_router_connections_dropped_total{reason="silence"} 2`)
 	if _, err := alive.Call(suite.URI); err != nil {
-		t.Errorf("the idle client of a live host: %v", err)
+		t.Errorf("the idle client of a live host: unexpected error: %v", err)
 	}
 }
 
@@ -222,6 +222,6 @@ func startDeclaring(t *testing.T, fields string) *router.Dev {
 	}
 	return suite.Start(t, 2, func(c *router.DevConfig) {
 		c.Documents = []string{path}
-		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.KeepAlive = &metav1.Duration{} } // detection must work without it
+		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.KeepAlive = &metav1.Duration{} } // Detection must work without the router's keep-alive.
 	})
 }

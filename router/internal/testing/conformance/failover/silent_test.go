@@ -15,7 +15,7 @@ import (
 )
 
 // registerBlocking registers a callee with the policy first that answers with its name. Its first call blocks the client for the
-// time block, during which the client answers no ping.
+// given duration, during which the client answers no ping.
 func registerBlocking(t *testing.T, c *wamptest.Client, name string, block time.Duration) {
 	t.Helper()
 	if _, err := c.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) {
@@ -51,7 +51,7 @@ func TestUnresponsiveCallee(t *testing.T) {
 			began := time.Now()
 			wantAnswerOf(t, caller, caller.StartCall(suite.URI), callee)
 			if took := time.Since(began); took > 2500*time.Millisecond {
-				t.Errorf("the call took %v", took)
+				t.Errorf("the call took %v, want at most 2.5 s", took)
 			}
 		})
 	}
@@ -65,7 +65,7 @@ func TestSilentCalleeStaysEjected(t *testing.T) {
 		registerBlocking(t, c.Join(1), "standby", 0)
 		caller := c.Join(2)
 		if _, err := caller.Call(suite.URI); wamptest.URI(err) != wamp.ErrTimeout {
-			t.Fatalf("the first call ended with %v", err)
+			t.Fatalf("the first call ended with %v, want %v", err, wamp.ErrTimeout)
 		}
 		for range 8 {
 			time.Sleep(time.Second)
@@ -107,7 +107,7 @@ func TestMaxAttempts(t *testing.T) {
 				time.Sleep(one.endsAfter + 300*time.Millisecond)
 			}
 			if _, err := caller.Await(reply); wamptest.URI(err) != wamp.ErrCanceled || runs.Load() != one.want {
-				t.Errorf("%+v: %d executions, then %v", one, runs.Load(), err)
+				t.Errorf("%+v: the call ran %d times and ended with %v, want %d times and canceled", one, runs.Load(), err, one.want)
 			}
 		})
 	}
@@ -134,7 +134,7 @@ func TestRawSocketPingsNeedAClientThatAnswers(t *testing.T) {
 			_ = nc.SetReadDeadline(time.Now().Add(2 * time.Minute))
 			got, err := io.ReadAll(nc)
 			if ended := err == nil; ended != pinged || strings.Contains(string(got), ping) != pinged {
-				t.Errorf("after %q the router sent %q, then %v", opening, got, err)
+				t.Errorf("after %q the router sent %q and reading ended with %v, want a ping and a closed connection: %v", opening, got, err, pinged)
 			}
 		})
 	}

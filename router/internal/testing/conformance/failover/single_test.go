@@ -16,7 +16,7 @@ func (i *instance) keepRegistering(pause time.Duration, uris ...string) {
 	for _, uri := range uris {
 		go func() {
 			for {
-				_ = i.tryRegister(uri) // it fails while any session has the procedure
+				_ = i.tryRegister(uri) // REGISTER fails while any session has the procedure.
 				select {
 				case <-time.After(pause):
 				case <-i.f.t.Context().Done():
@@ -90,7 +90,7 @@ func TestInstanceOfSingleThatDoesNotAskAgainReplacesNothing(t *testing.T) {
 		term := f.servedBy("partial", fiveProcedures[:3]...)
 		once := f.start(1, "once", "other.p")
 		for _, uri := range fiveProcedures {
-			_ = once.tryRegister(uri) // the first three are refused
+			_ = once.tryRegister(uri) // The first three procedures are refused, because the other instance has them.
 		}
 		time.Sleep(5 * time.Second)
 		job.runsIn(term)

@@ -15,7 +15,7 @@ import (
 // replica of the first callee never sees it as the holder.
 func TestHandoversInQuickSuccession(t *testing.T) {
 	t.Parallel()
-	for slow := range 3 { // if the paused replica owns the procedure, it delays the registrations instead
+	for slow := range 3 { // Pause each replica in turn, because pausing the procedure's owner only delays the registrations.
 		t.Run(fmt.Sprint(slow), func(t *testing.T) {
 			withStandbys(t, "last", "failover: {}", "", func(t *testing.T, s *standbyService) {
 				s.uris = s.uris[:1]
@@ -29,7 +29,7 @@ func TestHandoversInQuickSuccession(t *testing.T) {
 				s.c.Resume(slow)
 				time.Sleep(100 * time.Millisecond)
 				if took := s.answers(slow, "c"); took > 100*time.Millisecond {
-					t.Errorf("the call took %v", took)
+					t.Errorf("the call took %v, want at most 100 ms", took)
 				}
 			})
 		})
@@ -48,13 +48,13 @@ func TestStartingRouterDelaysNoTakeOver(t *testing.T) {
 		active.Kill()
 		time.Sleep(10 * time.Millisecond)
 		if took := s.answers(1, "b"); took > 100*time.Millisecond {
-			t.Errorf("the take-over took %v", took)
+			t.Errorf("the take-over took %v, want at most 100 ms", took)
 		}
 		time.Sleep(2 * time.Second)
 		s.c.Kill(0) // by now the new replica has voted for the holder
 		time.Sleep(2 * time.Second)
 		if s.answers(1, "b"); len(s.terms) != 1 {
-			t.Errorf("terms: %v", s.terms)
+			t.Errorf("the calls had the terms %v, want one term", s.terms)
 		}
 	})
 }
@@ -76,7 +76,7 @@ func TestTermGrowsWhenTheMajorityIsLost(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		s.start(0, "c")
 		if s.answers(1, "c"); len(s.terms) != 2 || !slices.IsSorted(s.terms) {
-			t.Errorf("terms: %v", s.terms)
+			t.Errorf("the calls had the terms %v, want two ascending terms", s.terms)
 		}
 	})
 }
@@ -91,7 +91,7 @@ func TestSwitchoverToAStandbyThatIsDrainedMeanwhile(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		time.AfterFunc(100*time.Millisecond, func() { s.c.Drain(1) })
 		if _, err := admin.CallWith(switchoverURI, []any{"svc.a"}, map[string]any{"to": "b"}); wamptest.URI(err) != wamp.ErrNoAvailableCallee {
-			t.Errorf("the switchover: %v", err)
+			t.Errorf("switchover to a standby that is drained meanwhile: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 		}
 		time.Sleep(3 * time.Second)
 		s.answers(2, "a")
@@ -108,7 +108,7 @@ func TestSwitchoverWhoseOutcomeIsUnknown(t *testing.T) {
 		admin.StartCall("svc.a", 200)
 		time.AfterFunc(100*time.Millisecond, func() { s.c.Split(0) })
 		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrUnavailable {
-			t.Errorf("the switchover: %v", err)
+			t.Errorf("switchover during a split: got error %v, want %v", err, wamp.ErrUnavailable)
 		}
 		s.answers(2, "b")
 	})
@@ -121,7 +121,7 @@ func TestSwitchoverToANameOfTwoPrincipals(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := admin.CallWith(switchoverURI, []any{"svc.a"}, map[string]any{"to": "b"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
-			t.Errorf("the switchover: %v", err)
+			t.Errorf("switchover to an ambiguous instance name: got error %v, want %v", err, wamp.ErrInvalidArgument)
 		}
 		s.meta(admin, switchoverURI, map[string]any{"to": "b@worker"})
 		s.answers(2, "b")

@@ -25,27 +25,27 @@ const (
 	operatedFor = 14 * time.Second
 )
 
-// operated is a service of three instances and two procedures, with settings and changes from a seed.
+// operated is a service of three instances and two procedures. A seed determines its settings and the changes that the test makes.
 type operated struct {
 	t   *testing.T
 	c   *routertest.Cluster
-	ctx context.Context // ends when the test stops making changes
+	ctx context.Context // ctx ends when the test stops making changes.
 	all sync.WaitGroup
 
 	invoke, match                string
 	fields, failover             []string
 	returns, majority            bool
 	tokens, nested, keyed, parts bool
-	crashes                      bool // whether callees and routers crash
+	crashes                      bool // crashes makes callees and routers crash.
 
 	mu     sync.Mutex
 	random *rand.Rand
 	began  time.Time
 	trace  []string
-	open   map[string]map[string]int // by procedure or key, and by instance
-	last   map[string]string         // the instance, by procedure or key
-	away   int                       // instances without a session
-	active time.Time                 // when an instance last joined, began a call or ended one
+	open   map[string]map[string]int // open counts the open calls by procedure or key, and then by instance.
+	last   map[string]string         // last is the instance that last served each procedure or key.
+	away   int                       // away counts the instances without a session.
+	active time.Time                 // active is when an instance last joined, began a call or ended one.
 }
 
 func newOperated(seed uint64) *operated {
@@ -84,7 +84,7 @@ func (o *operated) pick(n int) int {
 	return o.random.IntN(n)
 }
 
-// pause sleeps for less than most, and reports whether the changes continue.
+// pause sleeps for a random duration below most, and reports whether the test is still making changes.
 func (o *operated) pause(most time.Duration) bool {
 	time.Sleep(time.Duration(o.pick(int(most))))
 	return o.ctx.Err() == nil
@@ -131,7 +131,7 @@ func (o *operated) serve(instance string, stop <-chan struct{}) {
 		conn := o.c.DialFrom(host, "ws://"+o.c.Address(at)+"/ws?instance="+instance, wamp.JSON)
 		session, err := wamptest.LogIn(o.t, conn, routertest.Realm, wamptest.WithTicket("", token))
 		if err != nil {
-			o.fail("%s logs in: %v", instance, err)
+			o.fail("the login of %s failed: %v", instance, err)
 			return
 		}
 		o.note("%s joins r%d", instance, at)
@@ -210,7 +210,7 @@ func (o *operated) work(session *wamptest.Client, instance, name string, m *wamp
 	if last != instance && last != "" {
 		o.note("%s goes to %s", name, instance)
 		if o.returns && !o.crashes && (o.keyed || o.invoke == "single") {
-			o.fail("%s has lost %s", last, name)
+			o.fail("instance %s no longer serves %s, want it kept across a reconnect", last, name)
 		}
 	}
 	o.all.Go(func() {
@@ -220,7 +220,7 @@ func (o *operated) work(session *wamptest.Client, instance, name string, m *wamp
 		}
 		if o.nested {
 			if _, err := session.Call("other"); err != nil && !o.crashes {
-				o.fail("the call of %s: %v", instance, err)
+				o.fail("the nested call of instance %s failed: %v", instance, err)
 			}
 		}
 		o.pause(100 * time.Millisecond)
@@ -239,7 +239,7 @@ func (o *operated) call(name string, reply <-chan *wamptest.Message) {
 		select {
 		case m := <-reply:
 			if m.Type == wamp.Error {
-				o.fail("a call of %s after %v: %s %v", name, time.Since(began), m.URI, m.Args)
+				o.fail("a call of %s failed after %v with %s %v", name, time.Since(began), m.URI, m.Args)
 			}
 			return
 		case <-time.After(maxStall / 4):

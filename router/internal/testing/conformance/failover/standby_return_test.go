@@ -24,7 +24,7 @@ func standbyTokens() string {
 `
 }
 
-// logIn joins with a token, and with the instance in the URL.
+// logIn opens a session that authenticates with a token and passes its instance name in the URL.
 func (s *standbyService) logIn(replica int, instance string, valid time.Duration) *wamptest.Client {
 	s.t.Helper()
 	token, err := suite.LoginToken(valid)
@@ -61,7 +61,7 @@ func TestInstanceKeepsItsPlace(t *testing.T) {
 				connect := func(replica int, instance string, valid time.Duration) {
 					callees[instance] = s.logIn(replica, instance, valid)
 					if err := s.register(callees[instance], instance); (err != nil) != (tc.invoke == "single" && instance == "standby") {
-						t.Fatalf("%s registers: %v", instance, err)
+						t.Fatalf("REGISTER of %s returned error %v, want an error only for the standby with policy single", instance, err)
 					}
 				}
 				older, younger := "active", "standby"
@@ -106,11 +106,11 @@ func TestPlaceIsKeptForItsPrincipalAndItsTime(t *testing.T) {
 		standby := s.start(1, "b")
 		active.End()
 		if got, err := standby.Call("wamp.registration.count_callees", s.registration(standby)); err != nil || wholeNumber(got.Args[0]) != 1 {
-			t.Errorf("count_callees: %v, %v", got, err)
+			t.Errorf("count_callees returned %v, %v, want 1", got, err)
 		}
-		s.start(2, "a") // the same instance name, but another principal
+		s.start(2, "a") // This session has the same instance name, but belongs to another principal.
 		if took := s.answers(2, "b"); took.Round(time.Second) != 12*time.Second {
-			t.Errorf("the standby answered after %v", took)
+			t.Errorf("the standby answered after %v, want 12 s", took)
 		}
 		s.changed(2, "a Registered", "b NotReturned")
 	})
@@ -125,7 +125,7 @@ func TestStandbyTakesOverAtOnceAfterACrash(t *testing.T) {
 		took := s.answers(2, "b")
 		s.c.Kill(1)
 		if took += s.answers(2, "a"); took > 100*time.Millisecond {
-			t.Errorf("two take-overs took %v", took)
+			t.Errorf("two take-overs took %v, want at most 100 ms", took)
 		}
 		s.changed(2, "a Registered", "b CalleeLeft", "a RouterLost")
 	})
@@ -158,7 +158,7 @@ func TestTwinsShareTheKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		if s.load(40, 2)(); len(s.order) < 2 {
-			t.Errorf("all keys went to %v", s.order)
+			t.Errorf("all keys went to %v, want both sessions", s.order)
 		}
 	})
 }
@@ -168,7 +168,7 @@ func TestInstanceInSessionDetails(t *testing.T) {
 		for claimed, want := range map[string]any{"billing-0": "billing-0", "a@b": nil, "a\nb": nil, strings.Repeat("a", 254): nil} {
 			got, err := s.c.Join(1).Call("wamp.session.get", s.join(0, claimed).ID)
 			if err != nil || got.Args[0].(map[string]any)["instance"] != want {
-				t.Errorf("%q: %v, %v", claimed, got, err)
+				t.Errorf("with the claimed instance %q, wamp.session.get returned %v, %v, want instance %v", claimed, got, err, want)
 			}
 		}
 	})
@@ -193,7 +193,7 @@ func TestTokenExpiriesAreSpread(t *testing.T) {
 			last = <-ended
 		}
 		if last.Sub(first) < 300*time.Millisecond || last.After(expires) {
-			t.Errorf("sessions ended from %v to %v before their tokens", expires.Sub(first), expires.Sub(last))
+			t.Errorf("sessions ended between %v and %v before their tokens expired, want a spread of at least 300 ms and none late", expires.Sub(first), expires.Sub(last))
 		}
 	})
 }
@@ -214,7 +214,7 @@ func TestInstanceInTheURL(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, _ := details.Args[0].(map[string]any)["instance"].(string); got != want {
-				t.Errorf("%q: %s, want %q", claimed, got, want)
+				t.Errorf("with the claimed instance %q: instance = %s, want %q", claimed, got, want)
 			}
 		}
 	})

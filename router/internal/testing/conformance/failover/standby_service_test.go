@@ -31,13 +31,13 @@ type standbyService struct {
 	c      *routertest.Cluster
 	invoke string
 	uris   []string
-	host   *memnet.Host // of clients with a token
+	host   *memnet.Host // host is the network host of the clients that log in with a token.
 
 	mu       sync.Mutex
-	open     map[string]int // invocations by instance
+	open     map[string]int // open counts the open invocations by instance.
 	overlaps int
-	order    []string // the instances that got calls, without consecutive duplicates
-	terms    []int64  // the terms of the calls, without consecutive duplicates
+	order    []string // order lists the instances that got calls, without consecutive duplicates.
+	terms    []int64  // terms lists the terms of the calls, without consecutive duplicates.
 }
 
 // withStandbys runs a test on three replicas that serve the documents in more. If fields is not empty, they also declare svc.a and
@@ -69,7 +69,7 @@ func (s *standbyService) start(replica int, instance string) *wamptest.Client {
 	s.t.Helper()
 	callee := s.join(replica, instance)
 	if err := s.register(callee, instance); err != nil {
-		s.t.Errorf("%s: %v", instance, err)
+		s.t.Errorf("registering instance %s: %v", instance, err)
 	}
 	return callee
 }
@@ -86,7 +86,7 @@ func (s *standbyService) register(callee *wamptest.Client, instance string, uris
 			time.AfterFunc(time.Duration(wholeNumber(m.Args[0]))*time.Millisecond, func() {
 				if len(m.Args) > 1 {
 					if _, err := callee.Call(m.Args[1].(string), 1); err != nil {
-						s.t.Errorf("nested call: %v", err)
+						s.t.Errorf("nested call: unexpected error: %v", err)
 					}
 				}
 				s.mu.Lock()
@@ -172,7 +172,8 @@ func (s *standbyService) answers(replica int, want string) time.Duration {
 	return time.Since(began)
 }
 
-// changed checks the changes of svc.a that a replica reports, as "instance cause".
+// changed checks the changes of the active instance of svc.a that a replica reports. Each element of want has the form "instance
+// cause".
 func (s *standbyService) changed(replica int, want ...string) {
 	s.t.Helper()
 	var got []string
@@ -189,12 +190,12 @@ func (s *standbyService) changed(replica int, want ...string) {
 	}
 }
 
-// meta calls a meta procedure about svc.a.
+// meta calls a meta procedure with svc.a as its argument, and returns the result.
 func (s *standbyService) meta(by *wamptest.Client, uri string, kwargs map[string]any) map[string]any {
 	s.t.Helper()
 	got, err := by.CallWith(uri, []any{"svc.a"}, kwargs)
 	if err != nil {
-		s.t.Fatalf("%s: %v", uri, err)
+		s.t.Fatalf("calling %s: %v", uri, err)
 	}
 	return got.Args[0].(map[string]any)
 }

@@ -33,7 +33,7 @@ func TestSwitchoversUnderLoad(t *testing.T) {
 					want = append(want, fmt.Sprint("i", i%3))
 					got := s.meta(callees[i%2], switchoverURI, map[string]any{"to": want[i]})
 					if fmt.Sprint(got["procedures"]) != "[svc.a svc.b]" || wholeNumber(got["term"]) <= term {
-						t.Fatalf("switchover %d after term %d: %v", i, term, got)
+						t.Fatalf("switchover %d after term %d returned %v, want both procedures and a larger term", i, term, got)
 					}
 					term = wholeNumber(got["term"])
 					time.Sleep(100 * time.Millisecond)
@@ -56,7 +56,7 @@ func TestSwitchoverWaitsForOpenCalls(t *testing.T) {
 		admin.StartCall("svc.b", 10_000)
 		time.Sleep(100 * time.Millisecond)
 		if _, err := admin.Call(switchoverURI, "svc.a"); wamptest.URI(err) != wamp.ErrTimeout {
-			t.Errorf("with a long call: %v", err)
+			t.Errorf("switchover during a long call: got error %v, want %v", err, wamp.ErrTimeout)
 		}
 		s.answers(2, "b")
 		s.worked("a", "b")
@@ -105,7 +105,7 @@ func TestSwitchoverRefusals(t *testing.T) {
 			{"random", nil, wamp.ErrInvalidArgument},
 		} {
 			if _, err := s.c.Join(1).CallWith(switchoverURI, []any{tc.uri}, tc.kwargs); wamptest.URI(err) != tc.want {
-				t.Errorf("%v %v: %v, want %q", tc.uri, tc.kwargs, err, tc.want)
+				t.Errorf("switchover of %v with %v: got error %v, want %q", tc.uri, tc.kwargs, err, tc.want)
 			}
 		}
 	})
@@ -133,7 +133,7 @@ func TestPlannedChangesDoNotOverlap(t *testing.T) {
 
 func TestFailback(t *testing.T) {
 	withStandbys(t, "first", "failover: {prefer: [x@worker, a, b], failbackAfter: 2s}", "", func(t *testing.T, s *standbyService) {
-		admin := s.start(2, "x") // anonymous, so it does not match x@worker
+		admin := s.start(2, "x") // This session is anonymous, so it does not match x@worker.
 		stop := s.load(0, 2)
 		preferred := s.start(0, "a")
 		s.start(1, "b")
@@ -144,7 +144,7 @@ func TestFailback(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		s.worked("x", "a", "b")
 		preferred.Kill()
-		slow := s.join(0, "a") // its procedures fail back together, however slowly it registers them
+		slow := s.join(0, "a") // The procedures of this instance must fail back together, however slowly it registers them.
 		for _, uri := range s.uris {
 			if err := s.register(slow, "a", uri); err != nil {
 				t.Fatal(err)
@@ -178,7 +178,7 @@ func TestOnActive(t *testing.T) {
 					callee.Kill()
 				}
 				if e := wamptest.Receive(t, events); wholeNumber(e.Args[0]) != 0 {
-					t.Errorf("without callees: %v", e.Args)
+					t.Errorf("without callees, on_active has %v, want session 0", e.Args)
 				}
 			})
 		})
@@ -218,7 +218,7 @@ func TestMajoritysCalleeSurvivesTheHealing(t *testing.T) {
 				s.answers(0, tc.inMinority)
 				exclusive := tc.inMinority != "a"
 				if got := s.meta(old, "wamp.registration.get_active", nil); exclusive != (wholeNumber(got["session"]) == 0) {
-					t.Errorf("get_active in the minority: %v", got)
+					t.Errorf("get_active in the minority = %v, want no session if and only if the procedure is exclusive", got)
 				}
 				time.Sleep(2 * time.Second)
 				s.start(1, "b")
@@ -232,13 +232,13 @@ func TestMajoritysCalleeSurvivesTheHealing(t *testing.T) {
 				s.worked("a", "b")
 				if exclusive {
 					if end := old.End(); end == nil || end.URI != wamp.CloseSystemShutdown {
-						t.Errorf("the minority's callee was not sent away: %v", end)
+						t.Errorf("the session of the minority's callee ended with %v, want system_shutdown", end)
 					}
 				} else if revoked.Load() != (tc.invoke == "single") {
-					t.Errorf("the minority's callee is revoked: %v", revoked.Load())
+					t.Errorf("revocation of the minority's callee = %v, want true only with policy single", revoked.Load())
 				}
 				if exclusive && (len(s.terms) != 2 || s.terms[0] == 0 || !slices.IsSorted(s.terms)) {
-					t.Errorf("terms: %v", s.terms)
+					t.Errorf("the calls had the terms %v, want two ascending nonzero terms", s.terms)
 				}
 			})
 		})
@@ -282,7 +282,7 @@ func TestShortSwitchoverNamesTheSilentStandby(t *testing.T) {
 		frozen.Pause()
 		_, err := active.Call(switchoverURI, "svc.a")
 		if wamptest.URI(err) != wamp.ErrTimeout || !strings.Contains(err.Error(), "has not answered a ping") {
-			t.Errorf("switchover: %v", err)
+			t.Errorf("switchover: got error %v, want a timeout that mentions the unanswered ping", err)
 		}
 	})
 }
@@ -292,17 +292,17 @@ func TestSwitchoverReportsOnlyWhatItMoves(t *testing.T) {
 		s.start(0, "a")
 		s.start(1, "b")
 		admin := s.c.Join(2)
-		admin.StartCall("svc.b", 200) // ejects a for this procedure
+		admin.StartCall("svc.b", 200) // This slow call gets instance a ejected for svc.b.
 		time.Sleep(time.Second)
 		for _, to := range []string{"b", "a"} {
 			moved := s.meta(admin, switchoverURI, map[string]any{"to": to})["procedures"]
 			if fmt.Sprint(moved) != "[svc.a]" {
-				t.Errorf("the switchover to %s reports %v", to, moved)
+				t.Errorf("the switchover to %s reports %v, want %q", to, moved, "[svc.a]")
 			}
 			result, err := admin.Call("svc.b", 0)
 			s.must(err)
 			if result.Args[0] != "b" {
-				t.Errorf("svc.b has moved to %v", result.Args[0])
+				t.Errorf("svc.b has moved to %v, want %q", result.Args[0], "b")
 			}
 		}
 	})

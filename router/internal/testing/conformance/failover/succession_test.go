@@ -35,7 +35,7 @@ func TestIncompleteInstanceDoesNotKeepItsPlace(t *testing.T) {
 			f.c.Drain(0)
 			a.End()
 			f.start(2, "a", uris[:3]...).runJob(uris[0], 0)
-			time.Sleep(8 * time.Second) // returnWithin and a handover
+			time.Sleep(8 * time.Second) // Wait for returnWithin to expire and for the handover.
 			standby.runsIn(f.servedBy("b", uris...))
 		})
 	})
@@ -87,7 +87,7 @@ const (
 	mayRegisterAnything = `{uri: "", match: prefix, allow: [register]}`
 )
 
-// logIn starts an instance of a principal of rolesRealm, without registrations.
+// logIn connects an instance as one of the principals of rolesRealm. It registers no procedures.
 func (f *fenced) logIn(replica int, principal, name string) *instance {
 	f.t.Helper()
 	session, err := wamptest.LogIn(f.t, f.dial(replica, name), routertest.Realm, wamptest.WithTicket(principal, "ticket"))
@@ -121,7 +121,7 @@ func TestRoleWithPartOfAServiceGetsNeitherLeaseNorTerm(t *testing.T) {
 				time.Sleep(2 * time.Second)
 				hook := f.startCall("svc.hook", 0).await()
 				if hook.term != 0 {
-					t.Errorf("the plugin got a call in term %d", hook.term)
+					t.Errorf("the plugin got a call in term %d, want no term", hook.term)
 				}
 
 				successor := f.logIn(2, "owner", "owner-1")
@@ -153,7 +153,7 @@ func TestRoleWithPartOfAServiceYieldsToItsOwner(t *testing.T) {
 				owner := f.logIn(2, "owner", "owner-0")
 				owner.register("svc.a")
 				job := owner.runJob("svc.a", 0)
-				time.Sleep(7 * time.Second) // the plugin gets no renewal, and no time to finish
+				time.Sleep(7 * time.Second) // Wait for the plugin's lease to expire. It is not renewed to let the job finish.
 				job.runsIn(f.servedBy("owner-0", "svc.a"))
 				intruder.runsIn(0)
 			})
@@ -210,7 +210,7 @@ func TestDrainIsCarriedOutWhenTheStandbyLacksAProcedure(t *testing.T) {
 		for replica := range 3 {
 			missing := f.state(replica).Missing
 			if !slices.Equal(missing, []string{"svc.obsolete", "svc.older"}) {
-				t.Errorf("replica %d reports %v as missing", replica, missing)
+				t.Errorf("replica %d reports %v as missing, want [svc.obsolete svc.older]", replica, missing)
 			}
 		}
 	})
@@ -228,7 +228,7 @@ func TestDrainWithoutASuccessorIsReported(t *testing.T) {
 		state := f.state(2)
 		serves := answer.err == nil
 		if serves != (state.Active != 0) || serves != (job.state().term != 0) || !state.Instances[0].Drained {
-			t.Errorf("a call got %+v, the job is %+v, and the state is %+v", answer, job.state(), state)
+			t.Errorf("a call got %+v, the job is %+v, and the state is %+v, want all three to agree and the instance to be drained", answer, job.state(), state)
 		}
 		if !serves && !strings.Contains(answer.err.Error(), "drained") {
 			t.Errorf("the error does not name the drain: %v", answer.err)
@@ -256,7 +256,7 @@ func TestRoutersThatDisagreeOnADrainCauseNoGap(t *testing.T) {
 					time.Sleep(3 * time.Second)
 					longest := stop()
 					if longest > time.Second {
-						t.Errorf("a call waited %v", longest)
+						t.Errorf("a call waited %v, want at most 1 s", longest)
 					}
 					job.runsIn(f.servedBy("green", "svc.a", "svc.b"))
 				})
@@ -286,7 +286,7 @@ func TestSuccessorNeedNotHaveAnOptionalProcedure(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				_, err := f.caller.Call(switchoverURI, "svc.a")
 				if wamptest.URI(err) != wamp.ErrNoAvailableCallee {
-					t.Errorf("a switchover to an instance that lacks a required procedure: %v", err)
+					t.Errorf("a switchover to an instance that lacks a required procedure: got error %v, want %v", err, wamp.ErrNoAvailableCallee)
 				}
 				f.servedBy("old", "svc.a", "svc.obsolete")
 

@@ -48,12 +48,12 @@ func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		argument string
-		work     time.Duration // the duration of the other calls
+		work     time.Duration // work is the duration of the other calls.
 		ends     int32
 		cause    string
 	}{
-		"too large": {strings.Repeat("x", 1_200_000), 50 * time.Millisecond, 2, "larger than their library accepts"},
-		"crash":     {"crash", 0, 3, "crash them"},
+		"argument too large for the callee": {strings.Repeat("x", 1_200_000), 50 * time.Millisecond, 2, "larger than their library accepts"},
+		"crash":                             {"crash", 0, 3, "crash them"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			log := &logText{}
@@ -84,14 +84,14 @@ func TestCallThatEndsItsCalleesIsGivenUp(t *testing.T) {
 				}
 				_, err := caller.Await(fatal)
 				if wamptest.URI(err) != wamp.ErrCanceled || !strings.Contains(err.Error(), countURI) || !strings.Contains(err.Error(), test.cause) {
-					t.Errorf("the call ended with %v", err)
+					t.Errorf("the call ended with %v, want canceled with the procedure's URI and %q", err, test.cause)
 				}
 				if ended.Load() != test.ends {
 					t.Errorf("%d sessions ended, want %d", ended.Load(), test.ends)
 				}
 				for i, answer := range others {
 					if _, err := other.Await(answer); err != nil {
-						t.Errorf("call %d of another caller: %v", i, err)
+						t.Errorf("call %d of another caller: unexpected error: %v", i, err)
 					}
 				}
 				if n := log.count("realm=realm1 procedure=" + countURI + " bytes="); n != 1 {

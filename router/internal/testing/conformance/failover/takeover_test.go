@@ -47,18 +47,18 @@ func TestForceReregister(t *testing.T) {
 						t.Fatal(err)
 					}
 					if d := wamptest.Details(revoked.Next(t)); d["reason"] != wamp.ErrProcedureAlreadyExists {
-						t.Errorf("UNREGISTERED.Details %v", d)
+						t.Errorf("UNREGISTERED details = %v, want reason procedure_already_exists", d)
 					}
 					for range 3 {
 						if got := suite.Call(t, caller, uri, nil, nil); got != int64(next.ID) {
-							t.Errorf("the call went to %v", got)
+							t.Errorf("the call went to %v, want the new callee %d", got, next.ID)
 						}
 					}
-					if err := after(uri, force(invoke)); err != nil { // replaces its own registration
+					if err := after(uri, force(invoke)); err != nil { // The callee replaces its own registration.
 						t.Error(err)
 					}
 					if got := callees(t, caller, uri); !slices.Equal(got, suite.IDs(next.ID)) {
-						t.Errorf("callees %v", got)
+						t.Errorf("callees = %v, want [%d]", got, next.ID)
 					}
 				}
 			})
@@ -85,13 +85,13 @@ func TestForceReregisterWithAnotherPolicy(t *testing.T) {
 		t.Error(err)
 	}
 	if err := after(declared, force("single")); wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch {
-		t.Errorf("REGISTER with another policy than the declared one: %v", err)
+		t.Errorf("REGISTER with another policy than the declared one: got error %v, want %v", err, wamp.ErrInvocationPolicyMismatch)
 	}
 	if got := callees(t, next, free); !slices.Equal(got, suite.IDs(next.ID)) {
-		t.Errorf("callees %v", got)
+		t.Errorf("callees of the undeclared procedure = %v, want [%d]", got, next.ID)
 	}
 	if got := callees(t, next, declared); !slices.Equal(got, suite.IDs(old.ID)) {
-		t.Errorf("callees of the declared procedure %v", got)
+		t.Errorf("callees of the declared procedure = %v, want [%d]", got, old.ID)
 	}
 }
 
@@ -110,10 +110,10 @@ spec:
 	_, register, _ := suite.Answering(t, dev, 0)
 	uri := suite.FreshURI()
 	if err := register(uri, force("single")); wamptest.URI(err) != wamp.ErrNotAuthorized {
-		t.Errorf("force_reregister of a role that may not remove callees: %v", err)
+		t.Errorf("force_reregister of a role that may not remove callees: got error %v, want %v", err, wamp.ErrNotAuthorized)
 	}
 	if err := register(uri, map[string]any{"force_reregister": "yes"}); wamptest.URI(err) != wamp.ErrInvalidArgument {
-		t.Errorf("force_reregister of the wrong type: %v", err)
+		t.Errorf("force_reregister of the wrong type: got error %v, want %v", err, wamp.ErrInvalidArgument)
 	}
 	if err := register(uri, map[string]any{"force_reregister": false}); err != nil {
 		t.Error(err)
@@ -135,16 +135,16 @@ func TestForceReregisterAtOnce(t *testing.T) {
 					lost = append(lost, revoked)
 					all.Go(func() {
 						if err := register(uri, force(invoke)); err != nil {
-							t.Errorf("client %d: %v", i, err)
+							t.Errorf("force_reregister of client %d failed: %v", i, err)
 						}
 					})
 				}
 				all.Wait()
-				suite.Eventually(t, "one is left", func() bool { return len(callees(t, caller, uri)) == 1 })
+				suite.Eventually(t, "one callee is left", func() bool { return len(callees(t, caller, uri)) == 1 })
 				if _, err := caller.Call(uri); err != nil {
 					t.Error(err)
 				}
-				suite.Eventually(t, "all but one were told that they lost it", func() bool {
+				suite.Eventually(t, "all callees but one get UNREGISTERED", func() bool {
 					told := 0
 					for _, revoked := range lost {
 						told += len(revoked)

@@ -91,7 +91,7 @@ func TestKilledSessionGetsNoCauseToRepeatCalls(t *testing.T) {
 				}
 				goodbye := caller.End()
 				if refused := isRefused(held); refused || goodbye.URI == wamp.CloseDrained || !goodbye.Dict.Empty() {
-					t.Errorf("%s with %s: refused: %t, GOODBYE: %s %q", procedure, reason, refused, goodbye.URI, goodbye.Dict.Raw)
+					t.Errorf("%s with reason %s: refused = %t and GOODBYE = %s %q, want no refusal, no wamp.close.drained and no details", procedure, reason, refused, goodbye.URI, goodbye.Dict.Raw)
 				}
 			}
 		}

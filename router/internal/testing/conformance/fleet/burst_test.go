@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// bareDevice is a client on RawSocket without goroutines.
+// bareDevice is a RawSocket client that starts no goroutines, so that a test can count those of the router.
 type bareDevice struct {
 	t    *testing.T
 	conn net.Conn
@@ -42,7 +42,7 @@ func (d bareDevice) request(message string, want wamp.MessageType) {
 	answer := make([]byte, binary.BigEndian.Uint32(head))
 	must(io.ReadFull(d.conn, answer))
 	if !strings.HasPrefix(string(answer), fmt.Sprintf("[%d,", want)) {
-		d.t.Fatalf("%s was answered with %s", message, answer)
+		d.t.Fatalf("%s was answered with %s, want %v", message, answer, want)
 	}
 }
 
@@ -70,7 +70,7 @@ func TestRegisterAndSubscribeStartNoGoroutine(t *testing.T) {
 				without++
 			}
 		}
-		if without < devices/4 { // timers and a busy machine start some
+		if without < devices/4 { // The bound is loose, because timers and a busy machine also start goroutines.
 			t.Errorf("only %d of %d requests of the type %s started no goroutine", without, devices, request)
 		}
 	}
@@ -80,7 +80,7 @@ func TestRegisterAndSubscribeStartNoGoroutine(t *testing.T) {
 // the limit holds across routers.
 func TestLimitsOfSessionsHoldAcrossRoutersDuringABurst(t *testing.T) {
 	t.Parallel()
-	const rounds = 4 // a tick sends the record in one of them at most
+	const rounds = 4 // The periodic batch can send the record by coincidence in at most one round.
 	perPrincipal := threeRouters("Available", fleetRealm)
 	perPrincipal.Configure = func(_ int, c *v1alpha1.RouterConfiguration) { c.Limits.SessionsPerPrincipal = new(int32(1)) }
 	perRealm := routertest.Config{Replicas: 3, Documents: fleetRealm + `

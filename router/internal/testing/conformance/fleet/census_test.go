@@ -72,7 +72,7 @@ func (c *census) visit(v reflect.Value, field string) {
 		}
 	case reflect.Slice:
 		if v.Type().Elem().Kind() == reflect.Uint8 {
-			return // the length of a buffer depends on current I/O
+			return // Bytes are not counted, because a buffer's length depends on current I/O.
 		}
 		c.counts[field] += v.Len()
 		c.visitElements(v.Slice(0, v.Cap()), field) // elements beyond the length stay reachable too

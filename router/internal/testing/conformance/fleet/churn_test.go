@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// rememberedFor is longer than two periods of realms.ForgetEvery.
+	// rememberedFor is how long the test waits for routers to forget unused names. It exceeds two periods of realms.ForgetEvery.
 	rememberedFor = 130 * time.Second
 	// reportedFor is longer than the hour for which routers report failed calls and refused registrations.
 	reportedFor = time.Hour + rememberedFor
@@ -33,9 +33,10 @@ const (
 
 // notCounted are the types and fields that the census leaves out.
 var notCounted = []string{
-	// These belong to the test.
+	// These packages are part of the test harness, not of the router.
 	"routertest.", "memnet.",
-	// Kept for longer than the test can wait. See TestOldChangesExpire and TestPartingsExpire.
+	// Routers keep these records for longer than the test can wait. TestOldChangesExpire and TestPartingsExpire cover their
+	// expiry.
 	"incidents.Log", "report.incidentLog", "control.Machine.disconnections",
 	// These fixed-size tables of a lasting router or service fill with use: the calls of the last 15 minutes, the buckets of
 	// histograms, and the last eight changes of the active instance with the counts of their causes.
@@ -58,7 +59,7 @@ func (c *churn) kinds() []string {
 	return serviceKinds[:len(serviceKinds)-1]
 }
 
-// declare declares some documents beside the lasting realm, which has a lasting service of each kind.
+// declare applies the given documents together with the permanent realm and one permanent service of each kind.
 func (c *churn) declare(documents string) {
 	for i, kind := range c.kinds() {
 		documents += routertest.Service(fmt.Sprint("lasting", i), kind)
@@ -100,7 +101,7 @@ func (c *churn) round(number int) {
 	c.declare("")
 }
 
-// use connects a callee to each router and a caller to the last one, which use URIs below a name.
+// use connects a callee to each router and a caller to the last router. The clients use URIs that contain name.
 func (c *churn) use(realm, name string) []*wamptest.Client {
 	caller := c.join(2, realm, "caller-"+name)
 	caller.Listen(name+".", prefix)
@@ -109,7 +110,7 @@ func (c *churn) use(realm, name string) []*wamptest.Client {
 		callee := c.join(at, realm, fmt.Sprint(name, "-", at))
 		clients = append(clients, callee)
 		answer := func(m *wamptest.Message) { callee.Yield(m) }
-		_, _ = callee.Register(name+".run", nil, answer) // all but the first are refused with single
+		_, _ = callee.Register(name+".run", nil, answer) // With the policy single, only the first callee succeeds.
 		must(callee.Register(fmt.Sprint("own.", name, at, "."), prefix, answer))
 		callee.StartCall("wamp.service.lease", name+".run")
 		leaveTestament(callee, name+".status", map[string]any{}, "offline")
@@ -141,7 +142,7 @@ func (c *churn) rest(d time.Duration) map[string]int {
 
 func (c *churn) count() map[string]int {
 	series := strings.Count(c.Admin(1, "/metrics")+c.Admin(2, "/metrics"), "\nwamp_router_")
-	time.Sleep(1111 * time.Millisecond) // out of step with the routers' timers
+	time.Sleep(1111 * time.Millisecond) // The odd duration keeps the samples out of step with the routers' timers.
 	synctest.Wait()
 	counts := takeCensus([]any{c.Router(1), c.Router(2)}, notCounted...)
 	counts["series"] = series
@@ -153,7 +154,7 @@ func (c *churn) count() map[string]int {
 func goroutinesOfBubble() int {
 	stacks := make([]byte, 16<<20)
 	stacks = stacks[:runtime.Stack(stacks, true)]
-	own := regexp.MustCompile(`synctest bubble \d+\]`).Find(stacks) // the caller comes first
+	own := regexp.MustCompile(`synctest bubble \d+\]`).Find(stacks) // runtime.Stack lists the calling goroutine first.
 	return bytes.Count(stacks, own)
 }
 
@@ -183,7 +184,7 @@ func TestNamesAreForgotten(t *testing.T) {
 				for _, what := range slices.Sorted(maps.Keys(after)) {
 					switch grown := after[what] - before[what]; {
 					case grown >= rounds:
-						t.Errorf("%s: %d after %d rounds of new names, %d before", what, after[what], rounds, before[what])
+						t.Errorf("the count of %s is %d after %d rounds of new names and was %d before, which indicates a leak", what, after[what], rounds, before[what])
 					case grown > 0:
 						t.Logf("%s: %d, %d before", what, after[what], before[what])
 					}

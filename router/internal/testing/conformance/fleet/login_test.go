@@ -65,21 +65,22 @@ func connect(c *routertest.Cluster, devices int) (conns []transport.Conn) {
 func TestDevicesLogInAtTheSpeedOfTheAuthenticator(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	const devices, each = 300, 50 * time.Millisecond // longer in all than a handshake may take
+	const devices, each = 300, 50 * time.Millisecond // All logins together take longer than the handshake timeout.
 	routertest.Everywhere(t, routertest.Config{Documents: fleetRealm}, func(t *testing.T, c *routertest.Cluster) {
 		asked := provideInTurn(c, "auth.login", each, ticketOf)
 		if failed, took := storm(t, c, devices); failed > 0 || asked.Load() != devices || took > devices*each+time.Second {
-			t.Errorf("%d log-ins failed, with %d calls in %v", failed, asked.Load(), took)
+			t.Errorf("%d logins failed and the authenticator got %d calls in %v, want no failure and one call per device at full speed", failed, asked.Load(), took)
 		}
 	})
 }
 
-// Declared limits end a login storm at an authenticator with a cache. No router gets enough answers to detect the queue by
-// itself, and the authenticator finishes lookups that have timed out.
+// A declared queue timeout lets all devices of a login storm log in through an authenticator with a cache. The declaration is
+// needed because no router gets enough answers to detect the backlog, and the authenticator also finishes lookups that have timed
+// out.
 func TestDeclaredLimitsEndAStormBehindACache(t *testing.T) {
 	t.Parallel()
 	const devices, each = 40, time.Second
-	const work = devices / 2 * each // every second device is in the cache
+	const work = devices / 2 * each // Only half of the devices need a lookup, because the rest are cached.
 	documents := fleetRealm + routertest.Procedure("auth.login", "queue: {timeout: 2s}")
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		began := time.Now()
@@ -104,7 +105,7 @@ func TestDeclaredLimitsEndAStormBehindACache(t *testing.T) {
 			}
 		})
 		if failed > 0 || took > work*5/4 {
-			t.Errorf("%d devices are left after %v", failed, took)
+			t.Errorf("%d devices have not logged in after %v, want 0 within %v", failed, took, work*5/4)
 		}
 	})
 }
@@ -116,7 +117,7 @@ func TestSlowAuthenticatorWithoutAQueueGetsManyCalls(t *testing.T) {
 		callee := c.Join(0)
 		must(callee.Register("auth.login", nil, func(m *wamptest.Message) { time.AfterFunc(each, func() { callee.Yield(m, "all") }) }))
 		if failed, took := storm(t, c, 200); failed > 0 || took > 5*each {
-			t.Errorf("%d log-ins failed in %v", failed, took)
+			t.Errorf("%d log-ins failed in %v, want 0 within %v", failed, took, 5*each)
 		}
 	})
 }
@@ -126,7 +127,7 @@ func TestAuthenticatorThatNeverAnswersRefusesAllInTime(t *testing.T) {
 	routertest.Run(t, routertest.Config{Documents: fleetRealm}, func(t *testing.T, c *routertest.Cluster) {
 		must(c.Join(0).Register("auth.login", nil, ignore))
 		if failed, took := storm(t, c, 100); failed != 100 || took > 11*time.Second {
-			t.Errorf("%d log-ins failed in %v", failed, took)
+			t.Errorf("%d log-ins failed in %v, want 100 within 11 s", failed, took)
 		}
 	})
 }
@@ -147,7 +148,7 @@ func TestAuthenticatorIsNotAskedForClientsThatHaveGone(t *testing.T) {
 		})
 		must(logIn(t, c, 0, "patient", "all"))
 		if asked.Load() > 20 {
-			t.Errorf("%d calls", asked.Load())
+			t.Errorf("the authenticator got %d calls, want at most 20", asked.Load())
 		}
 	})
 }
@@ -164,7 +165,7 @@ func TestDevicesRegisterAtTheSpeedOfTheAuthorizer(t *testing.T) {
 			return err
 		}))
 		if failed > 0 || asked.Load() != devices*procedures {
-			t.Errorf("%d registrations failed, with %d calls", failed, asked.Load())
+			t.Errorf("%d registrations failed and the authorizer got %d calls, want 0 and %d", failed, asked.Load(), devices*procedures)
 		}
 	})
 }
@@ -193,7 +194,7 @@ func TestAuthorizerDecidesOnlyThePublicationsOfAClientThatHasGone(t *testing.T) 
 		device.Kill()
 		wamptest.Receive(t, events)
 		if asked.Load() > 20 {
-			t.Errorf("%d calls", asked.Load())
+			t.Errorf("the authorizer got %d calls, want at most 20", asked.Load())
 		}
 	})
 }
@@ -216,7 +217,7 @@ func TestStoppingRouterSpreadsOnlyManyClients(t *testing.T) {
 				return nil
 			})
 			if took := time.Since(began); took < spread[0] || took > spread[1] {
-				t.Errorf("%d sessions ended within %v", sessions, took)
+				t.Errorf("%d sessions ended within %v, want between %v and %v", sessions, took, spread[0], spread[1])
 			}
 			<-exited
 		})

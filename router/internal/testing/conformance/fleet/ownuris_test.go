@@ -42,18 +42,18 @@ func TestDeviceUsesOnlyItsOwnURIs(t *testing.T) {
 		must(d10.Register("device.d10.reboot", nil, ignore))
 		dotted := must(logIn(t, c, 1, "d1.files", "device"))
 		for what, err := range map[string]error{
-			"call":           errorOf(d1.Call("device.d10.reboot")),
-			"register":       errorOf(d1.Register("device.d10.halt", nil, ignore)),
-			"prefix":         errorOf(d1.Register("device.d1", prefix, ignore)),
-			"wildcard":       errorOf(d1.Register("device..halt", map[string]any{"match": "wildcard"}, ignore)),
-			"publish":        errorOf(d1.Publish("device.d10.status", nil)),
-			"subscribe":      errorOf(d1.SubscribeWith("device.", prefix, ignore)),
-			"testament":      errorOf(d1.Call("wamp.session.add_testament", "device.d10.status", []any{}, map[string]any{})),
-			"placeholder":    errorOf(d1.Publish("device.{authid}.status", nil)),
-			"two components": errorOf(dotted.Publish("device.d1.files.x", nil)),
+			"call":                                 errorOf(d1.Call("device.d10.reboot")),
+			"register":                             errorOf(d1.Register("device.d10.halt", nil, ignore)),
+			"prefix":                               errorOf(d1.Register("device.d1", prefix, ignore)),
+			"wildcard":                             errorOf(d1.Register("device..halt", map[string]any{"match": "wildcard"}, ignore)),
+			"publish":                              errorOf(d1.Publish("device.d10.status", nil)),
+			"subscribe":                            errorOf(d1.SubscribeWith("device.", prefix, ignore)),
+			"testament":                            errorOf(d1.Call("wamp.session.add_testament", "device.d10.status", []any{}, map[string]any{})),
+			"placeholder":                          errorOf(d1.Publish("device.{authid}.status", nil)),
+			"authid that spans two URI components": errorOf(dotted.Publish("device.d1.files.x", nil)),
 		} {
 			if wamptest.URI(err) != wamp.ErrNotAuthorized {
-				t.Errorf("%s: %v", what, err)
+				t.Errorf("%s: got error %v, want %v", what, err, wamp.ErrNotAuthorized)
 			}
 		}
 		for uri, want := range map[string]int{"device.d1.reboot": http.StatusOK, "device.d10.reboot": http.StatusForbidden} {
@@ -63,7 +63,7 @@ func TestDeviceUsesOnlyItsOwnURIs(t *testing.T) {
 			response := must(c.HTTP().Do(request))
 			_ = response.Body.Close()
 			if response.StatusCode != want {
-				t.Errorf("%s by HTTP: %s", uri, response.Status)
+				t.Errorf("the HTTP request for %s returned %s, want %v", uri, response.Status, want)
 			}
 		}
 	})
@@ -86,7 +86,7 @@ func TestDeviceGetsOnlyItsOwnEvents(t *testing.T) {
 			t.Error("d1 did not get exactly its own two events")
 		}
 		if history := must(d1.Call("wamp.subscription.get_events", uint64(id))).Args; len(history) != 2 {
-			t.Errorf("history %v", history)
+			t.Errorf("history = %v, want 2 events", history)
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestTestamentOnAnOwnTopicOutlivesItsRouter(t *testing.T) {
 		c.Kill(0)
 		time.Sleep(3 * time.Second)
 		if got := seen(); !slices.Equal(got, []any{"online", "offline"}) {
-			t.Errorf("got %v", got)
+			t.Errorf("events = %v, want [online offline]", got)
 		}
 	})
 }

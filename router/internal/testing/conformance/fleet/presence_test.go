@@ -46,8 +46,8 @@ func watch(c *routertest.Cluster, at int, topic string) func() []any {
 	}
 }
 
-// watchEverywhere watches status at each router. The function that it returns checks the last event of these watchers
-// and of new ones, at the routers that still run.
+// watchEverywhere subscribes to the status topic at each router. The returned function checks the last event that these
+// subscribers and new ones receive, at each router that is still running.
 func watchEverywhere(t *testing.T, c *routertest.Cluster) func(want string) {
 	var watchers []func() []any
 	for i := range c.Size() {
@@ -144,7 +144,7 @@ func TestTestamentBesideSiblings(t *testing.T) {
 	sibling := worker{"w2", "w2 is down"}
 	for name, x := range map[string]struct {
 		later []worker
-		want  []any // after the crash
+		want  []any // want holds the events that must follow the crash.
 	}{
 		"a sibling":                      {[]worker{sibling}, []any{first.testament, "up"}},
 		"a restart with another name":    {[]worker{{"w1b", first.testament}}, nil},
@@ -220,7 +220,7 @@ func TestRestartedDeviceStaysOnline(t *testing.T) {
 					reader := c.Join(i)
 					history := must(reader.Call("wamp.subscription.get_events", uint64(must(reader.Subscribe(status, ignore)))))
 					if text := fmt.Sprint(history.Args); strings.Count(text, "online") != 3 || strings.Count(text, "offline") != 1 {
-						t.Errorf("the history at router %d is %s", i, text)
+						t.Errorf("the history at router %d is %s, want online three times and offline once", i, text)
 					}
 				}
 				next.Kill()
@@ -254,7 +254,7 @@ func TestTestamentBesideAProcessOfTheSameInstance(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				got := seen()
 				if want := []any{"one up", "two up", "one down"}; !slices.Equal(got, want) {
-					t.Errorf("got %v, want %v", got, want)
+					t.Errorf("events = %v, want %v", got, want)
 				}
 			})
 		})
@@ -289,7 +289,7 @@ func TestTestamentsThatAreNotRetained(t *testing.T) {
 				enter(1, x.after)
 				time.Sleep(5 * time.Second)
 				if got := seen(); !slices.Equal(got, x.want) {
-					t.Errorf("got %v, want %v", got, x.want)
+					t.Errorf("events = %v, want %v", got, x.want)
 				}
 			})
 		})
@@ -365,7 +365,7 @@ func TestSmallerSideEndsSessionsThatCannotBeAnnouncedAgain(t *testing.T) {
 
 func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
 	t.Parallel()
-	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each router to own some
+	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // With this many procedures, each router owns at least one.
 	for name, x := range map[string]struct {
 		fault func(*routertest.Cluster)
 		want  string
@@ -386,7 +386,7 @@ func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
 				x.fault(c)
 				together(len(procedures), func(i int) error {
 					if _, err := next.Register(procedures[i], nil, ignore); wamptest.URI(err) != x.want {
-						t.Errorf("%s: got %v, want %q", procedures[i], err, x.want)
+						t.Errorf("registering %s: got error %v, want %q", procedures[i], err, x.want)
 					}
 					return nil
 				})
@@ -397,10 +397,10 @@ func TestRegistrationWaitsForTheFateOfARouter(t *testing.T) {
 
 func TestGrantsOfAnEndedSessionDoNotKeepOutTheNextOne(t *testing.T) {
 	t.Parallel()
-	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // enough for each router to own some
+	procedures := []string{"d.a", "d.b", "d.c", "d.d", "d.e", "d.f", "d.g", "d.h"} // With this many procedures, each router owns at least one.
 	underEachPolicy(t, func(t *testing.T, c *routertest.Cluster) {
 		old, next := c.Join(0), c.Join(1)
-		c.Net.Cut(c.IP(1), c.IP(0)) // delays the grants
+		c.Net.Cut(c.IP(1), c.IP(0)) // The cuts delay the owners' answers to the registrations.
 		c.Net.Cut(c.IP(2), c.IP(0))
 		for _, uri := range procedures {
 			old.StartRegister(uri, nil, ignore)
@@ -411,7 +411,7 @@ func TestGrantsOfAnEndedSessionDoNotKeepOutTheNextOne(t *testing.T) {
 		time.AfterFunc(50*time.Millisecond, c.Heal)
 		together(len(procedures), func(i int) error {
 			if _, err := next.Register(procedures[i], nil, ignore); err != nil {
-				t.Errorf("%s: %v", procedures[i], err)
+				t.Errorf("registering %s: %v", procedures[i], err)
 			}
 			return nil
 		})

@@ -28,7 +28,7 @@ func TestMembersAreForgottenWhileRestartsGoOn(t *testing.T) {
 		synctest.Wait()
 		members := takeCensus([]any{c.Router(0)}, notCounted...)["*registry.Member"]
 		if members < c.Size() || members > c.Size()+restarts/2 {
-			t.Errorf("the router keeps %d members after %d restarts", members, restarts)
+			t.Errorf("the router keeps %d members after %d restarts, want %d to %d", members, restarts, c.Size(), c.Size()+restarts/2)
 		}
 	})
 }

@@ -30,7 +30,7 @@ func TestDeviceDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 		for at := range c.Size() {
 			for topic, want := range map[string]int{status: 1, "device.d2.status": 1, "device.d3.reading.1": 0, "device.d3.reading.2": 1} {
 				if got := watch(c, at, topic)(); len(got) != want {
-					t.Errorf("router %d retains %v on %s", at, got, topic)
+					t.Errorf("router %d retains %v on %s, want %d events", at, got, topic, want)
 				}
 			}
 		}
@@ -56,16 +56,16 @@ func TestDepartedDevicesDisplaceNoLiveState(t *testing.T) {
 		for at := range c.Size() {
 			for topic, want := range map[string]int{status: 1, "configuration": 1, "device.gone0.1": 0, "device.gone0.2": 1} {
 				if got := watch(c, at, topic)(); len(got) != want {
-					t.Errorf("router %d retains %v on %s", at, got, topic)
+					t.Errorf("router %d retains %v on %s, want %d events", at, got, topic, want)
 				}
 			}
 			var report view.Problems
 			err := json.Unmarshal([]byte(c.Admin(at, "/v1/problems")), &report)
 			if lost := report.RetainedLosses; err != nil || len(report.Problems) > 0 || len(lost) != 1 || lost[0].Events != 2 || !lost[0].Testaments {
-				t.Errorf("router %d reports %+v, %v", at, report, err)
+				t.Errorf("router %d reports %+v, %v, want no problem and one loss of 2 retained testaments", at, report, err)
 			}
 			if got := c.Metrics(at).Sum("events_dropped_total", `reason="forgotten"`); got != 2 {
-				t.Errorf("router %d counts %v losses", at, got)
+				t.Errorf("router %d counts %v losses, want 2", at, got)
 			}
 		}
 	})

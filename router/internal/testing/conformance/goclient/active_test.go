@@ -61,7 +61,7 @@ func TestOnActive(t *testing.T) {
 		t.Fatal(err)
 	}
 	first.next(t, false)
-	second.next(t, true) // in its new session
+	second.next(t, true) // The second callee becomes active in its new session.
 
 	two.Close()
 	if len(second) != 1 || <-second {
@@ -75,6 +75,6 @@ func TestOnActiveByPolicy(t *testing.T) {
 	watchActive(t, register(t, c, "single", add)).next(t, true)
 	err := register(t, c, "shared", add, client.Options{"invoke": "roundrobin"}).OnActive(within(t), nil)
 	if e, ok := errors.AsType[*client.Error](err); !ok || e.URI != wamp.ErrInvalidArgument {
-		t.Errorf("roundrobin: %v", err)
+		t.Errorf("OnActive of a roundrobin registration: got error %v, want invalid_argument", err)
 	}
 }

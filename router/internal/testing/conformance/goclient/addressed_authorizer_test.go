@@ -67,7 +67,7 @@ func longestEcho(t *testing.T, prober *client.Client, do func()) time.Duration {
 		for !done.Load() {
 			began := time.Now()
 			if _, err := prober.Call(t.Context(), "echo"); err != nil {
-				t.Errorf("echo: %v", err)
+				t.Errorf("calling echo: %v", err)
 				return
 			}
 			longest = max(longest, time.Since(began))
@@ -80,21 +80,21 @@ func longestEcho(t *testing.T, prober *client.Client, do func()) time.Duration {
 	return longest
 }
 
-// Each step of an addressed call needs two permissions. The router reads the caller's YIELDs while it waits for either, and
-// asks about the parts at the same time.
+// Each request of CallAll needs two permissions. The router keeps reading the caller's YIELDs while it waits for the authorizer,
+// and authorizes the calls to the individual workers concurrently.
 func TestSlowAuthorizerDoesNotStallTheCallerOfAll(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const workers = 10
-	const requests = workers + 2 // the parts and two lists
+	const requests = workers + 2 // There is one call for each worker, and two requests for the list of callees.
 	for name, test := range map[string]struct {
 		permitted string
 		cache     bool
 		questions int32
 	}{
-		"asked about both":          {"other", false, 2 * requests},
-		"asked about the list":      {"work", false, requests},
-		"asked about the procedure": {addressed.FindProcedure, false, requests},
-		"cached":                    {"other", true, 2},
+		"authorizer decides on the list and the procedure": {"other", false, 2 * requests},
+		"authorizer decides on the list":                   {"work", false, requests},
+		"authorizer decides on the procedure":              {addressed.FindProcedure, false, requests},
+		"cached":                                           {"other", true, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			documents := fmt.Sprintf(authorizedPool, routertest.Realm, test.permitted)
@@ -108,21 +108,22 @@ func TestSlowAuthorizerDoesNotStallTheCallerOfAll(t *testing.T) {
 				longest := longestEcho(t, dial(t, virtual(c, 0)), func() {
 					began := time.Now()
 					outcomes, err := caller.CallAll(t.Context(), "work")
-					// The list, the first part and then the other parts each wait for up to two answers.
+					// Listing the callees, calling the first worker and calling the other workers each wait for up to two answers
+					// of the authorizer.
 					if took := time.Since(began); err != nil || len(outcomes) != workers || took > 7*authorizerDelay {
-						t.Errorf("after %v: %d outcomes, %v", took, len(outcomes), err)
+						t.Errorf("after %v, CallAll returned %d outcomes and error %v, want %d outcomes within %v", took, len(outcomes), err, workers, 7*authorizerDelay)
 					}
 					for _, o := range outcomes {
 						if o.Err != nil {
-							t.Errorf("%s: %v", o.Instance, o.Err)
+							t.Errorf("the call of instance %s failed: %v", o.Instance, o.Err)
 						}
 					}
 					if _, err := caller.Call(t.Context(), addressed.FindProcedure, client.Kwargs{addressed.ProcedureKey: "work"}); err != nil {
-						t.Errorf("the list with a keyword argument: %v", err)
+						t.Errorf("listing the callees with a keyword argument: %v", err)
 					}
 				})
 				if longest > authorizerDelay/2 {
-					t.Errorf("a YIELD of the caller has waited for %v", longest)
+					t.Errorf("a YIELD of the caller has waited for %v, want at most %v", longest, authorizerDelay/2)
 				}
 				if asked.Load() != test.questions {
 					t.Errorf("the authorizer got %d questions, want %d", asked.Load(), test.questions)

@@ -39,14 +39,14 @@ func TestCallAllHasOneTimeout(t *testing.T) {
 		began := time.Now()
 		outcomes, err := caller.CallAll(t.Context(), "work", client.CallOptions{Timeout: 5 * time.Second, TransactionHash: "h"})
 		if took := time.Since(began); err != nil || len(outcomes) != 3 || (took-5*time.Second).Abs() > 100*time.Millisecond {
-			t.Fatalf("after %v: %v, %v", took, outcomes, err)
+			t.Fatalf("after %v, CallAll returned %v, %v, want 3 outcomes after 5 s", took, outcomes, err)
 		}
 		if quick := outcomes[0]; quick.Instance != "quick" || quick.Err != nil || quick.Result.Args()[0] != fmt.Sprint("h.", quick.Session) {
-			t.Errorf("%+v", quick)
+			t.Errorf("first outcome = %+v, want a result of instance quick with its own transaction hash", quick)
 		}
 		for _, o := range outcomes[1:] {
 			if !errors.Is(o.Err, client.ErrTimeout) || errors.Is(o.Err, client.ErrNotExecuted) != (o.Instance == "busy") {
-				t.Errorf("%+v", o)
+				t.Errorf("outcome = %+v, want ErrTimeout, with ErrNotExecuted only for instance busy", o)
 			}
 		}
 	})
@@ -59,12 +59,12 @@ func TestCallAllRefusesAHashWithoutRoomForTheSession(t *testing.T) {
 		longest := strings.Repeat("h", 239)
 		for _, options := range []any{client.CallOptions{TransactionHash: longest + "h"}, client.Options{"transaction_hash": longest + "h"}} {
 			if _, err := caller.CallAll(t.Context(), "work", options); err == nil || !strings.Contains(err.Error(), "at most 239") {
-				t.Errorf("%T: %v", options, err)
+				t.Errorf("CallAll with too long a hash in %T: got error %v, want one that names the limit of 239", options, err)
 			}
 		}
 		outcomes, err := caller.CallAll(t.Context(), "work", client.CallOptions{TransactionHash: longest})
 		if err != nil || outcomes[0].Err != nil || outcomes[0].Result.Args()[0] != fmt.Sprint(longest, ".", outcomes[0].Session) {
-			t.Errorf("%+v, %v", outcomes, err)
+			t.Errorf("CallAll with the longest hash returned %+v, %v, want that hash followed by the session ID", outcomes, err)
 		}
 	})
 }
@@ -83,12 +83,12 @@ func TestCancelingEndsAllParts(t *testing.T) {
 		time.AfterFunc(time.Second, cancel)
 		outcomes, err := dial(t, virtual(c, 0)).CallAll(ctx, "work")
 		if err != nil || len(outcomes) != 3 {
-			t.Fatalf("%v, %v", outcomes, err)
+			t.Fatalf("CallAll returned %v, %v, want 3 outcomes", outcomes, err)
 		}
 		for _, o := range outcomes {
 			_ = receive(t, interrupted)
 			if !errors.Is(o.Err, context.Canceled) || errors.Is(o.Err, client.ErrNotExecuted) {
-				t.Errorf("%+v", o)
+				t.Errorf("outcome = %+v, want context.Canceled without ErrNotExecuted", o)
 			}
 		}
 	})
@@ -100,19 +100,19 @@ func TestAddressedCallIsNotRepeatedWithoutItsCallee(t *testing.T) {
 		repeats := client.CallOptions{Idempotent: true}
 		began := time.Now()
 		if _, err := caller.CallAll(t.Context(), "work", repeats); !errors.Is(err, client.ErrNoSuchProcedure) || !errors.Is(err, client.ErrNotExecuted) {
-			t.Errorf("without a worker: %v", err)
+			t.Errorf("CallAll without a worker: got error %v, want ErrNoSuchProcedure and ErrNotExecuted", err)
 		}
 		joinPool(t, c, 1, "other", answersHash)
 		if _, err := caller.Call(t.Context(), "work", client.Instance("a"), repeats); !errors.Is(err, client.ErrNoAvailableCallee) || !errors.Is(err, client.ErrNotExecuted) {
-			t.Errorf("without the instance: %v", err)
+			t.Errorf("call of an absent instance: got error %v, want ErrNoAvailableCallee and ErrNotExecuted", err)
 		}
 		worker := joinPool(t, c, 2, "a", hang)
 		time.AfterFunc(time.Second, worker.Close)
 		if _, err := caller.Call(t.Context(), "work", client.Instance("a"), repeats); !errors.Is(err, client.ErrNoAvailableCallee) || errors.Is(err, client.ErrNotExecuted) {
-			t.Errorf("after the worker has left with the call: %v", err)
+			t.Errorf("call whose worker left: got error %v, want ErrNoAvailableCallee without ErrNotExecuted", err)
 		}
 		if took := time.Since(began); took > 2*time.Second {
-			t.Errorf("the calls took %v", took)
+			t.Errorf("the calls took %v, want at most 2 s", took)
 		}
 	})
 }
@@ -131,7 +131,7 @@ func TestAddressedCallKeepsItsCalleeInAMove(t *testing.T) {
 		time.AfterFunc(time.Second, func() { c.Drain(0) })
 		result, err := caller.Call(t.Context(), "work", client.Instance("slow"))
 		if err != nil || result.Args()[0] != "slow" {
-			t.Errorf("%v, %v", result, err)
+			t.Errorf("the addressed call returned %v, %v, want a result from instance slow", result, err)
 		}
 	})
 }
@@ -156,7 +156,7 @@ func TestAddressedCallOfAStoppingServiceStaysOutOfItsProcess(t *testing.T) {
 		other := joinPool(t, c, 0, "other", func(context.Context, *client.Invocation) (any, error) { return "other", nil })
 		result, err := other.Call(t.Context(), "relay")
 		if err != nil || result.Args()[0] != "other" {
-			t.Errorf("%v, %v", result, err)
+			t.Errorf("the relayed call returned %v, %v, want a result from instance other", result, err)
 		}
 		_ = receive(t, stopped)
 	})

@@ -27,7 +27,7 @@ func TestSlowFirstAddress(t *testing.T) {
 				cfg.RedialAfter = test.redialAfter
 				cfg.NetDial = delayed(c, 0, test.delay)
 				if got := dial(t, cfg).Session().Address; got != cfg.Addresses[test.want] {
-					t.Errorf("connected to %s", got)
+					t.Errorf("connected to %s, want %v", got, cfg.Addresses[test.want])
 				}
 			})
 		})
@@ -39,10 +39,10 @@ func TestDeadAddressesCostLittle(t *testing.T) {
 		addresses      []string
 		deadline, want time.Duration
 	}{
-		"one":              {[]string{"dead"}, time.Minute, 2 * time.Second},
-		"short deadline":   {[]string{"dead"}, time.Second, 500 * time.Millisecond},
-		"two":              {[]string{"dead", "dead"}, 5 * time.Second, 3500 * time.Millisecond},
-		"one that refuses": {[]string{"dead", "refusing"}, time.Minute, 2 * time.Second},
+		"one":                           {[]string{"dead"}, time.Minute, 2 * time.Second},
+		"short deadline":                {[]string{"dead"}, time.Second, 500 * time.Millisecond},
+		"two":                           {[]string{"dead", "dead"}, 5 * time.Second, 3500 * time.Millisecond},
+		"a dead and a refusing address": {[]string{"dead", "refusing"}, time.Minute, 2 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -100,11 +100,11 @@ func TestSpread(t *testing.T) {
 			began := time.Now()
 			used[dial(t, cfg).Session().Address]++
 			if took := time.Since(began); took > time.Second {
-				t.Errorf("a dead address delayed the client by %v", took)
+				t.Errorf("a dead address delayed the client by %v, want at most 1 s", took)
 			}
 		}
 		if len(used) != 2 {
-			t.Errorf("sessions by address: %v", used)
+			t.Errorf("sessions by address: %v, want 2 addresses", used)
 		}
 	})
 }
@@ -115,7 +115,7 @@ func TestTimeoutInTheCrossbarDialect(t *testing.T) {
 		began := time.Now()
 		_, err := dial(t, virtual(c, 0)).Call(t.Context(), "hangs", client.Options{"timeout": 1500 * time.Millisecond})
 		if took := time.Since(began); err == nil || took.Round(time.Second) != 2*time.Second {
-			t.Errorf("%v after %v", err, took)
+			t.Errorf("the call ended with error %v after %v, want an error after 2 s", err, took)
 		}
 	})
 }

@@ -34,7 +34,7 @@ func returnExtra(_ context.Context, call *client.Invocation) (any, error) {
 	return map[string]any{"role": "device", "authid": "oven", "extra": details.AuthExtra}, err
 }
 
-// helloConn passes on each HELLO, of which an authenticator does not see all.
+// helloConn copies each HELLO to the channel sent, so that the test can check fields that an authenticator does not see.
 type helloConn struct {
 	net.Conn
 	sent chan<- string
@@ -70,11 +70,11 @@ func TestAuthExtra(t *testing.T) {
 		device := dial(t, cfg)
 		hello := receive(t, sent)
 		if !strings.Contains(hello, `"moves":true`) || strings.Contains(hello, "succeeds") || strings.Contains(hello, "repeats_calls") {
-			t.Errorf("HELLO is %q", hello)
+			t.Errorf("HELLO is %q, want moves, but neither succeeds nor repeats_calls", hello)
 		}
 		session := device.Session()
 		if session != device.Session() || session.AuthID != "oven" || session.AuthRole != "device" {
-			t.Errorf("the session is %+v", session)
+			t.Errorf("the session is %+v, want a stable value with authid oven and role device", session)
 		}
 		want := map[string]any{
 			"model":    map[string]any{"Name": "T-1"},
@@ -82,23 +82,23 @@ func TestAuthExtra(t *testing.T) {
 		}
 		clear(session.AuthExtra())
 		if got := session.AuthExtra(); !reflect.DeepEqual(got, want) {
-			t.Errorf("got %v, want %v", got, want)
+			t.Errorf("AuthExtra() = %v, want %v", got, want)
 		}
 		if len(cfg.AuthExtra) != 6 {
 			t.Errorf("the program's map was changed to %v", cfg.AuthExtra)
 		}
 		if got := (client.Session{}).AuthExtra(); got != nil {
-			t.Errorf("without a session: %v", got)
+			t.Errorf("AuthExtra() of the zero Session = %v, want nil", got)
 		}
 
 		cfg.AuthExtra = map[string]any{"model": make(chan int)}
 		if _, err := client.Dial(t.Context(), cfg); !strings.Contains(fmt.Sprint(err), "Config.AuthExtra: model") {
-			t.Errorf("with a value that cannot be encoded: %v", err)
+			t.Errorf("Dial with a value that cannot be encoded: got error %v, want one that names Config.AuthExtra: model", err)
 		}
 	})
 }
 
-// The manual quotes this test.
+// docs/client-reference.md quotes part of this test, so a change here must be repeated there.
 func TestDeviceBehindAProxy(t *testing.T) {
 	documents := filepath.Join(t.TempDir(), "realms.yaml")
 	if err := os.WriteFile(documents, []byte(devicesRealm), 0o600); err != nil {
@@ -120,6 +120,6 @@ func TestDeviceBehindAProxy(t *testing.T) {
 
 	startService(t, service)
 	if extra := receive(t, granted); extra["model"] != "T-1" || proxy.tunnels.Load() == 0 {
-		t.Errorf("got %v through %d tunnels", extra, proxy.tunnels.Load())
+		t.Errorf("got the authextra %v through %d tunnels, want model T-1 through the proxy", extra, proxy.tunnels.Load())
 	}
 }

@@ -68,7 +68,8 @@ func (w *backlogWorld) publish(topic string, events int) {
 	}
 }
 
-// expect matches the job's problems and notices with a pattern, after the next renewal of the lease.
+// expect waits for the next renewal of the lease, and then checks that the job's problems and notices match the regular
+// expression.
 func (w *backlogWorld) expect(pattern string) {
 	w.t.Helper()
 	time.Sleep(3 * time.Second)
@@ -87,7 +88,7 @@ func (w *backlogWorld) expect(pattern string) {
 		lines = append(lines, fmt.Sprintf("notice %s: %s", p.Reason, p.Text))
 	}
 	if got := strings.Join(lines, "\n"); !regexp.MustCompile("^" + pattern + "$").MatchString(got) {
-		w.t.Errorf("got  %s\nwant %s", got, pattern)
+		w.t.Errorf("problems and notices:\n%s\nwant a match of %s", got, pattern)
 	}
 }
 

@@ -30,10 +30,10 @@ func TestBigIntegersAreDecodedExactly(t *testing.T) {
 				var untyped any
 				var list [1]any
 				if err := result.Decode(&alone, &nested, &float, &untyped, &list); err != nil {
-					t.Fatalf("%v, %s: %v", format, digits, err)
+					t.Fatalf("%v: decoding %s: %v", format, digits, err)
 				}
 				if alone.Cmp(sent) != 0 || nested.Wei[0].Cmp(sent) != 0 {
-					t.Errorf("%v: %s became %v and %v", format, digits, &alone, nested.Wei)
+					t.Errorf("%v: %s became %v and %v, want it unchanged", format, digits, &alone, nested.Wei)
 				}
 				rounded, _ := sent.Float64()
 				if float != rounded || untyped != rounded || list[0] != rounded {

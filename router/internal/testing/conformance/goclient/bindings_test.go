@@ -80,7 +80,7 @@ func (h *holder) begin(one *holding, limit time.Duration) {
 		one.end = nil
 	}
 	if err != nil && limit == patience {
-		h.t.Errorf("beginning %d: %v", one.name, err)
+		h.t.Errorf("establishing binding %d: %v", one.name, err)
 	}
 }
 
@@ -92,12 +92,12 @@ func (h *holder) end(one *holding, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(h.t.Context(), limit)
 	defer cancel()
 	if err := one.end(ctx); err != nil && limit == patience {
-		h.t.Errorf("ending %d: %v", one.name, err)
+		h.t.Errorf("ending binding %d: %v", one.name, err)
 	}
 	one.end = nil
 }
 
-// router returns the router of the client.
+// router returns the index of the router to which the client is connected.
 func (h *holder) router() int {
 	if strings.Contains(h.client.Session().Address, h.Address(0)) {
 		return 0
@@ -147,7 +147,7 @@ func (h *holder) ask(procedure string, args ...any) (answer any) {
 		err = result.Decode(&answer)
 	}
 	if err != nil {
-		h.t.Fatalf("%s: %v", procedure, err)
+		h.t.Fatalf("calling %s: %v", procedure, err)
 	}
 	return answer
 }
@@ -162,20 +162,20 @@ func (h *holder) expectListed(kind, uri string, want bool) {
 func TestBindingsThatShareAnID(t *testing.T) {
 	t.Parallel()
 	for name, scenario := range map[string]func(h *holder, first, second *holding){
-		"the second times out": func(h *holder, first, second *holding) {
+		"the second binding times out": func(h *holder, first, second *holding) {
 			h.begin(first, patience)
 			h.begin(second, lineDelay)
 		},
-		"the first times out": func(h *holder, first, second *holding) {
+		"the first binding times out": func(h *holder, first, second *holding) {
 			h.begin(first, lineDelay)
 			h.begin(second, patience)
 		},
-		"the first ends": func(h *holder, first, second *holding) {
+		"the first binding ends": func(h *holder, first, second *holding) {
 			h.begin(first, patience)
 			h.begin(second, patience)
 			h.end(first, patience)
 		},
-		"the second ends": func(h *holder, first, second *holding) {
+		"the second binding ends": func(h *holder, first, second *holding) {
 			h.begin(first, patience)
 			h.begin(second, patience)
 			h.end(second, patience)
@@ -233,7 +233,7 @@ func TestShutdownAfterARevocationWaitsForHandlers(t *testing.T) {
 				cfg := virtual(c, 0)
 				cfg.NetDial = func(ctx context.Context, network, address string) (net.Conn, error) {
 					conn, err := c.NetDial(ctx, network, address)
-					return lateConn{conn, "\xacregistration", coming}, err // the detail of a revocation, in MessagePack
+					return lateConn{conn, "\xacregistration", coming}, err // The marker is the MessagePack key that identifies a revocation.
 				}
 				callee := dial(t, cfg)
 				register(t, callee, "com.example.echo", echo)
@@ -273,7 +273,7 @@ func TestUnregisterThatCrossesGoodbye(t *testing.T) {
 			}
 		}
 		var calls sync.WaitGroup
-		for range 20 { // they leave their waiters in the pool
+		for range 20 { // These calls fill the client's pool of reusable waiters.
 			calls.Go(call)
 		}
 		calls.Wait()
@@ -352,7 +352,7 @@ func TestRefusalIsReportedOnlyToTheRequest(t *testing.T) {
 	routertest.Run(t, routertest.Config{Replicas: 1}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(lineDelay, 0)
 		cfg := virtual(c, 0)
-		cfg.OnError = func(err error) { t.Errorf("OnError got: %v", err) }
+		cfg.OnError = func(err error) { t.Errorf("OnError was called with %v, want no call", err) }
 		for range 20 {
 			subscriber := dial(t, cfg)
 			_, err := subscriber.Subscribe(t.Context(), "com..invalid", func(*client.Event) {})

@@ -42,14 +42,14 @@ func TestCall(t *testing.T) {
 				}
 				sum := 0
 				if err := result.Decode(&sum); err != nil || sum != 5 {
-					t.Errorf("2 + 3 = %d, %v", sum, err)
+					t.Errorf("adding 2 and 3 returned %d, %v, want 5", sum, err)
 				}
 				if err := add.Unregister(within(t)); err != nil {
 					t.Error(err)
 				}
 				_, err = caller.Call(within(t), "com.example.add", 2, 3)
 				if e := (*client.Error)(nil); !errors.As(err, &e) || e.URI != wamp.ErrNoSuchProcedure {
-					t.Errorf("after Unregister: %v", err)
+					t.Errorf("call after Unregister: got error %v, want no_such_procedure", err)
 				}
 			})
 		}
@@ -85,33 +85,33 @@ func TestArgumentsArriveAsTheyWere(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(got, sent) || !reflect.DeepEqual(list, []order{sent}) {
-		t.Errorf("got %+v and %+v", got, list)
+		t.Errorf("decoded %+v and the list %+v, want %+v in both", got, list, sent)
 	}
 	if big != math.MaxUint64 || half != 1.5 || string(bytes) != "raw" || text != "ä" || small != -3 || !yes {
-		t.Errorf("got %v %v %q %q %v %v", big, half, bytes, text, small, yes)
+		t.Errorf("decoded %v %v %q %q %v %v, want MaxUint64 1.5 raw ä -3 true", big, half, bytes, text, small, yes)
 	}
 	var named struct {
 		Order order
 		N     int
 	}
 	if err := result.DecodeKwargs(&named); err != nil || !reflect.DeepEqual(named.Order, sent) || named.N != 7 {
-		t.Errorf("got %+v, %v", named, err)
+		t.Errorf("DecodeKwargs returned %+v, %v, want the order that was sent and 7", named, err)
 	}
 	if args, kwargs := result.Args(), result.Kwargs(); len(args) != 9 || args[3] != 1.5 || kwargs["n"] != int64(7) {
-		t.Errorf("got %v %v", args, kwargs)
+		t.Errorf("Args() = %v and Kwargs() = %v, want 9 arguments with 1.5 as the fourth, and n = 7", args, kwargs)
 	}
 	if err := result.Decode(&small); err == nil {
-		t.Error("a struct fits into an int8")
+		t.Error("decoding a struct into an int8 succeeded, want an error")
 	}
 	if err := result.Decode(nil, nil, nil, nil, nil, nil, nil, nil, nil, &text); err == nil || !strings.Contains(err.Error(), "argument 10 is missing") {
-		t.Errorf("a tenth argument: %v", err)
+		t.Errorf("decoding a tenth argument: got error %v, want \"argument 10 is missing\"", err)
 	}
 	if _, err := c.Call(within(t), "com.example.echo", func() {}); err == nil {
-		t.Error("a function can be sent")
+		t.Error("a call with a function as its argument succeeded, want an error")
 	}
 	// JavaScript has only floating-point numbers, so a whole float must decode into an integer.
 	if result, err = c.Call(within(t), "com.example.echo", 3.0, 7); err != nil || result.Decode(&small, &whole) != nil || small != 3 || whole != 7 {
-		t.Errorf("got %v and %v, %v", small, whole, err)
+		t.Errorf("decoded %v and %v with error %v, want 3 and 7", small, whole, err)
 	}
 }
 
@@ -122,13 +122,13 @@ func TestHandlersAnswer(t *testing.T) {
 		err   error
 		want  string
 	}{
-		"nothing":   {want: "[] map[]"},
-		"one":       {value: "x", want: "[x] map[]"},
-		"several":   {value: client.Args{1, "x", client.Kwargs{"y": 2}}, want: "[1 x] map[y:2]"},
-		"named":     {value: client.Kwargs{"y": 2}, want: "[] map[y:2]"},
-		"error":     {err: errors.New("no luck"), want: "wamp.error.runtime_error: no luck"},
-		"own error": {err: fmt.Errorf("wrapped: %w", &client.Error{URI: "com.example.error.full", Args: []any{"full", 3}}), want: "com.example.error.full: full"},
-		"no value":  {value: make(chan int), want: "wamp.error.runtime_error: a value of type chan int: json: unsupported type: chan int"},
+		"nothing":                      {want: "[] map[]"},
+		"one":                          {value: "x", want: "[x] map[]"},
+		"several":                      {value: client.Args{1, "x", client.Kwargs{"y": 2}}, want: "[1 x] map[y:2]"},
+		"named":                        {value: client.Kwargs{"y": 2}, want: "[] map[y:2]"},
+		"error":                        {err: errors.New("no luck"), want: "wamp.error.runtime_error: no luck"},
+		"wrapped application error":    {err: fmt.Errorf("wrapped: %w", &client.Error{URI: "com.example.error.full", Args: []any{"full", 3}}), want: "com.example.error.full: full"},
+		"value that cannot be encoded": {value: make(chan int), want: "wamp.error.runtime_error: a value of type chan int: json: unsupported type: chan int"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := register(t, c, "com.example.answer", func(context.Context, *client.Invocation) (any, error) { return h.value, h.err })
@@ -138,7 +138,7 @@ func TestHandlersAnswer(t *testing.T) {
 				got = fmt.Sprint(result.Args(), result.Kwargs())
 			}
 			if got != h.want {
-				t.Errorf("got %s, want %s", got, h.want)
+				t.Errorf("the call returned %s, want %s", got, h.want)
 			}
 			if err := r.Unregister(within(t)); err != nil {
 				t.Error(err)
@@ -165,13 +165,13 @@ func TestProgressiveResults(t *testing.T) {
 		parts = append(parts, n)
 	}))
 	if err != nil || result.Args()[0] != "done" {
-		t.Fatalf("got %v, %v", result, err)
+		t.Fatalf("the call returned %v, %v, want done", result, err)
 	}
 	if len(parts) != 100 || !slices.IsSorted(parts) {
-		t.Errorf("got %v", parts)
+		t.Errorf("progressive results = %v, want 100 in ascending order", parts)
 	}
 	if result, err = caller.Call(within(t), "com.example.count"); err != nil || result.Args()[0] != "done" {
-		t.Errorf("without progress: %v, %v", result, err)
+		t.Errorf("the call without progress returned %v, %v, want done", result, err)
 	}
 }
 
@@ -194,10 +194,10 @@ func TestCancel(t *testing.T) {
 		receive(t, begun)
 		cancel()
 		if err := receive(t, answered); !errors.Is(err, context.Canceled) {
-			t.Errorf("the call ended with %v", err)
+			t.Errorf("the call ended with %v, want context.Canceled", err)
 		}
 		if err := receive(t, ended); !errors.Is(err, context.Canceled) {
-			t.Errorf("the handler's context ended with %v", err)
+			t.Errorf("the handler's context ended with %v, want context.Canceled", err)
 		}
 	}
 	wait(func(ctx context.Context) error {
@@ -250,12 +250,12 @@ func TestHandlersMayCall(t *testing.T) {
 	for i := range 50 {
 		result, err := c.Call(within(t), "com.example.twice", i)
 		if err != nil || result.Args()[0] != int64(2*i) {
-			t.Fatalf("twice %d: %v, %v", i, result, err)
+			t.Fatalf("doubling %d returned %v, %v, want %d", i, result, err, 2*i)
 		}
 	}
 }
 
-// A callback of Go can make another call and wait for its result, although the callback runs on the reading goroutine.
+// A callback of Client.Go can make another call and wait for its result, although the callback runs on the reading goroutine.
 func TestFunctionsOfGoMayWait(t *testing.T) {
 	r := start(t, 1).Routers[0]
 	callee, caller := connect(t, r), connect(t, r)
@@ -287,7 +287,7 @@ func TestManyCallsAtOnce(t *testing.T) {
 			for i := range 100 {
 				result, err := caller.Call(within(t), "com.example.add", i, i)
 				if err != nil || result.Args()[0] != int64(2*i) {
-					t.Errorf("%d + %d: %v, %v", i, i, result, err)
+					t.Errorf("adding %d and %d returned %v, %v, want their sum", i, i, result, err)
 					return
 				}
 			}
@@ -298,7 +298,7 @@ func TestManyCallsAtOnce(t *testing.T) {
 		left.Add(1)
 		caller.Go(context.Background(), func(result *client.Result, err error) {
 			if err != nil || result.Args()[0] != int64(i+1) {
-				t.Errorf("%d + 1: %v, %v", i, result, err)
+				t.Errorf("adding %d and 1 returned %v, %v, want their sum", i, result, err)
 			}
 			left.Add(-1)
 		}, "com.example.add", i, 1)
@@ -329,7 +329,7 @@ func TestEvents(t *testing.T) {
 	for _, events := range []chan *client.Event{one, other, all} {
 		for i := range 500 {
 			if e := receive(t, events); e.Args()[0] != int64(i) || e.Topic != "com.example.news" || e.Publication == 0 {
-				t.Fatalf("event %d: %v of %s", i, e.Args(), e.Topic)
+				t.Fatalf("event %d has the arguments %v and the topic %s, want its number, com.example.news and a publication ID", i, e.Args(), e.Topic)
 			}
 		}
 	}
@@ -354,7 +354,7 @@ func TestEvents(t *testing.T) {
 	}
 	err := publisher.Publish(within(t), "wamp.forbidden", client.Options{"acknowledge": true})
 	if e := (*client.Error)(nil); !errors.As(err, &e) {
-		t.Errorf("publishing as the router: %v", err)
+		t.Errorf("publishing to a reserved topic: got error %v, want a *client.Error", err)
 	}
 }
 
@@ -375,10 +375,10 @@ func TestClose(t *testing.T) {
 	receive(t, begun)
 	caller.Close()
 	if err := receive(t, answered); !errors.Is(err, client.ErrClosed) {
-		t.Errorf("the call that was open: %v", err)
+		t.Errorf("the call that was open: got error %v, want %v", err, client.ErrClosed)
 	}
 	if _, err := caller.Call(within(t), "com.example.never"); !errors.Is(err, client.ErrClosed) {
-		t.Errorf("a call after Close: %v", err)
+		t.Errorf("a call after Close: got error %v, want %v", err, client.ErrClosed)
 	}
 	// A handler may close its own client.
 	register(t, callee, "com.example.close", func(context.Context, *client.Invocation) (any, error) {
@@ -391,7 +391,7 @@ func TestClose(t *testing.T) {
 	}
 	receive(t, never.Done())
 	if err := never.Err(); !errors.Is(err, client.ErrClosed) {
-		t.Errorf("the registration ended with %v", err)
+		t.Errorf("the registration ended with %v, want ErrClosed", err)
 	}
 }
 
@@ -420,7 +420,7 @@ func TestShutdown(t *testing.T) {
 	})
 	close(finish)
 	if err := receive(t, answered); err != nil {
-		t.Errorf("the call: %v", err)
+		t.Errorf("the call that was open during Shutdown failed: %v", err)
 	}
 	if err := receive(t, ended); err != nil {
 		t.Error(err)
@@ -431,14 +431,14 @@ func TestRefused(t *testing.T) {
 	r := start(t, 1).Routers[0]
 	_, err := client.Dial(within(t), client.Config{Addresses: []string{"tcp://127.0.0.1:1", raw(r)}, Realm: "nowhere"})
 	if e := (*client.Error)(nil); !errors.As(err, &e) || e.URI != wamp.ErrNoSuchRealm || !strings.Contains(err.Error(), "127.0.0.1:1") {
-		t.Errorf("got %v", err)
+		t.Errorf("Dial: got error %v, want no_such_realm and a mention of the unreachable address", err)
 	}
 	if _, err := client.Dial(within(t), client.Config{}); err == nil {
-		t.Error("no address, and connected")
+		t.Error("Dial without an address succeeded, want an error")
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if _, err := client.Dial(ctx, client.Config{Addresses: []string{raw(r)}, Realm: "realm1"}); err == nil {
-		t.Error("connected after the end of the context")
+		t.Error("Dial with an ended context succeeded, want an error")
 	}
 }

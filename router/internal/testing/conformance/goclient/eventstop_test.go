@@ -36,7 +36,7 @@ func TestStopWaitsForEventHandlers(t *testing.T) {
 	})
 }
 
-// An open call may need events, so they still arrive while a stop waits for it.
+// Events still arrive while a stopping service waits for an open call, because the call may depend on them.
 func TestStopWaitsForAnEventDuringTheLastCall(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -73,7 +73,7 @@ func TestStopGivesUpOnABlockedEventHandler(t *testing.T) {
 		began := time.Now()
 		stop()
 		if took := time.Since(began); took.Round(time.Second) != 5*time.Second {
-			t.Errorf("the stop took %v", took)
+			t.Errorf("the stop took %v, want 5 s", took)
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestStopRefusesAnEventHandlersCallOfItsOwnService(t *testing.T) {
 		began := time.Now()
 		stop()
 		if took := time.Since(began); took.Round(time.Second) != time.Second {
-			t.Errorf("the stop took %v", took)
+			t.Errorf("the stop took %v, want 1 s", took)
 		}
 		if err := <-outcome; !errors.Is(err, client.ErrNotExecuted) || !errors.Is(err, client.ErrClosed) {
 			t.Errorf("the call ended with %v, want ErrNotExecuted and ErrClosed", err)
@@ -144,10 +144,10 @@ func TestStopLimitsLateCalls(t *testing.T) {
 		call, stop   time.Duration
 		want         error
 	}{
-		{"slow in a handler", "handler", time.Minute, 5 * time.Second, client.ErrClosed},
-		{"slow in a goroutine", "goroutine", time.Minute, 5 * time.Second, client.ErrClosed},
-		{"slow in OnConnect", "OnConnect", time.Minute, 5 * time.Second, client.ErrClosed},
-		{"quick in a goroutine", "goroutine", 2 * time.Second, 3 * time.Second, nil},
+		{"slow call in a handler", "handler", time.Minute, 5 * time.Second, client.ErrClosed},
+		{"slow call in a goroutine", "goroutine", time.Minute, 5 * time.Second, client.ErrClosed},
+		{"slow call in OnConnect", "OnConnect", time.Minute, 5 * time.Second, client.ErrClosed},
+		{"quick call in a goroutine", "goroutine", 2 * time.Second, 3 * time.Second, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()

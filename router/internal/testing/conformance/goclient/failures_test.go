@@ -46,7 +46,7 @@ func TestEndedContextSendsNothing(t *testing.T) {
 		"Publish": c.Publish(ended, "paid", "canceled", client.Options{"exclude_me": false}),
 	} {
 		if !errors.Is(err, context.Canceled) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got error %v, want %v", name, err, context.Canceled)
 		}
 	}
 	if _, err := c.Call(within(t), "pay"); err != nil || ran.Load() != 1 {
@@ -110,7 +110,7 @@ func TestBadCallFailsAlone(t *testing.T) {
 			}
 		}
 		if _, err := c.Call(within(t), uri, huge); !errors.Is(err, transport.ErrTooLarge) {
-			t.Errorf("%s: huge argument: %v", address, err)
+			t.Errorf("%s: huge argument: got error %v, want %v", address, err, transport.ErrTooLarge)
 		}
 		if _, err := c.Call(within(t), "wamp.session.count"); err != nil || c.Session().ID != session {
 			t.Errorf("%s: the session was lost: %v", address, err)
@@ -131,7 +131,7 @@ func TestSubscriptionSurvivesPanic(t *testing.T) {
 		}
 	}
 	if text := receive(t, got); text != "text" {
-		t.Errorf("got %q", text)
+		t.Errorf("the handler got %q, want %q", text, "text")
 	}
 }
 
@@ -150,7 +150,7 @@ func TestMixedValues(t *testing.T) {
 	})
 	_, err := c.Call(within(t), "p", sent, nil)
 	if !reflect.DeepEqual(err, &client.Error{URI: "app.error", Args: []any{want, nil}, Kwargs: want}) {
-		t.Errorf("got %#v", err)
+		t.Errorf("the call returned %#v, want app.error with %v as its first argument and its keyword arguments", err, want)
 	}
 	cyclic := []any{nil}
 	cyclic[0] = cyclic

@@ -39,7 +39,7 @@ func TestFollow(t *testing.T) {
 		got := make(chan string, 10)
 		handler := func(e *client.Event) {
 			if len(e.Details()) > 0 {
-				t.Errorf("details %v", e.Details())
+				t.Errorf("event details = %v, want none", e.Details())
 			}
 			got <- e.Args()[0].(string)
 		}
@@ -57,7 +57,7 @@ func TestFollow(t *testing.T) {
 		want := func(values ...string) {
 			for _, v := range values {
 				if next := receive(t, got); next != v {
-					t.Fatalf("%s: got %s, want %s", topic, next, v)
+					t.Fatalf("topic %s: next event = %s, want %s", topic, next, v)
 				}
 			}
 		}

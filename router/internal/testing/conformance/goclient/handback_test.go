@@ -79,7 +79,7 @@ func TestBatchSurvivesARolloutOfAllRouters(t *testing.T) {
 				caller := dial(s.t, virtual(s.Cluster, 0, 1, 2))
 				args := append([]any{0}, test.options...)
 				for n := range test.calls {
-					args[0] = n // a program may reuse its arguments
+					args[0] = n // The client must copy the arguments, because a program may reuse the slice.
 					s.begin(caller, args...)
 					time.Sleep(time.Millisecond)
 				}
@@ -123,7 +123,7 @@ func TestRepeatedCallDoesNotProlongTheHoldOfOthers(t *testing.T) {
 				began := time.Now()
 				_, err := caller.Call(s.t.Context(), "jobs.absent")
 				if took := time.Since(began); !errors.Is(err, client.ErrNoSuchProcedure) || took.Truncate(time.Second) != 6*time.Second {
-					s.t.Errorf("the caller at router %d got %v after %v", router, err, took)
+					s.t.Errorf("the caller at router %d got %v after %v, want ErrNoSuchProcedure after 6 s", router, err, took)
 				}
 			})
 			time.Sleep(100 * time.Millisecond)
@@ -139,7 +139,7 @@ func TestHeldCallsKeepTheirOrderWithoutAMove(t *testing.T) {
 	runBatchStage(t, "", 100*time.Millisecond, func(s *batchStage) {
 		caller := dial(s.t, virtual(s.Cluster, 0, 1))
 		stopped := s.Drain(0)
-		time.Sleep(980 * time.Millisecond) // the router disconnects its clients after a second
+		time.Sleep(980 * time.Millisecond) // Call just before the stopping router disconnects its clients, after one second.
 		s.begin(caller, 0)
 		time.Sleep(40 * time.Millisecond)
 		const calls = 50
@@ -177,8 +177,8 @@ func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 	})
 }
 
-// The router does not hand waiting calls back to a client that lacks the feature. Such a client, like that of 0.8.0, would
-// repeat them in any order.
+// The router hands waiting calls back only to a client that announces support for that. Other clients, such as that of 0.8.0,
+// would repeat the calls in any order.
 func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	t.Parallel()
 	runBatchStage(t, "", time.Second, func(s *batchStage) {
@@ -193,12 +193,12 @@ func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 		time.Sleep(1500 * time.Millisecond)
 		for _, step := range []string{move.PrepareProcedure, move.Procedure} {
 			if _, err := caller.Call(step); err != nil {
-				s.t.Errorf("%s: %v", step, err)
+				s.t.Errorf("calling %s: %v", step, err)
 			}
 		}
 		for n, answer := range answers {
 			if _, err := caller.Await(answer); err != nil {
-				s.t.Errorf("call %d: %v", n, err)
+				s.t.Errorf("call %d: unexpected error: %v", n, err)
 			}
 		}
 		<-stopped
@@ -281,7 +281,7 @@ func TestWorkersThatLimitThemselvesLoseNoStream(t *testing.T) {
 			for n := range 150 {
 				open.Go(func() {
 					if err := readTokens(t.Context(), caller, n%7 == 0); err != nil {
-						t.Errorf("stream %d: %v", n, err)
+						t.Errorf("stream %d: unexpected error: %v", n, err)
 					}
 				})
 				time.Sleep(250 * time.Millisecond)

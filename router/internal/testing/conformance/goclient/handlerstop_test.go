@@ -84,7 +84,7 @@ func TestStopWaitsForTheHandlerOfALostSession(t *testing.T) {
 			returned := len(events) > 0
 			warned := strings.Contains(logged(), "stopped before its handlers returned")
 			if returned != awaited || warned == awaited {
-				t.Errorf("with a cleanup of %v: the handler has returned: %t; warning: %t", cleanup, returned, warned)
+				t.Errorf("with a cleanup of %v: the handler has returned: %t; warning: %t, want the handler to return (%t) or else a warning", cleanup, returned, warned, awaited)
 			}
 			expectEvents(t, events, "returned")
 		})

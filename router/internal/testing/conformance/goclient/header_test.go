@@ -34,7 +34,7 @@ func expectHeaders(t *testing.T, got, want http.Header) {
 	t.Helper()
 	for name, values := range want {
 		if !slices.Equal(got[name], values) {
-			t.Errorf("%s is %q, want %q", name, got[name], values)
+			t.Errorf("header %s = %q, want %q", name, got[name], values)
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestHeadersThatCannotBeSentAreRefused(t *testing.T) {
 			_, err := client.Dial(t.Context(), cfg)
 			text := fmt.Sprint(err)
 			if !strings.Contains(text, want) || strings.Contains(text, "sesame") || strings.Contains(text, "attempted") {
-				t.Errorf("%s with %q: %v", scheme, header, err)
+				t.Errorf("Dial of %s with the header %q: got error %v, want %q without the secret and without a connection attempt", scheme, header, err, want)
 			}
 		}
 	}

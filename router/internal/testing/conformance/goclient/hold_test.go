@@ -37,7 +37,7 @@ func (s *batchStage) dialMoverWith(cfg client.Config, step func(caller *client.C
 type heldCalls struct {
 	*batchStage
 	caller *client.Client
-	// arrivals gets the time from the beginning of the step to each call of jobs.held.
+	// arrivals receives, for each call of jobs.held, the time since the caller's OnConnect step began.
 	arrivals chan time.Duration
 }
 
@@ -77,7 +77,7 @@ func (h *heldCalls) call(ctx context.Context, args ...any) {
 	}, "jobs.held", args...)
 }
 
-// expectAt checks that the calls have arrived in the order of their numbers, at these milliseconds.
+// expectAt checks that the calls arrived in the order of their numbers. want holds their arrival times in milliseconds.
 func (h *heldCalls) expectAt(want ...int64) {
 	h.t.Helper()
 	h.expect(len(want))
@@ -110,7 +110,7 @@ func TestOnlyLaterCallsOfTheSameProcedureWaitBehindRepeats(t *testing.T) {
 			began := time.Now()
 			publish(h.t, h.caller, "com.news", 0)
 			if _, err := h.caller.Call(h.t.Context(), "wamp.session.count"); err != nil || time.Since(began) > 50*time.Millisecond {
-				h.t.Errorf("other requests took %v: %v", time.Since(began), err)
+				h.t.Errorf("other requests took %v with error %v, want success within 50 ms", time.Since(began), err)
 			}
 		})
 		time.Sleep(300 * time.Millisecond)
@@ -122,7 +122,7 @@ func TestOnlyLaterCallsOfTheSameProcedureWaitBehindRepeats(t *testing.T) {
 	})
 }
 
-// prefixlessConn hides what routers before 0.10.0 do not send: a feature flag in WELCOME, and the prefix in a refusal.
+// prefixlessConn simulates a router before 0.10.0. It hides a feature flag in WELCOME and the prefix in a refusal.
 type prefixlessConn struct{ net.Conn }
 
 func (c prefixlessConn) Read(b []byte) (int, error) {
@@ -150,7 +150,7 @@ func TestAddressedCallIsNotSentToAnOlderRouter(t *testing.T) {
 		for _, address := range []any{client.Instance("worker-0"), client.Options{"x_callee": 1}} {
 			_, err := caller.Call(s.t.Context(), "jobs.work", 0, address)
 			if !errors.Is(err, &client.Error{URI: wamp.ErrFeatureNotSupported}) || !errors.Is(err, client.ErrNotExecuted) {
-				s.t.Errorf("%v: %v", address, err)
+				s.t.Errorf("call addressed to %v: got error %v, want feature_not_supported and ErrNotExecuted", address, err)
 			}
 		}
 		s.expect(0)
@@ -165,7 +165,7 @@ func TestCallOfAnotherURIReleasesTheRepeatsOfAnOlderRouter(t *testing.T) {
 			time.Sleep(300 * time.Millisecond)
 			began := time.Now()
 			if _, err := h.caller.Call(h.t.Context(), "wamp.session.count"); err != nil || time.Since(began) > 50*time.Millisecond {
-				h.t.Errorf("the call of another URI took %v: %v", time.Since(began), err)
+				h.t.Errorf("the call of another URI took %v with error %v, want a result within 50 ms", time.Since(began), err)
 			}
 		})
 		time.Sleep(5 * time.Second)
@@ -267,7 +267,7 @@ func TestRepeatsFollowSubscriptions(t *testing.T) {
 	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
 		s.Net.SetDelay(5*time.Millisecond, 0)
 		caller := dial(s.t, virtual(s.Cluster, 0, 1))
-		const topics = 200 // more than the client requests at once
+		const topics = 200 // This exceeds the number of subscriptions that the client restores at once.
 		for n := range topics {
 			if _, err := caller.Subscribe(s.t.Context(), fmt.Sprint("com.news.", n), func(*client.Event) {}); err != nil {
 				s.t.Fatal(err)

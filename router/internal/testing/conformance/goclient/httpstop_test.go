@@ -46,7 +46,7 @@ func TestHTTPCallThatOutlastsTheStartOfADrainEndsItsConnection(t *testing.T) {
 		}
 		_ = answer.Body.Close()
 		if answer.StatusCode != http.StatusOK || !answer.Close {
-			s.t.Errorf("status %d, closes the connection: %t", answer.StatusCode, answer.Close)
+			s.t.Errorf("the response has status %d and Close = %t, want 200 and true", answer.StatusCode, answer.Close)
 		}
 	})
 }

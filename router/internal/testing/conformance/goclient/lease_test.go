@@ -70,7 +70,7 @@ func TestWhileActive(t *testing.T) {
 			t.Helper()
 			event := receive(t, events)
 			if event.what != what {
-				t.Fatalf("%s, want: %s", event.what, what)
+				t.Fatalf("job event = %q, want %q", event.what, what)
 			}
 			return event.term
 		}
@@ -91,7 +91,7 @@ func TestWhileActive(t *testing.T) {
 		}
 		var delivered uint64
 		if err := result.Decode(&delivered); err != nil || delivered != second || second <= first {
-			t.Errorf("the terms are %d and %d, and that of a call is %d: %v", first, second, delivered, err)
+			t.Errorf("the jobs had the terms %d and %d and a call had %d (error %v), want a larger second term that the call shares", first, second, delivered, err)
 		}
 
 		c.PowerOff(1)
@@ -110,11 +110,11 @@ func TestWhileActiveReportsAMissingDeclaration(t *testing.T) {
 		registration := register(t, dial(t, cfg), "com.example.echo", echo)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
-		if err := registration.WhileActive(ctx, func(context.Context, *client.Lease) { t.Error("the job runs") }); err != nil {
+		if err := registration.WhileActive(ctx, func(context.Context, *client.Lease) { t.Error("the job ran although no service is declared") }); err != nil {
 			t.Error(err)
 		}
 		if err := receive(t, failures); len(failures) > 0 || !strings.Contains(err.Error(), "no lease for com.example.echo") {
-			t.Errorf("%v, and %d more", err, len(failures))
+			t.Errorf("OnError got %v and %d more errors, want only \"no lease for com.example.echo\"", err, len(failures))
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestWhileActivePassesOnThePanicOfItsJob(t *testing.T) {
 			_ = registration.WhileActive(t.Context(), func(context.Context, *client.Lease) { panic("database is down") })
 		}()
 		if value := receive(t, recovered); value != "database is down" {
-			t.Errorf("recovered %v", value)
+			t.Errorf("recovered %v, want %q", value, "database is down")
 		}
 	})
 }

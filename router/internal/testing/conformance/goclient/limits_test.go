@@ -28,15 +28,15 @@ func TestMessageAboveTheRoutersLimitFailsAlone(t *testing.T) {
 		register(t, own, "export", func(context.Context, *client.Invocation) (any, error) { return large, nil })
 		session := own.Session().ID
 		if _, err := own.Call(t.Context(), "export"); !errors.Is(err, &client.Error{URI: wamp.ErrPayloadSizeExceeded}) {
-			t.Errorf("a large result: %v", err)
+			t.Errorf("call with too large a result: got error %v, want payload_size_exceeded", err)
 		}
 		_, err := own.Call(t.Context(), "export", large, client.CallOptions{Retry: true})
 		if !errors.Is(err, transport.ErrTooLarge) || !errors.Is(err, client.ErrNotExecuted) {
-			t.Errorf("a large call: %v", err)
+			t.Errorf("call with too large an argument: got error %v, want ErrTooLarge and ErrNotExecuted", err)
 		}
 		time.Sleep(time.Second)
 		if own.Session().ID != session {
-			t.Error("the session has ended")
+			t.Error("an oversized message ended the session")
 		}
 	})
 }
@@ -68,16 +68,16 @@ func TestDroppedEventsAreLogged(t *testing.T) {
 		}
 		time.Sleep(10 * time.Second)
 		if line := receive(t, lines); !strings.Contains(line, "dropping") || !strings.Contains(line, "topic=tick") {
-			t.Errorf("at the first drop: %s", line)
+			t.Errorf("log line at the first drop = %q, want \"dropping\" and the topic", line)
 		}
 		close(stalled)
 		if line := receive(t, lines); !strings.Contains(line, fmt.Sprint("dropped=", subscription.Dropped())) {
-			t.Errorf("after %d drops: %s", subscription.Dropped(), line)
+			t.Errorf("log line after %d drops = %q, want that count", subscription.Dropped(), line)
 		}
 	})
 }
 
-// narrowConn lowers the limit in a router's RawSocket handshake to 2 KiB, and reports the ids of the calls in JSON.
+// narrowConn lowers the size limit in a router's RawSocket handshake to 2 KiB. It sends the request ID of each JSON CALL to ids.
 type narrowConn struct {
 	net.Conn
 	ids chan<- string

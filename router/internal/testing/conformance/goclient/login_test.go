@@ -47,7 +47,7 @@ func TestReadersDoNotWaitForEachOthersTickets(t *testing.T) {
 	service := client.NewService(func(cfg *client.Config) {
 		cfg.Addresses = startWithPrincipal(t)
 		cfg.Login = client.TicketFunc("ann", func() (string, error) {
-			if asking.Add(1) == readers+1 { // the service logs in too
+			if asking.Add(1) == readers+1 { // The extra login is the service's own.
 				close(allAsking)
 			}
 			select {
@@ -72,9 +72,9 @@ func TestReadersAskForHeadersInTurn(t *testing.T) {
 		cfg.HeaderFunc = func(context.Context) (http.Header, error) {
 			defer asking.Add(-1)
 			if asking.Add(1) > 1 {
-				t.Error("the function is called concurrently")
+				t.Error("HeaderFunc was called concurrently")
 			}
-			time.Sleep(30 * time.Millisecond) // the token's issuer is slow
+			time.Sleep(30 * time.Millisecond) // Simulate a slow token issuer.
 			return http.Header{"X-Token": {"sesame"}}, nil
 		}
 	})
@@ -110,7 +110,7 @@ func TestDenialMentionsWhiteSpaceAroundTheSecret(t *testing.T) {
 		for secret, mentioned := range map[string]bool{"sesame ": true, "\tsesame": true, "open sesame": false} {
 			_, err := client.Dial(within(t), client.Config{Addresses: addresses, Realm: "realm1", Login: login("ann", secret)})
 			if !errors.Is(err, client.ErrAuthenticationDenied) || strings.Contains(err.Error(), "white space") != mentioned {
-				t.Errorf("%s with %q: %v", method, secret, err)
+				t.Errorf("login by %s with %q: got error %v, want ErrAuthenticationDenied; it should mention white space: %v", method, secret, err, mentioned)
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func TestServiceWarnsOfAnUnusedAuthID(t *testing.T) {
 		t.Setenv("WAMP_AUTHMETHOD", test.method)
 		client.NewService(func(cfg *client.Config) { cfg.Login = test.login })
 		if log := logged(); strings.Count(log, "WAMP_AUTHID") != test.warnings {
-			t.Errorf("%+v: %q", test, log)
+			t.Errorf("%+v: log = %q, want %d warnings about WAMP_AUTHID", test, log, test.warnings)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func receive[T any](t testing.TB, from <-chan T) (v T) {
 	select {
 	case v = <-from:
 	case <-time.After(patience):
-		t.Fatal("nothing came")
+		t.Fatal("timed out waiting for a value on the channel")
 	}
 	return v
 }

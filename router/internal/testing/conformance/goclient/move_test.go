@@ -27,7 +27,7 @@ type recorder struct {
 
 func (r *recorder) add(m *client.Message) {
 	var n int
-	_ = m.Decode(&n) // a zero shows in the comparison
+	_ = m.Decode(&n) // A decoding error records 0, which the test's comparison detects.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.numbers = append(r.numbers, n)
@@ -64,7 +64,7 @@ func callWhileStopping(t *testing.T, c *routertest.Cluster, caller *client.Clien
 		caller.Go(t.Context(), func(_ *client.Result, err error) {
 			defer open.Done()
 			if err != nil {
-				t.Errorf("call %d: %v", i, err)
+				t.Errorf("call %d: unexpected error: %v", i, err)
 			}
 		}, quote)
 		time.Sleep(200 * time.Millisecond)
@@ -126,7 +126,7 @@ func TestMoveKeepsTheOrder(t *testing.T) {
 				m := receive(t, arrived)
 				args := m.Args
 				if last[m.Type] += 2; args[0] != last[m.Type] {
-					t.Fatalf("%s: got %v %v, want %d", policy, m.Type, args, last[m.Type])
+					t.Fatalf("policy %s: got %v with the arguments %v, want number %d", policy, m.Type, args, last[m.Type])
 				}
 			}
 			if got := own.all(); len(got) > 0 {
@@ -175,7 +175,7 @@ func TestMoveEndsTheSessionForOthers(t *testing.T) {
 		}
 		<-stopped
 		if got := news.all(); len(states) > 0 || !slices.Equal(got, []int{1}) {
-			t.Errorf("%d further states, and the news %v", len(states), got)
+			t.Errorf("got %d further states and the news %v, want 0 and [1]", len(states), got)
 		}
 	})
 }
@@ -222,7 +222,7 @@ func TestMovingInstanceKeepsItsPlace(t *testing.T) {
 		var state struct{ Instance, Cause string }
 		result, err := observer.Call(t.Context(), "wamp.registration.get_active", "com.billing.name")
 		if err != nil || result.Decode(&state) != nil || state.Instance != "one" || state.Cause != "Returned" {
-			t.Errorf("the active instance: %+v, %v", state, err)
+			t.Errorf("get_active returned %+v, %v, want instance one with cause Returned", state, err)
 		}
 	})
 }
@@ -300,7 +300,7 @@ func TestOnlyOneSuccessorOfAStoppingRouterIsNotCounted(t *testing.T) {
 			login := wamptest.WithTicket("ann", "secret")
 			login.Extra = map[string]any{"succeeds": predecessor}
 			if _, err := wamptest.LogIn(t, c.Dial(router, wamp.JSON), routertest.Realm, login); wamptest.URI(err) != want {
-				t.Errorf("%s: got %v, want %q", what, err, want)
+				t.Errorf("%s: the login returned error %v, want %q", what, err, want)
 			}
 		}
 		id := old.Session().ID
@@ -327,7 +327,7 @@ func TestURLAsksForNoGoodbye(t *testing.T) {
 			frame, err := conn.ReadMessage()
 			end, closed := errors.AsType[*transport.CloseError](err)
 			if wantsGoodbye && err != nil || !wantsGoodbye && (!closed || end.Code != transport.CloseGoingAway) {
-				t.Errorf("%q: got %s, %v", query, frame, err)
+				t.Errorf("with the query %q, the client read %s, %v, want GOODBYE (%t) or else a going-away close", query, frame, err, wantsGoodbye)
 			}
 			<-stopped
 		})

@@ -44,7 +44,7 @@ func TestOverlappingCallsDoNotHoldACalleeAtAStoppingRouter(t *testing.T) {
 				for uri, d := range work {
 					open.Go(func() {
 						if _, err := caller.Call(t.Context(), uri, client.CallOptions{Timeout: d + 2*time.Second}); err != nil {
-							t.Errorf("%s: call %d of %s: %v", invoke, i, uri, err)
+							t.Errorf("%s: call %d of %s: unexpected error: %v", invoke, i, uri, err)
 						}
 					})
 				}
@@ -62,12 +62,12 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 		concurrency    int
 		moves          bool
 	}{
-		"Overlap":                 {service: overlappingPool, moves: true},
-		"Wait":                    {service: "invoke: roundrobin"},
-		"a limit of the callee":   {service: overlappingPool, concurrency: 1},
-		"a limit of the service":  {service: overlappingPool + ", concurrency: 2"},
-		"a limit of the instance": {service: overlappingPool + ", instanceConcurrency: 2"},
-		"moves are switched off":  {service: overlappingPool, realm: "  sessionMoves: Disabled"},
+		"Overlap":                           {service: overlappingPool, moves: true},
+		"Wait":                              {service: "invoke: roundrobin"},
+		"concurrency limit of the callee":   {service: overlappingPool, concurrency: 1},
+		"concurrency limit of the service":  {service: overlappingPool + ", concurrency: 2"},
+		"concurrency limit of the instance": {service: overlappingPool + ", instanceConcurrency: 2"},
+		"moves are switched off":            {service: overlappingPool, realm: "  sessionMoves: Disabled"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			documents := routertest.OpenRealm + x.realm + routertest.Service("pool", x.service)
@@ -98,8 +98,8 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 	}
 }
 
-// A callee that lacks the feature moves only after it has answered its open invocations. The Go client of 0.7.0 is such a
-// callee: its Shutdown waits only for the invocations of the current session.
+// A callee that does not announce support for moving with open invocations moves only after it has answered them. The Go client of
+// 0.7.0 is such a callee: its Shutdown waits only for the invocations of the current session.
 func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
 	runMoveStage(t, routertest.Service("pool", overlappingPool), func(s *moveStage) {
 		old := s.busy("ann")

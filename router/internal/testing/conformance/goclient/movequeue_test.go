@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// busyPool is a service with queue whose caller always has calls waiting when router 0 stops.
+// busyPool describes a pool with a declared queue. Its caller always has calls waiting when router 0 stops.
 type busyPool struct {
 	queue string
 	takes time.Duration
@@ -96,7 +96,7 @@ func TestStoppingRouterCutsNoCallOfAnOverloadedPool(t *testing.T) {
 			}
 			open.Wait()
 			if possible := int64(busyTime / p.interval()); answered.Load() < possible*8/10 {
-				t.Errorf("%d of %d possible calls were answered", answered.Load(), possible)
+				t.Errorf("%d of %d possible calls were answered, want at least 80 %%", answered.Load(), possible)
 			}
 		})
 	}
@@ -122,14 +122,14 @@ func TestQueuedCallsKeepTheirOrderInAMove(t *testing.T) {
 					defer open.Done()
 					<-window
 					if err != nil {
-						t.Errorf("call %d: %v", n, err)
+						t.Errorf("call %d: unexpected error: %v", n, err)
 					}
 				}, "jobs.work", n)
-				time.Sleep(20 * time.Millisecond) // handlers that begin together would record in any order
+				time.Sleep(20 * time.Millisecond) // Stagger the calls, because handlers that start together record in any order.
 			}
 			open.Wait()
 			if got := arrived.all(); !slices.IsSorted(got) {
-				t.Errorf("the calls arrived in the order %v", got)
+				t.Errorf("the calls arrived in the order %v, want ascending order", got)
 			}
 		})
 	}
@@ -182,7 +182,7 @@ func TestMoveFailsNoQueuedCallWithoutRetry(t *testing.T) {
 			open.Go(func() {
 				_, err := caller.Call(t.Context(), "jobs.work", args...)
 				if err != nil {
-					t.Errorf("call %d: %v", n, err)
+					t.Errorf("call %d: unexpected error: %v", n, err)
 				}
 			})
 			time.Sleep(time.Millisecond)

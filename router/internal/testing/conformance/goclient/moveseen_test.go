@@ -144,7 +144,7 @@ func TestOnlyAnUnusedSuccessorIsHidden(t *testing.T) {
 	runMoveStage(t, "", func(s *moveStage) {
 		old := s.busy("ann")
 		expect := s.watch()
-		s.join(1, "ann", old) // the router of the old session is not stopping
+		s.join(1, "ann", old) // This successor is visible, because the old session's router is not stopping.
 		expect("join")
 		defer s.drain()()
 		s.join(1, "bob", old)
@@ -185,14 +185,14 @@ func TestKillEndsUnlistedSessions(t *testing.T) {
 					}[by]
 					s.must(s.app.CallWith("wamp.session."+kill.name, kill.args, map[string]any{"reason": "com.example.banned", "message": "spam"}))
 					if end := unlisted.End(); end == nil || end.URI != "com.example.banned" || wamptest.Details(end)["message"] != "spam" {
-						s.t.Errorf("the unlisted session ended with %v", end)
+						s.t.Errorf("the unlisted session ended with %v, want reason com.example.banned and message spam", end)
 					}
 					time.Sleep(time.Second)
 					if got, want := s.isListed(listed), by == "the unlisted id"; got != want {
 						s.t.Errorf("the other session is open: %t, want %t", got, want)
 					}
 					if _, err := s.app.Call("wamp.session.kill", uint64(unlisted.ID)); wamptest.URI(err) != wamp.ErrNoSuchSession {
-						s.t.Errorf("a second kill got %v", err)
+						s.t.Errorf("a second kill got %v, want %v", err, wamp.ErrNoSuchSession)
 					}
 				})
 			})
@@ -231,7 +231,7 @@ spec: {replicas: 3, realmLimits: [{realm: realm1, sessions: 3}]}
 		runMoveStage(t, threeSessions, func(s *moveStage) {
 			refused := func(what string, router int, authID string, predecessor *wamptest.Client) {
 				if _, err := s.tryJoin(router, authID, predecessor); wamptest.URI(err) != wamp.ErrUnavailable {
-					s.t.Errorf("user %q, %s: got %v", user, what, err)
+					s.t.Errorf("user %q, %s: got error %v, want %v", user, what, err, wamp.ErrUnavailable)
 				}
 			}
 			one := s.busy(user)
@@ -263,7 +263,7 @@ func TestRealmWithoutMovesKeepsABusySession(t *testing.T) {
 			defer s.drain()()
 			time.Sleep(3 * time.Second)
 			if _, err := s.app.Call("wamp.session.get", first); (err == nil) != stays {
-				s.t.Errorf("%s: looking up the caller got %v", setting, err)
+				s.t.Errorf("%s: looking up the caller's first session returned error %v, want it to be found: %v", setting, err, stays)
 			}
 		})
 	}
@@ -276,7 +276,7 @@ func TestAuthenticatorDoesNotSeeThatAClientMoves(t *testing.T) {
 			login.Extra = map[string]any{"instance": "a", move.SupportsMovesKey: value}
 			s.must(wamptest.LogIn(s.t, s.Dial(0, wamp.JSON), routertest.Realm, login))
 			if got := fmt.Sprint(<-s.extras); got != want {
-				s.t.Errorf("got %s, want %s", got, want)
+				s.t.Errorf("the authenticator saw the authextra %s, want %s", got, want)
 			}
 		}
 	})

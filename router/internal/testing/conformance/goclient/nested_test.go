@@ -36,11 +36,11 @@ func TestFailureOfANestedCallIsNotThatOfTheHandler(t *testing.T) {
 			_, err := callee.Call(t.Context(), "outer", test.procedure, test.inner)
 			answer, ok := errors.AsType[*client.Error](err)
 			if !ok || answer.URI != test.want || answer.Kwargs["cause"] != test.cause {
-				t.Errorf("%+v: %#v", test, err)
+				t.Errorf("%+v: the call returned %#v, want %v with the cause %v", test, err, test.want, test.cause)
 			}
 		}
 		if _, err := callee.Call(t.Context(), "fails", wamp.ErrTimeout); !errors.Is(err, client.ErrTimeout) {
-			t.Errorf("the handler's own timeout: %v", err)
+			t.Errorf("the handler's own timeout: got error %v, want %v", err, client.ErrTimeout)
 		}
 	})
 }
@@ -75,7 +75,7 @@ func TestNestedRequestsContinueTheTrace(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := receive(t, traces); got != want {
-				t.Errorf("%s: got %q, want %q", procedure, got, want)
+				t.Errorf("%s: trace context = %q, want %q", procedure, got, want)
 			}
 		}
 	})

@@ -81,7 +81,7 @@ func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f w
 	read := func(args []any, kwargs map[string]any) {
 		arrived.Add(1)
 		if !encrypted && (len(args) != 1 || len(kwargs) != 1) {
-			t.Errorf("%s %.300q arrived in %s as %v and %v", payload.Format, payload.Kwargs, f, args, kwargs)
+			t.Errorf("%s %.300q arrived in %s as %v and %v, want one argument and one keyword argument", payload.Format, payload.Kwargs, f, args, kwargs)
 		}
 	}
 	register(t, receiver, "odd.take", func(_ context.Context, call *client.Invocation) (any, error) {
@@ -115,7 +115,7 @@ func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f w
 	return int(arrived.Load())
 }
 
-// fetchOddly makes a call that gets the given answer.
+// fetchOddly makes a call to which the callee sends the given answer, and passes the payload that arrives to read.
 func fetchOddly(t *testing.T, callee *wamptest.Client, caller *client.Client, answer *wamp.Message, read func([]any, map[string]any)) {
 	_, err := callee.Register("odd.give", nil, func(call *wamptest.Message) {
 		answer.Request = call.Request
@@ -132,7 +132,7 @@ func fetchOddly(t *testing.T, callee *wamptest.Client, caller *client.Client, an
 	case strings.Contains(err.Error(), "nested more than"), strings.Contains(err.Error(), "arguments that cannot be read"):
 		// Only this call has failed, and its error names the cause.
 	case !answered:
-		t.Errorf("%s %.300q: %v", answer.Payload.Format, answer.Payload.Kwargs, err)
+		t.Errorf("the call with the %s answer %.300q failed with the unexpected error %v", answer.Payload.Format, answer.Payload.Kwargs, err)
 	case failure.URI == answer.URI:
 		read(failure.Args, failure.Kwargs)
 	}
@@ -188,7 +188,7 @@ func TestTooDeepValueFailsAlone(t *testing.T) {
 		expectFailure := func(_ *client.Result, err error) {
 			t.Helper()
 			if !errors.Is(err, client.ErrInvalidArgument) || !strings.Contains(err.Error(), "in cbor") {
-				t.Errorf("the call ends with %v", err)
+				t.Errorf("the call ends with %v, want ErrInvalidArgument that mentions cbor", err)
 			}
 		}
 		expectFailure(sender.Call(within(t), "take", deep))
@@ -204,7 +204,7 @@ func TestTooDeepValueFailsAlone(t *testing.T) {
 		publish(t, sender, "news", 1)
 		expectEvents(t, seen, "gap", "event")
 		if receiver.Session() != session {
-			t.Error("the session has ended")
+			t.Error("the deeply nested value ended the receiver's session")
 		}
 	})
 }
@@ -222,10 +222,10 @@ func TestPassingOnAnEncryptedPayloadKeepsTheSession(t *testing.T) {
 		session := relay.Session()
 		sendEncrypted(t, c, wamp.Call, "relay", "cryptobox")
 		if err := receive(t, outcomes); err != nil {
-			t.Errorf("with the option: %v", err)
+			t.Errorf("passing on the payload with its encryption option: %v", err)
 		}
 		if err := receive(t, outcomes); err == nil || relay.Session() != session {
-			t.Errorf("without the option: %v; the session %d is now %d", err, session.ID, relay.Session().ID)
+			t.Errorf("passing on the payload without its option returned error %v, and session %d is now %d, want an error and the same session", err, session.ID, relay.Session().ID)
 		}
 	})
 }
@@ -312,11 +312,11 @@ func TestTextThatIsNotUTF8FailsAlone(t *testing.T) {
 				register(t, sender, failing, func(context.Context, *client.Invocation) (any, error) { return nil, &client.Error{URI: text} })
 				for uri, argument := range map[string]any{text: nil, failing: nil, "raw": json.RawMessage(`"` + text + `"`)} {
 					if _, err := sender.Call(within(t), uri, argument); err == nil || sender.Session() != session {
-						t.Errorf("%s: the call of %q with %q ends with %v", f, uri, text, err)
+						t.Errorf("%s: the call of %q with %q ends with %v, want an error and the same session", f, uri, text, err)
 					}
 				}
 				if _, err := sender.Subscribe(within(t), text, func(*client.Event) {}); err != nil && !errors.Is(err, &client.Error{URI: wamp.ErrInvalidURI}) {
-					t.Errorf("%s: the subscription to %q ends with %v", f, text, err)
+					t.Errorf("%s: the subscription to %q ends with %v, want success or invalid_uri", f, text, err)
 				}
 			}
 		}
@@ -336,7 +336,7 @@ func TestIntegerBeyondAllDoublesIsInfinite(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := result.Args()[0]; got != math.Inf(1) {
-				t.Errorf("%d digits arrive as %v", digits, got)
+				t.Errorf("%d digits arrive as %v, want infinity", digits, got)
 			}
 		}
 	})

@@ -36,7 +36,7 @@ func TestErrorsOmitThePasswordOfAnAddress(t *testing.T) {
 		cfg.OnError = func(err error) { reported <- err }
 		dial(t, cfg)
 		c.Kill(0)
-		check(receive(t, reported)) // the end of the session
-		check(receive(t, reported)) // the next attempt
+		check(receive(t, reported)) // The first error reports the end of the session.
+		check(receive(t, reported)) // The second error reports the failed attempt to reconnect.
 	})
 }

@@ -84,12 +84,12 @@ func TestProxy(t *testing.T) {
 		proxy := startProxy(t, host)
 		cfg := client.Config{Addresses: []string{"wss://" + host + "/ws"}, Proxy: proxy.url(), TLS: &tls.Config{RootCAs: x509.NewCertPool()}}
 		if _, err := client.Dial(within(t), cfg); !errors.As(err, new(x509.UnknownAuthorityError)) {
-			t.Errorf("with an unknown certificate: %v", err)
+			t.Errorf("Dial with an unknown certificate: got error %v, want UnknownAuthorityError", err)
 		}
 		cfg.TLS.RootCAs.AddCert(front.Certificate())
 		dial(t, cfg)
 		if n := proxy.tunnels.Load(); n < 2 {
-			t.Errorf("%d tunnels", n)
+			t.Errorf("the proxy opened %d tunnels, want at least 2", n)
 		}
 	})
 	t.Run("names a refusal without the password", func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestProxy(t *testing.T) {
 		} {
 			_, err := client.Dial(within(t), client.Config{Addresses: []string{web(r)}, Proxy: setting + proxy.host})
 			if text := fmt.Sprint(err); !strings.Contains(text, want) || strings.Contains(text, "secret") {
-				t.Errorf("%s: %v", setting, err)
+				t.Errorf("Dial with the proxy %s: got error %v, want %q without the password", setting, err, want)
 			}
 		}
 	})
@@ -121,7 +121,7 @@ func TestProxy(t *testing.T) {
 		proxy := startProxy(t, r.Address())
 		dial(t, client.Config{Addresses: []string{web(r)}, Proxy: proxy.url(), NetDial: new(net.Dialer).DialContext})
 		if proxy.tunnels.Load() > 0 {
-			t.Error("the proxy was used")
+			t.Error("the proxy was used although NetDial is set")
 		}
 	})
 }

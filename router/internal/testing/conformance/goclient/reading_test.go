@@ -52,7 +52,7 @@ func (l *ledger) expect(t *testing.T, want ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !slices.Equal(l.entries, want) {
-		t.Errorf("got %v, want %v", l.entries, want)
+		t.Errorf("stored entries = %v, want %v", l.entries, want)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestEachEventTakesEffectOnce(t *testing.T) {
 		crashing := readInto(c, &l, "two", "com.orders")
 		var running sync.WaitGroup
 		defer running.Wait()
-		running.Go(func() { _ = crashing.Run(t.Context()) }) // Run fails when its client is closed
+		running.Go(func() { _ = crashing.Run(t.Context()) }) // The error is ignored, because the test closes the client to simulate a crash.
 		receive(t, crashing.Ready())
 		last := readInto(c, &l, "three", "com.orders")
 		startService(t, last)
@@ -136,7 +136,7 @@ func TestReadingEndsWithARefusal(t *testing.T) {
 			failures = append(failures, err)
 		}
 		if len(failures) != 1 || !errors.Is(failures[0], client.ErrInvalidArgument) {
-			t.Error(failures)
+			t.Errorf("reading failed with %v, want one ErrInvalidArgument", failures)
 		}
 	})
 }

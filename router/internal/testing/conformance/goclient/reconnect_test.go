@@ -49,7 +49,7 @@ func TestConnectsAgain(t *testing.T) {
 		OnConnect: func(s client.Session) { connected <- s }, OnError: func(err error) { failed <- err },
 	})
 	if s := receive(t, connected); s.Address != raw(dev.Routers[0]) || s.ID == 0 || s.ID != c.Session().ID || s.AuthRole != "anonymous" {
-		t.Errorf("the first session: %+v", s)
+		t.Errorf("first session = %+v, want the client's anonymous session at router 0", s)
 	}
 	begun := make(chan struct{}, 1)
 	for _, procedure := range []string{"com.example.one", "com.example.two"} {
@@ -76,14 +76,14 @@ func TestConnectsAgain(t *testing.T) {
 	receive(t, begun)
 	wire.cut()
 	if err := receive(t, open); !errors.Is(err, client.ErrLost) {
-		t.Errorf("the call that was open: %v", err)
+		t.Errorf("the call that was open: got error %v, want %v", err, client.ErrLost)
 	}
 	// A call that is made while the client reconnects waits for the new session.
 	if _, err := c.Call(within(t), "wamp.session.count"); err != nil {
 		t.Error(err)
 	}
 	if s := receive(t, connected); s.Address != raw(dev.Routers[1]) {
-		t.Errorf("the second session: %+v", s)
+		t.Errorf("second session = %+v, want one at router 1", s)
 	}
 	if err := receive(t, failed); err == nil {
 		t.Error("the connection ended without a reason")
@@ -91,7 +91,7 @@ func TestConnectsAgain(t *testing.T) {
 	other := connect(t, dev.Routers[0])
 	for _, procedure := range []string{"com.example.one", "com.example.two"} {
 		if _, err := other.Call(within(t), procedure); err != nil {
-			t.Errorf("%s: %v", procedure, err)
+			t.Errorf("calling %s after the reconnect: %v", procedure, err)
 		}
 	}
 	if _, err := other.Call(within(t), "com.example.ended"); err == nil {
@@ -108,7 +108,7 @@ func TestNoCallIsLostWhenRoutersStop(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	dev := start(t, 3)
 	addresses := []string{raw(dev.Routers[0]), raw(dev.Routers[1]), raw(dev.Routers[2])}
-	for _, first := range []int{0, 2} { // one of the callees is always there
+	for _, first := range []int{0, 2} { // The callees start at different routers, so one is always connected.
 		c := dial(t, client.Config{Addresses: append(slices.Clone(addresses[first:]), addresses[:first]...)})
 		register(t, c, "com.example.echo", echo, client.Options{"invoke": "roundrobin"})
 	}
@@ -125,7 +125,7 @@ func TestNoCallIsLostWhenRoutersStop(t *testing.T) {
 				default:
 				}
 				if _, err := caller.Call(within(t), "com.example.echo", "x"); err != nil {
-					t.Errorf("call %d: %v", calls.Load(), err)
+					t.Errorf("call %d: unexpected error: %v", calls.Load(), err)
 				}
 				calls.Add(1)
 			}
@@ -162,10 +162,10 @@ func TestTakeOver(t *testing.T) {
 		return result.Args()[0]
 	}
 	if got := who(); got != "first" {
-		t.Errorf("answered by %v", got)
+		t.Errorf("the call was answered by %v, want %q", got, "first")
 	}
 	first.Close()
-	eventually(t, "the second answers", func() bool { return who() == "second" })
+	eventually(t, "the second callee answers", func() bool { return who() == "second" })
 }
 
 // A registration that an administrator ends is not restored.
@@ -182,7 +182,7 @@ func TestRevokedRegistrationEnds(t *testing.T) {
 	}
 	receive(t, mine.Done())
 	if mine.Err() == nil {
-		t.Error("it ended without a reason")
+		t.Error("Err() of the revoked registration = nil, want a reason")
 	}
 }
 
@@ -194,7 +194,7 @@ func TestCallsWaitForAConnectionAsLongAsTheyMay(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
 	defer cancel()
 	if _, err := c.Call(ctx, "com.example.any"); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v", err)
+		t.Errorf("call without a connection: got error %v, want %v", err, context.DeadlineExceeded)
 	}
 }
 
@@ -229,7 +229,7 @@ func TestRequestOfOnConnectEnds(t *testing.T) {
 				test.disturb(c, subscriber.Load())
 				for _, want := range test.want {
 					if err := receive(t, results); !errors.Is(err, want) {
-						t.Errorf("got %v, want %v", err, want)
+						t.Errorf("request in OnConnect: got error %v, want %v", err, want)
 					}
 				}
 			})

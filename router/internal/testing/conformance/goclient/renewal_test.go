@@ -60,7 +60,7 @@ func token(subject string, issued time.Time) (string, error) {
 func TestTokenIsRenewedInsideTheSession(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	for name, test := range map[string]struct {
-		// source returns the token at a time since the first log-in.
+		// source returns the token that is available when age has passed since the first login.
 		source       func(start time.Time, age time.Duration) (string, error)
 		keepsSession bool
 		reports      bool
@@ -99,7 +99,7 @@ func TestTokenIsRenewedInsideTheSession(t *testing.T) {
 					t.Error(err)
 				}
 				if kept := callee.Session().ID == first; kept != test.keepsSession || reported.Load() > 0 != test.reports || asked.Load() > 60 {
-					t.Errorf("kept the session: %t, with %d errors and %d requests for a token", kept, reported.Load(), asked.Load())
+					t.Errorf("session kept = %t, with %d errors and %d token requests; want kept = %t, errors: %t, and at most 60 requests", kept, reported.Load(), asked.Load(), test.keepsSession, test.reports)
 				}
 			})
 		})
@@ -121,7 +121,7 @@ func TestRenewalBypassesTheCacheOfTokens(t *testing.T) {
 		first := callee.Session().ID
 		time.Sleep(3 * tokenLifetime)
 		if last := callee.Session().ID; last != first || logins.Load() != 1 {
-			t.Errorf("session %d became %d, and the cache was asked %d times", first, last, logins.Load())
+			t.Errorf("session %d became %d, and the cache was asked %d times, want the same session and 1", first, last, logins.Load())
 		}
 	})
 }

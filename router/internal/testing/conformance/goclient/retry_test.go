@@ -33,7 +33,7 @@ func TestRefusedCallIsRepeated(t *testing.T) {
 			_, err := caller.Call(t.Context(), "late", test.options)
 			took := time.Since(began)
 			if !errors.Is(err, client.ErrNotExecuted) || !errors.Is(err, client.ErrNoSuchProcedure) || (test.want-took).Abs() > time.Second {
-				t.Errorf("%+v: %v after %v", test.options, err, took)
+				t.Errorf("%+v: the call ended with %v after %v, want ErrNotExecuted and ErrNoSuchProcedure after %v", test.options, err, took, test.want)
 			}
 		}
 		time.AfterFunc(3*time.Second, func() { _, _ = callee.Register(t.Context(), "late", echo) })
@@ -59,7 +59,7 @@ func TestErrorOfAHandlerIsNotRepeated(t *testing.T) {
 		for procedure, want := range map[string]error{"nested": client.ErrRuntime, "own": client.ErrUnavailable} {
 			_, err := caller.Call(t.Context(), procedure, client.CallOptions{Idempotent: true})
 			if n := executed.Swap(0); n != 1 || !errors.Is(err, want) || errors.Is(err, client.ErrNotExecuted) {
-				t.Errorf("%s: executed %d times: %v", procedure, n, err)
+				t.Errorf("%s ran %d times and returned %v, want once and %v without ErrNotExecuted", procedure, n, err, want)
 			}
 		}
 	})
@@ -98,7 +98,7 @@ func TestLostCall(t *testing.T) {
 				time.AfterFunc(time.Second, active.Close)
 				_, err := dial(t, virtual(c, 0)).Call(t.Context(), "pay", test.options, client.Progress(func(*client.Result) {}))
 				if !errors.Is(err, test.want) || errors.Is(err, client.ErrNotExecuted) || len(hashes) != test.attempts {
-					t.Fatalf("%d attempts: %v", len(hashes), err)
+					t.Fatalf("the call made %d attempts and returned %v, want %d and %v without ErrNotExecuted", len(hashes), err, test.attempts, test.want)
 				}
 				hash := <-hashes
 				if hash == "" || len(hashes) > 0 && <-hashes != hash {
@@ -115,12 +115,12 @@ func TestTimeoutOfACall(t *testing.T) {
 		register(t, caller, "hangs", hang)
 		options := client.CallOptions{Idempotent: true, Timeout: time.Second}
 		if _, err := caller.Call(t.Context(), "hangs", options); !errors.Is(err, client.ErrTimeout) || errors.Is(err, client.ErrNotExecuted) {
-			t.Errorf("at a callee that hangs: %v", err)
+			t.Errorf("call of a hung callee: got error %v, want ErrTimeout without ErrNotExecuted", err)
 		}
 		c.Kill(0)
 		time.Sleep(time.Second)
 		if _, err := caller.Call(t.Context(), "hangs", options); !errors.Is(err, client.ErrTimeout) || !errors.Is(err, client.ErrNotExecuted) {
-			t.Errorf("without a router: %v", err)
+			t.Errorf("call without a router: got error %v, want ErrTimeout and ErrNotExecuted", err)
 		}
 	})
 }
@@ -128,11 +128,11 @@ func TestTimeoutOfACall(t *testing.T) {
 func TestTimeoutWithoutAnInstanceIsNotExecuted(t *testing.T) {
 	routertest.Run(t, billing, func(t *testing.T, c *routertest.Cluster) {
 		caller := dial(t, virtual(c, 0))
-		for _, timeout := range []time.Duration{time.Second, 10 * time.Second} { // the latter is also the hold
+		for _, timeout := range []time.Duration{time.Second, 10 * time.Second} { // The second timeout equals the service's hold.
 			began := time.Now()
 			_, err := caller.Call(t.Context(), "com.billing.charge", client.CallOptions{Retry: true, Timeout: timeout})
 			if !errors.Is(err, client.ErrNotExecuted) || (time.Since(began)-timeout).Abs() > 50*time.Millisecond {
-				t.Errorf("timeout %v: after %v: %v", timeout, time.Since(began), err)
+				t.Errorf("with timeout %v, the call ended after %v with %v, want ErrNotExecuted at the timeout", timeout, time.Since(began), err)
 			}
 		}
 	})
@@ -147,7 +147,7 @@ func TestTypedOptions(t *testing.T) {
 		results := make(chan *client.Result, 1)
 		own.Go(t.Context(), func(r *client.Result, _ error) { results <- r }, "shop.buy", client.CallOptions{TransactionHash: "order-1", DiscloseMe: true})
 		if got := receive(t, results).Args(); !slices.Equal(got, []any{"order-1", "all", int64(0)}) {
-			t.Errorf("the callee got %v", got)
+			t.Errorf("the callee got %v, want [order-1 all 0]", got)
 		}
 
 		if err := own.Publish(t.Context(), "news", "retained", client.PublishOptions{Acknowledge: true, Retain: true, IncludeMe: true}); err != nil {
@@ -159,7 +159,7 @@ func TestTypedOptions(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := receive(t, events).Args(); !slices.Equal(got, []any{"retained"}) {
-			t.Errorf("the subscriber got %v", got)
+			t.Errorf("the subscriber got %v, want [retained]", got)
 		}
 
 		for _, misplaced := range []any{client.PublishOptions{}, &client.CallOptions{}, client.RegisterOptions{}} {

@@ -72,7 +72,7 @@ func TestOnErrorGetsEachRepeatedError(t *testing.T) {
 			cfg.OnError = func(error) { reported.Add(1) }
 		}))
 		if log := logged(); reported.Load() != 5 || log != "" {
-			t.Errorf("%d errors, and the log %q", reported.Load(), log)
+			t.Errorf("OnError got %d errors and the log is %q, want 5 and an empty log", reported.Load(), log)
 		}
 	})
 }

@@ -51,7 +51,8 @@ func generateRollout(seed uint64) rolloutPlan {
 	return p
 }
 
-// Each call is executed once and answered, and each worker gets the calls of a caller in their order (P5, P7).
+// During a rollout, each call is executed once and answered, and each worker gets a caller's calls in order (guarantees P5 and
+// P7).
 func TestRolloutKeepsTheOrderOfEachCaller(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -115,7 +116,7 @@ func (r *rollout) play() {
 	r.over.Store(true)
 	r.calling.Wait()
 	if r.executed.Load() != r.made.Load() {
-		r.t.Errorf("%d calls were executed %d times", r.made.Load(), r.executed.Load())
+		r.t.Errorf("%d calls were executed %d times, want once each", r.made.Load(), r.executed.Load())
 	}
 }
 
@@ -155,7 +156,7 @@ func (r *rollout) startWorker(worker int) {
 	})
 }
 
-// call keeps window calls open until the rollout is over. It never repeats a call.
+// call keeps the number of calls given by window open until the rollout is over. It never repeats a call.
 func (r *rollout) call(c *client.Client, caller, window int) {
 	open := make(chan struct{}, window)
 	for n := 1; !r.over.Load(); n++ {
@@ -166,7 +167,7 @@ func (r *rollout) call(c *client.Client, caller, window int) {
 			defer r.calling.Done()
 			<-open
 			if err != nil {
-				r.t.Errorf("call %d of caller %d: %v", n, caller, err)
+				r.t.Errorf("call %d of caller %d: unexpected error: %v", n, caller, err)
 				r.over.Store(true)
 			}
 		}, "jobs.work", caller, n)
@@ -186,7 +187,7 @@ func (r *rollout) post(caller int) {
 	for n := 1; !r.over.Load(); n++ {
 		r.made.Add(1)
 		if err := postWork(web, "routers", fmt.Sprintf("%d, %d", caller, n)); err != nil {
-			r.t.Errorf("HTTP call %d of caller %d: %v", n, caller, err)
+			r.t.Errorf("HTTP call %d of caller %d: unexpected error: %v", n, caller, err)
 			return
 		}
 		time.Sleep(time.Duration(caller) * r.quick)

@@ -27,7 +27,7 @@ func newService(c *routertest.Cluster, instance string, routers ...int) *client.
 	})
 }
 
-// startService runs a service until it is ready. The function that it returns stops the service.
+// startService starts a service and waits until it is ready. The returned function stops the service.
 func startService(t *testing.T, service *client.Service) func() {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -59,7 +59,7 @@ func expectEvents(t *testing.T, events <-chan string, want ...string) {
 	t.Helper()
 	for _, event := range want {
 		if got := receive(t, events); got != event {
-			t.Fatalf("got %q, want %q", got, event)
+			t.Fatalf("next event = %q, want %q", got, event)
 		}
 	}
 }
@@ -87,11 +87,11 @@ func TestServiceStopsAtOnce(t *testing.T) {
 		stops[2]()
 		stops[0]()
 		if err := receive(t, failed); err != nil {
-			t.Errorf("the open call: %v", err)
+			t.Errorf("the open call: unexpected error: %v", err)
 		}
 		expectEvents(t, events, "one ends", "two begins")
 		if took := time.Since(began); took > 4*time.Second {
-			t.Errorf("the standby took over after %v", took)
+			t.Errorf("the standby took over after %v, want at most 4 s", took)
 		}
 	})
 }
@@ -126,7 +126,7 @@ func TestServiceHandsOverBeforeItUnregisters(t *testing.T) {
 			}
 		}
 		if err := receive(t, long); err != nil || last.Args()[0] != "two" {
-			t.Errorf("the last call went to %v, and the long one ended with %v", last.Args(), err)
+			t.Errorf("the last call went to %v, and the long one ended with %v, want instance two and no error", last.Args(), err)
 		}
 	})
 }
@@ -146,7 +146,7 @@ func TestOwnCallOfAStoppingService(t *testing.T) {
 			stops = append(stops, startService(t, service))
 		}
 		caller := dial(t, virtual(c, 2))
-		for i, name := range []string{"one", "two"} { // the second has no successor, and unregisters at once
+		for i, name := range []string{"one", "two"} { // The second instance has no successor, so it unregisters at once.
 			answers := make(chan string, 1)
 			caller.Go(t.Context(), func(result *client.Result, err error) {
 				if err != nil {
@@ -185,10 +185,10 @@ func TestOwnCallEndsAlikeWhileAServiceStops(t *testing.T) {
 			ended, cancel := context.WithCancel(ctx)
 			cancel()
 			if _, err := service.Call(ended, "own.hash"); !errors.Is(err, client.ErrNotExecuted) {
-				t.Errorf("%s: with an ended context: %v", state, err)
+				t.Errorf("%s: call with an ended context: got error %v, want %v", state, err, client.ErrNotExecuted)
 			}
 			if _, err := service.Call(ctx, "own.panic"); !errors.Is(err, client.ErrRuntime) {
-				t.Errorf("%s: after a panic: %v", state, err)
+				t.Errorf("%s: call of a handler that panics: got error %v, want %v", state, err, client.ErrRuntime)
 			}
 			return nil, nil
 		}))
@@ -197,10 +197,10 @@ func TestOwnCallEndsAlikeWhileAServiceStops(t *testing.T) {
 		time.AfterFunc(3*time.Second, stop)
 		for _, state := range []string{"running", "stopping"} {
 			if _, err := caller.Call(t.Context(), "own.outer", state); err != nil {
-				t.Errorf("%s: %v", state, err)
+				t.Errorf("%s: calling own.outer: %v", state, err)
 			}
 		}
-		time.Sleep(time.Second) // virtual time would stand still while the cleanup waits for stop
+		time.Sleep(time.Second) // Let the stop finish here, because virtual time would stand still while the cleanup waits for it.
 	})
 }
 
@@ -224,7 +224,7 @@ func TestJobsShareTheLease(t *testing.T) {
 		expectEvents(t, events, "steady begins")
 		time.Sleep(10500 * time.Millisecond)
 		if failures.Load() != 5 || returns.Load() != 11 || len(events) > 0 {
-			t.Errorf("%d failures, %d returns, %d events of the steady job", failures.Load(), returns.Load(), len(events))
+			t.Errorf("got %d failures, %d returns and %d events of the steady job, want 5, 11 and 0", failures.Load(), returns.Load(), len(events))
 		}
 	})
 }
@@ -247,7 +247,7 @@ func TestFailedJobReleasesTheLease(t *testing.T) {
 			t.Errorf("a call beside the failed job: %v", err)
 		}
 		failing.Client().Close()
-		expectEvents(t, events, "two begins") // long before the lease of 5 minutes could have expired
+		expectEvents(t, events, "two begins") // The standby begins long before the lease of 5 minutes could have expired.
 	})
 }
 
@@ -275,7 +275,7 @@ func TestServiceRegistersEverythingBeforeItsJob(t *testing.T) {
 		startService(t, service)
 		for session := range 2 {
 			if n := receive(t, registered); n != procedures {
-				t.Errorf("session %d: the job began with %d procedures", session, n)
+				t.Errorf("session %d: the job began with %d procedures, want %v", session, n, procedures)
 			}
 			c.Restart(0)
 		}
@@ -297,7 +297,7 @@ func TestJobBesideAnUnlistedProcedure(t *testing.T) {
 				ended := make(chan struct{})
 				go func() {
 					defer close(ended)
-					_ = service.Run(t.Context()) // Run ends with the test
+					_ = service.Run(t.Context()) // The error is ignored, because Run returns only when the test ends.
 				}()
 				t.Cleanup(func() { <-ended })
 				time.Sleep(time.Second)
@@ -424,7 +424,7 @@ func TestJobWaitsForARefusedProcedureWithALease(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				stops = append(stops, stop)
 				var running sync.WaitGroup
-				running.Go(func() { _ = service.Run(ctx) }) // Run ends with the test
+				running.Go(func() { _ = service.Run(ctx) }) // The error is ignored, because Run returns only when the test ends.
 				t.Cleanup(running.Wait)
 				time.Sleep(10 * time.Second)
 			}

@@ -58,7 +58,7 @@ func TestTypedMatchBesideAFollowedTopic(t *testing.T) {
 			_, err := subscriber.Subscribe(t.Context(), "com.news", func(*client.Event) {}, client.Options{"match": test.subscribed})
 			log := logged()
 			if (err != nil) != test.refused || strings.Contains(log, "another subscription") != test.warned {
-				t.Errorf("%+v: error %v, log %q", test, err, log)
+				t.Errorf("%+v: Subscribe returned error %v and logged %q, want refused = %t and warned = %t", test, err, log, test.refused, test.warned)
 			}
 		}
 	})

@@ -42,10 +42,10 @@ func TestCallerFindsADeadRouter(t *testing.T) {
 				c.PowerOff(0)
 				began := time.Now()
 				if _, err := caller.Call(t.Context(), "wamp.session.count"); !errors.Is(err, client.ErrLost) {
-					t.Errorf("the open call: %v", err)
+					t.Errorf("the open call: got error %v, want %v", err, client.ErrLost)
 				}
 				if _, err := caller.Call(t.Context(), "wamp.session.count"); err != nil {
-					t.Errorf("the next call: %v", err)
+					t.Errorf("the next call: unexpected error: %v", err)
 				}
 				if took := time.Since(began); took < test.want*9/10 || took > test.want*11/10 {
 					t.Errorf("answered after %v, want about %v", took, test.want)
@@ -94,7 +94,7 @@ func TestIdleServiceLeavesADeadRouter(t *testing.T) {
 			c.Pause(router)
 			time.Sleep(3 * time.Second)
 			if now := service.Client().Session(); now.ID == 0 || now.Address == first.Address {
-				t.Errorf("%s has the session %+v", service.Instance(), now)
+				t.Errorf("%s has the session %+v, want a session at another router", service.Instance(), now)
 			}
 			c.Resume(router)
 			time.Sleep(time.Minute)
@@ -147,7 +147,7 @@ func TestHangingConnectIsOvertaken(t *testing.T) {
 		began := time.Now()
 		dial(t, cfg)
 		if took := time.Since(began); took > 1200*time.Millisecond {
-			t.Errorf("connected after %v", took)
+			t.Errorf("connected after %v, want at most 1.2 s", took)
 		}
 	})
 }
@@ -179,7 +179,7 @@ func (c slowConn) Write(b []byte) (int, error) {
 	return written, nil
 }
 
-// A client on a slow connection keeps its session, although its ping waits 7 s behind the argument and the pong as long behind
+// A client on a slow connection keeps its session. Its ping waits 7 s behind a large argument, and the pong waits as long behind
 // the result.
 func TestSlowLineKeepsItsSession(t *testing.T) {
 	routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
@@ -203,7 +203,7 @@ func TestLongRoundTripKeepsItsSession(t *testing.T) {
 		register(t, callee, "com.example.echo", echo)
 		time.Sleep(time.Minute)
 		if callee.Session() != first {
-			t.Error("the client connected again")
+			t.Error("the client reconnected, want it to keep its session")
 		}
 	})
 }

@@ -67,7 +67,7 @@ func TestSlowStopLogsWhatItWaitsFor(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if len(log) > 0 {
-			t.Errorf("a further line: %s", <-log)
+			t.Errorf("unexpected further log line: %s", <-log)
 		}
 	})
 }
@@ -88,7 +88,7 @@ func TestPlainCallDropsProgress(t *testing.T) {
 		})
 		result, err := callee.Call(t.Context(), "export")
 		if err != nil || len(result.Args()) != 1 || result.Args()[0] != "done" {
-			t.Errorf("the call ends with %v", err)
+			t.Errorf("the call did not return only done; error: %v", err)
 		}
 	})
 }

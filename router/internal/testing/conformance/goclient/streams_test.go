@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// download returns a handler that streams parts of a size, and counts them.
+// download returns a handler that sends the given number of progressive results of size bytes each, and counts them in sent.
 func download(parts, size int, sent *atomic.Int64) client.Handler {
 	return func(ctx context.Context, call *client.Invocation) (any, error) {
 		part := make([]byte, size)
@@ -44,7 +44,7 @@ func TestSlowReaderSlowsTheStreamDown(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 		}))
 		if err != nil || taken != 80 || mostAhead > 50 {
-			t.Errorf("%d parts arrived, and the callee was %d ahead: %v", taken, mostAhead, err)
+			t.Errorf("%d parts arrived, the callee was up to %d ahead, and the error is %v; want 80, at most 50 and nil", taken, mostAhead, err)
 		}
 	})
 }
@@ -61,7 +61,7 @@ func TestSlowReaderKeepsItsLease(t *testing.T) {
 		expectEvents(t, events, "one begins")
 		_, err := reader.Call(t.Context(), "read", client.Progress(func(*client.Result) { time.Sleep(500 * time.Millisecond) }))
 		if !errors.Is(err, client.ErrCanceled) || len(events) > 0 {
-			t.Errorf("the job has had %d further events, and the stream ended with %v", len(events), err)
+			t.Errorf("the job has had %d further events, and the stream ended with %v, want 0 and ErrCanceled", len(events), err)
 		}
 	})
 }
@@ -86,7 +86,7 @@ func TestDownloadFromAServiceWithAJob(t *testing.T) {
 			time.Sleep(60 * time.Millisecond)
 		})
 		if _, err := caller.Await(answer); err != nil || len(events) > 0 {
-			t.Errorf("the job has had %d further events, and the stream ended with %v", len(events), err)
+			t.Errorf("the job has had %d further events, and the stream ended with %v, want 0 and no error", len(events), err)
 		}
 	})
 }
@@ -111,7 +111,7 @@ func TestCanceledStreamDeliversNoFurtherResult(t *testing.T) {
 			}
 		}))
 		if !errors.Is(err, context.Canceled) || taken != 3 || receive(t, told) == nil {
-			t.Errorf("%d results: %v", taken, err)
+			t.Errorf("the stream delivered %d results and ended with %v, want 3, context.Canceled and an error at the callee", taken, err)
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestTimeoutLimitsAStream(t *testing.T) {
 		began := time.Now()
 		_, err := caller.Call(t.Context(), "watch", client.CallOptions{Timeout: 2 * time.Second}, client.Progress(func(*client.Result) {}))
 		if !errors.Is(err, client.ErrTimeout) || errors.Is(err, client.ErrNotExecuted) || time.Since(began) != 2*time.Second {
-			t.Errorf("after %v: %v", time.Since(began), err)
+			t.Errorf("the stream ended after %v with %v, want ErrTimeout without ErrNotExecuted after 2 s", time.Since(began), err)
 		}
 		time.Sleep(time.Second)
 	})
@@ -151,7 +151,7 @@ func TestStreamAtAStoppingRouterFailsNothingElse(t *testing.T) {
 		requests.Go(func() {
 			_, err := caller.Call(t.Context(), "watch", client.Progress(func(*client.Result) {}))
 			if !errors.Is(err, client.ErrCanceled) || !strings.Contains(err.Error(), "drainTimeout") {
-				t.Errorf("the stream ended with %v", err)
+				t.Errorf("the stream ended with %v, want ErrCanceled that mentions drainTimeout", err)
 			}
 		})
 		time.Sleep(time.Second)
@@ -173,7 +173,7 @@ func TestStreamAtAStoppingRouterFailsNothingElse(t *testing.T) {
 		requests.Wait()
 		time.Sleep(time.Second)
 		if executed.Load() != sent.Load() || received.Load() != sent.Load() {
-			t.Errorf("%d calls and %d events of %d", executed.Load(), received.Load(), sent.Load())
+			t.Errorf("%d calls were executed and %d events received, want %d each", executed.Load(), received.Load(), sent.Load())
 		}
 	})
 }

@@ -23,8 +23,8 @@ spec: {replicas: 3, partitionPolicy: Majority}
 
 const heldCallCount = 100
 
-// runEndedCaller starts a caller with one running call and heldCallCount waiting calls. After end has ended its session, a
-// callee registers. check gets the errors of the waiting calls, and the number of their executions.
+// runEndedCaller starts a caller with one running call and heldCallCount waiting calls. It calls end to close the caller's
+// session, and then registers a callee. check gets the errors of the waiting calls and the number of their executions.
 func runEndedCaller(t *testing.T, end func(*routertest.Cluster, *client.Client), check func(failed []error, executed int32)) {
 	documents := routertest.OpenRealm + clusterWithMajority + routertest.Procedure("jobs.held", "enforcement: Override, invoke: first, hold: 30s")
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
@@ -52,7 +52,7 @@ func runEndedCaller(t *testing.T, end func(*routertest.Cluster, *client.Client),
 			return executed.Add(1), nil
 		})
 		if err := receive(t, running); err == nil || errors.Is(err, client.ErrNotExecuted) {
-			t.Errorf("the running call ended with %v", err)
+			t.Errorf("the running call ended with %v, want an error without ErrNotExecuted", err)
 		}
 		var failed []error
 		for range heldCallCount {
@@ -73,7 +73,7 @@ func TestWaitingCallsAreRepeatedInTheNextSession(t *testing.T) {
 	}
 	runEndedCaller(t, cutOff, func(failed []error, executed int32) {
 		if len(failed) > 0 || executed != heldCallCount {
-			t.Errorf("%d of %d calls were executed: %v", executed, heldCallCount, failed)
+			t.Errorf("%d of %d calls were executed, with the errors %v; want all and no error", executed, heldCallCount, failed)
 		}
 	})
 }
@@ -87,7 +87,7 @@ func TestKillDropsWaitingCalls(t *testing.T) {
 		}
 		runEndedCaller(t, kill, func(failed []error, executed int32) {
 			if len(failed) != heldCallCount || executed > 0 {
-				t.Errorf("%s: %d calls failed, and %d were executed", reason, len(failed), executed)
+				t.Errorf("%s: %d calls failed, and %d were executed, want %d and 0", reason, len(failed), executed, heldCallCount)
 			}
 		})
 	}

@@ -19,7 +19,7 @@ func TestHTTPNeitherAddressesNorIsAddressed(t *testing.T) {
 		awaitCallees(t, len(dev.Routers), dev.Routers...)
 		caller := suite.Join(t, dev, 0)
 		if m, err := caller.Call(addressed.FindProcedure, suite.URI); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-			t.Errorf("the list is %v, %v", m, err)
+			t.Errorf("listing the callees of an HTTP service returned %v, %v, want no_such_procedure", m, err)
 		}
 		for _, session := range suite.Listed(dev.Routers[0]) {
 			_, answer := caller.StartOptions(suite.URI, map[string]any{addressed.Option: session}, nil)
@@ -30,7 +30,7 @@ func TestHTTPNeitherAddressesNorIsAddressed(t *testing.T) {
 		for path, fields := range map[string]string{"call/" + suite.URI: "", "call/" + suite.URI + "?stream=true": "", "call": `"procedure": "com.p", `} {
 			r := web.Post(path, `{`+fields+`"options": {"x_callee": 1}}`)
 			if r.Status != http.StatusBadRequest || !strings.Contains(r.Text, "x_callee is for WAMP clients") {
-				t.Errorf("%s: %d %s", path, r.Status, r.Text)
+				t.Errorf("POST %s with x_callee returned %d %s, want 400 that names the option", path, r.Status, r.Text)
 			}
 		}
 	})

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// A webhook with two proofs is verified by the scheme of its principal alone. GitLab sends both headers if a webhook has a
-// secret token and a signing token.
+// A webhook request with both a token and a signature is verified only by the scheme that its principal declares. GitLab sends
+// both headers if a webhook has a secret token and a signing token.
 func TestWebhookWithTwoProofs(t *testing.T) {
 	t.Parallel()
 	const documents = openHTTPRealm + `  principals:
@@ -41,7 +41,7 @@ func TestWebhookWithTwoProofs(t *testing.T) {
 				"X-Gitlab-Token: "+test.token, "Webhook-Id: 1", fmt.Sprint("Webhook-Timestamp: ", stamp),
 				"Webhook-Signature: v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
 			if reply.Status != test.want {
-				t.Errorf("%+v: got %d %s", test, reply.Status, reply.Text)
+				t.Errorf("%+v: the webhook got %d %s, want %v", test, reply.Status, reply.Text, test.want)
 			}
 		}
 	})

@@ -61,30 +61,30 @@ func TestCloudEvents(t *testing.T) {
 		} {
 			got := w.Post("publish"+query, c.body, "Content-Type: "+c.kind, c.header, "Ce-Subject: Euro%20%E2%82%AC", "X-Original-URI: "+query)
 			if got.Status != c.status {
-				t.Fatalf("%+v: %d %s", c, got.Status, got.Text)
+				t.Fatalf("%+v: the request got %d %s, want %v", c, got.Status, got.Text, c.status)
 			}
 			for _, want := range c.args {
 				m := wamptest.Receive(t, events)
 				if headers := fmt.Sprint(m.Kwargs); fmt.Sprint(m.Args) != want || !strings.Contains(headers, "Euro €") || strings.Contains(headers, "whsec_") {
-					t.Errorf("%+v: the event has %v %s", c, m.Args, headers)
+					t.Errorf("%+v: the event has %v %s, want %v with the decoded subject and no secret", c, m.Args, headers, want)
 				}
 			}
 		}
 		if got := w.Post("publish/t?webhook", "[{}]", "Content-Type: "+batch); got.Status != 403 {
-			t.Errorf("a batch without the permission: %d", got.Status)
+			t.Errorf("a batch without the permission got status %d, want 403", got.Status)
 		}
 		if h := w.Send("OPTIONS", "publish"+query, "", "WebHook-Request-Origin: a.test").Header; h.Get("WebHook-Allowed-Origin") != "a.test" || h.Get("WebHook-Allowed-Rate") == "" {
-			t.Errorf("the handshake is answered with %v", h)
+			t.Errorf("the handshake is answered with %v, want WebHook-Allowed-Origin a.test and a WebHook-Allowed-Rate", h)
 		}
 
 		if _, err := listener.Register("t", nil, func(m *wamptest.Message) { listener.Yield(m, m.Args...) }); err != nil {
 			t.Fatal(err)
 		}
 		if got := w.Post("call"+query, "paid", binary, "Content-Type: text/plain"); got.Header.Get("Ce-Type") != "t.result" || !strings.Contains(got.Text, `["paid"]`) {
-			t.Errorf("a result is %v %s", got.Header, got.Text)
+			t.Errorf("the call returned %v %s, want Ce-Type t.result and [\"paid\"]", got.Header, got.Text)
 		}
 		if got := w.Post("call"+query, "", binary); got.Status != 204 {
-			t.Errorf("no result is %d %s", got.Status, got.Text)
+			t.Errorf("a call with an empty result got %d %s, want 204", got.Status, got.Text)
 		}
 	})
 }

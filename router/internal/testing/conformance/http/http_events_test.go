@@ -53,7 +53,7 @@ func TestEventStreams(t *testing.T) {
 		one.Cancel()
 		suite.Metric(t, dev.Routers[0], `wamp_router_topics{realm="streams"} 1`)
 
-		const missed = 2500 // more than one answer of the history
+		const missed = 2500 // This many events need more than one page of the history.
 		for i := range missed {
 			publish("com.example.stored", i+1)
 		}
@@ -71,16 +71,16 @@ func TestEventStreams(t *testing.T) {
 			"events/com.example.secret": 403, "events/com..x": 400, "events/com.example.x?match=regex": 400, "events/com.example.x?get_retained=1": 400,
 		} {
 			if r := first.Send(http.MethodGet, path, ""); r.Status != status {
-				t.Errorf("%s is answered with %d %s", path, r.Status, r.Text)
+				t.Errorf("%s is answered with %d %s, want %v", path, r.Status, r.Text, status)
 			}
 		}
 		for query, cause := range map[string]string{"macth=prefix": "macth", "match=exact&match=prefix": "repeated", "match=prefix;a": "malformed"} {
 			if r := first.Send(http.MethodGet, "events/com.example.x?"+query, ""); r.Status != 400 || !strings.Contains(r.Text, cause) {
-				t.Errorf("?%s is answered with %d %s", query, r.Status, r.Text)
+				t.Errorf("?%s is answered with %d %s, want 400 with %q", query, r.Status, r.Text, cause)
 			}
 		}
 		if r := first.Send(http.MethodGet, "events/com.example.x", "", "Last-Event-ID: x"); r.Status != 400 {
-			t.Errorf("a wrong id is answered with %d %s", r.Status, r.Text)
+			t.Errorf("a malformed Last-Event-ID got %d %s, want 400", r.Status, r.Text)
 		}
 	})
 }

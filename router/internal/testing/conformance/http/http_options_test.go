@@ -41,21 +41,21 @@ func TestMisplacedOptionIsLoggedOnce(t *testing.T) {
 		} {
 			for range 2 {
 				if r := web.Post(test.path, test.body); r.Status != http.StatusOK {
-					t.Fatalf("%v: %d %s", test, r.Status, r.Text)
+					t.Fatalf("%v: the request got %d %s, want 200", test, r.Status, r.Text)
 				}
 			}
 			if test.option != "" && (len(warnings) == 0 || !strings.Contains(<-warnings, " option="+test.option+" ")) {
 				t.Errorf("%v: the option is not logged", test)
 			}
 			if len(warnings) > 0 {
-				t.Fatalf("%v: logged %s", test, <-warnings)
+				t.Fatalf("%v: unexpected warning: %s", test, <-warnings)
 			}
 		}
 		for i := range 100 {
 			web.Post(fmt.Sprintf("publish/com.news?exclude_%d", i), "")
 		}
 		if len(warnings) > 64 {
-			t.Errorf("ever new names made %d lines", len(warnings))
+			t.Errorf("distinct option names caused %d log lines, want at most 64", len(warnings))
 		}
 	})
 }
@@ -66,7 +66,7 @@ func TestPageOfAnotherOriginCanReadRetryAfter(t *testing.T) {
 		web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://" + c.Address(0) + "/realm1/"}
 		r := web.Post("publish/com.news", "", "Origin: http://"+c.IP(0)+":3000")
 		if !strings.Contains(r.Header.Get("Access-Control-Expose-Headers"), "Retry-After") {
-			t.Errorf("the response is %d %v", r.Status, r.Header)
+			t.Errorf("the response is %d %v, want Retry-After in Access-Control-Expose-Headers", r.Status, r.Header)
 		}
 	})
 }

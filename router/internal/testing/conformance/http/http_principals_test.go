@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// webRealm has principals with a ticket, for signed requests and for both, and no anonymous clients.
+// webRealm declares principals that log in with a ticket, with signed requests, or with either. It admits no anonymous clients.
 const webRealm = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
@@ -93,7 +93,7 @@ func TestPrincipalsOfRequests(t *testing.T) {
 	wantReply(t, w.Post(path, `{"options": {"disclose_me": true}}`, "Authorization: Bearer ticket of ann"), 200, `{"args": ["ann", 7]}`)
 	wantReply(t, w.Post(path, `{"options": {"timeout": 60000}}`, basic("ben", "ticket of ben")), 200, `{"args": ["ben", null]}`)
 	if r := w.Post(path, "", basic("ben", "ticket of ben")); r.Status != 403 {
-		t.Errorf("a call that the authorizer refuses is answered with %d %s", r.Status, r.Text)
+		t.Errorf("a call that the authorizer refuses is answered with %d %s, want 403", r.Status, r.Text)
 	}
 	body := `{"procedure":"com.example.add","args":[1,2]}`
 	wantReply(t, w.Post("call?"+signed("bazapp", "foobar", body, time.Now()).Encode(), body), 200, `{"args": ["bazapp", null]}`)
@@ -108,7 +108,7 @@ func TestPrincipalsOfRequests(t *testing.T) {
 		"changed body":    w.Post("call?"+signed("bazapp", "foobar", body, time.Now()).Encode(), body+" "),
 	} {
 		if r.Status != 401 || r.Header.Get("WWW-Authenticate") == "" {
-			t.Errorf("%s: %d %s", name, r.Status, r.Text)
+			t.Errorf("%s: the request got %d %s, want 401 with WWW-Authenticate", name, r.Status, r.Text)
 		}
 	}
 	ofPage := w.Post(path, "", "Sec-Fetch-Mode: cors").Header.Values("WWW-Authenticate")
@@ -119,24 +119,24 @@ func TestPrincipalsOfRequests(t *testing.T) {
 		q := signed("bazapp", "foobar", body, time.Now())
 		q.Del(field)
 		if r := w.Post("call?"+q.Encode(), body); r.Status != 400 || !strings.Contains(r.Text, field) {
-			t.Errorf("without %s: %d %s", field, r.Status, r.Text)
+			t.Errorf("a signed request without %s got %d %s, want 400 that names the field", field, r.Status, r.Text)
 		}
 		if field == "key" || field == "signature" {
 			continue
 		}
 		q.Set(field, "nonsense")
 		if r := w.Post("call?"+q.Encode(), body); r.Status != 400 || !strings.Contains(r.Text, field) {
-			t.Errorf("with a wrong %s: %d %s", field, r.Status, r.Text)
+			t.Errorf("a signed request with a wrong %s got %d %s, want 400 that names the field", field, r.Status, r.Text)
 		}
 	}
 	if r := w.Post("call?"+signed("bazapp", "foobar", body, time.Now().Add(-time.Hour)).Encode(), body); r.Status != 400 {
-		t.Errorf("an old request is answered with %d %s", r.Status, r.Text)
+		t.Errorf("an old request is answered with %d %s, want 400", r.Status, r.Text)
 	}
 	if r := w.Post("publish?"+signed("bazapp", "foobar", `{"topic":"com.example.add"}`, time.Now()).Encode(), `{"topic":"com.example.add"}`); r.Err() != wamp.ErrNotAuthorized {
-		t.Errorf("a publication without permission is answered with %d %s", r.Status, r.Text)
+		t.Errorf("a publication without permission is answered with %d %s, want %v", r.Status, r.Text, wamp.ErrNotAuthorized)
 	}
 	if r := w.Post("call/com.other", "", basic("ann", "ticket of ann")); r.Status != 403 || r.Err() != wamp.ErrNotAuthorized {
-		t.Errorf("a call without permission is answered with %d %s", r.Status, r.Text)
+		t.Errorf("a call without permission is answered with %d %s, want 403 with not_authorized", r.Status, r.Text)
 	}
 	suite.Metric(t, dev.Routers[0], `wamp_router_authentications_total{method="wampcra",realm="com.example.web",result="denied"} 3`)
 	suite.Metric(t, dev.Routers[0], `wamp_router_sessions{realm="com.example.web"} 0`)
@@ -162,20 +162,20 @@ func TestWebhooks(t *testing.T) {
 	_, _ = io.WriteString(mac, body)
 	signature := fmt.Sprintf("X-Hub-Signature-256: sha256=%x", mac.Sum(nil))
 	if r := w.Post("publish/com.example.push?webhook=bazapp", body, signature, "X-GitHub-Event: push"); r.Status != 200 {
-		t.Fatalf("a webhook is answered with %d %s", r.Status, r.Text)
+		t.Fatalf("a webhook is answered with %d %s, want 200", r.Status, r.Text)
 	}
 	m := wamptest.Receive(t, events)
 	headers, _ := m.Kwargs["headers"].(map[string]any)
 	if len(m.Args) != 1 || m.Args[0].(map[string]any)["ref"] != "refs/heads/main" || headers["x-github-event"] != "push" || headers["x-hub-signature-256"] != nil {
-		t.Errorf("the event has %v %v", m.Args, m.Kwargs)
+		t.Errorf("the event has %v %v, want the webhook's body and headers without the signature", m.Args, m.Kwargs)
 	}
 	event := w.Post("publish/com.example.push?webhook", `{"specversion": "1.0"}`, "Authorization: Bearer ticket of ann", "Content-Type: application/cloudevents+json")
 	if m := wamptest.Receive(t, events); event.Status != 200 || m.Args[0].(map[string]any)["specversion"] != "1.0" {
-		t.Errorf("a CloudEvent is answered with %d %s and has %v", event.Status, event.Text, m.Args)
+		t.Errorf("a CloudEvent is answered with %d %s and has %v, want 200 and specversion 1.0", event.Status, event.Text, m.Args)
 	}
 	form := w.Post("publish/com.example.push?webhook", "payload=%7B%7D", "Authorization: Bearer ticket of ann", "Content-Type: application/x-www-form-urlencoded")
 	if form.Status != 400 || !strings.Contains(form.Text, "choose application/json as its content type") {
-		t.Errorf("a form is answered with %d %s", form.Status, form.Text)
+		t.Errorf("a form is answered with %d %s, want 400 that recommends application/json", form.Status, form.Text)
 	}
 	for status, r := range map[int]*suite.Reply{
 		401: w.Post("publish/com.example.push?webhook=bazapp", body+" ", signature),

@@ -24,7 +24,7 @@ type service struct {
 	net.Listener
 	mu   sync.Mutex
 	all  []string
-	out  map[int]bool // replicas that get no further connections
+	out  map[int]bool // out marks the replicas that get no further connections.
 	next int
 }
 
@@ -125,7 +125,7 @@ func TestReplacedRoutersFailNoRequest(t *testing.T) {
 				got, err := post(t.Context(), "http://"+service.Addr().String()+"/realm1/call/"+suite.URI, "[7]")
 				if err != nil || got != "{\"args\":[7]}\n 200" {
 					failed.Add(1)
-					t.Errorf("request %d: %q, %v", calls.Load(), got, err)
+					t.Errorf("request %d returned %q, %v, want the result 7 with status 200", calls.Load(), got, err)
 				}
 				calls.Add(1)
 			}
@@ -136,7 +136,7 @@ func TestReplacedRoutersFailNoRequest(t *testing.T) {
 		for i := range replicas {
 			before := calls.Load()
 			suite.Eventually(t, "requests going on", func() bool { return calls.Load() > before+20 })
-			late := time.AfterFunc(100*time.Millisecond, func() { service.set(i, true) }) // a Service updates its endpoints with a delay
+			late := time.AfterFunc(100*time.Millisecond, func() { service.set(i, true) }) // A Kubernetes Service updates its endpoints with a delay.
 			replicas[i].Restart(t, len(replicas))
 			late.Stop()
 			service.set(i, false)

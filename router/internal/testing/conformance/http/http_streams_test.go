@@ -22,7 +22,7 @@ import (
 
 const (
 	generateURI = "com.example.generate"
-	// realmWithHTTP can be followed by further fields of its spec.
+	// realmWithHTTP is an open realm with the HTTP API. Tests can append further fields of its spec.
 	realmWithHTTP = routertest.OpenRealm + "  http: {}\n"
 )
 
@@ -108,7 +108,7 @@ func (r *callResponse) next() (text string) {
 	return text
 }
 
-// wantEvent expects the next event to have a type, and one line of JSON that contains a text.
+// wantEvent checks that the next event has the given kind, and that its data is one line of JSON that contains text.
 func (r *callResponse) wantEvent(kind, text string) {
 	r.t.Helper()
 	event := r.next()
@@ -126,7 +126,7 @@ func (r *callResponse) wantLast(kind, text string) {
 	r.t.Helper()
 	r.wantEvent(kind, text)
 	if rest, err := io.ReadAll(r.body); len(rest) > 0 || err != nil {
-		r.t.Fatalf("after the last event come %.200q, %v", rest, err)
+		r.t.Fatalf("read %.200q, %v after the last event, want the end of the response", rest, err)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestStreamedCallHasAllResultsInOrder(t *testing.T) {
 		r, invocation := g.begin("")
 		if r.Header.Get("Content-Type") != "text/event-stream" || r.Header.Get("X-Accel-Buffering") != "no" ||
 			r.Header.Get("Cache-Control") != "no-store, no-transform" {
-			t.Errorf("the headers are %v", r.Header)
+			t.Errorf("the headers are %v, want text/event-stream with buffering and caching disabled", r.Header)
 		}
 		item := func(i int) string {
 			if i%200 == 0 {
@@ -270,7 +270,7 @@ func TestEscapesDoNotCountAsBacklog(t *testing.T) {
 	routertest.Run(t, withSmallBuffers(), func(t *testing.T, c *routertest.Cluster) {
 		g := newGenerator(t, c)
 		r, invocation := g.begin("")
-		const items, letters = 8, 50_000 // below the limit in UTF-8, and above twice the limit in ASCII
+		const items, letters = 8, 50_000 // The items stay below the buffer limit as UTF-8, but exceed twice the limit when escaped.
 		for range items {
 			g.item(invocation, strings.Repeat("é", letters))
 		}
@@ -298,7 +298,7 @@ func TestQuietStreamIsNeverSilentForLong(t *testing.T) {
 		r := <-g.request("?stream=true", "")
 		for range 10 {
 			if text := r.next(); text != ":\n\n" || time.Since(last) > 47*time.Second {
-				t.Fatalf("%q came after %v", text, time.Since(last))
+				t.Fatalf("the stream sent %q after %v, want a comment within 47 s", text, time.Since(last))
 			}
 			last = time.Now()
 		}
@@ -335,13 +335,13 @@ func TestStalledReaderIsDroppedAndDelaysNobody(t *testing.T) {
 		g := newGenerator(t, c)
 		stalled, large := g.begin("")
 		quick, small := g.begin("")
-		for range 60 { // three times the limit
+		for range 60 { // The items add up to three times the buffer limit.
 			sent := time.Now()
 			g.item(large, strings.Repeat("x", 50_000))
 			g.item(small, "quick")
 			quick.wantEvent("progress", "quick")
 			if took := time.Since(sent); took > 50*time.Millisecond {
-				t.Fatalf("an item of the other stream took %v", took)
+				t.Fatalf("an item of the other stream took %v, want at most 50 ms", took)
 			}
 		}
 		time.Sleep(time.Second)
@@ -363,7 +363,7 @@ func TestSlowReaderSlowsItsCalleeDown(t *testing.T) {
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 		g := newGenerator(t, c)
 		r, invocation := g.begin("")
-		for i := range 60 { // three times the limit
+		for i := range 60 { // The items add up to three times the buffer limit.
 			g.item(invocation, fmt.Sprint(i, strings.Repeat("x", 50_000)))
 		}
 		g.Yield(invocation, "done")
@@ -475,7 +475,7 @@ func TestStreamWithEndDelaysNoStop(t *testing.T) {
 				<-c.Drain(replica)
 				r.wantLast("error", "ended_by_handover")
 				if took := time.Since(began); took > 5*time.Second {
-					t.Errorf("the stop took %v", took)
+					t.Errorf("the stop took %v, want at most 5 s", took)
 				}
 			})
 		})

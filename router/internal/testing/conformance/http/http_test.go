@@ -20,7 +20,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// wantReply compares an answer with a JSON text.
+// wantReply checks that a response has the given status and the JSON body want.
 func wantReply(t *testing.T, r *suite.Reply, status int, want string) {
 	t.Helper()
 	var wanted map[string]any
@@ -69,24 +69,24 @@ func TestRequestsForCrossbar(t *testing.T) {
 		wantReply(t, w.Post("call", `{"procedure": "com.example.fail", "args": ["com.myapp.error.mixed_case", "hello", "HELLO"]}`, asJSON),
 			200, `{"error": "com.myapp.error.mixed_case", "args": ["hello", "HELLO"], "kwargs": {}}`)
 		if r := w.Post("call", `{"procedur": "com.example.add"}`, asJSON); r.Status != 400 || !strings.Contains(r.Text, `write {\"procedure\": `) {
-			t.Errorf("a misspelled field is answered with %d %s", r.Status, r.Text)
+			t.Errorf("a misspelled field is answered with %d %s, want 400 that suggests the correct field", r.Status, r.Text)
 		}
 		if r := w.Post("call", `{"procedure": "com.example.absent"}`, asJSON); r.Status != 200 || r.Err() != wamp.ErrNoSuchProcedure {
-			t.Errorf("a call without a callee ends with %d %s", r.Status, r.Text)
+			t.Errorf("a call without a callee ends with %d %s, want 200 with no_such_procedure", r.Status, r.Text)
 		}
 
 		events := suite.Join(t, dev, 2).Listen("com.example.topic", nil)
 		r := w.Post("publish", `{"topic": "com.example.topic", "args": ["Hello", 23], "kwargs": {"k": true}, "options": {"exclude": [1]}}`, asJSON+"; charset=UTF-8")
 		if id, _ := r.Body["id"].(float64); r.Status != 200 || id < 1 {
-			t.Errorf("a publication is answered with %d %s", r.Status, r.Text)
+			t.Errorf("a publication is answered with %d %s, want 200 with an ID", r.Status, r.Text)
 		}
 		if m := wamptest.Receive(t, events); len(m.Args) != 2 || m.Args[0] != "Hello" || m.Kwargs["k"] != true {
-			t.Errorf("the event has %v %v", m.Args, m.Kwargs)
+			t.Errorf("the event has %v %v, want the published arguments", m.Args, m.Kwargs)
 		}
 
 		for body, status := range map[string]int{"": 400, "{}": 400, "sometext": 400, "[{},{}]": 400, "{\"procedure\": \"\xe9\"}": 400} {
 			if r := w.Post("call", body, asJSON); r.Status != status || r.Err() != wamp.ErrInvalidArgument {
-				t.Errorf("%q is answered with %d %s", body, r.Status, r.Text)
+				t.Errorf("%q is answered with %d %s, want %d with invalid_argument", body, r.Status, r.Text, status)
 			}
 		}
 	})
@@ -98,7 +98,7 @@ func TestRequestsWithTheURIInThePath(t *testing.T) {
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
 		registerExamples(t, suite.Join(t, dev, 1))
 		w := suite.NewWeb(t, dev.Routers[0], "realm1")
-		const form = "Content-Type: application/x-www-form-urlencoded" // what curl -d sends
+		const form = "Content-Type: application/x-www-form-urlencoded" // curl -d sends this content type.
 		wantReply(t, w.Post("call/com.example.add", "[1,2]", form), 200, `{"args": [3]}`)
 		wantReply(t, w.Post("call/com.example.add", ""), 200, `{"args": [0]}`)
 		wantReply(t, w.Post("call/com.example.echo", `{"args": [9007199254740993, "\u0000AQI="], "options": {"timeout": 60000}}`), 200, `{"args": [9007199254740993, "\u0000AQI="]}`)
@@ -109,7 +109,7 @@ func TestRequestsWithTheURIInThePath(t *testing.T) {
 			wantReply(t, w.Post("call/com.example.fail", `["`+error+`", 1]`), status, `{"error": "`+error+`", "args": [1], "kwargs": {}}`)
 		}
 		if r := w.Post("publish/com.example.topic", `["x"]`); r.Status != 200 || r.Body["id"] == nil {
-			t.Errorf("a publication is answered with %d %s", r.Status, r.Text)
+			t.Errorf("a publication is answered with %d %s, want 200 with an ID", r.Status, r.Text)
 		}
 		// An HTTP request does not count as a session in the meta API.
 		wantReply(t, w.Post("call/wamp.session.count", ""), 200, `{"args": [1]}`)
@@ -144,7 +144,7 @@ func TestRequestsWithTheURIInThePath(t *testing.T) {
 		preflight := w.Send("OPTIONS", "call/com.example.add", "", "Origin: http://localhost:3000", "Access-Control-Request-Method: POST")
 		if preflight.Status != 204 || preflight.Header.Get("Access-Control-Allow-Origin") != "http://localhost:3000" ||
 			!strings.Contains(preflight.Header.Get("Access-Control-Allow-Methods"), "POST") {
-			t.Errorf("a preflight is answered with %d %v", preflight.Status, preflight.Header)
+			t.Errorf("a preflight is answered with %d %v, want 204 that allows POST from the origin", preflight.Status, preflight.Header)
 		}
 	})
 }
@@ -162,13 +162,13 @@ func TestRequestsEnd(t *testing.T) {
 		}
 		w := suite.NewWeb(t, dev.Routers[0], "realm1")
 		if r := w.Post("call/"+suite.URI, ""); r.Status != 504 || r.Err() != wamp.ErrTimeout {
-			t.Errorf("a call without an answer ends with %d %s", r.Status, r.Text)
+			t.Errorf("a call without an answer ends with %d %s, want 504 with wamp.error.timeout", r.Status, r.Text)
 		}
 		wamptest.Receive(t, interrupts)
 
 		w.Client.Timeout = 50 * time.Millisecond
 		if _, err := w.Client.Post(w.Base+"call/com.example.slow", "application/json", nil); err == nil {
-			t.Fatal("the client did not leave")
+			t.Fatal("the request succeeded, want the client to time out")
 		}
 		wamptest.Receive(t, interrupts)
 		suite.Metric(t, dev.Routers[0], `wamp_router_calls_in_flight{realm="realm1"} 0`)
@@ -190,7 +190,7 @@ func TestOpenAPI(t *testing.T) {
 	r := w.Send(http.MethodGet, "openapi.json", "")
 	paths, _ := r.Body["paths"].(map[string]any)
 	if r.Status != 200 || r.Body["openapi"] != "3.0.3" || len(paths) != 1 || !strings.Contains(r.Text, "Ends after 30s.") {
-		t.Fatalf("the document is %d %s", r.Status, r.Text)
+		t.Fatalf("the OpenAPI request got %d %s, want 200 with version 3.0.3 and one path that names its timeout", r.Status, r.Text)
 	}
 	server := r.Body["servers"].([]any)[0].(map[string]any)["url"].(string)
 	for path := range paths {
@@ -215,7 +215,7 @@ func TestLimitsOfRequests(t *testing.T) {
 	})
 	w := suite.NewWeb(t, dev.Routers[0], "realm1")
 	if r := w.Post("publish/com.example.topic", `["`+strings.Repeat("x", 1024)+`"]`); r.Status != 413 || r.Err() != wamp.ErrPayloadSizeExceeded {
-		t.Errorf("a large body is answered with %d %s", r.Status, r.Text)
+		t.Errorf("a large body is answered with %d %s, want 413 with payload_size_exceeded", r.Status, r.Text)
 	}
 	for i := 0; ; i++ {
 		r := w.Post("publish/com.example.topic", "")
@@ -223,10 +223,10 @@ func TestLimitsOfRequests(t *testing.T) {
 			break
 		}
 		if r.Status != 200 || i > 100 {
-			t.Fatalf("request %d is answered with %d %s", i, r.Status, r.Text)
+			t.Fatalf("request %d is answered with %d %s, want 200 until a 429 within about 100 requests", i, r.Status, r.Text)
 		}
 	}
 	if r := suite.NewWeb(t, dev.Routers[0], "realm2").Post("publish/com.example.topic", ""); r.Status != 404 {
-		t.Errorf("a realm without http answers with %d %s", r.Status, r.Text)
+		t.Errorf("a realm without http answers with %d %s, want 404", r.Status, r.Text)
 	}
 }

@@ -41,7 +41,7 @@ func TestHTTPServiceDeclinesOnlyCallsThatHaveNotRun(t *testing.T) {
 		}
 		m := wamptest.Receive(t, answer)
 		if _, marked := m.Kwargs[refusals.NotExecutedKey]; m.Type != c.want || marked != c.marked {
-			t.Errorf("%v: got %v %s %v", c.statuses, m.Type, m.URI, m.Kwargs)
+			t.Errorf("with the statuses %v, the call got %v %s %v, want %v with the not-executed mark: %v", c.statuses, m.Type, m.URI, m.Kwargs, c.want, c.marked)
 		}
 	}
 }
@@ -112,7 +112,7 @@ func TestOnlyGoCallsWithRetryOutlastTheRestartOfAnHTTPService(t *testing.T) {
 		{client.CallOptions{TransactionHash: "c", Retry: true}, nil},
 	} {
 		if err := call(c.options); !errors.Is(err, c.want) {
-			t.Errorf("%+v: got %v, want %v", c.options, err, c.want)
+			t.Errorf("call with %+v: got error %v, want %v", c.options, err, c.want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// serviceYAML declares uri as an HTTP service, with further fields of http and of spec.
+// serviceYAML declares suite.URI as an HTTP service. fields are added to spec.http, and the lines of spec to the spec itself.
 func serviceYAML(b *httpBackend, fields string, spec ...string) string {
 	return loopbackEgress + suite.Declaration(append(spec, "invoke: roundrobin", "http: {"+b.target()+", "+fields+"}")...)
 }
@@ -23,7 +23,7 @@ func awaitCallees(t *testing.T, n int, routers ...*router.Router) {
 	}
 }
 
-// serviceTest has a caller of an HTTP service.
+// serviceTest holds the backend of an HTTP service and a client that calls the service.
 type serviceTest struct {
 	*httpBackend
 	caller *wamptest.Client
@@ -36,7 +36,7 @@ func (s serviceTest) exchange(want, body string, statuses ...int) {
 	for _, status := range statuses {
 		r := s.next()
 		if ids[r.id()] = true; len(ids) != 1 || r.body != `{"procedure":"`+suite.URI+`","args":[1,"ü"],"kwargs":{}}` {
-			s.t.Errorf("the request is %s with the ids %v", r.body, ids)
+			s.t.Errorf("the request is %s with the ids %v, want the call's arguments and one ID for all attempts", r.body, ids)
 		}
 		r.answer(status, body)
 	}
@@ -90,7 +90,7 @@ func TestHTTPServiceAnswers(t *testing.T) {
 		answer := s.caller.StartCall(suite.URI, "PUT", "orders/7", "paid", map[string]any{"Authorization": "own", "X-A": []any{"b"}}, map[string]any{"q": "a&b"})
 		r := s.next()
 		if got := fmt.Sprintln(r.Method, r.URL, r.body, r.Header["X-A"]); got != "PUT /v1/orders/7?q=a%26b paid [b]\n" {
-			t.Errorf("the request is %s", got)
+			t.Errorf("the backend got the request %q, want PUT /v1/orders/7?q=a%%26b paid [b]", got)
 		}
 		r.answer(404, "none")
 		s.want(answer, "[map[code:404 content:none headers:map[Content-Length:[4]")
@@ -102,7 +102,7 @@ func TestHTTPServiceAnswers(t *testing.T) {
 			return wamptest.URI(err) == wamp.ErrTimeout
 		})
 		rewrite("")
-		// The router keeps the position of the rotation for a minute after the last callee, and counts it.
+		// After the last callee has left, the router keeps the round-robin position for a minute, and counts it as client memory.
 		const savedRotation = 200 + len(suite.URI)
 		suite.Eventually(t, "the memory returned", func() bool {
 			used := int(suite.ClientMemory(t, dev.Routers[0]))
@@ -128,7 +128,7 @@ func TestHTTPServiceRegistration(t *testing.T) {
 		})
 		awaitCallees(t, len(dev.Routers), dev.Routers...)
 
-		// Each replica takes one call, and answers it after its host is no longer allowed.
+		// Each replica takes one call, and must still answer it after the backend's host is removed from the egress allowlist.
 		var answers []<-chan *wamptest.Message
 		var requests []*backendRequest
 		for i := range dev.Routers {
@@ -148,7 +148,8 @@ func TestHTTPServiceRegistration(t *testing.T) {
 	})
 }
 
-// A replica that drains answers the calls of other replicas. Idempotent calls survive one that stops at once.
+// A draining replica finishes the HTTP calls that it makes for other replicas. Idempotent calls also survive a replica that stops
+// without draining.
 func TestHTTPServiceWhileReplicasStop(t *testing.T) {
 	t.Parallel()
 	b := newHTTPBackend(t)

@@ -36,13 +36,13 @@ spec: {clusterRef: {name: dev}, realm: shop, uri: p, invoke: random, hold: 1m, h
 		expect("/v1/", parent, "a=1")
 		client.StartOptions("p", map[string]any{"_traceparent": parent, "_tracestate": "a=2"}, nil)
 		expect("/hidden", parent, "a=2")
-		// net/http refuses such a header, which would block the queue.
+		// net/http refuses a header value with a line break. Passing it on would block the webhook's queue.
 		if _, err := client.Publish("com.example.paid", map[string]any{"_traceparent": "two\nlines"}); err != nil {
 			t.Fatal(err)
 		}
 		expect("/v1/", "", "")
 		if allowed := w.Send("OPTIONS", "call/p", "").Header.Get("Access-Control-Allow-Headers"); !strings.Contains(allowed, "traceparent, tracestate") {
-			t.Errorf("CORS allows %s", allowed)
+			t.Errorf("Access-Control-Allow-Headers = %s, want traceparent and tracestate among them", allowed)
 		}
 	})
 }

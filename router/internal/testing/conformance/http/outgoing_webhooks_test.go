@@ -63,7 +63,7 @@ func newHTTPBackend(t *testing.T) *httpBackend {
 	return b
 }
 
-// target returns the fields for signed requests with a header from a Secret.
+// target returns the YAML fields that send signed requests to the backend, with an Authorization header from a Secret.
 func (b *httpBackend) target() string {
 	return `url: "` + b.URL + `/v1/", signingSecretRef: {name: backend, key: signing}, headers: [{name: authorization, secretRef: {name: backend, key: token}}]`
 }
@@ -135,7 +135,7 @@ func TestOutgoingWebhooks(t *testing.T) {
 		var clients []*wamptest.Client
 		for _, r := range dev.Routers {
 			c := wamptest.Join(t, suite.RawSocket(r), "shop", wamp.MessagePack)
-			c.Listen("com.example.paid", nil) // so that every replica gets the events
+			c.Listen("com.example.paid", nil) // With a subscriber, every replica gets the events and could send a duplicate.
 			clients = append(clients, c)
 		}
 		publish := func(i int, topic string, options map[string]any) string {
@@ -150,15 +150,15 @@ func TestOutgoingWebhooks(t *testing.T) {
 			t.Helper()
 			r := b.next()
 			if id != "" && r.id() != id || !strings.Contains(r.body, part) {
-				t.Fatalf("got %s %s, want %s %s", r.id(), r.body, id, part)
+				t.Fatalf("the webhook got ID %s and the body %s, want ID %s and a body with %s", r.id(), r.body, id, part)
 			}
 			r.answer(status, "")
 		}
 
-		// An event waits until its host is allowed, and is repeated with the same id.
+		// An event waits until the webhook's host is allowed. A failed delivery is repeated with the same ID.
 		id := publish(0, "com.example.paid", nil)
 		if w := dev.Routers[0].State().Documents.Warnings; !strings.Contains(w, "webhook orders") || !strings.Contains(w, "spec.egress.allow") {
-			t.Errorf("the warnings are %q", w)
+			t.Errorf("the warnings are %q, want them to name the webhook and spec.egress.allow", w)
 		}
 		suite.Metric(t, dev.Routers[0], `wamp_router_webhook_queued_events{realm="shop",webhook="orders"} 1`)
 		rewrite(loopbackEgress + webhookRealm(b))
@@ -167,7 +167,7 @@ func TestOutgoingWebhooks(t *testing.T) {
 		}
 		suite.Metric(t, dev.Routers[0], `wamp_router_webhook_events_total{outcome="delivered",realm="shop",webhook="orders"} 1`)
 
-		// Each queue is in order, so a duplicate or an event that must not be sent would come first.
+		// Each replica delivers in order, so a duplicate or a wrongly sent event would arrive before the expected one.
 		for i, r := range dev.Routers {
 			publish(i, "org.other", nil)
 			publish(i, "com.example.paid", map[string]any{"eligible_authrole": []any{"guest"}})
@@ -198,11 +198,11 @@ func TestWebhookGetsTestamentOfKilledReplica(t *testing.T) {
 	if _, err := c.Call("wamp.session.add_testament", "com.example.gone", []any{}, map[string]any{}); err != nil {
 		t.Fatal(err)
 	}
-	c.Listen("org.other", nil) // confirmed when all replicas have the list, with the testament
+	c.Listen("org.other", nil) // Once this subscription is confirmed, all replicas also know the testament.
 	if err := replicas[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	if first, second := b.next(), b.next(); first.id() != second.id() || !strings.Contains(first.body, "com.example.gone") {
-		t.Errorf("got %s %s and %s %s", first.id(), first.body, second.id(), second.body)
+		t.Errorf("the webhook got %s %s and %s %s, want the testament twice with the same ID", first.id(), first.body, second.id(), second.body)
 	}
 }

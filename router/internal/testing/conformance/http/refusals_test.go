@@ -75,7 +75,7 @@ func TestMinorityClosesTheConnectionOfARefusedCaller(t *testing.T) {
 			{"call/busy", http.StatusServiceUnavailable, false},
 			{"call/shared", http.StatusServiceUnavailable, true},
 			{"call/shared?stream=true", http.StatusServiceUnavailable, true},
-			{"call", http.StatusOK, true}, // the form of Crossbar.io
+			{"call", http.StatusOK, true}, // Requests in Crossbar.io's format report errors with status 200.
 		} {
 			body := "[]"
 			if want.path == "call" {
@@ -100,22 +100,22 @@ func TestEventSourceOutlastsAFailedAuthorizer(t *testing.T) {
 		procedure, errorURI string
 		status              int
 	}{
-		"away":           {"com.other", "", http.StatusOK},
-		"silent":         {"com.authorize", "", http.StatusOK},
-		"exception":      {"com.authorize", wamp.ErrRuntime, http.StatusOK},
-		"own error":      {"com.authorize", "com.forbidden", http.StatusForbidden},
-		"not authorized": {"com.authorize", wamp.ErrNotAuthorized, http.StatusForbidden},
+		"away":                                {"com.other", "", http.StatusOK},
+		"silent":                              {"com.authorize", "", http.StatusOK},
+		"exception":                           {"com.authorize", wamp.ErrRuntime, http.StatusOK},
+		"application error of the authorizer": {"com.authorize", "com.forbidden", http.StatusForbidden},
+		"not authorized":                      {"com.authorize", wamp.ErrNotAuthorized, http.StatusForbidden},
 	} {
 		routertest.Run(t, routertest.Config{Documents: guardedRealm}, func(t *testing.T, c *routertest.Cluster) {
 			registerFailing(t, c.Join(0), test.procedure, test.errorURI)
 			web := virtualWeb(t, c, "shop")
 			page := web.Send(http.MethodGet, "events/news", "", "Accept: text/event-stream")
 			if page.Status != test.status || strings.Contains(page.Text, "\nretry: ") != (test.status == http.StatusOK) {
-				t.Errorf("%s: a page gets %d %q", name, page.Status, page.Text)
+				t.Errorf("%s: an EventSource request got %d %q, want %d, with a retry field only for 200", name, page.Status, page.Text, test.status)
 			}
 			for _, other := range []*suite.Reply{web.Send(http.MethodGet, "events/news", ""), web.Post("call/add", "[]")} {
 				if other.Status != http.StatusForbidden {
-					t.Errorf("%s: a script gets %d %q", name, other.Status, other.Text)
+					t.Errorf("%s: an ordinary request got %d %q, want 403", name, other.Status, other.Text)
 				}
 			}
 		})
@@ -164,7 +164,7 @@ func TestHalfClosedCallerGetsNoSuccess(t *testing.T) {
 	defer response.Body.Close()
 	text, _ := io.ReadAll(response.Body)
 	if response.StatusCode != http.StatusBadGateway || !strings.Contains(string(text), wamp.ErrCanceled) {
-		t.Errorf("got %s %q", response.Status, text)
+		t.Errorf("the half-closed caller got %s %q, want 502 with wamp.error.canceled", response.Status, text)
 	}
 }
 
@@ -229,7 +229,7 @@ func TestPublicationIsAuthorizedAfterItsClientHasClosed(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 		_ = conn.Close() // the router reads the same EOF as after a half-close
 		if event := wamptest.Receive(t, events); fmt.Sprint(event.Args) != "[7]" {
-			t.Errorf("got the event %v", event.Args)
+			t.Errorf("got the event %v, want %q", event.Args, "[7]")
 		}
 	})
 }

@@ -50,7 +50,7 @@ func TestRequestWaitsForTheFirstDocuments(t *testing.T) {
 			defer time.AfterFunc(test.reading, func() { disk.apply(documents, nil) }).Stop()
 			web := &suite.Web{T: t, Client: *c.HTTP(), Base: "http://10.0.2.1:8080/"}
 			if reply := web.Post(test.path, "[]"); reply.Status != test.want {
-				t.Errorf("%+v: got %d %s", test, reply.Status, reply.Text)
+				t.Errorf("%+v: the request got %d %s, want %v", test, reply.Status, reply.Text, test.want)
 			}
 		})
 	}

@@ -192,7 +192,7 @@ func TestClaimsBecomeText(t *testing.T) {
 		}
 		_, err := logIn(t, c, "", token(time.Hour, dict{"org": dict{"id": longest + "ü"}}))
 		if wamptest.URI(err) != wamp.ErrAuthenticationDenied || strings.Contains(err.Error(), "ü") {
-			t.Errorf("attributes above the limit: %v", err)
+			t.Errorf("login with oversized attributes: got error %v, want authentication_denied without the value", err)
 		}
 	})
 }
@@ -214,7 +214,7 @@ func TestChangedAttributesEndOnlyTheirSessions(t *testing.T) {
 					must(session.Call("named.call"))
 					w.saw("after the change", u.tenant)
 				} else if end := session.End(); end.URI != wamp.CloseKilled {
-					t.Errorf("the session of %s has ended with %s", tenant, end.URI)
+					t.Errorf("the session of %s has ended with %s, want %v", tenant, end.URI, wamp.CloseKilled)
 				}
 			}
 		}

@@ -20,10 +20,10 @@ func TestPrefixKeepsTheUsersOfTwoIssuersApart(t *testing.T) {
 		customer := must(logIn(t, c, "", token(time.Hour, dict{"iss": customers, "role": "device"})))
 		must(customer.Publish("device.customer:42.inbox", nil))
 		if err := errorOf(customer.Publish("device.42.inbox", nil)); wamptest.URI(err) != wamp.ErrNotAuthorized {
-			t.Errorf("the URI of the staff member: %v", err)
+			t.Errorf("customer publishing to the staff member's URI: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 		if err := errorOf(logIn(t, c, "", token(time.Hour, dict{"iss": customers, "sub": ""}))); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-			t.Errorf("the prefix alone as an authid: %v", err)
+			t.Errorf("login with an empty subject: got error %v, want %v", err, wamp.ErrAuthenticationDenied)
 		}
 	})
 }
@@ -51,14 +51,14 @@ func TestDenialNamesTheDot(t *testing.T) {
 			client := must(logIn(t, c, "", token(time.Hour, dict{"sub": denied.authID, "role": "device"})))
 			for _, err := range []error{errorOf(client.Call(denied.uri)), errorOf(client.Publish(denied.uri, nil)), errorOf(client.Subscribe(denied.uri, nil))} {
 				if wamptest.URI(err) != wamp.ErrNotAuthorized || strings.Contains(err.Error(), "has a dot") != denied.blames {
-					t.Errorf("%+v: %v", denied, err)
+					t.Errorf("%+v: got error %v, want not_authorized; it should mention the dot: %v", denied, err, denied.blames)
 				}
 			}
 			listed := slices.ContainsFunc(deniedCalls(c), func(g view.CallGroup) bool {
 				return g.URI == denied.uri && strings.Contains(g.Detail, "has a dot") == denied.blames
 			})
 			if !listed {
-				t.Errorf("%+v: the denied calls are %+v", denied, deniedCalls(c))
+				t.Errorf("%+v: the denied calls are %+v, want this call among them", denied, deniedCalls(c))
 			}
 		}
 	})
@@ -73,12 +73,12 @@ func TestSuggestedPermissionHasExactlyTheDeniedURI(t *testing.T) {
 		}
 		groups := deniedCalls(c)
 		if len(groups) != len(uris) {
-			t.Fatalf("the denied calls are %+v", groups)
+			t.Fatalf("the denied calls are %+v, want %d groups", groups, len(uris))
 		}
 		for _, group := range groups {
 			var permission dict
 			if err := yaml.Unmarshal([]byte(group.Permission), &permission); err != nil || len(permission) != 2 || permission["uri"] != group.URI {
-				t.Errorf("%s is read as %v: %v", group.Permission, permission, err)
+				t.Errorf("the suggested permission %s parses as %v (error %v), want two fields with the uri %q", group.Permission, permission, err, group.URI)
 			}
 		}
 	})

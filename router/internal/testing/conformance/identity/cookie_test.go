@@ -96,7 +96,7 @@ func TestSessionCookieCountsOnlyForTrustedPages(t *testing.T) {
 					response := must(c.HTTP().Do(request))
 					_ = response.Body.Close()
 					if (err == nil) != page.counts || (response.StatusCode < http.StatusMultipleChoices) != page.counts {
-						t.Errorf("%v: by WebSocket %v, by HTTP %s", page.header, err, response.Status)
+						t.Errorf("headers %v: the WebSocket login returned %v and HTTP returned %s, want both to succeed: %v", page.header, err, response.Status, page.counts)
 					}
 				}
 			})
@@ -113,14 +113,14 @@ func TestAuthenticatorGetsTheCookieAsTicketAndMustNameTheUser(t *testing.T) {
 		})
 		_, err := visit(t, c, 0, "site", listedPage)
 		if details := <-asked; wamptest.URI(err) != wamp.ErrAuthenticationFailed || details["ticket"] != "of-ann" || details["authmethod"] != "ticket" {
-			t.Errorf("an answer with the claimed name: %v, after %v", err, details)
+			t.Errorf("the login returned %v and the authenticator got %v, want authentication_failed and the cookie as ticket", err, details)
 		}
 		must(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {cookies}}), "site", wamptest.WithTicket("bob", "own")))
 		if details := <-asked; details["ticket"] != "own" {
-			t.Errorf("a client with its own ticket: %v", details)
+			t.Errorf("the authenticator got %v, want the client's own ticket", details)
 		}
 
-		// The second session of a connection has fewer headers.
+		// A router keeps fewer headers for the second session of a connection, but must still withhold a cross-site cookie.
 		conn := dialWith(t, c, 0, http.Header{"Cookie": {cookies}, "Sec-Fetch-Site": {"cross-site"}})
 		for session := range 2 {
 			for _, m := range []*wamp.Message{wamptest.Hello("site", wamp.JSON), {Type: wamp.Goodbye, URI: "wamp.close.normal"}} {
@@ -130,7 +130,7 @@ func TestAuthenticatorGetsTheCookieAsTicketAndMustNameTheUser(t *testing.T) {
 				wamptest.Read(t, conn)
 			}
 			if details := fmt.Sprint(<-asked); strings.Contains(details, "of-ann") || strings.Count(details, "dark") != 2 {
-				t.Errorf("session %d of another site's page: %s", session, details)
+				t.Errorf("in cross-site session %d the authenticator got %s, want all cookies except the session cookie", session, details)
 			}
 		}
 	})
@@ -151,7 +151,7 @@ func TestAnotherRealmIsNoWayAroundTheOrigin(t *testing.T) {
 		admitAnn(c)
 		must(visit(t, c, 0, "entry", listedPage))
 		if _, err := visit(t, c, 0, "entry", foreignPage); wamptest.URI(err) != wamp.ErrNotAuthorized {
-			t.Errorf("got %v", err)
+			t.Errorf("login from a foreign page through another realm: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 	})
 }
@@ -169,11 +169,11 @@ func TestSessionsByCookieAreCountedAndEndWithTheSetting(t *testing.T) {
 		c.Declare(cfg.Documents + "  ids: Shared\n")
 		must(first.Publish("acme.ann", nil))
 		if _, err := visit(t, c, 1, "site", listedPage); !strings.Contains(fmt.Sprint(err), "sessionsPerPrincipal") {
-			t.Errorf("a second session: %v", err)
+			t.Errorf("second session: got error %v, want one that names sessionsPerPrincipal", err)
 		}
 		c.Declare(routertest.OpenRealm + siteRealm("site", "methods: [anonymous]"))
 		if end := first.End(); end.URI != "wamp.close.killed" {
-			t.Errorf("the session has ended with %s", end.URI)
+			t.Errorf("the session has ended with %s, want %q", end.URI, "wamp.close.killed")
 		}
 	})
 }
@@ -194,7 +194,7 @@ func TestInvalidSessionCookieIsLogged(t *testing.T) {
 				admitAnn(c)
 				must(wamptest.LogIn(t, dialWith(t, c, 0, http.Header{"Cookie": {header}}), "site", &wamptest.Login{}))
 				if got := log.Has("ignoring a session cookie", "cookie=sessionid"); got != want {
-					t.Errorf("logged: %v, want %v", got, want)
+					t.Errorf("warning about the cookie logged = %v, want %v", got, want)
 				}
 				if log.Has("of-ann") {
 					t.Error("the log has the cookie's value")

@@ -64,20 +64,20 @@ func TestKillDuringALogin(t *testing.T) {
 			name     string
 			logIn    func() bool
 			killer   *wamptest.Client
-			kill     string // the kill procedure and its argument
-			validFor int32  // how many calls of the authenticator admit the client
+			kill     string // kill holds the name of the kill procedure and its argument.
+			validFor int32  // validFor is how many calls of the authenticator admit the client.
 			want     string
 		}{
 			{"log-out", page, backend, "kill_by_authid ann", 1, "open false, calls 2"},
-			{"of a role", page, backend, "kill_by_authrole user", 1, "open false, calls 2"},
-			{"of all", page, backend, "kill_all com.reason", 1, "open false, calls 2"},
-			{"of a stream", stream, backend, "kill_by_authid ann", 1, "open false, calls 2"},
+			{"kill of the user's role", page, backend, "kill_by_authrole user", 1, "open false, calls 2"},
+			{"kill of all sessions", page, backend, "kill_all com.reason", 1, "open false, calls 2"},
+			{"kill during the login of a stream", stream, backend, "kill_by_authid ann", 1, "open false, calls 2"},
 			{"one session for each user", page, backend, "kill_by_authid ann", 9, "open true, calls 2"},
 			{"one stream for each user", stream, backend, "kill_by_authid ann", 9, "open true, calls 2"},
-			{"another user", page, backend, "kill_by_authid bob", 1, "open true, calls 1"},
-			{"another role", page, backend, "kill_by_authrole guest", 1, "open true, calls 1"},
-			{"another realm", page, c.Join(0), "kill_by_authid ann", 1, "open true, calls 1"},
-			{"no cookie", ticket, backend, "kill_by_authid ann", 1, "open true, calls 1"},
+			{"kill of another user", page, backend, "kill_by_authid bob", 1, "open true, calls 1"},
+			{"kill of another role", page, backend, "kill_by_authrole guest", 1, "open true, calls 1"},
+			{"kill in another realm", page, c.Join(0), "kill_by_authid ann", 1, "open true, calls 1"},
+			{"kill during a login without a cookie", ticket, backend, "kill_by_authid ann", 1, "open true, calls 1"},
 		} {
 			var calls atomic.Int32
 			authenticator := c.Join(0)
@@ -88,7 +88,7 @@ func TestKillDuringALogin(t *testing.T) {
 			})
 			open := k.logIn()
 			if got := fmt.Sprintf("open %t, calls %d", open, calls.Load()); got != k.want {
-				t.Errorf("%s: %s, want %s", k.name, got, k.want)
+				t.Errorf("%s: got %s, want %s", k.name, got, k.want)
 			}
 			authenticator.Kill()
 			time.Sleep(time.Second)
@@ -132,7 +132,7 @@ func TestAuthenticatorThatKillsAdmitsInABusyRealm(t *testing.T) {
 		publisher := joinBackend(t, c, 0)
 		provide(c.Join(0), "auth.login", nil, func(*wamptest.Message) any {
 			for range 50 {
-				_ = publisher.Tell("news") // the next publication reports an error
+				_ = publisher.Tell("news") // A failure would also fail the next, acknowledged publication.
 			}
 			must(publisher.Publish("news", nil))
 			must(backend.Call("wamp.session.kill_by_authid", "ann"))
@@ -153,7 +153,7 @@ func TestPageThatLogsOutItsOtherDevicesStays(t *testing.T) {
 		other := must(visit(t, c, 1, "site", listedPage))
 		must(own.Call("wamp.session.kill_by_authid", "ann", "com.logout"))
 		if end := other.End(); end.URI != "com.logout" || !staysOpen(own, nil) {
-			t.Errorf("the other page has ended with %s, or the killer too", end.URI)
+			t.Errorf("the other page's session ended with %s, want com.logout and the killer's session still open", end.URI)
 		}
 	})
 }
@@ -167,7 +167,7 @@ func TestVisitorWithACart(t *testing.T) {
 		provide(c.Join(0), "auth.login", nil, func(*wamptest.Message) any { return <-answers })
 		answers <- dict{"allow": false}
 		if _, err := visit(t, c, 0, "site", listedPage); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-			t.Errorf("a refused cookie: %v", err)
+			t.Errorf("a refused cookie: got error %v, want %v", err, wamp.ErrAuthenticationDenied)
 		}
 		answers <- dict{"role": "guest", "authid": "guest-1"}
 		if !staysOpen(visit(t, c, 0, "site", listedPage)) {

@@ -22,14 +22,14 @@ func TestAudienceOfTheWrongTypeIsRefused(t *testing.T) {
 				_, adding := backend.CallWith("wamp.session.add_testament", []any{"open.t", []any{"testament"}, dict{}}, dict{"publish_options": dict{option: value}})
 				for _, err := range []error{publishing, adding} {
 					if wamptest.URI(err) != wamp.ErrInvalidArgument || !strings.Contains(err.Error(), option) {
-						t.Errorf("%s: %v: got %v", option, value, err)
+						t.Errorf("option %s = %v: got error %v, want invalid_argument that names the option", option, value, err)
 					}
 				}
 			}
 			payload := backend.Payload("unacknowledged")
 			backend.Start(&wamp.Message{Type: wamp.Publish, URI: "open.t", Dict: wamp.MustDict(payload.Format, dict{option: 42}), Payload: payload})
 			if got := received(events); got != nil || !strings.Contains(logged(), "option "+option+" must be a list of strings") {
-				t.Errorf("%s: the tenant got %q, and the router has logged:\n%s", option, got, logged())
+				t.Errorf("option %s: the tenant got %q, want no event and a warning in the log:\n%s", option, got, logged())
 			}
 		}
 	})
@@ -55,7 +55,7 @@ func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 	run(t, routertest.Config{Replicas: 2, Logger: logger}, func(t *testing.T, c *routertest.Cluster) {
 		events := c.Join(1).Listen("open.t", nil)
 		backend := c.Join(0)
-		for i := range 300 { // more names than a realm remembers
+		for i := range 300 { // This exceeds the number of option names that a realm remembers having logged.
 			must(backend.Publish("open.other", dict{fmt.Sprint("exclude", i): true}))
 			time.Sleep(time.Second / 8)
 		}
@@ -89,7 +89,7 @@ func TestDoubtfulAudienceIsLoggedOnce(t *testing.T) {
 			}
 			got := received(events)
 			if lines := logged()[before:]; len(got) != p.events || strings.Count(lines, p.option) != p.lines {
-				t.Errorf("%+v: %d events, and the routers have logged:\n%s", p, len(got), lines)
+				t.Errorf("%+v: got %d events, want the row's counts of events and log lines; log:\n%s", p, len(got), lines)
 			}
 		}
 	})

@@ -24,11 +24,11 @@ func endsAt(t *testing.T, client *wamptest.Client, expiry time.Time) {
 	t.Helper()
 	time.Sleep(time.Until(expiry) - life/5 - time.Second)
 	if err := renew(client, nil); wamptest.URI(err) != wamp.ErrInvalidArgument {
-		t.Fatalf("the session has ended early: %v", err)
+		t.Fatalf("the session has ended early: got error %v, want %v", err, wamp.ErrInvalidArgument)
 	}
 	end := client.End()
 	if late := time.Since(expiry); end.URI != wamp.CloseSystemShutdown || late > time.Second {
-		t.Errorf("the session has ended with %s, %v after the expiry", end.URI, late)
+		t.Errorf("the session has ended with %s, %v after the expiry, want system_shutdown at most 1 s late", end.URI, late)
 	}
 }
 
@@ -53,7 +53,7 @@ func TestRenewalKeepsSessionLeaseAndStream(t *testing.T) {
 	run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 		instance := must(logIn(t, c, "", token(life, nil)))
 		if left, _ := instance.Welcome["x_token_expires_in"].(int64); left <= 99_000 || left > 100_000 {
-			t.Errorf("WELCOME is %v", instance.Welcome)
+			t.Errorf("WELCOME is %v, want x_token_expires_in of about 100 s", instance.Welcome)
 		}
 		stream(t, instance, "open.watch")
 		var results atomic.Int64
@@ -65,22 +65,23 @@ func TestRenewalKeepsSessionLeaseAndStream(t *testing.T) {
 			if second%50 == 49 {
 				left := must(instance.Call(contract.RenewTokenProcedure, token(life, nil))).Args[0].(int64)
 				if left <= 99_000 || left > 100_000 {
-					t.Errorf("the session expires in %d ms", left)
+					t.Errorf("the session expires in %d ms, want about 100 s", left)
 				}
 			}
 			if lease := takeLease(); lease["held"] != true || lease["release"] != false || lease["term"] != term {
-				t.Fatalf("after %d s the lease is %v, and had the term %v", second, lease, term)
+				t.Fatalf("after %d s the lease is %v, want it held and not recalled in term %v", second, lease, term)
 			}
 		}
 		if len(ended) > 0 || results.Load() < 148 {
-			t.Errorf("the stream has had %d results, and %d ends", results.Load(), len(ended))
+			t.Errorf("the stream has had %d results, and %d ends, want at least 148 and 0", results.Load(), len(ended))
 		}
 	})
 }
 
 func TestRenewedSessionEndsWithItsLatestToken(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		// A session without registrations can still renew at a time when a callee would already be leaving.
+		// A session without registrations can renew shortly before the expiry, when the router would already be ending a callee's
+		// session.
 		for _, after := range []time.Duration{time.Second, 95 * time.Second} {
 			client := must(logIn(t, c, "", token(life, nil)))
 			time.Sleep(after)
@@ -96,7 +97,7 @@ func TestRenewedSessionEndsWithItsLatestToken(t *testing.T) {
 }
 
 func TestRenewalNeedsTheSameIdentity(t *testing.T) {
-	// Without its prefix and with the attributes, the second issuer differs from the first only in its name.
+	// Give the second issuer the same attributes and no authid prefix, so that it differs from the first only in its name.
 	alike := strings.Replace(documents, `authidPrefix: "customer:"`, "attributes: {claims: {tenant: org.id}}", 1)
 	run(t, routertest.Config{Documents: alike}, func(t *testing.T, c *routertest.Cluster) {
 		expiry := time.Now().Add(life)
@@ -114,14 +115,14 @@ func TestRenewalNeedsTheSameIdentity(t *testing.T) {
 			"no token":         "ticket of ann",
 		} {
 			if err := renew(client, fresh); wamptest.URI(err) != wamp.ErrAuthenticationDenied || !strings.Contains(err.Error(), cause) {
-				t.Errorf("%s: %v", cause, err)
+				t.Errorf("want the renewal denied with the cause %q, got error %v", cause, err)
 			}
 		}
 		endsAt(t, client, expiry)
 
 		ann := must(logIn(t, c, "ann", "ticket of ann"))
 		if err := renew(ann, valid); wamptest.URI(err) != wamp.ErrInvalidArgument || ann.Welcome["x_token_expires_in"] != nil {
-			t.Errorf("a session without a token: %v, %v", err, ann.Welcome)
+			t.Errorf("renewal without a token returned %v and WELCOME is %v, want invalid_argument and no x_token_expires_in", err, ann.Welcome)
 		}
 	})
 }
@@ -134,7 +135,7 @@ func TestNewRulesJudgeTheLatestToken(t *testing.T) {
 		must(goes.Call(contract.RenewTokenProcedure, token(2*life, nil)))
 		c.Declare(strings.Replace(documents, "roleClaim: role", "roleClaim: group", 1))
 		if end := goes.End(); end.URI != wamp.CloseKilled {
-			t.Errorf("the session has ended with %s", end.URI)
+			t.Errorf("the session has ended with %s, want %v", end.URI, wamp.CloseKilled)
 		}
 		must(stays.Publish("open.topic", nil))
 	})
@@ -148,7 +149,7 @@ func TestRenewalIsTooLateOnceTheSessionIsEnding(t *testing.T) {
 		c.Join(0).StartCall("open.hang")
 		time.Sleep(12 * time.Second)
 		if err := renew(callee, token(life, nil)); wamptest.URI(err) != wamp.ErrUnavailable {
-			t.Errorf("got %v", err)
+			t.Errorf("renewal of a session that is ending: got error %v, want %v", err, wamp.ErrUnavailable)
 		}
 		callee.End()
 	})
@@ -194,7 +195,7 @@ func TestRenewalAsksTheAuthorizerAgain(t *testing.T) {
 				"publication": errorOf(client.Publish(uri+".own", nil)) == nil, "stream": len(streams[uri]) == 0,
 			} {
 				if allowed != want {
-					t.Errorf("%s: the %s is allowed: %v", uri, what, allowed)
+					t.Errorf("%s: the %s is allowed: %v, want %v", uri, what, allowed, want)
 				}
 			}
 		}
@@ -213,10 +214,10 @@ func TestSilentAuthorizerExtendsNoSession(t *testing.T) {
 		for _, client := range []*wamptest.Client{gives, retries} {
 			first := client.StartCall(contract.RenewTokenProcedure, fresh)
 			if err := renew(client, fresh); wamptest.URI(err) != wamp.ErrUnavailable {
-				t.Errorf("a second renewal at once: %v", err)
+				t.Errorf("a second renewal at once: got error %v, want %v", err, wamp.ErrUnavailable)
 			}
 			if err := errorOf(client.Await(first)); wamptest.URI(err) != wamp.ErrAuthenticationFailed {
-				t.Errorf("got %v", err)
+				t.Errorf("renewal with a silent authorizer: got error %v, want %v", err, wamp.ErrAuthenticationFailed)
 			}
 		}
 		a.silent.Store(false)
@@ -233,7 +234,7 @@ func TestRenewalPassesRequestsThatWait(t *testing.T) {
 		client := must(logIn(t, c, "", token(life, nil)))
 		waiting := client.StartCall("asked.call")
 		if err := renew(client, token(2*life, nil)); err != nil || len(waiting) > 0 {
-			t.Errorf("got %v, after %d other answers", err, len(waiting))
+			t.Errorf("the renewal returned %v after %d other answers, want success before any", err, len(waiting))
 		}
 	})
 }
@@ -245,14 +246,14 @@ func TestRenewalIgnoresTheOrderOfLists(t *testing.T) {
 		client := must(logIn(t, c, "", token(life, with("b", dict{"ids": []int64{1 << 60, 1}}, "a"))))
 		for _, other := range []dict{with("b", "a"), with("b", dict{"ids": []int64{1<<60 + 1, 1}}, "a")} {
 			if err := renew(client, token(2*life, other)); wamptest.URI(err) != wamp.ErrAuthenticationDenied {
-				t.Errorf("%v: %v", other, err)
+				t.Errorf("renewal with the claims %v: got error %v, want %v", other, err, wamp.ErrAuthenticationDenied)
 			}
 		}
 		if err := renew(client, token(2*life, with("a", "b", dict{"ids": []int64{1, 1 << 60}}))); err != nil {
 			t.Error(err)
 		}
 		if got := must(client.Call("named.who")).Args[0].(dict)["tenant"].(string); !strings.HasPrefix(got, `["b",{`) {
-			t.Errorf("the callee gets %s", got)
+			t.Errorf("the callee got the tenant %s, want the list in its original order", got)
 		}
 	})
 }
@@ -269,7 +270,7 @@ func TestRefusedRenewalsAreLoggedAtALimitedRate(t *testing.T) {
 			}
 		}
 		if lines := strings.Count(logged(), "another-audience"); lines == 0 || lines > attempts/2 || strings.Contains(logged(), wrong) {
-			t.Errorf("the router has logged:\n%s", logged())
+			t.Errorf("want the refusals logged at a limited rate and without the token; log:\n%s", logged())
 		}
 	})
 }

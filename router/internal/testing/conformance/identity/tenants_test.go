@@ -50,7 +50,8 @@ func stored(client *wamptest.Client) (retained, history []string) {
 
 func TestEventsSelectByVerifiedAttributes(t *testing.T) {
 	acme := []any{"acme"}
-	// The member belongs to acme but claims globex in HELLO. The rival does the opposite. The guest claims acme.
+	// The member belongs to the tenant acme but claims globex in HELLO. The rival belongs to globex but claims acme. The guest has
+	// no tenant and claims acme.
 	publications := []struct {
 		options   dict
 		receivers string
@@ -125,7 +126,7 @@ func TestStoredEventIsVerifiedIfTheAttributeWasOrIsDeclared(t *testing.T) {
 				time.Sleep(time.Second)
 				retained, history := stored(c.JoinWith(1, dict{"tenant": "acme"}))
 				if got := fmt.Sprint(retained, history); got != "[public] [public]" {
-					t.Errorf("a guest reads %s", got)
+					t.Errorf("a guest reads %s, want %q", got, "[public] [public]")
 				}
 			})
 		})
@@ -142,13 +143,13 @@ func TestTestamentOnATenantsTopicOutlivesItsRouter(t *testing.T) {
 		must(member.Call("wamp.session.add_testament", "shop.acme.left", []any{"acme"}, dict{}))
 		_, err := member.Call("wamp.session.add_testament", "shop.globex.left", []any{"globex"}, dict{})
 		if !strings.Contains(fmt.Sprint(err), "attribute tenant has another value") {
-			t.Errorf("a testament for another tenant: %v", err)
+			t.Errorf("testament for another tenant: got error %v, want one that names the attribute tenant", err)
 		}
 		time.Sleep(time.Second)
 		c.Kill(0)
 		time.Sleep(3 * time.Second)
 		if got := received(events); !slices.Equal(got, []string{"acme"}) {
-			t.Errorf("got %q", got)
+			t.Errorf("events = %q, want [acme]", got)
 		}
 	})
 }
@@ -158,12 +159,12 @@ func TestProposedPermissionOpensNoTenantToOthers(t *testing.T) {
 		member := joinAs(t, c, 0, ofTenant("acme", "device"), dict{})
 		for _, uri := range []string{"bank.acme.balance", "shop.globex.orders"} {
 			if _, err := member.Call(uri); wamptest.URI(err) != wamp.ErrNotAuthorized {
-				t.Fatalf("%s: %v", uri, err)
+				t.Fatalf("calling %s: got error %v, want %v", uri, err, wamp.ErrNotAuthorized)
 			}
 		}
 		report := c.Admin(0, "/v1/ended")
 		if !strings.Contains(report, "bank.{attribute:tenant}.balance") || strings.Count(report, "allow: [call]") != 1 {
-			t.Errorf("the router reports %s", report)
+			t.Errorf("/v1/ended = %s, want one suggested permission, for bank.{attribute:tenant}.balance", report)
 		}
 	})
 }
@@ -187,7 +188,7 @@ func TestTenantDisplacesOnlyItsOwnRetainedEvents(t *testing.T) {
 		}
 		for topic, want := range map[string]int{"shop.acme.ann.0": 1, "shop.globex.user0.0": 0} {
 			if got := received(c.Join(0).Listen(topic, dict{"get_retained": true})); len(got) != want {
-				t.Errorf("%s retains %q", topic, got)
+				t.Errorf("%s retains %q, want %d events", topic, got, want)
 			}
 		}
 	})

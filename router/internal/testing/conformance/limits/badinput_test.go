@@ -37,7 +37,7 @@ func TestMessagesOutOfOrder(t *testing.T) {
 		{"error for a call", []*wamp.Message{hello, {Type: wamp.Error, Of: wamp.Call, Request: 1, URI: "com.x"}}, wamp.ErrProtocolViolation, "a client can only fail an INVOCATION"},
 		{"unknown realm", []*wamp.Message{wamptest.Hello("nowhere", wamp.MessagePack)}, wamp.ErrNoSuchRealm, `"nowhere" is not served`},
 		{"no roles", []*wamp.Message{{Type: wamp.Hello, URI: "realm1"}}, wamp.ErrNoSuchRole, "HELLO.Details.roles"},
-		{"other authentication", []*wamp.Message{{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(wamp.MessagePack, map[string]any{
+		{"unsupported authentication method", []*wamp.Message{{Type: wamp.Hello, URI: "realm1", Dict: wamp.MustDict(wamp.MessagePack, map[string]any{
 			"roles": map[string]any{"caller": map[string]any{}}, "authmethods": []any{"ticket"}})}}, wamp.ErrNoMatchingAuthMethod, "ticket"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestMessagesOutOfOrder(t *testing.T) {
 			}
 			expectAbort(t, conn, c.uri, c.says)
 			if got := suite.Who(t, good); got != "still here" {
-				t.Errorf("the good client got %v", got)
+				t.Errorf("the good client got %v, want %q", got, "still here")
 			}
 		})
 	}
@@ -69,7 +69,7 @@ func expectAbort(t *testing.T, conn transport.Conn, uri, says string) {
 	stuck := time.AfterFunc(suite.Patience, conn.Abort)
 	defer stuck.Stop()
 	if _, err := conn.ReadMessage(); err == nil || !stuck.Stop() {
-		t.Errorf("the connection goes on after ABORT: %v", err)
+		t.Errorf("the connection stayed open after ABORT; read error: %v", err)
 	}
 }
 
@@ -106,30 +106,30 @@ func TestOversizedFrame(t *testing.T) {
 			t.Cleanup(func() { conn.Abort(); <-conn.Done() })
 			_ = conn.Send(wamptest.Hello("realm1", wamp.JSON))
 			if m := wamptest.Read(t, conn); m.Type != wamp.Welcome {
-				t.Fatalf("got %v", m.Type)
+				t.Fatalf("HELLO got %v, want WELCOME", m.Type)
 			}
 			err = conn.SendEncoded(make([]byte, 100<<10))
 			if name == "rawsocket" {
 				if err == nil { // the client knows the router's size limit from the handshake
-					t.Error("the router did not say what it takes")
+					t.Error("sending an oversized message succeeded, want the client to know the limit from the handshake")
 				}
 				return
 			}
 			expectAbort(t, conn, wamp.ErrProtocolViolation, "")
 		})
 	}
-	t.Run("rawsocket that lies", func(t *testing.T) {
+	t.Run("rawsocket that ignores the announced limit", func(t *testing.T) {
 		nc, err := net.Dial("tcp", dev.Routers[0].Address())
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer nc.Close()
-		// The handshake for JSON, then the header of a frame of 16 MiB - 1 bytes.
+		// Send the RawSocket handshake for JSON, and then the header of a frame of 16 MiB - 1 bytes.
 		_, _ = nc.Write([]byte{0x7f, 0xf1, 0, 0, 0, 0xff, 0xff, 0xff})
 		_ = nc.SetReadDeadline(time.Now().Add(suite.Patience))
 		got, err := io.ReadAll(nc)
 		if err != nil || !strings.Contains(string(got), wamp.ErrProtocolViolation) {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("the router sent %q, %v, want protocol_violation", got, err)
 		}
 	})
 }
@@ -149,11 +149,11 @@ func TestGarbageStreams(t *testing.T) {
 		garbage := make([]byte, 4096)
 		_, _ = rand.Read(garbage)
 		switch i % 4 {
-		case 1: // garbage after a valid handshake
+		case 1: // Send garbage after a valid handshake.
 			copy(garbage, []byte{0x7f, 0xf2, 0, 0})
 		case 2:
 			copy(garbage, "GET /ws HTTP/1.1\r\nHost: x\r\n")
-		case 3: // pipelined requests for a path outside the root
+		case 3: // Send pipelined requests for a path outside the root.
 			copy(garbage, strings.Repeat("GET /../../outside HTTP/1.1\r\nHost: x\r\n\r\n", 90))
 		}
 		_, _ = nc.Write(garbage)
@@ -164,7 +164,7 @@ func TestGarbageStreams(t *testing.T) {
 		}
 		nc.Close()
 		if got := suite.Who(t, good); got != "still here" {
-			t.Errorf("the good client got %v", got)
+			t.Errorf("the good client got %v, want %q", got, "still here")
 		}
 	}
 }
@@ -181,7 +181,7 @@ func TestGoodbye(t *testing.T) {
 	c := suite.Join(t, dev, 0)
 	_ = c.Send(&wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseNormal})
 	if end := c.End(); end == nil || end.Type != wamp.Goodbye || end.URI != wamp.CloseGoodbyeAndOut {
-		t.Errorf("the answer to GOODBYE: %+v", end)
+		t.Errorf("the answer to GOODBYE: %+v, want GOODBYE with goodbye_and_out", end)
 	}
 	suite.Eventually(t, "the session gone", func() bool { return dev.Routers[0].State().Sessions == 0 })
 }
@@ -196,10 +196,10 @@ func TestWelcomeAnnouncesWhatIsThere(t *testing.T) {
 			dealer, _ := roles["dealer"].(map[string]any)
 			features, _ := dealer["features"].(map[string]any)
 			if features["shared_registration"] != true || features["sharded_registration"] != nil {
-				t.Errorf("%s over %s: %v", f, address, c.Welcome)
+				t.Errorf("%s over %s: WELCOME details = %v, want shared_registration without sharded_registration", f, address, c.Welcome)
 			}
 			if c.Welcome["authrole"] != "anonymous" || c.Welcome["authmethod"] != "anonymous" || c.Welcome["authid"] == "" {
-				t.Errorf("%s over %s: %v", f, address, c.Welcome)
+				t.Errorf("%s over %s: WELCOME details = %v, want an anonymous session with an authid", f, address, c.Welcome)
 			}
 		}
 	}

@@ -52,7 +52,7 @@ func TestClientsLeaveDescriptorsForProbes(t *testing.T) {
 	if joined < fewFiles-ownFiles {
 		t.Errorf("%d clients joined, want at least %d", joined, fewFiles-ownFiles)
 	}
-	for range fewFiles { // refusals take descriptors too
+	for range fewFiles { // Connections that the router refuses also use file descriptors.
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)
@@ -66,6 +66,6 @@ func TestClientsLeaveDescriptorsForProbes(t *testing.T) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		t.Errorf("/healthz answers %s", response.Status)
+		t.Errorf("/healthz answers %s, want 200", response.Status)
 	}
 }

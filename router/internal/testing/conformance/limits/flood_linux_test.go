@@ -40,7 +40,7 @@ const (
 	// the router's memory.
 	floodClients = 48
 	floodBytes   = 2 * floodMemory
-	floodRound   = 4 * time.Second // the maximum duration of a round
+	floodRound   = 4 * time.Second // floodRound is the maximum duration of a round.
 	// floodLimit is the longest time that another client's call may take. Time in which the router or this test waited for a CPU
 	// does not count.
 	floodLimit = time.Second
@@ -93,7 +93,7 @@ func TestFlood(t *testing.T) {
 		t.Skip("the race detector takes memory of its own")
 	}
 	t.Setenv(floodChild, "yes")
-	t.Setenv("GOMEMLIMIT", strconv.Itoa(floodMemory/10*9)) // as wamp-router serve sets it
+	t.Setenv("GOMEMLIMIT", strconv.Itoa(floodMemory/10*9)) // wamp-router serve sets the same soft limit.
 	r := floodedRouter(t)
 	confine(t, r)
 	caller := pair(t, r)
@@ -117,7 +117,7 @@ func TestFlood(t *testing.T) {
 		longest, sent = max(longest, took), sent+wave.sent.Load()
 		peak := peak(t, r)
 		if took > floodLimit || peak > floodMemory {
-			t.Errorf("a call took %v, at most %v; the router had %d MiB, at most %d", took, floodLimit, peak>>20, floodMemory>>20)
+			t.Errorf("a call took %v, want at most %v; the router used %d MiB, want at most %d", took, floodLimit, peak>>20, floodMemory>>20)
 			break
 		}
 	}
@@ -137,7 +137,7 @@ func plansOf(round int, random *rand.Rand) (plans []plan) {
 	switch {
 	case round < len(known):
 		return known[round : round+1]
-	case round%2 == 0: // all clients follow one plan
+	case round%2 == 0: // In even rounds, all clients follow the same plan.
 		return []plan{anyPlan(random, 20<<20)}
 	}
 	for range 8 {
@@ -209,7 +209,7 @@ func callUntil(t *testing.T, r *suite.Process, caller *wamptest.Client, over <-c
 		case <-r.Exited:
 			t.Fatal("the router ended")
 		case <-time.After(wamptest.Timeout):
-			_ = r.Signal(syscall.SIGQUIT) // it prints its goroutines
+			_ = r.Signal(syscall.SIGQUIT) // SIGQUIT makes the router print its goroutine stacks.
 			<-r.Exited
 			t.Fatalf("a call beside the flood was not answered within %v", wamptest.Timeout)
 		}
@@ -237,7 +237,7 @@ func starved(pids ...int) delays {
 		threads := map[string]time.Duration{}
 		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 		for _, file := range files {
-			content, _ := os.ReadFile(file) // the thread may have ended
+			content, _ := os.ReadFile(file) // The error is ignored, because the thread may have ended.
 			if fields := strings.Fields(string(content)); len(fields) == 3 {
 				waited, _ := strconv.ParseInt(fields[1], 10, 64)
 				threads[file] = time.Duration(waited)

@@ -34,7 +34,7 @@ type flooder struct {
 	// given and invoked are the latest IDs from the router, so that some requests refer to something that exists.
 	given, invoked atomic.Uint64
 	request        uint64
-	sent           *atomic.Int64 // bytes sent by all clients
+	sent           *atomic.Int64 // sent counts the bytes that all clients have sent.
 	got            func(m *wamp.Message)
 }
 
@@ -43,10 +43,10 @@ type wave struct {
 	address string
 	end     time.Time
 	sending sync.WaitGroup
-	sent    atomic.Int64 // bytes
+	sent    atomic.Int64 // sent counts the bytes that the clients have sent.
 
 	mu  sync.Mutex
-	got map[string]int // messages of the router, by type and reason
+	got map[string]int // got counts the router's messages by type and reason.
 }
 
 // flood carries out a plan until it is done, the router ends the connection, or the wave is over.
@@ -63,7 +63,7 @@ func (w *wave) flood(p *plan, encoded *bodies, f wamp.Format, web bool, tag stri
 	defer nc.Close()
 	defer time.AfterFunc(time.Until(w.end), func() { _ = nc.Close() }).Stop()
 	if p.deaf {
-		_ = nc.(*net.TCPConn).SetReadBuffer(4 << 10) // keeps the kernel from buffering much for this client
+		_ = nc.(*net.TCPConn).SetReadBuffer(4 << 10) // A small buffer keeps the kernel from absorbing much data for this client.
 	} else {
 		read := make(chan struct{})
 		go func() { defer close(read); c.read() }()
@@ -76,12 +76,12 @@ func (w *wave) flood(p *plan, encoded *bodies, f wamp.Format, web bool, tag stri
 		return
 	}
 	sent()
-	if p.stays > 0 { // stay, so that the router holds the data of all clients at once
+	if p.stays > 0 { // Stay connected, so that the router holds the data of all clients at once.
 		w.sending.Wait()
 		time.Sleep(min(p.stays, time.Until(w.end)))
 	}
 	if r.IntN(2) == 0 {
-		_ = nc.(*net.TCPConn).SetLinger(0) // a reset
+		_ = nc.(*net.TCPConn).SetLinger(0) // Close with a TCP reset.
 	}
 }
 

@@ -54,12 +54,11 @@ type httpFlood struct {
 	clients int
 	request string
 	body    []byte
-	missing int    // bytes of the body that are never sent
-	then    func() // runs while the clients are connected
+	missing int    // missing is how many bytes of the body are never sent.
+	then    func() // then runs while the clients are connected.
 }
 
-// floodByHTTP floods the realms web and closed, while the realm other must keep its calls, its stream and
-// its retained event.
+// floodByHTTP floods the realms "web" and "closed". The realm "other" must keep its calls, its stream and its retained event.
 func floodByHTTP(t *testing.T, r *suite.Process) {
 	backend, megabyte := wamptest.Join(t, r.Address, "web", wamp.MessagePack), strings.Repeat("x", 1<<20)
 	defer backend.Kill()
@@ -85,7 +84,7 @@ func floodByHTTP(t *testing.T, r *suite.Process) {
 		{name: "unread results", clients: 48, request: "POST /web/call/com.large", then: func() {
 			for range 48 {
 				backend.Yield(wamptest.Receive(t, invoked), large)
-				publish("com.unused", 1) // waits until the router has read the result
+				publish("com.unused", 1) // The acknowledgment shows that the router has read the result.
 			}
 		}},
 		{name: "unread history", clients: 64, request: "GET /web/events/com.stored"},
@@ -100,7 +99,7 @@ func floodByHTTP(t *testing.T, r *suite.Process) {
 		otherIsServed()
 		hangUp()
 		if peak := peak(t, r); peak > floodMemory {
-			t.Fatalf("the router had %d MiB, at most %d", peak>>20, floodMemory>>20)
+			t.Fatalf("the router used %d MiB, want at most %d", peak>>20, floodMemory>>20)
 		}
 	}
 	t.Logf("by HTTP: %d MiB at most", peak(t, r)>>20)
@@ -117,7 +116,7 @@ func (f *httpFlood) start(t *testing.T, address string) (hangUp func()) {
 		}
 		_ = conn.(*net.TCPConn).SetReadBuffer(4 << 10)
 		context.AfterFunc(ctx, func() { _ = conn.Close() })
-		clients.Go(func() { // the router may drop the client
+		clients.Go(func() { // Write errors are ignored, because the router may drop the client.
 			_, _ = fmt.Fprintf(conn, "%s HTTP/1.1\r\nHost: %s\r\nX-Hub-Signature-256: sha256=00\r\nLast-Event-ID: 1-1\r\nContent-Length: %d\r\n\r\n",
 				f.request, address, len(f.body)+f.missing)
 			_, _ = conn.Write(f.body)
@@ -129,7 +128,7 @@ func (f *httpFlood) start(t *testing.T, address string) (hangUp func()) {
 	}
 }
 
-// otherRealm connects clients to the realm other, and returns a check that they are served.
+// otherRealm connects clients to the realm "other", and returns a function that checks that they are still served.
 func otherRealm(t *testing.T, r *suite.Process) func() {
 	c := wamptest.Join(t, r.Address, "other", wamp.JSON)
 	if _, err := c.Register("com.echo", nil, func(m *wamptest.Message) { c.Yield(m, m.Args...) }); err != nil {
@@ -146,7 +145,7 @@ func otherRealm(t *testing.T, r *suite.Process) func() {
 	stream, text := w.Listen("events/com.news", ""), strings.Repeat("x", 50_000)
 	return func() {
 		if got := w.Post("call/com.echo", `["`+text+`"]`); got.Status != http.StatusOK {
-			t.Fatalf("a call in the other realm got %d %s", got.Status, got.Text)
+			t.Fatalf("a call in the other realm got %d %s, want 200", got.Status, got.Text)
 		}
 		retain("com.news", text)
 		stream.Want("com.news", text)

@@ -24,12 +24,12 @@ var layouts = map[wamp.MessageType]string{
 // body is the content that many messages share. Its large parts are encoded once for all clients, which keeps the clients' memory small.
 type body struct {
 	kind       wamp.MessageType
-	uri        string // the prefix of the URI, which a tag follows
-	tail       []byte // the suffix of the URI
-	dict, args []byte // encoded; nil means {} and no arguments
+	uri        string // uri is the prefix of the URI, which a tag follows.
+	tail       []byte // tail is the suffix of the URI.
+	dict, args []byte // dict and args are already encoded. nil means {} and no arguments.
 }
 
-// message returns a message in parts.
+// message returns an encoded message as several buffers, so that its large parts are not copied.
 func (b *body) message(f wamp.Format, request, id uint64, tag string) net.Buffers {
 	layout, count := layouts[b.kind], len(layouts[b.kind])+1
 	if layout[len(layout)-1] == 'p' && b.args == nil {
@@ -131,7 +131,7 @@ func frame(f wamp.Format, web bool, n int) []byte {
 		header[1] |= 127
 		header = binary.BigEndian.AppendUint64(header, uint64(n))
 	}
-	return append(header, 0, 0, 0, 0) // a mask that changes nothing
+	return append(header, 0, 0, 0, 0) // A WebSocket mask of zeros leaves the payload unchanged.
 }
 
 // The messages of a flood are well-formed WAMP. A flood of garbage alone would test little.
@@ -149,10 +149,10 @@ func TestFloodMessagesAreMessages(t *testing.T) {
 				frame := slices.Concat(parts...)
 				var m wamp.Message
 				if err := wamp.Decode(f, frame, &m); err != nil || m.Type != kind || len(frame) != size(parts) {
-					t.Errorf("%v in %v, %q: %v", kind, f, frame, err)
+					t.Errorf("%v in %v: the frame %q has the wrong type or size, or does not decode: %v", kind, f, frame, err)
 				}
 				if m.URI != "" && m.URI != "com.example.tag.tail" {
-					t.Errorf("%v in %v has the URI %q", kind, f, m.URI)
+					t.Errorf("%v in %v has the URI %q, want com.example.tag.tail", kind, f, m.URI)
 				}
 			}
 		}

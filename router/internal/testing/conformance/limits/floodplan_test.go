@@ -17,7 +17,7 @@ import (
 const (
 	floodPrefix  = "com.example.flood."
 	floodHeld    = floodPrefix + "held"
-	floodDevices = floodPrefix + "devices." // calls of all URIs below it are held
+	floodDevices = floodPrefix + "devices." // The router holds the calls of all URIs below floodDevices.
 	floodDeaf    = floodPrefix + "deaf"
 	floodTopic   = floodPrefix + "topic"
 	floodWill    = "wamp.session.add_testament"
@@ -28,12 +28,12 @@ const floodStay = 300 * time.Millisecond
 
 // plan describes the behavior of one flooding client.
 type plan struct {
-	hello   int  // bytes of details in HELLO
-	strange bool // HELLO is missing, or comes in the middle
+	hello   int  // hello is the size of the HELLO details in bytes.
+	strange bool // strange makes the client omit HELLO, or send it among the other messages.
 	steps   []step
-	cut     bool          // the last message is sent in part
-	deaf    bool          // the client reads nothing
-	stays   time.Duration // how long the client stays after its last message
+	cut     bool          // cut makes the client send only part of its last message.
+	deaf    bool          // deaf makes the client read nothing.
+	stays   time.Duration // stays is how long the client stays connected after its last message.
 }
 
 // step is a number of messages of one kind.
@@ -41,14 +41,14 @@ type step struct {
 	kind    wamp.MessageType
 	count   int
 	uri     string
-	same    bool // all messages use uri unchanged
-	dots    int  // dots at the end of the URI
-	letters int  // extra letters at the end of the URI
+	same    bool // same makes all messages use uri unchanged.
+	dots    int  // dots is the number of dots appended to the URI.
+	letters int  // letters is the number of letters appended to the URI.
 	options map[string]any
-	more    int // bytes of one more option
-	args    int // bytes of arguments
+	more    int // more is the size of one additional option in bytes.
+	args    int // args is the size of the arguments in bytes.
 	values  bool
-	grows   bool // the arguments take six times their size in JSON
+	grows   bool // grows selects arguments that take six times their size in JSON.
 }
 
 func (p plan) String() string {
@@ -163,7 +163,7 @@ func anyPlan(r *rand.Rand, most int) plan {
 
 // bodies holds the steps of a plan, encoded in one serialization.
 type bodies struct {
-	hello []byte // details
+	hello []byte // hello holds the encoded HELLO details.
 	steps []body
 }
 

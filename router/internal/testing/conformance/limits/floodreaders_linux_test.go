@@ -73,14 +73,14 @@ func floodByReaders(t *testing.T, r *suite.Process) {
 				t.Error(err)
 				return
 			}
-			answer, err := conn.ReadMessage() // decoding it would take the processor from the router
+			answer, err := conn.ReadMessage() // The answer is not decoded, because that would take CPU time from the router.
 			switch {
 			case err != nil:
 				t.Errorf("a reader of the history was disconnected: %v", err)
 			case len(answer) > 10<<20:
 				histories.Add(1)
 			case !strings.Contains(string(answer), wamp.ErrUnavailable): // the request may be refused on a slow machine
-				t.Errorf("a reader of the history got %.200s", answer)
+				t.Errorf("a reader of the history got %.200s, want the history or unavailable", answer)
 			}
 		})
 	}
@@ -97,7 +97,7 @@ func floodByReaders(t *testing.T, r *suite.Process) {
 		t.Error("no reader got the history")
 	}
 	if peak := peak(t, r); peak > floodMemory {
-		t.Fatalf("the router had %d MiB, at most %d", peak>>20, floodMemory>>20)
+		t.Fatalf("the router used %d MiB, want at most %d", peak>>20, floodMemory>>20)
 	}
 }
 
@@ -105,12 +105,12 @@ func scrape(t *testing.T, r *suite.Process) {
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Get(r.Metrics)
 	if err != nil {
-		t.Errorf("a scrape: %v", err)
+		t.Errorf("scraping the metrics: %v", err)
 		return
 	}
 	defer response.Body.Close()
 	_, err = io.Copy(io.Discard, response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		t.Errorf("a scrape: %s, %v", response.Status, err)
+		t.Errorf("scraping the metrics returned %s, %v, want 200", response.Status, err)
 	}
 }

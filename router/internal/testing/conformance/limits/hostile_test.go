@@ -33,8 +33,8 @@ func TestNonsenseEndsItsOwnConnection(t *testing.T) {
 	call := "\x95\x30\x01\x80\xa5com.x"
 	deep := 50_000
 	for _, c := range []struct{ name, send, says string }{
-		{"RawSocket length that never comes", suite.Hello + "\x00\xff\xff\xff\x94", "\x93\x02"}, // WELCOME, and no more
-		{"RawSocket frame of no kind", suite.Hello + "\x05\x00\x00\x00", wamp.ErrProtocolViolation},
+		{"RawSocket frame shorter than its length", suite.Hello + "\x00\xff\xff\xff\x94", "\x93\x02"}, // The router sends only WELCOME.
+		{"RawSocket frame of an unknown type", suite.Hello + "\x05\x00\x00\x00", wamp.ErrProtocolViolation},
 		{"WebSocket length of 63 bits", suite.UpgradeToJSON + "\x81\xff\x7f\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00", "\x03\xf1"},
 		{"WebSocket length of 64 bits", suite.UpgradeToJSON + "\x81\xff\xff\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00", wamp.ErrProtocolViolation},
 		{"WebSocket without a mask", suite.UpgradeToJSON + "\x81\x02[]", "\x03\xea"},
@@ -50,9 +50,9 @@ func TestNonsenseEndsItsOwnConnection(t *testing.T) {
 		{"JSON nested deeply", "\x7f\xf1\x00\x00" + suite.RawFrame(`[1,"realm1",`+strings.Repeat("[", deep)), wamp.ErrProtocolViolation},
 		{"half a message, then the end", suite.Hello + "\x00\x00\x10\x00\x94\x30", "\x93\x02"},
 		{"HTTP of another version", "GET /ws HTTP/9.9\r\nHost: x\r\n\r\n", " 505 "},
-		{"HTTP without an end", "GET /ws HTTP/1.1\r\nHost: " + strings.Repeat("x", 100_000), ""},
+		{"HTTP header without an end", "GET /ws HTTP/1.1\r\nHost: " + strings.Repeat("x", 100_000), ""},
 		{"another subprotocol", strings.Replace(suite.UpgradeToJSON, "wamp.2.json", "soap", 1), " 400 "},
-		{"half TLS", "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", ""},
+		{"truncated TLS handshake", "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			nc, err := net.Dial("tcp", dev.Routers[0].Address())
@@ -65,7 +65,7 @@ func TestNonsenseEndsItsOwnConnection(t *testing.T) {
 			_ = nc.(*net.TCPConn).CloseWrite()
 			got, err := io.ReadAll(nc)
 			if late, ok := err.(net.Error); ok && late.Timeout() {
-				t.Errorf("the connection goes on")
+				t.Errorf("the router did not close the connection")
 			}
 			if !strings.Contains(string(got), c.says) {
 				t.Errorf("got %q, want %q in it", got, c.says)
@@ -74,7 +74,7 @@ func TestNonsenseEndsItsOwnConnection(t *testing.T) {
 				t.Errorf("got %q, want one ABORT", got)
 			}
 			if got := suite.Who(t, good); got != "still here" {
-				t.Errorf("the good client got %v", got)
+				t.Errorf("the good client got %v, want %q", got, "still here")
 			}
 		})
 	}
@@ -106,7 +106,7 @@ func deaf(t *testing.T, dev *router.Dev, i int, request *wamp.Message) transport
 			t.Fatal(err)
 		}
 		if got := wamptest.Read(t, conn); got.Type != wamp.Welcome && got.Type != wamp.Registered && got.Type != wamp.Subscribed {
-			t.Fatalf("got %v %s", got.Type, got.URI)
+			t.Fatalf("got %v %s, want WELCOME, REGISTERED or SUBSCRIBED", got.Type, got.URI)
 		}
 	}
 	return conn
@@ -154,7 +154,7 @@ func TestCalleeThatStopsReading(t *testing.T) {
 					switch got := wamptest.URI(err); got {
 					case wamp.ErrCanceled, wamp.ErrNoSuchProcedure, wamp.ErrUnavailable, wamp.ErrNoAvailableCallee:
 					default:
-						t.Errorf("a call ended in %q", got)
+						t.Errorf("a call ended with the unexpected error %q", got)
 					}
 				}
 			})
@@ -168,7 +168,7 @@ func TestCalleeThatStopsReading(t *testing.T) {
 			default:
 			}
 			if got := suite.Who(t, good); got != "still here" {
-				t.Fatalf("the good caller got %v", got)
+				t.Fatalf("the good caller got %v, want %q", got, "still here")
 			}
 		}
 		if n := stalls(t, dev); n != 1 {
@@ -189,7 +189,7 @@ func TestSubscriberThatStopsReading(t *testing.T) {
 		payload := strings.Repeat("x", 64<<10)
 		for i := range events {
 			if _, err := publisher.Publish(topic, nil, i, payload); err != nil {
-				t.Fatalf("publication %d: %v", i, err)
+				t.Fatalf("publication %d: unexpected error: %v", i, err)
 			}
 		}
 		for i := range events {
@@ -242,7 +242,7 @@ func TestFloodsLeaveNothing(t *testing.T) {
 		default:
 		}
 		if got := suite.Who(t, good); got != "still here" {
-			t.Fatalf("the good caller got %v", got)
+			t.Fatalf("the good caller got %v, want %q", got, "still here")
 		}
 	}
 	suite.Eventually(t, "nothing of the floods is left", func() bool {

@@ -26,7 +26,7 @@ func TestConnectionLimitOfConfiguration(t *testing.T) {
 	a, b := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
 	for address, says := range map[string]string{suite.RawSocket(r): "maximum connection count", suite.WebSocket(r): "503"} {
 		if _, err := transport.Dial(t.Context(), address, wamp.JSON); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%s: %v", address, err)
+			t.Errorf("dialing %s above the limit: got error %v, want one with %q", address, err, says)
 		}
 	}
 	suite.Exchange(t, a, b, "com.example.limited")
@@ -79,7 +79,7 @@ func TestHandshakeTimeoutOfConfiguration(t *testing.T) {
 	for i, nc := range conns {
 		var late net.Error
 		if _, err := io.ReadAll(nc); errors.As(err, &late) && late.Timeout() {
-			t.Errorf("%q holds the connection", starts[i])
+			t.Errorf("a connection that sent only %q stayed open past the handshake timeout", starts[i])
 		}
 	}
 	suite.Metric(t, r, `wamp_router_connections_refused_total{reason="timeout"} 3`)
@@ -109,12 +109,12 @@ func TestMessageRateOfConfiguration(t *testing.T) {
 // A client that sends one byte a second is disconnected at the handshake timeout. Other clients are not affected.
 func TestSlowBytesAreCutOff(t *testing.T) {
 	t.Parallel()
-	dev := suite.Limited(t, v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 5 * time.Second}}) // long enough for a and b
+	dev := suite.Limited(t, v1alpha1.RouterLimits{HandshakeTimeout: &metav1.Duration{Duration: 5 * time.Second}}) // The timeout is long enough for the well-behaved clients to join.
 	r := dev.Routers[0]
 	a, b := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
 	ended := make(chan error, 20)
 	for i := range cap(ended) {
-		// Half of them are too slow for the transport's handshake, the others for HELLO.
+		// Half of the clients are too slow for the transport's handshake, and the other half for HELLO.
 		nc, err := net.Dial("tcp", r.Address())
 		if err != nil {
 			t.Fatal(err)
@@ -131,7 +131,7 @@ func TestSlowBytesAreCutOff(t *testing.T) {
 						return
 					}
 					select {
-					case <-time.After(time.Second): // the pace is what is tested
+					case <-time.After(time.Second): // Send one byte per second.
 					case <-over:
 						return
 					}

@@ -50,8 +50,8 @@ func TestLargeCallsAreBoundedInBytes(t *testing.T) {
 			suite.Eventually(t, "calls are kept", func() bool { return int64(suite.ClientMemory(t, dev.Routers[0])) > most*2/3 })
 			time.Sleep(100 * time.Millisecond)
 			for i, r := range dev.Routers {
-				if used := int64(suite.ClientMemory(t, r)); used > most+3*size+1<<20 { // plus one call over the limit, one being read, and the inbox
-					t.Errorf("replica %d keeps %d bytes", i, used)
+				if used := int64(suite.ClientMemory(t, r)); used > most+3*size+1<<20 { // The margin covers one call over the limit, one being read, and the inbox.
+					t.Errorf("replica %d keeps %d bytes, want at most %d", i, used, most+3*size+1<<20)
 				}
 			}
 			if declared == "hold: 30s" {
@@ -72,7 +72,7 @@ func TestLargeCallsAreBoundedInBytes(t *testing.T) {
 				}
 			}
 			for _, r := range dev.Routers {
-				suite.Eventually(t, "all given back", func() bool { return int64(suite.ClientMemory(t, r)) < size/10 }) // only URIs remain
+				suite.Eventually(t, "the memory of the calls is released", func() bool { return int64(suite.ClientMemory(t, r)) < size/10 }) // Only the memory for URIs remains.
 			}
 		})
 	}

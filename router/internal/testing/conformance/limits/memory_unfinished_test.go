@@ -29,7 +29,7 @@ func TestUnfinishedMessagesDoNotFillARouter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dev := suite.Limited(t, v1alpha1.RouterLimits{
-				Memory: new(resource.MustParse("32Mi")), HandshakeTimeout: &metav1.Duration{Duration: 3 * time.Second}, // in which callee and caller join
+				Memory: new(resource.MustParse("32Mi")), HandshakeTimeout: &metav1.Duration{Duration: 3 * time.Second}, // The callee and the caller must join within this timeout.
 			})
 			r := dev.Routers[0]
 			callee, caller := suite.Join(t, dev, 0), suite.Join(t, dev, 0)
@@ -46,7 +46,7 @@ func TestUnfinishedMessagesDoNotFillARouter(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer nc.Close()
-				_ = nc.SetDeadline(time.Now().Add(5 * time.Second)) // how long the clients keep sending
+				_ = nc.SetDeadline(time.Now().Add(5 * time.Second)) // The deadline limits how long the clients keep sending.
 				hostile.Go(func() {
 					_, err := io.WriteString(nc, opening)
 					for n := 0; err == nil && n < sent; n += len(chunk) {
@@ -68,19 +68,19 @@ func TestUnfinishedMessagesDoNotFillARouter(t *testing.T) {
 				}
 				for range 10 {
 					if got := suite.Who(t, caller); got != "still here" {
-						t.Fatalf("the good caller got %v", got)
+						t.Fatalf("the good caller got %v, want %q", got, "still here")
 					}
 				}
 				if now := heldMemory(); now > start {
 					most = max(most, now-start)
 				}
 				if n := suite.ClientMemory(t, r); n > 1.25*limit+promised { // one message may exceed the limit
-					t.Fatalf("%.0f bytes are kept for clients", n)
+					t.Fatalf("%.0f bytes are kept for clients, want at most %.0f", n, 1.25*limit+promised)
 				}
 			}
 			t.Logf("%d MiB sent, at most %d MiB held", took.Load()>>20, most>>20)
-			if most > 4*limit { // includes uncollected garbage
-				t.Errorf("%d MiB were held for clients", most>>20)
+			if most > 4*limit { // The bound allows for uncollected garbage.
+				t.Errorf("%d MiB were held for clients, want at most %d", most>>20, 4*limit>>20)
 			}
 			suite.Eventually(t, "the memory is back", func() bool { return suite.ClientMemory(t, r) == before && heldMemory() < start+8<<20 })
 		})

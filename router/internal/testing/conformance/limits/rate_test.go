@@ -43,7 +43,7 @@ func TestRateExemptionHoldsForOneRoleOfOneRealm(t *testing.T) {
 				suite.Request(t, conn, &wamp.Message{Type: wamp.Call, Request: i + 1, URI: "wamp.session.count"})
 			}
 			if took := time.Since(began); (took > 2*time.Second) != limited {
-				t.Errorf("50 calls in %s took %v", realm, took)
+				t.Errorf("50 calls in %s took %v, want more than 2 s: %v", realm, took, limited)
 			}
 			suite.Request(t, conn, &wamp.Message{Type: wamp.Goodbye, URI: "wamp.close.close_realm"})
 
@@ -55,7 +55,7 @@ func TestRateExemptionHoldsForOneRoleOfOneRealm(t *testing.T) {
 				}
 			}
 			if (refused > 0) != limited {
-				t.Errorf("%d HTTP requests in %s were refused", refused, realm)
+				t.Errorf("%d HTTP requests in %s were refused, want some refusals: %v", refused, realm, limited)
 			}
 		}
 	})
@@ -95,7 +95,7 @@ func TestThrottledCalleeIsLoggedOnceAMinute(t *testing.T) {
 			t.Fatalf("%d warnings in 90 seconds, want 2", len(warnings))
 		}
 		if line := <-warnings; !strings.Contains(line, "realm=realm1 role=all session=") {
-			t.Errorf("the warning is %s", line)
+			t.Errorf("the warning is %s, want it to name the realm, role and session", line)
 		}
 	})
 }

@@ -27,12 +27,12 @@ const (
 // line is a connection from a router to a client that reads at a limited rate.
 type line struct {
 	net.Conn
-	rate    int // bytes a second
+	rate    int // rate is in bytes per second.
 	proxied bool
-	frozen  atomic.Bool // the client reads nothing any more
+	frozen  atomic.Bool // frozen makes the client stop reading.
 	closed  chan struct{}
 
-	buffered []byte // in the proxy
+	buffered []byte // buffered is the data that the proxy holds.
 }
 
 func (l *line) Read(b []byte) (int, error) {
@@ -74,7 +74,7 @@ func (l *line) fillProxy() error {
 	return nil
 }
 
-// join returns a session at a replica over the line.
+// join opens a session at a replica over the throttled connection.
 func (l *line) join(t *testing.T, c *routertest.Cluster, replica int) *wamptest.Client {
 	t.Helper()
 	l.closed = make(chan struct{})
@@ -98,7 +98,7 @@ func (l *line) join(t *testing.T, c *routertest.Cluster, replica int) *wamptest.
 	return client
 }
 
-// serveDownload registers a procedure with a result of a size.
+// serveDownload registers a procedure that returns a string of size bytes.
 func serveDownload(t *testing.T, callee *wamptest.Client, size int) {
 	t.Helper()
 	if _, err := callee.Register("com.example.download", nil, func(m *wamptest.Message) { callee.Yield(m, strings.Repeat("x", size)) }); err != nil {
@@ -118,7 +118,7 @@ type slowTransfer struct {
 func TestSlowReadersStay(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	const size = 2_400_000 // more than the proxy and the network hold
+	const size = 2_400_000 // The size exceeds what the proxy and the network can buffer.
 	routertest.Run(t, routertest.Config{Replicas: 2}, func(t *testing.T, c *routertest.Cluster) {
 		sender := c.Join(0)
 		serveDownload(t, sender, size)
@@ -139,13 +139,13 @@ func TestSlowReadersStay(t *testing.T) {
 			select {
 			case m := <-transfer.done:
 				if m == nil || m.Type == wamp.Error {
-					t.Errorf("%s: got %v", transfer.name, m)
+					t.Errorf("%s: the transfer ended with %v, want success", transfer.name, m)
 				}
 			case <-deadline:
-				t.Fatalf("%s: not complete", transfer.name)
+				t.Fatalf("%s: the transfer did not complete in time", transfer.name)
 			}
 		}
-		// A client that was dropped can have read all of the data from the proxy.
+		// Check the sessions too, because a dropped client could still have read all its data from the proxy.
 		for _, transfer := range transfers {
 			if _, err := transfer.client.Call("wamp.session.count"); err != nil {
 				t.Errorf("%s: the session has ended: %v", transfer.name, err)
@@ -191,7 +191,7 @@ func TestFrozenReadersAreDropped(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		callee bool
-		within time.Duration // the network holds 512 KiB, which extend the deadline by 64 s
+		within time.Duration // within is the deadline for the drop. It allows 64 s for the 512 KiB that the network buffers.
 	}{
 		"callee":     {true, 100 * time.Second},
 		"subscriber": {false, 160 * time.Second},
@@ -211,7 +211,7 @@ func TestFrozenReadersAreDropped(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				for i := range 80 { // 6 MB are read, which would add 12 minutes without the cap
+				for i := range 80 { // The client reads 6 MB, which would extend its deadline by 12 minutes without the cap.
 					l.frozen.Store(i >= 63)
 					send()
 					time.Sleep(time.Second)

@@ -33,14 +33,14 @@ func stops(connection int, directions ...func(memnet.Connection)) func(*world, *
 func wrongMTU(rng *rand.Rand) memnet.Path { return memnet.Path{MTU: []int{1400, 8900}[rng.IntN(2)]} }
 
 var linkFaults = []linkFault{
-	{name: "control stops outbound", begin: stops(0, memnet.Connection.StopOutbound)},
-	{name: "control stops inbound", begin: stops(0, memnet.Connection.StopInbound)},
-	{name: "control stops", begin: stops(0, memnet.Connection.StopOutbound, memnet.Connection.StopInbound)},
-	{name: "calls stop outbound", begin: stops(1, memnet.Connection.StopOutbound)},
-	{name: "calls stop inbound", begin: stops(1, memnet.Connection.StopInbound)},
-	{name: "calls stop", begin: stops(1, memnet.Connection.StopOutbound, memnet.Connection.StopInbound)},
-	{name: "MTU outbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(a), w.IP(b), wrongMTU(rng)) }},
-	{name: "MTU inbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(b), w.IP(a), wrongMTU(rng)) }},
+	{name: "control connection stalls outbound", begin: stops(0, memnet.Connection.StopOutbound)},
+	{name: "control connection stalls inbound", begin: stops(0, memnet.Connection.StopInbound)},
+	{name: "control connection stalls both ways", begin: stops(0, memnet.Connection.StopOutbound, memnet.Connection.StopInbound)},
+	{name: "call connection stalls outbound", begin: stops(1, memnet.Connection.StopOutbound)},
+	{name: "call connection stalls inbound", begin: stops(1, memnet.Connection.StopInbound)},
+	{name: "call connection stalls both ways", begin: stops(1, memnet.Connection.StopOutbound, memnet.Connection.StopInbound)},
+	{name: "wrong MTU outbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(a), w.IP(b), wrongMTU(rng)) }},
+	{name: "wrong MTU inbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(b), w.IP(a), wrongMTU(rng)) }},
 	{name: "MTU", begin: func(w *world, rng *rand.Rand, a, b int) { w.setPaths(a, b, wrongMTU(rng)) }},
 	{name: "resets", begin: func(w *world, rng *rand.Rand, a, b int) {
 		for range 6 {
@@ -62,7 +62,7 @@ var linkFaults = []linkFault{
 // routerFaults are faults of one router. Each play function returns when its fault has ended.
 var routerFaults = []struct {
 	name string
-	// endsSessions reports that the callers at the router get no answers, which P5 allows.
+	// endsSessions is true if the fault ends the router's sessions. Their calls then get no answers, which guarantee P5 allows.
 	endsSessions bool
 	play         func(w *world, router int, lasts time.Duration)
 }{
@@ -143,7 +143,7 @@ func TestFaultOfALinkIsSurvivedAndNamed(t *testing.T) {
 		l.sendFor(5 * time.Second)
 		w.expectNoLoss(l, time.Second)
 		if w.breaks() != breaks || w.relayOf(a, b) != "" {
-			w.t.Errorf("the breaks grew from %v to %v, and the relay is %q", breaks, w.breaks(), w.relayOf(a, b))
+			w.t.Errorf("the breaks grew from %v to %v, and the relay is %q, want no new break and no relay", breaks, w.breaks(), w.relayOf(a, b))
 		}
 	})
 }

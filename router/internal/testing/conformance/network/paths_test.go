@@ -42,7 +42,7 @@ func TestStandbyTakesOverFromANodeWithAWrongMTU(t *testing.T) {
 					result, err := caller.Call("app.do", large)
 					must(w.t, err)
 					if result.Args[0] != fmt.Sprint("r", standby) || time.Since(began) > time.Second {
-						w.t.Fatalf("%v answered after %v", result.Args[0], time.Since(began))
+						w.t.Fatalf("%v answered after %v, want r%d within 1 s", result.Args[0], time.Since(began), standby)
 					}
 					time.Sleep(time.Second)
 				}

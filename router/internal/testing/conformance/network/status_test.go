@@ -76,7 +76,7 @@ func TestBreaksAreNamed(t *testing.T) {
 		}
 		found := incidents.Merge([]*incidents.History{ask[incidents.History](w, 0, "/v1/history"), ask[incidents.History](w, 1, "/v1/history")})
 		if len(found) == 0 || found[0].Summary != "the link between r0 and r1 broke 6 times (last: a connection was reset or closed)" {
-			w.t.Errorf("the incidents are %+v", found)
+			w.t.Errorf("the incidents are %+v, want the 6 breaks of the link between r0 and r1 first", found)
 		}
 
 		w.connections(0, 1)[1].StopOutbound()
@@ -117,8 +117,8 @@ func TestPlannedStopOfARelayIsNoBreak(t *testing.T) {
 	})
 }
 
-// A link with a round trip of 900 ms is reported as slow. With that delay no router gets the majority's mandate, although all links
-// stay up.
+// A link with a round trip of 900 ms is reported as slow. With that delay, no router can confirm that it is in the majority,
+// although all links stay up.
 func TestLongDelayIsNamed(t *testing.T) {
 	setup{routers: 2, majority: true}.run(t, func(w *world) {
 		w.setPaths(0, 1, memnet.Path{Delay: 450 * time.Millisecond})

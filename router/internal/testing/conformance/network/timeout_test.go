@@ -50,7 +50,7 @@ func TestLinkTimeoutRidesOutAnOutage(t *testing.T) {
 		}
 		w.expectNoLoss(l, time.Second)
 		if len(testaments) > 0 || w.breaks() > 0 {
-			w.t.Errorf("%d testaments and %v breaks", len(testaments), w.breaks())
+			w.t.Errorf("the outage caused %d testaments and %v link breaks, want none", len(testaments), w.breaks())
 		}
 	})
 }
@@ -98,12 +98,12 @@ func TestTestamentOfARouterThatReturnsKeepsItsPublicationID(t *testing.T) {
 		w.Heal()
 		later := []*wamptest.Message{wamptest.Receive(w.t, near)}
 		time.Sleep(time.Second)
-		if len(far) > 0 { // far gets no second event if the session ended before the link to r1 was back
+		if len(far) > 0 { // The remote subscriber gets no second event if the session ended before its link was back.
 			later = append(later, <-far)
 		}
 		for _, got := range later {
 			if got.Publication != first.Publication {
-				w.t.Errorf("the publication is %d, and was %d", got.Publication, first.Publication)
+				w.t.Errorf("the repeated testament has publication ID %d, want %d", got.Publication, first.Publication)
 			}
 		}
 	})

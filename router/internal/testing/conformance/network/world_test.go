@@ -134,11 +134,11 @@ func (l *load) send(argument string) {
 			l.calls = append(l.calls, client.StartCall(fmt.Sprint(l.prefix, callee), argument))
 		}
 		l.missingEvents.Add(int64(l.routers - 1))
-		_ = client.Tell(l.prefix + "news") // a failure shows as missing events
+		_ = client.Tell(l.prefix + "news") // The error is ignored, because a failure shows as missing events.
 	}
 }
 
-// sendFor sends small messages for a time.
+// sendFor keeps sending small calls and events for the duration d.
 func (l *load) sendFor(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
 		l.send("small")
@@ -160,7 +160,7 @@ func outcomes(calls []<-chan *wamptest.Message) (open, failed int) {
 	return open, failed
 }
 
-// expectNoLoss checks that all calls of a load succeed and all of its events arrive within a time.
+// expectNoLoss checks that all calls of l succeed and all its events arrive within the given time.
 func (w *world) expectNoLoss(l *load, within time.Duration) {
 	w.t.Helper()
 	time.Sleep(within)
@@ -176,7 +176,7 @@ func (w *world) expectService() {
 	began := time.Now()
 	l := w.newLoad()
 	if took := time.Since(began); took > 2*time.Second {
-		w.t.Fatalf("registering and subscribing took %v", took)
+		w.t.Fatalf("registering and subscribing took %v, want at most 2 s", took)
 	}
 	l.send(large)
 	w.expectNoLoss(l, time.Second)

@@ -20,7 +20,7 @@ func TestProbes(t *testing.T) {
 	dev := suite.Start(t, 1)
 	for path, want := range map[string]string{"/healthz": "ok\n", "/readyz": "ok\n"} {
 		if code, body := suite.Get(t, dev.Routers[0], path); code != 200 || body != want {
-			t.Errorf("%s: %d %q", path, code, body)
+			t.Errorf("GET %s returned %d %q, want 200 %q", path, code, body, want)
 		}
 	}
 }
@@ -45,7 +45,7 @@ func TestMetrics(t *testing.T) {
 		`wamp_router_messages_total{direction="in"}`,
 	} {
 		if !strings.Contains(body, want) {
-			t.Errorf("no %s", want)
+			t.Errorf("the metrics lack %s", want)
 		}
 	}
 	caller.Kill()
@@ -115,7 +115,7 @@ func TestStateStream(t *testing.T) {
 		s := watch(t, dev.Routers[len(dev.Routers)-1])
 		first := s.next()
 		if !first.Complete || first.Router == nil || !first.Router.Ready || len(first.Router.Members) != len(dev.Routers) || len(first.Procedures) != 0 {
-			t.Fatalf("first line: %+v", first)
+			t.Fatalf("first state = %+v, want a complete, ready state with all members and no procedures", first)
 		}
 		var callees []*wamptest.Client
 		for i := range 2 {
@@ -129,20 +129,20 @@ func TestStateStream(t *testing.T) {
 		}
 		p := s.until(with(2)).Procedures[0]
 		if p.Realm != "realm1" || p.URI != suite.URI || p.Invoke != "first" || p.Match != "exact" || p.Callees[0].Session != uint64(callees[0].ID) || p.Callees[0].Replica != "dev-0" {
-			t.Errorf("two callees: %+v", p)
+			t.Errorf("procedure with two callees = %+v, want the exact URI with policy first, and the callee at dev-0 first", p)
 		}
 		callees[0].Kill()
 		p = s.until(with(1)).Procedures[0]
 		if p.Callees[0].Session != uint64(callees[1].ID) {
-			t.Errorf("one callee: %+v", p)
+			t.Errorf("procedure with one callee = %+v, want the second callee", p)
 		}
 		callees[1].Kill()
 		if gone := s.until(with(0)).Procedures[0]; gone.URI != suite.URI || gone.Match != "exact" {
-			t.Errorf("gone: %+v", gone)
+			t.Errorf("procedure without callees = %+v, want its URI and match policy", gone)
 		}
 		again := watch(t, dev.Routers[0]).next()
 		if len(again.Procedures) != 0 {
-			t.Errorf("a new stream begins with %+v", again.Procedures)
+			t.Errorf("a new stream begins with %+v, want no procedures", again.Procedures)
 		}
 	})
 }
@@ -154,23 +154,23 @@ func TestStateStreamOfDeclaredProcedures(t *testing.T) {
 		const query = "watch=true&procedures=declared"
 		s := watchState(t, dev.Routers[0], query)
 		if first := s.next(); !first.Complete || first.Router == nil {
-			t.Fatalf("first line: %+v", first)
+			t.Fatalf("first state = %+v, want a complete state of the router", first)
 		}
 		suite.Callee(t, dev, 0, "single")
 		changed := s.until(func(state v1alpha1.RouterState) bool { return state.Router != nil && state.Router.ListHash != "" })
 		if len(changed.Procedures) != 0 {
-			t.Errorf("without a declaration: %+v", changed.Procedures)
+			t.Errorf("procedures without a declaration = %+v, want none", changed.Procedures)
 		}
 		if later := watchState(t, dev.Routers[0], query).next(); len(later.Procedures) != 0 {
-			t.Errorf("without a declaration a new stream begins with %+v", later.Procedures)
+			t.Errorf("without a declaration a new stream begins with %+v, want no procedures", later.Procedures)
 		}
 		rewrite(suite.Declaration("invoke: single"))
 		state := s.until(func(state v1alpha1.RouterState) bool { return len(state.Procedures) > 0 })
 		if p := state.Procedures[0]; p.URI != suite.URI || len(p.Callees) != 1 {
-			t.Errorf("declared: %+v", p)
+			t.Errorf("declared procedure = %+v, want %s with one callee", p, suite.URI)
 		}
 		if later := watchState(t, dev.Routers[0], query).next(); len(later.Procedures) != 1 {
-			t.Errorf("a new stream begins with %+v", later.Procedures)
+			t.Errorf("a new stream begins with %+v, want one procedure", later.Procedures)
 		}
 	})
 }

@@ -21,7 +21,7 @@ func TestStatusOfAnAuthenticator(t *testing.T) {
 	)
 	routertest.Run(t, routertest.Config{Replicas: 2, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		s := &shop{Cluster: c, t: t}
-		// The authenticator does what the ticket says.
+		// Each login's ticket selects how the authenticator responds.
 		start := func() *wamptest.Client {
 			callee := c.Join(1)
 			_, err := callee.Register("auth.login", nil, func(m *wamptest.Message) {

@@ -94,7 +94,7 @@ func TestPageOfDevelopmentCluster(t *testing.T) {
 		}
 		_ = response.Body.Close()
 		if response.StatusCode != http.StatusNoContent {
-			t.Fatalf("watch: %s", response.Status)
+			t.Fatalf("POST /watch returned %s, want 204", response.Status)
 		}
 	}
 	watch(`"window":{"limit":100}`)
@@ -127,7 +127,7 @@ func TestPageOfDevelopmentCluster(t *testing.T) {
 			if e.Kind == "takeover" {
 				// Routers cannot tell how long the procedure was without service, so the event has no duration.
 				if e.Replica != "dev-1" || e.Milliseconds != 0 {
-					t.Errorf("%+v", e)
+					t.Errorf("event = %+v, want replica dev-1 and no duration", e)
 				}
 				return
 			}

@@ -29,7 +29,7 @@ type spoken struct {
 	head func(n int) string
 	// broken is a frame that the transport forbids.
 	broken string
-	socket bool // a WebSocket
+	socket bool // socket is true for WebSocket.
 }
 
 var spokenWays = []spoken{
@@ -67,11 +67,11 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 	type ending struct {
 		name   string
 		limits v1alpha1.RouterLimits
-		send   func(s *spoken) string // sent after the transport's handshake
+		send   func(s *spoken) string // send returns the bytes to send after the transport's handshake.
 		then   func(t *testing.T, r *router.Router)
 		says   []string
 		code   transport.CloseCode
-		quiet  bool // a WebSocket gets the code and its reason, and no message
+		quiet  bool // quiet means that a WebSocket gets only the close code and reason, and no WAMP message.
 	}
 	joined := func(more func(s *spoken) string) func(s *spoken) string {
 		return func(s *spoken) string { return s.message(helloInJSON) + more(s) }
@@ -93,7 +93,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 			says: []string{wamp.ErrProtocolViolation}, code: transport.CloseProtocolError,
 		},
 		{
-			name: "message that is none", send: joined(func(s *spoken) string { return s.message("[") }),
+			name: "message that cannot be decoded", send: joined(func(s *spoken) string { return s.message("[") }),
 			says: []string{wamp.ErrProtocolViolation, "not a WAMP message"}, code: transport.CloseInvalidData,
 		},
 		{
@@ -112,7 +112,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 		},
 		{
 			name: "no answer to pings", limits: v1alpha1.RouterLimits{KeepAlive: &metav1.Duration{Duration: 50 * time.Millisecond}},
-			send: func(s *spoken) string { // on RawSocket, unknown clients are not pinged
+			send: func(s *spoken) string { // The agent is needed, because the router does not ping unknown RawSocket clients.
 				return s.message(`[1,"realm1",{"agent":"wamp-operator-go","roles":{"caller":{}}}]`)
 			},
 			says: []string{wamp.ErrTimeout, "did not answer two pings"}, code: transport.ClosePolicy, quiet: true,
@@ -128,8 +128,8 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 			says: []string{wamp.CloseSystemShutdown, "shutting down"}, code: transport.CloseGoingAway, quiet: true,
 		},
 		{
-			name: "large message that does not go on", limits: v1alpha1.RouterLimits{
-				Memory: new(resource.MustParse("16Mi")), HandshakeTimeout: &metav1.Duration{Duration: 10 * time.Second}, // in which all three join
+			name: "large message that stalls", limits: v1alpha1.RouterLimits{
+				Memory: new(resource.MustParse("16Mi")), HandshakeTimeout: &metav1.Duration{Duration: 10 * time.Second}, // All three clients must join within this timeout.
 			},
 			send: joined(func(s *spoken) string { return s.head(16<<20-1) + strings.Repeat("x", 16<<20-100) }),
 			then: func(t *testing.T, r *router.Router) {
@@ -191,7 +191,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 				}
 				got, err := io.ReadAll(nc)
 				if late, ok := err.(net.Error); ok && late.Timeout() {
-					t.Fatalf("the connection goes on after %q", got)
+					t.Fatalf("the connection stayed open after %q", got)
 				}
 				last := got[max(0, len(got)-1000):]
 				code := binary.BigEndian.AppendUint16(nil, uint16(e.code))
@@ -200,7 +200,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 					says = says[1:]
 				}
 				if strings.Contains(s.name, "1024") && e.name == "realm with a long name" && len(got) > 1100 {
-					t.Errorf("%d bytes for a client that takes 1024", len(got))
+					t.Errorf("the router sent %d bytes to a client that accepts 1024", len(got))
 				}
 				for _, want := range says {
 					if bytes.Count(last, []byte(want)) == 0 {
@@ -211,7 +211,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 					t.Errorf("got %q, want the close code %d", last, e.code)
 				}
 				if n := bytes.Count(got, []byte("[3,{")) + bytes.Count(got, []byte("[6,{")); n != 1 && (!s.socket || !e.quiet) || n > 1 {
-					t.Errorf("%d last messages in %q", n, last)
+					t.Errorf("got %d ABORT or GOODBYE messages in %q, want 1", n, last)
 				}
 			})
 		}

@@ -41,7 +41,7 @@ func TestAllFiguresCountTheSameErrors(t *testing.T) {
 			"the router":               {Calls: activity.Calls, Errors: activity.Errors},
 		} {
 			if want := (view.Tally{Calls: 4, Errors: 3}); got != want {
-				s.t.Errorf("%s: got %+v, want %+v", name, got, want)
+				s.t.Errorf("%s: tally = %+v, want %+v", name, got, want)
 			}
 		}
 	})

@@ -23,14 +23,14 @@ func TestSessionsOneAfterTheOther(t *testing.T) {
 		for range 3 {
 			m := suite.Request(t, conn, wamptest.Hello("realm1", wamp.MessagePack))
 			if m.Type != wamp.Welcome || seen[m.ID] {
-				t.Fatalf("HELLO: %v %d %v", m.Type, m.ID, m.URI)
+				t.Fatalf("HELLO got %v %d %v, want WELCOME with a new session ID", m.Type, m.ID, m.URI)
 			}
 			seen[m.ID] = true
 			if m := suite.Request(t, conn, &wamp.Message{Type: wamp.Register, Request: 1, URI: suite.URI}); m.Type != wamp.Registered {
-				t.Fatalf("REGISTER of a procedure of the session before: %v %v", m.Type, m.URI)
+				t.Fatalf("registering the previous session's procedure got %v %v, want REGISTERED", m.Type, m.URI)
 			}
 			if m := suite.Request(t, conn, &wamp.Message{Type: wamp.Goodbye, URI: wamp.CloseRealm}); m.Type != wamp.Goodbye {
-				t.Fatalf("GOODBYE: %v", m.Type)
+				t.Fatalf("GOODBYE got %v, want GOODBYE", m.Type)
 			}
 		}
 	})
@@ -51,10 +51,10 @@ func TestWelcomeLargerThanTheClientTakes(t *testing.T) {
 	_, _ = io.WriteString(nc, "\x7f\x11\x00\x00"+suite.RawHead(len(hello))+hello)
 	got, err := io.ReadAll(nc)
 	if err != nil || len(got) < 8 || len(got) > 8+1024 {
-		t.Fatalf("%d bytes, %v", len(got), err)
+		t.Fatalf("read %d bytes with error %v, want one message of at most 1024 bytes", len(got), err)
 	}
 	var m []any
 	if err := json.Unmarshal(got[8:], &m); err != nil || m[0] != 3.0 || m[2] != wamp.ErrPayloadSizeExceeded {
-		t.Errorf("got %s", got[8:])
+		t.Errorf("the router sent %s, want ABORT with payload_size_exceeded", got[8:])
 	}
 }

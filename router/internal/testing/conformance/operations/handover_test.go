@@ -12,7 +12,7 @@ import (
 
 const delayedBy = `calls of orders.get delayed a handover \(set duringHandover: Overlap [^)]*\)`
 
-// takes returns a handler that answers after a time.
+// takes returns a handler that answers after the given duration.
 func takes(took time.Duration) func(*wamptest.Client, *wamptest.Message) {
 	return func(c *wamptest.Client, m *wamptest.Message) { time.AfterFunc(took, func() { c.Yield(m) }) }
 }
@@ -63,7 +63,7 @@ spec: {clusterRef: {name: test}, realm: realm1, standbys: 0, procedures: [{uri: 
 		s.Join(1).StartCall("wamp.registration.switchover", "orders.get")
 		for _, reply := range replies {
 			if got := wamptest.Receive(s.t, reply); got.URI != wamp.ErrCanceled {
-				s.t.Fatalf("the call ended with %v %s", got.Type, got.URI)
+				s.t.Fatalf("the call ended with %v %s, want %v", got.Type, got.URI, wamp.ErrCanceled)
 			}
 		}
 		settled()

@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// declareMany returns the URIs of n WampProcedures in their order, and the documents with their realm.
+// declareMany returns the URIs of n procedures, and documents that declare those procedures and their realm.
 func declareMany(n int) (uris []string, documents string) {
 	documents = routertest.OpenRealm
 	for i := range n {

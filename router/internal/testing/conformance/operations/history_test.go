@@ -39,7 +39,7 @@ func startInstance(t *testing.T, c *routertest.Cluster, router int, name string,
 	return callee
 }
 
-// callFor starts ten calls a second for a time.
+// callFor starts ten calls per second for the duration d.
 func callFor(caller *wamptest.Client, uri string, d time.Duration) {
 	for range d / (100 * time.Millisecond) {
 		caller.StartCall(uri)
@@ -47,7 +47,7 @@ func callFor(caller *wamptest.Client, uri string, d time.Duration) {
 	}
 }
 
-// incidentsAfter returns what the running routers have recorded after a time, a line each, the newest first.
+// incidentsAfter returns the incidents that the running routers have recorded since the given time, one per line and newest first.
 func incidentsAfter(t *testing.T, c *routertest.Cluster, after time.Time) string {
 	t.Helper()
 	var histories []*incidents.History
@@ -78,7 +78,7 @@ func TestHistoryHasOneIncidentForAFault(t *testing.T) {
 			func(c *routertest.Cluster, _, _ *wamptest.Client) { c.PowerOff(0) },
 			`failure: \S+0 lost; orders moved from one to two; calls waited up to [\d.]+ m?s; no call failed, not counting callers at \S+0`,
 		},
-		"that router is cut off for a while": {
+		"the router of the active instance is cut off for a while": {
 			func(c *routertest.Cluster, _, _ *wamptest.Client) {
 				c.Split(0)
 				time.AfterFunc(12*time.Second, c.Heal)
@@ -115,7 +115,7 @@ func TestHistoryHasOneIncidentForAFault(t *testing.T) {
 				time.Sleep(afterIncident)
 				got := incidentsAfter(t, c, began)
 				if !regexp.MustCompile("^" + tc.want + "$").MatchString(got) {
-					t.Errorf("got\n%s\nwant\n%s", got, tc.want)
+					t.Errorf("incidents:\n%s\nwant a match of:\n%s", got, tc.want)
 				}
 			})
 		})
@@ -139,11 +139,11 @@ func TestHistoryOfACalleeWithManyProcedures(t *testing.T) {
 		time.Sleep(time.Second)
 		want := "failure: shop.p000 and many other procedures moved from one to two (the instance crashed or lost its connection)"
 		if got := incidentsAfter(t, c, began); got != want {
-			t.Errorf("got %q, want %q", got, want)
+			t.Errorf("incidents = %q, want %q", got, want)
 		}
 		history := decodeAdmin[incidents.History](t, c, 0, "/v1/history")
 		if len(history.Changes) > len(uris) || strings.Contains(fmt.Sprint(history), "not.declared") {
-			t.Errorf("the history has %d changes: %v", len(history.Changes), history)
+			t.Errorf("the history has %d changes: %v, want at most %d and none for undeclared procedures", len(history.Changes), history, len(uris))
 		}
 		if again := decodeAdmin[incidents.History](t, c, 0, fmt.Sprint("/v1/history?unless=", history.Version)); len(again.Changes) > 0 {
 			t.Error("an unchanged history is sent again")
@@ -156,7 +156,7 @@ func TestSeriesCoversFifteenMinutes(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Documents: routertest.OpenRealm + routertest.Service("orders", "")}, func(t *testing.T, c *routertest.Cluster) {
 		startInstance(t, c, 0, "one", "orders.place")
-		time.Sleep(time.Second) // the router begins to record shortly after it serves
+		time.Sleep(time.Second) // The router starts recording shortly after it starts serving.
 		callFor(c.Join(0), "orders.place", 20*time.Second)
 		if recent := decodeAdmin[view.Series](t, c, 0, "/v1/series").Recent; len(recent) != 1 || recent[0].Service != "orders" || recent[0].Calls != 100 {
 			t.Errorf("recent calls: %+v, want 100 of orders", recent)
@@ -205,7 +205,7 @@ func TestCallsThatTimeOutAtAPoolWithoutWorkers(t *testing.T) {
 
 		want := regexp.MustCompile(`; answered calls waited up to \d+ ms; 10 calls failed`)
 		if got := incidentsAfter(t, c, began); !want.MatchString(got) {
-			t.Errorf("got %q, want %s", got, want)
+			t.Errorf("incidents = %q, want a match of %s", got, want)
 		}
 		if ended := c.Admin(0, "/v1/ended"); !strings.Contains(ended, `"timedOutWaiting"`) {
 			t.Errorf("the failed calls are not marked as waiting: %s", ended)

@@ -17,11 +17,11 @@ func TestLinksAreTold(t *testing.T) {
 		for _, r := range dev.Routers {
 			links := suite.Inspect[v1alpha1.RouterLinks](t, r, "/v1/links")
 			if links.Replica != r.State().Replica || len(links.Links) != len(dev.Routers)-1 {
-				t.Errorf("%+v of %d replicas", links, len(dev.Routers))
+				t.Errorf("/v1/links = %+v with %d replicas, want this replica's link to each other one", links, len(dev.Routers))
 			}
 			for _, l := range links.Links {
 				if !l.Up || l.Via != "" || l.Since.IsZero() || l.Replica == links.Replica || l.Member == "" {
-					t.Errorf("%s: %+v", links.Replica, l)
+					t.Errorf("%s has the link %+v, want a direct, established link to another member", links.Replica, l)
 				}
 			}
 		}
@@ -39,11 +39,11 @@ func TestCalleesAreTold(t *testing.T) {
 		for _, r := range dev.Routers {
 			got := suite.Inspect[v1alpha1.RouterCallees](t, r, "/v1/callees?realm=realm1&uri="+suite.URI)
 			if len(got.Callees) != 2 || len(got.Sessions) != 2 || got.Callees[0].Session != uint64(first.ID) || got.Callees[1].Session != uint64(second.ID) {
-				t.Fatalf("%s: %+v", r.State().Replica, got)
+				t.Fatalf("%s: /v1/callees = %+v, want both callees in the order of their registration", r.State().Replica, got)
 			}
 			for _, s := range got.Sessions {
 				if s.AuthRole != "anonymous" || s.AuthID == "" {
-					t.Errorf("%s: a callee is %+v", r.State().Replica, s)
+					t.Errorf("%s: a callee is %+v, want role anonymous and an authid", r.State().Replica, s)
 				}
 			}
 			if got.Deals {
@@ -54,7 +54,7 @@ func TestCalleesAreTold(t *testing.T) {
 			}
 			nobody := suite.Inspect[v1alpha1.RouterCallees](t, r, "/v1/callees?realm=realm1&uri=com.example.nobody")
 			if len(nobody.Callees) != 0 || nobody.URI != "com.example.nobody" || nobody.Deals {
-				t.Errorf("nobody: %+v", nobody)
+				t.Errorf("/v1/callees of an unregistered procedure = %+v, want only its URI", nobody)
 			}
 		}
 		if dealing != 1 {

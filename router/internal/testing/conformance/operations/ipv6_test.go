@@ -40,7 +40,7 @@ func TestReplicasOverIPv6(t *testing.T) {
 			for _, r := range dev.Routers {
 				for what, address := range map[string]string{"clients": r.Address(), "administration": r.AdminAddress(), "gossip": r.GossipAddress()} {
 					if at, err := netip.ParseAddrPort(address); err != nil || at.Addr() != netip.IPv6Loopback() {
-						t.Errorf("the address for %s is %s: %v", what, address, err)
+						t.Errorf("the address for %s is %s (error %v), want the IPv6 loopback", what, address, err)
 					}
 				}
 			}
@@ -49,12 +49,12 @@ func TestReplicasOverIPv6(t *testing.T) {
 			}
 			for i := range 9 {
 				if got := suite.Who(t, suite.Join(t, dev, i)); got != name3(i) {
-					t.Errorf("call %d went to %s", i, got)
+					t.Errorf("call %d went to %s, want %v", i, got, name3(i))
 				}
 			}
 			ws := wamptest.Join(t, suite.WebSocket(dev.Routers[1]), "realm1", wamp.JSON)
 			if got := suite.Who(t, ws); got != name3(0) {
-				t.Errorf("a call by WebSocket went to %s", got)
+				t.Errorf("a call by WebSocket went to %s, want %v", got, name3(0))
 			}
 			dev.Routers[0].Close()
 			for _, r := range dev.Routers[1:] {
@@ -70,7 +70,7 @@ func TestReplicasOverIPv6(t *testing.T) {
 				t.Fatal(err)
 			}
 			if response.Body.Close(); response.StatusCode != http.StatusOK {
-				t.Errorf("/readyz: %s", response.Status)
+				t.Errorf("/readyz returned %s, want 200", response.Status)
 			}
 		})
 	}
@@ -98,6 +98,6 @@ func TestProxyOverIPv6(t *testing.T) {
 	}
 	status, err := bufio.NewReader(balancer).ReadString('\n')
 	if err != nil || !strings.HasPrefix(status, "HTTP/1.1 4") {
-		t.Errorf("behind the header: %q, %v", status, err)
+		t.Errorf("the request after the PROXY header got %q, %v, want a 4xx status", status, err)
 	}
 }

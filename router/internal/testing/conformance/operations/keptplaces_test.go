@@ -25,7 +25,7 @@ func TestUnansweredCallsThatKeepPlacesAreANotice(t *testing.T) {
 		abandon()
 		s.instance(1, "b", answersAfter(15*time.Second))
 		abandon()
-		s.caller.StartCall("orders.get") // a long call whose caller still waits is not named
+		s.caller.StartCall("orders.get") // The notice must not name a long call whose caller still waits.
 		time.Sleep(5 * time.Second)
 		expectNotices("")
 		time.Sleep(7 * time.Second)

@@ -72,7 +72,7 @@ func keyed(t *testing.T, dev *router.Dev, name string, key []byte, log *slog.Log
 // No call fails while the cluster's key is rotated under calls between all replicas. Each replica takes each step at a
 // different time. Afterwards a replica with the new key can join, and one with the old key cannot.
 func TestKeysAreReplacedUnderLoad(t *testing.T) {
-	// Not parallel: other tests can delay heartbeats until a link is closed.
+	// This test is not parallel, because other tests can delay heartbeats until a link is closed.
 	old, fresh := []byte("0123456789abcdef"), []byte("fedcba9876543210fedcba9876543210")
 	dev, files := startKeyed(t, 3, old)
 	for i := range 3 {
@@ -100,7 +100,7 @@ func TestKeysAreReplacedUnderLoad(t *testing.T) {
 	}
 	steps := [][][]byte{{old, fresh}, {fresh, old}, {fresh}}
 	for _, keys := range steps {
-		for i := range 3 { // another replica begins each time, and calls go on in between
+		for i := range 3 { // The order of the replicas varies between steps, and calls continue between the updates.
 			at := (i + len(keys)) % 3
 			files[at].write(t, keys...)
 			reports(t, dev.Routers[at], keys...)
@@ -110,7 +110,7 @@ func TestKeysAreReplacedUnderLoad(t *testing.T) {
 	}
 	for _, r := range dev.Routers {
 		if members := r.State().Members; len(members) != 3 {
-			t.Errorf("%s sees %v", r.State().Replica, members)
+			t.Errorf("%s sees the members %v, want 3", r.State().Replica, members)
 		}
 	}
 	close(stop)
@@ -127,7 +127,7 @@ func TestKeysAreReplacedUnderLoad(t *testing.T) {
 		return strings.Contains(log.String(), "some routers are not reachable yet")
 	})
 	if members := stranger.State().Members; len(members) != 1 {
-		t.Errorf("a replica with the old key sees %v", members)
+		t.Errorf("a replica with the old key sees %v, want only itself", members)
 	}
 	if members := dev.Routers[0].State().Members; slices.Contains(members, "stranger") {
 		t.Errorf("a replica with the old key was let in: %v", members)
@@ -147,13 +147,13 @@ func TestKeysThatCannotBeUsedStayOut(t *testing.T) {
 		files[0].text(t, content)
 		suite.Eventually(t, want, func() bool { return strings.Contains(dev.Routers[0].State().KeysError, want) })
 		if keys := dev.Routers[0].State().Keys; !slices.Equal(keys, v1alpha1.KeyFingerprints([][]byte{old})) {
-			t.Errorf("%q: the keys are %v", content, keys)
+			t.Errorf("with the key file %q, the keys are %v, want only the old key", content, keys)
 		}
 	}
 	files[0].write(t, old)
 	reports(t, dev.Routers[0], old)
 	if members := dev.Routers[1].State().Members; len(members) != 2 {
-		t.Errorf("the members are %v", members)
+		t.Errorf("the members are %v, want 2", members)
 	}
 }
 

@@ -20,17 +20,17 @@ func TestIncidentNamesTheLeaseThatCallsWaitedFor(t *testing.T) {
 		fault func(s *shop, one *wamptest.Client)
 		want  string
 	}{
-		"it crashes": {
+		"the lease holder crashes": {
 			true,
 			func(_ *shop, one *wamptest.Client) { one.Kill() },
 			`failure: orders moved from one to two ` + crashed + `; ` + lease + `; calls waited up to \d+ s; no call failed`,
 		},
-		"its router loses power": {
+		"the lease holder's router loses power": {
 			true,
 			func(s *shop, _ *wamptest.Client) { s.PowerOff(0) },
 			`failure: \S+0 lost; orders moved from one to two; ` + lease + `; calls waited up to \d+ s; no call failed.*`,
 		},
-		"it crashes and restarts, without a standby": {
+		"the lease holder crashes and restarts, without a standby": {
 			false,
 			func(s *shop, one *wamptest.Client) {
 				one.Kill()
@@ -39,12 +39,12 @@ func TestIncidentNamesTheLeaseThatCallsWaitedFor(t *testing.T) {
 			},
 			`failure: orders had no instance for [\d.]+ m?s; ` + lease + `; calls waited up to \d+ s; no call failed`,
 		},
-		"it crashes, and no instance is left": {
+		"the lease holder crashes, and no instance is left": {
 			false,
 			func(_ *shop, one *wamptest.Client) { one.Kill() },
 			`(?s:.*\n)?failure: orders lost all instances; calls waited up to \d+ s; 10 calls failed`,
 		},
-		"it releases the lease and stops": {
+		"the holder releases the lease and stops": {
 			true,
 			func(_ *shop, one *wamptest.Client) {
 				askLease(one, "wamp.service.release", "orders.get", nil)
@@ -61,7 +61,7 @@ func TestIncidentNamesTheLeaseThatCallsWaitedFor(t *testing.T) {
 				}
 				began := settled()
 				askLease(one, "wamp.service.lease", "orders.get", nil)
-				time.Sleep(time.Second) // until the other routers know of the lease
+				time.Sleep(time.Second) // Wait until the other routers know of the lease.
 				tc.fault(s, one)
 				callFor(s.caller, "orders.get", time.Second)
 				time.Sleep(35 * time.Second)

@@ -48,7 +48,7 @@ func TestLoadCountsEachCallOnce(t *testing.T) {
 				}
 				for i, caller := range callers {
 					if _, err := caller.Await(answers[i]); err != nil {
-						t.Errorf("call %d: %v", i, err)
+						t.Errorf("call %d: unexpected error: %v", i, err)
 					}
 				}
 				want(1, 0, 0)
@@ -67,7 +67,7 @@ func TestLoadOfAPattern(t *testing.T) {
 		caller.StartCall("com.example.two")
 		suite.Eventually(t, "two waiting calls", func() bool { return suite.LoadOf(t, dev).Waiting == 2 })
 		if got := suite.LoadOf(t, dev); got.URI != "com.example." || got.Match != v1alpha1.MatchPrefix {
-			t.Errorf("%+v", got)
+			t.Errorf("load = %+v, want that of the prefix com.example.", got)
 		}
 	})
 }

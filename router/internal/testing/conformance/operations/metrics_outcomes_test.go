@@ -21,7 +21,7 @@ func TestEachOutcomeBeginsAtZero(t *testing.T) {
 		for _, outcome := range []string{"error", "timeout", "canceled", "lost", "unavailable", "no_callee", "refused"} {
 			name := fmt.Sprintf(`procedure_calls_total{match="prefix",outcome=%q,procedure="orders.",realm="realm1"}`, outcome)
 			if n, exists := metrics[name]; !exists || n != 0 {
-				s.t.Errorf("%s is %v, and exists: %t", name, n, exists)
+				s.t.Errorf("%s = %v (exists: %t), want an existing series at 0", name, n, exists)
 			}
 		}
 	})
@@ -30,7 +30,7 @@ func TestEachOutcomeBeginsAtZero(t *testing.T) {
 func TestOutcomesAtZeroDisplaceNoSeries(t *testing.T) {
 	t.Parallel()
 	const limit = 10_000
-	uris, documents := declareMany(235) // they fit only without the outcomes at 0
+	uris, documents := declareMany(235) // These procedures fit the series limit only if outcomes at 0 are left out.
 	smallest := func(_ int, c *v1alpha1.RouterConfiguration) {
 		c.Limits.Memory = resource.NewQuantity(16<<20, resource.BinarySI)
 	}
@@ -44,7 +44,7 @@ func TestOutcomesAtZeroDisplaceNoSeries(t *testing.T) {
 		metrics := c.Metrics()
 		counted := int(metrics.Sum("procedure_call_wait_seconds_count"))
 		if omitted := metrics.Sum("series_omitted"); counted != len(uris) || omitted != 0 {
-			t.Errorf("%d of %d procedures have their series, and %v series are omitted", counted, len(uris), omitted)
+			t.Errorf("%d of %d procedures have their series, and %v series are omitted, want all and 0", counted, len(uris), omitted)
 		}
 		if got := strings.Count(c.Admin(0, "/metrics"), `realm="realm1"`); got != limit {
 			t.Errorf("the realm has %d series, want %d", got, limit)

@@ -132,26 +132,25 @@ func TestProcedureCalls(t *testing.T) {
 		of := " exact " + suite.URI + " realm1"
 		duration, wait := all["wamp_router_procedure_call_duration_seconds"+of][0].Histogram, all["wamp_router_procedure_call_wait_seconds"+of][0].Histogram
 		if int(duration.GetSampleCount()) != calls || duration.GetSampleSum() < 0.03 || duration.GetSampleSum() > suite.Patience.Seconds() {
-			t.Errorf("%d calls took %v s", duration.GetSampleCount(), duration.GetSampleSum())
+			t.Errorf("the duration histogram has %d calls and %v s, want %d calls and at least 0.03 s", duration.GetSampleCount(), duration.GetSampleSum(), calls)
 		}
 		if len(duration.PositiveSpan) == 0 || len(duration.Bucket) == 0 || duration.Bucket[0].GetUpperBound() != 1.0/1024 {
 			t.Errorf("the histogram is not both native and classic: %v", duration)
 		}
 		if last := duration.Bucket[len(duration.Bucket)-1]; int(last.GetCumulativeCount()) != calls {
-			t.Errorf("%d of %d calls took at most %v s", last.GetCumulativeCount(), calls, last.GetUpperBound())
+			t.Errorf("%d of %d calls took at most %v s, want all", last.GetCumulativeCount(), calls, last.GetUpperBound())
 		}
 		// A callee answered three of the calls, and one call found no callee.
 		if wait.GetSampleCount() != 4 {
-			t.Errorf("%d calls waited", wait.GetSampleCount())
+			t.Errorf("the wait histogram has %d calls, want 4", wait.GetSampleCount())
 		}
 		if late := counted(all, "wamp_router_procedure_calls_late_total"+of); late < 1 || late > calls {
-			t.Errorf("%d calls were late", late)
+			t.Errorf("%d calls were late, want 1 to %d", late, calls)
 		}
 	})
 }
 
-// A call of a pattern counts for the declaration of the procedure that gets it. Clients cannot create
-// series.
+// A call that matches a declared pattern is counted under that pattern rather than its own URI, so clients cannot create series.
 func TestOnlyDeclaredProceduresAreCounted(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("match: prefix"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
@@ -203,8 +202,8 @@ func TestOnlyDeclaredProceduresAreCounted(t *testing.T) {
 	})
 }
 
-// Where an exact declaration and a pattern match the same URI, a call counts for the one whose callee
-// gets it, and without callees for the exact one.
+// If an exact declaration and a pattern match the same URI, a call is counted under the declaration whose callee gets it. Without
+// any callee, it is counted under the exact declaration.
 func TestCallsOfAnExactProcedureAndAPattern(t *testing.T) {
 	t.Parallel()
 	pattern := strings.NewReplacer("name: whoami", "name: pattern", suite.URI, "com.").Replace(suite.Declaration("match: prefix"))
@@ -225,11 +224,11 @@ func TestCallsOfAnExactProcedureAndAPattern(t *testing.T) {
 			}
 			awaitCounted(t, dev, 2+i)
 			if exact, prefix := calls("exact ok", suite.URI), calls("prefix ok", "com."); exact != i || prefix != 1 {
-				t.Errorf("%s has callees: %d calls of the exact procedure and %d of the pattern", c.uri, exact, prefix)
+				t.Errorf("%s has callees: %d calls of the exact procedure and %d of the pattern, want %d and 1", c.uri, exact, prefix, i)
 			}
 		}
 		if n := calls("exact no_callee", suite.URI); n != 1 {
-			t.Errorf("%d calls without a callee", n)
+			t.Errorf("the exact procedure counts %d calls without a callee, want 1", n)
 		}
 	})
 }

@@ -22,10 +22,10 @@ func TestRefusalsOutliveTheirRealm(t *testing.T) {
 			t.Fatal("the second registration was accepted")
 		}
 		c.Declare(strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "realm2"))
-		for minute := range 4 { // the router forgets the realm after two minutes
+		for minute := range 4 { // Outlast the two minutes after which the router forgets the realm.
 			time.Sleep(time.Minute)
 			if got := c.Metrics().Sum("refused_total", `limit="registrations"`); got != 1 {
-				t.Errorf("%d min after the deletion, the counter is %v", minute+1, got)
+				t.Errorf("%d min after the deletion, the counter is %v, want 1", minute+1, got)
 			}
 		}
 	})
@@ -43,12 +43,12 @@ func TestFullRouterIsReportedAfterARealmWasDeleted(t *testing.T) {
 			}
 			time.Sleep(2 * time.Second)
 			if c.Metrics().Sum("problem", "RouterFull") != 1 {
-				t.Errorf("%s the deletion, this refusal is no problem: %.200v", when, err)
+				t.Errorf("%s the deletion, this refusal did not raise the problem RouterFull: %.200v", when, err)
 			}
 		}
 		fill("before")
 		c.Declare(strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "realm2"))
-		time.Sleep(3 * time.Minute) // the router forgets the realm after two minutes
+		time.Sleep(3 * time.Minute) // Outlast the two minutes after which the router forgets the realm.
 		c.Declare(routertest.OpenRealm)
 		fill("after")
 	})

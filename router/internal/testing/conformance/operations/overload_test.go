@@ -33,7 +33,7 @@ func TestBacklogIsANoticeAndNoProblem(t *testing.T) {
 	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0, concurrency: 1", func(s *shop) {
 		s.caller.StartCall("orders.get")
 		time.Sleep(2 * time.Second)
-		s.expectOverloads("") // the call is held, and no callee is busy
+		s.expectOverloads("") // A held call is no overload, because no callee is busy.
 
 		s.instance(0, "a", answersAfter(4*time.Second))
 		time.Sleep(500 * time.Millisecond)
@@ -46,7 +46,7 @@ func TestBacklogIsANoticeAndNoProblem(t *testing.T) {
 		s.expectOverloads(`Overloaded: Service .*orders in realm1 .* The backlog has 3 calls, and the oldest has waited for 2\.\d+s\. ` +
 			`Raise concurrency .* Set queue.timeout .*`)
 		s.expectProblems("")
-		s.expectMetricBetween("procedure_backlog_age_seconds", 4, 6) // of two routers
+		s.expectMetricBetween("procedure_backlog_age_seconds", 4, 6) // The value is the sum over two routers.
 		figures := decodeAdmin[v1alpha1.RouterFigures](s.t, s.Cluster, 1, "/v1/figures").Procedures[0]
 		if figures.Backlog != 2 || figures.BacklogMillis < 2000 || figures.Remedy == "" {
 			s.t.Errorf("the figures lack the backlog: %+v", figures)

@@ -43,13 +43,13 @@ func TestReplicaWaitsForTheOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Close)
-	suite.Eventually(t, "what it waits for", func() bool { return strings.Contains(r.State().Waiting, "1 of 3 have started") })
+	suite.Eventually(t, "the state names what the replica waits for", func() bool { return strings.Contains(r.State().Waiting, "1 of 3 have started") })
 	if missing := strings.Join(r.Missing(), "\n"); r.State().Ready || !strings.Contains(missing, "1 of 3 have started") {
-		t.Errorf("ready %v, missing: %s", r.State().Ready, missing)
+		t.Errorf("the replica has Ready = %v and lacks %q, want not ready with \"1 of 3 have started\"", r.State().Ready, missing)
 	}
 	tell("1")
 	suite.Eventually(t, "readiness", func() bool { return r.State().Ready })
 	if s := r.State(); s.Waiting != "" || s.Lookup != nil {
-		t.Errorf("it is ready and waits: %q, lookup %+v", s.Waiting, s.Lookup)
+		t.Errorf("the ready replica has Waiting = %q and Lookup = %+v, want both empty", s.Waiting, s.Lookup)
 	}
 }

@@ -26,7 +26,8 @@ func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
 		if _, err := callee.Register("orders.list", map[string]any{"invoke": "first"}, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {
 			s.t.Fatal(err)
 		}
-		// In each round, orders.get gets good successful calls and bad failing calls. Most calls of the service succeed.
+		// The parameters good and bad are the numbers of successful and failing calls of orders.get per round. Most calls of the
+		// service succeed.
 		call := func(rounds, good, bad int, errorURI string) {
 			for range rounds {
 				for range good {
@@ -54,7 +55,7 @@ func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
 		s.expectIncidents(began, "")
 
 		for _, errorURI := range []string{wamp.ErrInvalidArgument, "wamp.error.invalid_payload"} {
-			time.Sleep(2 * time.Minute) // the good calls are no longer recent
+			time.Sleep(2 * time.Minute) // Wait until the successful calls no longer count as recent.
 			began = settled()
 			call(20, 1, 2, errorURI)
 			s.expectProblems(`CallsFail: orders.get in realm1: calls fail\. one has answered 40 of its last 59 calls .* ` + errorURI + `\..*`)
@@ -64,11 +65,11 @@ func TestCalleeThatKeepsRejectingCalls(t *testing.T) {
 			s.expectProblems("")
 		}
 
-		call(1, 100, 12, wamp.ErrInvalidArgument) // a burst after many good calls
+		call(1, 100, 12, wamp.ErrInvalidArgument) // A short burst of failures after many successful calls is not a problem.
 		s.expectProblems("")
 		time.Sleep(10 * time.Second)
 		s.expectProblems("")
-		call(1, 0, 1, wamp.ErrInvalidArgument) // the failures have now lasted long enough
+		call(1, 0, 1, wamp.ErrInvalidArgument) // With this call, the failures have lasted long enough to be a problem.
 		s.expectProblems("CallsFail: .*")
 		s.instance(0, "earlier", answers)
 		stop(callee)

@@ -36,16 +36,16 @@ func TestPermissionsHoldFromTheNextRequest(t *testing.T) {
 	_, refused["publish"] = c.Publish(suite.Topic, nil)
 	for action, err := range refused {
 		if wamptest.URI(err) != wamp.ErrNotAuthorized || !strings.Contains(err.Error(), `the role "guest" may not `+action) {
-			t.Errorf("%s: %v", action, err)
+			t.Errorf("%s without the permission: got error %v, want not_authorized that names the role and action", action, err)
 		}
 	}
 	if _, err := c.Subscribe(suite.Topic, func(*wamptest.Message) {}); err != nil {
-		t.Errorf("subscribe: %v", err)
+		t.Errorf("subscribe: unexpected error: %v", err)
 	}
 	s.Rewrite(suite.RealmYAML("realm1", suite.Everything))
 	add()
 	if _, err := c.Call(suite.URI); err != nil {
-		t.Errorf("call after the permission came back: %v", err)
+		t.Errorf("call after the permission came back: unexpected error: %v", err)
 	}
 }
 
@@ -53,7 +53,7 @@ func TestRealmsComeAndGo(t *testing.T) {
 	t.Parallel()
 	s := suite.Serve(t, suite.RealmYAML("realm1", suite.Everything))
 	if _, err := s.Join("realm2"); wamptest.URI(err) != wamp.ErrNoSuchRealm {
-		t.Errorf("join before: %v", err)
+		t.Errorf("joining before the realm is declared: got error %v, want %v", err, wamp.ErrNoSuchRealm)
 	}
 	s.Rewrite(suite.RealmYAML("realm1", suite.Everything) + suite.RealmYAML("realm2", suite.Everything))
 	stays, err := s.Join("realm1")
@@ -66,13 +66,13 @@ func TestRealmsComeAndGo(t *testing.T) {
 	}
 	s.Rewrite(suite.RealmYAML("realm1", suite.Everything))
 	if end := c.End(); end == nil || end.URI != wamp.CloseRealm {
-		t.Errorf("the session of the realm that went: %+v", end)
+		t.Errorf("the session of the deleted realm ended with %+v, want close_realm", end)
 	}
 	if _, err := s.Join("realm2"); wamptest.URI(err) != wamp.ErrNoSuchRealm {
-		t.Errorf("join after: %v", err)
+		t.Errorf("joining after the realm is deleted: got error %v, want %v", err, wamp.ErrNoSuchRealm)
 	}
 	if _, err := stays.Publish(suite.Topic, nil); err != nil {
-		t.Errorf("the other realm: %v", err)
+		t.Errorf("publishing in the remaining realm: %v", err)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestBrokenDocumentsKeepTheLastGoodOnes(t *testing.T) {
 	}
 	s.Rewrite(good)
 	if state := s.Router.State(); state.Documents.Error != "" || state.Documents.Hash != hash {
-		t.Errorf("mended documents: %+v", state.Documents)
+		t.Errorf("state of the corrected documents = %+v, want no error and the hash %s", state.Documents, hash)
 	}
 }
 
@@ -110,11 +110,11 @@ func TestDeclaredProcedure(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := c.Register(suite.URI, map[string]any{"invoke": "first"}, nil); wamptest.URI(err) != wamp.ErrInvocationPolicyMismatch {
-		t.Errorf("REGISTER against the declaration: %v", err)
+		t.Errorf("REGISTER against the declaration: got error %v, want %v", err, wamp.ErrInvocationPolicyMismatch)
 	}
 	s.Rewrite(suite.RealmYAML("realm1", suite.Everything) + suite.ProcedureYAML("last", "Override"))
 	if _, err := c.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { c.Yield(m) }); err != nil {
-		t.Errorf("REGISTER under Override: %v", err)
+		t.Errorf("REGISTER under Override: unexpected error: %v", err)
 	}
 	if invoke := s.Router.Procedure(admin.ProcedureKey{Realm: "realm1", URI: suite.URI}).Invoke; invoke != "last" {
 		t.Errorf("invoke %s, want the declared last", invoke)
@@ -125,6 +125,6 @@ func TestNobodyGetsInWithoutAnonymous(t *testing.T) {
 	t.Parallel()
 	s := suite.Serve(t, strings.Replace(suite.RealmYAML("realm1", suite.Everything), "  anonymous: {role: guest}\n", "", 1))
 	if _, err := s.Join("realm1"); wamptest.URI(err) != wamp.ErrAuthenticationRequired {
-		t.Errorf("join: %v", err)
+		t.Errorf("joining anonymously: got error %v, want %v", err, wamp.ErrAuthenticationRequired)
 	}
 }

@@ -43,7 +43,7 @@ func TestPartsOfASnapshotAreServedTogether(t *testing.T) {
 			}
 			before, after := snapshot("roundrobin", 6), snapshot("last", 12)
 			if len(before) < 2 || len(after) <= len(before) {
-				t.Fatalf("%d and %d parts", len(before), len(after))
+				t.Fatalf("the snapshots have %d and %d parts, want at least 2 and more in the second", len(before), len(after))
 			}
 			for i, part := range before {
 				put(i, part)
@@ -72,14 +72,14 @@ func TestPartsOfASnapshotAreServedTogether(t *testing.T) {
 			}
 			for i := range 4 {
 				if got := suite.Who(t, suite.Join(t, dev, i)); got != suite.Name(i%2) {
-					t.Errorf("meanwhile call %d went to %s", i, got)
+					t.Errorf("with an incomplete snapshot, call %d went to %s, want %v", i, got, suite.Name(i%2))
 				}
 			}
 			put(0, after[0])
 			says("")
 			for i := range 4 {
 				if got := suite.Who(t, suite.Join(t, dev, i)); got != suite.Name(1) {
-					t.Errorf("declared as last, call %d went to %s", i, got)
+					t.Errorf("declared as last, call %d went to %s, want %v", i, got, suite.Name(1))
 				}
 			}
 			one := snapshot("first", 0)
@@ -90,7 +90,7 @@ func TestPartsOfASnapshotAreServedTogether(t *testing.T) {
 				})
 			}
 			if got := suite.Who(t, suite.Join(t, dev, 1)); got != suite.Name(0) {
-				t.Errorf("declared as first, the call went to %s", got)
+				t.Errorf("declared as first, the call went to %s, want %v", got, suite.Name(0))
 			}
 		})
 	}
@@ -110,15 +110,15 @@ func TestSnapshotOfALaterVersion(t *testing.T) {
 			for _, r := range dev.Routers {
 				documents := r.State().Documents
 				if documents.Error != "" || !strings.Contains(documents.Warnings, "spec.retries of procedure whoami is not known") {
-					t.Errorf("the state says %+v", documents)
+					t.Errorf("document state = %+v, want no error and a warning about spec.retries", documents)
 				}
 			}
 			c := suite.Join(t, dev, 0)
 			if _, err := c.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { c.Yield(m) }); err != nil {
-				t.Errorf("declared with Override, it answers %v", err)
+				t.Errorf("registering under enforcement Override: %v", err)
 			}
 			if _, err := c.Call("com.example.nobody"); wamptest.URI(err) != wamp.ErrNoSuchProcedure {
-				t.Errorf("the realm is not served: %v", err)
+				t.Errorf("call of an unregistered procedure: got error %v, want %v", err, wamp.ErrNoSuchProcedure)
 			}
 		})
 	}

@@ -36,19 +36,19 @@ func TestWhatARouterTellsWhenItStarts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		suite.Eventually(t, "the documents looked at", func() bool {
+		suite.Eventually(t, "the router reads the documents", func() bool {
 			d := r.State().Documents
 			return d.Hash != "" || d.Error != ""
 		})
 		if said := log.String(); strings.Contains(said, open) != c.open || strings.Contains(said, nobody) != c.nobody {
-			t.Errorf("%+v: it says %s", c, said)
+			t.Errorf("%+v: the log does not have exactly the row's warnings: %s", c, said)
 		}
 		_, err = router.Start(router.Config{
 			Configuration: &v1alpha1.RouterConfiguration{Listen: r.Address(), Admin: v1alpha1.RouterAdmin{Listen: "127.0.0.1:0"}},
 			Version:       "test", Logger: suite.Logger(),
 		})
 		if err == nil || !strings.Contains(err.Error(), "listening for clients (listen): ") {
-			t.Errorf("a port that is taken: %v", err)
+			t.Errorf("starting on a port in use: got error %v, want one that names the setting listen", err)
 		}
 		r.Close()
 	}

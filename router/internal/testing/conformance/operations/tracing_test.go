@@ -26,7 +26,7 @@ import (
 type spans struct {
 	collector.UnimplementedTraceServiceServer
 	mu       sync.Mutex
-	received map[string]*otlp.Span // by name and replica
+	received map[string]*otlp.Span // received is keyed by span name and replica.
 }
 
 func (s *spans) Export(_ context.Context, r *collector.ExportTraceServiceRequest) (*collector.ExportTraceServiceResponse, error) {
@@ -98,7 +98,7 @@ func TestSpansOfCalls(t *testing.T) {
 		t.Fatal(err)
 	}
 	if sent := <-contexts; !strings.Contains(sent, parent) {
-		t.Errorf("a context that is not sampled reaches the callee as %q", sent)
+		t.Errorf("a context that is not sampled reaches the callee as %q, want it unchanged", sent)
 	}
 	first, second := call("01"), call("01", "com.example.failed")
 	if _, err := caller.Await(first); err != nil {
@@ -108,7 +108,7 @@ func TestSpansOfCalls(t *testing.T) {
 		t.Error("the second call did not fail")
 	}
 	names := []string{uri + " server dev-2", uri + " client dev-1", uri + " queued internal dev-2"}
-	for i, name := range names { // the spans of the failed call come last
+	for i, name := range names { // Wait for the spans of the failed call, which are exported last.
 		suite.Eventually(t, name, func() bool {
 			span := got.get(name)
 			return span != nil && (i == 2 || span.Status.Code == otlp.Status_STATUS_CODE_ERROR)
@@ -129,14 +129,14 @@ func TestSpansOfCalls(t *testing.T) {
 			values[attribute.Key] = attribute.Value.GetStringValue()
 		}
 		if !strings.HasPrefix(values["server.address"], "127.") || values["rpc.response.status_code"] != "com.example.failed" {
-			t.Errorf("the span of the failed call has the attributes %v", values)
+			t.Errorf("the span of the failed call has the attributes %v, want a loopback server.address and the status com.example.failed", values)
 		}
 	}
 	if string(at.ParentSpanId) != string(whole.SpanId) {
 		t.Errorf("the span at the callee is not part of that of the call: %v", at)
 	}
 	if at.StartTimeUnixNano < whole.StartTimeUnixNano || at.EndTimeUnixNano > whole.EndTimeUnixNano {
-		t.Error("the callee had the call before or after the call")
+		t.Error("the span at the callee begins before or ends after the span of the call")
 	}
 	<-contexts
 	if sent := <-contexts; !strings.Contains(sent, hex.EncodeToString(at.SpanId)) {

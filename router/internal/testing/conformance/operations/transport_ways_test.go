@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// way is a way to connect to a replica.
+// way is a named transport over which a test connects to a replica.
 type way struct {
 	name string
 	dial func(t *testing.T, r *router.Router, i int, f wamp.Format) transport.Conn
@@ -94,7 +94,7 @@ func enter(t *testing.T, conn transport.Conn, f wamp.Format) *wamptest.Client {
 
 // pollConn is the client's side of a long-poll session.
 type pollConn struct {
-	transport.Conn // nil, since its other methods are never called
+	transport.Conn // The embedded Conn is nil, since its other methods are never called.
 	format         wamp.Format
 	client         *http.Client
 	url            string
@@ -114,7 +114,7 @@ func openPoll(t *testing.T, r *router.Router, f wamp.Format) transport.Conn {
 		err = json.Unmarshal(body, &answer)
 	}
 	if err != nil || status != http.StatusOK {
-		t.Fatal(status, err)
+		t.Fatalf("opening a long-poll session returned status %d, %v, want 200", status, err)
 	}
 	c.url = base + "/" + answer.Transport
 	return c

@@ -52,7 +52,7 @@ func runShop(t *testing.T, cfg routertest.Config, fields string, test func(*shop
 	cfg.Documents = routertest.OpenRealm + routertest.Service("orders", fields)
 	cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
 	routertest.Run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
-		time.Sleep(time.Second) // the routers begin to record shortly after they serve
+		time.Sleep(time.Second) // The routers start recording shortly after they start serving.
 		caller := c.JoinWith(c.Size()-1, map[string]any{"authextra": map[string]any{"instance": "front"}})
 		test(&shop{Cluster: c, t: t, log: log, caller: caller})
 	})
@@ -140,7 +140,7 @@ func TestBrokenReleaseIsOneFailure(t *testing.T) {
 		call := group.Latest[0]
 		s.expect("the call", fmt.Sprintln(group.Cause, group.URI, group.Count, call.Caller, call.Instance, call.TraceID), "RuntimeError orders.get 401 front new 0af7651916cd43dd8448eb211c80319c\n")
 		if strings.Contains(s.Admin(1, "/v1/ended")+s.log.String(), "secret argument") {
-			s.t.Error("an argument is shown")
+			s.t.Error("a call's argument appears in /v1/ended or in the log")
 		}
 	})
 }
@@ -180,7 +180,7 @@ func TestCallersThatGiveUp(t *testing.T) {
 		s.expectIncidents(began, "failure: orders: calls of orders.get get no answer in time; 6 calls failed")
 		call := s.ended().Groups[0].Latest[0]
 		if call.Instance != "one" || call.RanSeconds < 9.9 || call.WaitedSeconds > 0.1 {
-			s.t.Errorf("the call is listed as %+v", call)
+			s.t.Errorf("the call is listed as %+v, want instance one, about 10 s of running and no wait", call)
 		}
 	})
 }
@@ -201,7 +201,7 @@ func TestTimedOutCallThatIsSaidNotToHaveRunReachesNoCallee(t *testing.T) {
 	t.Parallel()
 	invocations := make(chan *wamptest.Message, 2)
 	var callee atomic.Pointer[wamptest.Client]
-	// The callee gets room while the router handles the timeout.
+	// Free the callee's concurrency slot at the moment when the router logs the timeout.
 	freePlace := func(_ []string, a slog.Attr) slog.Attr {
 		if a.Value.String() == "call timed out while it waited for a callee" {
 			callee.Load().Yield(<-invocations)
@@ -220,7 +220,7 @@ func TestTimedOutCallThatIsSaidNotToHaveRunReachesNoCallee(t *testing.T) {
 		_, reply := caller.StartOptions("com.busy", map[string]any{"timeout": 1000}, nil)
 		_, err := caller.Await(reply)
 		if !strings.Contains(fmt.Sprint(err), "did not run") || len(invocations) > 0 {
-			t.Errorf("the callee has %d calls after the error %v", len(invocations), err)
+			t.Errorf("the callee has %d calls after the error %v, want no call and an error that says \"did not run\"", len(invocations), err)
 		}
 	})
 }
@@ -261,7 +261,7 @@ func TestMistakesOfClientsAreNotices(t *testing.T) {
 		s.Declare(strings.Replace(routertest.OpenRealm, "      permissions:\n", "      permissions:\n        - {uri: orders.purge, allow: [register]}\n", 1) +
 			routertest.Service("orders", "standbys: 0, latencyTarget: 1s"))
 		s.instance(0, "one", func(c *wamptest.Client, m *wamptest.Message) { c.Fail(m, "orders.error.sold_out") })
-		time.Sleep(time.Hour + time.Minute) // until then the role could recently call orders.purge
+		time.Sleep(time.Hour + time.Minute) // Wait until the router forgets that the role was once allowed to call orders.purge.
 		began := time.Now()
 		for _, uri := range []string{"orders.gte", "odrers.get", "orders.purge", "orders.get"} {
 			callFor(s.caller, uri, time.Second)
@@ -377,7 +377,7 @@ spec:
 	})
 }
 
-// A router with too few failures for a problem of its own still adds them to the incident.
+// A router adds its failed calls to an incident even if they are too few for it to report a problem itself.
 func TestFewFailuresAtAnotherRouterCount(t *testing.T) {
 	runShop(t, routertest.Config{Replicas: 2}, "standbys: 0", func(s *shop) {
 		s.instance(0, "one", raises)
@@ -409,7 +409,7 @@ func TestEarlierFailureDoesNotCountForACleanStop(t *testing.T) {
 				settled()
 				s.expectIncidents(began, `routine: orders moved from old to new \(the instance stopped\); no call failed`)
 				if lines := strings.Count(s.log.String(), "orders moved"); lines != 1 {
-					s.t.Errorf("the move has %d lines in the log:\n%s", lines, s.log)
+					s.t.Errorf("the move has %d lines in the log, want 1:\n%s", lines, s.log)
 				}
 			})
 		})
@@ -464,7 +464,7 @@ func TestStreamThatARegroupingEndsHasFailed(t *testing.T) {
 		one.On(wamp.Interrupt, func(m *wamptest.Message) { one.Fail(m, wamp.ErrCanceled) })
 		began := settled()
 		s.caller.StartOptions("orders.get", map[string]any{"receive_progress": true}, func(*wamptest.Message) {})
-		time.Sleep(2 * time.Minute) // a younger stream would keep running
+		time.Sleep(2 * time.Minute) // Let the stream age, because a handover lets a younger stream keep running.
 		s.Declare(routertest.OpenRealm + strings.Replace(routertest.Service("orders", "standbys: 0"), "{name: orders}", "{name: sales}", 1))
 		settled()
 		s.expectIncidents(began, `(?s:.*)failure: .*sales: routers ended open calls; .*1 call failed(?s:.*)`)
@@ -563,16 +563,16 @@ func TestJobs(t *testing.T) {
 		want   string
 	}{
 		"runs": {func(active *wamptest.Client) { askLease(active, lease, "orders.get", nil) }, ""},
-		"returns at once, and runs again": {func(active *wamptest.Client) {
+		"job returns at once, and runs again": {func(active *wamptest.Client) {
 			askLease(active, lease, "orders.get", nil)
 			askLease(active, release, "orders.get", nil)
 		}, ""},
-		"fails at each start": {func(active *wamptest.Client) {
+		"job fails at each start": {func(active *wamptest.Client) {
 			askLease(active, lease, "orders.get", nil)
 			askLease(active, release, "orders.get", map[string]any{"failed": true})
 		}, `JobFails: .* failed 15 times, last at one\..*`},
-		"is missing": {func(*wamptest.Client) {}, `JobNotRunning: .* two waits for the lease, .*`},
-		"belongs to no service": {func(active *wamptest.Client) {
+		"job is missing": {func(*wamptest.Client) {}, `JobNotRunning: .* two waits for the lease, .*`},
+		"job belongs to no service": {func(active *wamptest.Client) {
 			_, _ = active.Register("unlisted.work", nil, nil)
 			askLease(active, lease, "unlisted.work", nil)
 		}, `JobNotRunning: Realm realm1: .* one asks for the lease of unlisted.work, .*\n.*two waits.*`},
@@ -584,7 +584,7 @@ func TestJobs(t *testing.T) {
 				for range 15 {
 					tc.second(active)
 					askLease(standby, lease, "orders.get", nil)
-					askLease(s.caller, lease, "orders.get", map[string]any{"failed": true}) // the caller is not an instance of the service
+					askLease(s.caller, lease, "orders.get", map[string]any{"failed": true}) // This report must be ignored, because the caller is not an instance of the service.
 					time.Sleep(time.Second)
 				}
 				s.expectProblems(tc.want)

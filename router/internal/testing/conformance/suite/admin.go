@@ -74,10 +74,10 @@ func Inspect[T any](t *testing.T, r *router.Router, path string) (out T) {
 	t.Helper()
 	code, body := Get(t, r, path)
 	if code != http.StatusOK {
-		t.Fatalf("%s: %d %s", path, code, body)
+		t.Fatalf("GET %s returned %d %s, want status 200", path, code, body)
 	}
 	if err := json.Unmarshal([]byte(body), &out); err != nil {
-		t.Fatalf("%s: %v", path, err)
+		t.Fatalf("decoding the response of GET %s: %v", path, err)
 	}
 	return out
 }
@@ -97,7 +97,7 @@ func LoadOf(t *testing.T, dev *router.Dev) (sum v1alpha1.RouterProcedureLoad) {
 	for _, r := range dev.Routers {
 		load := Inspect[v1alpha1.RouterLoad](t, r, "/v1/load")
 		if !load.Complete || load.Replica != r.State().Replica || len(load.Procedures) != 1 {
-			t.Fatalf("%+v", load)
+			t.Fatalf("/v1/load = %+v, want a complete report of this replica with one procedure", load)
 		}
 		p := load.Procedures[0]
 		sum.Realm, sum.URI, sum.Match = p.Realm, p.URI, p.Match
@@ -120,6 +120,6 @@ func ClientMemory(t *testing.T, r *router.Router) (n float64) {
 			return n
 		}
 	}
-	t.Fatal("there is no such metric")
+	t.Fatal("the metric of client memory is missing")
 	return 0
 }

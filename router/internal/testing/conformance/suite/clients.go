@@ -37,7 +37,7 @@ func Call(t *testing.T, c *wamptest.Client, procedure string, args []any, kwargs
 	t.Helper()
 	m, err := c.CallWith(procedure, args, kwargs)
 	if err != nil {
-		t.Fatalf("%s %v: %v", procedure, args, err)
+		t.Fatalf("calling %s with %v: %v", procedure, args, err)
 	}
 	if len(m.Args) == 0 {
 		return nil
@@ -63,7 +63,7 @@ func Callee(t testing.TB, dev *router.Dev, i int, invoke string) (*wamptest.Clie
 	c := Join(t, dev, i)
 	id, err := c.Register(URI, map[string]any{"invoke": invoke}, func(m *wamptest.Message) { c.Yield(m, Name(i)) })
 	if err != nil {
-		t.Fatalf("callee %d: %v", i, err)
+		t.Fatalf("registering callee %d: %v", i, err)
 	}
 	return c, id
 }
@@ -146,13 +146,13 @@ func Exchange(t *testing.T, a, b *wamptest.Client, uri string) {
 		text := strings.Repeat("payload ", size/8)
 		got, err := b.Call(uri, text)
 		if err != nil || got.Args[0] != text {
-			t.Fatalf("%d bytes: %v", size, err)
+			t.Fatalf("a call with %d bytes did not return its argument; error: %v", size, err)
 		}
 		if err := b.Tell(uri, text); err != nil {
 			t.Fatal(err)
 		}
 		if e := wamptest.Receive(t, events); e.Args[0] != text {
-			t.Errorf("event of %d bytes", size)
+			t.Errorf("an event of %d bytes arrived with a different payload", size)
 		}
 	}
 }

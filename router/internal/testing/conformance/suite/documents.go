@@ -68,7 +68,8 @@ func Documents(t *testing.T, content string) func(*router.DevConfig) {
 	return func(c *router.DevConfig) { c.Documents = []string{path} }
 }
 
-// RecheckYAML returns a realm that allows a guest everything, followed by the given permissions, which can restrict that.
+// RecheckYAML returns a realm whose first permission allows a guest everything. The given permissions follow, and can deny some
+// URIs.
 func RecheckYAML(permissions ...string) string {
 	content := RealmYAML("realm1", Everything)
 	for _, p := range permissions {

@@ -40,7 +40,7 @@ func (w *Web) Listen(path, lastID string) *Stream {
 		_ = answer.Body.Close()
 	})
 	if answer.StatusCode != http.StatusOK || answer.Header.Get("Content-Type") != "text/event-stream" {
-		w.T.Fatalf("a stream begins with %s %v", answer.Status, answer.Header)
+		w.T.Fatalf("opening the stream returned %s %v, want status 200 and text/event-stream", answer.Status, answer.Header)
 	}
 	return &Stream{t: w.T, lines: bufio.NewScanner(answer.Body), Cancel: cancel, LastID: lastID}
 }
@@ -61,7 +61,7 @@ func (s *Stream) next() (topic string, arg any) {
 			Args  []any
 		}
 		if err := json.Unmarshal([]byte(data), &event); err != nil || len(event.Args) != 1 {
-			s.t.Fatalf("an event is %q: %v", data, err)
+			s.t.Fatalf("event data = %q (error %v), want JSON with one argument", data, err)
 		}
 		return event.Topic, event.Args[0]
 	}
@@ -79,7 +79,7 @@ func (s *Stream) Want(topic string, arg any) {
 type Web struct {
 	T      *testing.T
 	Client http.Client
-	Base   string // http://address/REALM/
+	Base   string // Base is the realm's URL, in the form http://address/REALM/.
 }
 
 func NewWeb(t *testing.T, r *router.Router, realm string) *Web {

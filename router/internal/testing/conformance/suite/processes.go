@@ -45,7 +45,7 @@ type Process struct {
 	*routerproc.Process
 	Address string
 	Metrics string
-	Path    string // the configuration file
+	Path    string // Path is the path of the configuration file.
 }
 
 // Start runs the test binary as the replica, until the test ends.
@@ -97,7 +97,7 @@ func Processes(t testing.TB, n int, documents ...string) []Process {
 	return replicas
 }
 
-// FreePorts returns ports for a process that starts a moment later.
+// FreePorts returns n unused ports, on which a process that is about to start can listen.
 func FreePorts(t *testing.T, n int) []int {
 	t.Helper()
 	ports, err := testport.List(n)
@@ -161,7 +161,7 @@ func (v *Visitor) Serve(policy string) {
 			switch m.Type {
 			case wamp.Invocation:
 				_ = conn.Send(&wamp.Message{Type: wamp.Yield, Request: m.Request, Payload: m.Payload})
-			case wamp.Error: // the router is stopping
+			case wamp.Error: // A router that is stopping refuses the registration.
 				conn.Abort()
 			}
 		}
@@ -186,7 +186,7 @@ func (v *Visitor) Call(calls *atomic.Int64) {
 				if strings.Contains(fmt.Sprint(args), "the router ends this session") && v.read(conn) == nil {
 					break
 				}
-				v.t.Errorf("a call ended with %v %s %v", m.Type, m.URI, args)
+				v.t.Errorf("a call ended with %v %s %v, want RESULT", m.Type, m.URI, args)
 			}
 			calls.Add(1)
 		}

@@ -16,7 +16,7 @@ import (
 
 func liveHeap() float64 {
 	runtime.GC()
-	runtime.GC() // the first collection only moves pools to their victim caches
+	runtime.GC() // The first collection only moves sync.Pool entries to the victim caches.
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return float64(m.HeapAlloc)
@@ -36,7 +36,7 @@ func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
 		request  wamp.MessageType
 		prefix   string
 		options  map[string]any
-		shared   bool // all sessions use the same URIs
+		shared   bool // shared makes all sessions use the same URIs.
 		replicas int
 	}{
 		{"subscriptions", wamp.Subscribe, "com.item", nil, false, 1},
@@ -68,7 +68,7 @@ func TestCountedMemoryIsTheLiveHeap(t *testing.T) {
 							Type: kind.request, URI: fmt.Sprintf("%s.%d.%d.%s", kind.prefix, s, n, padding),
 							Dict: wamp.MustDict(wamp.MessagePack, kind.options),
 						}
-						if kind.request == wamp.Call { // the client must keep no state for the call
+						if kind.request == wamp.Call { // Send the call directly, so that the test client allocates no state for it.
 							m.Request = wamp.ID(n + 1)
 							_ = client.Send(m)
 						} else if _, err := client.Await(client.Start(m)); err != nil {

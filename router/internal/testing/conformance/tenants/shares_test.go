@@ -17,7 +17,7 @@ func TestRealmHasItsShareWhenAnotherTookEverything(t *testing.T) {
 	documents := twoRealms + held + routertest.Procedure("com.charge", "invoke: single, idempotent: true")
 	routertest.Run(t, routertest.Config{Documents: documents, Configure: withSmallMemory}, func(t *testing.T, c *routertest.Cluster) {
 		if got, err := subscribeUntilRefused(c, 0, join(t, c, 0, noisy)); got < smallMemory/2*9/10 {
-			t.Errorf("a realm alone got %d bytes: %v", got, err)
+			t.Errorf("the only active realm got %d bytes before the error %v, want about half of the memory", got, err)
 		}
 		for range 3 {
 			caller := join(t, c, 0, noisy)
@@ -27,7 +27,7 @@ func TestRealmHasItsShareWhenAnotherTookEverything(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if used := c.Metrics().Sum("client_memory_bytes"); used < smallMemory {
-			t.Fatalf("only %v bytes are used", used)
+			t.Fatalf("only %v bytes are used, want at least %d", used, smallMemory)
 		}
 
 		callee := c.Join(0)
@@ -36,10 +36,10 @@ func TestRealmHasItsShareWhenAnotherTookEverything(t *testing.T) {
 		}
 		began := time.Now()
 		if _, err := c.Join(0).Call("com.charge", strings.Repeat("x", 200<<10)); err != nil || time.Since(began) > 100*time.Millisecond {
-			t.Errorf("an idempotent call took %v: %v", time.Since(began), err)
+			t.Errorf("an idempotent call took %v with error %v, want a result within 100 ms", time.Since(began), err)
 		}
 		if got, err := subscribeUntilRefused(c, 0, c.Join(0)); got < smallMemory/8*9/10 {
-			t.Errorf("the second realm got %d bytes: %v", got, err)
+			t.Errorf("the second realm got %d bytes before the error %v, want at least about an eighth of the memory", got, err)
 		}
 	})
 }
@@ -85,7 +85,7 @@ func TestRealmLimits(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if _, err := tryJoin(t, c, 0, noisy); wamptest.URI(err) != wamp.ErrUnavailable {
-			t.Errorf("a fourth session: %v", err)
+			t.Errorf("a fourth session: got error %v, want %v", err, wamp.ErrUnavailable)
 		}
 		for range 4 {
 			c.Join(0)
@@ -101,7 +101,7 @@ func TestRealmLimits(t *testing.T) {
 			}
 		}
 		if used := c.Metrics(0).Sum("client_memory_bytes"); used > 1<<20 {
-			t.Errorf("with retained events the realm has %v bytes", used)
+			t.Errorf("with retained events the realm has %v bytes, want at most 1 MiB", used)
 		}
 
 		clients[2].Kill()
@@ -110,12 +110,12 @@ func TestRealmLimits(t *testing.T) {
 		c.Declare(twoRealms)
 		time.Sleep(time.Second)
 		if _, err := join(t, c, 0, noisy).Subscribe("com."+strings.Repeat("y", 4000), ignore); err != nil {
-			t.Errorf("without the limits: %v", err)
+			t.Errorf("subscribing after the limits were removed: %v", err)
 		}
 	})
 }
 
-// withAuthorizer declares the realm noisy with an authorizer, and in it the procedure com.held with some fields.
+// withAuthorizer declares the realm "noisy" with an authorizer, and the procedure com.held with the given fields.
 func withAuthorizer(fields string) string {
 	return routertest.OpenRealm + `---
 apiVersion: wamp-operator.io/v1alpha1
@@ -164,7 +164,7 @@ func TestHeldCallEndsWhenItsAuthorizerRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := caller.Await(reply); wamptest.URI(err) != wamp.ErrNotAuthorized {
-			t.Errorf("the held call ended with %v", err)
+			t.Errorf("the held call ended with %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 	})
 }
@@ -196,7 +196,7 @@ func TestLostCallEndsWhenItsAuthorizerRefuses(t *testing.T) {
 					t.Fatal(err)
 				}
 				if _, err := caller.Await(reply); wamptest.URI(err) != wamp.ErrNotAuthorized {
-					t.Errorf("the lost call ended with %v", err)
+					t.Errorf("the lost call ended with %v, want %v", err, wamp.ErrNotAuthorized)
 				}
 			})
 		})
@@ -223,7 +223,7 @@ func TestDeclinedCallEndsWhenItsAuthorizerRefuses(t *testing.T) {
 		revoke()
 		first.Fail(invocation, wamp.ErrUnavailable)
 		if _, err := caller.Await(reply); wamptest.URI(err) != wamp.ErrNotAuthorized {
-			t.Errorf("the declined call ended with %v", err)
+			t.Errorf("the declined call ended with %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 	})
 }
@@ -238,7 +238,7 @@ func TestCallerCannotSetTheTerm(t *testing.T) {
 		caller := c.Join(0)
 		_, reply := caller.StartOptions("com.pay", map[string]any{"_term": 7}, nil)
 		if result, err := caller.Await(reply); err != nil || result.Args[0] != nil {
-			t.Errorf("the callee got the term %v: %v", result, err)
+			t.Errorf("the call returned %v, %v, want the callee to see no term", result, err)
 		}
 	})
 }

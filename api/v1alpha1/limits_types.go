@@ -84,8 +84,7 @@ type Limits struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 10000000",message="must be between 0 (no limit) and 10000000"
 	MessageBurst *int32 `json:"messageBurst,omitempty"`
-	// rateExempt selects clients to which messagesPerSecond does not apply once they have logged in. Requires routers
-	// of 0.12.0 or later; older ones do not start with it.
+	// rateExempt selects clients to which messagesPerSecond does not apply once they have logged in.
 	// +optional
 	RateExempt *RateExemption `json:"rateExempt,omitempty"`
 	// callsInFlight is the maximum number of unanswered calls per session; 0 means no limit. Defaults to 65536.

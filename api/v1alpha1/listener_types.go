@@ -29,8 +29,7 @@ type Listener struct {
 	ProxyProtocol *ProxyProtocolOptions `json:"proxyProtocol,omitempty"`
 	// trustedProxies are the networks that your Ingress or Gateway connects from, like 192.0.2.0/28. For a request from
 	// them, the client is the last entry of X-Forwarded-For that is not itself listed. Any program in these networks can
-	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. Requires routers of 0.13.0 or
-	// later; older ones do not start with it. See docs/gateway.md.
+	// claim any address, and so can the clients of a proxy that passes TLS or TCP through. See docs/gateway.md.
 	// +optional
 	TrustedProxies Networks `json:"trustedProxies,omitempty"`
 }

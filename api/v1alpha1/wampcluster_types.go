@@ -274,8 +274,7 @@ type WampClusterSpec struct {
 	PartitionPolicy PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
 	// 800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
-	// cut off; see docs/network-reference.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or
-	// later.
+	// cut off; see docs/network-reference.md. A change restarts the routers one at a time.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=32

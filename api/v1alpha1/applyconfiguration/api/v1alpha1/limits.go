@@ -54,8 +54,7 @@ type LimitsApplyConfiguration struct {
 	MessagesPerSecond *int32 `json:"messagesPerSecond,omitempty"`
 	// messageBurst is the number of messages that a client may send at once. Defaults to messagesPerSecond.
 	MessageBurst *int32 `json:"messageBurst,omitempty"`
-	// rateExempt selects clients to which messagesPerSecond does not apply once they have logged in. Requires routers
-	// of 0.12.0 or later; older ones do not start with it.
+	// rateExempt selects clients to which messagesPerSecond does not apply once they have logged in.
 	RateExempt *RateExemptionApplyConfiguration `json:"rateExempt,omitempty"`
 	// callsInFlight is the maximum number of unanswered calls per session; 0 means no limit. Defaults to 65536.
 	CallsInFlight *int32 `json:"callsInFlight,omitempty"`

@@ -23,8 +23,7 @@ type WampClusterSpecApplyConfiguration struct {
 	PartitionPolicy *apiv1alpha1.PartitionPolicy `json:"partitionPolicy,omitempty"`
 	// linkTimeout is how long routers wait for a silent router before they count it as lost, 800ms to 5s. Defaults to
 	// 800ms. A longer time rides out short network outages, and delays the take-over from a router that is frozen or
-	// cut off; see docs/network-reference.md. A change restarts the routers one at a time. Requires routers of 0.9.0 or
-	// later.
+	// cut off; see docs/network-reference.md. A change restarts the routers one at a time.
 	LinkTimeout *v1.Duration `json:"linkTimeout,omitempty"`
 	// placementRepair applies to partitionPolicy Majority, when the loss of one node or zone would take the majority.
 	// With Auto, the operator then replaces one router as soon as a better node has room for it. With None, it only

@@ -21,7 +21,8 @@ var (
 	// ErrNotExecuted matches, with errors.Is, the error of a call that certainly was not executed. Such a call is safe to
 	// repeat even if it is not idempotent. ErrNotExecuted matches the router's own refusals, and the timeout of a call that
 	// was still waiting for a callee. It never matches a callee's error with the same URI, nor the refusals of other router
-	// products, which do not mark them.
+	// products, which do not mark them. A call that was never sent matches only if it had [CallOptions] or went through a
+	// [Service].
 	ErrNotExecuted = errors.New("the call was not executed")
 )
 

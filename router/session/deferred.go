@@ -19,6 +19,13 @@ import (
 // Send and its variants defer only compression, which cannot fail, so they still return an error if the client cannot accept
 // a message. A sender that can handle such an error asynchronously checks MustDefer, and calls Defer. The first INVOCATION of a
 // call must use Send: if it failed in the queue, it would leave a gap in the request ids, at which strict clients abort.
+//
+// The sender that matters most is a link's reader, which reads the messages of all realms from another router. It must never
+// leave the link unread for long, because a link breaks when 256 KiB take more than 10 s to write. So the reader defers all
+// compression of large messages, and the conversion of large results, events and later pieces of a progressive call. Realms
+// take turns at that work. The reader converts a call itself, before delivery, so that the call can still go to another callee
+// and no call queues behind it. The reader waits only for a queue that is at its limit, and at most a second for each message;
+// see awaitQueueLimit. If a call still finds no room, its callee counts as full.
 
 // DefersConversion reports whether converting details and payload to the client's serialization is too much work for the
 // sending goroutine, which via represents. If so, Defer should queue the message for the session to convert.

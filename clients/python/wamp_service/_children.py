@@ -7,7 +7,8 @@ the child's handler, a _SigtermFilter, ignores SIGTERM until that flag is set.
 
 A handler runs only between two bytecodes, whereas SIGTERM's default action also ends a process in native code. So
 terminate kills a child whose _SigtermFilter has not reacted. A child that has installed its own handler is never
-killed. Nor is one that blocks SIGTERM, though that can be detected only on Linux.
+killed. Nor is one that blocks SIGTERM, though that can be detected only on Linux. So a child that blocks
+SIGTERM should also install a handler for it.
 
 This module can be imported only where processes can fork. It wraps private names of CPython. If those differ, the
 import or shield_children raises ImportError, AttributeError or NotImplementedError, and has changed nothing.

@@ -79,7 +79,8 @@ class Threads:
 class Worker:
     """Runs the synchronous code of one call, event or job (hooks, handler, generator) in one thread and context.
 
-    The thread does nothing else until close, because objects such as SQLite's cursors belong to their thread.
+    The thread does nothing else until close, because objects such as SQLite's cursors belong to their thread. It counts
+    toward the limit of threads only while a function runs in it, so a generator does not count between its items.
     """
 
     def __init__(self, threads: Threads, owner: object, transaction_hash: str | None = None) -> None:

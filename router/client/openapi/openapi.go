@@ -5,7 +5,9 @@
 // information. They are left out, and so are progressive results and topics.
 //
 // Types are described as encoding/json writes them. A field is required unless it has omitempty or omitzero, and the tag
-// jsonschema is its description. A type with its own MarshalJSON may be any value, except for time.Time.
+// jsonschema is its description. A type with its own MarshalJSON may be any value, except for time.Time. If that method writes a
+// string, declare this with the json tag's option "string". The fields of an embedded pointer are missing from a message while
+// the pointer is nil, so give them omitempty or omitzero.
 package openapi
 
 import (

@@ -2,8 +2,8 @@ package v1alpha1
 
 import "testing"
 
-// Operator and router compute the hash each for itself: it must not depend on the order of a map
-// and must change with a name as well as with a content.
+// The operator and the routers compute the hash independently, so it must not depend on map order. It must change if the name or the
+// content of a file changes.
 func TestHashDocuments(t *testing.T) {
 	a := map[string][]byte{"a.yaml": []byte("1"), "b.yaml": []byte("2")}
 	want := HashDocuments(a)
@@ -12,20 +12,20 @@ func TestHashDocuments(t *testing.T) {
 	}
 	for range 50 {
 		if got := HashDocuments(map[string][]byte{"b.yaml": []byte("2"), "a.yaml": []byte("1")}); got != want {
-			t.Fatalf("hash of the same files: %s and %s", want, got)
+			t.Fatalf("the same files have the hashes %s and %s, want equal hashes", want, got)
 		}
 	}
 	for name, other := range map[string]map[string][]byte{
-		"other content":   {"a.yaml": []byte("1"), "b.yaml": []byte("3")},
-		"other name":      {"a.yaml": []byte("1"), "c.yaml": []byte("2")},
-		"contents swap":   {"a.yaml": []byte("2"), "b.yaml": []byte("1")},
-		"a file less":     {"a.yaml": []byte("1")},
-		"nothing at all":  {},
-		"a file more":     {"a.yaml": []byte("1"), "b.yaml": []byte("2"), "c.yaml": nil},
-		"joined contents": {"a.yaml": []byte("12"), "b.yaml": nil},
+		"a file has different content":                  {"a.yaml": []byte("1"), "b.yaml": []byte("3")},
+		"a file is renamed":                             {"a.yaml": []byte("1"), "c.yaml": []byte("2")},
+		"two files swap their contents":                 {"a.yaml": []byte("2"), "b.yaml": []byte("1")},
+		"a file is removed":                             {"a.yaml": []byte("1")},
+		"all files are removed":                         {},
+		"an empty file is added":                        {"a.yaml": []byte("1"), "b.yaml": []byte("2"), "c.yaml": nil},
+		"content moves to the end of the previous file": {"a.yaml": []byte("12"), "b.yaml": nil},
 	} {
 		if HashDocuments(other) == want {
-			t.Errorf("%s: the hash is the same", name)
+			t.Errorf("%s: the hash is the same, want a different hash", name)
 		}
 	}
 }

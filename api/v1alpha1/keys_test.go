@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Operator and routers read the same file: what it holds, in which order, and what is wrong with it.
+// ParseKeys returns the distinct keys of a file in order. Its errors name the invalid line and never contain a key.
 func TestParseKeys(t *testing.T) {
 	a, b := "MDEyMzQ1Njc4OWFiY2RlZg==", "ZmVkY2JhOTg3NjU0MzIxMDAxMjM0NTY3"
 	keyA, keyB := []byte("0123456789abcdef"), []byte("fedcba987654321001234567")
@@ -23,29 +23,29 @@ func TestParseKeys(t *testing.T) {
 		line    int
 		says    string
 	}{
-		"one":                 {a, [][]byte{keyA}, 0, ""},
-		"one and a newline":   {a + "\n", [][]byte{keyA}, 0, ""},
-		"two":                 {b + "\n" + a + "\n", [][]byte{keyB, keyA}, 0, ""},
-		"comments":            {"# old and new\n\n  " + a + "\r\n#" + b + "\n" + b, [][]byte{keyA, keyB}, 0, ""},
-		"twice":               {a + "\n" + b + "\n" + a, [][]byte{keyA, keyB}, 0, ""},
-		"empty":               {"# none yet\n", nil, 0, "there is no key"},
-		"no base64":           {a + "\nnot base64\n", nil, 2, "line 2: the key is not base64"},
-		"too short":           {a + "\n\nc2hvcnQ=", nil, 3, "line 3: the key has 5 bytes"},
-		"more than a handful": {many, nil, maxKeys + 1, "more than 8 keys"},
+		"one key":                  {a, [][]byte{keyA}, 0, ""},
+		"one key and a newline":    {a + "\n", [][]byte{keyA}, 0, ""},
+		"two keys":                 {b + "\n" + a + "\n", [][]byte{keyB, keyA}, 0, ""},
+		"comments and blank lines": {"# old and new\n\n  " + a + "\r\n#" + b + "\n" + b, [][]byte{keyA, keyB}, 0, ""},
+		"a repeated key":           {a + "\n" + b + "\n" + a, [][]byte{keyA, keyB}, 0, ""},
+		"no key":                   {"# none yet\n", nil, 0, "there is no key"},
+		"a key that is not base64": {a + "\nnot base64\n", nil, 2, "line 2: the key is not base64"},
+		"a key that is too short":  {a + "\n\nc2hvcnQ=", nil, 3, "line 3: the key has 5 bytes"},
+		"too many keys":            {many, nil, maxKeys + 1, "more than 8 keys"},
 	} {
 		got, err := ParseKeys([]byte(c.content))
 		if !reflect.DeepEqual(got, c.want) || (err == nil) != (c.says == "") {
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: ParseKeys = %q, %v; want %q and the error text %q", name, got, err, c.want, c.says)
 		}
 		if err == nil {
 			if again, err := ParseKeys(FormatKeys(got)); err != nil || !reflect.DeepEqual(again, got) {
-				t.Errorf("%s: written and read again: %q, %v", name, again, err)
+				t.Errorf("%s: ParseKeys(FormatKeys(keys)) = %q, %v; want %q", name, again, err, got)
 			}
 			continue
 		}
 		var problem *KeyFileError
 		if !errors.As(err, &problem) || problem.Line != c.line || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: error = %v, want a KeyFileError for line %d with %q", name, err, c.line, c.says)
 		}
 		if strings.Contains(err.Error(), "c2hv") || strings.Contains(err.Error(), "not base64\n") {
 			t.Errorf("%s: the error repeats the key: %v", name, err)
@@ -56,6 +56,6 @@ func TestParseKeys(t *testing.T) {
 func TestKeyFingerprints(t *testing.T) {
 	got := KeyFingerprints([][]byte{[]byte("0123456789abcdef"), []byte("fedcba9876543210")})
 	if want := []string{"9f9f5111f7b27a78", "3465f6e6975baa86"}; !reflect.DeepEqual(got, want) {
-		t.Errorf("%v, want %v", got, want)
+		t.Errorf("fingerprints = %v, want %v", got, want)
 	}
 }

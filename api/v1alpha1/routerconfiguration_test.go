@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The file of a router keeps its format: testdata/routerconfiguration.yaml has every field of it.
+// The format of a router's configuration file is stable. testdata/routerconfiguration.yaml must set every field.
 func TestRouterConfigurationFormat(t *testing.T) {
 	want, err := os.ReadFile("testdata/routerconfiguration.yaml")
 	if err != nil {
@@ -28,7 +28,7 @@ func TestRouterConfigurationFormat(t *testing.T) {
 	requireFields(t, "RouterConfiguration", reflect.ValueOf(configuration))
 }
 
-// requireFields requires a value in every field of the types of this package below v.
+// requireFields fails the test if a field of v has its zero value. It descends into the types of this package.
 func requireFields(t *testing.T, path string, v reflect.Value) {
 	if v.Kind() == reflect.Pointer && !v.IsNil() {
 		v = v.Elem()

@@ -11,6 +11,6 @@ func TestMethodRepeatedInOneAuthenticatorIsNamed(t *testing.T) {
 	realm := &WampRealmSpec{Authenticators: []Authenticator{{Procedure: "a", Methods: []AuthMethod{AuthTicket, AuthTicket}}}}
 	errs := validateAuthenticators(field.NewPath("spec"), realm)
 	if len(errs) != 1 || errs[0].Field != "spec.authenticators[0].methods[1]" || !strings.Contains(errs[0].Detail, "twice") {
-		t.Errorf("got %v", errs)
+		t.Errorf("errors = %v, want one that says that methods[1] appears twice", errs)
 	}
 }

@@ -20,7 +20,7 @@ type document interface {
 	GetAnnotations() map[string]string
 }
 
-// read returns the realms and procedures of a file, and the clusters that a router may have to refuse.
+// read returns the documents in a file that a router validates: realms, procedures, and clusters with a field that routers use.
 func read(t *testing.T, path string) (out []document) {
 	t.Helper()
 	data, err := os.ReadFile(path)
@@ -38,7 +38,7 @@ func read(t *testing.T, path string) (out []document) {
 			t.Fatal(err)
 		}
 		if kind.Metadata.Annotations["only"] == "server" {
-			continue // Go may not even hold such a value
+			continue // only the API server checks this value, which the Go type may be unable to hold
 		}
 		var d document
 		switch kind.Kind {
@@ -54,19 +54,19 @@ func read(t *testing.T, path string) (out []document) {
 			continue
 		}
 		if err := yaml.Unmarshal(part, d); err != nil {
-			t.Fatalf("%v in\n%s", err, part)
+			t.Fatalf("decoding a document failed: %v\n%s", err, part)
 		}
 		if says := d.GetAnnotations()["says"]; kind.Kind == KindWampCluster && says != "" &&
 			!strings.HasPrefix(says, "spec.replicas|") && !strings.HasPrefix(says, "spec.partitionPolicy|") && !strings.HasPrefix(says, "spec.egress.") {
-			continue // routers do not read that
+			continue // routers do not use the invalid field
 		}
 		out = append(out, d)
 	}
 	return out
 }
 
-// A router that reads files refuses what the API server refuses, at the same path and in the same
-// words. The test of the API server in controllers/envtest reads the same file.
+// Validate rejects the same documents as the API server, with the same field path and message. The test of the API server in
+// controllers/envtest reads the same file.
 func TestValidateRefusesWhatTheServerRefuses(t *testing.T) {
 	n := 0
 	for _, d := range read(t, "testdata/refused.yaml") {
@@ -75,7 +75,7 @@ func TestValidateRefusesWhatTheServerRefuses(t *testing.T) {
 		d.Default()
 		err := d.Validate()
 		if err == nil {
-			t.Errorf("%s is not refused", d.GetName())
+			t.Errorf("Validate accepts %s, want an error", d.GetName())
 			continue
 		}
 		path, says, found := strings.Cut(annotations["says"], "|")
@@ -95,12 +95,12 @@ func TestValidateRefusesWhatTheServerRefuses(t *testing.T) {
 		for _, e := range all.Errors() {
 			var at *field.Error
 			if !errors.As(e, &at) || at.Field == "" || at.Detail == "" {
-				t.Errorf("%s: %#v names no field or says nothing", d.GetName(), e)
+				t.Errorf("%s: error = %#v, want a field.Error with a field and a detail", d.GetName(), e)
 			}
 		}
 	}
 	if n < 20 {
-		t.Fatalf("only %d documents were checked", n)
+		t.Fatalf("only %d documents were checked, want at least 20", n)
 	}
 }
 
@@ -108,12 +108,12 @@ func TestValidateAcceptsWhatMakesSense(t *testing.T) {
 	for _, d := range read(t, "testdata/accepted.yaml") {
 		d.Default()
 		if err := d.Validate(); err != nil {
-			t.Errorf("%s is refused: %v", d.GetName(), err)
+			t.Errorf("%s: Validate = %v, want nil", d.GetName(), err)
 		}
 	}
 }
 
-// Lengths are bounded in characters, not octets, as the schema has it.
+// Length limits count characters and not bytes, as in the CRD schema.
 func TestValidateLengths(t *testing.T) {
 	p := &WampProcedure{}
 	p.Name, p.Spec.ClusterRef.Name, p.Spec.Realm = "p", "demo", "realm1"
@@ -124,11 +124,11 @@ func TestValidateLengths(t *testing.T) {
 	}
 	p.Spec.URI += "x"
 	if err := p.Validate(); err == nil || !strings.Contains(err.Error(), "must have at most 255") {
-		t.Errorf("a URI of %d characters: %v", MaxURILength+1, err)
+		t.Errorf("a URI of %d characters: Validate = %v, want an error that names the limit", MaxURILength+1, err)
 	}
 }
 
-// Default twice is Default once, and it fills in every default of the schema.
+// Default fills in the defaults of the CRD schema, and is idempotent.
 func TestDefault(t *testing.T) {
 	p := &WampProcedure{}
 	p.Default()
@@ -138,13 +138,13 @@ func TestDefault(t *testing.T) {
 		t.Error("Default is not idempotent")
 	}
 	if s := p.Spec; s.Match != MatchExact || s.Invoke != InvokeSingle || s.Enforcement != EnforceRequire || *s.Standbys != 1 {
-		t.Errorf("defaults of a procedure: %+v", s)
+		t.Errorf("spec after Default = %+v, want exact, single, Require and 1 standby", s)
 	}
 	zero := int32(0)
 	p.Spec.Standbys = &zero
 	p.Default()
 	if *p.Spec.Standbys != 0 {
-		t.Error("standbys: 0 was overwritten")
+		t.Error("Default has overwritten an explicit standbys: 0")
 	}
 	r := &WampRealm{}
 	r.Spec.Roles = []Role{{Name: "a", Permissions: []Permission{{URI: "com.example"}}}}

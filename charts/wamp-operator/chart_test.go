@@ -24,7 +24,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// helm runs helm, which `make test` puts into HELM.
+// helm runs the helm binary whose path `make test` sets in the environment variable HELM.
 func helm(t *testing.T, args ...string) ([]byte, error) {
 	t.Helper()
 	program := os.Getenv("HELM")
@@ -57,7 +57,7 @@ func renderWith(t *testing.T, flags ...string) []*unstructured.Unstructured {
 	if rendered[key] == nil {
 		out, err := helm(t, append([]string{"template", "wamp-operator", ".", "--namespace", "wamp-operator-system"}, flags...)...)
 		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("helm template failed: %v\n%s", err, out)
 		}
 		rendered[key] = split(t, out)
 	}
@@ -73,7 +73,7 @@ func split(t *testing.T, data []byte) (objects []*unstructured.Unstructured) {
 	for _, part := range strings.Split("\n"+string(data), "\n---") {
 		u := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(part), &u.Object); err != nil {
-			t.Fatalf("%v in\n%s", err, part)
+			t.Fatalf("decoding a manifest failed: %v\n%s", err, part)
 		}
 		if len(u.Object) > 0 {
 			objects = append(objects, u)
@@ -115,11 +115,11 @@ func TestCRDs(t *testing.T) {
 		}{{"crds.keep=true", true, true}, {"crds.keep=false", true, false}, {"crds.install=false", false, false}} {
 			objects := render(t, c.set)
 			if find(t, objects, "CustomResourceDefinition", name, nil) != c.there {
-				t.Errorf("%s: %s there: %v", c.set, name, !c.there)
+				t.Errorf("%s: CRD %s is rendered = %v, want %v", c.set, name, !c.there, c.there)
 			}
 			for _, u := range objects {
 				if kept := u.GetAnnotations()["helm.sh/resource-policy"] == "keep"; u.GetName() == name && kept != c.keptByDef {
-					t.Errorf("%s: %s is kept: %v", c.set, name, kept)
+					t.Errorf("%s: CRD %s is kept on uninstall = %v, want %v", c.set, name, kept, c.keptByDef)
 				}
 			}
 		}
@@ -138,11 +138,11 @@ func TestNarrowRights(t *testing.T) {
 		for _, verb := range []string{"*", "delete", "deletecollection", "update", "escalate", "bind", "impersonate"} {
 			optional := verb == "delete" && !slices.ContainsFunc(rule.Resources, func(r string) bool { return !slices.Contains(deletable, r) })
 			if slices.Contains(rule.Verbs, verb) && !optional {
-				t.Errorf("the operator may %s %v", verb, rule.Resources)
+				t.Errorf("the operator may %s %v, want no such permission", verb, rule.Resources)
 			}
 		}
 		if slices.Contains(rule.Resources, "secrets") && (slices.Contains(rule.Verbs, "list") || len(rule.Resources) > 1) {
-			t.Errorf("rule %v", rule)
+			t.Errorf("rule for Secrets = %v, want no list verb and no other resource", rule)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestNarrowRights(t *testing.T) {
 func TestGeneratedFiles(t *testing.T) {
 	copies, err := filepath.Glob("files/crds/*.yaml")
 	if err != nil || len(copies) != len(crds) {
-		t.Fatalf("%d CRDs, %v", len(copies), err)
+		t.Fatalf("the chart has %d CRDs (error: %v), want %d", len(copies), err, len(crds))
 	}
 	for _, path := range copies {
 		have, err := os.ReadFile(path)
@@ -163,7 +163,7 @@ func TestGeneratedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(have, want) {
-			t.Errorf("%s is not what config/crd has: run make manifests", path)
+			t.Errorf("%s differs from config/crd: run make manifests", path)
 		}
 	}
 }
@@ -180,11 +180,11 @@ func TestReadOnlyRoot(t *testing.T) {
 	find(t, objects, "Pod", "wamp-operator-test", &pod)
 	for _, spec := range []corev1.PodSpec{deployment.Spec.Template.Spec, job.Spec.Template.Spec, pod.Spec} {
 		if s := spec.SecurityContext; !*s.RunAsNonRoot || s.SeccompProfile.Type != corev1.SeccompProfileTypeRuntimeDefault {
-			t.Errorf("security context %+v", s)
+			t.Errorf("security context = %+v, want runAsNonRoot and the RuntimeDefault seccomp profile", s)
 		}
 		for _, c := range spec.Containers {
 			if s := c.SecurityContext; *s.AllowPrivilegeEscalation || !*s.ReadOnlyRootFilesystem || !slices.Contains(s.Capabilities.Drop, "ALL") || c.Resources.Limits.Memory().IsZero() {
-				t.Errorf("container %+v", c)
+				t.Errorf("container = %+v, want no privileges, a read-only root file system and a memory limit", c)
 			}
 		}
 	}
@@ -216,7 +216,7 @@ func TestQualifiedNames(t *testing.T) {
 		}
 		data, err := helm(t, args...)
 		if err != nil {
-			t.Fatalf("%s", data)
+			t.Fatalf("helm template failed:\n%s", data)
 		}
 		for _, u := range split(t, data) {
 			if strings.HasPrefix(u.GetKind(), "Cluster") || u.GetNamespace() == "one" {
@@ -234,7 +234,7 @@ func TestQualifiedNames(t *testing.T) {
 			}
 		}
 		if len(before) != len(bound)+own {
-			t.Errorf("%s: objects outside the release's namespace: %q", set, before)
+			t.Errorf("%s: objects outside the release's namespace: %q, want %d objects", set, before, len(bound)+own)
 		}
 		for _, name := range names("after", set) {
 			if slices.Contains(before, name) && !slices.Contains(bound, name) {
@@ -255,19 +255,19 @@ func TestNamespaces(t *testing.T) {
 			}
 		}
 		if n != 2 {
-			t.Errorf("%d roles and bindings in %s", n, namespace)
+			t.Errorf("%d roles and bindings in %s, want 2", n, namespace)
 		}
 	}
 	var role rbacv1.ClusterRole
 	find(t, objects, "ClusterRole", "wamp-operator-system:wamp-operator", &role)
 	if len(role.Rules) != 2 || !slices.Equal(role.Rules[0].Resources, []string{"namespaces"}) || slices.Contains(role.Rules[0].Verbs, "create") ||
 		!slices.Equal(role.Rules[1].Resources, []string{"nodes"}) || !slices.Equal(role.Rules[1].Verbs, []string{"list", "watch"}) {
-		t.Errorf("rules %+v", role.Rules)
+		t.Errorf("ClusterRole rules = %+v, want only read access to namespaces and nodes", role.Rules)
 	}
 	var deployment appsv1.Deployment
 	find(t, objects, "Deployment", "wamp-operator", &deployment)
 	if !slices.Contains(deployment.Spec.Template.Spec.Containers[0].Args, "--watch-namespaces=one,two") {
-		t.Errorf("args %v", deployment.Spec.Template.Spec.Containers[0].Args)
+		t.Errorf("operator arguments = %v, want --watch-namespaces=one,two", deployment.Spec.Template.Spec.Containers[0].Args)
 	}
 }
 
@@ -297,14 +297,14 @@ func TestSchemaRefuses(t *testing.T) {
 	} {
 		out, err := helm(t, "template", "wamp-operator", ".", "--set", set)
 		if err == nil || !strings.Contains(string(out), says) {
-			t.Errorf("%s is not refused: %v\n%.300s", set, err, out)
+			t.Errorf("%s: helm template returned %v, want an error with %q:\n%.300s", set, err, says, out)
 		}
 	}
 }
 
 func TestLint(t *testing.T) {
 	if out, err := helm(t, "lint", "--strict", "--quiet", "."); err != nil {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("helm lint failed: %v\n%s", err, out)
 	}
 }
 
@@ -316,15 +316,15 @@ func TestNamesStayStrings(t *testing.T) {
 			"--set", "crds.install=false,cluster.enabled=true,scaler.enabled=true",
 			"--set", "metrics.serviceMonitor.enabled=true,metrics.prometheusRule.enabled=true,metrics.dashboard.enabled=true")
 		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("helm template failed: %v\n%s", err, out)
 		}
 		for _, object := range split(t, out) {
 			typed, err := scheme.Scheme.New(object.GroupVersionKind())
-			if err != nil { // a kind of the Prometheus Operator
+			if err != nil { // the scheme lacks the kinds of the Prometheus Operator
 				typed = &metav1.PartialObjectMetadata{}
 			}
 			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, typed); err != nil {
-				t.Errorf("%s %s: %v", object.GetKind(), object.GetName(), err)
+				t.Errorf("decoding %s %s failed: %v", object.GetKind(), object.GetName(), err)
 			}
 		}
 	}

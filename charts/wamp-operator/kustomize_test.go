@@ -19,7 +19,7 @@ import (
 // kustomize renders a folder of config/.
 func kustomize(t *testing.T, folder string) []*unstructured.Unstructured {
 	t.Helper()
-	serve(t) // reports how to get kubectl if it is missing
+	serve(t) // serve explains how to install kubectl if it is missing
 	out, err := exec.CommandContext(t.Context(), filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"), "kustomize", "../../config/"+folder).Output()
 	if err != nil {
 		t.Fatal(err)
@@ -92,18 +92,18 @@ func TestSameAsKustomize(t *testing.T) {
 		}
 		names := slices.Sorted(maps.Keys(want))
 		if !slices.Equal(names, slices.Sorted(maps.Keys(have))) {
-			t.Errorf("config/%s has %q, the chart %q", c.folder, names, slices.Sorted(maps.Keys(have)))
+			t.Errorf("config/%s has %q and the chart has %q, want the same objects", c.folder, names, slices.Sorted(maps.Keys(have)))
 			continue
 		}
 		for name, text := range want {
 			if have[name] != text {
-				t.Errorf("%s differs: %s", name, difference(text, have[name]))
+				t.Errorf("%s differs between config/ and the chart: %s", name, difference(text, have[name]))
 			}
 		}
 	}
 }
 
-// difference shows the first line that differs.
+// difference describes the first line in which want and have differ.
 func difference(want, have string) string {
 	w, h := strings.Split(want, "\n"), strings.Split(have, "\n")
 	for i := range w {

@@ -19,7 +19,7 @@ func TestLabelInTwoValuesIsRenderedOnce(t *testing.T) {
 	}
 	out, err := helm(t, args...)
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("helm template failed: %v\n%s", err, out)
 	}
 	for document := range strings.SplitSeq(string(out), "\n---") {
 		if _, err := yaml.YAMLToJSONStrict([]byte(document)); err != nil {

@@ -34,7 +34,7 @@ const (
 	lease            = controllers.LeaseName
 )
 
-// release is a release of the chart on an API server, with a stand-in for the nodes.
+// release runs helm against the test's API server, and imitates the node that runs the chart's hooks.
 type release struct {
 	*server
 	t *testing.T
@@ -96,7 +96,7 @@ func (r *release) finish(ctx context.Context, job *batchv1.Job, failure error) {
 	}
 }
 
-// run runs the only container's command.
+// run executes the command of the pod's only container.
 func (r *release) run(ctx context.Context, pod corev1.PodSpec) error {
 	config := rest.CopyConfig(r.config)
 	config.Impersonate = rest.ImpersonationConfig{
@@ -113,7 +113,7 @@ func (r *release) run(ctx context.Context, pod corev1.PodSpec) error {
 	if err != nil {
 		return err
 	}
-	// A rejected request fails at once. The check would wait for a missing operator until its deadline, so that case gets a short one.
+	// Without a running operator, the check of helm test waits until its timeout, so that case gets a short timeout.
 	timeout := 50 * time.Second
 	if args[0] != "apply" && r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: lease}, &coordinationv1.Lease{}) != nil {
 		timeout = time.Second
@@ -142,7 +142,7 @@ func (r *release) helm(args ...string) error {
 func (r *release) output(args ...string) (string, error) {
 	r.t.Helper()
 	if args[0] == "install" || args[0] == "upgrade" {
-		// Reading the server's schema is most of helm's work, and TestServerTakesIt validates strictly.
+		// Skip the validation, which takes most of helm's time. TestServerTakesIt already validates the manifests.
 		args = append(slices.Clone(args), "--disable-openapi-validation")
 	}
 	command := exec.CommandContext(r.t.Context(), os.Getenv("HELM"), append([]string{"--namespace", releaseNamespace}, args...)...)
@@ -190,7 +190,7 @@ func (r *release) has(procedures map[string]v1alpha1.InvocationPolicy, realms ..
 	for _, p := range haveProcedures.Items {
 		have[p.Name] = p.Spec.Invoke
 		if o := p.OwnerReferences; len(o) != 1 || o[0].UID != uid || p.Spec.ClusterRef.Name != "wamp" {
-			r.t.Errorf("WampProcedure %s has owners %v", p.Name, o)
+			r.t.Errorf("WampProcedure %s has owners %v, want only the ConfigMap, and a reference to the cluster wamp", p.Name, o)
 		}
 	}
 	for _, p := range haveRealms.Items {
@@ -226,7 +226,7 @@ func TestLifecycle(t *testing.T) {
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 	var cluster v1alpha1.WampCluster
 	if err := r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: "wamp"}, &cluster); err != nil || *cluster.Spec.Replicas != 2 {
-		t.Fatalf("%+v, %v", cluster.Spec, err)
+		t.Fatalf("WampCluster spec = %+v (error: %v), want 2 replicas", cluster.Spec, err)
 	}
 
 	r.must(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com.a","invoke":"first"},"c":{"realm":"realm1","uri":"com.c"}}`, "")...)...)
@@ -236,7 +236,7 @@ func TestLifecycle(t *testing.T) {
 
 	// An upgrade fails if the API server rejects one of its objects. Objects that the chart did not create are left alone.
 	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
-		t.Error("a procedure that the API server refuses ends in a good upgrade")
+		t.Error("helm upgrade succeeded with an invalid procedure, want an error")
 	}
 	other := &v1alpha1.WampProcedure{ObjectMeta: metav1.ObjectMeta{Name: "other", Namespace: releaseNamespace},
 		Spec: v1alpha1.WampProcedureSpec{ClusterRef: v1alpha1.ClusterReference{Name: "wamp"}, Realm: "realm1", URI: "com.other"}}
@@ -244,30 +244,30 @@ func TestLifecycle(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"other":{"realm":"realm1","uri":"com.other"}}`, realm)...)...); err == nil {
-		t.Error("a procedure of somebody else is taken over")
+		t.Error("helm upgrade adopted a procedure that the chart did not create, want an error")
 	}
 	if err := r.admin.Delete(ctx, other); err != nil {
 		t.Fatal(err)
 	}
-	// The next successful upgrade leaves nothing of the failed ones.
+	// A successful upgrade removes everything that the failed upgrades have left.
 	r.must(append([]string{"upgrade", "wamp-operator", chart}, values(first, realm)...)...)
 	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
-	// Their Job is deleted together with its pods. A Job that is deleted without its pods would remain here, because no
+	// The Job of a failed upgrade is deleted together with its pods. A Job that is deleted without its pods would remain here, because no
 	// controller removes its finalizer.
 	var jobs batchv1.JobList
 	if err := r.admin.List(ctx, &jobs, client.InNamespace(releaseNamespace)); err != nil || len(jobs.Items) > 0 {
-		t.Errorf("Jobs %v, %v", jobs.Items, err)
+		t.Errorf("remaining Jobs = %v (error: %v), want none", jobs.Items, err)
 	}
 
 	// A failed Job is deleted with the ConfigMap, even by a rollback to a revision without the Job.
 	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
-		t.Error("a procedure that the API server refuses ends in a good upgrade")
+		t.Error("helm upgrade succeeded with an invalid procedure, want an error")
 	}
 	if err := r.admin.List(ctx, &jobs, client.InNamespace(releaseNamespace)); err != nil || len(jobs.Items) != 1 {
-		t.Fatalf("%d Jobs, %v", len(jobs.Items), err)
+		t.Fatalf("found %d Jobs (error: %v), want 1", len(jobs.Items), err)
 	}
 	if o := jobs.Items[0].OwnerReferences; len(o) != 1 || o[0].UID != r.owner().UID {
-		t.Errorf("the Job that failed has the owners %v", o)
+		t.Errorf("the Job that failed has the owners %v, want only the ConfigMap", o)
 	}
 
 	r.tested()
@@ -278,11 +278,11 @@ func TestLifecycle(t *testing.T) {
 	}
 	r.must("uninstall", "wamp-operator", "--wait", "--timeout", "30s")
 	if err := r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: "wamp"}, &cluster); err != nil {
-		t.Errorf("helm uninstall took the definitions: %v", err)
+		t.Errorf("the WampCluster is unreadable after helm uninstall, which must keep the CRDs: %v", err)
 	}
 	var left corev1.ServiceAccountList
 	if err := r.admin.List(ctx, &left, client.InNamespace(releaseNamespace)); err != nil || len(left.Items) > 0 {
-		t.Errorf("helm uninstall left %v, %v", left.Items, err)
+		t.Errorf("ServiceAccounts after helm uninstall = %v (error: %v), want none", left.Items, err)
 	}
 }
 
@@ -312,7 +312,7 @@ func (r *release) tested() {
 	defer cancel()
 	err := installation.Check(short, r.admin, name, lease, func(string) {})
 	if err == nil || !strings.Contains(err.Error(), "no operator is active") {
-		r.t.Errorf("with a lease of an hour ago: %v", err)
+		r.t.Errorf("Check with an expired Lease = %v, want an error that says that no operator is active", err)
 	}
 	soon := metav1.NewMicroTime(time.Now().Add(time.Hour))
 	l.Spec.RenewTime = &soon
@@ -362,13 +362,13 @@ func TestUpgradeWithoutNamespace(t *testing.T) {
 		t.Fatal(err)
 	}
 	if roles("upgrade-kept") != 1 {
-		t.Error("the operator lost its role in the namespace that is there")
+		t.Error("the operator lost its Role in the namespace that still exists")
 	}
 	r.namespace(t, "upgrade-back")
 	if err := watch("upgrade", ",upgrade-back"); err != nil {
 		t.Fatal(err)
 	}
 	if roles("upgrade-back") != 1 {
-		t.Error("the operator has no role in the namespace that is back")
+		t.Error("the operator has no Role in the recreated namespace")
 	}
 }

@@ -55,6 +55,6 @@ func (r *release) removeCRDs() {
 	r.t.Helper()
 	out, err := r.kubectl(r.t.Context(), nil, append([]string{"delete", "crd", "--ignore-not-found"}, crds...)...)
 	if err != nil {
-		r.t.Error(out)
+		r.t.Errorf("deleting the CRDs failed: %s", out)
 	}
 }

@@ -43,7 +43,7 @@ func TestMakeInstallUndeployAndUninstall(t *testing.T) {
 		t.Helper()
 		out, err := r.kubectl(t.Context(), nil, append([]string{"get", "--ignore-not-found", "-n", releaseNamespace, "-o", "name"}, args...)...)
 		if err != nil {
-			t.Fatal(out)
+			t.Fatalf("kubectl get failed: %s", out)
 		}
 		return len(strings.Fields(out))
 	}
@@ -54,7 +54,7 @@ func TestMakeInstallUndeployAndUninstall(t *testing.T) {
 	r.runMake("install", lightCRDs, "NAMESPACE=elsewhere")
 	owners, err := r.kubectl(t.Context(), nil, append([]string{"get", "-o", `jsonpath={..meta\.helm\.sh/release-namespace}`}, definitions...)...)
 	if err != nil || strings.Count(owners, releaseNamespace) != len(crds) {
-		t.Errorf("after a further make install, the CRDs belong to releases in %q: %v", owners, err)
+		t.Errorf("after another make install, the CRDs belong to releases in %q (error: %v), want %s for all", owners, err, releaseNamespace)
 	}
 
 	r.runMake("undeploy", "NAMESPACE="+releaseNamespace)

@@ -28,7 +28,7 @@ func TestArtifactHubAnnotations(t *testing.T) {
 	list := func(name string) (entries []entry) {
 		err := yaml.Unmarshal([]byte(chart.Annotations["artifacthub.io/"+name]), &entries)
 		if err != nil || len(entries) == 0 {
-			t.Fatalf("%s has %d entries: %v", name, len(entries), err)
+			t.Fatalf("annotation %s has %d entries (error: %v), want at least one", name, len(entries), err)
 		}
 		return entries
 	}

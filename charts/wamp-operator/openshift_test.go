@@ -19,9 +19,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/ssa"
 )
 
-// constraints are what restricted-v2, the default of OpenShift, demands of a pod, as
+// constraints holds the requirements of restricted-v2, OpenShift's default security context constraints. They are taken from
 // bindata/bootkube/scc-manifests/0000_20_kube-apiserver-operator_00_scc-restricted-v2.yaml in
-// github.com/openshift/cluster-kube-apiserver-operator has it.
+// github.com/openshift/cluster-kube-apiserver-operator.
 type constraints struct {
 	RunAsUser, FSGroup, SELinuxContext struct{ Type string }
 	SeccompProfiles                    []string
@@ -99,11 +99,11 @@ func TestOpenShiftTakesThePods(t *testing.T) {
 		"routers": ssa.Convert[appsv1.StatefulSet](routers).Spec.Template.Spec,
 	} {
 		if why := c.refuses(spec); len(why) > 0 {
-			t.Errorf("%s: refused for %q", name, why)
+			t.Errorf("%s: OpenShift would reject the pod for %q", name, why)
 		}
 	}
 	if why := c.refuses(elsewhere.Spec.Template.Spec); len(why) != 2 {
-		t.Errorf("routers with a fixed user and group are refused for %q", why)
+		t.Errorf("routers with a fixed user and group are refused for %q, want 2 reasons", why)
 	}
 }
 
@@ -118,7 +118,7 @@ func TestSharedPrometheusTakesTheServiceMonitor(t *testing.T) {
 	endpoint := endpoints[0].(map[string]any)
 	for _, path := range [][]string{{"bearerTokenFile"}, {"tlsConfig", "caFile"}, {"tlsConfig", "certFile"}, {"tlsConfig", "keyFile"}} {
 		if file, found, _ := unstructured.NestedString(endpoint, path...); found {
-			t.Errorf("%s names the file %s", strings.Join(path, "."), file)
+			t.Errorf("%s names the file %s, want no file", strings.Join(path, "."), file)
 		}
 	}
 	name, _, _ := unstructured.NestedString(endpoint, "authorization", "credentials", "name")
@@ -132,6 +132,6 @@ func TestSharedPrometheusTakesTheServiceMonitor(t *testing.T) {
 		return role == "wamp-operator-metrics-reader" && len(subjects) == 1 && subjects[0].(map[string]any)["name"] == account
 	})
 	if token.Type != corev1.SecretTypeServiceAccountToken || !bound {
-		t.Errorf("Secret %s of type %s, its account may read the metrics: %v", name, token.Type, bound)
+		t.Errorf("Secret %s has type %s, and its account may read the metrics = %v; want a ServiceAccount token and true", name, token.Type, bound)
 	}
 }

@@ -21,7 +21,7 @@ var (
 	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|BackendTLSPolicy|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
 )
 
-// The manifests that the pages show are accepted by an API server, and helm accepts the commands.
+// An API server accepts the manifests in the manual, and helm accepts the manual's helm commands.
 func TestPagesWorkAsPrinted(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	if _, err := helm(t, "version"); err != nil {
@@ -29,15 +29,15 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 	}
 	s := serve(t)
 	if out, err := s.kubectl(t.Context(), nil, "apply", "--server-side", "-k", "../../config/crd"); err != nil {
-		t.Fatal(out)
+		t.Fatalf("installing the CRDs failed: %s", out)
 	}
 	defer func() {
 		if out, err := s.kubectl(t.Context(), nil, append([]string{"delete", "crd"}, crds...)...); err != nil {
-			t.Error(out)
+			t.Errorf("deleting the CRDs failed: %s", out)
 		}
 	}()
 	if out, err := s.kubectl(t.Context(), nil, append([]string{"wait", "crd", "--for=condition=Established", "--timeout=60s"}, crds...)...); err != nil {
-		t.Fatal(out)
+		t.Fatalf("waiting for the CRDs failed: %s", out)
 	}
 	r := &release{s, t}
 	r.namespace(t, "platform") // the namespace of the shared realm in namespaces.md
@@ -57,7 +57,7 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 			}
 			manifests++
 			if out, err := s.kubectl(t.Context(), []byte(block[1]), "apply", "--dry-run=server", "--validate=strict", "-f", "-"); err != nil {
-				t.Errorf("%s.md: %s\n%s", name, out, block[1])
+				t.Errorf("%s.md: the API server rejects a manifest: %s\n%s", name, out, block[1])
 			}
 		}
 		for _, command := range helmCommand.FindAllStringSubmatch(string(content), -1) {
@@ -66,11 +66,11 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 			run := exec.CommandContext(t.Context(), "sh", "-c", `helm() { shift; "$HELM" template "$@"; }; `+upgradeFlags.Replace(command[1]))
 			run.Dir = "../.."
 			if out, err := run.CombinedOutput(); err != nil {
-				t.Errorf("%s.md: %s\n%s", name, command[1], out)
+				t.Errorf("%s.md: the command %s failed:\n%s", name, command[1], out)
 			}
 		}
 	}
 	if manifests < 8 || commands < 6 {
-		t.Errorf("%d manifests and %d commands are found; has their form changed?", manifests, commands)
+		t.Errorf("found %d manifests and %d commands, want at least 8 and 6; has their form changed?", manifests, commands)
 	}
 }

@@ -49,7 +49,7 @@ func TestPartOfAnotherChart(t *testing.T) {
 			args := []string{"template", "shop", parent(t, alias), "--namespace", "shop", "--set", "global.a=b," + key + ".cluster.enabled=true"}
 			out, err := helm(t, append(args, "--set", key+".enabled=true")...)
 			if err != nil {
-				t.Fatalf("%s", out)
+				t.Fatalf("helm template failed:\n%s", out)
 			}
 			objects := split(t, out)
 			var deployment appsv1.Deployment
@@ -61,7 +61,7 @@ func TestPartOfAnotherChart(t *testing.T) {
 				t.Errorf("the routers' NetworkPolicy keeps out an operator with the labels %v", deployment.Spec.Template.Labels)
 			}
 			if out, err := helm(t, append(args, "--set", key+".enabled=false")...); err != nil || strings.Contains(string(out), "wamp-operator") {
-				t.Errorf("with enabled=false: %v\n%.300s", err, out)
+				t.Errorf("with enabled=false, helm template returned %v, want success and no objects of the chart:\n%.300s", err, out)
 			}
 		})
 	}
@@ -99,7 +99,7 @@ func TestReusedValuesOfAnEarlierChart(t *testing.T) {
 	for _, value := range []string{"probes", "cluster", "metrics.dashboard", "podDisruptionBudget.enabled", "image", "resources", "extraEnv", "metrics.serviceMonitor.labels"} {
 		out, err := helm(t, "template", "wamp-operator", ".", "--set", value+"=null", "--set", "metrics.serviceMonitor.enabled=true")
 		if err != nil && !strings.Contains(string(out), value) || err != nil && !strings.Contains(string(out), "--reset-then-reuse-values") {
-			t.Errorf("without %s: %v\n%s", value, err, out)
+			t.Errorf("without %s, helm template returned %v, want any error to name the value and --reset-then-reuse-values:\n%s", value, err, out)
 		}
 	}
 }
@@ -118,13 +118,14 @@ func TestNotesAboutTags(t *testing.T) {
 	}
 }
 
-// After make deploy of an earlier version, a plain helm upgrade would keep that version's images. It fails with the remedy instead.
+// After make deploy of an earlier version, a plain helm upgrade would keep that version's images. The chart fails instead, and asks the
+// user to run make deploy again.
 func TestImagesOfAnEarlierDeploy(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	const tag = "0.3.0-dev.0123456789abcdef"
 	out, err := helm(t, "template", "wamp-operator", ".", "--set", "image.tag="+tag)
 	if err == nil || !strings.Contains(string(out), "Run make deploy again") {
-		t.Errorf("%v\n%.300s", err, out)
+		t.Errorf("helm template returned %v, want an error that recommends make deploy:\n%.300s", err, out)
 	}
-	render(t, "router.image.tag="+tag) // routers may be pinned
+	render(t, "router.image.tag="+tag) // an older tag is allowed for the routers' image
 }

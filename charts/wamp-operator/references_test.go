@@ -53,10 +53,10 @@ func withAllReferences(path string, schema *apiextensionsv1.JSONSchemaProps) any
 	return fields
 }
 
-// With config/kustomize/references.yaml, each reference that the CRDs have follows its renamed object.
+// With config/kustomize/references.yaml, kustomize updates every reference in the custom resources when it renames their target.
 func TestKustomizeUpdatesAllReferences(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	serve(t) // reports how to get kubectl if it is missing
+	serve(t) // serve explains how to install kubectl if it is missing
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -41,7 +41,7 @@ func TestUpgradeKeepsTheRightToNodesAsItIs(t *testing.T) {
 			}
 		}
 		if grants(clusterRole.Rules) != step.want || grants(role.Rules) {
-			t.Errorf("after %v: the ClusterRole has %v, and the Role %v", step.args, clusterRole.Rules, role.Rules)
+			t.Errorf("after %v: the ClusterRole has %v, and the Role %v; want access to nodes = %v, and only in the ClusterRole", step.args, clusterRole.Rules, role.Rules, step.want)
 		}
 	}
 	r.must("uninstall", "wamp-operator", "--namespace", namespace)

@@ -157,13 +157,13 @@ func TestServerTakesIt(t *testing.T) {
 	}
 	if out, err := s.kubectl(t.Context(), nil, "wait", "--for=condition=Established", "--timeout=20s",
 		"crd/servicemonitors.monitoring.coreos.com", "crd/prometheusrules.monitoring.coreos.com"); err != nil {
-		t.Fatal(out)
+		t.Fatalf("waiting for the CRDs failed: %s", out)
 	}
 	take := func(t *testing.T, manifests []byte, args ...string) {
 		t.Helper()
 		out, err := s.kubectl(t.Context(), manifests, append([]string{"apply", "--dry-run=server", "--validate=strict"}, args...)...)
 		if err != nil || strings.Contains(out, "violate") {
-			t.Errorf("%v\n%s", err, out)
+			t.Errorf("kubectl apply returned %v, want success without Pod Security warnings:\n%s", err, out)
 		}
 	}
 	for name, sets := range combinations {
@@ -177,7 +177,7 @@ func TestServerTakesIt(t *testing.T) {
 			}
 			manifests, err := helm(t, args...)
 			if err != nil {
-				t.Fatalf("%s", manifests)
+				t.Fatalf("helm template failed:\n%s", manifests)
 			}
 			take(t, manifests, "-f", "-")
 		})
@@ -189,11 +189,11 @@ func TestServerTakesIt(t *testing.T) {
 
 // combinations has named sets of values that change the chart's output.
 var combinations = map[string][]string{
-	"defaults":   nil,
-	"namespaces": {`watchNamespaces=["one","two"]`, `rbac.aggregate=false`, `metrics.secure=false`},
-	"bare": {`metrics.enabled=false`, `crds.install=false`, `networkPolicy.enabled=false`, `resources=null`, `logLevel="debug"`,
+	"defaults":           nil,
+	"watched namespaces": {`watchNamespaces=["one","two"]`, `rbac.aggregate=false`, `metrics.secure=false`},
+	"optional parts disabled": {`metrics.enabled=false`, `crds.install=false`, `networkPolicy.enabled=false`, `resources=null`, `logLevel="debug"`,
 		`metrics.serviceMonitor.enabled=true`, `metrics.prometheusRule.enabled=true`, `metrics.dashboard.enabled=true`},
-	"all": {`replicas=3`, `image.digest="sha256:` + strings.Repeat("0", 64) + `"`, `imagePullSecrets=["registry"]`,
+	"optional parts enabled": {`replicas=3`, `image.digest="sha256:` + strings.Repeat("0", 64) + `"`, `imagePullSecrets=["registry"]`,
 		`nodeSelector={"disk":"ssd"}`, `tolerations=[{"key":"a","operator":"Exists"}]`, `priorityClassName="system-cluster-critical"`,
 		`affinity={"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"a","operator":"Exists"}]}]}}}`,
 		`extraArgs=["--log-level=debug"]`, `extraEnv=[{"name":"A","value":"b"}]`, `podLabels={"team":"a"}`, `podAnnotations={"b":"c"}`,
@@ -201,6 +201,6 @@ var combinations = map[string][]string{
 		`metrics.serviceMonitor={"enabled":true,"labels":{"a":"b"},"interval":"30s"}`, `metrics.dashboard={"enabled":true,"annotations":{"a":"b"}}`,
 		`metrics.prometheusRule={"enabled":true,"labels":{"a":"b"},"alertLabels":{"team":"a"}}`,
 		`cluster={"enabled":true,"spec":{"replicas":2},"realms":{"realm1":{"anonymous":{"role":"guest"}}},"procedures":{"a":{"realm":"realm1","uri":"com.a"}}}`},
-	"spread": {`replicas=2`, `podDisruptionBudget.enabled=false`,
+	"custom topology spread": {`replicas=2`, `podDisruptionBudget.enabled=false`,
 		`topologySpreadConstraints=[{"maxSkew":1,"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedule","labelSelector":{"matchLabels":{"a":"b"}}}]`},
 }

@@ -88,6 +88,6 @@ func TestPullSecretsOfRouters(t *testing.T) {
 	find(t, render(t, "router.imagePullSecrets={one,two}"), "Deployment", "wamp-operator", &deployment)
 	pod := deployment.Spec.Template.Spec
 	if !slices.Contains(pod.Containers[0].Args, "--router-image-pull-secrets=one,two") || len(pod.ImagePullSecrets) > 0 {
-		t.Errorf("the operator has the arguments %v and the pull Secrets %v", pod.Containers[0].Args, pod.ImagePullSecrets)
+		t.Errorf("the operator has the arguments %v and the pull Secrets %v, want --router-image-pull-secrets=one,two and no pull Secrets", pod.Containers[0].Args, pod.ImagePullSecrets)
 	}
 }

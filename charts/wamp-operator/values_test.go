@@ -116,14 +116,14 @@ func TestEveryValue(t *testing.T) {
 			switch {
 			case strings.HasPrefix(e.object, "!"):
 				if without == "" || have != "" {
-					t.Errorf("%s: before\n%s\nafter\n%s", e.object, without, have)
+					t.Errorf("%s: want the value to remove the object; without the value:\n%s\nwith the value:\n%s", e.object, without, have)
 				}
 			case strings.HasPrefix(e.text, "!"):
 				if gone := e.text[1:]; !strings.Contains(without, gone) || strings.Contains(have, gone) {
-					t.Errorf("%q is still there:\n%s", gone, have)
+					t.Errorf("want the value to remove %q, got:\n%s", gone, have)
 				}
 			case strings.Contains(without, e.text) || !strings.Contains(have, e.text):
-				t.Errorf("%q is not what it changes:\n%s", e.text, have)
+				t.Errorf("want the value to add %q, got:\n%s", e.text, have)
 			}
 		})
 	}
@@ -165,10 +165,10 @@ func TestSingle(t *testing.T) {
 	}
 	single, two := text(t, "Deployment wamp-operator", "--set", "replicas=1"), text(t, "Deployment wamp-operator")
 	if strings.Contains(single, "topologySpread") || !strings.Contains(two, "topologySpread") {
-		t.Errorf("spread of one:\n%s", single)
+		t.Errorf("want a topology spread for two replicas and none for one; the Deployment with one replica:\n%s", single)
 	}
 	if strings.Contains(single, "GOMEMLIMIT") {
-		t.Error("GOMEMLIMIT is set, so that the operator does not stay below its container's limit by itself")
+		t.Error("GOMEMLIMIT is set, want it unset so that the operator derives its own limit")
 	}
 }
 
@@ -176,7 +176,7 @@ func TestSingle(t *testing.T) {
 func TestClusterOutsideWatchNamespaces(t *testing.T) {
 	out, err := helm(t, "template", "wamp-operator", ".", "--namespace", "here", "--set", "cluster.enabled=true,watchNamespaces={there}")
 	if err == nil || !strings.Contains(string(out), "watchNamespaces does not name") {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("helm template returned %v, want an error about watchNamespaces:\n%s", err, out)
 	}
 }
 

@@ -71,7 +71,7 @@ func TestUpgradeWithReusedValues(t *testing.T) {
 	r.must("install", "previous", "../../test/e2e/testdata/wamp-operator-0.1.0.tgz", "--no-hooks", "--set", "crds.install=false,logLevel=debug")
 	r.must("upgrade", "previous", ".", "--no-hooks", "--reuse-values")
 	if values, err := r.output("get", "values", "previous"); err != nil || !strings.Contains(values, "logLevel: debug") {
-		t.Errorf("%v: values\n%s", err, values)
+		t.Errorf("helm get values returned %v, want success and logLevel: debug:\n%s", err, values)
 	}
 	r.must("uninstall", "previous", "--no-hooks")
 
@@ -92,7 +92,7 @@ func TestUpgradeWithReusedValues(t *testing.T) {
 	r.must("install", "older", older, "--set", "crds.install=false")
 	defer r.must("uninstall", "older", "--no-hooks")
 	if out, err := r.output("upgrade", "older", ".", "--no-hooks", "--reuse-values"); err == nil || !strings.Contains(out, "use --reset-then-reuse-values") {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("helm upgrade returned %v, want an error that recommends --reset-then-reuse-values:\n%s", err, out)
 	}
 	r.must("upgrade", "older", ".", "--no-hooks", "--reset-then-reuse-values")
 }
@@ -108,12 +108,12 @@ func TestInstallAfterAnotherRelease(t *testing.T) {
 	r.must("install", "wamp-operator", chart, "--namespace", "shown", "--no-hooks", "--take-ownership")
 	r.must("uninstall", "wamp-operator", "--namespace", "shown", "--no-hooks")
 	if out, err := r.output("install", "own", chart, "--no-hooks"); err == nil || !strings.Contains(out, "invalid ownership metadata") {
-		t.Errorf("definitions of another release: %v\n%s", err, out)
+		t.Errorf("helm install returned %v, want an ownership error for the CRDs of another release:\n%s", err, out)
 	}
 	r.must("install", "own", chart, "--no-hooks", "--take-ownership")
 	r.must("uninstall", "own", "--no-hooks")
 	var accounts corev1.ServiceAccountList
 	if err := r.admin.List(t.Context(), &accounts); err != nil || slices.ContainsFunc(accounts.Items, func(a corev1.ServiceAccount) bool { return strings.HasPrefix(a.Name, "own-") }) {
-		t.Errorf("helm uninstall left %v, %v", accounts.Items, err)
+		t.Errorf("ServiceAccounts after helm uninstall = %v (error: %v), want none of the release", accounts.Items, err)
 	}
 }

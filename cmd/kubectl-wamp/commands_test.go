@@ -128,7 +128,7 @@ func TestCommands(t *testing.T) {
 	} {
 		out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Split(line, " ")...)
 		if err != nil {
-			t.Errorf("%s: %v", line, err)
+			t.Errorf("%s failed: %v", line, err)
 		}
 		for _, want := range wanted {
 			if !strings.Contains(out, want) {
@@ -155,7 +155,7 @@ func TestWithoutOperator(t *testing.T) {
 	}
 	lease.Spec.RenewTime = ptr.To(metav1.NewMicroTime(now.Add(-time.Minute)))
 	if out, err := run(kubernetes(t, interceptor.Funcs{}, lease), "status", "demo"); err != nil || strings.Contains(out, "No operator") {
-		t.Errorf("an operator that works: %v\n%s", err, out)
+		t.Errorf("with an active operator, status returned %v, want success and no warning about the operator:\n%s", err, out)
 	}
 }
 
@@ -169,11 +169,11 @@ func TestOutputForScripts(t *testing.T) {
 				err = yaml.Unmarshal([]byte(out), into)
 			}
 			if err != nil {
-				t.Errorf("%s -o %s: %v", line, format, err)
+				t.Errorf("%s -o %s failed: %v", line, format, err)
 			}
 		}
 		if fmt.Sprint(a) != fmt.Sprint(b) || a == nil {
-			t.Errorf("%s: %v as JSON and %v as YAML", line, a, b)
+			t.Errorf("%s: %v as JSON and %v as YAML, want the same data", line, a, b)
 		}
 	}
 }
@@ -192,7 +192,7 @@ func TestErrorsAreForPeople(t *testing.T) {
 		"rotate-gossip-key demo --timeout x": "must be a duration",
 	} {
 		if out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Split(line, " ")...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q\n%s", line, err, want, out)
+			t.Errorf("%s: error = %v, want %q\n%s", line, err, want, out)
 		}
 	}
 	resource := schema.GroupResource{Group: "wamp-operator.io", Resource: "wampclusters"}
@@ -204,7 +204,7 @@ func TestErrorsAreForPeople(t *testing.T) {
 		"something else that is left alone.": errors.New("something else that is left alone."),
 	} {
 		if got := errorWithAdvice(err); !strings.Contains(got, want) {
-			t.Errorf("%v: %q, want %q", err, got, want)
+			t.Errorf("%v: errorWithAdvice = %q, want %q", err, got, want)
 		}
 	}
 }
@@ -215,7 +215,7 @@ func TestFileErrorDoesNotBlameTheAPIServer(t *testing.T) {
 		t.Fatal("the report replaced a folder")
 	}
 	if got := errorWithAdvice(err); got != err.Error() {
-		t.Errorf("got %q, want %q", got, err)
+		t.Errorf("errorWithAdvice = %q, want %q", got, err)
 	}
 }
 
@@ -238,7 +238,7 @@ func TestRotationIsAwaited(t *testing.T) {
 	}})
 	out, err := run(p, "rotate-gossip-key", "demo", "--wait")
 	if err != nil || strings.Count(out, "below") != 1 || strings.Count(out, "above") != 1 || !strings.Contains(out, "The gossip key was replaced after") {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("rotate-gossip-key returned %v, want success, each step once, and the final message:\n%s", err, out)
 	}
 }
 
@@ -248,7 +248,7 @@ func TestRotationThatDoesNotBegin(t *testing.T) {
 	for _, said := range []string{"Requested a new", "is already being replaced"} {
 		out, err := run(p, "rotate-gossip-key", "demo", "--wait", "--timeout", "50ms")
 		if err == nil || !strings.Contains(err.Error(), "the operator has not started") || !strings.Contains(out, said) {
-			t.Errorf("%v\n%s", err, out)
+			t.Errorf("rotate-gossip-key returned %v, want an error that the operator has not started, and %q in:\n%s", err, said, out)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func TestListsKnowServices(t *testing.T) {
 	} {
 		out, err := run(p, strings.Fields(line)...)
 		if err != nil || strings.Contains(out, "not declared") {
-			t.Errorf("%s: %v\n%s", line, err, out)
+			t.Errorf("%s returned %v, want success and no undeclared procedure:\n%s", line, err, out)
 		}
 		for _, want := range wanted {
 			if !strings.Contains(out, want) {
@@ -102,12 +102,12 @@ func TestDrainAsksForForceIfProceduresGoMissing(t *testing.T) {
 		others []v1alpha1.InstanceStatus
 		lost   string
 	}{
-		"a complete standby":            {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 1, "x"), instance("c", 0)}, ""},
-		"incomplete standbys":           {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 2, "x", "z"), instance("c", 1, "y")}, "serve y:"},
-		"a pool that has them all":      {v1alpha1.InvokeRandom, []v1alpha1.InstanceStatus{instance("b", 1, "x"), instance("c", 1, "y")}, ""},
-		"a pool that lacks one":         {v1alpha1.InvokeRandom, []v1alpha1.InstanceStatus{instance("b", 2, "x", "z"), instance("c", 2, "y", "z")}, "serve z:"},
-		"more than the status has":      {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 9, "x")}, "x and up to 8 more"},
-		"routers that do not name them": {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 2)}, "up to 2 of its procedures"},
+		"a complete standby":                                {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 1, "x"), instance("c", 0)}, ""},
+		"incomplete standbys":                               {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 2, "x", "z"), instance("c", 1, "y")}, "serve y:"},
+		"the remaining pool serves all procedures":          {v1alpha1.InvokeRandom, []v1alpha1.InstanceStatus{instance("b", 1, "x"), instance("c", 1, "y")}, ""},
+		"the remaining pool lacks a procedure":              {v1alpha1.InvokeRandom, []v1alpha1.InstanceStatus{instance("b", 2, "x", "z"), instance("c", 2, "y", "z")}, "serve z:"},
+		"more procedures are missing than the status lists": {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 9, "x")}, "x and up to 8 more"},
+		"the routers do not name the missing procedures":    {v1alpha1.InvokeFirst, []v1alpha1.InstanceStatus{instance("b", 2)}, "up to 2 of its procedures"},
 	} {
 		service := exampleService("billing")
 		service.Spec.Invoke = test.invoke
@@ -119,7 +119,7 @@ func TestDrainAsksForForceIfProceduresGoMissing(t *testing.T) {
 		}
 		_, _, err = drain(declaration{service: service}, "a", true)
 		if err != nil {
-			t.Errorf("%s, with --force: %v", name, err)
+			t.Errorf("%s: drain with --force failed: %v", name, err)
 		}
 	}
 }

@@ -21,9 +21,9 @@ func TestResultOfAJobOutlastsABrokenLog(t *testing.T) {
 		logs  []string
 		fails bool
 	}{
-		"whole":     {logs: []string{result}},
-		"broken":    {logs: []string{result[:5], result}},
-		"no result": {logs: []string{"", ""}, fails: true},
+		"a complete log":                {logs: []string{result}},
+		"a truncated log is read again": {logs: []string{result[:5], result}},
+		"a log without a result":        {logs: []string{"", ""}, fails: true},
 	} {
 		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "bench"}}
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bench-x", Labels: map[string]string{batchv1.JobNameLabel: job.Name}}}
@@ -39,7 +39,7 @@ func TestResultOfAJobOutlastsABrokenLog(t *testing.T) {
 		cmd.SetContext(t.Context())
 		cmd.SetOut(io.Discard)
 		if err := s.followJob(cmd, job); (err != nil) != test.fails {
-			t.Errorf("%s: error %v", name, err)
+			t.Errorf("%s: followJob = %v, want failure = %t", name, err, test.fails)
 		}
 	}
 }

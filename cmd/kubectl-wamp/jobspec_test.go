@@ -14,8 +14,8 @@ import (
 func TestJobHasThePullSecretsOfTheRouters(t *testing.T) {
 	type secrets = []corev1.LocalObjectReference
 	for name, test := range map[string]struct{ spec, pod, want secrets }{
-		"the operator's default": {nil, secrets{{Name: "a"}}, secrets{{Name: "a"}}},
-		"during an update":       {secrets{{Name: "a"}, {Name: "b"}}, secrets{{Name: "a"}}, secrets{{Name: "a"}, {Name: "b"}}},
+		"the routers have the operator's default Secret": {nil, secrets{{Name: "a"}}, secrets{{Name: "a"}}},
+		"the Secrets differ during an update":            {secrets{{Name: "a"}, {Name: "b"}}, secrets{{Name: "a"}}, secrets{{Name: "a"}, {Name: "b"}}},
 	} {
 		d := &realmAccess{
 			cluster: &v1alpha1.WampCluster{Spec: v1alpha1.WampClusterSpec{ImagePullSecrets: test.spec}},
@@ -32,6 +32,6 @@ func TestJobRefusesAnAuthIDWithoutAMethod(t *testing.T) {
 	d.target.AuthID = "typo"
 	_, flags, err := d.credentialFiles(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "--authid needs a --method") {
-		t.Errorf("the Job gets %q, with the error %v", flags, err)
+		t.Errorf("the Job gets %q, with the error %v; want the error \"--authid needs a --method\"", flags, err)
 	}
 }

@@ -84,7 +84,7 @@ stringData: {alice: open sesame, bob: open barley}
 type shop struct {
 	*plugin
 	client.WithWatch
-	addresses map[string]string // of pods, and of the Service
+	addresses map[string]string // the real addresses behind the pods and the Service
 	mu        sync.Mutex
 	dialed    []string
 }
@@ -135,7 +135,8 @@ func newShop(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.Route
 		if err := yaml.Unmarshal([]byte(text), object); err != nil {
 			t.Fatal(err)
 		}
-		if secret, ok := object.(*corev1.Secret); ok { // as the API server does
+		// Convert a Secret's StringData to Data, as the API server does.
+		if secret, ok := object.(*corev1.Secret); ok {
 			secret.Data = map[string][]byte{}
 			for key, value := range secret.StringData {
 				secret.Data[key] = []byte(value)
@@ -200,21 +201,21 @@ func TestCommandsInARealm(t *testing.T) {
 			break
 		}
 		if code != 1 || !strings.Contains(said, "no_such_procedure") {
-			t.Fatalf("code %d: %s%s", code, out, said)
+			t.Fatalf("call exited with %d, want 1 and no_such_procedure until the callee has registered: %s%s", code, out, said)
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 	if out := <-answered; !strings.Contains(out, `"args":[2,3]`) {
-		t.Errorf("register printed %s", out)
+		t.Errorf("register printed %s, want the arguments [2,3]", out)
 	}
 	for out := ""; out == ""; {
 		if code, _, said := s.execute(ctx, "publish", "demo", "com.example.news", "open", "--realm", "realm1"); code != 0 {
-			t.Fatal(said)
+			t.Fatalf("publish failed: %s", said)
 		}
 		select {
 		case out = <-heard:
 			if !strings.Contains(out, `"args":["open"]`) {
-				t.Errorf("subscribe printed %s", out)
+				t.Errorf("subscribe printed %s, want the argument open", out)
 			}
 		case <-time.After(10 * time.Millisecond):
 		}
@@ -222,10 +223,10 @@ func TestCommandsInARealm(t *testing.T) {
 	s.dialed = nil
 	code, out, said := s.execute(ctx, "bench", "demo", "--realm", "realm1", "--callers", "2", "--duration", "300ms", "--every", "100ms")
 	if code != 0 || !strings.Contains(out, ", 0 failed\n") {
-		t.Errorf("code %d: %s%s", code, out, said)
+		t.Errorf("bench exited with %d, want 0 and no failed calls: %s%s", code, out, said)
 	}
 	if all := strings.Join(s.dialed, " "); !strings.Contains(all, "demo-0:") || !strings.Contains(all, "demo-1:") {
-		t.Errorf("the clients of bench are all at one router: %s", all)
+		t.Errorf("bench connected to %s, want both routers", all)
 	}
 }
 
@@ -276,7 +277,7 @@ func TestLogins(t *testing.T) {
 		"register demo x":            "--value VALUE",
 	} {
 		if code, _, said := s.execute(t.Context(), strings.Fields(line)...); code != 2 || !strings.Contains(said, want) {
-			t.Errorf("%s: code %d: %s", line, code, said)
+			t.Errorf("%s: exit code = %d, stderr = %q; want 2 and %q", line, code, said, want)
 		}
 	}
 }
@@ -287,7 +288,7 @@ func TestLoginIgnoresRefusedRealms(t *testing.T) {
 		t.Helper()
 		code, _, said := s.execute(t.Context(), append([]string{"call", "demo", "wamp.session.count"}, flags...)...)
 		if code != 0 {
-			t.Errorf("%v: code %d: %s", flags, code, said)
+			t.Errorf("%v: exit code = %d, want 0: %s", flags, code, said)
 		}
 	}
 	if err := s.Delete(t.Context(), &v1alpha1.WampRealm{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "closed"}}); err != nil {
@@ -317,7 +318,7 @@ type cluster struct {
 	measured func()
 }
 
-// watchedWriter calls measured after each write. The program of a Job writes figures only.
+// watchedWriter calls measured after each write. Every write of the Job's program is a measurement.
 type watchedWriter struct {
 	io.Writer
 	measured func()
@@ -364,7 +365,7 @@ func newCluster(t *testing.T, listener *v1alpha1.RouterTLS) *cluster {
 	return c
 }
 
-// logs runs the program, whose connections go to the routers of the test.
+// logs runs the Job's program against the test's routers, and returns its output as the pod's log.
 func (c *cluster) logs(ctx context.Context, _, _ string, _ *corev1.PodLogOptions) (io.ReadCloser, error) {
 	args := strings.Join(c.job.Spec.Template.Spec.Containers[0].Args, "\n")
 	if volumes := c.job.Spec.Template.Spec.Volumes; len(volumes) > 0 {
@@ -419,7 +420,7 @@ func (c *cluster) gone(t *testing.T) {
 	t.Helper()
 	var jobs batchv1.JobList
 	if err := c.List(t.Context(), &jobs); err != nil || len(jobs.Items) > 0 {
-		t.Errorf("%d Jobs are left, %v", len(jobs.Items), err)
+		t.Errorf("%d Jobs are left (error: %v), want none", len(jobs.Items), err)
 	}
 }
 
@@ -428,16 +429,16 @@ func TestBenchAsAJob(t *testing.T) {
 	c := newCluster(t, nil)
 	code, out, said := c.execute(t.Context(), "bench", "demo", "--job", "--realm", "closed", "--authid", "alice", "--duration", "300ms", "--every", "100ms")
 	if code != 0 || !strings.Contains(out, "calls/s") || !strings.Contains(out, ", 0 failed\n") {
-		t.Errorf("code %d: %s%s", code, out, said)
+		t.Errorf("bench exited with %d, want 0, a call rate and no failed calls: %s%s", code, out, said)
 	}
 	c.gone(t)
 	pod := c.job.Spec.Template
 	if pod.Spec.Containers[0].Image != "wamp-router:0.5.0" || strings.Contains(fmt.Sprint(pod), "sesame") {
-		t.Errorf("the pod is %+v", pod)
+		t.Errorf("pod template = %+v, want the routers' image and no password", pod)
 	}
 	if c.held == nil || c.held.Spec.Realm != "closed" || c.held.Spec.Hold == nil || c.held.OwnerReferences[0].Name != c.job.Name ||
 		!strings.Contains(strings.Join(pod.Spec.Containers[0].Args, " "), "--uri="+c.held.Spec.URI) {
-		t.Errorf("the procedure is declared as %+v", c.held)
+		t.Errorf("WampProcedure = %+v, want the Job's URI in the realm closed, with hold and owned by the Job", c.held)
 	}
 	for key, value := range resource.Selector("demo") {
 		if pod.Labels[key] == value {
@@ -459,7 +460,7 @@ func TestBenchAsAJobWithFailures(t *testing.T) {
 	c := newCluster(t, nil)
 	code, out, said := c.execute(t.Context(), "bench", "demo", "com.example.gone", "7", "--job", "--realm", "realm1", "--duration", "100ms", "-o", "json")
 	if code != 1 || !strings.Contains(out, `"total":true`) || !strings.Contains(said, "calls ended in wamp.error.no_such_procedure") {
-		t.Errorf("code %d: %s%s", code, out, said)
+		t.Errorf("bench exited with %d, want 1, a total and a report of no_such_procedure: %s%s", code, out, said)
 	}
 	c.gone(t)
 }
@@ -471,7 +472,7 @@ func TestBenchAsAJobInterrupted(t *testing.T) {
 	c.measured = interrupt
 	code, out, said := c.execute(ctx, "bench", "demo", "--job", "--realm", "realm1", "--duration", "0", "--every", "100ms")
 	if code != 0 || !strings.Contains(out, ", 0 failed\n") {
-		t.Errorf("code %d: %s%s", code, out, said)
+		t.Errorf("bench exited with %d, want 0 and no failed calls: %s%s", code, out, said)
 	}
 	c.gone(t)
 }
@@ -507,11 +508,11 @@ func TestRoutersWithTLS(t *testing.T) {
 	for _, where := range [][]string{nil, {"--job"}} {
 		code, out, said := c.execute(t.Context(), append([]string{"bench", "demo", "--realm", "realm1", "--duration", "200ms"}, where...)...)
 		if code != 0 || !strings.Contains(out, ", 0 failed\n") {
-			t.Errorf("%v: code %d: %s%s", where, code, out, said)
+			t.Errorf("%v: bench exited with %d, want 0 and no failed calls: %s%s", where, code, out, said)
 		}
 	}
 	args := strings.Join(c.job.Spec.Template.Spec.Containers[0].Args, " ")
 	if !strings.Contains(args, "--address=wss://demo.shop.svc:8080/ws") || !strings.Contains(args, "--ca-file=") {
-		t.Errorf("the pod runs bench with %s", args)
+		t.Errorf("the pod runs bench with %s, want the wss address of the Service and --ca-file", args)
 	}
 }

@@ -43,7 +43,7 @@ func unpack(t *testing.T, archive []byte) map[string]string {
 		}
 		folder, name, _ := strings.Cut(head.Name, "/")
 		if folder != "wamp-report-shop-demo-20261123T031400Z" {
-			t.Errorf("%s is in the folder %s", name, folder)
+			t.Errorf("%s is in the folder %s, want wamp-report-shop-demo-20261123T031400Z", name, folder)
 		}
 		files[name] = string(text)
 	}
@@ -100,7 +100,7 @@ func reported(t *testing.T, forbidden bool) *plugin {
 func TestReport(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "report.tar.gz")
 	if out, err := run(reported(t, false), "report", "demo", "-f", file); err != nil || !strings.Contains(out, file) {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("report returned %v, want success and the file's name in the output: %s", err, out)
 	}
 	archive, err := os.ReadFile(file)
 	if err != nil {
@@ -131,10 +131,10 @@ func TestReport(t *testing.T) {
 		}
 	}
 	if strings.Contains(files["events.txt"], "database") || files["missing.txt"] != "" {
-		t.Errorf("events:\n%s\nmissing:\n%s", files["events.txt"], files["missing.txt"])
+		t.Errorf("want no events of the database and nothing missing; events.txt:\n%s\nmissing.txt:\n%s", files["events.txt"], files["missing.txt"])
 	}
 	if _, err := run(reported(t, false), "report", "demo", "-f", file); !errors.Is(err, os.ErrExist) {
-		t.Errorf("over a file that is there: %v", err)
+		t.Errorf("report to an existing file returned %v, want os.ErrExist", err)
 	}
 }
 
@@ -155,7 +155,7 @@ func TestReportCountsRepeatedEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		if events := unpack(t, []byte(out))["events.txt"]; !strings.Contains(events, want) {
-			t.Errorf("no %s in:\n%s", want, events)
+			t.Errorf("events.txt lacks %s:\n%s", want, events)
 		}
 	}
 }
@@ -168,6 +168,6 @@ func TestReportWithFewRights(t *testing.T) {
 	}
 	files := unpack(t, []byte(out))
 	if !strings.Contains(files["missing.txt"], "logs/shop/demo-0/router: you may not read logs") || files["status.txt"] == "" {
-		t.Errorf("missing:\n%s", files["missing.txt"])
+		t.Errorf("want a status.txt, and the router's log listed in missing.txt:\n%s", files["missing.txt"])
 	}
 }

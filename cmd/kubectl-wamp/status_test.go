@@ -15,7 +15,7 @@ func TestStatusCheck(t *testing.T) {
 	for _, line := range []string{"status --check", "status demo --check -o json", "status -A --check"} {
 		out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Fields(line)...)
 		if !errors.Is(err, clientcmd.ErrNeedsAttention) || !strings.Contains(out, "demo") {
-			t.Errorf("%s: %v\n%s", line, err, out)
+			t.Errorf("%s returned %v, want ErrNeedsAttention and the status of demo:\n%s", line, err, out)
 		}
 	}
 }

@@ -69,10 +69,10 @@ func TestTopFindsTheSlowCallee(t *testing.T) {
 	code, out, said := s.execute(t.Context(), "top", "demo", "com.example.resize", "--every", "2s", "--count", "1", "-o", "json")
 	var top render.Top
 	if err := json.Unmarshal([]byte(out), &top); err != nil || code != 0 {
-		t.Fatalf("code %d, %v: %s%s", code, err, out, said)
+		t.Fatalf("top exited with %d (decoding error: %v), want 0 and JSON: %s%s", code, err, out, said)
 	}
 	if len(top.Procedures) != 1 || top.Procedures[0].Calls == 0 || len(top.Callees) != 3 {
-		t.Fatalf("%s", out)
+		t.Fatalf("want one procedure with calls and 3 callees, got:\n%s", out)
 	}
 	if first := top.Callees[0]; first.Session != slow || !strings.HasPrefix(first.Note, "slow: ") || *first.P50 < 170 || first.Router != "demo-1" {
 		t.Errorf("the first callee is not the slow one, %d:\n%s", slow, out)
@@ -80,7 +80,7 @@ func TestTopFindsTheSlowCallee(t *testing.T) {
 	for _, args := range [][]string{{"top", "demo"}, {"top", "demo", "com.example.resize"}} {
 		code, out, said := s.execute(t.Context(), append(args, "--every", "1s", "--count", "1")...)
 		if code != 0 || !strings.Contains(out, "com.example.resize") {
-			t.Errorf("code %d: %s%s", code, out, said)
+			t.Errorf("top exited with %d, want 0 and com.example.resize: %s%s", code, out, said)
 		}
 		t.Logf("kubectl wamp %s\n%s", strings.Join(args, " "), out)
 	}
@@ -98,7 +98,7 @@ func TestTopFindsTheSlowCallee(t *testing.T) {
 		{"top demo com.example.resize --pattern any", "exact, prefix or wildcard"},
 	} {
 		if code, _, said := s.execute(t.Context(), strings.Fields(wrong.args)...); code == 0 || !strings.Contains(said, wrong.says) {
-			t.Errorf("%s: code %d, %s", wrong.args, code, said)
+			t.Errorf("%s: exit code = %d, stderr = %q; want a failure with %q", wrong.args, code, said, wrong.says)
 		}
 	}
 }

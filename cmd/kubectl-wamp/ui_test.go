@@ -49,7 +49,7 @@ func TestUI(t *testing.T) {
 	}()
 	address, err := bufio.NewReader(printed).ReadString('\n')
 	if err != nil {
-		t.Fatalf("nothing was printed: %v", <-ended)
+		t.Fatalf("ui printed no address, and returned %v", <-ended)
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSpace(address)+"events", nil)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestUI(t *testing.T) {
 	}
 	interrupt()
 	if err := <-ended; err != nil {
-		t.Errorf("after an interrupt: %v", err)
+		t.Errorf("ui returned %v after an interrupt, want nil", err)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestUIWithoutCluster(t *testing.T) {
 		"ui --port 70000":             "invalid argument",
 	} {
 		if out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Split(line, " ")...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v %s", line, err, out)
+			t.Errorf("%s returned %v and printed %q, want an error with %q", line, err, out, want)
 		}
 	}
 }

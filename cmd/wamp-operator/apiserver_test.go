@@ -46,18 +46,18 @@ func TestWaitForAPIServer(t *testing.T) {
 			}
 			<-time.After(20 * time.Millisecond) // the probe server is not listening yet
 		}
-		t.Fatalf("nobody answers %s", path)
+		t.Fatalf("the probe server does not answer %s", path)
 		return 0, ""
 	}
 	if status, _ := get("/healthz"); status != http.StatusOK {
-		t.Errorf("/healthz is %d: the kubelet would end an operator that waits", status)
+		t.Errorf("/healthz = %d, want 200 so that the kubelet does not restart a waiting operator", status)
 	}
 	if status, body := get("/readyz"); status != http.StatusServiceUnavailable || !strings.Contains(body, "API server") {
-		t.Errorf("/readyz is %d %q", status, body)
+		t.Errorf("/readyz = %d %q, want 503 and a message about the API server", status, body)
 	}
 	select {
 	case err := <-waited:
-		t.Fatalf("it waited for nothing: %v", err)
+		t.Fatalf("waitForAPIServer returned %v while the API server was down, want it to wait", err)
 	default:
 	}
 	there.Store(true)
@@ -70,13 +70,13 @@ func TestWaitForAPIServer(t *testing.T) {
 	}
 	_ = again.Close()
 	if err := waitForAPIServer(t.Context(), logr.Discard(), &rest.Config{Host: api.URL}, "no address"); err != nil {
-		t.Errorf("an API server that is there: %v", err)
+		t.Errorf("waitForAPIServer with a running API server = %v, want nil", err)
 	}
 	there.Store(false)
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := waitForAPIServer(over, logr.Discard(), &rest.Config{Host: api.URL}, probes); !errors.Is(err, context.Canceled) {
-		t.Errorf("told to stop: %v", err)
+		t.Errorf("waitForAPIServer with a canceled context = %v, want context.Canceled", err)
 	}
 }
 

@@ -16,7 +16,7 @@ func TestCommands(t *testing.T) {
 	for _, k := range commands {
 		object, timeout, err := k.parse([]string{"--" + flags[k.name] + "=ns/it", "--timeout=3s"})
 		if err != nil || object.Namespace != "ns" || object.Name != "it" || timeout != 3*time.Second {
-			t.Errorf("%s: %v %s %v", k.name, object, timeout, err)
+			t.Errorf("%s: parse = %v, %s, %v; want ns/it, 3s, nil", k.name, object, timeout, err)
 		}
 		for says, args := range map[string][]string{
 			"does not have the form NAMESPACE/NAME":        nil,
@@ -26,7 +26,7 @@ func TestCommands(t *testing.T) {
 			"\"a/b/c\" does not have the form":             {"--" + flags[k.name] + "=a/b/c"},
 		} {
 			if _, _, err := k.parse(args); err == nil || !strings.Contains(err.Error(), says) {
-				t.Errorf("%s %v: %v, want %q", k.name, args, err, says)
+				t.Errorf("%s: parse(%v) = %v, want an error with %q", k.name, args, err, says)
 			}
 		}
 	}
@@ -39,7 +39,7 @@ func TestStatusOfChart(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(template), "values: ["+strconv.Itoa(refusedStatus)+"]") {
-		t.Errorf("the chart's Job does not know the status %d", refusedStatus)
+		t.Errorf("the chart's Job has no rule for the exit status %d", refusedStatus)
 	}
 }
 

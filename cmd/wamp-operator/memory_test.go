@@ -23,12 +23,12 @@ func TestMemoryStaysBelowTheLimit(t *testing.T) {
 	}
 	t.Setenv("GOMEMLIMIT", "300MiB")
 	if have := bound(); have != before {
-		t.Errorf("%d in place of what the environment says", have)
+		t.Errorf("memory limit with GOMEMLIMIT set = %d, want the unchanged %d", have, before)
 	}
 	if err := os.Unsetenv("GOMEMLIMIT"); err != nil { // t.Setenv restores the variable
 		t.Fatal(err)
 	}
 	if have := bound(); have < container/2 || have > container/10*9+1 {
-		t.Errorf("%d bytes of %d", have, container)
+		t.Errorf("memory limit = %d, want 50 to 90 percent of the container's %d bytes", have, container)
 	}
 }

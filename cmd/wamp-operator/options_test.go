@@ -16,10 +16,10 @@ func TestDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	if o.leaderElection || !o.metricsSecure || o.metricsAddress != ":8443" || o.probeAddress != ":8081" || o.level() != slog.LevelInfo {
-		t.Errorf("defaults %+v", o)
+		t.Errorf("default options = %+v, want no leader election, secure metrics at :8443, probes at :8081 and the level info", o)
 	}
 	if !strings.HasPrefix(o.routerImage, routerRepository+":") {
-		t.Errorf("router image %q: an operator runs routers of its own version", o.routerImage)
+		t.Errorf("default router image = %q, want a tag of %s", o.routerImage, routerRepository)
 	}
 }
 
@@ -30,7 +30,7 @@ func TestTag(t *testing.T) {
 		"dev": "dev", "vanilla": "vanilla", "v": "v",
 	} {
 		if have := tag(version); have != want {
-			t.Errorf("%s: %s, want %s", version, have, want)
+			t.Errorf("%s: tag = %s, want %s", version, have, want)
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !slices.Equal(o.namespaces, []string{"a", "b"}) || o.routerImage != "r:1" || !o.leaderElection || o.level() != slog.LevelDebug {
-		t.Errorf("options %+v", o)
+		t.Errorf("options = %+v, want the namespaces a and b, the image r:1, leader election and the level debug", o)
 	}
 }
 
@@ -55,10 +55,10 @@ func TestRefusals(t *testing.T) {
 		"unknown flag":                    {"--metrics"},
 	} {
 		if _, err := parse(args); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%v: %v, want %q", args, err, says)
+			t.Errorf("parse(%v) = %v, want an error with %q", args, err, says)
 		}
 	}
 	if _, err := parse([]string{"--help"}); !errors.Is(err, pflag.ErrHelp) {
-		t.Errorf("--help: %v", err)
+		t.Errorf("parse(--help) = %v, want pflag.ErrHelp", err)
 	}
 }

@@ -34,7 +34,7 @@ spec:
 		"warning: procedure com.example.add of realm realm1 cannot call its HTTP service: there is no Secret backend",
 	} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("%q is not in\n%s", want, &out)
+			t.Errorf("the output of check lacks %q:\n%s", want, &out)
 		}
 	}
 }
@@ -67,10 +67,10 @@ func TestCheckWarnsOfWhatIsNotReady(t *testing.T) {
 		var out strings.Builder
 		err := run(t.Context(), &out, "check", "-f", path)
 		if err != nil || !strings.HasPrefix(out.String(), "warning: ") || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%s: %v\n%s", c.wrong, err, &out)
+			t.Errorf("%s: check returned %v, want success and a warning with %q:\n%s", c.wrong, err, c.want, &out)
 		}
 		if run(t.Context(), io.Discard, "check", "--strict", "-f", path) == nil {
-			t.Errorf("%s: --strict passes", c.wrong)
+			t.Errorf("%s: check --strict passes, want an error", c.wrong)
 		}
 	}
 }

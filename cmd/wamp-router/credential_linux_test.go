@@ -43,7 +43,7 @@ func TestCredentialRefusesAnEmptyTypedPassword(t *testing.T) {
 		cmd.SetOut(io.Discard)
 		cmd.SetErr(io.Discard)
 		if err := cmd.ExecuteContext(t.Context()); (err == nil) != accepted {
-			t.Errorf("typing %q: %v", typed, err)
+			t.Errorf("typing %q: error = %v, want accepted = %t", typed, err, accepted)
 		}
 	}
 }

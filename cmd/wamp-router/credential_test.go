@@ -40,18 +40,18 @@ func TestCredentialsCanBeUsed(t *testing.T) {
 	} {
 		secret, principal, err := makeCredential(t, "open sesame\n", strings.Fields(c.args)...)
 		if err != nil {
-			t.Fatalf("%s: %v", c.args, err)
+			t.Fatalf("credential %s failed: %v", c.args, err)
 		}
 		if !strings.Contains(principal, c.method) || strings.Contains(secret+principal, "sesame") {
-			t.Errorf("%s:\n%s\n%s", c.args, secret, principal)
+			t.Errorf("%s: want %q in the principal, and no password in the output:\n%s\n%s", c.args, c.method, secret, principal)
 		}
 		indented := strings.ReplaceAll("\n"+strings.TrimSpace(principal), "\n", "\n  ")
 		docs, err := config.ParseDocuments("d.yaml", []byte(strings.ReplaceAll(realm, "guest", "user")+"  principals:"+indented+"\n---\n"+secret))
 		if err != nil {
-			t.Fatalf("%s: %v", c.args, err)
+			t.Fatalf("%s: parsing the output failed: %v", c.args, err)
 		}
 		if found := auth.CompileWith(docs.Realms[0], auth.Options{Secret: docs.Secret}).Problems(); len(found) > 0 {
-			t.Errorf("%s: %v", c.args, found)
+			t.Errorf("%s: the realm has the problems %v, want none", c.args, found)
 		}
 		if p := docs.Realms[0].Spec.Principals[0]; p.WampCRA != nil {
 			data, _ := docs.Secret("", "alice")
@@ -73,7 +73,7 @@ func TestCredentialMistakes(t *testing.T) {
 	} {
 		secret, _, err := makeCredential(t, c.password, strings.Fields(c.args)...)
 		if err == nil || !strings.Contains(err.Error(), c.want) || secret != "" {
-			t.Errorf("%s: %v, want %s", c.args, err, c.want)
+			t.Errorf("%s: error = %v, want %s", c.args, err, c.want)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func TestSignalEndsTheWaitForStandardInput(t *testing.T) {
 			cmd.SetArgs(strings.Fields(line))
 			cmd.SetIn(in)
 			if err := cmd.ExecuteContext(ctx); !errors.Is(err, context.Canceled) {
-				t.Errorf("%s: %v", line, err)
+				t.Errorf("%s returned %v, want context.Canceled", line, err)
 			}
 			_ = writer.Close()
 		}

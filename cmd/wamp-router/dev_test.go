@@ -62,16 +62,16 @@ spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
 	out := background(t, "dev", "--listen", "127.0.0.1:0", "--replicas", "2", "-f", path)
 	eventually(t, "the introduction", func() bool { return strings.Contains(out.String(), "Ctrl-C stops") })
 	if text := out.String(); !strings.Contains(text, "WampCluster example: spec.listener, spec.limits\n") || strings.Contains(text, "warning") {
-		t.Errorf("dev printed\n%s", text)
+		t.Errorf("want a note about spec.listener and spec.limits, and no warning; dev printed:\n%s", text)
 	}
 	first := regexp.MustCompile(`dev-0 +(\S+) +\S+ +http://(\S+)`).FindStringSubmatch(out.String())
 	if hint := regexp.MustCompile(`POST http://(\S+)/restart/dev-0`).FindStringSubmatch(out.String()); hint == nil || strings.Contains(out.String(), "  http://"+first[2]+"/\n") {
-		t.Errorf("the hint stops the router that serves the page:\n%s", out.String())
+		t.Errorf("want a hint to restart dev-0, and the web page at another router; dev printed:\n%s", out.String())
 	}
 	before := stateOf(t, first[2], "").Member
 	response, err := oneShot.Post("http://"+first[2]+"/restart/dev-0?down=10ms", "", nil)
 	if err != nil || response.StatusCode != http.StatusOK {
-		t.Fatal(response, err)
+		t.Fatalf("restart response = %v (error: %v), want status 200", response, err)
 	}
 	response.Body.Close()
 	eventually(t, "a new process that has joined", func() bool {
@@ -84,7 +84,7 @@ spec: {listener: {tls: {secretName: tls}}, limits: {messageSize: 1Ki}}
 	}
 	defer c.Close()
 	if _, err := c.Register(t.Context(), "com.example.greet", func(context.Context, *client.Invocation) (any, error) { return nil, nil }); err == nil {
-		t.Error("the declared policy does not apply")
+		t.Error("Register succeeded although it conflicts with the declared policy, want an error")
 	}
 }
 
@@ -107,7 +107,7 @@ spec: {clusterRef: {name: example}, realm: shop, procedures: [{uri: com.example.
 		}
 	}
 	if err := run(t.Context(), io.Discard, "check", "-f", folder); err == nil {
-		t.Error("check accepts the folder")
+		t.Error("check accepts a folder with the files of other tools, want an error")
 	}
 }
 
@@ -126,7 +126,7 @@ func TestDevRefusesDamagedAndNamedFiles(t *testing.T) {
 	} {
 		err := run(ended, io.Discard, "dev", "--listen", "127.0.0.1:0", "--replicas", "1", "-f", paths)
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
+			t.Errorf("error = %v, want %q", err, want)
 		}
 	}
 }

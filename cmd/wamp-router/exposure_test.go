@@ -46,7 +46,7 @@ cluster: {name: shop, keyFile: key}
 		var out, log strings.Builder
 		err := run(t.Context(), &out, "check", "--strict", "--config", path)
 		if (err != nil) != (c.want != "") || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%q in place of %q: %v\n%s", c.wrong, c.right, err, &out)
+			t.Errorf("%q in place of %q: check --strict returned %v, want the warning %q:\n%s", c.wrong, c.right, err, c.want, &out)
 		}
 		cfg, err := config.LoadRouter(path)
 		if err != nil {
@@ -54,7 +54,7 @@ cluster: {name: shop, keyFile: key}
 		}
 		logWarnings(slog.New(slog.NewTextHandler(&log, nil)), path, cfg)
 		if c.logged && !strings.Contains(log.String(), c.want) || !c.logged && log.Len() > 0 {
-			t.Errorf("%q in place of %q: serve logs %q", c.wrong, c.right, &log)
+			t.Errorf("%q in place of %q: serve logs %q, want the warning logged = %t", c.wrong, c.right, &log, c.logged)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestCheckWarnsOfANumberThatNeverCounts(t *testing.T) {
 		var out strings.Builder
 		err := run(t.Context(), &out, "check", "--config", filepath.Join(folder, "router.yaml"))
 		if err != nil || strings.Contains(out.String(), "counts in no majority") != c.warns {
-			t.Errorf("%+v: %v\n%s", c, err, &out)
+			t.Errorf("%+v: check returned %v, want success and a majority warning = %t:\n%s", c, err, c.warns, &out)
 		}
 	}
 }
@@ -96,16 +96,16 @@ func TestCheckTakesDeployedManifests(t *testing.T) {
 	var out strings.Builder
 	err := run(t.Context(), &out, append(arguments, "--external-secrets")...)
 	if err != nil || !strings.Contains(out.String(), "deployment.yaml:1: this Deployment is skipped") || !strings.Contains(out.String(), "must come from elsewhere") {
-		t.Errorf("%v\n%s", err, &out)
+		t.Errorf("check returned %v, want success and notes about the skipped Deployment and the external Secrets:\n%s", err, &out)
 	}
 	for name, content := range map[string]string{
-		"a Secret that lacks a key": strings.Replace(deployed, "key: web", "key: wbe", 1),
-		"a misspelled Secret":       strings.Replace(deployed, "kind: Secret", "kind: Secrets", 1),
-		"an unknown kind of ours":   deployed + "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampTopic}",
-		"an empty List":             deployed + "---\n{apiVersion: v1, kind: List, items: []}",
+		"a Secret that lacks a key":           strings.Replace(deployed, "key: web", "key: wbe", 1),
+		"a misspelled Secret":                 strings.Replace(deployed, "kind: Secret", "kind: Secrets", 1),
+		"an unknown kind in wamp-operator.io": deployed + "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: WampTopic}",
+		"an empty List":                       deployed + "---\n{apiVersion: v1, kind: List, items: []}",
 	} {
 		if run(t.Context(), io.Discard, "check", "--strict", "--external-secrets", "-f", file(t, "bad.yaml", content)) == nil {
-			t.Errorf("%s passes", name)
+			t.Errorf("check accepts %s, want an error", name)
 		}
 	}
 }

@@ -35,7 +35,7 @@ spec: {clusterRef: {name: wamp}, realm: realm1, procedures: [{uri: com.example.,
 		}
 		err := run(t.Context(), &out, args...)
 		if err != nil || strings.Contains(out.String(), "note: WampProcedure pay: if a callee's node is lost") != want {
-			t.Errorf("%s: %v\n%s", rest, err, &out)
+			t.Errorf("%s: check returned %v, want success and a note about a lost node = %t:\n%s", rest, err, want, &out)
 		}
 	}
 }
@@ -47,7 +47,7 @@ func TestSamplesHaveNoCallsThatCanHang(t *testing.T) {
 			t.Fatal(err)
 		}
 		if notes := hangingCallNotes(docs); len(notes) > 0 {
-			t.Errorf("config/samples/%s: %q", folder, notes)
+			t.Errorf("config/samples/%s has the notes %q, want none", folder, notes)
 		}
 	}
 }

@@ -31,7 +31,7 @@ const testLineSize = 1024
 func writeLines(w *logWriter, n int) (string, time.Duration) {
 	began := time.Now()
 	var all strings.Builder
-	var line []byte // slog reuses its buffer too
+	var line []byte // all lines share one buffer, as they do in slog
 	for i := range n {
 		line = fmt.Appendf(line[:0], "%*d\n", testLineSize-1, i)
 		all.Write(line)
@@ -65,13 +65,13 @@ func TestPausedReaderGetsFourMiBAndTheNumberOfFurtherLines(t *testing.T) {
 		kept, tookKept := writeLines(w, 4<<20/testLineSize)
 		_, tookDropped := writeLines(w, 77)
 		if tookKept+tookDropped > maxLogBlockTime {
-			t.Errorf("logging waited for %v", tookKept+tookDropped)
+			t.Errorf("logging waited for %v, want at most %v", tookKept+tookDropped, maxLogBlockTime)
 		}
 		time.Sleep(time.Until(reader.resumeAt) - time.Second)
 		w.finish([]byte("fatal\n"))
 		rest, complete := strings.CutPrefix(reader.text.String(), kept)
 		if !complete || rest != "dropped 77\nfatal\n" {
-			t.Errorf("the first 4 MiB are complete: %t; then follows %.100q", complete, rest)
+			t.Errorf("the first 4 MiB are complete = %t, followed by %.100q; want true, followed by \"dropped 77\" and \"fatal\"", complete, rest)
 		}
 	})
 }
@@ -83,7 +83,7 @@ func TestSlowReaderDelaysLoggingOnlyForAMoment(t *testing.T) {
 			w := reader.writer()
 			want, took := writeLines(w, 1000)
 			if took > maxLogBlockTime+fastWriteLimit {
-				t.Errorf("with %v for each line, logging waited for %v", delay, took)
+				t.Errorf("with %v for each line, logging waited for %v, want at most %v", delay, took, maxLogBlockTime+fastWriteLimit)
 			}
 			time.Sleep(time.Hour)
 			w.finish(nil)
@@ -111,7 +111,7 @@ func TestOverloadedReaderGetsFewWarningsThatCountEveryDroppedLine(t *testing.T) 
 		w.finish(nil)
 		written := reader.text.Len() / testLineSize
 		if written+dropped != logged || warnings == 0 || warnings > 10 {
-			t.Errorf("of %d lines, %d were written, and %d warnings count %d", logged, written, warnings, dropped)
+			t.Errorf("of %d lines, %d were written, and %d warnings count %d; want 1 to 10 warnings that count all dropped lines", logged, written, warnings, dropped)
 		}
 	})
 }
@@ -124,7 +124,7 @@ func TestUnreadLogDelaysAnExitByAtMostThreeSeconds(t *testing.T) {
 		writeLines(w, 10)
 		writeLast(w, "fatal\n")
 		if took := time.Since(began); took > 3*time.Second {
-			t.Errorf("the exit waited for %v", took)
+			t.Errorf("the exit waited for %v, want at most 3s", took)
 		}
 		time.Sleep(2 * time.Hour) // lets writeBacklog end before the synctest bubble does
 	})

@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 		main()
 		return
 	}
-	// memberlist does not wait for a probe under way when it shuts down; the probe ends at its timeout.
+	// Ignore memberlist's probe goroutine. Shutdown does not wait for it, and it ends at its own timeout.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
 
@@ -97,7 +97,7 @@ func TestMistakes(t *testing.T) {
 		{[]string{"dev", "--log-format", "xml"}, "write text or json"},
 	} {
 		if err := run(t.Context(), io.Discard, c.args...); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%v: %v, want %s", c.args, err, c.want)
+			t.Errorf("%v: error = %v, want %s", c.args, err, c.want)
 		}
 	}
 }
@@ -148,11 +148,11 @@ stringData: {bob: bob-secret}`, 1))
 	} {
 		var out bytes.Buffer
 		if err := run(t.Context(), &out, "check", "-f", path); err != nil {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("check -f %s failed: %v", path, err)
 		}
 		for _, text := range want {
 			if !strings.Contains(out.String(), text) {
-				t.Errorf("%s: no %q in %q", path, text, out.String())
+				t.Errorf("%s: want %q in the output %q", path, text, out.String())
 			}
 		}
 	}
@@ -162,11 +162,11 @@ func TestCheck(t *testing.T) {
 	tokens := file(t, "tokens.yaml", strings.Replace(realm, "anonymous: {role: guest}", "tokens: [{issuer: 'https://login.example.com', audience: wamp, role: guest}]", 1))
 	var checked bytes.Buffer
 	if err := run(t.Context(), &checked, "check", "-f", tokens); err != nil || strings.Contains(checked.String(), "nobody can join") {
-		t.Errorf("clients with tokens can join: %q, %v", checked.String(), err)
+		t.Errorf("check printed %q (error: %v), want no warning that nobody can join a realm that accepts tokens", checked.String(), err)
 	}
 	var out bytes.Buffer
 	if err := run(t.Context(), &out, "check", "-f", file(t, "good.yaml", realm)); err != nil || out.String() != "good: 1 realm, 0 procedures\n" {
-		t.Errorf("%q, %v", out.String(), err)
+		t.Errorf("check printed %q (error: %v), want \"good: 1 realm, 0 procedures\"", out.String(), err)
 	}
 }
 
@@ -180,7 +180,7 @@ func TestLogFromTheEnvironment(t *testing.T) {
 		"from 1 to 64": {"dev", "--log-level", "debug", "--log-format", "json", "--replicas", "0"},
 	} {
 		if err := run(t.Context(), io.Discard, args...); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: %v, want %s", args, err, want)
+			t.Errorf("%v: error = %v, want %s", args, err, want)
 		}
 	}
 }
@@ -203,7 +203,7 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 	var out bytes.Buffer
 	err := run(t.Context(), &out, "check", "-f", documents, "-f", folder, "--config", good)
 	if err != nil || !strings.Contains(out.String(), "router.cfg is good\ngood: 1 realm") || !strings.Contains(out.String(), `write uri: "com..news", match: wildcard`) {
-		t.Errorf("%q, %v", out.String(), err)
+		t.Errorf("check printed %q (error: %v), want a good configuration, one realm and advice on the wildcard", out.String(), err)
 	}
 	for _, c := range []struct{ spec, want string }{
 		{"tls: {certFile: none.pem, keyFile: none.key}", "none.pem: the certificate cannot be served"},
@@ -215,7 +215,7 @@ func TestCheckOpensWhatIsNamed(t *testing.T) {
 		out.Reset()
 		err := run(t.Context(), &out, "check", "--config", write("bad.cfg", head+c.spec+"\n"))
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(out.String(), "good") {
-			t.Errorf("%s: %q, %v", c.spec, out.String(), err)
+			t.Errorf("%s: check printed %q and returned %v, want only an error with %q", c.spec, out.String(), err, c.want)
 		}
 	}
 }
@@ -258,14 +258,14 @@ func TestDevServesAndStops(t *testing.T) {
 		if strings.HasPrefix(word, "ws://127") && strings.HasSuffix(word, "/ws") || strings.HasPrefix(word, "tcp://127") {
 			conn, err := transport.Dial(ctx, word, wamp.JSON)
 			if err != nil {
-				t.Errorf("%s: %v", word, err)
+				t.Errorf("connecting to %s failed: %v", word, err)
 				continue
 			}
 			conn.Abort()
 			<-conn.Done()
 			var measured lines
 			if err := run(ctx, &measured, "bench", "--address", word, "--duration", "100ms"); err != nil || !strings.Contains(measured.String(), ", 0 failed\n") {
-				t.Errorf("bench at %s: %v\n%s", word, err, measured.String())
+				t.Errorf("bench at %s returned %v, want success and no failed calls:\n%s", word, err, measured.String())
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 var (
 	yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
-	// otherRealm finds the realm of an authenticator or authorizer, which the reader declares elsewhere.
+	// otherRealm matches the realm of an authenticator or authorizer, which an example in the manual names but does not declare.
 	otherRealm = regexp.MustCompile(`procedure: \S+, realm: ([\w.]+)`)
 	// loginEntry finds an entry of tokens or principals that is shown without its realm.
 	loginEntry = regexp.MustCompile(`(?m)^    - (issuer|authid): .*\n(?:      .*\n)+`)
@@ -49,7 +49,7 @@ func realmsOf(page string) (all []string) {
 	return all
 }
 
-// The check that production.md prescribes for CI passes the realms that the manual shows.
+// The realms in the manual pass the strict check that production.md recommends for CI.
 func TestStrictCheckPassesTheRealmsOfTheManual(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
@@ -64,7 +64,7 @@ func TestStrictCheckPassesTheRealmsOfTheManual(t *testing.T) {
 		for _, documents := range realmsOf(string(text)) {
 			var out strings.Builder
 			if err := run(t.Context(), &out, "check", "--strict", "--external-secrets", "-f", file(t, "realm.yaml", documents)); err != nil {
-				t.Errorf("%s: %v\n%s", page, err, &out)
+				t.Errorf("%s: check --strict failed: %v\n%s", page, err, &out)
 			}
 			all.WriteString(out.String())
 		}
@@ -87,7 +87,7 @@ spec: {clusterRef: {name: any}, realm: shop, tokens: [{issuer: "https://login.ex
 	for _, args := range [][]string{{"check", "-f", realm}, {"check", "--external-secrets", "--config", configuration}} {
 		var out strings.Builder
 		if err := run(t.Context(), &out, args...); err != nil || !strings.Contains(out.String(), "warning: tokens of") {
-			t.Errorf("%v: %v\n%s", args, err, &out)
+			t.Errorf("%v returned %v, want success and a warning about tokens:\n%s", args, err, &out)
 		}
 	}
 }

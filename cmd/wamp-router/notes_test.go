@@ -38,7 +38,7 @@ func TestCheckAndServeNoteWhatIsMisread(t *testing.T) {
 		var out, log strings.Builder
 		err := run(t.Context(), &out, "check", "--strict", "--config", path)
 		if err != nil || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%+v: %v\n%s", c, err, &out)
+			t.Errorf("%+v: check returned %v, want success and %q:\n%s", c, err, c.want, &out)
 		}
 		cfg, err := config.LoadRouter(path)
 		if err != nil {
@@ -46,7 +46,7 @@ func TestCheckAndServeNoteWhatIsMisread(t *testing.T) {
 		}
 		logWarnings(slog.New(slog.NewTextHandler(&log, nil)), path, cfg)
 		if !strings.Contains(log.String(), c.want) || c.want == "" && log.Len() > 0 {
-			t.Errorf("%+v: serve logs %q", c, &log)
+			t.Errorf("%+v: serve logs %q, want %q", c, &log, c.want)
 		}
 	}
 }
@@ -65,7 +65,7 @@ func TestCheckOfRateExemptions(t *testing.T) {
 			out.WriteString(err.Error())
 		}
 		if (err != nil) != (want != "") || !strings.Contains(out.String(), want) {
-			t.Errorf("%s: got %q, want %q", role, &out, want)
+			t.Errorf("%s: output of check = %q, want %q", role, &out, want)
 		}
 	}
 }

@@ -27,7 +27,7 @@ spec:
 		var out strings.Builder
 		err := run(t.Context(), &out, "check", "--strict", "-f", file(t, "realm.yaml", strings.Replace(realm, c.right, c.wrong, 1)))
 		if (err != nil) != c.fails || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%s: %v\n%s", c.wrong, err, &out)
+			t.Errorf("%s: check returned %v, want failure = %t and %q:\n%s", c.wrong, err, c.fails, c.want, &out)
 		}
 	}
 }
@@ -68,7 +68,7 @@ spec:
 		var out strings.Builder
 		err := run(t.Context(), &out, "check", "--strict", "-f", file(t, "realm.yaml", documents))
 		if (err != nil) != c.fails || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%q: %v\n%s", c.issuers, err, &out)
+			t.Errorf("%q: check returned %v, want failure = %t and %q:\n%s", c.issuers, err, c.fails, c.want, &out)
 		}
 	}
 }

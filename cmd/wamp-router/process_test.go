@@ -126,7 +126,7 @@ func TestFatalErrorEndsARouterWithAFullLog(t *testing.T) {
 }
 
 func TestBlockedRouterExitsWithItsStacks(t *testing.T) {
-	testrun.Need(t, testrun.Gate) // builds a router, and waits 30 s
+	testrun.Need(t, testrun.Gate) // the test is slow: it builds a router and waits 30 s
 	t.Parallel()
 	cmd := serveCommandLine(t, buildWithDeadlock(t), "127.0.0.1:0")
 	log, err := cmd.CombinedOutput()
@@ -136,7 +136,7 @@ func TestBlockedRouterExitsWithItsStacks(t *testing.T) {
 	}
 }
 
-// buildWithDeadlock builds a router in which a step blocks forever, a few seconds after the start.
+// buildWithDeadlock builds a router whose control loop blocks forever a few seconds after the start, and returns the binary's path.
 func buildWithDeadlock(t *testing.T) string {
 	t.Helper()
 	path, err := filepath.Abs("../../router/cluster/node.go")
@@ -157,7 +157,7 @@ func buildWithDeadlock(t *testing.T) string {
 	program := filepath.Join(t.TempDir(), "wamp-router")
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-overlay", file(t, "overlay.json", overlay), "-o", program, ".").CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("go build failed: %v\n%s", err, out)
 	}
 	return program
 }

@@ -53,7 +53,7 @@ func TestShippedPoolsGetNoQueueNote(t *testing.T) {
 			t.Fatal(err)
 		}
 		if notes := queueNotes(docs); len(notes) > 0 {
-			t.Errorf("%s: %q", path, notes)
+			t.Errorf("%s has the notes %q, want none", path, notes)
 		}
 	}
 }

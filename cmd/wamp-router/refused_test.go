@@ -31,16 +31,16 @@ func TestValuesThatKubernetesRefusesDoNotStopTheUnit(t *testing.T) {
 		var out bytes.Buffer
 		err := run(t.Context(), &out, "check", "--config", configuration)
 		if err != nil || !strings.Contains(out.String(), "warning: "+documents) || !strings.Contains(out.String(), field) {
-			t.Errorf("%s: check --config printed %q, and returned %v", field, out.String(), err)
+			t.Errorf("%s: check --config printed %q, and returned %v; want success and a warning about the field", field, out.String(), err)
 		}
 		err = run(t.Context(), io.Discard, "check", "--strict", "--config", configuration)
 		if err == nil {
-			t.Errorf("%s: check --strict --config passed", field)
+			t.Errorf("%s: check --strict --config passed, want an error", field)
 		}
 		out.Reset()
 		err = run(t.Context(), &out, "check", "-f", documents)
 		if (err != nil) != c.misread || !strings.Contains(fmt.Sprint(out.String(), err), field) {
-			t.Errorf("%s: check -f printed %q, and returned %v", field, out.String(), err)
+			t.Errorf("%s: check -f printed %q, and returned %v; want the field named, and failure = %t", field, out.String(), err, c.misread)
 		}
 	}
 }

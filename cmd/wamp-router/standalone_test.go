@@ -32,7 +32,7 @@ func startStandalone(t *testing.T, nameOf func(hostname string) string) []string
 		}
 	}
 	if err := yaml.Unmarshal([]byte(example(t, "compose.yaml")), &compose); err != nil || len(compose.Services) != 3 {
-		t.Fatalf("%d services: %v", len(compose.Services), err)
+		t.Fatalf("compose.yaml has %d services (error: %v), want 3", len(compose.Services), err)
 	}
 	gossip := map[string]string{}
 	for _, service := range compose.Services {
@@ -76,7 +76,7 @@ func startStandalone(t *testing.T, nameOf func(hostname string) string) []string
 		}
 		unit := regexp.MustCompile(`(?m)^ExecStart=\S+ (.*)$`).FindStringSubmatch(example(t, "wamp-router.service"))
 		if unit[1] != strings.Join(service.Command, " ") {
-			t.Errorf("the unit runs %q, and Compose %q", unit[1], service.Command)
+			t.Errorf("the unit runs %q, and Compose %q; want the same arguments", unit[1], service.Command)
 		}
 		background(t, service.Command[0], service.Command[1], configuration, "--log-level", "error")
 	}

@@ -27,7 +27,7 @@ spec:
 	var out strings.Builder
 	err := run(t.Context(), &out, "check", "--strict", "--external-secrets", "-f", path)
 	if err != nil {
-		t.Fatal(err, &out)
+		t.Fatalf("check failed: %v\n%s", err, &out)
 	}
 	for _, want := range []string{
 		`note: WampCluster wamp: spec.realmLimits[2]: no WampRealm among the documents has the realm "relam1"`,
@@ -35,7 +35,7 @@ spec:
 		`note: WampService billing: spec.traffic[0].instances: the realm realm1 has no principal "billing"`,
 	} {
 		if !strings.Contains(out.String(), want) {
-			t.Errorf("%q is not in\n%s", want, &out)
+			t.Errorf("the output of check lacks %q:\n%s", want, &out)
 		}
 	}
 	if strings.Count(out.String(), "note: Wamp") != 3 {

@@ -17,17 +17,17 @@ func TestOnlyAnIdleProcessWithoutStepsIsBlocked(t *testing.T) {
 	always := func(time.Duration) bool { return true }
 	oneStep := func(age time.Duration) time.Duration { return age }
 	for name, c := range map[string]struct {
-		// Both functions take the age of the process.
+		// The argument of sinceLastStep and idle is the time since the process started.
 		sinceLastStep func(time.Duration) time.Duration
 		idle          func(time.Duration) bool
 		blockedAt     time.Duration
 	}{
-		"blocked":                {oneStep, always, 30 * time.Second},
-		"blocked beside work":    {oneStep, func(age time.Duration) bool { return age/watchdogInterval%2 == 0 }, time.Minute},
-		"a long or starved step": {oneStep, func(time.Duration) bool { return false }, never},
-		"healthy":                {func(age time.Duration) time.Duration { return age % (20 * time.Millisecond) }, always, never},
-		"stalls that end":        {func(age time.Duration) time.Duration { return age % (29 * time.Second) }, always, never},
-		"paused again and again": {func(age time.Duration) time.Duration { return age / watchdogInterval % 2 * time.Hour }, always, never},
+		"blocked in an idle process":                   {oneStep, always, 30 * time.Second},
+		"blocked while other goroutines sometimes run": {oneStep, func(age time.Duration) bool { return age/watchdogInterval%2 == 0 }, time.Minute},
+		"a long or starved step":                       {oneStep, func(time.Duration) bool { return false }, never},
+		"steps finish regularly":                       {func(age time.Duration) time.Duration { return age % (20 * time.Millisecond) }, always, never},
+		"stalls that end":                              {func(age time.Duration) time.Duration { return age % (29 * time.Second) }, always, never},
+		"the process is paused repeatedly":             {func(age time.Duration) time.Duration { return age / watchdogInterval % 2 * time.Hour }, always, never},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), never)
@@ -60,8 +60,8 @@ func TestRuntimeShowsWhetherOthersAreIdle(t *testing.T) {
 			idle++
 		}
 	}
-	if idle > checks/2 { // the runtime's counts are approximate
-		t.Errorf("%d of %d checks missed a busy goroutine", idle, checks)
+	if idle > checks/2 { // tolerate some wrong results, because the runtime's counts are approximate
+		t.Errorf("%d of %d checks missed a busy goroutine, want at most half", idle, checks)
 	}
 }
 
@@ -94,6 +94,6 @@ cluster: {name: test, replica: r0, gossip: "127.0.0.1:0", links: "127.0.0.1:0", 
 	keepsStepping("after a drain")
 	r.Close()
 	if stalled := r.SinceLastStep(); stalled != 0 {
-		t.Errorf("a closed router reports a step of %v", stalled)
+		t.Errorf("SinceLastStep of a closed router = %v, want 0", stalled)
 	}
 }

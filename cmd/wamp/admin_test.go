@@ -146,7 +146,7 @@ func TestJudgeACanary(t *testing.T) {
 	canary := c.join(1, "canary-1", "com.billing.pay", func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("broken") })
 	caller := c.join(2, "", "", nil)
 	for range 60 {
-		_, _ = caller.Call(t.Context(), "com.billing.pay") // the canary fails
+		_, _ = caller.Call(t.Context(), "com.billing.pay") // the calls that reach the canary are meant to fail
 	}
 	shows(t, "status", "billing realm1 roundrobin 1 2")
 	canary.Close()
@@ -212,7 +212,7 @@ func TestTopNeedsOnlyTheAdministrationToken(t *testing.T) {
 	} {
 		code, out, stderr := execute(t, "", strings.Fields("top --count 1 --every 10ms "+c.flags)...)
 		if code != 0 || !strings.Contains(out, "no sessions or topics are shown") || !strings.Contains(out, c.cause) {
-			t.Errorf("%s: exit code %d:\n%s%s", c.name, code, out, stderr)
+			t.Errorf("%s: exit code = %d, want 0 and a note that %q hides sessions and topics:\n%s%s", c.name, code, c.cause, out, stderr)
 		}
 		if got := strings.Contains(out, "com.probe"); got != c.showsProbe {
 			t.Errorf("%s: com.probe is shown: %t, want %t:\n%s", c.name, got, c.showsProbe, out)

@@ -63,7 +63,7 @@ stringData: {token: %q, password: %q}
 	setFile("WAMP_CERT_FILE", certificate)
 	setFile("WAMP_KEY_FILE", pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}))
 	for _, login := range []struct{ authID, method, secret string }{
-		// The mark is part of both tickets.
+		// In both logins with a ticket, the byte order mark counts as part of the ticket.
 		{"token", "ticket", token},
 		{"password", "ticket", "sesame"},
 		{"key", "cryptosign", fmt.Sprintf("%x", key.Seed())},
@@ -72,15 +72,15 @@ stringData: {token: %q, password: %q}
 		t.Setenv("WAMP_AUTHMETHOD", login.method)
 		setFile("WAMP_SECRET_FILE", []byte(login.secret))
 		if code, _, stderr := execute(t, "", "publish", "news"); code != 0 {
-			t.Errorf("the command with a %s: %s", login.authID, stderr)
+			t.Errorf("publish with a %s failed: %s", login.authID, stderr)
 		}
 		cfg, err := client.ConfigFromEnv()
 		if err != nil {
-			t.Fatalf("the configuration with a %s: %v", login.authID, err)
+			t.Fatalf("ConfigFromEnv with a %s failed: %v", login.authID, err)
 		}
 		c, err := client.Dial(t.Context(), cfg)
 		if err != nil {
-			t.Fatalf("the client with a %s: %v", login.authID, err)
+			t.Fatalf("Dial with a %s failed: %v", login.authID, err)
 		}
 		c.Close()
 	}

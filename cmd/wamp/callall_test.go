@@ -60,7 +60,7 @@ func TestCallAllKeepsAQuotedTransactionHash(t *testing.T) {
 	}
 	for hash, want := range map[string]string{"order-17": " order-17.", `"17"`: " 17."} {
 		if _, out, stderr := execute(t, "", "call", "p", "--all", "--option", "transaction_hash="+hash); !strings.Contains(out, want) {
-			t.Errorf("%s: %s%s", hash, out, stderr)
+			t.Errorf("transaction_hash=%s: output = %q, stderr = %q; want %q", hash, out, stderr, want)
 		}
 	}
 }

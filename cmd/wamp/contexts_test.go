@@ -21,7 +21,7 @@ func TestContextSetWarnsThatTheSecretStays(t *testing.T) {
 	} {
 		code, _, stderr := execute(t, "ticket\n", strings.Fields("context set shop "+step.flags)...)
 		if code != 0 || strings.Contains(stderr, "the saved secret stays") != step.warns {
-			t.Errorf("%s: code %d: %q", step.flags, code, stderr)
+			t.Errorf("%s: exit code = %d, stderr = %q; want 0 and a warning about the secret = %t", step.flags, code, stderr, step.warns)
 		}
 	}
 }
@@ -32,7 +32,7 @@ func TestRefusedChangeOfAContextKeepsItsSecret(t *testing.T) {
 	exits(t, 0, "sessions")
 	for _, method := range []string{"tikcet", "cryptosign"} {
 		if code, _, stderr := execute(t, "no key\n", "context", "set", "shop", "--method", method); code != 2 {
-			t.Errorf("%s: code %d: %s", method, code, stderr)
+			t.Errorf("%s: exit code = %d, want 2: %s", method, code, stderr)
 		}
 		exits(t, 0, "sessions")
 	}
@@ -70,7 +70,7 @@ func TestContextFlagIsCompletedAfterAnArgument(t *testing.T) {
 	exits(t, 0, "context set shop")
 	for line, want := range map[string]bool{"call --context s": true, "call add --context s": true, "context use s": true, "context use shop s": false} {
 		if _, out, _ := execute(t, "", strings.Fields("__complete "+line)...); strings.Contains(out, "shop") != want {
-			t.Errorf("%s: %q", line, out)
+			t.Errorf("%s: completions = %q, want shop among them = %t", line, out, want)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestContextRemoveKeepsASharedSecret(t *testing.T) {
 	exits(t, 0, "context set store --method ticket --secret-file secrets/shop")
 	exits(t, 0, "context remove shop")
 	if _, err := os.Stat("secrets/shop"); err != nil {
-		t.Errorf("the secret of the remaining context: %v", err)
+		t.Errorf("the secret of the remaining context is missing: %v", err)
 	}
 }
 
@@ -94,7 +94,7 @@ func TestContextRemoveDeletesTheSecret(t *testing.T) {
 		expect(t, "", "ticket\n", "context", "set", "shop", "--method", "ticket")
 		exits(t, 0, "context remove shop")
 		if left, err := os.ReadDir("secrets"); err != nil || len(left) > 0 {
-			t.Errorf("%s: left %v, error %v", config, left, err)
+			t.Errorf("%s: remaining secrets = %v (error: %v), want none", config, left, err)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func TestContextRemoveDeletesTheSecretOfAnEarlierLogin(t *testing.T) {
 		exits(t, 0, "context set "+change)
 		exits(t, 0, "context remove shop")
 		if _, err := os.Stat("secrets/shop"); (err == nil) != stays {
-			t.Errorf("after %s, the secret exists: %t", change, err == nil)
+			t.Errorf("after %s, the secret exists: %t, want %t", change, err == nil, stays)
 		}
 	}
 }
@@ -141,7 +141,7 @@ func TestContextsAreSavedThroughALink(t *testing.T) {
 	text, readErr := os.ReadFile("dotfile")
 	_, linkErr := os.Readlink("contexts.yaml")
 	if err := errors.Join(readErr, linkErr); err != nil || !strings.Contains(string(text), "shop") {
-		t.Errorf("the target has %q: %v", text, err)
+		t.Errorf("the link's target contains %q (error: %v), want an intact link and the context shop", text, err)
 	}
 }
 
@@ -155,7 +155,7 @@ func TestUnknownKeyOfAContextGetsOneWarning(t *testing.T) {
 		}
 		code, _, stderr := execute(t, "", strings.Fields(line)...)
 		if code != 0 || strings.Count(stderr, "warning") != 1 || !strings.Contains(stderr, "line 2: field address is not known") {
-			t.Errorf("%s: code %d: %q", line, code, stderr)
+			t.Errorf("%s: exit code = %d, stderr = %q; want 0 and one warning about the unknown field", line, code, stderr)
 		}
 	}
 }
@@ -175,9 +175,9 @@ func TestContextRemoveKeepsASecretThatTheContextNeverUsed(t *testing.T) {
 	exits(t, 0, "context set shop")
 	code, _, stderr := execute(t, "", "context", "remove", "shop")
 	if code != 0 || !strings.Contains(stderr, filepath.Join("secrets", "shop")+" stays") {
-		t.Errorf("code %d: %q", code, stderr)
+		t.Errorf("exit code = %d, stderr = %q; want 0 and a note that the secret stays", code, stderr)
 	}
 	if _, err := os.Stat("secrets/shop"); err != nil {
-		t.Errorf("the secret of the other contexts file: %v", err)
+		t.Errorf("the secret of the other contexts file is missing: %v", err)
 	}
 }

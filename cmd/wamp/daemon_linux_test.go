@@ -9,7 +9,7 @@ import (
 
 func TestProgramThatLeavesAChildSucceeds(t *testing.T) {
 	t.Setenv("WAMP_ADDRESS", start(t))
-	// The child ends when its standard error is closed.
+	// The script leaves a background process, which exits when its standard error is closed.
 	const script = "for i in $(seq 600); do echo >&2 || exit; sleep 0.1; done & echo 7"
 	var stderr output
 	var running sync.WaitGroup
@@ -20,6 +20,6 @@ func TestProgramThatLeavesAChildSucceeds(t *testing.T) {
 	expect(t, "7\n", "", "call", "com.start")
 	running.Wait()
 	if !strings.Contains(stderr.String(), "keeps its output open") {
-		t.Errorf("no warning in %q", stderr.String())
+		t.Errorf("stderr = %q, want a warning that a process keeps its output open", stderr.String())
 	}
 }

@@ -31,7 +31,8 @@ func TestLookAfterAnIncident(t *testing.T) {
 	shows(t, "status --check", "no callee", "the cluster needs attention")
 	exits(t, 1, "status --check")
 	exits(t, 0, "status")
-	shows(t, "events", "have recorded|joined") // a registration before recording starts causes no event
+	// Wait until the routers record events, because an earlier registration would cause none.
+	shows(t, "events", "have recorded|joined")
 
 	c.join(0, "one", "com.orders.place", answerNothing)
 	c.join(0, "two", "com.orders.place", answerNothing)
@@ -50,7 +51,7 @@ func TestLookAfterAnIncident(t *testing.T) {
 	shows(t, "events", `routine orders gained \w+, \w+ and \w+`)
 
 	c.Routers[0].Close()
-	// If a router joined after the others began to record, that is part of the same incident.
+	// The pattern allows "joined", because a router that joined after recording began appears in the same incident.
 	shows(t, "events", `failure (.*joined; )?dev-0 lost; orders moved .*to three`, "What the callers at .* noticed is missing")
 	shows(t, "events orders --details", "three took over orders from", "one left orders at dev-0")
 	shows(t, "events orders -o json", `"kind": "RouterLost"`)
@@ -65,7 +66,7 @@ func TestEventsOfAProcedureReferToItsService(t *testing.T) {
 	for line, want := range map[string]bool{"com.orders.place": true, "com.orders.": true, "com.other": false, "orders": false} {
 		code, out, stderr := execute(t, "", "events", line)
 		if code != 0 || strings.Contains(out, "belongs to WampService orders") != want {
-			t.Errorf("wamp events %s: exit code %d\n%s%s", line, code, out, stderr)
+			t.Errorf("wamp events %s: exit code = %d, want 0 and a reference to the service = %t:\n%s%s", line, code, want, out, stderr)
 		}
 	}
 }

@@ -20,6 +20,6 @@ func TestGoInstall(t *testing.T) {
 		t.Fatal(err)
 	}
 	if mod.Module.Path != "github.com/wamp-operator/wamp-operator" || len(mod.Replace)+len(mod.Exclude) > 0 {
-		t.Errorf("module %s replaces %v and excludes %v", mod.Module.Path, mod.Replace, mod.Exclude)
+		t.Errorf("module %s replaces %v and excludes %v, want the project's module with neither directive", mod.Module.Path, mod.Replace, mod.Exclude)
 	}
 }

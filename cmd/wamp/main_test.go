@@ -44,7 +44,7 @@ func (o *output) until(t *testing.T, want string) {
 	t.Helper()
 	for end := time.Now().Add(patience); !strings.Contains(o.String(), want); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("not written: %q; but:\n%s", want, o.String())
+			t.Fatalf("timed out waiting for %q in the output:\n%s", want, o.String())
 		}
 	}
 }
@@ -126,7 +126,7 @@ func expect(t *testing.T, want string, in string, args ...string) {
 func TestCallAndRegister(t *testing.T) {
 	address := start(t)
 	if code, _, said := execute(t, "", "context", "set", "here", "--address", address); code != 0 {
-		t.Fatal(said)
+		t.Fatalf("context set failed: %s", said)
 	}
 	var said, calls output
 	ended := make(chan int, 1)
@@ -141,10 +141,10 @@ func TestCallAndRegister(t *testing.T) {
 	expect(t, "9007199254740993\n", "", "call", "com.example.echo", "9007199254740993")
 	expect(t, "\x1b[2J\n", "", "call", "com.example.echo", `"\u001b[2J"`)
 	if code := <-ended; code != 0 {
-		t.Errorf("register ended with %d: %s", code, said.String())
+		t.Errorf("register exited with %d, want 0: %s", code, said.String())
 	}
 	if !regexp.MustCompile(`(?m)^\d\d:\d\d:\d\d  com\.example\.echo  2  "two"  "2"  \[1,\{"a":null\}\]$`).MatchString(calls.String()) {
-		t.Errorf("register printed\n%s", calls.String())
+		t.Errorf("want a line with the time, URI and arguments of the call; register printed:\n%s", calls.String())
 	}
 	for code, args := range map[int][]string{
 		1: {"call", "com.example.gone"},
@@ -203,10 +203,10 @@ func TestRegisterRunsAProgram(t *testing.T) {
 				out = string(sorted) + "\n"
 			}
 			if out != c.want || failed != c.failed || (code != 0) != (c.failed != "") {
-				t.Errorf("code %d, got %q, %q", code, out, failed)
+				t.Errorf("exit code = %d, output = %q, error = %q; want the output %q and the error %q", code, out, failed, c.want, c.failed)
 			}
 			if code := <-ended; code != 0 {
-				t.Errorf("register ended with %d: %s", code, said.String())
+				t.Errorf("register exited with %d, want 0: %s", code, said.String())
 			}
 		})
 	}
@@ -225,20 +225,20 @@ func TestPublishAndSubscribe(t *testing.T) {
 			break
 		}
 		if time.Now().After(end) {
-			t.Fatalf("nobody subscribed: %s", said.String())
+			t.Fatalf("timed out waiting for the subscription: %s", said.String())
 		}
 	}
 	expect(t, "", "", "publish", "com.example.news", "open", "-k", "until=18", "--address", address)
 	expect(t, "", "", "publish", "com.example.news", "--address", address)
 	if code := <-ended; code != 0 {
-		t.Errorf("subscribe ended with %d: %s", code, said.String())
+		t.Errorf("subscribe exited with %d, want 0: %s", code, said.String())
 	}
 	want := regexp.MustCompile(`^\{"topic":"com.example.news","publication":\d+,"args":\["open"\],"kwargs":\{"until":18\}\}\n\{"topic":"com.example.news","publication":\d+\}\n$`)
 	if !want.MatchString(events.String()) {
-		t.Errorf("subscribe printed\n%s", events.String())
+		t.Errorf("subscribe printed\n%s\nwant a match for %s", events.String(), want)
 	}
 	if code, _, said := execute(t, "", "publish", "wamp.news", "--address", address); code != 1 {
-		t.Errorf("publishing as the router: code %d, %s", code, said)
+		t.Errorf("publishing to a reserved topic exited with %d, want 1: %s", code, said)
 	}
 }
 
@@ -253,23 +253,23 @@ func TestLists(t *testing.T) {
 	}
 	code, out, said := execute(t, "", "procedures", "two", "--address", address)
 	if code != 0 || !regexp.MustCompile(`^PROCEDURE +MATCH +INVOKE +CALLEES +REGISTERED\ncom\.example\.two +exact +random +1 +\d+s ago\n$`).MatchString(out) {
-		t.Errorf("procedures: code %d, %s\n%s", code, said, out)
+		t.Errorf("procedures exited with %d, want 0 and only com.example.two: %s\n%s", code, said, out)
 	}
 	var all []struct {
 		URI     string
 		Callees int
 	}
 	if _, out, said = execute(t, "", "procedures", "-o", "json", "--address", address); json.Unmarshal([]byte(out), &all) != nil || len(all) != 2 || all[0].Callees != 1 {
-		t.Errorf("procedures -o json: %s\n%s", said, out)
+		t.Errorf("procedures -o json: want 2 procedures, the first with one callee: %s\n%s", said, out)
 	}
 	if _, out, said = execute(t, "", "sessions", "--address", address); strings.Count(out, "anonymous") < 2 || strings.Count(out, "this one") != 1 {
-		t.Errorf("sessions: %s\n%s", said, out)
+		t.Errorf("sessions: want anonymous sessions, and the command's own session marked once: %s\n%s", said, out)
 	}
 	if code, out, said = execute(t, "", "top", "--count", "1", "--every", "100ms", "--address", address); code != 0 || !strings.Contains(out, "2 procedures") || !strings.Contains(out, "com.example.one") {
-		t.Errorf("top: code %d, %s\n%s", code, said, out)
+		t.Errorf("top exited with %d, want 0 and 2 procedures: %s\n%s", code, said, out)
 	}
 	if _, out, _ = execute(t, "", "__complete", "--address", address, "call", ""); !strings.HasPrefix(out, "com.example.one\ncom.example.two\n") {
-		t.Errorf("completion: %s", out)
+		t.Errorf("completions = %q, want com.example.one and com.example.two", out)
 	}
 }
 
@@ -300,7 +300,7 @@ func TestTopDividesEventsByTheTimeThatPassed(t *testing.T) {
 	}
 	for _, topic := range screen.Topics {
 		if topic.EventsPerSecond > 1/delay.Seconds() {
-			t.Errorf("one event in %v counts as %g a second", delay, topic.EventsPerSecond)
+			t.Errorf("one event in %v counts as %g a second, want at most %g", delay, topic.EventsPerSecond, 1/delay.Seconds())
 		}
 	}
 }
@@ -309,7 +309,7 @@ func TestBench(t *testing.T) {
 	address := start(t)
 	code, out, said := execute(t, "", "bench", "--address", address, "--callers", "2", "--callees", "2", "--in-flight", "4", "--duration", "600ms", "--every", "200ms", "-o", "json")
 	if code != 0 {
-		t.Fatalf("code %d: %s", code, said)
+		t.Fatalf("bench exited with %d, want 0: %s", code, said)
 	}
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	var all struct {
@@ -320,7 +320,7 @@ func TestBench(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(lines) < 3 || all.Calls == 0 || all.Failed != 0 || all.P50ms <= 0 || all.P50ms > all.P99ms || all.P99ms > all.Maxms {
-		t.Errorf("got\n%s", out)
+		t.Errorf("want at least 3 lines, only successful calls and ascending percentiles; bench printed:\n%s", out)
 	}
 	code, out, said = execute(t, "", "bench", "--address", address, "--rate", "0.01", "--callers", "2", "--duration", "300ms", "-o", "json")
 	if code != 0 || !strings.Contains(out, `"calls":1,`) {
@@ -328,7 +328,7 @@ func TestBench(t *testing.T) {
 	}
 	code, out, said = execute(t, "", "bench", "com.example.gone", "--address", address, "--duration", "100ms")
 	if code != 1 || !strings.Contains(said, "calls ended in wamp.error.no_such_procedure") || !strings.Contains(out, " failed\n") {
-		t.Errorf("without a callee: code %d, %s\n%s", code, said, out)
+		t.Errorf("without a callee, bench exited with %d, want 1 and a report of no_such_procedure: %s\n%s", code, said, out)
 	}
 }
 
@@ -367,16 +367,16 @@ func TestContexts(t *testing.T) {
 	closed := []string{"--address", address, "--realm", "closed"}
 	// The secret is read from standard input, and is stored in a separate file that only this user can read.
 	if code, _, said := execute(t, "open sesame\n", append([]string{"context", "set", "shop", "--method", "wampcra", "--authid", "alice"}, closed...)...); code != 0 {
-		t.Fatal(said)
+		t.Fatalf("context set failed: %s", said)
 	}
 	expect(t, "1\n", "", "call", "wamp.session.count")
 	saved, err := os.ReadFile(os.Getenv("WAMP_CONFIG"))
 	if err != nil || strings.Contains(string(saved), "sesame") {
-		t.Errorf("%v: the file of contexts is\n%s", err, saved)
+		t.Errorf("want a readable contexts file without the password (error: %v), got:\n%s", err, saved)
 	}
 	secret := filepath.Join(filepath.Dir(os.Getenv("WAMP_CONFIG")), "secrets", "shop")
 	if info, err := os.Stat(secret); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
-		t.Errorf("the secret: %v %v", info, err)
+		t.Errorf("secret file = %v (error: %v), want mode 0600", info, err)
 	}
 	ticket := filepath.Join(t.TempDir(), "ticket")
 	if err := os.WriteFile(ticket, []byte("open sesame\n"), 0o600); err != nil {
@@ -384,22 +384,22 @@ func TestContexts(t *testing.T) {
 	}
 	expect(t, "1\n", "", "call", "wamp.session.count", "--method", "ticket", "--secret-file", ticket)
 	if code, _, said := execute(t, "", "context", "set", "open", "--address", address); code != 0 {
-		t.Fatal(said)
+		t.Fatalf("context set failed: %s", said)
 	}
 	expect(t, "* open          "+address+"  realm1  anonymous\n  shop          "+address+"  closed  wampcra alice\n", "", "context")
 	expect(t, "1\n", "", "call", "wamp.session.count", "--context", "shop")
 	if code, _, said := execute(t, "", "context", "use", "shop"); code != 0 {
-		t.Error(said)
+		t.Errorf("context use failed: %s", said)
 	}
 	// Flags override the context.
 	if code, _, said := execute(t, "", "call", "wamp.session.count", "--authid", "mallory"); code != 2 || !strings.Contains(said, "--secret-file") {
-		t.Errorf("another authid with the secret of alice: code %d, %s", code, said)
+		t.Errorf("another authid with the secret of alice: exit code = %d, want 2 and a request for --secret-file: %s", code, said)
 	}
 	if code, _, said := execute(t, "", "context", "remove", "shop"); code != 0 {
-		t.Error(said)
+		t.Errorf("context remove failed: %s", said)
 	}
 	if _, err := os.Stat(secret); !os.IsNotExist(err) {
-		t.Errorf("the secret is still there: %v", err)
+		t.Errorf("Stat of the removed context's secret = %v, want that the file does not exist", err)
 	}
 	for _, args := range [][]string{
 		{"context", "use", "shop"}, {"call", "x", "--context", "shop"}, {"context", "set", "../up"}, {"call", "x", "--method", "magic"},
@@ -408,7 +408,7 @@ func TestContexts(t *testing.T) {
 		{"bench", "--rate", "-1"}, {"bench", "--rate", "NaN"}, {"bench", "--rate", "5", "--in-flight", "2"},
 	} {
 		if code, out, said := execute(t, "", args...); code != 2 || said == "" {
-			t.Errorf("wamp %v: code %d, %s%s", args, code, out, said)
+			t.Errorf("wamp %v: exit code = %d, want 2 and an error message: %s%s", args, code, out, said)
 		}
 	}
 }

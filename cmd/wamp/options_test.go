@@ -52,14 +52,14 @@ func TestLoginOfAContextWinsOverTheEnvironment(t *testing.T) {
 		service = "WAMP_AUTHID=alice WAMP_TICKET_FILE=padded"
 	)
 	for name, c := range map[string]struct{ context, variables, flags, want string }{
-		"own log-in":            {address + own, service, "", "alice all wampcra"},
-		"the same address":      {address + own, service + " WAMP_ADDRESS=" + address, "", "alice all wampcra"},
-		"invalid variables":     {address + own, "WAMP_AUTHMETHOD=password", "", "alice all wampcra"},
-		"a certificate":         {address + own, "WAMP_AUTHMETHOD=tls WAMP_AUTHID=bob", "", "alice all wampcra"},
-		"no log-in":             {address, service, "", "alice all ticket"},
-		"another router":        {"unix:///absent" + own, service + " WAMP_ADDRESS=" + address, "", "alice all ticket"},
-		"flags choose a log-in": {address + own, service, "--method ticket", "alice all ticket"},
-		"only another address":  {"unix:///absent" + own, "WAMP_ADDRESS=" + address, "", "alice all wampcra"},
+		"the context has its own log-in":                  {address + own, service, "", "alice all wampcra"},
+		"the environment names the context's address":     {address + own, service + " WAMP_ADDRESS=" + address, "", "alice all wampcra"},
+		"the environment has an invalid method":           {address + own, "WAMP_AUTHMETHOD=password", "", "alice all wampcra"},
+		"the environment asks for a certificate log-in":   {address + own, "WAMP_AUTHMETHOD=tls WAMP_AUTHID=bob", "", "alice all wampcra"},
+		"the context has no log-in":                       {address, service, "", "alice all ticket"},
+		"the environment has another router and a log-in": {"unix:///absent" + own, service + " WAMP_ADDRESS=" + address, "", "alice all ticket"},
+		"flags choose a log-in":                           {address + own, service, "--method ticket", "alice all ticket"},
+		"the environment has only another address":        {"unix:///absent" + own, "WAMP_ADDRESS=" + address, "", "alice all wampcra"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("WAMP_CONFIG", filepath.Join(t.TempDir(), "contexts.yaml"))
@@ -96,7 +96,7 @@ func TestWarningOfAnIgnoredLogin(t *testing.T) {
 		t.Setenv("WAMP_TICKET_FILE", c.ticketFile)
 		code, _, stderr := execute(t, "", strings.Fields("sessions "+c.flags)...)
 		if code != 0 || strings.Contains(stderr, "warning: ignoring") != c.warns {
-			t.Errorf("%+v: exit code %d, and %q", c, code, stderr)
+			t.Errorf("%+v: exit code = %d, stderr = %q; want 0 and a warning = %t", c, code, stderr, c.warns)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestSecretFromAPipeServesEveryLogin(t *testing.T) {
 		}
 		c, err := client.Dial(t.Context(), cfg)
 		if err != nil {
-			t.Errorf("Go client with %s: %v", method, err)
+			t.Errorf("Dial with the method %s failed: %v", method, err)
 			continue
 		}
 		c.Close()

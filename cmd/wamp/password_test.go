@@ -26,7 +26,7 @@ func TestPasswordOfAnAddressIsNotPrinted(t *testing.T) {
 		}
 		running.Wait()
 		if strings.Contains(printed.String(), "sesame") {
-			t.Errorf("%s: %s", line, printed.String())
+			t.Errorf("%s printed the password: %s", line, printed.String())
 		}
 	}
 }
@@ -36,7 +36,7 @@ func TestPasswordOfAnAdministrationAddressIsNotPrinted(t *testing.T) {
 	for _, address := range []string{"http://ann:sesame@" + host, "ann:sesame@" + host + "/elsewhere", "ws://ann:sesame@" + host} {
 		_, out, stderr := execute(t, "", "status", "--admin", address)
 		if printed := out + stderr; strings.Contains(printed, "sesame") || !strings.Contains(printed, host) {
-			t.Errorf("%s: %s", address, printed)
+			t.Errorf("%s: output = %q, want the host and no password", address, printed)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func TestCommandsOfThePageHaveNoPassword(t *testing.T) {
 		"calls":      "wamp calls --admin r0:9090,ann:xxxxx@r1:9090",
 	} {
 		if got := strings.Join(source.CommandLine(verb), " "); got != want {
-			t.Errorf("got %s, want %s", got, want)
+			t.Errorf("CommandLine = %s, want %s", got, want)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestUnescapedPasswordIsNotPrinted(t *testing.T) {
 		for _, line := range []string{"context", "call echo --realm unknown", "status", "status --admin " + address} {
 			_, out, stderr := execute(t, "", strings.Fields(line)...)
 			if printed := out + stderr; printed == "" || strings.Contains(printed, "sesame") || strings.Contains(printed, "://"+host) {
-				t.Errorf("%s with %s: %s", line, rest, printed)
+				t.Errorf("%s with %s: output = %q, want a message without the user name and the password", line, rest, printed)
 			}
 		}
 	}

@@ -16,11 +16,11 @@ func TestProxyOfTheServicesComesFirst(t *testing.T) {
 	t.Setenv("WAMP_PROXY", "http://ann:sesame@"+at)
 	code, _, stderr := execute(t, "", "call", "echo")
 	if code != 3 || !strings.Contains(stderr, "proxy "+at+": CONNECT "+host+": 403") || strings.Contains(stderr, "sesame") {
-		t.Errorf("code %d: %s", code, stderr)
+		t.Errorf("exit code = %d, stderr = %q; want 3 and the proxy's 403, without the password", code, stderr)
 	}
 	t.Setenv("WAMP_PROXY", "ann:sesame@"+at)
 	code, _, stderr = execute(t, "", "call", "echo")
 	if code != 2 || !strings.Contains(stderr, "WAMP_PROXY") || strings.Contains(stderr, "sesame") {
-		t.Errorf("code %d: %s", code, stderr)
+		t.Errorf("exit code = %d, stderr = %q; want 2 and an error about WAMP_PROXY, without the password", code, stderr)
 	}
 }

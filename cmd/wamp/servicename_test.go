@@ -34,7 +34,7 @@ func TestTopAndSwitchoverAcceptTheNameOfAService(t *testing.T) {
 	for _, test := range []struct {
 		line string
 		code int
-		// has must be in the output, and lacks must not.
+		// The output must contain the text in has, and must not contain the text in lacks.
 		has, lacks string
 	}{
 		{"top orders" + once, 0, "com.orders.", "twin"},

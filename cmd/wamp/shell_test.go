@@ -94,11 +94,11 @@ func TestPublishFromStandardInput(t *testing.T) {
 	}
 	_ = feed.Close()
 	if first, second := <-ended, <-ended; first != 0 || second != 0 {
-		t.Errorf("codes %d and %d: %s", first, second, stderr.String())
+		t.Errorf("exit codes = %d and %d, want 0 for both: %s", first, second, stderr.String())
 	}
 }
 
-// nats pub reads a pipe by itself, so its users expect that here.
+// wamp publish warns if it ignores a pipe on standard input, because users of nats pub expect a pipe to be read without a flag.
 func TestPublishWarnsOfUnreadPipe(t *testing.T) {
 	startEcho(t)
 	in, feed, err := os.Pipe()
@@ -110,7 +110,7 @@ func TestPublishWarnsOfUnreadPipe(t *testing.T) {
 	for line, want := range map[string]bool{"pub t": true, "pub t 1": false, "pub t -k a=1": false, "pub t --lines": false} {
 		var stderr output
 		if code := run(strings.Fields(line), in, io.Discard, &stderr); code != 0 || strings.Contains(stderr.String(), "add - or --lines") != want {
-			t.Errorf("wamp %s: code %d, %q", line, code, stderr.String())
+			t.Errorf("wamp %s: exit code = %d, stderr = %q; want 0 and a warning = %t", line, code, stderr.String(), want)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestEnvironmentAndContext(t *testing.T) {
 	expect(t, "", "", "context", "set", "here", "--address", startEcho(t), "--realm", "realm1")
 	t.Setenv("WAMP_REALM", "closed")
 	if code, _, stderr := execute(t, "", "call", "echo"); code != 3 || !strings.Contains(stderr, "realm closed") {
-		t.Errorf("WAMP_REALM was ignored: code %d, %s", code, stderr)
+		t.Errorf("with WAMP_REALM=closed: exit code = %d, want 3 and an error about that realm: %s", code, stderr)
 	}
 	expect(t, "", "", "call", "echo", "--realm", "realm1")
 	expect(t, "", "", "call", "echo", "--context", "here")
@@ -158,7 +158,7 @@ func TestProxy(t *testing.T) {
 	expect(t, "1\n", "", "call", "echo", "1", "--address", "ws://router.invalid/ws")
 	code, _, stderr := execute(t, "", "call", "echo", "--address", "wss://router.invalid/ws")
 	if code != 3 || !strings.Contains(stderr, "CONNECT router.invalid:443: 407") || strings.Contains(stderr, "wrong") {
-		t.Errorf("code %d: %s", code, stderr)
+		t.Errorf("exit code = %d, stderr = %q; want 3 and the proxy's 407, without the password", code, stderr)
 	}
 
 	t.Setenv("HTTP_PROXY", "http://ann:wrong@"+proxy.Listener.Addr().String())
@@ -174,7 +174,7 @@ func TestRefusedConnectionIsExplained(t *testing.T) {
 	start(t)
 	code, _, stderr := execute(t, "", "call", "echo", "--address", server.URL)
 	if code != 3 || !strings.Contains(stderr, "400: this port needs TLS: use wss://\n") {
-		t.Errorf("code %d: %q", code, stderr)
+		t.Errorf("exit code = %d, stderr = %q; want 3 and the server's advice to use wss://", code, stderr)
 	}
 }
 
@@ -185,6 +185,6 @@ func TestAdminInPlaceOfAddressIsExplained(t *testing.T) {
 	t.Setenv("WAMP_ADDRESS", server.URL)
 	code, _, stderr := execute(t, "", "switchover", "com.example.greet", "--admin", server.Listener.Addr().String())
 	if code != 3 || !strings.Contains(stderr, "needs --address and not --admin") {
-		t.Errorf("code %d: %q", code, stderr)
+		t.Errorf("exit code = %d, stderr = %q; want 3 and the advice to use --address", code, stderr)
 	}
 }

@@ -16,14 +16,15 @@ import (
 
 // No program that wamp register started outlives the command, because a standby may be running the same call by then.
 func TestNoProgramOutlivesRegister(t *testing.T) {
-	// Under nohup or in the background, children would inherit that these signals are ignored. A handler is not inherited.
+	// Handle SIGHUP and SIGQUIT here, so that child processes start with the default action. Under nohup or in the background, the children
+	// would otherwise ignore these signals.
 	handled := make(chan os.Signal, 1)
 	signal.Notify(handled, syscall.SIGHUP, syscall.SIGQUIT)
 	defer signal.Stop(handled)
 	address := start(t)
 	caller := connect(t, address)
 	for fatal, sleep := range map[syscall.Signal]string{
-		syscall.SIGHUP:  "sleep 600; true", // a child of the program
+		syscall.SIGHUP:  "sleep 600; true", // "; true" makes the shell run sleep as a child process
 		syscall.SIGQUIT: "sleep 600; true",
 		syscall.SIGKILL: "exec sleep 600",
 	} {
@@ -49,7 +50,7 @@ func TestNoProgramOutlivesRegister(t *testing.T) {
 				t.Errorf("the program still runs: %v", err)
 			}
 			if register.Wait() == nil {
-				t.Error("the command has exited with code 0")
+				t.Error("register exited with code 0 after the signal, want a failure")
 			}
 		})
 	}

@@ -40,11 +40,11 @@ func TestSwitchoverOfAService(t *testing.T) {
 	defer close(finish)
 	for _, line := range []string{"switchover", "switchover com.billing.who --service billing", "switchover --service="} {
 		if code, _, stderr := execute(t, "", strings.Fields(line)...); code != 2 || !strings.Contains(stderr, "either a procedure or --service") {
-			t.Errorf("%s: got %d, %q", line, code, stderr)
+			t.Errorf("%s: exit code = %d, stderr = %q; want 2 and a request for either a procedure or --service", line, code, stderr)
 		}
 	}
 	if code, out, stderr := execute(t, "", "switchover", "--service", "billing"); code != 0 || !strings.HasPrefix(out, "switched from one to two") {
-		t.Fatalf("got %d, %s%s", code, out, stderr)
+		t.Fatalf("switchover exited with %d, want 0 and \"switched from one to two\": %s%s", code, out, stderr)
 	}
 	expect(t, "two\n", "", "call", "com.billing.who")
 
@@ -59,13 +59,13 @@ func TestSwitchoverOfAService(t *testing.T) {
 	root.SetErr(&stderr)
 	ended := make(chan error, 1)
 	go func() { ended <- root.ExecuteContext(ctx) }()
-	// Calls wait once the switchover has begun, so one of these times out.
+	// Call until a call times out, which shows that the switchover has begun to hold calls.
 	for code := 0; code == 0; {
 		code, _, _ = execute(t, "", "call", "com.billing.who", "--timeout", "300ms")
 	}
 	interrupt()
 	if err := <-ended; err == nil || !strings.Contains(stderr.String(), "the switchover was canceled") {
-		t.Errorf("got %v, %q", err, stderr.String())
+		t.Errorf("the interrupted switchover returned %v and printed %q, want an error and a note that it was canceled", err, stderr.String())
 	}
 	expect(t, "two\n", "", "call", "com.billing.who")
 }

@@ -40,7 +40,7 @@ func TestSwitchover(t *testing.T) {
 	}()
 	two.until(t, "two is standby")
 	if _, out, _ := execute(t, "", "sessions"); !strings.Contains(out, "instance two") {
-		t.Errorf("sessions:\n%s", out)
+		t.Errorf("the output of sessions lacks the instance two:\n%s", out)
 	}
 	fails(1, "no_such_registration", "q")
 	fails(1, "three", "p", "--to", "three")
@@ -50,7 +50,7 @@ func TestSwitchover(t *testing.T) {
 	expect(t, "switched from one to two: p\n", "", "switchover", "p")
 	two.until(t, "two is active")
 	if _, out, stderr := execute(t, "", "switchover", "p", "--to", "one", "-o", "json"); !strings.Contains(out, `"to":{"instance":"one"`) {
-		t.Fatalf("got %s%s", out, stderr)
+		t.Fatalf("want JSON with a switchover to the instance one, got %s%s", out, stderr)
 	}
 
 	connect(t, address).Go(t.Context(), func(*client.Result, error) {}, "p")
@@ -59,6 +59,6 @@ func TestSwitchover(t *testing.T) {
 	expect(t, "switched from one to two: p\n", "", "switchover", "p", "--timeout", "10ms", "--force")
 	expect(t, "two\n", "", "call", "p")
 	if code := <-ended; code != 0 {
-		t.Errorf("register ended with %d: %s", code, two.String())
+		t.Errorf("register exited with %d, want 0: %s", code, two.String())
 	}
 }

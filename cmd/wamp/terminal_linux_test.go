@@ -28,7 +28,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// terminal is wamp as a process in a pseudo-terminal.
+// terminal is a process, usually wamp, that runs in a pseudo-terminal.
 type terminal struct {
 	output
 	keyboard, tty *os.File
@@ -119,7 +119,7 @@ func TestCtrlCWithRunningCall(t *testing.T) {
 			_, out, _ := execute(t, "", "call", "job")
 			result <- out
 		}()
-		job, err := os.OpenFile(fifo, os.O_WRONLY, 0) // returns when the program runs
+		job, err := os.OpenFile(fifo, os.O_WRONLY, 0) // blocks until the program runs and opens the FIFO
 		must(t, err)
 		term.ctrlC(t)
 		term.until(t, "waiting for 1 running call")
@@ -130,7 +130,7 @@ func TestCtrlCWithRunningCall(t *testing.T) {
 		_, err = job.WriteString("done")
 		must(t, job.Close())
 		if got := <-result; (err != nil) != twice || (got == "done\n") == twice {
-			t.Errorf("second Ctrl-C %t: result %q, writing to the program: %v", twice, got, err)
+			t.Errorf("second Ctrl-C = %t: result = %q, write error = %v; want the program to finish unless Ctrl-C is pressed twice", twice, got, err)
 		}
 		if !twice {
 			term.exits(t, 0)

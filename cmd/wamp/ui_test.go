@@ -34,6 +34,6 @@ func TestPageNamesDocumentsThatDiffer(t *testing.T) {
 		Title: "The routers serve different documents", Text: "One version is at r0, r2, another at r1. Copy the same files to all of them.",
 	}}
 	if !slices.Equal(cluster.Problems, want) {
-		t.Errorf("got %v, want %v", cluster.Problems, want)
+		t.Errorf("problems = %v, want %v", cluster.Problems, want)
 	}
 }

@@ -21,7 +21,7 @@ func inUTF16(order binary.AppendByteOrder, text string) string {
 
 func TestInputInUTF16(t *testing.T) {
 	startEcho(t)
-	// One byte of Ċ is that of a line feed, and the emoji takes two code units.
+	// The input has two hard cases for UTF-16: Ċ contains the byte of a line feed, and the emoji takes two code units.
 	const lines = "{\"a\": 1}\r\n\r\nĊafé 😀\r\n"
 	const echoed = "{\"a\":1}\nĊafé 😀\n"
 	for _, test := range []struct {
@@ -41,7 +41,7 @@ func TestInputInUTF16(t *testing.T) {
 	} {
 		code, out, stderr := execute(t, test.in, strings.Fields(test.line)...)
 		if code != test.code || out != test.out || !strings.Contains(stderr, test.stderr) {
-			t.Errorf("%s: got %d, %q, %q; want %d, %q, %q", test.name, code, out, stderr, test.code, test.out, test.stderr)
+			t.Errorf("%s: exit code, stdout and stderr = %d, %q, %q; want %d, %q, %q", test.name, code, out, stderr, test.code, test.out, test.stderr)
 		}
 	}
 }
@@ -50,7 +50,7 @@ func TestSecretInUTF16(t *testing.T) {
 	login := " --address " + start(t) + " --realm closed --method wampcra --authid alice"
 	secret := inUTF16(binary.LittleEndian, "open sesame\r\n")
 	if code, _, stderr := execute(t, secret, strings.Fields("context set shop"+login)...); code != 0 {
-		t.Fatal(stderr)
+		t.Fatalf("context set failed: %s", stderr)
 	}
 	exits(t, 0, "call wamp.session.count")
 

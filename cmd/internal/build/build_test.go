@@ -29,6 +29,6 @@ func TestSourceHasTheVersionOfTheChart(t *testing.T) {
 	}
 	found := regexp.MustCompile(`(?m)^appVersion: "?([^"\n]+)`).FindSubmatch(chart)
 	if found == nil || "v"+string(found[1]) != sourceVersion {
-		t.Errorf("source is %s, but Chart.yaml has %q", sourceVersion, found)
+		t.Errorf("sourceVersion = %s, want the appVersion of Chart.yaml, %q", sourceVersion, found)
 	}
 }

@@ -17,7 +17,7 @@ func TestYAMLHasTheValuesOfJSON(t *testing.T) {
 	}
 	var got, want any
 	if err := yaml.Unmarshal([]byte(out.String()), &got); err != nil {
-		t.Fatalf("%v\n%s", err, &out)
+		t.Fatalf("the output is not valid YAML: %v\n%s", err, &out)
 	}
 	if err := json.Unmarshal([]byte(sent), &want); err != nil {
 		t.Fatal(err)
@@ -33,6 +33,6 @@ func TestYAMLKeepsDigitsAndOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := "---\nz: 123456789012345678901234567890\na:\n  - com.example.add\n  - 1.0e+5\n  - 2.5e-7\n"; out.String() != want {
-		t.Errorf("got %q, want %q", &out, want)
+		t.Errorf("YAML output = %q, want %q", &out, want)
 	}
 }

@@ -14,6 +14,6 @@ func TestTimeoutNamesItsLine(t *testing.T) {
 	err := eachLine(cmd, strings.NewReader("\n\nslow\n"), &message{setStdinValue: func(any) {}}, func() error { return context.DeadlineExceeded })
 	const want = "line 3: timed out waiting for an answer; see --timeout"
 	if FormatError(err) != want || failureOf(err).Message != want || ExitCode(err) != ExitTimeout {
-		t.Errorf("code %d: %s", ExitCode(err), FormatError(err))
+		t.Errorf("exit code = %d, message = %q; want %d, %q", ExitCode(err), FormatError(err), ExitTimeout, want)
 	}
 }

@@ -18,10 +18,10 @@ func TestRebalanceRounds(t *testing.T) {
 		want     string
 		maxMoves int
 	}{
-		"random, slowly": {1, func(int, string) string { return string("abc"[random.IntN(3)]) }, "<nil>", 600},
-		"load balancer":  {20, func(n int, _ string) string { return string("abc"[n%3]) }, "<nil>", 300},
-		"sticky clients": {20, func(_ int, from string) string { return from }, "could not be moved", 20 * maxRoundsWithoutProgress},
-		"no reconnect":   {20, func(int, string) string { return "" }, "did not connect again", 20},
+		"clients reconnect to random routers at a low rate": {1, func(int, string) string { return string("abc"[random.IntN(3)]) }, "<nil>", 600},
+		"a load balancer spreads the clients":               {20, func(n int, _ string) string { return string("abc"[n%3]) }, "<nil>", 300},
+		"clients return to the same router":                 {20, func(_ int, from string) string { return from }, "could not be moved", 20 * maxRoundsWithoutProgress},
+		"clients do not reconnect":                          {20, func(int, string) string { return "" }, "did not connect again", 20},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			sessions, moves, began := map[string]int{"a": 0, "b": 119, "c": 181}, 0, time.Now()
@@ -42,7 +42,7 @@ func TestRebalanceRounds(t *testing.T) {
 				t.Errorf("%s: ended at %v with %v, want %s", name, sessions, err, c.want)
 			}
 			if moves > min(c.maxMoves, c.rate*int(time.Since(began).Seconds())) {
-				t.Errorf("%s: %d moves in %v", name, moves, time.Since(began))
+				t.Errorf("%s: %d moves in %v, want at most %d in total and %d a second", name, moves, time.Since(began), c.maxMoves, c.rate)
 			}
 		})
 	}
@@ -56,7 +56,7 @@ func TestRebalanceReportsOneClientInTheSingular(t *testing.T) {
 		}
 		err := rebalance(t.Context(), 1, func(int) (distribution, error) { return stuck, nil }, func(distribution) error { return nil })
 		if !strings.HasPrefix(fmt.Sprint(err), "1 client could not be moved") {
-			t.Errorf("ended with %v", err)
+			t.Errorf("rebalance = %v, want the error \"1 client could not be moved\"", err)
 		}
 	})
 }

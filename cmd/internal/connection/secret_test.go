@@ -35,10 +35,10 @@ func TestKeysForCryptosign(t *testing.T) {
 	}
 	for _, text := range []string{hex.EncodeToString(key.Seed()), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))} {
 		if got, err := parseKey(text); err != nil || !got.Equal(key) {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("parseKey(%q) did not return the original key (error: %v)", text, err)
 		}
 	}
 	if _, err := parseKey("open sesame"); err == nil {
-		t.Error("a password is a key")
+		t.Error("parseKey accepts a password, want an error")
 	}
 }

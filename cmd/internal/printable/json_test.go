@@ -17,12 +17,12 @@ func TestLogsShowWhatCannotBeSeen(t *testing.T) {
 		slog.New(slog.NewJSONHandler(JSON{&structured}, nil)).Info("x", "authid", name)
 		for format, line := range map[string]string{"text": text.String(), "json": structured.String()} {
 			if strings.ContainsFunc(strings.TrimSuffix(line, "\n"), func(r rune) bool { return !unicode.IsPrint(r) }) {
-				t.Errorf("%s: %+q is logged as %+q", format, name, line)
+				t.Errorf("%s: %+q is logged as %+q, want only printable characters", format, name, line)
 			}
 		}
 		var read struct{ AuthID string }
 		if err := json.Unmarshal(structured.Bytes(), &read); err != nil || read.AuthID != name {
-			t.Errorf("%+q is read from the log as %+q, %v", name, read.AuthID, err)
+			t.Errorf("%+q is read from the log as %+q (error: %v), want it unchanged", name, read.AuthID, err)
 		}
 	}
 }

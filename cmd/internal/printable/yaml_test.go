@@ -14,7 +14,7 @@ func TestYAMLKeepsAnyText(t *testing.T) {
 			err = yaml.Unmarshal(out, &read)
 		}
 		if err != nil || read["authid"] != text {
-			t.Errorf("%q became %q: %v", text, out, err)
+			t.Errorf("%q is written as %q, which does not decode to the same text (error: %v)", text, out, err)
 		}
 	}
 }

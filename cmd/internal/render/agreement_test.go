@@ -23,14 +23,15 @@ func TestCommandsAgreeWithTheView(t *testing.T) {
 			cluster.Problems[name].Links = []view.UnhealthyLink{{Breaks: linkhealth.FailureSeries{Count: 6, Last: now}}}
 		}
 		status := NewStatus(cluster, now)
-		if len(status.Notices) != 3 { // broken links, a backlog and a possible gap, which need no attention
-			t.Errorf("the notices are %+v", status.Notices)
+		// The notices report broken links, a backlog and a possible gap. None of them needs attention.
+		if len(status.Notices) != 3 {
+			t.Errorf("notices = %+v, want 3", status.Notices)
 		}
 		if row := status.Services[0]; row.Instances != len(c.Roles) || row.Active != c.ActiveName() {
-			t.Errorf("status has %+v", row)
+			t.Errorf("service in the status = %+v, want %d instances with %q active", row, len(c.Roles), c.ActiveName())
 		}
 		if status.NeedsAttention != (len(c.Problems) > 0) || len(status.Problems) != len(c.Problems) {
-			t.Errorf("needsAttention is %v, with %+v and %v", status.NeedsAttention, status.Problems, status.Findings)
+			t.Errorf("NeedsAttention = %v, problems = %+v, findings = %v; want the problems %v", status.NeedsAttention, status.Problems, status.Findings, c.Problems)
 		}
 		instances, err := NewInstances(cluster, "", c.Service.Name, now)
 		if err != nil {
@@ -41,7 +42,7 @@ func TestCommandsAgreeWithTheView(t *testing.T) {
 			roles = append(roles, instance.Calls)
 		}
 		if !slices.Equal(roles, c.Roles) {
-			t.Errorf("callees has the roles %v", roles)
+			t.Errorf("roles of the callees = %v, want %v", roles, c.Roles)
 		}
 	})
 }

@@ -36,9 +36,9 @@ func TestStandaloneRoutersAreReadyWhileAllListsChange(t *testing.T) {
 		members []string
 		ready   bool
 	}{
-		"all change":       {1, both, true},
-		"one stands still": {0, both, false},
-		"split":            {1, []string{"b"}, false},
+		"all callee lists change":              {1, both, true},
+		"one callee list does not change":      {0, both, false},
+		"the routers report different members": {1, []string{"b"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -53,7 +53,7 @@ func TestStandaloneRoutersAreReadyWhileAllListsChange(t *testing.T) {
 			}
 			status := NewStatus(c, time.Now())
 			if status.Ready != test.ready || status.NeedsAttention == test.ready {
-				t.Errorf("Ready is %t and NeedsAttention is %t, with the findings %q", status.Ready, status.NeedsAttention, status.Findings)
+				t.Errorf("Ready is %t and NeedsAttention is %t, with the findings %q; want %t and %t", status.Ready, status.NeedsAttention, status.Findings, test.ready, !test.ready)
 			}
 		})
 	}

@@ -17,7 +17,7 @@ import (
 
 var update = flag.Bool("update", false, "write what is printed into testdata")
 
-// now is the time of all reports, and the fixtures are made relative to it.
+// now is the fixed current time of these tests. All times in the fixtures are relative to it.
 var now = time.Date(2026, 11, 23, 3, 14, 0, 0, time.UTC)
 
 func before(d time.Duration) metav1.Time { return metav1.NewTime(now.Add(-d)) }
@@ -164,6 +164,6 @@ func golden(t *testing.T, name string, got []byte) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Errorf("%s is not what is printed; look at the difference and write it with go test -update:\n%s", path, got)
+		t.Errorf("the output differs from %s; if that is intended, run go test -update. Got:\n%s", path, got)
 	}
 }

@@ -23,7 +23,7 @@ func TestInstancesBeyondTheListAreCounted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !slices.Equal(list.Notes, want) {
-			t.Errorf("got %q, want %q", list.Notes, want)
+			t.Errorf("notes = %q, want %q", list.Notes, want)
 		}
 	}
 }

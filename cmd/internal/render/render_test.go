@@ -37,7 +37,8 @@ func TestWhatIsPrinted(t *testing.T) {
 		{At: now.Add(-time.Minute).UnixMicro(), From: "billing-0", To: "billing-1", Cause: v1alpha1.CauseUnreachable},
 	}
 	ejecting := healthy()
-	ejecting.States["demo-0"].Procedures[0].Callees[0].EjectedUntil = now.Add(25 * time.Second).Unix() // all routers share the list
+	// The routers of the fixture share one callee list, so this ejects the callee at all of them.
+	ejecting.States["demo-0"].Procedures[0].Callees[0].EjectedUntil = now.Add(25 * time.Second).Unix()
 	for name, r := range map[string]interface{ Write(io.Writer) error }{
 		"status-healthy":      NewStatus(healthy(), now),
 		"status-broken":       NewStatus(broken(), now),
@@ -78,7 +79,7 @@ func TestWhatIsPrinted(t *testing.T) {
 			}
 			golden(t, name, out.Bytes())
 			if _, err := json.Marshal(r); err != nil {
-				t.Errorf("as JSON: %v", err)
+				t.Errorf("encoding the report as JSON failed: %v", err)
 			}
 		})
 	}
@@ -111,7 +112,7 @@ func TestNextTurn(t *testing.T) {
 		}
 	}
 	if got := nextRoundRobinIndex(nil, 5); got != 0 {
-		t.Errorf("of nobody: %d", got)
+		t.Errorf("nextRoundRobinIndex without callees = %d, want 0", got)
 	}
 }
 
@@ -146,7 +147,7 @@ func TestNobodyIsNextInRotationsOfTheirOwn(t *testing.T) {
 	key := view.ProcedureKey{Realm: "realm1", URI: "com.example.rotate", Match: "exact"}
 	for _, item := range NewCallees(c, key, details(c, key, 1), now).Items {
 		if item.Calls != "in turn" {
-			t.Errorf("%+v", item)
+			t.Errorf("callee = %+v, want Calls to be \"in turn\"", item)
 		}
 	}
 }
@@ -160,7 +161,7 @@ func TestChoose(t *testing.T) {
 	for _, one := range []struct {
 		realm, uri string
 		match      v1alpha1.MatchPolicy
-		want       string // the key, or a part of the error
+		want       string // the procedure's key, or a substring of the error
 	}{
 		{"", "com.example.primary", "", "realm1 com.example.primary exact"},
 		{"", "com.example.files.", "", "realm1 com.example.files. prefix"},
@@ -177,7 +178,7 @@ func TestChoose(t *testing.T) {
 			got = err.Error()
 		}
 		if !strings.Contains(got, one.want) {
-			t.Errorf("%+v: %s", one, got)
+			t.Errorf("%+v: FindProcedure returned %s, want %q", one, got, one.want)
 		}
 	}
 }
@@ -197,12 +198,12 @@ func TestFilter(t *testing.T) {
 		"files.":                        {Realm: "realm1", Text: "files", Problems: true},
 	} {
 		if got := uris(f); got != want {
-			t.Errorf("%+v: %q, want %q", f, got, want)
+			t.Errorf("%+v: filtered URIs = %q, want %q", f, got, want)
 		}
 	}
 	for _, p := range NewProcedures(healthy(), Filter{Problems: true}).Items {
 		if p.URI == "com.example.primary" {
-			t.Error("a procedure of which nothing has to be said is a problem")
+			t.Error("the filter for problems includes the healthy procedure com.example.primary")
 		}
 	}
 }
@@ -215,7 +216,7 @@ func TestAcceptedDeclarationCounts(t *testing.T) {
 	c.Procedures = append([]v1alpha1.WampProcedure{older}, c.Procedures...)
 	for _, p := range NewProcedures(c, Filter{Text: "primary"}).Items {
 		if p.Declared != "shop/primary" || len(p.Notes) > 0 {
-			t.Errorf("%+v", p)
+			t.Errorf("procedure = %+v, want it declared by shop/primary and without notes", p)
 		}
 	}
 }
@@ -228,7 +229,7 @@ func TestUnheardRoutersAreToldTogether(t *testing.T) {
 	}), "\n")
 	want := `demo-0, demo-2 did not respond: you may not forward ports of "demo-0".` + "\ndemo-1 did not respond: no answer."
 	if got != want {
-		t.Errorf("%s\nwant\n%s", got, want)
+		t.Errorf("report = %s\nwant\n%s", got, want)
 	}
 }
 
@@ -255,7 +256,7 @@ func TestLinksThatAreMissing(t *testing.T) {
 		c.Links["demo-0"].Links = one.links
 		got := strings.Join(findings(c, newRouters(c), now), "\n")
 		if !strings.HasPrefix(got, one.want) || (got == "") != (one.want == "") {
-			t.Errorf("%+v: %q, want %q", one.links, got, one.want)
+			t.Errorf("%+v: report of the links = %q, want %q", one.links, got, one.want)
 		}
 	}
 }
@@ -277,13 +278,13 @@ func TestNothingMovesTheCursor(t *testing.T) {
 		}
 	}
 	if at := strings.IndexFunc(strings.ReplaceAll(out.String(), "\n", " "), unprintable); at >= 0 {
-		t.Errorf("not printable: %q", out.String()[max(0, at-20):at+20])
+		t.Errorf("the output contains an unprintable character: %q", out.String()[max(0, at-20):at+20])
 	}
 	if _, err := FindProcedure(c, "", "example", ""); err == nil || strings.ContainsFunc(err.Error(), unprintable) {
-		t.Errorf("not printable: %q", err)
+		t.Errorf("FindProcedure returned %q, want an error with only printable characters", err)
 	}
 	if !strings.Contains(out.String(), `com.\u001b[2Jexample\u009b`) || !strings.Contains(out.String(), `a\u000db\u0007`) {
-		t.Error("what is not printable is not shown")
+		t.Error("the output lacks the escaped forms of the unprintable characters")
 	}
 }
 

@@ -21,7 +21,7 @@ func TestScaledToZeroIsNoFinding(t *testing.T) {
 		notes := newProcedure(view.ProcedureKeyOf(p), view.Procedure{}, p).Notes
 		onPage := unmetCondition(p, v1alpha1.ConditionRedundant)
 		if (e.Steps[0].Result == "yes") != healthy || (len(notes) == 0) != healthy || (onPage == "") != healthy {
-			t.Errorf("%s: explain has %v, procedures %q and the page %q", reason, e.Steps, notes, onPage)
+			t.Errorf("%s: explain has %v, procedures %q and the page %q; want all to show healthy = %t", reason, e.Steps, notes, onPage, healthy)
 		}
 	}
 }

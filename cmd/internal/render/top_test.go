@@ -69,11 +69,11 @@ func TestTopFindsTheSlowCalleeInLinearTime(t *testing.T) {
 		return testing.AllocsPerRun(1, func() {
 			got := NewTop(topSample(0, 0, 0, 0), sample, nil).Callees
 			if got[0].Note != "slow: 4 times as long as the others" || got[1].Note != "" {
-				t.Errorf("the first notes are %q and %q", got[0].Note, got[1].Note)
+				t.Errorf("the first notes are %q and %q, want only the first callee marked as 4 times as slow", got[0].Note, got[1].Note)
 			}
 		})
 	}
 	if few, many := allocations(20), allocations(200); many > 20*few {
-		t.Errorf("20 callees take %v allocations, and 200 take %v", few, many)
+		t.Errorf("20 callees take %v allocations, and 200 take %v; want at most 20 times as many", few, many)
 	}
 }

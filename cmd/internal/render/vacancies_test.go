@@ -12,6 +12,6 @@ func TestVacancyIsANoticeThatPassesTheCheck(t *testing.T) {
 	c.Problems = map[string]*view.Problems{"demo-0": {MissingCallees: []view.MissingCallee{{Subject: view.Subject{Realm: "realm1", Service: "shop/nightly"}}}}}
 	status := NewStatus(c, now)
 	if status.NeedsAttention || len(status.Notices) != 1 || !strings.Contains(status.Notices[0].Text, "scalesToZero") {
-		t.Errorf("NeedsAttention is %t, with the notices %+v", status.NeedsAttention, status.Notices)
+		t.Errorf("NeedsAttention is %t, with the notices %+v; want false and one notice about scalesToZero", status.NeedsAttention, status.Notices)
 	}
 }

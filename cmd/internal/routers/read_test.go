@@ -28,7 +28,7 @@ func TestCommandWaitsOnceForAFrozenRouter(t *testing.T) {
 				t.Errorf("the requests took %v, want %v", took, requestTimeout)
 			}
 			if want := errRequestTimeout.Error(); c.Errors["router-0"] != want || trouble["router-0"] != want {
-				t.Errorf("got %q and %q, want %q", c.Errors, trouble, want)
+				t.Errorf("errors = %q and %q, want %q", c.Errors, trouble, want)
 			}
 			time.Sleep(requestTimeout)
 		}

@@ -28,6 +28,6 @@ func TestEachRequestHasTheCurrentToken(t *testing.T) {
 	write("new")
 	_, _, _ = all.Discover(t.Context()) // fails, because the server is not a router
 	if got := <-sent; got != "Bearer new" {
-		t.Errorf("the request has %q", got)
+		t.Errorf("Authorization header = %q, want \"Bearer new\"", got)
 	}
 }

@@ -15,14 +15,14 @@ func TestNewReader(t *testing.T) {
 		name, in, want string
 		err            error
 	}{
-		{"empty", "", "", nil},
+		{"empty input", "", "", nil},
 		{"one byte", "\xff", "\xff", nil},
-		{"UTF-8 with its mark", "\ufeffé\n", "\ufeffé\n", nil},
+		{"UTF-8 with a byte order mark", "\ufeffé\n", "\ufeffé\n", nil},
 		{"binary data", "\xff\x00\xfe", "\xff\x00\xfe", nil},
-		{"only the mark", "\xff\xfe", "", nil},
+		{"only a UTF-16 byte order mark", "\xff\xfe", "", nil},
 		{"little-endian", "\xff\xfea\x00\xe9\x00\x3d\xd8\x00\xde", "aé😀", nil},
 		{"big-endian", "\xfe\xff\x00a\x00\xe9\xd8\x3d\xde\x00", "aé😀", nil},
-		{"longer than a buffer", "\xff\xfe" + strings.Repeat("\x3d\xd8\x00\xde", 3000), strings.Repeat("😀", 3000), nil},
+		{"UTF-16 that is longer than a buffer", "\xff\xfe" + strings.Repeat("\x3d\xd8\x00\xde", 3000), strings.Repeat("😀", 3000), nil},
 		{"half a code unit", "\xff\xfea\x00b", "a", errInvalid},
 		{"half a surrogate pair at the end", "\xff\xfea\x00\x3d\xd8", "a", errInvalid},
 		{"half a surrogate pair in the middle", "\xff\xfe\x3d\xd8a\x00b\x00", "", errInvalid},

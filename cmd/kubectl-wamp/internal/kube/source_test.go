@@ -34,7 +34,7 @@ type router struct {
 	old     bool // serves only /v1/state
 	refuses bool // refuses connections
 	asked   atomic.Int32
-	settles int32 // from this request on, the list hash is "same"
+	settles int32 // the number of the first request that is answered with the list hash "same"
 }
 
 func (r *router) ServeHTTP(w http.ResponseWriter, request *http.Request) {
@@ -128,16 +128,16 @@ func TestLook(t *testing.T) {
 		names = append(names, p.Name)
 	}
 	if got := strings.Join(names, " "); got != "demo-0 demo-1 demo-2 demo-3 demo-10" {
-		t.Errorf("pods %s", got)
+		t.Errorf("pods = %s, want demo-0 demo-1 demo-2 demo-3 demo-10", got)
 	}
 	if len(c.States) != 2 || c.States["demo-0"] == nil || c.States["demo-1"] == nil || len(c.Links) != 1 || c.Links["demo-0"] == nil {
-		t.Errorf("heard %v, links of %v", c.States, c.Links)
+		t.Errorf("States = %v, Links = %v; want the states of demo-0 and demo-1, and the links of demo-0", c.States, c.Links)
 	}
 	if len(c.Errors) != 2 || !strings.Contains(c.Errors["demo-2"], "connection refused") || c.Errors["demo-10"] == "" || c.QueryError != "" {
-		t.Errorf("trouble %v, silence %q", c.Errors, c.QueryError)
+		t.Errorf("Errors = %v, QueryError = %q; want errors for demo-2 (connection refused) and demo-10, and no QueryError", c.Errors, c.QueryError)
 	}
 	if len(c.Realms) != 1 || len(c.Procedures) != 0 || c.IncompleteReason != "" {
-		t.Errorf("realms %v, procedures %v, partial %q", c.Realms, c.Procedures, c.IncompleteReason)
+		t.Errorf("Realms = %v, Procedures = %v, IncompleteReason = %q; want only one realm", c.Realms, c.Procedures, c.IncompleteReason)
 	}
 	readers, err := s.Readers(t.Context(), c)
 	if err != nil {
@@ -146,7 +146,7 @@ func TestLook(t *testing.T) {
 	defer readers.Close()
 	details := readers.Callees(t.Context(), c, snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.a"})
 	if len(details) != 1 || details["demo-0"].URI != "com.example.a" {
-		t.Errorf("%v", details)
+		t.Errorf("Callees = %v, want only com.example.a from demo-0", details)
 	}
 }
 
@@ -157,10 +157,10 @@ func TestListsAreReadAgain(t *testing.T) {
 		routers := map[string]*router{"demo-0": {state: state("demo-0", "a"), settles: settles}, "demo-1": {state: state("demo-1", "b"), settles: settles}}
 		c, err := source(t, routers, interceptor.Funcs{}).ReadCluster(t.Context(), demo)
 		if err != nil || c.CalleeListsAgree() != agree {
-			t.Errorf("settled at the look %d: %v, %v", settles, c.CalleeListsAgree(), err)
+			t.Errorf("lists agree from request %d: CalleeListsAgree = %v (error: %v), want %v", settles, c.CalleeListsAgree(), err, agree)
 		}
 		if n := routers["demo-0"].asked.Load(); n != min(settles, looks) {
-			t.Errorf("settled at the look %d: looked %d times", settles, n)
+			t.Errorf("lists agree from request %d: the router got %d requests, want %d", settles, n, min(settles, looks))
 		}
 	}
 }
@@ -196,10 +196,10 @@ func TestFewRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(c.States) != 0 || !strings.Contains(c.QueryError, "reading the Secret shop/demo-admin") {
-		t.Errorf("silence %q, states %v", c.QueryError, c.States)
+		t.Errorf("QueryError = %q, States = %v; want an error about the admin Secret, and no states", c.QueryError, c.States)
 	}
 	if len(c.Procedures) != 1 || !strings.Contains(c.IncompleteReason, "of other namespaces than shop") {
-		t.Errorf("procedures %v, partial %q", c.Procedures, c.IncompleteReason)
+		t.Errorf("Procedures = %v, IncompleteReason = %q; want one procedure, and a reason about other namespaces", c.Procedures, c.IncompleteReason)
 	}
 }
 
@@ -216,7 +216,7 @@ func TestTokenThatIsRefused(t *testing.T) {
 	})
 	c, err := s.ReadCluster(t.Context(), demo)
 	if err != nil || !strings.Contains(c.Errors["demo-0"], "rejected the token") {
-		t.Errorf("%v, %v", c.Errors, err)
+		t.Errorf("Errors = %v (error: %v), want that demo-0 rejected the token", c.Errors, err)
 	}
 }
 
@@ -228,7 +228,7 @@ func TestNoSuchCluster(t *testing.T) {
 		{Namespace: "other", Name: "dmo"}: "choose another namespace with -n",
 	} {
 		if _, err := s.ReadCluster(t.Context(), name); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("ReadCluster(%s) = %v, want an error with %q", name, err, want)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func TestConnectionToAPod(t *testing.T) {
 	k := &kubelet{}
 	answer, err := get(t, dialer(t, k))
 	if err != nil || !strings.HasSuffix(answer, "hello") {
-		t.Errorf("%q, %v", answer, err)
+		t.Errorf("response = %q (error: %v), want it to end in hello", answer, err)
 	}
 	if want := "POST /api/v1/namespaces/shop/pods/demo-0/portforward"; k.paths[len(k.paths)-1] != want || k.port != "9090" {
 		t.Errorf("%v to port %s, want %s to 9090", k.paths, k.port, want)
@@ -109,7 +109,7 @@ func TestConnectionToAPod(t *testing.T) {
 func TestKubeletComplains(t *testing.T) {
 	_, err := get(t, dialer(t, &kubelet{complaint: "dial tcp4 127.0.0.1:9090: connect: connection refused"}))
 	if err == nil || !strings.Contains(err.Error(), "connection refused") {
-		t.Errorf("%v", err)
+		t.Errorf("error = %v, want connection refused", err)
 	}
 }
 
@@ -129,18 +129,18 @@ func TestDeadlines(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n, err := c.Read(buffer); err != nil || !strings.HasSuffix(string(buffer[:n]), "hello") {
-		t.Errorf("%q, %v", buffer[:n], err)
+		t.Errorf("Read = %q, %v; want a response that ends in hello", buffer[:n], err)
 	}
 	if err := c.SetReadDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Read(buffer); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("after the deadline: %v", err)
+		t.Errorf("Read after the deadline = %v, want os.ErrDeadlineExceeded", err)
 	}
 	refused := dial(&kubelet{complaint: "connection refused"})
 	defer refused.Close()
 	if _, err := refused.Read(buffer); err == nil || !strings.Contains(err.Error(), "connection refused") {
-		t.Errorf("the kubelet refuses the connection: %v", err)
+		t.Errorf("Read = %v, want the kubelet's error, connection refused", err)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestForwardingIsForbidden(t *testing.T) {
 		_, _ = io.WriteString(w, `{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"Forbidden","code":403,"message":"you may not create pods/portforward"}`)
 	})))
 	if err == nil || !strings.Contains(err.Error(), "you may not create pods/portforward") {
-		t.Errorf("%v", err)
+		t.Errorf("error = %v, want the API server's message about pods/portforward", err)
 	}
 }
 
@@ -165,6 +165,6 @@ func TestNobodyAnswers(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, late)
 	defer cancel()
 	if _, err := d.Dial(ctx, "shop", "demo-0", 9090); !errors.Is(err, late) {
-		t.Errorf("%v", err)
+		t.Errorf("Dial = %v, want %v", err, late)
 	}
 }

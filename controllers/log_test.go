@@ -17,10 +17,10 @@ func TestLogOf(t *testing.T) {
 	of := logConstructor(logr.FromSlogHandler(slog.NewTextHandler(&out, nil)), "WampCluster")
 	of(nil).Info("Starting EventSource")
 	if out.Len() > 0 {
-		t.Errorf("said at the start: %s", &out)
+		t.Errorf("log at startup = %q, want it empty", &out)
 	}
 	of(&ctrl.Request{NamespacedName: types.NamespacedName{Namespace: "apps", Name: "demo"}}).Info("replacing pod")
 	if !strings.Contains(out.String(), "controller=wampcluster WampCluster.name=demo WampCluster.namespace=apps") {
-		t.Errorf("a line about a cluster: %s", &out)
+		t.Errorf("log line = %q, want the controller and the WampCluster's name and namespace", &out)
 	}
 }

@@ -13,30 +13,30 @@ func TestMerge(t *testing.T) {
 	first := Merge(nil, 1, then, Typed{"A", True("Fine", "")}, Typed{"B", False("Bad", "do this")})
 	second := Merge(first, 2, now, Typed{"A", True("Finer", "indeed")}, Typed{"B", True("Good", "")}, Typed{"C", Unknown("New", "")})
 	if len(second) != 3 {
-		t.Fatalf("%d conditions", len(second))
+		t.Fatalf("Merge returned %d conditions, want 3", len(second))
 	}
 	a, b, c := second[0], second[1], second[2]
 	if !a.LastTransitionTime.Time.Equal(then) || a.Reason != "Finer" || a.ObservedGeneration != 2 {
-		t.Errorf("A %+v: its status is as before", a)
+		t.Errorf("condition A = %+v, want the old transition time, the reason Finer and generation 2", a)
 	}
 	if !b.LastTransitionTime.Time.Equal(now.Truncate(time.Second)) || b.Status != metav1.ConditionTrue {
-		t.Errorf("B %+v: its status changed", b)
+		t.Errorf("condition B = %+v, want True with a new transition time", b)
 	}
 	if c.Type != "C" || c.Status != metav1.ConditionUnknown {
-		t.Errorf("C %+v", c)
+		t.Errorf("third condition = %+v, want type C and status Unknown", c)
 	}
 	// Times are truncated to seconds, as the API server stores them, so merging the same state again changes nothing.
 	if again := Merge(second, 2, now.Add(time.Hour), Typed{"C", Unknown("New", "")}); again[0] != c {
-		t.Errorf("%+v after %+v", again[0], c)
+		t.Errorf("condition after merging again = %+v, want %+v", again[0], c)
 	}
 }
 
 func TestFirstNot(t *testing.T) {
 	all := True("All", "")
 	if got := FirstNot(all, True("A", ""), True("B", "")); got != all {
-		t.Errorf("%+v", got)
+		t.Errorf("FirstNot = %+v, want %+v", got, all)
 	}
 	if got := FirstNot(all, True("A", ""), Unknown("B", "b"), False("C", "c")); got.Reason != "B" {
-		t.Errorf("%+v", got)
+		t.Errorf("FirstNot = %+v, want the reason B", got)
 	}
 }

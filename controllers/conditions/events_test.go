@@ -28,43 +28,43 @@ func TestEvents(t *testing.T) {
 		want          string
 	}{
 		{"nothing changed", list("Ready True Ready"), list("Ready True Ready"), ""},
-		{"another reason is no transition", list("Ready False NoCallee"), list("Ready False Pending"), ""},
-		{"a new object on its way", nil, list("Accepted True Accepted", "Programmed False Pending", "Stalled False NotStalled", "Ready False Pending"), ""},
-		{"a new object that cannot be", nil, list("Accepted False Conflict", "Programmed False NotAccepted", "Stalled True Conflict", "Ready False Conflict"),
+		{"a changed reason alone causes no event", list("Ready False NoCallee"), list("Ready False Pending"), ""},
+		{"a new object is pending", nil, list("Accepted True Accepted", "Programmed False Pending", "Stalled False NotStalled", "Ready False Pending"), ""},
+		{"a new object is refused", nil, list("Accepted False Conflict", "Programmed False NotAccepted", "Stalled True Conflict", "Ready False Conflict"),
 			"Warning Conflict Stall"},
 		{"a new object that is ready at once", nil, list("Accepted True Accepted", "Programmed True Programmed", "Stalled False NotStalled", "Ready True Ready"),
 			"Normal Ready Observe"},
-		{"ready", list("Programmed False Pending", "Available True There", "Ready False Pending"), list("Programmed True Programmed", "Available True There", "Ready True Ready"),
+		{"an object becomes ready", list("Programmed False Pending", "Available True There", "Ready False Pending"), list("Programmed True Programmed", "Available True There", "Ready True Ready"),
 			"Normal Ready Observe"},
-		{"one thing of two is good now", list("Programmed False Pending", "Available False NoCallee", "Ready False Pending"),
+		{"one of two false conditions becomes true", list("Programmed False Pending", "Available False NoCallee", "Ready False Pending"),
 			list("Programmed True Programmed", "Available False NoCallee", "Ready False NoCallee"), "Normal Programmed Program"},
-		{"one reason for all", list("Programmed True Programmed", "Available True There", "Ready True Ready"),
+		{"several conditions become false for one reason", list("Programmed True Programmed", "Available True There", "Ready True Ready"),
 			list("Programmed False NoRouters", "Available False NoRouters", "Ready False NoRouters"), "Warning NoRouters Observe"},
-		{"two reasons", list("Programmed True Programmed", "Available True There", "Ready True Ready"),
+		{"conditions become false for different reasons", list("Programmed True Programmed", "Available True There", "Ready True Ready"),
 			list("Programmed False Pending", "Available False NoCallee", "Ready False Pending"), "Normal Pending Observe, Warning NoCallee Observe"},
-		{"the ordinary course of things", list("Programmed True Programmed", "Ready True Ready"), list("Programmed True Programmed", "Ready False RollingOut"),
+		{"a rollout begins", list("Programmed True Programmed", "Ready True Ready"), list("Programmed True Programmed", "Ready False RollingOut"),
 			"Normal RollingOut Observe"},
-		{"a new cluster begins to know", list("Available False NoRouterReady", "Programmed Unknown NotHeardYet", "Ready False NoRouterReady"),
+		{"a condition of a new cluster is no longer unknown", list("Available False NoRouterReady", "Programmed Unknown NotHeardYet", "Ready False NoRouterReady"),
 			list("Available False NoRouterReady", "Programmed False NoRouterReady", "Ready False NoRouterReady"), ""},
-		{"the same reason later", list("Programmed True Programmed", "Available False NoRouterReady", "Ready False NoRouterReady"),
+		{"another condition becomes false for a reason that was already reported", list("Programmed True Programmed", "Available False NoRouterReady", "Ready False NoRouterReady"),
 			list("Programmed False NoRouterReady", "Available False NoRouterReady", "Ready False NoRouterReady"), ""},
-		{"not known any more", list("Programmed True Programmed", "Ready True Ready"), list("Programmed Unknown Silent", "Ready Unknown Silent"), "Warning Silent Observe"},
-		{"not known yet", nil, list("Ready Unknown NotHeardYet"), ""},
-		{"known again", list("Ready Unknown Silent"), list("Ready True Ready"), "Normal Ready Observe"},
-		{"it goes on", list("Stalled True Refused", "Ready False Refused"), list("Stalled False NotStalled", "Ready False Starting"), "Normal NotStalled Stall"},
-		{"Redundant and Progressing are not told", list("Redundant True A", "Progressing True A"), list("Redundant False B", "Progressing False B"), ""},
+		{"true conditions become unknown", list("Programmed True Programmed", "Ready True Ready"), list("Programmed Unknown Silent", "Ready Unknown Silent"), "Warning Silent Observe"},
+		{"a new object has an unknown condition", nil, list("Ready Unknown NotHeardYet"), ""},
+		{"an unknown condition becomes true", list("Ready Unknown Silent"), list("Ready True Ready"), "Normal Ready Observe"},
+		{"an object is no longer stalled", list("Stalled True Refused", "Ready False Refused"), list("Stalled False NotStalled", "Ready False Starting"), "Normal NotStalled Stall"},
+		{"Redundant and Progressing cause no events", list("Redundant True A", "Progressing True A"), list("Redundant False B", "Progressing False B"), ""},
 		{"routers disagree", list("Consistent True Agreed", "Ready True Ready"), list("Consistent False Disagreement", "Ready False Disagreement"), "Warning Disagreement Observe"},
-		{"a condition that went away", list("Available True A"), nil, ""},
+		{"a condition is removed", list("Available True A"), nil, ""},
 	} {
 		var got []string
 		for _, e := range Events(c.before, c.after) {
 			got = append(got, strings.Join([]string{e.Type, e.Reason, e.Action}, " "))
 			if e.Note != "about "+e.Reason {
-				t.Errorf("%s: note %q", c.name, e.Note)
+				t.Errorf("%s: note = %q, want %q", c.name, e.Note, "about "+e.Reason)
 			}
 		}
 		if is := strings.Join(got, ", "); is != c.want {
-			t.Errorf("%s: %q, want %q", c.name, is, c.want)
+			t.Errorf("%s: events = %q, want %q", c.name, is, c.want)
 		}
 	}
 }
@@ -76,15 +76,15 @@ func TestLongNote(t *testing.T) {
 	said := <-recorder.Events
 	note := said[strings.Index(said, "100"):]
 	if !strings.HasPrefix(note, "100%d é") || !strings.HasSuffix(note, "é …") || len(note) > maxNote {
-		t.Errorf("%d bytes: %.40q … %q", len(note), note, note[len(note)-10:])
+		t.Errorf("the note has %d bytes (%.40q … %q), want at most %d, with the original start and a whole last character", len(note), note, note[len(note)-10:], maxNote)
 	}
 }
 
 func TestStalled(t *testing.T) {
 	if got := Stalled(nil, IfFalse(True("A", "")), IfFalse(Unknown("B", ""))); got.IsTrue() || got.Reason != ReasonNotStalled || got.Message == "" {
-		t.Errorf("%+v", got)
+		t.Errorf("Stalled = %+v, want NotStalled with a message", got)
 	}
 	if got := Stalled(nil, IfFalse(False("C", "do this")), IfFalse(False("D", ""))); !got.IsTrue() || got.Reason != "C" || got.Message != "do this" {
-		t.Errorf("%+v", got)
+		t.Errorf("Stalled = %+v, want True with the reason and message of C", got)
 	}
 }

@@ -58,11 +58,11 @@ func TestAnotherNoteIsAnotherEvent(t *testing.T) {
 		for _, e := range server.events {
 			notes = append(notes, e.Note)
 			if e.Regarding.FieldPath != "" || e.Regarding.Name != "demo" || e.ReportingController != "wamp-operator" {
-				t.Errorf("%+v", e)
+				t.Errorf("event = %+v, want it reported by wamp-operator about demo, without a field path", e)
 			}
 		}
 		if !slices.Equal(notes, []string{"100% of a", "b"}) || !slices.Equal(server.counts, []string{"100% of a"}) {
-			t.Errorf("written %q, counted %q", notes, server.counts)
+			t.Errorf("created events = %q, repeated events = %q; want both notes created and only the first repeated", notes, server.counts)
 		}
 		cancel()
 		time.Sleep(flushTimeout)

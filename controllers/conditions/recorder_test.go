@@ -78,23 +78,23 @@ func TestTooManyEvents(t *testing.T) {
 			Emit(r, procedureOf("demo", i), nil, bad)
 		}
 		if written := book.since(); len(written) != Burst || written[0] != "WampProcedure/p0@ Warning NoRouters 100% bad" {
-			t.Errorf("%d events, %q", len(written), written[:1])
+			t.Errorf("wrote %d events, starting with %q; want %d, starting with the warning about p0", len(written), written[:1], Burst)
 		}
 		Emit(r, procedureOf("other", 1), nil, bad)
 		Emit(r, &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo", ResourceVersion: "8"}},
 			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "9"}}, bad)
 		if written := book.since(); len(written) != 2 || written[1] != "WampCluster/demo@ and Pod Warning NoRouters 100% bad" {
-			t.Errorf("what has not been too many: %q", written)
+			t.Errorf("events outside the rate limit = %q, want 2, the second about the WampCluster and a Pod", written)
 		}
 		synctest.Wait()
 		time.Sleep(2 * summaryDelay)
 		synctest.Wait()
 		const want = "WampCluster/demo@ Warning EventsLeftOut 4900 events about its realms and procedures were omitted because too many occurred at once (4900 NoRouters): "
 		if written := book.since(); len(written) != 1 || !strings.HasPrefix(written[0], want) {
-			t.Errorf("of the rest is told: %q", written)
+			t.Errorf("summary events = %q, want one that starts with %q", written, want)
 		}
 		if n := r.LeftOut(types.NamespacedName{Namespace: "apps", Name: "demo"}); n != 4900 {
-			t.Errorf("%d were left out", n)
+			t.Errorf("LeftOut = %d, want 4900", n)
 		}
 		// Normal events leave part of the burst for warnings. A low rate is written in full, and any excess is summarized once a minute.
 		good := Event{Type: corev1.EventTypeNormal, Reason: "Ready", Action: "Observe", Note: "good"}
@@ -113,14 +113,14 @@ func TestTooManyEvents(t *testing.T) {
 			}
 		}
 		if single < Burst/2+90*PerSecond || single > Burst/2+100*PerSecond {
-			t.Errorf("%d events within 100 s", single)
+			t.Errorf("wrote %d events within 100 s, want %v to %v", single, Burst/2+90*PerSecond, Burst/2+100*PerSecond)
 		}
 		Emit(r, procedureOf("demo", 1), nil, bad)
 		if written := book.since(); len(written) != 1 || !strings.Contains(written[0], " Warning NoRouters ") {
-			t.Errorf("a Warning among much that is good: %q", written)
+			t.Errorf("events for a warning after many normal events = %q, want the warning NoRouters", written)
 		}
 		if len(summaries) != 1 || !strings.Contains(summaries[0], " Normal EventsLeftOut ") {
-			t.Errorf("summaries: %q", summaries)
+			t.Errorf("summaries = %q, want one normal event with the reason EventsLeftOut", summaries)
 		}
 	})
 }
@@ -138,15 +138,15 @@ func TestRecorderForgets(t *testing.T) {
 			Emit(r, procedureOf(fmt.Sprintf("cluster%d", i), i), nil, e)
 		}
 		if written := book.since(); len(written) != 3*Burst {
-			t.Errorf("%d events", len(written))
+			t.Errorf("wrote %d events, want %d", len(written), 3*Burst)
 		}
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		if written := book.since(); len(written) != 0 {
-			t.Errorf("told: %q", written)
+			t.Errorf("summaries for missing clusters = %q, want none", written)
 		}
 		if len(r.clusters) != 0 {
-			t.Errorf("%d clusters are remembered", len(r.clusters))
+			t.Errorf("the recorder keeps state for %d clusters, want 0", len(r.clusters))
 		}
 	})
 }

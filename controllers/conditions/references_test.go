@@ -30,15 +30,15 @@ func TestMissingReferenceStallsAfterTheTimeout(t *testing.T) {
 	for name, previous := range map[string][]metav1.Condition{"new object": nil, "not ready for an hour": notReadyForLong} {
 		first, wait := unresolved(previous, "SecretNotFound", start)
 		if !meta.IsStatusConditionFalse(first, v1alpha1.ConditionStalled) || wait != ReferenceTimeout {
-			t.Errorf("%s: at first: wait %v, %+v", name, wait, first)
+			t.Errorf("%s: at first: wait = %v, conditions = %+v; want the full timeout and not stalled", name, wait, first)
 		}
 		second, wait := unresolved(first, "SecretNotFound", start.Add(time.Minute))
 		if !reflect.DeepEqual(first, second) || wait != ReferenceTimeout-time.Minute {
-			t.Errorf("%s: after a minute: wait %v, %+v", name, wait, second)
+			t.Errorf("%s: after a minute: wait = %v, conditions = %+v; want the rest of the timeout and unchanged conditions", name, wait, second)
 		}
 		third, wait := unresolved(second, "SecretNotFound", start.Add(ReferenceTimeout))
 		if !meta.IsStatusConditionTrue(third, v1alpha1.ConditionStalled) || wait != 0 {
-			t.Errorf("%s: after the timeout: wait %v, %+v", name, wait, third)
+			t.Errorf("%s: after the timeout: wait = %v, conditions = %+v; want 0 and stalled", name, wait, third)
 		}
 	}
 }
@@ -46,13 +46,13 @@ func TestMissingReferenceStallsAfterTheTimeout(t *testing.T) {
 func TestInvalidValueStallsAtOnce(t *testing.T) {
 	next, wait := unresolved(nil, "ValueUnusable", time.Unix(1_700_000_000, 0))
 	if !meta.IsStatusConditionTrue(next, v1alpha1.ConditionStalled) || wait != 0 {
-		t.Errorf("wait %v, %+v", wait, next)
+		t.Errorf("wait = %v, conditions = %+v; want 0 and stalled", wait, next)
 	}
 }
 
 func TestLateIssuerIsAwaited(t *testing.T) {
 	next, wait := unresolved(nil, "IssuerNotRead", time.Unix(1_700_000_000, 0))
 	if !meta.IsStatusConditionFalse(next, v1alpha1.ConditionStalled) || wait != ReferenceTimeout {
-		t.Errorf("wait %v, %+v", wait, next)
+		t.Errorf("wait = %v, conditions = %+v; want the full timeout and not stalled", wait, next)
 	}
 }

@@ -97,7 +97,7 @@ func TestRestoredObjectsAreAdopted(t *testing.T) {
 	w.Expect(w.gossipKeys("demo")).To(Equal(keys))
 	w.Expect(w.snapshot("demo")).To(Equal(hash))
 	w.Expect(admin.Get(w.ctx, w.key("demo"), set)).To(Succeed())
-	w.Expect(set.Spec.Template).To(Equal(template), "no router is restarted")
+	w.Expect(set.Spec.Template).To(Equal(template), "adoption must not restart routers")
 
 	w.patch(realm, `{"spec":{"anonymous":null}}`)
 	w.Eventually(snapshot).Should(And(ContainSubstring("realm1"), Not(ContainSubstring("anonymous"))))

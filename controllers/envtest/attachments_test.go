@@ -190,7 +190,7 @@ func TestManyProcedures(t *testing.T) {
 	w.Eventually(w.condition(one, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
 	for name, version := range w.versions() {
 		if before, known := versions[name]; known && before != version {
-			t.Fatalf("the status of %s was written though nothing changed in it", name)
+			t.Fatalf("the status of %s was rewritten, want no write for an unchanged procedure", name)
 		}
 	}
 }

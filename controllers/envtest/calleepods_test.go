@@ -49,7 +49,7 @@ var (
 	activeMarks  = podMarks{gate: "True", label: "true", cost: "1000000"}
 )
 
-// marks polls the marks of a pod.
+// marks polls the readiness gate, the active label and the deletion cost of a pod.
 func (w *world) marks(pod *corev1.Pod) func() podMarks {
 	return func() podMarks {
 		var stored corev1.Pod
@@ -93,13 +93,13 @@ func TestPodsOfAService(t *testing.T) {
 	state = instancesOf(billing, "billing-a", "billing-b", "billing-c")
 	state.Instances[2].Lacks = 3
 	w.reportService(state)
-	w.Eventually(w.marks(c)).Should(Equal(podMarks{gate: "False"}), "a release with too few procedures stops")
+	w.Eventually(w.marks(c)).Should(Equal(podMarks{gate: "False"}), "the gate must stay closed for a release with too few procedures")
 	state.Instances[2].Lacks = 0
 	w.reportService(state)
 	w.Eventually(w.marks(c)).Should(Equal(standbyMarks))
 	w.Eventually(redundant).Should(be(metav1.ConditionTrue, "StandbysThere"))
 
-	// The marks stay unchanged while each router is either silent or in a minority.
+	// The pods' gates, labels and deletion costs stay unchanged while each router is either silent or in a minority.
 	w.routers.of("demo-1").setSilent(true)
 	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
 	w.Eventually(w.condition(billing, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))

@@ -44,7 +44,7 @@ func TestCertificate(t *testing.T) {
 	ready := w.condition(cluster, v1alpha1.ConditionReady)
 	w.Eventually(ready).Should(And(be(metav1.ConditionFalse, "CertManagerMissing"), HaveField("Message", And(
 		ContainSubstring("kind Certificate of cert-manager.io/v1"), ContainSubstring("install cert-manager")))))
-	w.Expect(admin.Get(w.ctx, w.key("demo-headless"), &corev1.Service{})).To(Succeed(), "all else is there")
+	w.Expect(admin.Get(w.ctx, w.key("demo-headless"), &corev1.Service{})).To(Succeed(), "the other objects must exist without the certificate")
 
 	install(w, resource.CertificateKind)
 	certificate := &unstructured.Unstructured{}
@@ -68,7 +68,7 @@ func TestCertificate(t *testing.T) {
 	certManager("True", "Certificate is up to date and has not expired")
 	w.Eventually(ready).Should(And(be(metav1.ConditionFalse, "CertificateNotIssued"), HaveField("Message", ContainSubstring("lacks tls.crt or tls.key"))))
 	set := func() error { return admin.Get(w.ctx, w.key("demo"), &appsv1.StatefulSet{}) }
-	w.Expect(apierrors.IsNotFound(set())).To(BeTrue(), "pods would wait for the Secret, ever longer")
+	w.Expect(apierrors.IsNotFound(set())).To(BeTrue(), "no StatefulSet may exist before the certificate's Secret")
 
 	w.issue(certificate)
 	w.Eventually(set).Should(Succeed())
@@ -78,7 +78,7 @@ func TestCertificate(t *testing.T) {
 	// github.com/argoproj/argo-cd.
 	w.Expect(secret.Labels).To(And(HaveKeyWithValue("wamp-operator.io/cluster", "demo"), Not(HaveKey("app.kubernetes.io/instance"))))
 	w.Expect(secret.OwnerReferences).To(ConsistOf(And(HaveField("UID", cluster.UID), HaveField("Controller", HaveValue(BeFalse())))),
-		"it goes with the WampCluster")
+		"the Secret must be deleted with the WampCluster")
 	volumes := w.template("demo").Spec.Volumes
 	w.Expect(volumes).To(ContainElement(HaveField("VolumeSource.Secret", HaveValue(HaveField("SecretName", "demo-tls")))))
 	w.startPods("demo", 1)
@@ -137,7 +137,7 @@ func TestUnwritableCertificateBlocksNeitherScalingNorUpdates(t *testing.T) {
 		replicas := 2 - i%2
 		image := fmt.Sprint(nextImage, i)
 		w.patch(cluster, fmt.Sprintf(`{"spec":{"replicas":%d,"image":%q,"listener":{"tls":{"certificate":{"duration":"48h"}}}}}`, replicas, image))
-		w.Eventually(w.imagesOf("demo", 2)).Should(Equal(all(replicas, image)), "with %v", err)
+		w.Eventually(w.imagesOf("demo", 2)).Should(Equal(all(replicas, image)), "the routers must be updated although writing the Certificate fails with %v", err)
 		w.Expect(fault.met.Load()).To(BeTrue())
 	}
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("Message", ContainSubstring("failed calling webhook")))

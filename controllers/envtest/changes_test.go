@@ -18,19 +18,20 @@ import (
 )
 
 var (
-	// cached has the WampClusters of all tests and the objects that they own. Polling these kinds would
+	// cached is an informer cache of all tests' WampClusters and the objects that they own. Polling the API server for these kinds would
 	// take more processor time than the operators do.
-	cached  cache.Cache
-	changes sync.Map // *atomic.Int64 by namespace
+	cached cache.Cache
+	// changes maps each namespace to an *atomic.Int64 that counts the changes of its objects.
+	changes sync.Map
 )
 
-// changesIn returns the number of changes that cached has seen in a namespace.
+// changesIn returns the counter of the changes that the informer cache has seen in a namespace.
 func changesIn(namespace string) *atomic.Int64 {
 	count, _ := changes.LoadOrStore(namespace, new(atomic.Int64))
 	return count.(*atomic.Int64)
 }
 
-// startCache fills cached, and keeps it up to date until ctx ends.
+// startCache starts the informer cache, and waits until it has synced. The cache runs until ctx ends.
 func startCache(ctx context.Context) (err error) {
 	if cached, err = cache.New(config, cache.Options{Scheme: admin.Scheme(), DefaultTransform: cache.TransformStripManagedFields()}); err != nil {
 		return err
@@ -53,7 +54,7 @@ func startCache(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	go func() { _ = cached.Start(ctx) }() // fails only if it was started before
+	go func() { _ = cached.Start(ctx) }() // Start fails only if it is called twice
 	if !cached.WaitForCacheSync(ctx) {
 		return errors.New("the cache did not sync")
 	}

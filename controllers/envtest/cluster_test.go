@@ -35,7 +35,7 @@ func items(list client.ObjectList) (out []client.Object) {
 	return out
 }
 
-// template returns the pod template as it is applied.
+// template returns the pod template of a WampCluster's StatefulSet.
 func (w *world) template(cluster string) corev1.PodTemplateSpec {
 	set := &appsv1.StatefulSet{}
 	w.Expect(admin.Get(w.ctx, w.key(cluster), set)).To(Succeed())
@@ -87,9 +87,9 @@ func TestNothingRestartsRoutersWithoutNeed(t *testing.T) {
 	delete(versions, "StatefulSet demo")
 	delete(after, "StatefulSet demo")
 	for _, sizes := range []map[string]string{versions, after} {
-		delete(sizes, "ConfigMap demo-config") // this ConfigMap contains the number of routers
+		delete(sizes, "ConfigMap demo-config") // ignore this ConfigMap, because scaling changes its number of routers
 	}
-	w.Expect(after).To(Equal(versions), "a restarted operator wrote what was right already")
+	w.Expect(after).To(Equal(versions), "a restarted operator must not rewrite unchanged objects")
 
 	w.patch(cluster, `{"spec":{"image":"example.com/wamp-router:2"}}`)
 	w.Eventually(func() string { return w.template("demo").Spec.Containers[0].Image }).Should(Equal("example.com/wamp-router:2"))
@@ -339,7 +339,7 @@ func TestRestartOfTheOperatorIsNotSeen(t *testing.T) {
 	w.Consistently(func() string {
 		w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
 		return cluster.ResourceVersion
-	}).WithTimeout(time.Second).Should(Equal(before), "a restarted operator wrote what it did not know")
+	}).WithTimeout(time.Second).Should(Equal(before), "a restarted operator must keep the status until the routers have reported")
 }
 
 // If routers disagree about their members for a while, the Consistent condition names the missing connection.

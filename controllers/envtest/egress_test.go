@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The conditions of webhooks and HTTP services follow the allowed hosts and the Secrets.
+// The conditions of objects with webhooks or HTTP endpoints are updated when the allowed hosts or the referenced Secrets change.
 func TestHostsAndSecretsOfRequests(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -102,13 +102,14 @@ func TestManyTransitionsAtOnce(t *testing.T) {
 	}
 	t.Logf("%d events about %d transitions: %v and %v", count, 4*n, w.eventsOf("WampProcedure")(), w.eventsOf("WampCluster")())
 	w.Expect(count).To(And(BeNumerically(">=", conditions.Burst-1), BeNumerically("<=", bound)))
-	// Half of the burst is reserved for warnings. Procedures that are reconciled before the pod starts use some of it for NoRouters.
-	w.Expect(warnings).To(BeNumerically(">=", conditions.Burst/2-1), "half is kept for warnings")
+	// The rate limit reserves half of its burst for warnings. Some of those are NoRouters, from procedures that are reconciled before the
+	// pod starts.
+	w.Expect(warnings).To(BeNumerically(">=", conditions.Burst/2-1), "half of the burst must be reserved for warnings")
 	w.Expect(w.eventsOf("WampProcedure")()).To(HaveKey("Warning RoutersSilent"))
 	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_events_left_out_total", BeNumerically(">=", 4*n-bound-1)))
 	// Events about the WampCluster are not held back by the rate limit.
 	w.Expect(w.eventsOf("WampCluster")()).To(And(HaveKeyWithValue("Normal Ready", 1), HaveKeyWithValue("Warning RouterUnreachable", 1)),
-		"which have happened more than once")
+		"a repeated event must not create another Event")
 }
 
 // eventsOf counts the events about objects of a kind, by type and reason.

@@ -32,7 +32,7 @@ func someFields(fields []schematest.Field) (some []schematest.Field) {
 // extremes stores objects that have an extreme value in one field.
 type extremes struct {
 	*world
-	// count numbers the objects, and stored describes those that the API server has admitted, by name.
+	// count is used to give each object a unique name. stored describes each admitted object, by name.
 	count  int
 	stored map[string]string
 }
@@ -62,13 +62,13 @@ func TestExtremesAffectOneObject(t *testing.T) {
 	t.Logf("the API server has admitted %d of %d values", len(e.stored), e.count)
 }
 
-// storeSpecs stores each extreme of a kind's spec that the API server admits.
+// storeSpecs creates an object for each extreme value in a kind's spec that the API server admits.
 func (e *extremes) storeSpecs(kind string) {
 	examples := schematest.Examples(e.t, filepath.Join("..", ".."), kind)
 	for _, field := range someFields(schematest.Fields(kind)) {
 		values := schematest.Extremes(field)
 		isText := field.Schema().Type == "string" && len(values) <= 2
-		// Each WampCluster costs a dozen objects, and the operator only copies the texts of spec.pod.
+		// Skip the strings in spec.pod, which the operator only copies. Each WampCluster is expensive, because it owns a dozen objects.
 		if isText && strings.HasPrefix(field.String(), "spec.pod.") {
 			continue
 		}
@@ -83,7 +83,7 @@ func (e *extremes) storeSpecs(kind string) {
 	}
 }
 
-// storeStatuses stores each extreme of a kind's status that the API server admits, other than texts.
+// storeStatuses writes each extreme value, other than strings, that the API server admits in a kind's status.
 func (e *extremes) storeStatuses(kind string) {
 	example := schematest.Examples(e.t, filepath.Join("..", ".."), kind)[0]
 	for _, field := range someFields(schematest.StatusFields(kind)) {
@@ -123,7 +123,8 @@ func (e *extremes) attached(example schematest.Document, field schematest.Field)
 		}
 	}
 	if spec["tokens"] != nil || strings.HasPrefix(field.String(), "spec.tokens") {
-		spec["clusterRef"] = map[string]any{"name": "absent"} // or the operator would send requests to the issuers
+		// Refer to a missing cluster, so that the operator sends no requests to the token issuers.
+		spec["clusterRef"] = map[string]any{"name": "absent"}
 	}
 	return document
 }
@@ -136,13 +137,13 @@ func (e *extremes) object(document schematest.Document) *unstructured.Unstructur
 	return object
 }
 
-// note records the API server's answer to a value.
+// note records an object if the API server has admitted its value. Any error other than Invalid fails the test.
 func (e *extremes) note(object client.Object, field schematest.Field, value any, err error) {
 	e.count++
 	if err == nil {
 		e.stored[object.GetName()] = fmt.Sprintf("%v is %.40q", field, fmt.Sprint(value))
 	} else if !apierrors.IsInvalid(err) {
-		e.t.Fatalf("%v is %.40q: %v", field, fmt.Sprint(value), err)
+		e.t.Fatalf("setting %v to %.40q returned %v, want success or an Invalid error", field, fmt.Sprint(value), err)
 	}
 }
 
@@ -190,7 +191,7 @@ func TestLargeNumberStallsItsClusterAndKeepsItsRouters(t *testing.T) {
 	err := admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(spread)))
 	says := "spec.pod.topologySpreadConstraints[0].maxSkew is 5000000000"
 	if apierrors.IsInvalid(err) {
-		// Newer API servers refuse the number. An invalid quantity stalls the WampCluster in the same way.
+		// Newer API servers reject the large number, so use an invalid quantity, which stalls the WampCluster in the same way.
 		const limit = `{"spec":{"pod":{"resources":{"limits":{"cpu":"1e1.5"}}}}}`
 		says = `spec.pod.resources.limits.cpu is "1e1.5"`
 		err = admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(limit)))

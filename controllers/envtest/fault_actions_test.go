@@ -89,33 +89,33 @@ func (l *lasts) actions() []action {
 				p.Spec.Invoke = other(p.Spec.Invoke, v1alpha1.InvokeFirst, v1alpha1.InvokeLast)
 			})
 		}},
-		{name: "a procedure comes or goes", do: func(x string) { l.toggle(l.lastProcedure(x, 2)) }},
-		{name: "a procedure elsewhere comes or goes", do: func(x string) { l.toggle(l.elsewhere(x)) }},
+		{name: "a procedure is created or deleted", do: func(x string) { l.toggle(l.lastProcedure(x, 2)) }},
+		{name: "a procedure in the other namespace is created or deleted", do: func(x string) { l.toggle(l.elsewhere(x)) }},
 		{name: "the realm changes", do: func(x string) {
 			l.have(l.lastRealm(x))
 			change(l, l.lastRealm(x), func(r *v1alpha1.WampRealm) { r.Spec.Roles = append(r.Spec.Roles, v1alpha1.Role{Name: "more"}) })
 		}},
-		{name: "the realm comes or goes", do: func(x string) { l.toggle(l.lastRealm(x)) }},
+		{name: "the realm is created or deleted", do: func(x string) { l.toggle(l.lastRealm(x)) }},
 		{name: "the Secret changes", do: func(x string) {
 			l.have(l.lastSecret(x))
 			change(l, l.lastSecret(x), func(s *corev1.Secret) { s.Data["x"] = append(s.Data["x"], 'e') })
 		}},
-		{name: "the Secret comes or goes", do: func(x string) { l.toggle(l.lastSecret(x)) }},
+		{name: "the Secret is created or deleted", do: func(x string) { l.toggle(l.lastSecret(x)) }},
 		{name: "the other namespace gets another label", do: func(string) {
 			change(l, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: l.other}}, func(n *corev1.Namespace) { n.Labels["team"] = other(n.Labels["team"], "a", "b") })
 		}},
-		{name: "it is scaled", do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { *s.Replicas = int32(1 + 2*l.IntN(2)) }) }},
-		{name: "it gets another image", slow: true, do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { s.Image = "example.com/wamp-router:2" }) }},
-		{name: "its policy for the network changes", do: func(x string) {
+		{name: "the cluster is scaled", do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { *s.Replicas = int32(1 + 2*l.IntN(2)) }) }},
+		{name: "the cluster gets another image", slow: true, do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { s.Image = "example.com/wamp-router:2" }) }},
+		{name: "the network policy changes", do: func(x string) {
 			l.spec(x, func(s *v1alpha1.WampClusterSpec) {
 				s.NetworkPolicy.Mode = other(s.NetworkPolicy.Mode, v1alpha1.NetworkPolicyManaged, v1alpha1.NetworkPolicyNone)
 			})
 		}},
-		{name: "its policy for partitions changes", do: func(x string) {
+		{name: "the partition policy changes", do: func(x string) {
 			l.spec(x, func(s *v1alpha1.WampClusterSpec) { s.PartitionPolicy = v1alpha1.PartitionMajority })
 		}},
-		{name: "its Service gets another port", do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { s.Service.Port = 8000 }) }},
-		{name: "another gossip key is asked for", do: func(x string) {
+		{name: "the Service gets another port", do: func(x string) { l.spec(x, func(s *v1alpha1.WampClusterSpec) { s.Service.Port = 8000 }) }},
+		{name: "a new gossip key is requested", do: func(x string) {
 			change(l, l.cluster(x, 0), func(c *v1alpha1.WampCluster) {
 				metav1.SetMetaDataAnnotation(&c.ObjectMeta, v1alpha1.AnnotationRotateGossipKey, "now")
 			})
@@ -128,8 +128,8 @@ func (l *lasts) actions() []action {
 				<-time.After(30 * time.Millisecond)
 			}
 		}},
-		{name: "callees come or go", do: func(x string) { l.callees(x, lastURIs[0]) }},
-		{name: "callees go and come back before caches know", lag: true, do: func(x string) {
+		{name: "callees register or leave", do: func(x string) { l.callees(x, lastURIs[0]) }},
+		{name: "callees leave and return while the caches are stale", lag: true, do: func(x string) {
 			l.callees(x, lastURIs[1])
 			<-time.After(200 * time.Millisecond)
 			l.callees(x, lastURIs[1])
@@ -139,9 +139,9 @@ func (l *lasts) actions() []action {
 				l.routers.of(fmt.Sprintf("%s-%d", x, i)).hangUp()
 			}
 		}},
-		{name: "somebody deletes what it owns", do: l.deleteOwned},
-		{name: "somebody changes what it owns", do: l.changeOwned},
-		{name: "it is made anew", do: func(x string) {
+		{name: "an owned object is deleted", do: l.deleteOwned},
+		{name: "an owned object is edited", do: l.changeOwned},
+		{name: "the cluster is recreated", do: func(x string) {
 			cluster := l.cluster(x, 0)
 			l.Expect(admin.Get(l.ctx, l.key(x), cluster)).To(Succeed())
 			l.Expect(admin.Delete(l.ctx, cluster)).To(Succeed())

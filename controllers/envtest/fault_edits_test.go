@@ -69,7 +69,7 @@ func testEdits(w *world, dice *rand.Rand) {
 	}
 	w.awaitObjects(clusters)
 	for _, cluster := range clusters {
-		w.awaitPass(cluster) // this pass drops the configuration of the earlier template
+		w.awaitPass(cluster) // the next reconciliation removes the router configuration of the earlier template
 	}
 	w.stop()
 	edited := w.takeOwnedObjects()
@@ -106,7 +106,7 @@ func (w *world) awaitObjects(clusters []*v1alpha1.WampCluster) {
 }
 
 var (
-	// hashedConfig matches the name that a configuration gets while older pods need router.yaml.
+	// hashedConfig matches the file name that a new router configuration gets while older pods still need router.yaml.
 	hashedConfig = regexp.MustCompile(`router-[0-9a-f]+\.yaml`)
 	nodePort     = regexp.MustCompile(`(?i)nodePort: \d+`)
 )

@@ -131,7 +131,7 @@ func (l *lasts) secretsStay() {
 			l.Expect(admin.Get(l.ctx, l.key(name), secret)).To(Succeed())
 			value, uid := part(secret), string(secret.UID)
 			if before, known := l.secrets[uid]; known && before != value {
-				l.t.Errorf("Secret %s has another value than before", name)
+				l.t.Errorf("the generated value in Secret %s has changed, want it unchanged", name)
 			}
 			l.secrets[uid] = value
 		}

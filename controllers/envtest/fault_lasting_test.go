@@ -21,8 +21,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// The operator never degrades a WampCluster while an API error persists. Three consecutive seeds cover all faults, and the
-// other choices are random. Package simulation tests held updates.
+// The operator never degrades a WampCluster while an API error persists. Any three consecutive seeds together cover all faults. Updates
+// that the operator holds back are tested in package simulation.
 func TestFaultsThatLast(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, seedsForAll, 4*seedsForAll) {
@@ -64,7 +64,8 @@ func newMoments(t *testing.T, seed uint64) *moments {
 	m := &moments{world: newQuietWorld(t), Rand: rand.New(rand.NewPCG(seed, 3)), faults: newFaults(seed)}
 	m.faults.judge = m.judge
 	m.transport = m.faults.wrap
-	m.resync = time.Hour // no 403 lasts long enough to be treated as permanent
+	// With this long resync period, the operator treats no 403 in the test as permanent.
+	m.resync = time.Hour
 	m.startOperator()
 	m.startKubernetes(lastingURI)
 	return m
@@ -117,9 +118,9 @@ type faultTarget struct {
 	path string
 	// readError is the error for reads. If it is nil, writes fail instead.
 	readError *apierrors.StatusError
-	// invalid, in place of path, is a part of a spec that the CRD admits and the API server refuses in an owned object.
+	// invalid is set instead of path. It is a spec fragment that the CRD admits, but that makes the API server reject an owned object.
 	invalid string
-	// updates is true if pods can be replaced without this object.
+	// updates is true if a rolling update must continue although the requests for this object fail.
 	updates bool
 }
 
@@ -165,14 +166,14 @@ func (m *moments) playErrors() {
 		met := m.beginFault(target)
 		m.patch(people, fmt.Sprintf(`{"metadata":{"labels":{"edit":%q}}}`, m.mark))
 		m.patch(m.demo, fmt.Sprintf(`{"spec":{"commonMetadata":{"labels":{"edit":%q}}}}`, m.mark))
-		m.Eventually(met).Should(BeTrue(), "the operator meets the fault")
+		m.Eventually(met).Should(BeTrue(), "the operator must send a request that hits the fault")
 		m.maybeRestartOperator()
 		m.expectStatusFollowsCallees(procedure)
 		m.Expect(admin.Get(m.ctx, m.key("demo"), service)).To(Succeed())
-		m.Expect(service).To(And(HaveField("Spec.ExternalIPs", HaveLen(1)), HaveField("Annotations", HaveKey("theirs"))), "other people's fields")
-		m.Expect(m.set("demo")().Spec.PersistentVolumeClaimRetentionPolicy.WhenScaled).To(BeEquivalentTo("Delete"), "other people's fields")
+		m.Expect(service).To(And(HaveField("Spec.ExternalIPs", HaveLen(1)), HaveField("Annotations", HaveKey("theirs"))), "the fields of other managers must be kept")
+		m.Expect(m.set("demo")().Spec.PersistentVolumeClaimRetentionPolicy.WhenScaled).To(BeEquivalentTo("Delete"), "the fields of other managers must be kept")
 		if target.updates {
-			m.Eventually(m.routerUIDs).WithArguments(m.demo).ShouldNot(ContainElement(before), "the update goes on")
+			m.Eventually(m.routerUIDs).WithArguments(m.demo).ShouldNot(ContainElement(before), "the update must continue")
 		}
 
 		m.faults.lasting.Store(nil)
@@ -181,7 +182,7 @@ func (m *moments) playErrors() {
 	}
 }
 
-// beginFault makes the requests for a target fail. The result reports whether the operator has met the fault.
+// beginFault makes the requests for a target fail. The returned function reports whether one of them has failed yet.
 func (m *moments) beginFault(target faultTarget) func() bool {
 	switch {
 	case target.readError != nil:
@@ -194,7 +195,7 @@ func (m *moments) beginFault(target faultTarget) func() bool {
 	return func() bool { return m.condition(m.demo, v1alpha1.ConditionReady)().Reason == "Refused" }
 }
 
-// expectStatusFollowsCallees removes the callee of a procedure, and brings it back.
+// expectStatusFollowsCallees removes and restores the callee of a procedure, and checks that the status shows both changes.
 func (m *moments) expectStatusFollowsCallees(procedure *v1alpha1.WampProcedure) {
 	available := func() metav1.Condition {
 		m.routers.of("demo-0").register(m.calleesOf("demo", lastingURI, []string{"demo-0"}))

@@ -21,9 +21,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// API faults during users' changes leave no trace. Once the faults end, the objects equal those of a fresh operator that never
-// met a fault. In the subtest walk, users make random changes for a while. In the subtest last, one change is made at a time,
-// and faults hit every step of the operator's reaction, including the last.
+// API faults during users' changes have no lasting effect. Once the faults end, the objects equal those that a fresh operator writes
+// without faults. The subtest "walk" makes random changes for a while. The subtest "last" makes one change at a time, and injects faults
+// into every step of the operator's reaction, including the last.
 //
 // OPERATOR_LOG=1 shows the operator's log.
 func TestFaults(t *testing.T) {
@@ -84,7 +84,7 @@ func testFaults(t *testing.T, seed uint64) {
 			f.on.Store(true)
 		}
 	}
-	// These are the last changes, so no later one can repair an update that is lost now.
+	// Make the final changes under more faults. If the operator loses one of them, no later change can hide the loss.
 	f.hard.Store(true)
 	users.touchAll()
 	<-time.After(2 * time.Second)
@@ -140,16 +140,17 @@ func userLists() []client.ObjectList {
 	return []client.ObjectList{&v1alpha1.WampClusterList{}, &v1alpha1.WampRealmList{}, &v1alpha1.WampProcedureList{}}
 }
 
-// quiet returns the result of everything once that has stopped changing.
+// quiet waits until the operator's objects and statuses have stopped changing, and returns them.
 func (w *world) quiet(other string) map[string]string {
 	w.t.Helper()
-	const calm, limit = 6 * time.Second, 3 * patient // the operator retries a taken name after 5 s
+	// The quiet period must exceed the 5 s after which the operator retries a name that is taken.
+	const calm, limit = 6 * time.Second, 3 * patient
 	last, since := w.everything(other), time.Now()
 	for begin := time.Now(); time.Since(since) < calm; {
 		if time.Since(begin) > limit {
-			w.t.Fatalf("still changing after %s", limit)
+			w.t.Fatalf("the operator's objects are still changing after %s", limit)
 		}
-		<-time.After(time.Second) // each poll takes twenty list requests
+		<-time.After(time.Second) // poll rarely, because each poll takes twenty list requests
 		if now := w.everything(other); !maps.Equal(now, last) {
 			last, since = now, time.Now()
 		}
@@ -196,7 +197,8 @@ func (w *world) essence(o client.Object, user bool) string {
 	if !user {
 		delete(m, "status")
 	}
-	if spec, ok := m["spec"].(map[string]any); ok { // the next fields belong to Services
+	// Remove the values that Kubernetes allocates for a Service.
+	if spec, ok := m["spec"].(map[string]any); ok {
 		for _, name := range []string{"clusterIP", "clusterIPs"} {
 			if spec[name] != "None" {
 				delete(spec, name)
@@ -204,7 +206,8 @@ func (w *world) essence(o client.Object, user bool) string {
 		}
 	}
 	if files, ok := m["data"].(map[string]any); ok {
-		if peers, ok := files[v1alpha1.RouterPeersFile].(string); ok { // the file contains a Service's address
+		// Mask the Service's address in the peers file, because it differs between runs.
+		if peers, ok := files[v1alpha1.RouterPeersFile].(string); ok {
 			files[v1alpha1.RouterPeersFile] = regexp.MustCompile(`[0-9.]+:7946`).ReplaceAllString(peers, "ADDRESS:7946")
 		}
 	}
@@ -221,8 +224,8 @@ func (w *world) essence(o client.Object, user bool) string {
 
 var waitingForReference = regexp.MustCompile(`^Waiting up to \d+ minutes for another object\. `)
 
-// dropTimes removes what depends on the age of a condition. A missing reference is reported as Stalled only after a while,
-// which a slow run reaches. The message names the cause either way.
+// dropTimes removes the parts of a condition that depend on its age. A missing reference becomes Stalled after a timeout that only slow
+// runs reach. The message names the cause either way.
 func dropTimes(condition map[string]any) {
 	delete(condition, "lastTransitionTime")
 	message, _ := condition["message"].(string)

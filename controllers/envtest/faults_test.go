@@ -26,10 +26,10 @@ import (
 // number of times it was made before, so a seed is largely reproducible under any goroutine scheduling.
 type faults struct {
 	seed uint64
-	// share is the fraction of requests that meet a fault.
+	// share is the fraction of requests into which a fault is injected.
 	share float64
 	on    atomic.Bool
-	// hard raises the fraction of requests that meet a fault.
+	// hard, if set, injects faults into a larger fraction of requests.
 	hard atomic.Bool
 	// down makes all requests fail.
 	down atomic.Bool
@@ -42,7 +42,7 @@ type faults struct {
 	last atomic.Int64
 	// lasting, if set, answers all requests of one kind with an error.
 	lasting atomic.Pointer[lastingFault]
-	// judge, if set, is called for every request, including those that meet a fault.
+	// judge, if set, is called for every request, including those that get a fault.
 	judge func(*http.Request)
 
 	mu    sync.Mutex
@@ -57,7 +57,7 @@ const mostInARow = 3
 type lastingFault struct {
 	err     *apierrors.StatusError
 	matches func(*http.Request) bool
-	// met is set by the first matching request.
+	// met is set once a request has received the error.
 	met atomic.Bool
 }
 
@@ -85,12 +85,12 @@ func bodyOf(request *http.Request) string {
 	if request.GetBody == nil {
 		return ""
 	}
-	body, _ := request.GetBody() // client-go has the body in memory
+	body, _ := request.GetBody() // GetBody cannot fail, because client-go keeps the body in memory
 	data, _ := io.ReadAll(body)
 	return string(data)
 }
 
-// wrap is for rest.Config.WrapTransport.
+// wrap returns a transport that injects the faults. Use it as rest.Config.WrapTransport.
 func (f *faults) wrap(next http.RoundTripper) http.RoundTripper {
 	return roundTrip(func(request *http.Request) (*http.Response, error) { return f.pass(next, request) })
 }
@@ -227,7 +227,7 @@ func (f *faults) calm(w *world, during time.Duration) {
 			return
 		}
 	}
-	w.t.Fatalf("the operator still asks for something after %s", limit)
+	w.t.Fatalf("the operator is still sending requests after %s", limit)
 }
 
 func (f *faults) after(next http.RoundTripper, request *http.Request, wait time.Duration) (*http.Response, error) {
@@ -272,11 +272,11 @@ func (f *faults) watch(next http.RoundTripper, request *http.Request) (*http.Res
 	return response, nil
 }
 
-// lateBody is a watch whose events may come late.
+// lateBody is the response body of a watch. It delays events at random.
 type lateBody struct {
 	io.ReadCloser
 	faults *faults
-	dice   *rand.Rand // Read is called by one goroutine
+	dice   *rand.Rand // needs no lock, because only one goroutine calls Read
 	delay  int64      // maximum delay in milliseconds while faults are on
 	until  time.Time  // end of the latest delay
 }
@@ -351,7 +351,7 @@ func refusal(dice *rand.Rand, write bool) *apierrors.StatusError {
 func answer(request *http.Request, err *apierrors.StatusError) *http.Response {
 	status := err.Status()
 	status.TypeMeta = metav1.TypeMeta{APIVersion: corev1.SchemeGroupVersion.String(), Kind: "Status"}
-	data, _ := json.Marshal(status) // a struct of strings and numbers
+	data, _ := json.Marshal(status) // encoding strings and numbers cannot fail
 	return &http.Response{
 		StatusCode: int(status.Code), Status: http.StatusText(int(status.Code)), Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(data)),

@@ -15,7 +15,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// release creates a ReplicaSet of the Deployment billing, in a later second than all earlier ones.
+// release creates a ReplicaSet of the Deployment billing, with a later creation timestamp than the previous ones.
 func (w *world) release(name string) *appsv1.ReplicaSet {
 	began := metav1.Now().Unix()
 	w.Eventually(func() int64 { return metav1.Now().Unix() }).Should(BeNumerically(">", began))
@@ -87,7 +87,7 @@ func TestGateOfAPool(t *testing.T) {
 	w.Eventually(w.serviceStatus(billing)).Should(HaveField("InstanceList", ContainElement(HaveField("LackedProcedures", v1alpha1.NewURIList("com.billing.refund")))))
 }
 
-// A pod that has registered one of its declarations is not ready before it has the others.
+// A pod that serves several declarations passes the readiness gate only after it has registered all of them.
 func TestGateWaitsForAllDeclarations(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The memory of generated routers, in MiB.
+// These are the memory sizes of the generated test cases, in MiB.
 const (
 	requestedMemory = 64
 	defaultLimit    = 256
@@ -32,7 +32,7 @@ type memoryPolicy struct {
 	scope      corev1.ResourceQuotaScope
 	// spare is the quota's limit less what the routers use, in MiB.
 	spare int
-	// edited is the request and the limit after the edit, in MiB. With 0 only the image changes.
+	// edited is a router's memory request and limit after the edit, in MiB. If it is 0, the edit changes only the image.
 	edited int
 }
 
@@ -90,7 +90,7 @@ func mebibytes(n int) quantity.Quantity { return quantity.MustParse(fmt.Sprint(n
 func testGeneratedQuota(t *testing.T, seed uint64) {
 	t.Parallel()
 	policy := generatePolicy(seed)
-	t.Logf("%+v", policy)
+	t.Logf("generated policy: %+v", policy)
 	w := newQuietWorld(t)
 	if !policy.dryRuns {
 		w.withoutUpdateRights()
@@ -122,7 +122,7 @@ func testGeneratedQuota(t *testing.T, seed uint64) {
 	w.nodeWith("2", "", 1)
 
 	stalled := w.condition(cluster, v1alpha1.ConditionStalled)
-	// await fails at once if Kubernetes refuses a pod.
+	// await polls a condition of the WampCluster, and fails at once if Kubernetes refuses to create a pod.
 	await := func(kind string) AsyncAssertion {
 		return w.Eventually(func() (metav1.Condition, error) {
 			if c := stalled(); c.Reason == "PodRefused" {

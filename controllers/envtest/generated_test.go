@@ -40,7 +40,7 @@ func TestWithScheduler(t *testing.T) {
 	}
 }
 
-// nodeWith creates a node with some slots. zone may be empty.
+// nodeWith creates a node with capacity for the given number of pods. zone may be empty.
 func (w *world) nodeWith(name, zone string, slots int, taints ...corev1.Taint) {
 	w.t.Helper()
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: w.namespace + "-" + name}}
@@ -65,7 +65,7 @@ func (w *world) slotCluster(name string, replicas int) *v1alpha1.WampCluster {
 	return cluster
 }
 
-// otherPod creates a pod of another workload. Without a node it waits for a slot.
+// otherPod creates a pod of another workload. If node is empty, the pod is pending until a node has room.
 func (w *world) otherPod(name, node string) {
 	pod := &corev1.Pod{ObjectMeta: w.meta(name), Spec: corev1.PodSpec{
 		NodeName:     node,
@@ -82,7 +82,7 @@ func testDefaultSpread(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	for i, test := range []struct {
-		// zones has a letter for each node, or "-" for one without a zone.
+		// zones has one character for each node: the letter of its zone, or "-" if it has none.
 		zones         string
 		routers, used int
 	}{{"aaabbbccc", 3, 3}, {"aaabbbccc", 3, 3}, {"-----", 5, 1}, {"abbbb", 5, 2}} {
@@ -108,7 +108,7 @@ func testDefaultSpread(t *testing.T) {
 			zones[zoneOf[node]] = true
 		}
 		if len(nodes) != test.routers || len(zones) != test.used {
-			t.Errorf("%d routers on the nodes %s use %d nodes and %d zones", test.routers, test.zones, len(nodes), len(zones))
+			t.Errorf("%d routers on the nodes %s use %d nodes and %d zones, want %d and %d", test.routers, test.zones, len(nodes), len(zones), test.routers, test.used)
 		}
 	}
 }
@@ -119,7 +119,7 @@ var countOfRouters = regexp.MustCompile(`(?m)^  replicas: (\d+)$`)
 type census struct {
 	mu      sync.Mutex
 	running int
-	// seen has each pod that has run.
+	// seen holds the UID of every router pod that has been running.
 	seen map[types.UID]bool
 	// judging is set once the cluster has started. fault describes the first loss of the majority after that.
 	judging bool
@@ -157,8 +157,8 @@ func (c *census) count() (running, seen int) {
 	return c.running, len(c.seen)
 }
 
-// testGeneratedCluster starts routers on too few nodes, surrounds them with further nodes, pods and a quota, and lets the
-// operator repair, update and scale. It returns how many routers were moved.
+// testGeneratedCluster starts routers on too few nodes, and then adds random nodes, pods and a quota. It lets the operator repair the
+// placement, update and scale, and returns how many routers were moved.
 func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 	testrun.ReplayOnFailure(t, seed)
 	t.Parallel()
@@ -229,7 +229,7 @@ func testGeneratedCluster(t *testing.T, seed uint64) (moved int) {
 	return moved
 }
 
-// surround adds nodes that may be full or tainted, pods that wait, and a quota. It returns how many more routers could run.
+// surround adds random nodes, which may be full or tainted, pending pods, and a quota. It returns how many more routers could run.
 func (w *world) surround(rng *rand.Rand, zones []string, pods int) (room int) {
 	for number := 2; number < 3+rng.IntN(3); number++ {
 		name := strconv.Itoa(number)
@@ -259,7 +259,7 @@ func (w *world) surround(rng *rand.Rand, zones []string, pods int) (room int) {
 	if rng.IntN(3) > 0 {
 		return room
 	}
-	// The quota may have been lowered below what is in use.
+	// spare can be negative, as if an administrator had lowered the quota below the current usage.
 	spare := rng.IntN(3) - 1
 	quota := &corev1.ResourceQuota{ObjectMeta: w.meta("pods")}
 	quota.Spec.Hard = corev1.ResourceList{corev1.ResourcePods: *quantity.NewQuantity(int64(pods+spare), quantity.DecimalSI)}

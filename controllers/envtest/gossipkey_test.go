@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// gossipKeys returns the fingerprints of the keys in the Secret, none when it cannot be read.
+// gossipKeys returns the fingerprints of the keys in the gossip Secret, or nil if the Secret cannot be read.
 func (w *world) gossipKeys(cluster string) []string {
 	secret := &corev1.Secret{}
 	if admin.Get(w.ctx, w.key(resource.GossipSecretName(cluster)), secret) != nil {
@@ -95,7 +95,7 @@ func TestGossipKeyIsReplacedOnRequest(t *testing.T) {
 	theirs := base64.StdEncoding.EncodeToString([]byte(base64.StdEncoding.EncodeToString([]byte("a key of others "))))
 	secret := &corev1.Secret{ObjectMeta: w.meta(resource.GossipSecretName("demo"))}
 	w.patch(secret, `{"data":{"key":"`+theirs+`"}}`)
-	w.Eventually(keys).Should(Equal([]string{fresh, old}), "what was edited by hand comes back")
+	w.Eventually(keys).Should(Equal([]string{fresh, old}), "the operator must revert the manual edit")
 	w.bringKeys("demo", 0, 1)
 	w.deletePod("demo-2")
 	w.Eventually(keys).Should(Equal([]string{fresh}))
@@ -144,7 +144,8 @@ func TestGossipKeyWithoutRouters(t *testing.T) {
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: resource.ContainerName, Image: "x", ImageID: "x",
 		State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}}}
 	pod.Status.Conditions = nil
-	w.Expect(admin.Status().Patch(w.ctx, pod, client.MergeFrom(running))).To(Succeed()) // the operator annotates the pod concurrently
+	// Use a patch, because an update could conflict with the operator's annotation of the pod.
+	w.Expect(admin.Status().Patch(w.ctx, pod, client.MergeFrom(running))).To(Succeed())
 	w.requestKey(cluster, "past a pod that does not start")
 	w.Eventually(w.rotated(cluster)).Should(Equal("past a pod that does not start"))
 }

@@ -52,7 +52,7 @@ func TestUpdateWithoutRoomIsStalled(t *testing.T) {
 	after, _ := w.pods("demo", 1)
 	w.Expect(after).To(Equal(before))
 
-	// The force-update annotation skips the check for room, whose cached result has not expired yet.
+	// The operator still has a cached result that the quota has no room. The force-update annotation must skip that check.
 	w.Expect(admin.Delete(w.ctx, quota)).To(Succeed())
 	w.Eventually(func() error { return admitted(t, w.namespace, large) }).Should(Succeed())
 	w.patch(cluster, fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.AnnotationForceUpdate, w.set("demo")().Status.UpdateRevision))
@@ -91,7 +91,7 @@ func TestSecondBudget(t *testing.T) {
 	w.Eventually(w.imagesOf("demo", 2)).Should(Equal(all(2, nextImage)))
 	w.ready(cluster)
 
-	// The force-update annotation applied to one update only.
+	// The next update stalls again, because the force-update annotation applies to one update only.
 	w.patch(cluster, `{"spec":{"image":null}}`)
 	w.Eventually(stalled).Should(byBudgets)
 	w.patch(cluster, `{"spec":{"podDisruptionBudget":{"mode":"None"}}}`)

@@ -76,9 +76,9 @@ func (h heldUpdate) check(w *world) {
 	w.Expect(admin.List(w.ctx, &pods, client.InNamespace(w.namespace))).To(Succeed())
 	w.Expect(pods.Items).NotTo(BeEmpty())
 	for _, pod := range pods.Items {
-		w.Expect(w.startError(pod.Spec)).To(Succeed(), "a restarted container of %s", pod.Name)
+		w.Expect(w.startError(pod.Spec)).To(Succeed(), "a restarted container of %s must be able to start", pod.Name)
 	}
-	w.Expect(w.startError(w.template("demo").Spec)).To(Succeed(), "a replaced pod")
+	w.Expect(w.startError(w.template("demo").Spec)).To(Succeed(), "a replacement pod must be able to start")
 }
 
 const (

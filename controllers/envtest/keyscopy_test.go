@@ -44,7 +44,8 @@ func TestDeletedKeysComeBack(t *testing.T) {
 			}
 			same := Equal(had)
 			if down && name == resource.CredentialsName("demo") {
-				same = Not(BeEmpty()) // rebuilt from the realms' Secrets, with a new salt
+				// The credentials are rebuilt from the realms' Secrets with a new salt, so their content differs.
+				same = Not(BeEmpty())
 			}
 			w.Eventually(read(name)).Should(same, "%s, operator down: %t", name, down)
 		}
@@ -59,7 +60,8 @@ func TestDeletedKeysComeBack(t *testing.T) {
 	}
 }
 
-// A foreign Secret with the name of the keys' copy is left unchanged, and the WampCluster works without a copy.
+// If a foreign Secret has the name that the operator uses for its backup of the keys, that Secret is left unchanged. The WampCluster works
+// without the backup.
 func TestNameOfKeysCopyIsTaken(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -36,7 +36,7 @@ type kubernetes struct {
 	// slow imitates a kubelet that rarely syncs: a pod's volumes are refreshed only when the pod is new or its annotations change.
 	slow    bool
 	mounted map[types.UID]mount
-	// seen is changesIn at the last full step, and skipped the number of steps since.
+	// seen is the namespace's change count at the last full step. skipped is the number of steps that were skipped since then.
 	seen    int64
 	skipped int
 }
@@ -67,7 +67,7 @@ func (k *kubernetes) start() {
 	running.Go(func() {
 		for ctx.Err() == nil {
 			if err := k.step(ctx); err != nil && ctx.Err() == nil {
-				w.t.Errorf("Kubernetes of the test: %v", err)
+				w.t.Errorf("a step of the fake Kubernetes failed: %v", err)
 				return
 			}
 			w.looks.Add(1)
@@ -82,11 +82,11 @@ func (k *kubernetes) start() {
 }
 
 func (k *kubernetes) step(ctx context.Context) error {
-	// Routers change without the API server, so every tenth step is a full one.
+	// Skip the step if no object has changed. Still run every tenth step, because the routers' state changes outside the API server.
 	now := changesIn(k.namespace).Load()
 	if now == k.seen && k.skipped < 9 {
 		k.skipped++
-		// A skipped step still makes a request, so that the counter looks slows down when the API server does.
+		// A skipped step still makes a request, so that the step counter slows down when the API server does.
 		return admin.Get(ctx, client.ObjectKey{Name: k.namespace}, &corev1.Namespace{})
 	}
 	k.seen, k.skipped = now, 0
@@ -102,7 +102,7 @@ func (k *kubernetes) step(ctx context.Context) error {
 		if err == nil {
 			err = k.budget(ctx, &sets.Items[i], pods)
 		}
-		// These errors come from a concurrent write, whose result the next step sees.
+		// Ignore errors that a concurrent write has caused. The next step sees the result of that write.
 		if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) && !apierrors.IsAlreadyExists(err) {
 			return err
 		}

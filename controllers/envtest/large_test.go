@@ -62,7 +62,7 @@ func resourceOf(path string) string {
 	return resource
 }
 
-// of returns the writes of a resource since the last call of since.
+// of returns the number of writes to a resource since the counts were last reset.
 func (w *writes) of(resource string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -114,7 +114,7 @@ func TestThousandsOfProcedures(t *testing.T) {
 	w.kubelet("demo", 3)
 	last := w.procedure(nameOf(n-1), "", "demo", "")
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
-	w.Eventually(w.unready("demo")).Should(Equal(n), "nobody has registered them")
+	w.Eventually(w.unready("demo")).Should(Equal(n), "procedures without callees must not be ready")
 	// The procedures are listed only after the writes have stopped, because the list is expensive for the API server.
 	programmed := func() int {
 		w.kubelet("demo", 3)
@@ -128,14 +128,14 @@ func TestThousandsOfProcedures(t *testing.T) {
 	wroteStatuses := wrote["wampprocedures/status"]
 	t.Logf("written: %v", wrote)
 	w.Expect(w.without(v1alpha1.ConditionAccepted)).To(BeZero())
-	// The routers start one after another. The states in between are brief, so their writes do not grow with n.
+	// Allow a fixed number of extra status writes for the brief states while the routers start one after another.
 	const inBetween = 200
 	w.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 3*n+inBetween), "each status is written when it is accepted, when routers come, and when they serve it")
-	w.Expect(wrote["configmaps"]).To(Equal(parts+1), "each part once, and router.yaml")
+	w.Expect(wrote["configmaps"]).To(Equal(parts+1), "each snapshot part and router.yaml must be written once")
 	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_snapshot_publish_total", 1.0))
 	memory(t, "after that")
 
-	// The operator restarts.
+	// A restarted operator must change nothing.
 	w.stop()
 	before := w.everyVersion()
 	counted.since()
@@ -143,19 +143,19 @@ func TestThousandsOfProcedures(t *testing.T) {
 	w.startOperator()
 	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams open", 3.0))
 	took("an operator that starts anew hears all routers")
-	// On a busy machine, the operator's first pass has pauses that settled would mistake for its end.
+	// Wait for the StatefulSet to be written. On a busy machine, a pause in the first reconciliation could be mistaken for its end.
 	w.Eventually(func() int { return counted.of("statefulsets") }).Should(BeNumerically(">", 0))
 	w.settled(counted)
 	took("and has been quiet for a second")
 	wrote = counted.since()
 	t.Logf("asked for: %v", wrote)
-	w.Expect(w.everyVersion()).To(Equal(before), "an operator that starts anew changes nothing")
+	w.Expect(w.everyVersion()).To(Equal(before), "a restarted operator must change nothing")
 	w.Expect(slices.Collect(maps.Keys(wrote))).To(HaveEach(BeElementOf("configmaps", "services", "serviceaccounts",
 		"poddisruptionbudgets", "networkpolicies", "statefulsets")), "it applies what the cluster owns, to find that it is there")
-	w.Expect(wrote["configmaps"]).To(BeNumerically("<=", 1), "router.yaml, and no part of the snapshot")
+	w.Expect(wrote["configmaps"]).To(BeNumerically("<=", 1), "only router.yaml may be written, and no snapshot part")
 	memory(t, "of an operator that started anew")
 
-	// One procedure changes.
+	// Changing one procedure must cause one snapshot.
 	published := func() int { return int(w.shown("demo")()["wamp_operator_snapshot_publish_total"]) }
 	w.Expect(published()).To(BeZero())
 	w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(last), last)).To(Succeed())
@@ -174,7 +174,7 @@ func TestThousandsOfProcedures(t *testing.T) {
 	t.Logf("written: %v", wrote)
 	w.Expect(published()).To(Equal(1))
 	w.Expect(wrote["configmaps"]).To(BeNumerically("<=", parts), "no part is written twice")
-	w.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 2), "one write when the routers are swift; and no other procedure is touched")
+	w.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 2), "only the status of the changed procedure may be written")
 
 	// A tenth of the procedures change as fast as the API server allows.
 	begin = time.Now()

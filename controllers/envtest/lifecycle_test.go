@@ -24,7 +24,7 @@ func TestFromClusterToCallees(t *testing.T) {
 	realm := w.realm("realm1", "realm1", "demo")
 	primary := w.procedure("primary", "com.example.primary", "demo", v1alpha1.InvokeFirst)
 	rotate := w.procedure("rotate", "com.example.rotate", "demo", v1alpha1.InvokeRoundRobin)
-	w.create(primary, realm, cluster, rotate) // the order must not matter
+	w.create(primary, realm, cluster, rotate) // the order of creation must not matter
 
 	for _, o := range []client.Object{
 		&appsv1.StatefulSet{ObjectMeta: w.meta("demo")},
@@ -71,7 +71,8 @@ func TestFromClusterToCallees(t *testing.T) {
 	}
 	w.Eventually(w.active(primary)).Should(Equal("demo-2/100"))
 	w.Eventually(w.condition(primary, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.Eventually(func() int32 { // each callee is reported by its own router
+	// Wait for all callees, because each router reports its callee separately.
+	w.Eventually(func() int32 {
 		w.Expect(admin.Get(w.ctx, w.key(primary.Name), primary)).To(Succeed())
 		return primary.Status.Callees
 	}).Should(BeEquivalentTo(2))

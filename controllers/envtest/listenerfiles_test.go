@@ -103,7 +103,7 @@ func TestScalingWhileANewCertificateIsMissing(t *testing.T) {
 				w.Expect(admin.SubResource("scale").Patch(w.ctx, cluster, scale, client.WithSubResourceBody(&autoscalingv1.Scale{}))).To(Succeed())
 				w.Eventually(func() int32 { return *w.set("demo")().Spec.Replicas }).Should(Equal(size))
 			}
-			w.Expect(w.startError(w.template("demo").Spec)).To(Succeed(), "an added pod")
+			w.Expect(w.startError(w.template("demo").Spec)).To(Succeed(), "an added pod must be able to start")
 
 			w.patch(cluster, `{"spec":{"replicas":3,"listener":{"tls":null}}}`)
 			w.ready(cluster)

@@ -23,7 +23,8 @@ func TestMajority(t *testing.T) {
 	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 	template, snapshot := w.template("demo"), w.snapshot("demo")
 
-	told := func() string { // returns the WampCluster's spec in the snapshot
+	// This function returns the WampCluster's spec as it is published in the snapshot.
+	told := func() string {
 		cm := &corev1.ConfigMap{}
 		w.Expect(admin.Get(w.ctx, w.key(resource.SnapshotName("demo", 0)), cm)).To(Succeed())
 		for _, part := range strings.Split(cm.Data[resource.SnapshotFile], "---\n") {
@@ -52,6 +53,6 @@ func TestMajority(t *testing.T) {
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionConsistent)).ShouldNot(HaveField("Reason", "Minority"))
 
 	w.patch(cluster, `{"spec":{"replicas":3,"partitionPolicy":"Available"}}`)
-	w.Eventually(func() string { return w.snapshot("demo") }).Should(Equal(snapshot), "without a majority there is nothing to tell")
+	w.Eventually(func() string { return w.snapshot("demo") }).Should(Equal(snapshot), "without partitionPolicy Majority, the snapshot must be the original one")
 	w.Expect(w.template("demo")).To(Equal(template))
 }

@@ -40,7 +40,7 @@ func TestMetricsOfClusters(t *testing.T) {
 		HaveKeyWithValue("wamp_operator_router_streams broken", 0.0),
 		HaveKeyWithValue("wamp_operator_realms True", 1.0),
 		HaveKeyWithValue("wamp_operator_procedures True", 0.0),
-		HaveKeyWithValue("wamp_operator_procedures False", 3.0), // no callee has registered them
+		HaveKeyWithValue("wamp_operator_procedures False", 3.0), // the three procedures are not ready, because they have no callee
 		HaveKeyWithValue("wamp_operator_snapshot_parts", 1.0),
 		HaveKeyWithValue("wamp_operator_snapshot_bytes", BeNumerically(">", 100)),
 		HaveKeyWithValue("wamp_operator_snapshot_publish_total", BeNumerically(">=", 1)),
@@ -48,14 +48,14 @@ func TestMetricsOfClusters(t *testing.T) {
 	series := len(w.shown("demo")())
 	w.create(w.procedure("div", "com.example.div", "demo", v1alpha1.InvokeFirst))
 	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_procedures False", 4.0))
-	w.Expect(w.shown("demo")()).To(HaveLen(series), "one more procedure is no more series")
+	w.Expect(w.shown("demo")()).To(HaveLen(series), "another procedure must not add a series")
 
 	w.routers.of("demo-1").setSilent(true)
 	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams broken", 1.0))
 
 	w.Expect(admin.Delete(w.ctx, cluster)).To(Succeed())
-	w.Eventually(w.shown("demo")).Should(BeEmpty(), "the series of a deleted cluster go")
-	w.Expect(w.shown("other")()).To(HaveLen(series), "and no others")
+	w.Eventually(w.shown("demo")).Should(BeEmpty(), "the series of a deleted cluster must be removed")
+	w.Expect(w.shown("other")()).To(HaveLen(series), "the series of other clusters must remain")
 }
 
 // shown polls the metrics of a WampCluster. Each key is a metric's name, followed by the value of its additional label.

@@ -113,7 +113,7 @@ func TestTrialRunsWhereAdmissionRewritesImages(t *testing.T) {
 	w.Eventually(w.condition(alone, v1alpha1.ConditionStalled)).Should(held)
 	w.Expect(w.routerUIDs(alone)).To(Equal(before[alone]))
 
-	// A router that is ready with an image from an edit by hand does not make the default image count as served.
+	// A router that became ready with a manually edited image is no proof that the default image works.
 	w.stop()
 	w.patch(w.set("tried")(), fmt.Sprintf(`{"spec":{"template":{"spec":{"containers":%s}}}}`, withImage(w, w.template("tried"), "by-hand")))
 	w.Eventually(func() bool { set := w.set("tried")(); return set.Status.ObservedGeneration == set.Generation }).Should(BeTrue())

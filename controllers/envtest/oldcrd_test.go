@@ -19,7 +19,7 @@ func withoutField(name string) func(http.RoundTripper) http.RoundTripper {
 	unknown := strings.ToUpper(name)
 	replace := func(body io.ReadCloser, from, to string) io.ReadCloser {
 		defer body.Close()
-		content, _ := io.ReadAll(body) // a body that is cut short fails its request
+		content, _ := io.ReadAll(body) // after a read error, the truncated body makes the request fail
 		return io.NopCloser(bytes.NewReader(bytes.ReplaceAll(content, []byte(from), []byte(to))))
 	}
 	return func(next http.RoundTripper) http.RoundTripper {

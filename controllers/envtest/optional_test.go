@@ -29,7 +29,7 @@ func (w *world) forbid(resources ...corev1.ResourceName) *corev1.ResourceQuota {
 	return quota
 }
 
-// refuse answers the matching requests of the next operator with an error.
+// refuse makes matching requests fail with err. It applies to the next operator that the test starts.
 func (w *world) refuse(err *apierrors.StatusError, matches func(*http.Request) bool) {
 	w.transport = func(next http.RoundTripper) http.RoundTripper {
 		return roundTrip(func(request *http.Request) (*http.Response, error) {
@@ -56,7 +56,7 @@ func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
 		ContainSubstring("refuses PodDisruptionBudget demo"), ContainSubstring("refuses NetworkPolicy demo"), ContainSubstring("exceeded quota")))))
 	w.Eventually(func() []string { return w.notes(cluster, "ObjectRefused") }).Should(HaveLen(2))
 
-	// Routers must not admit clients that the spec keeps out.
+	// Once the spec restricts clients, the NetworkPolicy is no longer optional, so its rejection stalls the WampCluster.
 	w.patch(cluster, `{"spec":{"networkPolicy":{"clients":[{"podSelector":{}}]}}}`)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
 		HaveField("Message", ContainSubstring("NetworkPolicy"))))

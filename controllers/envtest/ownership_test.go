@@ -80,7 +80,7 @@ func TestTwoOperatorsOnOneNamespace(t *testing.T) {
 	w.create(w.realm("realm2", "realm2", "demo"))
 	w.Eventually(w.condition(w.realm("realm2", "", ""), v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 
-	// The namespace is handed over by hand.
+	// A user hands the namespace back to the first operator by editing the Lease.
 	w.patch(&coordinationv1.Lease{ObjectMeta: w.meta(ownership.LeaseName)}, `{"spec":{"holderIdentity":"first"}}`)
 	w.Eventually(func() string { return w.routerImage("demo") }).Should(Equal(w.image))
 	w.Consistently(func() string { return w.routerImage("demo") }, w.ownership).Should(Equal(w.image))

@@ -44,7 +44,7 @@ func TestRoutersAreToldOfOneAnother(t *testing.T) {
 	}
 	w.patch(cluster, `{"spec":{"replicas":5}}`)
 	w.Eventually(size).Should(BeEquivalentTo(5))
-	w.Expect(told().Replicas).To(BeEquivalentTo(5), "the StatefulSet grew first")
+	w.Expect(told().Replicas).To(BeEquivalentTo(5), "the peers file must be updated before the StatefulSet grows")
 
 	w.patch(cluster, `{"spec":{"replicas":2}}`)
 	w.Eventually(size).Should(BeEquivalentTo(2))

@@ -167,7 +167,7 @@ func TestLostMajorityNamesTheNode(t *testing.T) {
 		ContainSubstring("demo-1 on node dead, demo-2 on node dead"), ContainSubstring("demo-0 on node kept"), Not(ContainSubstring("taint"))))
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionAvailable)).Should(And(be(metav1.ConditionUnknown, "RouterUnreachable"), bothSides))
 	w.Expect(w.condition(cluster, v1alpha1.ConditionReady)()).To(And(be(metav1.ConditionFalse, "RouterLost"), bothSides))
-	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_cluster_condition Available", 0.0), "the alert does not wait")
+	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_cluster_condition Available", 0.0), "the metric must show the outage at once")
 
 	w.setPodReady("demo-1", corev1.ConditionFalse, "")
 	w.setPodReady("demo-2", corev1.ConditionFalse, "")

@@ -38,7 +38,7 @@ func TestRestrictedPodSecurity(t *testing.T) {
 	g.Expect(err).NotTo(HaveOccurred())
 	operator := &appsv1.Deployment{}
 	g.Expect(yaml.UnmarshalStrict(data, operator)).To(Succeed())
-	g.Expect(admitted(t, namespace, operator.Spec.Template)).To(Succeed(), "the operator")
+	g.Expect(admitted(t, namespace, operator.Spec.Template)).To(Succeed(), "the operator's pod must be admitted")
 	operator.Namespace = namespace
 	g.Expect(admin.Create(t.Context(), operator, client.DryRunAll)).To(Succeed())
 
@@ -49,6 +49,6 @@ func TestRestrictedPodSecurity(t *testing.T) {
 	w.create(simple, everything)
 	for _, name := range []string{"simple", "everything"} {
 		w.Eventually(func() error { return admin.Get(w.ctx, w.key(name), &appsv1.StatefulSet{}) }).Should(Succeed())
-		w.Expect(admitted(t, namespace, w.template(name))).To(Succeed(), "the routers of %s", name)
+		w.Expect(admitted(t, namespace, w.template(name))).To(Succeed(), "the router pods of %s must be admitted", name)
 	}
 }

@@ -44,7 +44,7 @@ func TestManifestForProduction(t *testing.T) {
 		w.Eventually(func() (metav1.Condition, error) {
 			err := pods.mount()
 			return w.condition(o, kind)(), err
-		}).Should(be(status, reason), "%s of %T", kind, o)
+		}).Should(be(status, reason), "condition %s of %T", kind, o)
 	}
 	expect(realm, v1alpha1.ConditionReady, metav1.ConditionTrue, "Ready")
 	expect(realm, v1alpha1.ConditionResolvedRefs, metav1.ConditionTrue, "Resolved")
@@ -101,15 +101,15 @@ func TestManifestForProduction(t *testing.T) {
 	w.Expect(err).NotTo(HaveOccurred(), "the administrator lists the sessions")
 
 	_, err = dial(last, nil, "")
-	w.Expect(err).To(MatchError(ContainSubstring("wamp.error.")), "an anonymous client")
+	w.Expect(err).To(MatchError(ContainSubstring("wamp.error.")), "an anonymous client must be refused")
 	_, err = dial(last, wamp.Ticket("web", tickets["greeter"]), "")
-	w.Expect(err).To(MatchError(ContainSubstring("wamp.error.authentication_denied")), "a wrong ticket")
+	w.Expect(err).To(MatchError(ContainSubstring("wamp.error.authentication_denied")), "a wrong ticket must be refused")
 	_, err = wamp.Dial(w.ctx, wamp.Config{
 		Addresses: []string{fmt.Sprintf("ws://%s/ws", last.Address())},
 		Realm:     "realm1",
 		Login:     wamp.Ticket("web", tickets["web"]),
 	})
-	w.Expect(err).To(HaveOccurred(), "a client without TLS")
+	w.Expect(err).To(HaveOccurred(), "a client without TLS must be refused")
 
 	// The active instance is lost with its router. The other two routers are still a majority.
 	callees["one"].Close()
@@ -119,5 +119,5 @@ func TestManifestForProduction(t *testing.T) {
 	expect(service, v1alpha1.ConditionRedundant, metav1.ConditionFalse, "StandbyMissing")
 
 	_, err = greet(strings.Repeat("x", 1<<20))
-	w.Expect(err).To(HaveOccurred(), "a message above limits.messageSize")
+	w.Expect(err).To(HaveOccurred(), "a message above limits.messageSize must be refused")
 }

@@ -31,7 +31,7 @@ func TestRefusedPodAnnotationBlocksNoUpdate(t *testing.T) {
 	w.startOperator()
 	cluster := w.cluster("demo", 1)
 	w.create(cluster)
-	w.startPods("demo", 1) // its router lacks the snapshot, so the operator annotates the pod
+	w.startPods("demo", 1) // the new router lacks the snapshot, so the operator annotates its pod
 	w.Eventually(refused.Load).Should(BeTrue())
 
 	w.patch(cluster, `{"spec":{"replicas":2,"pod":{"labels":{"team":"shop"}}}}`)

@@ -105,7 +105,7 @@ func TestReferenceToAnUnwatchedNamespaceIsNoError(t *testing.T) {
 	w := newQuietWorld(t)
 	w.log = func(line string) {
 		if strings.Contains(line, "Reconciler error") && strings.Contains(line, "absent") {
-			t.Error(line)
+			t.Errorf("the operator logged an unexpected error: %s", line)
 		}
 	}
 	w.startOperator()

@@ -63,8 +63,8 @@ func (w *world) statusOf(cluster *v1alpha1.WampCluster) func() string {
 	}
 }
 
-// The operator replaces pods one at a time, highest ordinal first, and waits while the routers disagree. A restarted operator
-// continues the update. An image that cannot be pulled costs one pod, which is replaced at once when the image is corrected.
+// The operator replaces pods one at a time, highest ordinal first, and waits while the routers disagree. A restarted operator continues the
+// update. An image that cannot be pulled takes down only one pod, which is replaced at once when the image is corrected.
 func TestRollout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -90,7 +90,7 @@ func TestRollout(t *testing.T) {
 		return cluster.Status.UpdatedReplicas
 	}).Should(BeEquivalentTo(3))
 
-	// An image that cannot be pulled costs one pod. The other pods keep running.
+	// An image that cannot be pulled takes down only one pod. The other pods keep running.
 	before, _ := w.pods("demo", 3)
 	w.patch(cluster, `{"spec":{"image":"`+brokenImage+`"}}`)
 	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(And(be(metav1.ConditionTrue, "RouterBroken"),

@@ -60,7 +60,7 @@ func (r *routers) url(t routerstate.Target) string {
 	return r.server.URL + "/" + t.Replica + "/v1/state?watch=true"
 }
 
-// of returns the router of that name.
+// of returns the fake router with the given name.
 func (r *routers) of(name string) *fakeRouter {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -111,7 +111,8 @@ func (r *routers) serve(w http.ResponseWriter, request *http.Request) {
 	if !send(first) {
 		return
 	}
-	heartbeat := time.NewTicker(time.Second) // like a real router; the operator treats a long pause as silence
+	// Send heartbeats as a real router does, because the operator treats a long pause as a silent router.
+	heartbeat := time.NewTicker(time.Second)
 	defer heartbeat.Stop()
 	for {
 		select {
@@ -129,7 +130,8 @@ func (r *routers) serve(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// listen opens a state stream. Only streams with procedures count in connects, because the others serve to detect lost routers.
+// listen opens a state stream. The counter connects includes only streams with procedures, because the operator opens the other streams
+// just to detect lost routers.
 func (f *fakeRouter) listen(token string, withProcedures bool) (chan v1alpha1.RouterState, v1alpha1.RouterState, int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

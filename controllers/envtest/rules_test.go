@@ -30,7 +30,7 @@ func documents(t *testing.T, path string) (out []*unstructured.Unstructured) {
 	for _, part := range bytes.Split(data, []byte("\n---\n")) {
 		u := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal(part, &u.Object); err != nil {
-			t.Fatalf("%v in\n%s", err, part)
+			t.Fatalf("decoding a document failed: %v\n%s", err, part)
 		}
 		out = append(out, u)
 	}
@@ -56,7 +56,7 @@ func TestTheServerRefuses(t *testing.T) {
 		}
 		err := apply(t, u, namespace, client.DryRunAll)
 		if err == nil {
-			t.Errorf("%s %s is not refused", u.GetKind(), u.GetName())
+			t.Errorf("the API server accepts %s %s, want an error", u.GetKind(), u.GetName())
 		} else if !strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), path) {
 			t.Errorf("%s %s is refused with\n  %v\nwant %q at %s", u.GetKind(), u.GetName(), err, says, path)
 		}
@@ -100,7 +100,7 @@ func TestTheServerAcceptsTheNotes(t *testing.T) {
 	for _, part := range strings.Split(manifests, "\n---\n") {
 		u := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte(part), &u.Object); err != nil {
-			t.Fatalf("%v in\n%s", err, part)
+			t.Fatalf("decoding a document failed: %v\n%s", err, part)
 		}
 		if err := apply(t, u, namespace, client.DryRunAll); err != nil {
 			t.Errorf("%s %s is refused: %v", u.GetKind(), u.GetName(), err)

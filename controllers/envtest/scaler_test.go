@@ -113,7 +113,7 @@ func (k *keda) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error
 			return -1, err
 		}
 		if values := got.MetricValues; len(values) != 1 || float64(values[0].MetricValue) != values[0].MetricValueFloat {
-			k.t.Errorf("%v", got)
+			k.t.Errorf("metrics = %v, want one value whose integer and float forms are equal", got)
 		}
 		return got.MetricValues[0].MetricValueFloat, nil
 	}
@@ -134,7 +134,7 @@ func TestScaler(t *testing.T) {
 	spec, err := k.GetMetricSpec(k.ctx, ref)
 	k.Expect(err).NotTo(HaveOccurred())
 	k.Expect(spec.MetricSpecs).To(HaveLen(1))
-	k.Expect(spec.MetricSpecs[0].TargetSizeFloat).To(Equal(4.0), "the concurrency of the procedure")
+	k.Expect(spec.MetricSpecs[0].TargetSizeFloat).To(Equal(4.0), "the target must be the concurrency of the procedure")
 	k.Expect(spec.MetricSpecs[0].MetricName).To(Equal("wamp-calls-add"))
 
 	ctx, cancel := context.WithCancel(k.ctx)
@@ -147,7 +147,7 @@ func TestScaler(t *testing.T) {
 	k.Expect(admin.Patch(k.ctx, add, client.RawPatch("application/merge-patch+json", []byte(`{"spec":{"concurrency":7}}`)))).To(Succeed())
 	spec, err = specs.Recv()
 	k.Expect(err).NotTo(HaveOccurred())
-	k.Expect(spec.MetricSpecs[0].TargetSizeFloat).To(Equal(7.0), "another concurrency")
+	k.Expect(spec.MetricSpecs[0].TargetSizeFloat).To(Equal(7.0), "the target must follow the changed concurrency")
 
 	stream, err := k.StreamIsActive(ctx, ref)
 	k.Expect(err).NotTo(HaveOccurred())
@@ -184,7 +184,7 @@ func TestScaler(t *testing.T) {
 	k.Expect(status.Code(err)).To(Equal(codes.FailedPrecondition))
 	k.Expect(err).To(MatchError(ContainSubstring("the router demo-0 is of a release that does not report the calls")))
 
-	// The stream ends without an error, so that KEDA opens it again soon.
+	// When the operator stops, the stream ends without an error, so that KEDA soon opens it again.
 	k.stop()
 	for err = nil; err == nil; {
 		_, err = stream.Recv()

@@ -47,8 +47,9 @@ func TestScalingWaitsForTheNewRouter(t *testing.T) {
 	w.Eventually(size).Should(BeEquivalentTo(5))
 }
 
-// After scaling from two routers to one and then to three, the third router starts only when the others report the new snapshot
-// with a count of two. They still have the earlier snapshot with that count, but their kubelets may yet write the count of one.
+// After scaling from two routers to one and then to three, the third router starts only when the first two report the latest snapshot.
+// Their old snapshot also counts two routers, but is not enough: their kubelets may still deliver the snapshot in between, which counts
+// one.
 func TestCountThatWasTakenBackIsAwaitedAgain(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()

@@ -49,8 +49,8 @@ func startScheduler(t *testing.T) {
 	}
 }
 
-// startKubelets runs each pod that has a node, and ends each one that is deleted. After each round it calls observe with
-// the running routers of the WampCluster demo.
+// startKubelets fakes kubelets, which start scheduled pods and remove deleted pods. After each round it calls observe with the running
+// routers of the WampCluster demo.
 func (w *world) startKubelets(observe func(routers []corev1.Pod)) {
 	k := &kubernetes{world: w}
 	ctx, cancel := context.WithCancel(w.ctx)

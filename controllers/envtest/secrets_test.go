@@ -75,7 +75,7 @@ func TestSecretsReachRouters(t *testing.T) {
 	w.Eventually(func() string {
 		w.Expect(admin.Get(w.ctx, w.key("demo-1"), pod)).To(Succeed())
 		return pod.Annotations[resource.AnnotationSnapshot]
-	}).Should(HavePrefix(w.snapshot("demo")), "the kubelet is told")
+	}).Should(HavePrefix(w.snapshot("demo")), "the pod must be annotated with the new snapshot")
 	w.Eventually(w.served("demo", 2, realm, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
 	w.Expect(w.template("demo")).To(Equal(template), "a changed Secret restarts no router")
 
@@ -118,7 +118,7 @@ func (w *world) expectNowhere(secrets ...string) {
 		for _, s := range secrets {
 			for _, form := range []string{s, base64.StdEncoding.EncodeToString([]byte(s))} {
 				if strings.Contains(string(data), form) {
-					w.t.Errorf("%T tells the secret %q", list, s)
+					w.t.Errorf("%T contains the secret %q", list, s)
 				}
 			}
 		}

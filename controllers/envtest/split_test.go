@@ -59,7 +59,7 @@ func TestSplitSnapshot(t *testing.T) {
 	before := w.ownedVersions("demo")
 	w.startOperator()
 	w.Eventually(w.shown("demo")).Should(And(HaveKeyWithValue("wamp_operator_snapshot_parts", 2.0), HaveKeyWithValue("wamp_operator_router_streams open", 1.0)))
-	w.Consistently(func() map[string]string { return w.ownedVersions("demo") }, "1s").Should(Equal(before), "an operator that starts anew changes nothing")
+	w.Consistently(func() map[string]string { return w.ownedVersions("demo") }, "1s").Should(Equal(before), "a restarted operator must change nothing")
 
 	w.Expect(admin.Delete(w.ctx, third)).To(Succeed())
 	w.Eventually(func() [][]byte { return w.parts("demo") }).Should(Equal(whole))

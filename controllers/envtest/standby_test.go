@@ -37,7 +37,7 @@ func TestStandbyTakesOver(t *testing.T) {
 		})).To(Succeed())
 		check := controllers.Ready(mgr.GetCache())
 		ready = func() error { return check((&http.Request{}).WithContext(w.ctx)) }
-		w.Expect(ready()).NotTo(Succeed(), "an operator that has not begun to read is ready")
+		w.Expect(ready()).NotTo(Succeed(), "an operator must not be ready before its caches have synced")
 		done := make(chan error, 1)
 		go func() { done <- mgr.Start(ctx) }()
 		stopped := false

@@ -44,7 +44,7 @@ const (
 var (
 	config *rest.Config
 	admin  client.Client
-	// namespaces numbers the namespaces of tests.
+	// namespaces is a counter that gives each test namespace a unique name.
 	namespaces atomic.Int64
 )
 
@@ -109,7 +109,8 @@ func newEnvironment(services string) *envtest.Environment {
 		ControlPlaneStopTimeout:  patient,
 	}
 	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", services).
-		Set("enable-priority-and-fairness", "false") // the operators of all tests are one user
+		// Disable fair queuing, which would throttle the operators of all tests as a single user.
+		Set("enable-priority-and-fairness", "false")
 	apiserver.UseLoopback(environment)
 	return environment
 }
@@ -206,7 +207,8 @@ func (w *world) startOperator(more ...string) {
 	w.t.Helper()
 	as := rest.CopyConfig(config)
 	as.Impersonate = rest.ImpersonationConfig{
-		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"}, // as for a ServiceAccount
+		// Use the groups that a ServiceAccount has.
+		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"},
 	}
 	as.WrapTransport, as.UserAgent = w.transport, w.userAgent
 	as.Wrap(controllers.WrapTransport)
@@ -260,7 +262,7 @@ func (w *world) startOperator(more ...string) {
 		stopped = true
 		cancel()
 		if err := <-done; err != nil {
-			w.t.Errorf("the manager ended with: %v", err)
+			w.t.Errorf("the manager returned %v, want nil", err)
 		}
 	}
 	stop := w.stop

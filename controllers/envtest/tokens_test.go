@@ -25,7 +25,7 @@ import (
 // loginServer is an OpenID Connect issuer with one key, whose id can be changed.
 type loginServer struct {
 	*httptest.Server
-	key  atomic.Value // string
+	key  atomic.Value // holds the ID of the current key, a string
 	down atomic.Bool
 }
 

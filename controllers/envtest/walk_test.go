@@ -19,7 +19,7 @@ import (
 type walker struct {
 	*world
 	*rand.Rand
-	other string // another namespace
+	other string // the name of a second namespace
 	did   []string
 }
 
@@ -62,7 +62,8 @@ func (k *walker) step() {
 		}
 		k.delete(gone[k.IntN(len(gone))])
 	case 11:
-		if k.IntN(3) == 0 { // rarely, because recovery from this deletion takes longest
+		// Delete a WampCluster only rarely, because the recovery takes longest.
+		if k.IntN(3) == 0 {
 			k.delete(&v1alpha1.WampCluster{ObjectMeta: k.meta(cluster)})
 		}
 	}
@@ -89,7 +90,8 @@ func (k *walker) touchAll() {
 func (k *walker) makeOrEdit(o client.Object, edit func(o client.Object, fresh bool)) {
 	k.t.Helper()
 	kind := fmt.Sprintf("%T %s", o, client.ObjectKeyFromObject(o))
-	for range 100 { // the operator writes statuses meanwhile
+	// Retry on conflicts, because the operator writes statuses concurrently.
+	for range 100 {
 		err := admin.Get(k.ctx, client.ObjectKeyFromObject(o), o)
 		switch {
 		case err == nil:
@@ -107,7 +109,7 @@ func (k *walker) makeOrEdit(o client.Object, edit func(o client.Object, fresh bo
 		k.Expect(err).NotTo(HaveOccurred())
 		return
 	}
-	k.t.Fatalf("%s is written by somebody all the time", kind)
+	k.t.Fatalf("writing %s failed with a conflict 100 times", kind)
 }
 
 func (k *walker) delete(o client.Object) {

@@ -111,7 +111,7 @@ func TestDefaultsOfAService(t *testing.T) {
 			Timeout: &metav1.Duration{Duration: time.Second},
 		})
 	}
-	w.create(large) // stays within the cost limit of the validation rules
+	w.create(large) // a large service must stay within the cost limit of the validation rules
 }
 
 // Status, events and metrics follow a service from its creation through a take-over.

@@ -72,7 +72,7 @@ func TestUpdateWaitsForASilentWebhook(t *testing.T) {
 	w.Expect(w.routerUIDs(cluster)).To(Equal(before))
 
 	w.Expect(admin.Delete(w.ctx, webhook)).To(Succeed())
-	w.upgradeTo(nextImage) // a new operator tries again without a pause
+	w.upgradeTo(nextImage) // restart the operator, so that it retries without its backoff
 	w.awaitImage(nextImage, cluster)
 }
 

@@ -15,7 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// Conflicts keep their winners after a restore that creates the losers first. The realm is never served for another team.
+// The same objects win their conflicts after a restore from a backup, even if the losing objects are restored first. The realm is never
+// served for another team.
 func TestRestoreKeepsTheWinners(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
@@ -77,7 +78,7 @@ func TestRestoreKeepsTheWinners(t *testing.T) {
 	recreate(realm, service)
 	expectWinners()
 
-	// Without a restore, a winner that is deleted has no claim.
+	// Outside a restore, deleting the winner of a conflict lets the other object be accepted.
 	w.Expect(admin.Delete(w.ctx, service)).To(Succeed())
 	w.Eventually(accepted(stray)).Should(be(metav1.ConditionTrue, "Accepted"))
 	recreate(service)
@@ -91,7 +92,7 @@ func TestRestoreKeepsTheWinners(t *testing.T) {
 	w.Eventually(func() []metav1.OwnerReference {
 		w.Expect(admin.Get(w.ctx, w.key("demo-winners"), record)).To(Succeed())
 		return record.OwnerReferences
-	}).Should(ConsistOf(HaveField("UID", cluster.UID)), "the record goes with its WampCluster")
+	}).Should(ConsistOf(HaveField("UID", cluster.UID)), "the record must be owned by its WampCluster")
 }
 
 func TestWarningAboutRefusedWinnersEndsWithThem(t *testing.T) {

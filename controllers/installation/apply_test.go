@@ -25,7 +25,7 @@ func TestManifests(t *testing.T) {
 		names = append(names, object.GetNamespace()+"/"+object.GetName())
 	}
 	if strings.Join(names, " ") != "apps/c apps/r apps/p" {
-		t.Errorf("order %v", names)
+		t.Errorf("order of the objects = %v, want apps/c apps/r apps/p", names)
 	}
 }
 
@@ -39,7 +39,7 @@ func TestManifestsRefused(t *testing.T) {
 		"document 1 of manifests.yaml: error converting YAML to JSON": "a: b: c\n",
 	} {
 		if _, err := manifests(owner(text)); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%v, want %q", err, says)
+			t.Errorf("manifests returned %v, want an error with %q", err, says)
 		}
 	}
 }

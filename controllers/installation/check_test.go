@@ -14,7 +14,7 @@ func TestDeploymentWithAnOldReplicaIsNotReady(t *testing.T) {
 		deployment.Name = "operator"
 		err := checkDeploymentReady(t.Context(), fake.NewClientBuilder().WithObjects(deployment).Build(), client.ObjectKeyFromObject(deployment))
 		if (err == nil) != want {
-			t.Errorf("with %d replicas, of which one is updated: %v", replicas, err)
+			t.Errorf("with %d replicas, of which one is updated: error = %v, want ready = %t", replicas, err, want)
 		}
 	}
 }

@@ -27,7 +27,7 @@ func TestRefused(t *testing.T) {
 		{errors.New("connection refused"), false},
 	} {
 		if got := Refused(fmt.Errorf("applying it: %w", c.err)); got != c.want {
-			t.Errorf("%v: refused for good: %t", c.err, got)
+			t.Errorf("Refused(%v) = %t, want %t", c.err, got, c.want)
 		}
 	}
 }

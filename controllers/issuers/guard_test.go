@@ -19,13 +19,13 @@ func TestAddressGuard(t *testing.T) {
 	} {
 		ip := netip.MustParseAddr(address)
 		if err := refuseLocal("tcp", netip.AddrPortFrom(ip, 443).String(), nil); (err == nil) != allowed {
-			t.Errorf("%s: %v", address, err)
+			t.Errorf("refuseLocal(%s) = %v, want allowed = %t", address, err, allowed)
 		}
 		proxy := guardProxy(http.ProxyURL(&url.URL{Host: "proxy.test"}), func(context.Context, string, string) ([]netip.Addr, error) {
 			return []netip.Addr{ip}, nil
 		})
 		if _, err := proxy(&http.Request{URL: &url.URL{Host: "issuer.test"}}); (err == nil) != allowed {
-			t.Errorf("%s through a proxy: %v", address, err)
+			t.Errorf("%s through a proxy: error = %v, want allowed = %t", address, err, allowed)
 		}
 	}
 }
@@ -34,7 +34,7 @@ func TestProxyGetsNoOtherSpellingOfAnAddress(t *testing.T) {
 	proxy := guardProxy(http.ProxyURL(&url.URL{Host: "proxy.test"}), func(context.Context, string, string) ([]netip.Addr, error) { return nil, nil })
 	for host, allowed := range map[string]bool{"2130706433": false, "0x7f.1": false, "0177.0.0.1.": false, "1.issuer.test": true, "192.0.2.1": true} {
 		if _, err := proxy(&http.Request{URL: &url.URL{Host: host}}); (err == nil) != allowed {
-			t.Errorf("%s: %v", host, err)
+			t.Errorf("%s through a proxy: error = %v, want allowed = %t", host, err, allowed)
 		}
 	}
 }

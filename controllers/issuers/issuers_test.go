@@ -55,9 +55,9 @@ func TestReadIssuer(t *testing.T) {
 	const document = "/.well-known/openid-configuration"
 	for name, c := range map[string]struct {
 		answer func(path, self string) (int, string)
-		want   string // the error
+		want   string // a substring of the expected error, or empty for success
 	}{
-		"good": {func(path, self string) (int, string) {
+		"a valid issuer": {func(path, self string) (int, string) {
 			if path == document {
 				return 200, discovery(self, self+"/keys")
 			}
@@ -75,13 +75,13 @@ func TestReadIssuer(t *testing.T) {
 		"redirected without https": {func(path, self string) (int, string) {
 			return 302, "http" + strings.TrimPrefix(self, "https")
 		}, "a URL without https"},
-		"another issuer": {func(_, self string) (int, string) { return 200, discovery("https://evil.example.com", self) }, "did not match"},
+		"the discovery document names another issuer": {func(_, self string) (int, string) { return 200, discovery("https://evil.example.com", self) }, "did not match"},
 		"keys without https": {func(_, self string) (int, string) {
 			return 200, discovery(self, "http://example.com/keys")
 		}, "jwks_uri of its discovery document is no https URL"},
-		"an error with content":       {func(_, _ string) (int, string) { return 500, "inner secrets" }, "500 Internal Server Error"},
-		"another status with content": {func(_, _ string) (int, string) { return 203, "inner secrets" }, "203 Non-Authoritative Information"},
-		"a redirection to nowhere":    {func(_, _ string) (int, string) { return 302, "inner secrets" }, "302 Found"},
+		"status 500 with a body":        {func(_, _ string) (int, string) { return 500, "inner secrets" }, "500 Internal Server Error"},
+		"status 203 with a body":        {func(_, _ string) (int, string) { return 203, "inner secrets" }, "203 Non-Authoritative Information"},
+		"a redirect without a location": {func(_, _ string) (int, string) { return 302, "inner secrets" }, "302 Found"},
 		"no usable key": {func(path, self string) (int, string) {
 			if path == document {
 				return 200, discovery(self, self+"/keys")
@@ -94,7 +94,7 @@ func TestReadIssuer(t *testing.T) {
 			}
 			return 200, "<html>"
 		}, "its keys are not a JSON Web Key Set"},
-		"too large": {func(_, self string) (int, string) {
+		"a response that is too large": {func(_, self string) (int, string) {
 			return 200, discovery(self, self) + strings.Repeat(" ", maxResponseBytes)
 		}, "too large"},
 	} {
@@ -104,12 +104,12 @@ func TestReadIssuer(t *testing.T) {
 			keys, err := w.read(t.Context(), source)
 			if c.want == "" {
 				if err != nil || len(keys.Set) != 2 || keys.Issuer != source.Issuer || !strings.Contains(string(keys.Set[0]), `"kid":"a"`) {
-					t.Fatalf("%+v, %v", keys, err)
+					t.Fatalf("read = %+v, %v; want the issuer's two keys, starting with a", keys, err)
 				}
 				return
 			}
 			if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "inner secrets") {
-				t.Errorf("%v, want %s", err, c.want)
+				t.Errorf("error = %v, want %s", err, c.want)
 			}
 		})
 	}
@@ -121,14 +121,14 @@ func TestLocalAddressesAreRefused(t *testing.T) {
 	_, source := issuer(t, func(string, string) (int, string) { asked = true; return 200, "{}" })
 	_, err := (&Watcher{Log: logr.Discard()}).read(t.Context(), source)
 	if err == nil || !strings.Contains(err.Error(), "the address 127.0.0.1 is not that of an issuer") || asked {
-		t.Errorf("%v, asked: %v", err, asked)
+		t.Errorf("error = %v, request sent = %v; want the address refused before any request", err, asked)
 	}
 	for address, allowed := range map[string]bool{
 		"10.0.0.1:443": true, "192.0.2.1:443": true, "[2001:db8::1]:443": true,
 		"169.254.169.254:443": false, "[fe80::1]:443": false, "[::1]:443": false, "[::ffff:127.0.0.1]:443": false, "0.0.0.0:443": false, "224.0.0.1:443": false,
 	} {
 		if err := refuseLocal("tcp", address, nil); (err == nil) != allowed {
-			t.Errorf("%s: %v", address, err)
+			t.Errorf("refuseLocal(%s) = %v, want allowed = %t", address, err, allowed)
 		}
 	}
 }

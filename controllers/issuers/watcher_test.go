@@ -60,6 +60,6 @@ func TestDiscoveryURL(t *testing.T) {
 	})
 	source.Issuer, source.DiscoveryURL = server.URL+"/tenant/v2.0/", server.URL+flow
 	if keys, err := (&Watcher{AllowLocal: true}).read(t.Context(), source); err != nil || len(keys.Set) != 1 {
-		t.Errorf("%+v, %v", keys, err)
+		t.Errorf("read = %+v, %v; want one key", keys, err)
 	}
 }

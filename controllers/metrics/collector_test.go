@@ -31,11 +31,11 @@ func TestMetricsAreDocumented(t *testing.T) {
 			t.Errorf("docs/metrics.md does not have %s", d)
 		}
 		if count <= of && d != otherOperatorDesc && !strings.Contains(d.String(), "wamp_cluster") {
-			t.Errorf("%s is of no cluster", d)
+			t.Errorf("%s lacks the label wamp_cluster", d)
 		}
 	}
 	if count != 15 {
-		t.Errorf("%d metrics are described", count)
+		t.Errorf("%d metrics are described, want 15", count)
 	}
 }
 
@@ -47,6 +47,6 @@ func TestWhoWaitsShowsNothing(t *testing.T) {
 	}
 	families, err := registry.Gather()
 	if err != nil || len(families) > 0 {
-		t.Errorf("%d metrics, %v", len(families), err)
+		t.Errorf("a standby exports %d metrics (error: %v), want none", len(families), err)
 	}
 }

@@ -107,32 +107,32 @@ func TestOneOwner(t *testing.T) {
 		var changes atomic.Int32
 		second.Subscribe(func(string) { changes.Add(1) })
 		if got := owner(t, second, "apps"); got != "first" || owner(t, first, "apps") != "" {
-			t.Fatalf("the owner is %q", got)
+			t.Fatalf("the second operator sees the owner %q, want both operators to agree on first", got)
 		}
 		if got := second.Elsewhere(); !maps.Equal(got, map[string]string{"apps": "first"}) {
-			t.Errorf("elsewhere: %v", got)
+			t.Errorf("Elsewhere = %v, want apps owned by first", got)
 		}
 		time.Sleep(10 * time.Minute)
 		stop()
 		time.Sleep(Duration / 2)
 		first, stop = k.start(t, "first")
 		if got := owner(t, first, "apps"); got != "" {
-			t.Errorf("a restarted operator finds its namespace with %q", got)
+			t.Errorf("a restarted operator sees the other owner %q, want it to keep its namespace", got)
 		}
 		time.Sleep(10 * time.Minute)
 		if got := owner(t, second, "apps"); got != "first" || changes.Load() != 0 {
-			t.Errorf("the owner is %q after %d changes", got, changes.Load())
+			t.Errorf("the owner is %q after %d changes, want first and no change", got, changes.Load())
 		}
 
 		stop()
 		time.Sleep(2 * Duration)
 		if got := owner(t, second, "apps"); got != "" || changes.Load() != 1 {
-			t.Errorf("the namespace of an operator that is gone belongs to %q after %d changes", got, changes.Load())
+			t.Errorf("after the first operator is gone, the second sees the other owner %q and %d changes, want none and 1", got, changes.Load())
 		}
 		first, stop = k.start(t, "first", "apps")
 		defer stop()
 		if got := owner(t, first, "apps"); got != "second" {
-			t.Errorf("the owner is %q", got)
+			t.Errorf("the owner is %q, want second", got)
 		}
 
 		lease := &coordinationv1.Lease{}
@@ -151,7 +151,7 @@ func TestOneOwner(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		if got := owner(t, second, "apps"); got != "first" {
-			t.Errorf("after %v the namespace belongs to both", took)
+			t.Errorf("after %v both operators own the namespace, want only first", took)
 		}
 	})
 }
@@ -166,11 +166,11 @@ func TestNamespaceGone(t *testing.T) {
 		k.refuse("preview", apierrors.NewNotFound(schema.GroupResource{Resource: "namespaces"}, "preview"))
 		time.Sleep(Duration)
 		if got := claims(n); got != 1 {
-			t.Errorf("%d claims", got)
+			t.Errorf("claims = %d, want 1", got)
 		}
 		k.refuse("preview", nil)
 		if got := owner(t, n, "preview"); got != "" || claims(n) != 2 {
-			t.Errorf("the owner is %q, %d claims", got, claims(n))
+			t.Errorf("other owner = %q, claims = %d; want none and 2", got, claims(n))
 		}
 	})
 }
@@ -183,7 +183,7 @@ func TestWithoutRightToLeases(t *testing.T) {
 		n, stop := k.start(t, "first", "apps")
 		defer stop()
 		if got := owner(t, n, "apps"); got != "" {
-			t.Errorf("the owner is %q", got)
+			t.Errorf("other owner = %q, want none", got)
 		}
 	})
 }
@@ -212,7 +212,7 @@ func TestLeaseThatAdmissionRefuses(t *testing.T) {
 			n, stop := k.start(t, "first", "apps")
 			defer stop()
 			if got := owner(t, n, "apps"); got != "" {
-				t.Errorf("the owner is %q", got)
+				t.Errorf("other owner = %q, want none", got)
 			}
 		})
 	}

@@ -16,24 +16,24 @@ func TestFailoverConditions(t *testing.T) {
 		change                     func(*observation)
 		ready, redundant, instance string
 	}{
-		"router without names": {func(*observation) {}, ReasonReady, ReasonSharedRouter, "demo-1/10"},
-		"after a switchover":   {func(o *observation) { o.live.ActiveStamp, o.live.Callees[1].Instance = 101, "b" }, ReasonReady, ReasonSharedRouter, "b"},
-		"one unreachable":      {func(o *observation) { o.live.Callees[0].Unreachable = true }, ReasonReady, ReasonStandbyMissing, "demo-1/11"},
-		"all unreachable": {
+		"the router reports no instance names": {func(*observation) {}, ReasonReady, ReasonSharedRouter, "demo-1/10"},
+		"after a switchover":                   {func(o *observation) { o.live.ActiveStamp, o.live.Callees[1].Instance = 101, "b" }, ReasonReady, ReasonSharedRouter, "b"},
+		"one callee is unreachable":            {func(o *observation) { o.live.Callees[0].Unreachable = true }, ReasonReady, ReasonStandbyMissing, "demo-1/11"},
+		"all callees are unreachable": {
 			func(o *observation) { o.live.Callees[0].Unreachable, o.live.Callees[1].Unreachable = true, true },
 			ReasonCalleesUnreachable, ReasonCalleesUnreachable, "demo-1/10",
 		},
-		"old router":                 {func(o *observation) { exclusive(o); o.failoverIgnored = true }, ReasonFailoverIgnored, ReasonSharedRouter, "demo-1/10"},
-		"exclusive without majority": {exclusive, ReasonMajorityRequired, ReasonSharedRouter, "demo-1/10"},
-		"exclusive":                  {func(o *observation) { exclusive(o); o.majority = true }, ReasonReady, ReasonSharedRouter, "demo-1/10"},
+		"an old router ignores failover": {func(o *observation) { exclusive(o); o.failoverIgnored = true }, ReasonFailoverIgnored, ReasonSharedRouter, "demo-1/10"},
+		"exclusive without majority":     {exclusive, ReasonMajorityRequired, ReasonSharedRouter, "demo-1/10"},
+		"exclusive with majority":        {func(o *observation) { exclusive(o); o.majority = true }, ReasonReady, ReasonSharedRouter, "demo-1/10"},
 	} {
 		s := status(observed(v1alpha1.InvokeFirst, 2, c.change), now)
 		ready, redundant := meta.FindStatusCondition(s.Conditions, "Ready"), meta.FindStatusCondition(s.Conditions, "Redundant")
 		if ready.Reason != c.ready || redundant.Reason != c.redundant || s.ActiveInstance != c.instance {
-			t.Errorf("%s: %s, %s, %s; want %s, %s, %s", name, ready.Reason, redundant.Reason, s.ActiveInstance, c.ready, c.redundant, c.instance)
+			t.Errorf("%s: Ready, Redundant and the active instance = %s, %s, %s; want %s, %s, %s", name, ready.Reason, redundant.Reason, s.ActiveInstance, c.ready, c.redundant, c.instance)
 		}
 		if stalled := meta.IsStatusConditionTrue(s.Conditions, "Stalled"); stalled != (c.ready == ReasonMajorityRequired) {
-			t.Errorf("%s: Stalled is %v", name, stalled)
+			t.Errorf("%s: Stalled = %v, want %v", name, stalled, !stalled)
 		}
 	}
 }
@@ -55,15 +55,15 @@ func TestEachChangeIsOneEvent(t *testing.T) {
 		changes changes
 		want    []string
 	}{
-		{"first callee", changes{first}, nil},
+		{"the first callee registers", changes{first}, nil},
 		{"take-over", changes{first, lost}, []string{"Warning The active callee changed from a to b (Unreachable)."}},
-		{"same report", changes{first, lost}, nil},
+		{"a reported loss is repeated", changes{first, lost}, nil},
 		{"router with another clock", changes{first, change(10_800, "a", "b", v1alpha1.CauseCalleeLeft, 0)}, nil},
 		{"router that lags", changes{first}, nil},
 		{"new router", changes{change(60_000, "", "b", v1alpha1.CauseRegistered, 0)}, nil},
 		{"switchover", quick[:1], []string{toA}},
-		{"two more in that second", quick, []string{toB, toA}},
-		{"same report again", quick, nil},
+		{"two more switchovers within the same second", quick, []string{toB, toA}},
+		{"the reported switchovers are repeated", quick, nil},
 	} {
 		o.live.ActiveChanges, o.live.Term = step.changes, step.changes[len(step.changes)-1].Term
 		var got []string

@@ -18,7 +18,7 @@ var problemsOf = map[string][]view.Reason{
 	ReasonCalleesUnreachable: {view.NoUsableCallee},
 	ReasonCalleesDrained:     {view.NoUsableCallee},
 	ReasonProceduresMissing:  {view.ProceduresMissing},
-	// Routers ignore the ejection of all callees, so Available stays true beside NoUsableCallee.
+	// If all callees are ejected, routers still call them. The problem NoUsableCallee therefore leaves Available true.
 	ReasonStandbyMissing: {view.StandbyMissing, view.CalleesFailing, view.NoUsableCallee},
 }
 
@@ -36,22 +36,23 @@ func TestConditionsAgreeWithTheView(t *testing.T) {
 		if len(c.Roles) == 0 && (isReady != spec.ScalesToZero || isReady && len(c.Problems) > 0) {
 			t.Errorf("Ready is %t without instances, with scalesToZero: %t", isReady, spec.ScalesToZero)
 		}
-		scaledToZero := len(c.Roles) == 0 && (spec.ScalesToZero || *spec.Standbys == 0) // not Available, but needs no attention
+		// A service that is scaled to zero is not Available, but the view shows no problem for it.
+		scaledToZero := len(c.Roles) == 0 && (spec.ScalesToZero || *spec.Standbys == 0)
 		for _, kind := range []string{v1alpha1.ConditionAvailable, v1alpha1.ConditionRedundant} {
 			condition := meta.FindStatusCondition(got.Conditions, kind)
 			if condition.Status != metav1.ConditionTrue && !scaledToZero && !c.Has(problemsOf[condition.Reason]...) {
-				t.Errorf("%s is %s without such a problem", kind, condition.Reason)
+				t.Errorf("condition %s has the reason %s, but the view has no matching problem", kind, condition.Reason)
 			}
 		}
 		if meta.IsStatusConditionTrue(got.Conditions, v1alpha1.ConditionAvailable) && c.Has(view.NoCallee, view.ProceduresMissing) {
-			t.Error("Available is true")
+			t.Error("Available is true, although the view reports missing callees or procedures")
 		}
 		if meta.IsStatusConditionTrue(got.Conditions, v1alpha1.ConditionRedundant) && c.Has(view.NoCallee, view.NoUsableCallee, view.StandbyMissing) {
-			t.Error("Redundant is true")
+			t.Error("Redundant is true, although the view reports a missing callee or standby")
 		}
 		standbys := slices.DeleteFunc(slices.Clone(c.Roles), func(role string) bool { return role != view.RoleStandby })
 		if c.Truth.Active != 0 && (int(got.Standbys) != len(standbys) || got.ActiveInstance != c.ActiveName()) {
-			t.Errorf("the status has %d standbys, and %s is active", got.Standbys, got.ActiveInstance)
+			t.Errorf("the status has %d standbys, and %s is active; want %d and %s", got.Standbys, got.ActiveInstance, len(standbys), c.ActiveName())
 		}
 	})
 }

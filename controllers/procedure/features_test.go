@@ -26,7 +26,7 @@ func TestPoolFieldsBesideAnOlderRouter(t *testing.T) {
 		}
 		o := observation{procedure: asProcedure(service), serviceSpec: &service.Spec}
 		if got := checkRouterFeatures(o); got != nil {
-			t.Errorf("%s with current routers: %+v", spec, got)
+			t.Errorf("%s with current routers: checkRouterFeatures = %+v, want nil", spec, got)
 		}
 		o.missingFeatures = []v1alpha1.RouterFeature{v1alpha1.FeaturePools}
 		got := checkRouterFeatures(o)

@@ -47,24 +47,24 @@ func TestStatus(t *testing.T) {
 		programmed, available, redundant, ready, active, says, mentions string
 	}{
 		{"first with a standby", observed(first, 2, nil), "True Programmed", "True CalleeRegistered", "True SharedRouter", "True Ready", "demo-1/10", "Redundant", "connected to the router demo-1"},
-		{"last", observed(v1alpha1.InvokeLast, 3, nil), "True Programmed", "True CalleeRegistered", "True SharedRouter", "True Ready", "demo-1/12", "", ""},
-		{"single", observed(v1alpha1.InvokeSingle, 1, nil), "True Programmed", "True CalleeRegistered", "True SingleCallee", "True Ready", "demo-1/10", "Redundant", "declare invoke: first"},
+		{"last with three callees", observed(v1alpha1.InvokeLast, 3, nil), "True Programmed", "True CalleeRegistered", "True SharedRouter", "True Ready", "demo-1/12", "", ""},
+		{"single with its callee", observed(v1alpha1.InvokeSingle, 1, nil), "True Programmed", "True CalleeRegistered", "True SingleCallee", "True Ready", "demo-1/10", "Redundant", "declare invoke: first"},
 		{"single that asks for no standby", observed(v1alpha1.InvokeSingle, 1, func(o *observation) { o.procedure.Spec.Standbys = ptr.To[int32](0) }),
 			"True Programmed", "True CalleeRegistered", "True SingleCallee", "True Ready", "demo-1/10", "", ""},
-		{"roundrobin", observed(v1alpha1.InvokeRoundRobin, 2, nil), "True Programmed", "True CalleeRegistered", "True StandbysThere", "True Ready", "all", "", ""},
-		{"random", observed(v1alpha1.InvokeRandom, 1, nil), "True Programmed", "True CalleeRegistered", "False StandbyMissing", "True Ready", "all", "Redundant", "1 of 2 callees are registered: start 1 more"},
-		{"nobody", observed(first, 0, nil), "True Programmed", "False NoCallee", "False NoCallee", "False NoCallee", "none", "Available", "start a callee that registers it with invoke: first"},
+		{"roundrobin with two callees", observed(v1alpha1.InvokeRoundRobin, 2, nil), "True Programmed", "True CalleeRegistered", "True StandbysThere", "True Ready", "all", "", ""},
+		{"random with one callee", observed(v1alpha1.InvokeRandom, 1, nil), "True Programmed", "True CalleeRegistered", "False StandbyMissing", "True Ready", "all", "Redundant", "1 of 2 callees are registered: start 1 more"},
+		{"no callee", observed(first, 0, nil), "True Programmed", "False NoCallee", "False NoCallee", "False NoCallee", "none", "Available", "start a callee that registers it with invoke: first"},
 		{"scaled to zero", observed(first, 0, func(o *observation) { o.procedure.Spec.ScalesToZero = true }),
 			"True Programmed", "False ScaledToZero", "False ScaledToZero", "True ScaledToZero", "none", "Ready", "scalesToZero allows"},
-		{"its service is scaled to zero", observed(first, 0, func(o *observation) { o.ServiceScalesToZero = true }),
+		{"the procedure's service is scaled to zero", observed(first, 0, func(o *observation) { o.ServiceScalesToZero = true }),
 			"True Programmed", "False ScaledToZero", "False ScaledToZero", "True ScaledToZero", "none", "", ""},
-		{"scaled to zero, on its way to the routers", observed(first, 0, func(o *observation) {
+		{"scaled to zero, and not yet served by all routers", observed(first, 0, func(o *observation) {
 			o.procedure.Spec.ScalesToZero = true
 			o.Current = 2
 		}), "False Pending", "False ScaledToZero", "False ScaledToZero", "False Pending", "none", "", ""},
-		{"nobody, for a pattern", observed(first, 0, func(o *observation) { o.procedure.Spec.Match = v1alpha1.MatchPrefix }),
+		{"no callee for a prefix", observed(first, 0, func(o *observation) { o.procedure.Spec.Match = v1alpha1.MatchPrefix }),
 			"True Programmed", "False NoCallee", "False NoCallee", "False NoCallee", "none", "Available", "registers it with match: prefix and invoke: first"},
-		{"on its way to the routers", observed(first, 1, func(o *observation) { o.Current = 2 }),
+		{"not yet served by all routers", observed(first, 1, func(o *observation) { o.Current = 2 }),
 			"False Pending", "True CalleeRegistered", "False StandbyMissing", "False Pending", "demo-1/10", "Programmed", "WampCluster apps/demo"},
 		{"another policy is registered", observed(first, 1, func(o *observation) { o.live.Invoke = v1alpha1.InvokeLast }),
 			"False PolicyDiffers", "True CalleeRegistered", "False StandbyMissing", "False PolicyDiffers", "demo-1/10", "Programmed", "invoke: last, so further callees are refused: declare enforcement: Override"},
@@ -76,7 +76,7 @@ func TestStatus(t *testing.T) {
 			"False NoRouters", "False NoRouters", "False NoRouters", "False NoRouters", "none", "", ""},
 		{"routers do not answer", observed(first, 0, func(o *observation) { o.Reachability = routerstate.Unreachable }),
 			"Unknown RoutersSilent", "Unknown RoutersSilent", "Unknown RoutersSilent", "Unknown RoutersSilent", "none", "Ready", "cannot read the state of any router"},
-		{"new, and nothing heard yet", observed(first, 0, func(o *observation) { o.Reachability = routerstate.Unknown }),
+		{"a new procedure before any router has reported", observed(first, 0, func(o *observation) { o.Reachability = routerstate.Unknown }),
 			"Unknown NotHeardYet", "Unknown NotHeardYet", "Unknown NotHeardYet", "Unknown NotHeardYet", "none", "", ""},
 	} {
 		got := status(c.o, now)
@@ -91,7 +91,7 @@ func TestStatus(t *testing.T) {
 				t.Errorf("%s: %s is %s, want %s", c.name, kind, is, want)
 			}
 			if condition.Message == "" || condition.ObservedGeneration != 3 {
-				t.Errorf("%s: %+v", c.name, condition)
+				t.Errorf("%s: condition = %+v, want a message and generation 3", c.name, condition)
 			}
 			if kind == c.says && !strings.Contains(condition.Message, c.mentions) {
 				t.Errorf("%s: %s says %q, want %q in it", c.name, kind, condition.Message, c.mentions)
@@ -104,10 +104,10 @@ func TestStatus(t *testing.T) {
 func TestCalleeListIsBounded(t *testing.T) {
 	got := status(observed(v1alpha1.InvokeLast, 50, nil), now)
 	if got.Callees != 50 || len(got.CalleeList) != v1alpha1.MaxListedCallees || got.CalleeList[0].Session != 10 || got.CalleeList[0].Stamp != 100 {
-		t.Errorf("%d callees, %d listed", got.Callees, len(got.CalleeList))
+		t.Errorf("the status counts %d callees and lists %d, want 50 and the first %d", got.Callees, len(got.CalleeList), v1alpha1.MaxListedCallees)
 	}
 	if got.ActiveCallee != "demo-1/59" || got.Registration != 77 {
-		t.Errorf("active %s: the last callee is active, listed or not", got.ActiveCallee)
+		t.Errorf("active callee = %s, registration = %d; want the unlisted demo-1/59 and 77", got.ActiveCallee, got.Registration)
 	}
 }
 
@@ -124,10 +124,10 @@ func TestEjectedCallees(t *testing.T) {
 			t.Errorf("%s: %+v, want the active callee %s", policy, after, want)
 		}
 		if e := ejectionEvent(&before, &after); e == nil || e.Reason != ReasonCalleeEjected {
-			t.Errorf("event %+v", e)
+			t.Errorf("event after the first ejection = %+v, want CalleeEjected", e)
 		}
 		if e := ejectionEvent(&after, &after); e != nil || ejectionEvent(&after, &before) != nil {
-			t.Errorf("another event: %+v", e)
+			t.Errorf("event = %+v, want none while an ejection lasts or when it ends", e)
 		}
 	}
 }
@@ -139,10 +139,10 @@ func TestNothingIsWrittenBeforeRoutersAreHeard(t *testing.T) {
 	restarted := o
 	restarted.Reachability, restarted.Serving, restarted.Current, restarted.live = routerstate.Unknown, 0, 0, routerstate.Procedure{}
 	if got := status(restarted, now.Add(time.Hour)); !equality.Semantic.DeepEqual(got, o.procedure.Status) {
-		t.Errorf("written anew:\n%+v\nover\n%+v", got, o.procedure.Status)
+		t.Errorf("status = %+v\nwant the unchanged %+v", got, o.procedure.Status)
 	}
 	// The status also stays unchanged when the routers report the same state as before.
 	if got := status(o, now.Add(time.Hour)); !equality.Semantic.DeepEqual(got, o.procedure.Status) {
-		t.Errorf("written anew:\n%+v\nover\n%+v", got, o.procedure.Status)
+		t.Errorf("status = %+v\nwant the unchanged %+v", got, o.procedure.Status)
 	}
 }

@@ -22,11 +22,11 @@ func TestStatus(t *testing.T) {
 		facts                       attachment.Facts
 		programmed, ready, resolved string
 	}{
-		"served":       {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.Reachable, Serving: 2, Current: 2}, "True Programmed", "True Ready", "True Resolved"},
-		"on its way":   {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.Reachable, Serving: 2, Current: 1}, "False Pending", "False Pending", "True Resolved"},
-		"not accepted": {attachment.Facts{Accepted: conditions.False("Conflict", "Delete one."), Reachability: routerstate.Reachable, Serving: 2}, "False NotAccepted", "False Conflict", "Unknown NotAccepted"},
-		"no routers":   {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.NoRouters}, "False NoRouters", "False NoRouters", "True Resolved"},
-		"unheard":      {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved}, "Unknown NotHeardYet", "Unknown NotHeardYet", "True Resolved"},
+		"served by all routers":         {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.Reachable, Serving: 2, Current: 2}, "True Programmed", "True Ready", "True Resolved"},
+		"not yet served by all routers": {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.Reachable, Serving: 2, Current: 1}, "False Pending", "False Pending", "True Resolved"},
+		"not accepted":                  {attachment.Facts{Accepted: conditions.False("Conflict", "Delete one."), Reachability: routerstate.Reachable, Serving: 2}, "False NotAccepted", "False Conflict", "Unknown NotAccepted"},
+		"no routers":                    {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.NoRouters}, "False NoRouters", "False NoRouters", "True Resolved"},
+		"no router has reported yet":    {attachment.Facts{Accepted: accepted, ResolvedRefs: resolved}, "Unknown NotHeardYet", "Unknown NotHeardYet", "True Resolved"},
 		"without a Secret": {attachment.Facts{Accepted: accepted, Reachability: routerstate.Reachable, Serving: 2, Current: 2,
 			ResolvedRefs: conditions.False("SecretNotFound", "There is no Secret.")}, "True Programmed", "False SecretNotFound", "False SecretNotFound"},
 	} {
@@ -41,6 +41,6 @@ func TestStatus(t *testing.T) {
 	// A restarted operator leaves the status unchanged until the routers have reported.
 	realm.Status = status(realm, attachment.Facts{Accepted: accepted, ResolvedRefs: resolved, Reachability: routerstate.Reachable, Serving: 2, Current: 2}, now)
 	if got := status(realm, attachment.Facts{Accepted: accepted, ResolvedRefs: resolved}, now.Add(time.Hour)); !equality.Semantic.DeepEqual(got, realm.Status) {
-		t.Errorf("written anew: %+v", got)
+		t.Errorf("status = %+v, want the unchanged %+v", got, realm.Status)
 	}
 }

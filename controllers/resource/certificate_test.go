@@ -40,16 +40,16 @@ func TestCertificate(t *testing.T) {
 	cluster.Spec.Listener.TLS.Certificate.Duration = &metav1.Duration{Duration: 48 * time.Hour}
 	c := as[certificate](t, Certificate(cluster))
 	if c.APIVersion != "cert-manager.io/v1" || c.Kind != "Certificate" || c.Name != "demo-tls" || c.Spec.SecretName != "demo-tls" {
-		t.Errorf("%s %s %s in %s", c.APIVersion, c.Kind, c.Name, c.Spec.SecretName)
+		t.Errorf("got %s %s %s with the Secret %s, want cert-manager.io/v1 Certificate demo-tls with the Secret demo-tls", c.APIVersion, c.Kind, c.Name, c.Spec.SecretName)
 	}
 	if want := []string{"demo", "demo.apps", "demo.apps.svc", "wamp.example.com"}; !slices.Equal(c.Spec.DNSNames, want) {
 		t.Errorf("names %v, want %v", c.Spec.DNSNames, want)
 	}
 	if c.Spec.IssuerRef != (v1alpha1.IssuerReference{Name: "ours", Kind: "Issuer", Group: "cert-manager.io"}) {
-		t.Errorf("issuer %+v", c.Spec.IssuerRef)
+		t.Errorf("IssuerRef = %+v, want the Issuer ours of cert-manager.io", c.Spec.IssuerRef)
 	}
 	if !slices.Contains(c.Spec.Usages, "server auth") || c.Spec.Duration != "48h0m0s" || c.Spec.SecretTemplate.Labels[LabelCluster] != "demo" {
-		t.Errorf("%+v", c.Spec)
+		t.Errorf("Certificate spec = %+v, want server auth, 48h and the cluster's label on the Secret", c.Spec)
 	}
 	if pod := toJSON(t, template(t, cluster)); strings.Count(pod, `"secretName":"demo-tls"`) != 1 {
 		t.Errorf("the pods do not mount the Secret of the certificate once:\n%s", pod)
@@ -62,21 +62,21 @@ func TestCertificateForPublicNames(t *testing.T) {
 	cluster.Spec.Listener.TLS.Certificate.ServiceNames = v1alpha1.ServiceNamesOmit
 	cluster.Spec.Listener.TLS.Certificate.DNSNames = []string{"wamp.example.com"}
 	if c := as[certificate](t, Certificate(cluster)); !slices.Equal(c.Spec.DNSNames, []string{"wamp.example.com"}) {
-		t.Errorf("names %v", c.Spec.DNSNames)
+		t.Errorf("DNSNames = %v, want only wamp.example.com", c.Spec.DNSNames)
 	}
 }
 
 func TestTLSSecretName(t *testing.T) {
 	if name := TLSSecretName(demo()); name != "" || WantsCertificate(demo()) {
-		t.Errorf("without TLS: %q", name)
+		t.Errorf("without TLS: TLSSecretName = %q, want no name and no Certificate", name)
 	}
 	if name := TLSSecretName(certified()); name != "demo-tls" {
-		t.Errorf("with cert-manager: %q", name)
+		t.Errorf("with cert-manager: TLSSecretName = %q, want demo-tls", name)
 	}
 	cluster := demo()
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "mine"}
 	if name := TLSSecretName(cluster); name != "mine" || WantsCertificate(cluster) {
-		t.Errorf("with a Secret: %q", name)
+		t.Errorf("with a Secret: TLSSecretName = %q, want mine and no Certificate", name)
 	}
 }
 
@@ -88,6 +88,6 @@ func TestSecretTemplateHasNoAnnotationOfCertManager(t *testing.T) {
 	certificate := Certificate(cluster)
 	template, _, err := unstructured.NestedStringMap(certificate.Object, "spec", "secretTemplate", "annotations")
 	if err != nil || template[temporary] != "" || template["team"] != "a" || certificate.GetAnnotations()[temporary] == "" {
-		t.Errorf("the Secret gets %v (%v), and the Certificate %v", template, err, certificate.GetAnnotations())
+		t.Errorf("annotations of the Secret = %v (error: %v), of the Certificate = %v; want team on the Secret, and %s only on the Certificate", template, err, certificate.GetAnnotations(), temporary)
 	}
 }

@@ -47,7 +47,7 @@ func TestPodTemplateIsTheOneOfBefore(t *testing.T) {
 	}{
 		"default": {demo(), v1alpha1.MaxSnapshotParts},
 		"full":    {full(), v1alpha1.MaxSnapshotParts},
-		// The template of an operator release that supported only snapshots of one part.
+		// This is the template of an operator release that supported only snapshots of one part.
 		"one-part": {demo(), 1},
 	} {
 		set := as[appsv1.StatefulSet](t, StatefulSet(c.cluster, image, c.parts))
@@ -67,7 +67,7 @@ func TestPodTemplateIsTheOneOfBefore(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got != string(want) {
-			t.Errorf("%s: the pod template is another one than in %s: an upgrade to this operator restarts all routers. It is:\n%s", name, path, got)
+			t.Errorf("%s: the pod template differs from %s, so an upgrade to this operator would restart all routers. Got:\n%s", name, path, got)
 		}
 	}
 }
@@ -78,7 +78,7 @@ func TestTemplateKnowsTheOperatorByTheImageAlone(t *testing.T) {
 		before := toJSON(t, StatefulSet(cluster, "example.com/wamp-router:v1.2.3", v1alpha1.MaxSnapshotParts))
 		after := toJSON(t, StatefulSet(cluster, "example.com/wamp-router:v9.9.9", v1alpha1.MaxSnapshotParts))
 		if n := strings.Count(before, "v1.2.3"); n != 1 {
-			t.Errorf("the version is in the template %d times", n)
+			t.Errorf("the version is in the template %d times, want once", n)
 		}
 		if strings.Replace(before, "v1.2.3", "v9.9.9", 1) != after {
 			t.Errorf("more than the image is different:\n%s\n%s", before, after)

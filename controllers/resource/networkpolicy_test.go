@@ -22,7 +22,7 @@ func rule(t *testing.T, policy networkingv1.NetworkPolicy, port int32) networkin
 		}
 	}
 	if len(found) != 1 {
-		t.Fatalf("port %d stands in %d rules", port, len(found))
+		t.Fatalf("port %d appears in %d rules, want 1", port, len(found))
 	}
 	return found[0]
 }
@@ -31,15 +31,15 @@ func rule(t *testing.T, policy networkingv1.NetworkPolicy, port int32) networkin
 func TestNetworkPolicyKeepsTheClusterToItself(t *testing.T) {
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(demo()))
 	if policy.Name != "demo-router" || len(policy.Spec.PolicyTypes) != 1 || policy.Spec.PolicyTypes[0] != networkingv1.PolicyTypeIngress {
-		t.Fatalf("policy %s %+v", policy.Name, policy.Spec)
+		t.Fatalf("NetworkPolicy = %s %+v, want demo-router for ingress only", policy.Name, policy.Spec)
 	}
 	if s := policy.Spec.PodSelector.MatchLabels; s[LabelCluster] != "demo" || s["app.kubernetes.io/name"] != routerName {
-		t.Errorf("it is for the pods %v", s)
+		t.Errorf("pod selector = %v, want the routers of demo", s)
 	}
 	for _, port := range []int32{PortGossip, PortLinks} {
 		from := rule(t, policy, port).From
 		if len(from) != 1 || from[0].NamespaceSelector != nil || from[0].IPBlock != nil || from[0].PodSelector.MatchLabels[LabelCluster] != "demo" {
-			t.Errorf("port %d is open to %+v", port, from)
+			t.Errorf("port %d is open to %+v, want only the pods of demo in its namespace", port, from)
 		}
 	}
 	var ports []string
@@ -61,10 +61,10 @@ func TestNetworkPolicyDefaults(t *testing.T) {
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
 	admin := rule(t, policy, PortAdmin).From
 	if len(admin) != 3 || admin[2].NamespaceSelector == nil || len(admin[2].NamespaceSelector.MatchLabels) > 0 || admin[2].PodSelector != nil {
-		t.Errorf("the admin port is open to %+v", admin)
+		t.Errorf("the admin port is open to %+v, want the operator and all pods", admin)
 	}
 	if clients := rule(t, policy, 9000); clients.From != nil {
-		t.Errorf("the client port is open to %+v alone", clients.From)
+		t.Errorf("the client port is open only to %+v, want all sources", clients.From)
 	}
 }
 
@@ -80,28 +80,28 @@ func TestNetworkPolicyPeers(t *testing.T) {
 	cluster.Spec.NetworkPolicy = v1alpha1.NetworkPolicyShape{Clients: clients, Monitoring: monitoring}
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
 	if got := rule(t, policy, 8080).From; toJSON(t, got) != toJSON(t, clients) {
-		t.Errorf("clients %s", toJSON(t, got))
+		t.Errorf("peers of the client port = %s, want %s", toJSON(t, got), toJSON(t, clients))
 	}
 	admin := rule(t, policy, PortAdmin).From
 	if toJSON(t, admin[2:3]) != toJSON(t, monitoring) {
-		t.Errorf("monitoring %s", toJSON(t, admin[2:]))
+		t.Errorf("monitoring peers = %s, want %s", toJSON(t, admin[2:]), toJSON(t, monitoring))
 	}
 	if admin[0].NamespaceSelector == nil || admin[0].PodSelector.MatchLabels["app.kubernetes.io/name"] != "wamp-operator" {
-		t.Errorf("operator %s", toJSON(t, admin[0]))
+		t.Errorf("first peer of the admin port = %s, want the pods named wamp-operator", toJSON(t, admin[0]))
 	}
 	if admin[1].NamespaceSelector == nil || admin[1].PodSelector.MatchLabels[LabelOperator] != "true" {
-		t.Errorf("operator of a chart with another name %s", toJSON(t, admin[1]))
+		t.Errorf("second peer of the admin port = %s, want the pods with the operator's label", toJSON(t, admin[1]))
 	}
 }
 
 func TestNetworkPolicyMode(t *testing.T) {
 	cluster := demo()
 	if !WantsNetworkPolicy(cluster) {
-		t.Error("a WampCluster that says nothing gets none")
+		t.Error("WantsNetworkPolicy = false by default, want true")
 	}
 	cluster.Spec.NetworkPolicy.Mode = v1alpha1.NetworkPolicyNone
 	if WantsNetworkPolicy(cluster) {
-		t.Error("mode: None gets one")
+		t.Error("WantsNetworkPolicy = true with mode None, want false")
 	}
 }
 
@@ -112,7 +112,7 @@ func TestNetworkPolicyInAmbientMode(t *testing.T) {
 	cluster.Spec.Pod.Labels = map[string]string{"istio.io/dataplane-mode": "ambient"}
 	policy := as[networkingv1.NetworkPolicy](t, NetworkPolicy(cluster))
 	if from := rule(t, policy, portHBONE).From; from != nil {
-		t.Errorf("without a list of clients the tunnel is open only to %s", toJSON(t, from))
+		t.Errorf("without a list of clients the tunnel is open only to %s, want all sources", toJSON(t, from))
 	}
 	probes := func(p networkingv1.NetworkPolicyPeer) bool {
 		return p.IPBlock != nil && p.IPBlock.CIDR == "169.254.7.127/32"

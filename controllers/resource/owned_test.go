@@ -31,10 +31,10 @@ func TestOwnerAndLabels(t *testing.T) {
 	} {
 		o := as[metav1.PartialObjectMetadata](t, desired)
 		if o.Namespace != "apps" || metav1.GetControllerOf(&o) == nil {
-			t.Errorf("%s: namespace %q, owners %v", name, o.Namespace, o.OwnerReferences)
+			t.Errorf("%s: namespace = %q, owners = %v; want apps and a controller", name, o.Namespace, o.OwnerReferences)
 		}
 		if !ManagedSelector().Matches(labels.Set(o.Labels)) || o.Labels[LabelCluster] != "demo" {
-			t.Errorf("%s: labels %v", name, o.Labels)
+			t.Errorf("%s: labels = %v, want the operator's labels for the cluster demo", name, o.Labels)
 		}
 	}
 }
@@ -44,46 +44,46 @@ func TestLongName(t *testing.T) {
 	name := "a234567890123456789012345678901234567890"
 	// A StatefulSet's pods have a label with its name, a dash and a hash of ten characters.
 	if l := len(StatefulSetName(name) + "-0123456789"); l > validation.LabelValueMaxLength {
-		t.Errorf("the revision label has %d characters", l)
+		t.Errorf("the revision label has %d characters, want at most %d", l, validation.LabelValueMaxLength)
 	}
 	for _, s := range []string{ClientServiceName(name), HeadlessServiceName(name), PeersServiceName(name), StatefulSetName(name) + "-63"} {
 		if errs := validation.IsDNS1035Label(s); len(errs) > 0 {
-			t.Errorf("%s: %v", s, errs)
+			t.Errorf("%s is not a valid DNS label: %v", s, errs)
 		}
 	}
 }
 
 func TestSecrets(t *testing.T) {
 	if key := NewGossipKey(); len(key) != 32 || string(key) == string(NewGossipKey()) {
-		t.Errorf("gossip key of %d bytes", len(key))
+		t.Errorf("the gossip key has %d bytes, want 32 random bytes", len(key))
 	}
 	if token := NewAdminToken(); len(token) != 64 || string(token) == string(NewAdminToken()) {
-		t.Errorf("token %q", token)
+		t.Errorf("admin token = %q, want 64 random characters", token)
 	}
 	s := as[corev1.Secret](t, GossipSecret(demo(), []byte("abc"), map[string]string{AnnotationKeyDone: "1", AnnotationKeyNext: ""}))
 	if s.Name != "demo-gossip" || string(s.Data[GossipKey]) != "abc" || len(s.Annotations) != 1 || s.Annotations[AnnotationKeyDone] != "1" {
-		t.Errorf("secret %+v", s)
+		t.Errorf("Secret = %+v, want demo-gossip with the key abc and only the non-empty annotation", s)
 	}
 	s = as[corev1.Secret](t, AdminSecret(demo(), []byte("abc")))
 	if s.Name != "demo-admin" || string(s.Data[AdminToken]) != "abc" {
-		t.Errorf("secret %+v", s)
+		t.Errorf("Secret = %+v, want demo-admin with the token abc", s)
 	}
 	s = as[corev1.Secret](t, CredentialsSecret(demo(), []byte("abc")))
 	if s.Name != "demo-credentials" || string(s.Data[CredentialsFile]) != "abc" {
-		t.Errorf("secret %+v", s)
+		t.Errorf("Secret = %+v, want demo-credentials with the content abc", s)
 	}
 }
 
 func TestPodDisruptionBudget(t *testing.T) {
 	b := as[policyv1.PodDisruptionBudget](t, PodDisruptionBudget(demo()))
 	if b.Spec.MaxUnavailable.IntValue() != 1 || b.Spec.Selector.MatchLabels[LabelCluster] != "demo" {
-		t.Errorf("budget %+v", b.Spec)
+		t.Errorf("PodDisruptionBudget = %+v, want maxUnavailable 1 for the pods of demo", b.Spec)
 	}
 }
 
 func TestSnapshotConfigMap(t *testing.T) {
 	cm := as[corev1.ConfigMap](t, SnapshotConfigMap(demo(), 0, []byte("documents"), "hash"))
 	if cm.Data[SnapshotFile] != "documents" || cm.Annotations[AnnotationSnapshot] != "hash" {
-		t.Errorf("config map %+v", cm)
+		t.Errorf("ConfigMap = %+v, want the documents and an annotation with their hash", cm)
 	}
 }

@@ -45,7 +45,7 @@ func TestWhatDoesNotRestartRouters(t *testing.T) {
 	cluster := demo()
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "demo-tls"}
 	if tls := toJSON(t, template(t, cluster)); strings.Count(tls, "demo-tls") != 1 {
-		t.Errorf("the Secret of the certificate stands in the template other than as a volume:\n%s", tls)
+		t.Errorf("want the certificate's Secret in the template only once, as a volume:\n%s", tls)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestConfigurationRestartsRouters(t *testing.T) {
 	before := template(t, cluster).Annotations[AnnotationConfig]
 	cluster.Spec.Listener.Port = 9000
 	if after := template(t, cluster).Annotations[AnnotationConfig]; before == "" || before == after {
-		t.Errorf("another port, and the hash is %q after %q", after, before)
+		t.Errorf("configuration hash = %q with another port and %q before, want different hashes", after, before)
 	}
 }
 
@@ -63,27 +63,27 @@ func TestConfigurationRestartsRouters(t *testing.T) {
 func TestRestricted(t *testing.T) {
 	spec := template(t, demo()).Spec
 	if *spec.AutomountServiceAccountToken || *spec.EnableServiceLinks {
-		t.Error("routers get a token or the addresses of Services")
+		t.Error("the pod has automountServiceAccountToken or enableServiceLinks, want neither")
 	}
 	p := spec.SecurityContext
 	if !*p.RunAsNonRoot || *p.RunAsUser == 0 || p.SeccompProfile.Type != corev1.SeccompProfileTypeRuntimeDefault {
-		t.Errorf("security context of the pod: %+v", p)
+		t.Errorf("security context of the pod: %+v, want a non-root user and the RuntimeDefault seccomp profile", p)
 	}
 	for _, c := range spec.Containers {
 		s := c.SecurityContext
 		if *s.AllowPrivilegeEscalation || !*s.ReadOnlyRootFilesystem || len(s.Capabilities.Add) > 0 ||
 			len(s.Capabilities.Drop) != 1 || s.Capabilities.Drop[0] != "ALL" {
-			t.Errorf("security context of %s: %+v", c.Name, s)
+			t.Errorf("security context of %s: %+v, want no privileges and a read-only root file system", c.Name, s)
 		}
 		for _, m := range c.VolumeMounts {
 			if m.SubPath != "" || !m.ReadOnly {
-				t.Errorf("%s is mounted as a single file or writable: such a mount is never refreshed", m.Name)
+				t.Errorf("%s is writable or has a subPath, want a read-only directory that the kubelet refreshes", m.Name)
 			}
 		}
 	}
 	for _, v := range spec.Volumes {
 		if v.HostPath != nil || (v.Secret != nil && *v.Secret.DefaultMode&0o7 != 0) {
-			t.Errorf("volume %s is a path of the node, or everybody may read it", v.Name)
+			t.Errorf("volume %s is a hostPath or is readable by all users, want neither", v.Name)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func TestProbes(t *testing.T) {
 		}
 	}
 	if c.StartupProbe.HTTPGet.Path != "/healthz" {
-		t.Errorf("startup probe %+v", c.StartupProbe.HTTPGet)
+		t.Errorf("startup probe = %+v, want the path /healthz", c.StartupProbe.HTTPGet)
 	}
 }
 
@@ -123,26 +123,26 @@ func TestPodShape(t *testing.T) {
 	}
 	p := template(t, cluster)
 	if p.Labels["team"] != "a" || p.Labels[LabelCluster] != "demo" {
-		t.Errorf("labels %v", p.Labels)
+		t.Errorf("labels = %v, want team=a and the operator's cluster label", p.Labels)
 	}
 	if p.Annotations["note"] != "b" || p.Annotations[AnnotationConfig] == "c" {
-		t.Errorf("annotations %v", p.Annotations)
+		t.Errorf("annotations = %v, want note=b and the operator's configuration hash", p.Annotations)
 	}
 	s, c := p.Spec, p.Spec.Containers[0]
 	if s.NodeSelector["disk"] != "ssd" || len(s.Tolerations) != 1 || s.PriorityClassName != "high" ||
 		s.Affinity.NodeAffinity == nil || s.ImagePullSecrets[0].Name != "registry" {
-		t.Errorf("pod %+v", s)
+		t.Errorf("pod spec = %+v, want the scheduling settings and the pull Secret of the WampCluster", s)
 	}
 	if c.ImagePullPolicy != corev1.PullNever || c.Image != image || c.Resources.Claims[0].Name != "device" || c.Resources.Requests != nil {
-		t.Errorf("container %+v", c)
+		t.Errorf("container = %+v, want the given image, and the pull policy and resources of the WampCluster", c)
 	}
 	if len(c.Env) != 3 || c.Env[0].Name != "POD_NAME" || c.Env[1].Name != "POD_IP" || c.Env[2].Name != "GOGC" {
-		t.Errorf("environment %+v", c.Env)
+		t.Errorf("environment = %+v, want POD_NAME, POD_IP and GOGC", c.Env)
 	}
 	if len(s.TopologySpreadConstraints) != 2 ||
 		s.TopologySpreadConstraints[0].LabelSelector.MatchLabels[LabelCluster] != "demo" ||
 		s.TopologySpreadConstraints[1].LabelSelector.MatchLabels["x"] != "y" {
-		t.Errorf("spread %+v", s.TopologySpreadConstraints)
+		t.Errorf("topology spread = %+v, want the default selector in the first constraint and x=y in the second", s.TopologySpreadConstraints)
 	}
 	if cluster.Spec.Pod.Labels[LabelCluster] != "other" {
 		t.Error("the builder changed the WampCluster that it was given")
@@ -152,12 +152,12 @@ func TestPodShape(t *testing.T) {
 func TestDefaultSpread(t *testing.T) {
 	spread := template(t, demo()).Spec.TopologySpreadConstraints
 	if len(spread) != 1 || spread[0].TopologyKey != corev1.LabelHostname || spread[0].WhenUnsatisfiable != corev1.ScheduleAnyway {
-		t.Errorf("spread %+v: routers prefer different nodes and start without them", spread)
+		t.Errorf("topology spread = %+v, want one constraint on the hostname with ScheduleAnyway", spread)
 	}
 	cluster := demo()
 	cluster.Spec.Pod.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{}
 	if spread := template(t, cluster).Spec.TopologySpreadConstraints; len(spread) != 0 {
-		t.Errorf("an empty list gives %+v", spread)
+		t.Errorf("topology spread for an empty list = %+v, want none", spread)
 	}
 }
 
@@ -172,10 +172,10 @@ func TestDrainDelayKeepsTheRouterReady(t *testing.T) {
 			t.Errorf("drainDelay %s: the probe asks for %s, want %s", delay, got, want)
 		}
 		if got := RouterConfiguration(cluster).DrainDelay; (got != nil) != (delay > 0) || got != nil && got.Duration != delay {
-			t.Errorf("drainDelay %s: routers are told %v", delay, got)
+			t.Errorf("drainDelay %s: the configuration has %v, want the same delay, or nil for zero", delay, got)
 		}
 		if delay == 0 && toJSON(t, StatefulSet(cluster, image, 1)) != toJSON(t, StatefulSet(demo(), image, 1)) {
-			t.Error("drainDelay 0s is another pod template than none")
+			t.Error("drainDelay 0s changes the pod template, want it unchanged")
 		}
 	}
 }
@@ -187,10 +187,10 @@ func TestEventLoopRestartsRoutersUnlessAuto(t *testing.T) {
 		cluster := demo()
 		cluster.Spec.EventLoop = mode
 		if got := RouterConfiguration(cluster).EventLoop; got != want {
-			t.Errorf("%s: the configuration has %q", mode, got)
+			t.Errorf("%s: EventLoop = %q, want %q", mode, got, want)
 		}
 		if same := toJSON(t, StatefulSet(cluster, image, 1)) == toJSON(t, StatefulSet(demo(), image, 1)); same != (want == "") {
-			t.Errorf("%s: the pod template is unchanged: %v", mode, same)
+			t.Errorf("%s: the pod template is unchanged: %v, want %v", mode, same, !same)
 		}
 	}
 }
@@ -201,11 +201,11 @@ func TestLinkTimeoutRestartsRoutersUnlessDefault(t *testing.T) {
 		cluster.Spec.LinkTimeout = &metav1.Duration{Duration: timeout}
 		got := RouterConfiguration(cluster).Cluster.LinkTimeout
 		if (got != nil) != restarts || got != nil && got.Duration != timeout {
-			t.Errorf("%s: the configuration has %v", timeout, got)
+			t.Errorf("%s: LinkTimeout = %v, want the same timeout, or nil for the default", timeout, got)
 		}
 		changed := toJSON(t, StatefulSet(cluster, image, 1)) != toJSON(t, StatefulSet(demo(), image, 1))
 		if changed != restarts {
-			t.Errorf("%s: the pod template has changed: %t", timeout, changed)
+			t.Errorf("%s: the pod template has changed: %t, want %t", timeout, changed, restarts)
 		}
 	}
 }

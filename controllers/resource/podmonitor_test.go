@@ -12,7 +12,7 @@ import (
 func TestPodMonitor(t *testing.T) {
 	cluster := demo()
 	if !WantsPodMonitor(cluster) {
-		t.Error("a WampCluster that says nothing gets none")
+		t.Error("WantsPodMonitor = false by default, want true")
 	}
 	type endpoint struct {
 		Port, Path, Interval string
@@ -31,25 +31,25 @@ func TestPodMonitor(t *testing.T) {
 	}
 	m := as[monitor](t, PodMonitor(cluster))
 	if m.Kind != "PodMonitor" || m.APIVersion != "monitoring.coreos.com/v1" || m.Name != "demo-router" {
-		t.Errorf("%s %s %s", m.APIVersion, m.Kind, m.Name)
+		t.Errorf("got %s %s %s, want monitoring.coreos.com/v1 PodMonitor demo-router", m.APIVersion, m.Kind, m.Name)
 	}
 	if m.Spec.Selector.MatchLabels[LabelCluster] != "demo" || len(m.Spec.PodMetricsEndpoints) != 1 {
-		t.Fatalf("%+v", m.Spec)
+		t.Fatalf("PodMonitor spec = %+v, want one endpoint for the pods of demo", m.Spec)
 	}
 	e := m.Spec.PodMetricsEndpoints[0]
 	if e.Port != PortNameAdmin || e.Path != "/metrics" || e.Interval != "" || e.Relabelings[0].TargetLabel != "wamp_cluster" {
-		t.Errorf("endpoint %+v", e)
+		t.Errorf("endpoint = %+v, want /metrics at the admin port, no interval, and the label wamp_cluster", e)
 	}
 
 	cluster.Spec.Monitoring = v1alpha1.Monitoring{Labels: map[string]string{"release": "prometheus", LabelCluster: "other"},
 		Interval: &metav1.Duration{Duration: 90 * time.Second}}
 	m = as[monitor](t, PodMonitor(cluster))
 	if m.Labels["release"] != "prometheus" || m.Labels[LabelCluster] != "demo" || m.Spec.PodMetricsEndpoints[0].Interval != "90s" {
-		t.Errorf("%v %+v", m.Labels, m.Spec.PodMetricsEndpoints)
+		t.Errorf("labels = %v, endpoints = %+v; want release=prometheus, the cluster's label and the interval 90s", m.Labels, m.Spec.PodMetricsEndpoints)
 	}
 	cluster.Spec.Monitoring.PodMonitor = v1alpha1.PodMonitorNone
 	if WantsPodMonitor(cluster) {
-		t.Error("podMonitor: None gets one")
+		t.Error("WantsPodMonitor = true with podMonitor None, want false")
 	}
 }
 

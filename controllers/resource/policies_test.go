@@ -37,7 +37,7 @@ func TestFieldsThatPoliciesDemand(t *testing.T) {
 		}},
 	} {
 		if toJSON(t, test.got) != toJSON(t, test.want) {
-			t.Errorf("got %s, want %s", toJSON(t, test.got), toJSON(t, test.want))
+			t.Errorf("field = %s, want %s", toJSON(t, test.got), toJSON(t, test.want))
 		}
 	}
 }

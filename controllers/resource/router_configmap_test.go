@@ -45,7 +45,7 @@ replicas: 3
 		t.Errorf("peers.yaml is\n%s\nwant\n%s", got, peers)
 	}
 	if cm.Name != "demo-config" {
-		t.Errorf("name %s", cm.Name)
+		t.Errorf("ConfigMap name = %s, want demo-config", cm.Name)
 	}
 }
 
@@ -57,7 +57,7 @@ func TestRouterConfigurationWithTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	if config.Listen != ":8443" || config.TLS == nil || config.TLS.CertFile != "/etc/wamp/tls/tls.crt" || config.TLS.KeyFile != "/etc/wamp/tls/tls.key" {
-		t.Errorf("configuration %+v", config)
+		t.Errorf("configuration = %+v, want port 8443 with the certificate and key in /etc/wamp/tls", config)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestPathsAreMounted(t *testing.T) {
 	}
 	// The volume names every possible snapshot part from the start, so a growing snapshot restarts no router.
 	if len(parts) != v1alpha1.MaxSnapshotParts-1 || parts[0] != "demo-snapshot-1 snapshot-1.yaml" {
-		t.Errorf("the other parts of the snapshot are %v", parts)
+		t.Errorf("the other parts of the snapshot are %v, want %d parts, starting with demo-snapshot-1", parts, v1alpha1.MaxSnapshotParts-1)
 	}
 }
 

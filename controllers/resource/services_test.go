@@ -14,14 +14,14 @@ import (
 func TestHeadlessService(t *testing.T) {
 	s := as[corev1.Service](t, HeadlessService(demo()))
 	if s.Name != "demo-headless" || s.Spec.ClusterIP != corev1.ClusterIPNone || !s.Spec.PublishNotReadyAddresses {
-		t.Errorf("service %s %+v", s.Name, s.Spec)
+		t.Errorf("Service = %s %+v, want demo-headless without a cluster IP and with unready pods", s.Name, s.Spec)
 	}
 	ports := map[string]corev1.ServicePort{}
 	for _, p := range s.Spec.Ports {
 		ports[p.Name] = p
 	}
 	if ports[PortNameGossipUDP].Protocol != corev1.ProtocolUDP || ports[PortNameGossipUDP].Port != PortGossip || ports[PortNameLinks].Port != PortLinks {
-		t.Errorf("ports %+v", s.Spec.Ports)
+		t.Errorf("ports = %+v, want the UDP gossip port and the link port", s.Spec.Ports)
 	}
 }
 
@@ -29,20 +29,20 @@ func TestHeadlessService(t *testing.T) {
 func TestPeersService(t *testing.T) {
 	s := as[corev1.Service](t, PeersService(demo()))
 	if s.Name != "demo-peers" || s.Spec.ClusterIP == corev1.ClusterIPNone || !s.Spec.PublishNotReadyAddresses || s.Spec.SessionAffinity != "" {
-		t.Errorf("service %s %+v", s.Name, s.Spec)
+		t.Errorf("Service = %s %+v, want demo-peers with a cluster IP, unready pods and no session affinity", s.Name, s.Spec)
 	}
 	if len(s.Spec.Ports) != 1 || s.Spec.Ports[0].Port != PortGossip || s.Spec.Ports[0].Protocol != corev1.ProtocolTCP {
-		t.Errorf("ports %+v", s.Spec.Ports)
+		t.Errorf("ports = %+v, want only the TCP gossip port", s.Spec.Ports)
 	}
 }
 
 func TestClientService(t *testing.T) {
 	s := as[corev1.Service](t, ClientService(demo()))
 	if s.Name != "demo" || s.Spec.Type != corev1.ServiceTypeClusterIP || len(s.Spec.Ports) != 1 {
-		t.Fatalf("service %s %+v", s.Name, s.Spec)
+		t.Fatalf("Service = %s %+v, want demo of type ClusterIP with one port", s.Name, s.Spec)
 	}
 	if p := s.Spec.Ports[0]; p.Port != 8080 || p.TargetPort.StrVal != PortNameClient || p.NodePort != 0 || p.AppProtocol != nil {
-		t.Errorf("port %+v", p)
+		t.Errorf("port = %+v, want 8080 for the client port, without nodePort or appProtocol", p)
 	}
 	if s.Spec.PublishNotReadyAddresses {
 		t.Error("clients are sent to routers that are not ready")
@@ -54,7 +54,7 @@ func TestClientService(t *testing.T) {
 	s = as[corev1.Service](t, ClientService(cluster))
 	if p := s.Spec.Ports[0]; p.Port != 80 || p.NodePort != 30080 || *p.AppProtocol != "kubernetes.io/ws" || s.Spec.Type != corev1.ServiceTypeNodePort || s.Annotations["a"] != "b" ||
 		s.Spec.SessionAffinity != corev1.ServiceAffinityClientIP {
-		t.Errorf("service %+v", s)
+		t.Errorf("Service = %+v, want the type, ports, appProtocol, annotation and affinity of spec.service", s)
 	}
 }
 
@@ -65,10 +65,10 @@ func TestServiceForLoadBalancers(t *testing.T) {
 		ExternalTrafficPolicy: corev1.ServiceExternalTrafficPolicyLocal, LoadBalancerClass: "example.com/internal"}
 	s := as[corev1.Service](t, ClientService(cluster))
 	if s.Spec.ExternalTrafficPolicy != corev1.ServiceExternalTrafficPolicyLocal || *s.Spec.LoadBalancerClass != "example.com/internal" {
-		t.Errorf("service %+v", s.Spec)
+		t.Errorf("client Service = %+v, want the traffic policy Local and the class example.com/internal", s.Spec)
 	}
 	if h := as[corev1.Service](t, HeadlessService(cluster)); h.Spec.ExternalTrafficPolicy != "" || h.Spec.LoadBalancerClass != nil {
-		t.Errorf("headless service %+v", h.Spec)
+		t.Errorf("headless Service = %+v, want no load balancer settings", h.Spec)
 	}
 }
 

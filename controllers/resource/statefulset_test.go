@@ -12,13 +12,13 @@ import (
 func TestStatefulSet(t *testing.T) {
 	set := as[appsv1.StatefulSet](t, StatefulSet(demo(), image, 1))
 	if set.Name != "demo" || set.Namespace != "apps" || *set.Spec.Replicas != 3 {
-		t.Errorf("name %s/%s, replicas %d", set.Namespace, set.Name, *set.Spec.Replicas)
+		t.Errorf("StatefulSet = %s/%s with %d replicas, want apps/demo with 3", set.Namespace, set.Name, *set.Spec.Replicas)
 	}
 	if set.Spec.PodManagementPolicy != appsv1.ParallelPodManagement {
-		t.Error("routers wait for one another to start")
+		t.Errorf("podManagementPolicy = %s, want Parallel", set.Spec.PodManagementPolicy)
 	}
 	if set.Spec.ServiceName != HeadlessServiceName("demo") {
-		t.Errorf("serviceName %q", set.Spec.ServiceName)
+		t.Errorf("serviceName = %q, want the headless Service", set.Spec.ServiceName)
 	}
 	for key, value := range set.Spec.Selector.MatchLabels {
 		if set.Spec.Template.Labels[key] != value {
@@ -26,7 +26,7 @@ func TestStatefulSet(t *testing.T) {
 		}
 	}
 	if owner := metav1.GetControllerOf(&set); owner == nil || owner.UID != "demo-uid" || *owner.BlockOwnerDeletion {
-		t.Errorf("owner %+v: the garbage collector has to follow it, and the deletion must not wait", owner)
+		t.Errorf("controller = %+v, want demo-uid without blockOwnerDeletion", owner)
 	}
 }
 
@@ -43,9 +43,9 @@ func TestTerminationGracePeriod(t *testing.T) {
 	late := demo()
 	late.Spec.DrainDelay = &metav1.Duration{Duration: 30 * time.Second}
 	if set := as[appsv1.StatefulSet](t, StatefulSet(late, image, 1)); *set.Spec.Template.Spec.TerminationGracePeriodSeconds != 60 {
-		t.Error("drainDelay is taken from the time for the drain")
+		t.Errorf("grace period with a drainDelay of 30 s = %d s, want 60", *set.Spec.Template.Spec.TerminationGracePeriodSeconds)
 	}
 	if set := as[appsv1.StatefulSet](t, StatefulSet(demo(), image, 1)); *set.Spec.Template.Spec.TerminationGracePeriodSeconds != 30 {
-		t.Error("without a drainTimeout a router has 20 s and 10 more")
+		t.Errorf("default grace period = %d s, want 30", *set.Spec.Template.Spec.TerminationGracePeriodSeconds)
 	}
 }

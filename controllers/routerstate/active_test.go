@@ -25,7 +25,7 @@ func TestIgnoresFailover(t *testing.T) {
 	for warnings, want := range map[string]bool{"": false, "spec.other" + rest: false, "spec.other" + rest + "\nspec.failover" + rest: true} {
 		state := &v1alpha1.RouterReplicaState{Ready: true, Documents: v1alpha1.RouterDocumentsState{Warnings: warnings}}
 		if got := (View{Replicas: map[string]Replica{"a": {Believed: true, State: state}}}).IgnoresFailover(); got != want {
-			t.Errorf("%q: %v", warnings, got)
+			t.Errorf("warnings %q: IgnoresFailover = %v, want %v", warnings, got, want)
 		}
 	}
 }

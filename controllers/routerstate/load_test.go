@@ -89,9 +89,9 @@ func TestLoad(t *testing.T) {
 			got, changed, err := loads.Load(demo, key)
 			switch {
 			case trouble == "" && (err != nil || got != Load{Running: running, Waiting: waiting}):
-				t.Errorf("%+v, %v; want %d running, %d waiting", got, err, running, waiting)
+				t.Errorf("Load = %+v, %v; want %d running, %d waiting", got, err, running, waiting)
 			case trouble != "" && (err == nil || !strings.Contains(err.Error(), trouble)):
-				t.Errorf("%v; want an error with %q", err, trouble)
+				t.Errorf("Load returned %v, want an error with %q", err, trouble)
 			}
 			return changed
 		}
@@ -111,7 +111,7 @@ func TestLoad(t *testing.T) {
 		changed := expect(2, 3, "")
 		select {
 		case <-changed:
-			t.Error("a change without a line")
+			t.Error("a change was signaled although no router has reported one")
 		default:
 		}
 		n.report(t, "10.0.0.1", line(4, 0, false))
@@ -124,7 +124,7 @@ func TestLoad(t *testing.T) {
 		expect(2, 7, "")
 		n.report(t, "10.0.0.1", line(4, 0, false))
 
-		// The last figures of a broken stream count for a short time only.
+		// After a stream breaks, the load that it last reported counts only for a short time.
 		n.mu.Lock()
 		n.failing = true
 		broken := n.loads["10.0.0.0"]
@@ -156,7 +156,7 @@ func TestLoad(t *testing.T) {
 		time.Sleep(loadStreamIdleTimeout + 2*loadStreamSyncInterval)
 		synctest.Wait()
 		if n.open() != 0 {
-			t.Error("the load is still read after nothing has requested it for long")
+			t.Error("load streams are still open long after the last request, want none")
 		}
 	})
 }
@@ -172,12 +172,12 @@ func TestLoadOfAMinorityIsUnknown(t *testing.T) {
 		alone := complete("demo-0", "a")
 		alone.Router.Minority = true
 		h.say(t, "10.0.0.0", alone)
-		_, _, _ = loads.Load(demo, snapshot.ProcedureKey{}) // opens the streams
+		_, _, _ = loads.Load(demo, snapshot.ProcedureKey{}) // the first request opens the load streams
 		synctest.Wait()
 		n.report(t, "10.0.0.0", v1alpha1.RouterLoad{Complete: true})
 		got, _, err := loads.Load(demo, snapshot.ProcedureKey{})
 		if err == nil || !strings.Contains(err.Error(), "minority") {
-			t.Errorf("%+v, %v; want an error about the minority", got, err)
+			t.Errorf("Load = %+v, %v; want an error about the minority", got, err)
 		}
 	})
 }
@@ -192,7 +192,7 @@ func TestAnsweredCallsCountForAWhile(t *testing.T) {
 		state := complete("demo-0", "a")
 		state.Router.Features = append(state.Router.Features, v1alpha1.FeatureServices)
 		key := snapshot.ProcedureKey{Realm: "realm1", URI: "com.example.", Match: v1alpha1.MatchPrefix}
-		_, _, _ = loads.Load(demo, key) // opens the stream
+		_, _, _ = loads.Load(demo, key) // the first request opens the load stream
 		synctest.Wait()
 		for _, step := range []struct {
 			name     string
@@ -202,12 +202,12 @@ func TestAnsweredCallsCountForAWhile(t *testing.T) {
 			want     bool
 		}{
 			{"calls of unknown age", 0, true, 7, false},
-			{"a call", time.Second, false, 8, true},
-			{"shortly after it", time.Second, false, 8, true},
-			{"no more calls", recentAnswerWindow, false, 8, false},
+			{"a call was just answered", time.Second, false, 8, true},
+			{"one second after the last call", time.Second, false, 8, true},
+			{"the last call is no longer recent", recentAnswerWindow, false, 8, false},
 			{"a call between two streams", time.Second, true, 9, true},
-			{"declared anew", recentAnswerWindow, false, 0, false},
-			{"its first call", time.Second, false, 1, true},
+			{"the counter is reset by a new declaration", recentAnswerWindow, false, 0, false},
+			{"the first call after a reset", time.Second, false, 1, true},
 		} {
 			time.Sleep(step.after)
 			h.say(t, "10.0.0.0", state)
@@ -217,7 +217,7 @@ func TestAnsweredCallsCountForAWhile(t *testing.T) {
 			procedure, _, err := loads.Load(demo, key)
 			service, _, serviceErr := loads.ServiceLoad(demo, "pool")
 			if want := (Load{Answered: step.want}); procedure != want || service != want || err != nil || serviceErr != nil {
-				t.Errorf("%s: the procedure has %+v, %v, and the service %+v, %v", step.name, procedure, err, service, serviceErr)
+				t.Errorf("%s: the procedure has %+v, %v, and the service %+v, %v; want %+v for both", step.name, procedure, err, service, serviceErr, want)
 			}
 		}
 	})

@@ -44,20 +44,20 @@ func TestFold(t *testing.T) {
 		{"the complete line", v1alpha1.RouterState{Complete: true, Router: &v1alpha1.RouterReplicaState{Replica: "demo-0"},
 			Procedures: []v1alpha1.RouterProcedureState{procedure("x", a), procedure("y", a), procedure("empty")}}, true, []string{"x", "y"}},
 		{"an empty line", v1alpha1.RouterState{}, true, nil},
-		{"the same again", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("x", a)}}, true, nil},
-		{"a callee more", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("x", a, b)}}, true, []string{"x"}},
-		{"a procedure gone", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("y")}}, true, []string{"y"}},
-		{"gone again", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("y")}}, true, nil},
-		{"complete again, without x and with z", v1alpha1.RouterState{Complete: true,
+		{"a delta that changes nothing", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("x", a)}}, true, nil},
+		{"a delta adds a callee", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("x", a, b)}}, true, []string{"x"}},
+		{"a delta removes a procedure", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("y")}}, true, []string{"y"}},
+		{"a delta removes an absent procedure", v1alpha1.RouterState{Procedures: []v1alpha1.RouterProcedureState{procedure("y")}}, true, nil},
+		{"a complete line replaces x with z", v1alpha1.RouterState{Complete: true,
 			Procedures: []v1alpha1.RouterProcedureState{procedure("z", b)}}, true, []string{"x", "z"}},
 	} {
 		changed, heard := r.Fold(&step.line)
 		if heard != step.heard || !slices.Equal(names(changed.Procedures), step.changed) {
-			t.Errorf("%s: heard %v, changed %v, want %v, %v", step.name, heard, names(changed.Procedures), step.heard, step.changed)
+			t.Errorf("%s: line applied = %v, changed = %v; want %v, %v", step.name, heard, names(changed.Procedures), step.heard, step.changed)
 		}
 	}
 	if r.Router.Replica != "demo-0" || len(r.Procedures) != 1 {
-		t.Errorf("folded into %+v", r)
+		t.Errorf("final report = %+v, want demo-0 with one procedure", r)
 	}
 }
 
@@ -75,27 +75,27 @@ func TestMerge(t *testing.T) {
 		reports map[string]*report
 		want    []v1alpha1.RouterCalleeState
 	}{
-		{"all agree, in the order of stamps", map[string]*report{
+		{"all routers agree, and callees are sorted by stamp", map[string]*report{
 			"demo-0": reportOf(procedure("x", c1, c2, c0)), "demo-1": reportOf(procedure("x", c0, c1, c2)), "demo-2": reportOf(procedure("x", c0, c1, c2)),
 		}, []v1alpha1.RouterCalleeState{c1, c2, c0}},
-		{"its own router does not know a callee any more", map[string]*report{
+		{"a callee's own router no longer reports it", map[string]*report{
 			"demo-0": reportOf(procedure("x", c0, c1)), "demo-1": reportOf(),
 		}, []v1alpha1.RouterCalleeState{c0}},
-		{"only its own router knows a callee yet", map[string]*report{
+		{"only a callee's own router reports it", map[string]*report{
 			"demo-0": reportOf(), "demo-1": reportOf(procedure("x", c1)),
 		}, []v1alpha1.RouterCalleeState{c1}},
-		{"its own router is not heard", map[string]*report{
+		{"a callee's own router is silent", map[string]*report{
 			"demo-0": reportOf(procedure("x", c0, c2)), "demo-1": reportOf(procedure("x", c2)),
 		}, []v1alpha1.RouterCalleeState{c2, c0}},
-		{"nobody knows it", map[string]*report{"demo-0": reportOf()}, nil},
-		{"nobody is heard", nil, nil},
+		{"no router reports the procedure", map[string]*report{"demo-0": reportOf()}, nil},
+		{"all routers are silent", nil, nil},
 	} {
 		got, found := merge(keyNamed("x"), c.reports)
 		if !slices.Equal(got.Callees, c.want) || found != (len(c.want) > 0) {
-			t.Errorf("%s: %v, want %v", c.name, got.Callees, c.want)
+			t.Errorf("%s: callees = %v, want %v", c.name, got.Callees, c.want)
 		}
 		if found && (got.Registration != 7 || got.Invoke != v1alpha1.InvokeFirst) {
-			t.Errorf("%s: %+v", c.name, got)
+			t.Errorf("%s: procedure = %+v, want registration 7 with the policy first", c.name, got)
 		}
 	}
 }

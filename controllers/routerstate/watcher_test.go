@@ -26,7 +26,7 @@ var demo = types.NamespacedName{Namespace: "apps", Name: "demo"}
 type network struct {
 	mu    sync.Mutex
 	pipes map[string]*io.PipeWriter
-	// refuse lists the addresses that do not answer; dials counts attempts.
+	// refuse holds the addresses that refuse connections. dials counts the connection attempts for each address.
 	refuse map[string]bool
 	dials  map[string]int
 	token  string
@@ -157,14 +157,14 @@ func TestWatch(t *testing.T) {
 		h.say(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10), callee("demo-1", 2, 20))))
 		h.expectHearing(t, Reachable)
 		if c := h.told(); !c.All || !slices.Contains(names(c.Procedures), "x") || !slices.Equal(c.Hashes, []string{"h1"}) {
-			t.Errorf("told %+v", c)
+			t.Errorf("change = %+v, want All, the procedure x and the hash h1", c)
 		}
 		if p, _ := h.Procedure(demo, keyNamed("x")); len(p.Callees) != 2 {
-			t.Errorf("callees %v: the other router is not heard yet and others speak for it", p.Callees)
+			t.Errorf("callees = %v, want 2, including the callee of the router that has not reported yet", p.Callees)
 		}
 		h.say(t, "10.0.0.1", complete("demo-1", "h1"))
 		if p, _ := h.Procedure(demo, keyNamed("x")); len(p.Callees) != 1 {
-			t.Errorf("callees %v: the router of the second one reports that it is gone", p.Callees)
+			t.Errorf("callees = %v, want 1 after the second callee's router has reported it gone", p.Callees)
 		}
 		h.told()
 
@@ -173,11 +173,11 @@ func TestWatch(t *testing.T) {
 		busy.Router.Sessions = 17
 		h.say(t, "10.0.0.0", v1alpha1.RouterState{Router: busy.Router})
 		if c := h.told(); c.Replicas || c.All || len(c.Hashes)+len(c.Procedures) > 0 {
-			t.Errorf("told %+v of a session", c)
+			t.Errorf("change after a new session count = %+v, want none", c)
 		}
 		h.say(t, "10.0.0.0", v1alpha1.RouterState{Router: complete("demo-0", "h2").Router})
 		if c := h.told(); !c.Replicas || c.All || len(c.Hashes) != 2 {
-			t.Errorf("told %+v of a new snapshot, want both hashes", c)
+			t.Errorf("change = %+v after a new snapshot, want both hashes", c)
 		}
 
 		// A broken stream is reopened, and its procedures are reported as changed.
@@ -186,24 +186,24 @@ func TestWatch(t *testing.T) {
 		}
 		synctest.Wait()
 		if r := h.View(demo).Replicas["demo-0"]; r.Connected || r.Serving() || r.Trouble != "the router closed the stream" {
-			t.Errorf("replica %+v", r)
+			t.Errorf("replica = %+v, want it disconnected because the router closed the stream", r)
 		}
 		if c := h.told(); !slices.Contains(names(c.Procedures), "x") || c.All {
-			t.Errorf("told %+v", c)
+			t.Errorf("change = %+v, want the procedure x and not All", c)
 		}
 		time.Sleep(time.Second)
 		h.say(t, "10.0.0.0", complete("demo-0", "h2"))
 		if r := h.View(demo).Replicas["demo-0"]; !r.Serving() || r.Trouble != "" {
-			t.Errorf("replica %+v", r)
+			t.Errorf("replica = %+v, want it serving without an error", r)
 		}
 		if c := h.told(); !slices.Contains(names(c.Procedures), "x") {
-			t.Errorf("told %+v: x went while the stream was broken", c)
+			t.Errorf("change = %+v, want the procedure x, which was removed while the stream was broken", c)
 		}
 
 		// The stream of a deleted pod is closed. Without pods, the cluster has no routers.
 		h.Watch(demo, []Target{target("1")}, "secret")
 		if _, still := h.View(demo).Replicas["demo-0"]; still {
-			t.Error("a pod that is gone is listened to")
+			t.Error("the view still contains the deleted pod demo-0")
 		}
 		h.Watch(demo, nil, "secret")
 		h.expectHearing(t, NoRouters)
@@ -228,19 +228,19 @@ func TestGrace(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		h.expectHearing(t, Reachable)
 		if c := h.told(); c.All || len(c.Hashes) > 0 {
-			t.Errorf("told %+v within the time of grace", c)
+			t.Errorf("change within the grace period = %+v, want neither All nor hashes", c)
 		}
 		if v := h.View(demo); v.ServingHashes()["demo-0"] != "h1" {
-			t.Errorf("view %+v", v)
+			t.Errorf("view = %+v, want demo-0 still serving h1", v)
 		}
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		h.expectHearing(t, Unreachable)
 		if c := h.told(); !c.All {
-			t.Errorf("told %+v when the time of grace was over", c)
+			t.Errorf("change after the grace period = %+v, want All", c)
 		}
 		if v := h.View(demo); len(v.ServingHashes()) != 0 || !strings.Contains(v.Replicas["demo-0"].Trouble, "connection refused") {
-			t.Errorf("view %+v", v)
+			t.Errorf("view = %+v, want no serving router, and connection refused for demo-0", v)
 		}
 	})
 }
@@ -253,12 +253,12 @@ func TestNeverHeard(t *testing.T) {
 		synctest.Wait()
 		h.expectHearing(t, Unreachable)
 		if trouble := h.View(demo).Replicas["demo-0"].Trouble; !strings.Contains(trouble, "401") {
-			t.Errorf("trouble %q", trouble)
+			t.Errorf("Trouble = %q, want status 401", trouble)
 		}
 		// Retries back off, so that a hundred unavailable routers do not cause a flood of requests.
 		time.Sleep(time.Minute)
 		if n := h.dialed("10.0.0.0"); n < 20 || n > 90 {
-			t.Errorf("%d attempts in 66 s", n)
+			t.Errorf("made %d connection attempts in 66 s, want 20 to 90", n)
 		}
 		// With the right token, the cluster becomes Reachable.
 		h.Watch(demo, []Target{target("0")}, "secret")
@@ -297,11 +297,11 @@ func TestGarbage(t *testing.T) {
 		h.Watch(demo, []Target{target("0")}, "secret")
 		synctest.Wait()
 		if _, err := h.pipe("10.0.0.0").Write([]byte("<html>no</html>\n")); err != nil {
-			t.Log(err) // the reader may have closed it in the middle
+			t.Log(err) // the watcher may close the stream before the write is complete
 		}
 		synctest.Wait()
 		if trouble := h.View(demo).Replicas["demo-0"].Trouble; !strings.Contains(trouble, "invalid character") {
-			t.Errorf("trouble %q", trouble)
+			t.Errorf("Trouble = %q, want a JSON syntax error", trouble)
 		}
 		time.Sleep(time.Second)
 		h.say(t, "10.0.0.0", complete("demo-0", "h1"))
@@ -324,7 +324,7 @@ func TestNewPodOfTheSameName(t *testing.T) {
 			t.Error("the callees of the old pod are still there")
 		}
 		if c := h.told(); !slices.Contains(names(c.Procedures), "x") || !c.All {
-			t.Errorf("told %+v", c)
+			t.Errorf("change = %+v, want All and the procedure x", c)
 		}
 		h.say(t, "10.0.0.9", complete("demo-0", "h1"))
 		h.expectHearing(t, Reachable)
@@ -341,7 +341,7 @@ func TestReportsOutlastANewToken(t *testing.T) {
 			synctest.Wait()
 			_, found := h.Procedure(demo, keyNamed("x"))
 			if v := h.View(demo); !found || !v.Replicas["demo-0"].Serving() {
-				t.Errorf("token %q: procedure found: %t, view %+v", token, found, v)
+				t.Errorf("token %q: procedure found: %t, view %+v; want the procedure found and demo-0 serving", token, found, v)
 			}
 		}
 		time.Sleep(6 * time.Second)

@@ -85,9 +85,9 @@ func TestClientCertificates(t *testing.T) {
 		certificates []tls.Certificate
 		want         codes.Code
 	}{
-		"its certificate":     {[]tls.Certificate{pair}, codes.InvalidArgument}, // the request is empty
-		"no certificate":      {nil, codes.Unavailable},
-		"another certificate": {[]tls.Certificate{stranger}, codes.Unavailable},
+		"a trusted certificate":    {[]tls.Certificate{pair}, codes.InvalidArgument}, // the handshake succeeds, and the empty request is invalid
+		"no certificate":           {nil, codes.Unavailable},
+		"an untrusted certificate": {[]tls.Certificate{stranger}, codes.Unavailable},
 	} {
 		config := &tls.Config{RootCAs: authorities, ServerName: "localhost", Certificates: c.certificates}
 		connection, err := grpc.NewClient(ln.Addr().String(), grpc.WithTransportCredentials(credentials.NewTLS(config)))
@@ -96,7 +96,7 @@ func TestClientCertificates(t *testing.T) {
 		}
 		_, err = externalscaler.NewExternalScalerClient(connection).IsActive(ctx, &externalscaler.ScaledObjectRef{})
 		if status.Code(err) != c.want {
-			t.Errorf("%s: %v, want %v", name, err, c.want)
+			t.Errorf("%s: error = %v, want %v", name, err, c.want)
 		}
 		_ = connection.Close()
 	}

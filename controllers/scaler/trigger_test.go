@@ -18,7 +18,7 @@ func TestAnsweredCallsActivateOnlyWithoutAThreshold(t *testing.T) {
 		{1, routerstate.Load{Running: 1, Waiting: 1}, true},
 	} {
 		if got := (trigger{activationCalls: test.threshold}).isActive(test.load); got != test.want {
-			t.Errorf("%+v: active is %v", test, got)
+			t.Errorf("%+v: isActive = %v, want %v", test, got, test.want)
 		}
 	}
 }

@@ -23,7 +23,7 @@ import (
 type server struct {
 	client.WithWatch
 	mu      sync.Mutex
-	watches map[string]*watch.FakeWatcher // by namespace and field selector
+	watches map[string]*watch.FakeWatcher // keyed by namespace and field selector
 	opened  map[string]int
 	refuse  bool
 }
@@ -109,7 +109,7 @@ func (h *harness) expect(t *testing.T, want ...string) {
 	slices.Sort(h.told)
 	slices.Sort(want)
 	if !slices.Equal(h.told, want) {
-		t.Errorf("told %q, want %q", h.told, want)
+		t.Errorf("notifications = %q, want %q", h.told, want)
 	}
 	h.told = nil
 }
@@ -137,10 +137,10 @@ func TestEachSecretIsWatchedByName(t *testing.T) {
 		h.Forget(two)
 		synctest.Wait()
 		if !b.IsStopped() || h.server.of("a").IsStopped() {
-			t.Error("the watch of b goes on, or that of a does not")
+			t.Error("want the watch of b stopped, and the watch of a still open")
 		}
 		if h.server.opened["apps metadata.name=a"] != 1 || h.server.opened["apps metadata.name=b"] != 1 || len(h.server.opened) != 2 {
-			t.Errorf("watches were opened: %v", h.server.opened)
+			t.Errorf("opened watches = %v, want one for a and one for b", h.server.opened)
 		}
 	})
 }
@@ -168,7 +168,7 @@ func TestBrokenWatch(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		if n := len(h.told); n < 10 || n > 60 {
-			t.Errorf("told %d times in ten minutes without a watch", n)
+			t.Errorf("got %d notifications in ten minutes without a watch, want 10 to 60", n)
 		}
 	})
 }

@@ -63,7 +63,7 @@ func expect(t *testing.T, s *Snapshot, k ObjectKey, reason string, words ...stri
 	t.Helper()
 	got := s.Entries[k].Accepted
 	if got.Reason != reason || got.IsTrue() != (reason == ReasonAccepted) {
-		t.Errorf("%s: %+v, want %s", k, got, reason)
+		t.Errorf("%s: Accepted = %+v, want the reason %s", k, got, reason)
 	}
 	for _, w := range words {
 		if !strings.Contains(got.Message, w) {
@@ -71,7 +71,7 @@ func expect(t *testing.T, s *Snapshot, k ObjectKey, reason string, words ...stri
 		}
 	}
 	if (s.Entries[k].DocumentHash != "") != (reason == ReasonAccepted) {
-		t.Errorf("%s has the document %q", k, s.Entries[k].DocumentHash)
+		t.Errorf("%s: DocumentHash = %q, want a hash exactly if the object is accepted", k, s.Entries[k].DocumentHash)
 	}
 }
 
@@ -79,11 +79,11 @@ func expect(t *testing.T, s *Snapshot, k ObjectKey, reason string, words ...stri
 func TestDialectIsInTheDocumentOfThoseWhoSayIt(t *testing.T) {
 	shop := realm("apps", "shop", "realm1", 1)
 	if s := compile(new(Compiler), info(), []v1alpha1.WampRealm{shop}, nil); strings.Contains(string(s.Content), "dialect") {
-		t.Errorf("%s", s.Content)
+		t.Errorf("want no dialect in the snapshot, got:\n%s", s.Content)
 	}
 	shop.Spec.Dialect = v1alpha1.DialectCrossbar
 	if s := compile(new(Compiler), info(), []v1alpha1.WampRealm{shop}, nil); !strings.Contains(string(s.Content), "\n  dialect: Crossbar\n") {
-		t.Errorf("%s", s.Content)
+		t.Errorf("want dialect: Crossbar in the snapshot, got:\n%s", s.Content)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestNarrowedPermissionsAreNamed(t *testing.T) {
 	k := key("WampRealm", "apps", "shop")
 	s := compile(compiler, info(), []v1alpha1.WampRealm{shop}, nil)
 	if got := s.Entries[k].Accepted; got != accepted() {
-		t.Errorf("%+v", got)
+		t.Errorf("Accepted = %+v, want %+v", got, accepted())
 	}
 	shop.Generation++
 	for i := range maxListedWarnings + 1 {
@@ -130,7 +130,7 @@ func TestOlderWins(t *testing.T) {
 	expect(t, s, key("WampProcedure", "apps", "tie-a"), ReasonAccepted)
 	expect(t, s, key("WampProcedure", "apps", "tie-b"), ReasonConflict, "apps/tie-a")
 	if s.Realms != 2 || s.Procedures != 3 {
-		t.Errorf("%d realms and %d procedures", s.Realms, s.Procedures)
+		t.Errorf("the snapshot has %d realms and %d procedures, want 2 and 3", s.Realms, s.Procedures)
 	}
 }
 
@@ -179,13 +179,13 @@ func TestDoor(t *testing.T) {
 		admitted  bool
 		words     string
 	}{
-		{"own", v1alpha1.AllowedNamespaces{}, "apps", true, ""},
-		{"default", v1alpha1.AllowedNamespaces{}, "team-a", false, "or use the namespace apps"},
-		{"same", v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromSame}, "team-a", false, "from: All"},
-		{"all", v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromAll}, "team-a", true, ""},
-		{"label", selector(team), "team-a", true, ""},
-		{"other label", selector(team), "team-b", false, `labels that match "team=a"`},
-		{"own without label", selector(team), "apps", true, ""},
+		{"the cluster's own namespace", v1alpha1.AllowedNamespaces{}, "apps", true, ""},
+		{"another namespace by default", v1alpha1.AllowedNamespaces{}, "team-a", false, "or use the namespace apps"},
+		{"another namespace with Same", v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromSame}, "team-a", false, "from: All"},
+		{"another namespace with All", v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromAll}, "team-a", true, ""},
+		{"a namespace that matches the selector", selector(team), "team-a", true, ""},
+		{"a namespace that does not match the selector", selector(team), "team-b", false, `labels that match "team=a"`},
+		{"the cluster's own namespace needs no label", selector(team), "apps", true, ""},
 		{"no such namespace", selector(&metav1.LabelSelector{}), "gone", false, "labels that match"},
 		{"broken selector", selector(&metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "a", Operator: "Like"}}}),
 			"team-a", false, "correct the selector"},
@@ -195,7 +195,7 @@ func TestDoor(t *testing.T) {
 		}}
 		got := d.Admits(c.namespace)
 		if got.IsTrue() != c.admitted || !strings.Contains(got.Message, c.words) {
-			t.Errorf("%s: %+v", c.name, got)
+			t.Errorf("%s: Admits = %+v, want %t and a message with %q", c.name, got, c.admitted, c.words)
 		}
 	}
 }
@@ -241,10 +241,10 @@ func TestCompilerSeesChanges(t *testing.T) {
 	after := compile(c, info(), realms, procedures)
 	a, b := key("WampProcedure", "apps", "a"), key("WampProcedure", "apps", "b")
 	if before.Hash == after.Hash || before.Entries[a].DocumentHash == after.Entries[a].DocumentHash || before.Entries[b].DocumentHash != after.Entries[b].DocumentHash {
-		t.Errorf("before %+v\nafter %+v", before.Entries, after.Entries)
+		t.Errorf("want new hashes only for the snapshot and the document a:\nbefore %+v\nafter %+v", before.Entries, after.Entries)
 	}
 	if empty := compile(c, info(), nil, nil); len(c.documents) != 0 || len(empty.Content) == 0 {
-		t.Errorf("%d documents are remembered of objects that are gone", len(c.documents))
+		t.Errorf("the compiler caches %d documents of deleted objects, want 0 and a non-empty snapshot", len(c.documents))
 	}
 }
 
@@ -258,7 +258,7 @@ func TestContentIsTheSchema(t *testing.T) {
 	s := compile(new(Compiler), info(), []v1alpha1.WampRealm{r}, []v1alpha1.WampProcedure{p})
 	parts := strings.Split(string(s.Content), "\n---\n")
 	if len(parts) != 3 {
-		t.Fatalf("%d parts in\n%s", len(parts), s.Content)
+		t.Fatalf("the snapshot has %d sections, want 3:\n%s", len(parts), s.Content)
 	}
 	var gotRealm v1alpha1.WampRealm
 	var gotProcedure v1alpha1.WampProcedure
@@ -269,7 +269,7 @@ func TestContentIsTheSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	if gotRealm.Validate() != nil || gotProcedure.Validate() != nil || gotRealm.Name != "r" || gotProcedure.Namespace != "apps" || gotRealm.Status.ObservedGeneration != 0 {
-		t.Errorf("read back %+v %+v", gotRealm, gotProcedure)
+		t.Errorf("decoded realm = %+v, procedure = %+v; want valid objects with their metadata and without a status", gotRealm, gotProcedure)
 	}
 }
 
@@ -288,35 +288,35 @@ func TestBook(t *testing.T) {
 
 	first := with(a)
 	if _, known := store.Entry(name, keyA); known {
-		t.Error("something is known of a cluster that was never decided about")
+		t.Error("Entry found an object before the first Decide, want none")
 	}
 	store.Decide(name, first)
 	if len(told) != 1 || len(told[0]) != 2 {
-		t.Errorf("told %v, want the realm and a", told)
+		t.Errorf("notifications = %v, want the realm and a", told)
 	}
 	store.Decide(name, with(a))
 	if len(told) != 1 {
-		t.Errorf("told %v of nothing new", told[1:])
+		t.Errorf("notifications for an unchanged snapshot = %v, want none", told[1:])
 	}
 	store.Publish(name, first)
 	second := with(a, b)
 	store.Decide(name, second)
 	if len(told) != 2 || !slices.Equal(told[1], []ObjectKey{keyB}) {
-		t.Errorf("told %v, want b alone", told[1:])
+		t.Errorf("notifications = %v, want b alone", told[1:])
 	}
 	store.Publish(name, second)
 
-	// A router that is one snapshot behind serves a and not b.
+	// A router with the previous snapshot serves the procedure a, but not the new procedure b.
 	documentB := second.Entries[keyB].DocumentHash
 	if !store.Serves(name, first.Hash, keyA, second.Entries[keyA].DocumentHash) || store.Serves(name, first.Hash, keyB, documentB) ||
 		!store.Serves(name, second.Hash, keyB, documentB) || store.Serves(name, "unknown", keyA, second.Entries[keyA].DocumentHash) {
-		t.Error("what routers serve is not told apart")
+		t.Error("Serves is wrong: want a without b in the first snapshot, b in the second, and nothing in an unknown one")
 	}
 	if behind := store.Behind(name, first.Hash); !slices.Equal(behind, []ObjectKey{keyB}) {
 		t.Errorf("behind %v, want b alone", behind)
 	}
 	if behind := store.Behind(name, second.Hash); len(behind) != 0 {
-		t.Errorf("behind %v with the latest snapshot", behind)
+		t.Errorf("Behind for the latest snapshot = %v, want none", behind)
 	}
 	if behind := store.Behind(name, "unknown"); len(behind) != 3 {
 		t.Errorf("behind %v with an unknown snapshot, want everything", behind)
@@ -342,7 +342,7 @@ func TestBook(t *testing.T) {
 	}
 	store.Forget(name)
 	if _, known := store.Entry(name, keyA); known {
-		t.Error("a forgotten cluster is known")
+		t.Error("Entry found an object after Forget, want none")
 	}
 }
 
@@ -369,11 +369,11 @@ func TestRecall(t *testing.T) {
 	// Recall has no effect once a snapshot has been published.
 	store.Recall(name, [][]byte{[]byte("---\nkind: Nonsense\n")}, nil)
 	if !store.Published(name, s) {
-		t.Error("what was published last is forgotten")
+		t.Error("Published = false for the latest snapshot after Recall, want true")
 	}
 	for _, garbage := range []string{"", "---\n", "no documents", "---\n: [\n---\nkind: WampRealm\n"} {
 		if got := parse([]byte(garbage)); len(got.documents) != 0 {
-			t.Errorf("%q has the documents %v", garbage, got)
+			t.Errorf("%q has the documents %v, want none", garbage, got)
 		}
 	}
 }
@@ -381,14 +381,14 @@ func TestRecall(t *testing.T) {
 func TestTooLarge(t *testing.T) {
 	s := &Snapshot{Parts: slices.Repeat([][]byte{make([]byte, MaxBytes)}, v1alpha1.MaxSnapshotParts)}
 	if s.TooLarge() {
-		t.Error("the largest snapshot is too large")
+		t.Error("TooLarge = true for the largest allowed snapshot, want false")
 	}
 	s.Parts = append(s.Parts, []byte{0})
 	if !s.TooLarge() {
-		t.Error("one part more is not")
+		t.Error("TooLarge = false with one part too many, want true")
 	}
 	if s = (&Snapshot{Credentials: make([]byte, MaxBytes+1)}); !s.TooLarge() {
-		t.Error("credentials that no Secret holds are not too large")
+		t.Error("TooLarge = false for credentials that exceed a Secret, want true")
 	}
 }
 
@@ -417,7 +417,7 @@ func TestTheClusterIsToldWhereItMatters(t *testing.T) {
 	}
 	before := compile(new(Compiler), info(), realms, nil)
 	if s := with(v1alpha1.PartitionAvailable, 5); s.Hash != before.Hash || strings.Contains(string(s.Content), "WampCluster") {
-		t.Errorf("with partitionPolicy Available:\n%s", s.Content)
+		t.Errorf("with partitionPolicy Available, want an unchanged snapshot without a WampCluster, got:\n%s", s.Content)
 	}
 	five := with(v1alpha1.PartitionMajority, 5)
 	var told []*v1alpha1.WampCluster
@@ -429,10 +429,10 @@ func TestTheClusterIsToldWhereItMatters(t *testing.T) {
 	}
 	if len(told) != 1 || told[0].Name != "demo" || told[0].Namespace != "apps" || *told[0].Spec.Replicas != 5 ||
 		told[0].Spec.PartitionPolicy != v1alpha1.PartitionMajority || strings.Count(string(five.Content), "drainTimeout") != 0 {
-		t.Errorf("with partitionPolicy Majority:\n%s", five.Content)
+		t.Errorf("with partitionPolicy Majority, want the WampCluster apps/demo with only its policy and 5 replicas, got:\n%s", five.Content)
 	}
 	if s := with(v1alpha1.PartitionMajority, 3); s.Hash == five.Hash {
-		t.Error("another size is the same snapshot")
+		t.Error("the snapshots for 3 and 5 replicas have the same hash, want different hashes")
 	}
 	store, name := NewStore(), types.NamespacedName{Namespace: "apps", Name: "demo"}
 	store.Decide(name, five)

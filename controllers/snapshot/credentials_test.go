@@ -72,30 +72,30 @@ func TestCredentials(t *testing.T) {
 			Data             map[string][]byte
 		}
 		if err := yaml.Unmarshal([]byte(part), &secret); err != nil || secret.APIVersion != "v1" || secret.Kind != "Secret" {
-			t.Fatalf("%v in %q", err, part)
+			t.Fatalf("want a v1 Secret (decoding error: %v), got %q", err, part)
 		}
 		got[secret.Metadata.Namespace+"/"+secret.Metadata.Name] = secret.Data
 	}
 	delete(secrets[peopleName].Values, "unasked")
 	if want := map[string]map[string][]byte{"apps/people": secrets[peopleName].Values, "apps/scram": secrets[scramName].Values}; !reflect.DeepEqual(got, want) {
-		t.Errorf("credentials %s", s.Credentials)
+		t.Errorf("credentials = %s, want %q", s.Credentials, want)
 	}
 	if want := v1alpha1.HashDocuments(map[string][]byte{resource.SnapshotFile: s.Content, resource.CredentialsFile: s.Credentials}); s.Hash != want {
 		t.Errorf("hash %s, routers compute %s", s.Hash, want)
 	}
 	if state := s.Entries[key("WampRealm", "apps", "people")].ResolvedRefs; !state.IsTrue() {
-		t.Errorf("ResolvedRefs %+v", state)
+		t.Errorf("ResolvedRefs = %+v, want True", state)
 	}
 	for secret, value := range map[string][]byte{"alice": []byte("open sesame"), "in base64": []byte("b3BlbiBzZXNhbWU")} {
 		if bytes.Contains(s.Content, value) || strings.Contains(fmt.Sprint(s.Entries), string(value)) {
-			t.Errorf("the secret of %s stands in the snapshot or in a decision", secret)
+			t.Errorf("the snapshot or a condition contains a secret value (%s)", secret)
 		}
 	}
 	if SaltOf(s.Credentials) != "salt" {
-		t.Errorf("the salt is %q", SaltOf(s.Credentials))
+		t.Errorf("SaltOf = %q, want \"salt\"", SaltOf(s.Credentials))
 	}
 	if one, other := NewSalt(), NewSalt(); len(one) != 32 || one == other {
-		t.Errorf("the salts of two clusters are %q and %q", one, other)
+		t.Errorf("the salts of two clusters are %q and %q, want different salts of 32 characters", one, other)
 	}
 }
 
@@ -114,11 +114,11 @@ func TestMissingSecrets(t *testing.T) {
 		{"white space only", func(s Secrets) { s[peopleName].Values["alice"] = []byte(" \n") }, ReasonValueUnusable, []string{"the key alice of Secret apps/people is empty"}},
 		{"no SCRAM key", func(s Secrets) { s[scramName].Values["stored"] = []byte("hush-hush") }, ReasonValueUnusable,
 			[]string{"Principal carol cannot authenticate with scram: the key stored of Secret apps/scram is not 32 bytes in base64 or hex"}},
-		{"unreadable", func(s Secrets) {
+		{"an unreadable Secret", func(s Secrets) {
 			s[scramName] = Secret{Reason: ReasonSecretUnreadable, Trouble: "the operator may not."}
 		}, ReasonSecretUnreadable,
 			[]string{"carol cannot authenticate with scram: the operator may not."}},
-		{"nothing", func(s Secrets) { clear(s) }, ReasonSecretNotFound, []string{"And 1 more are missing."}},
+		{"all Secrets are missing", func(s Secrets) { clear(s) }, ReasonSecretNotFound, []string{"And 1 more are missing."}},
 	} {
 		secrets := vault()
 		c.change(secrets)
@@ -128,7 +128,7 @@ func TestMissingSecrets(t *testing.T) {
 			t.Errorf("%s: the realm is not served: %+v", c.name, entry)
 		}
 		if entry.ResolvedRefs.IsTrue() || entry.ResolvedRefs.Reason != c.reason {
-			t.Errorf("%s: %+v, want %s", c.name, entry.ResolvedRefs, c.reason)
+			t.Errorf("%s: ResolvedRefs = %+v, want the reason %s", c.name, entry.ResolvedRefs, c.reason)
 		}
 		for _, says := range c.says {
 			if !strings.Contains(entry.ResolvedRefs.Message, says) {
@@ -136,7 +136,7 @@ func TestMissingSecrets(t *testing.T) {
 			}
 		}
 		if strings.Contains(entry.ResolvedRefs.Message, "hush") {
-			t.Errorf("%s: the condition tells a secret", c.name)
+			t.Errorf("%s: the condition's message contains a secret value", c.name)
 		}
 	}
 }
@@ -154,11 +154,11 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 	secrets[peopleName].Values["alice"] = []byte("open barley")
 	after := compiled(secrets)
 	if before.Hash == after.Hash || !bytes.Equal(before.Content, after.Content) {
-		t.Error("a changed Secret is no other snapshot, or changes the file of realms")
+		t.Error("after a Secret has changed, want a new snapshot hash and unchanged content")
 	}
 	for key, entry := range after.Entries {
 		if changed := entry.DocumentHash != before.Entries[key].DocumentHash; changed != (key.Name == "people") {
-			t.Errorf("%s: another document: %v", key, changed)
+			t.Errorf("%s: document hash changed = %v, want %v", key, changed, !changed)
 		}
 	}
 
@@ -178,10 +178,10 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 		name, hash             string
 		people, other, another bool
 	}{
-		{"old", before.Hash, false, true, false},
-		{"new", third.Hash, true, true, true},
-		{"new credentials first", mixed(before.Content, third.Credentials), true, true, false},
-		{"new realms first", mixed(third.Content, before.Credentials), false, true, true},
+		{"old realms and old credentials", before.Hash, false, true, false},
+		{"new realms and new credentials", third.Hash, true, true, true},
+		{"old realms and new credentials", mixed(before.Content, third.Credentials), true, true, false},
+		{"new realms and old credentials", mixed(third.Content, before.Credentials), false, true, true},
 	} {
 		for realm, served := range map[string]bool{"people": c.people, "other": c.other, "third": c.another} {
 			key := key("WampRealm", "apps", realm)
@@ -191,7 +191,7 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 		}
 	}
 	if !store.Published(name, third) {
-		t.Error("what was published last is not known as that")
+		t.Error("Published = false for the latest snapshot, want true")
 	}
 }
 
@@ -203,7 +203,7 @@ func TestParseCredentials(t *testing.T) {
 	}
 	for _, garbage := range []string{"", "---\n", "{}", "{\"metadata\":{}}", "null\n[1]\n"} {
 		if got := parseCredentials([]byte(garbage)); len(got) != 0 || SaltOf([]byte(garbage)) != "" {
-			t.Errorf("%q has the Secrets %v", garbage, got)
+			t.Errorf("%q has the Secrets %v, want no Secrets and no salt", garbage, got)
 		}
 	}
 	if !json.Valid(bytes.SplitN(s.Credentials, []byte("---\n"), 3)[1]) {

@@ -27,11 +27,11 @@ func TestOlderRoutersGetRolesWithoutAuthID(t *testing.T) {
 		t.Fatal(err)
 	}
 	if older := written.Spec.Roles[0].Permissions; len(older) != 2 || len(older[0].Allow) != 0 || len(older[1].Allow) != 1 || written.Validate() != nil {
-		t.Errorf("older routers get %+v", older)
+		t.Errorf("older routers get %+v, want two valid permissions, of which only the second allows an action", older)
 	}
 	var declared []v1alpha1.Role
 	if err := json.Unmarshal([]byte(written.Annotations[ownuris.RolesAnnotation]), &declared); err != nil || !reflect.DeepEqual(declared, r.Spec.Roles) {
-		t.Errorf("the annotation has %+v: %v", declared, err)
+		t.Errorf("roles in the annotation = %+v (error: %v), want %+v", declared, err, r.Spec.Roles)
 	}
 }
 
@@ -59,7 +59,7 @@ func TestOlderRoutersGetValidRolesWithoutAttributes(t *testing.T) {
 	} {
 		var got []v1alpha1.Role
 		if err := json.Unmarshal([]byte(written.Annotations[annotation]), &got); err != nil || !reflect.DeepEqual(got[0].Permissions, want) {
-			t.Errorf("%s has %+v: %v", annotation, got, err)
+			t.Errorf("annotation %s = %+v (error: %v), want the permissions %+v", annotation, got, err, want)
 		}
 	}
 }
@@ -86,6 +86,6 @@ func TestAttributeStaysDeclaredWithoutAGrant(t *testing.T) {
 	lab := tenant(t, "lab", "authenticators: [{methods: [ticket], procedure: login, realm: shop, attributes: {fields: {tenant: org}}}]")
 	s := compile(new(Compiler), sharedCluster(), []v1alpha1.WampRealm{lab, tenant(t, "shop", "authGrants: []")}, nil)
 	if served := load(t, s).Realms[0]; len(served.Spec.Authenticators) > 0 || !grants.DeclaredAttributes(served)["tenant"] {
-		t.Errorf("routers get %+v", served)
+		t.Errorf("routers get %+v, want no authenticators and the declared attribute tenant", served)
 	}
 }

@@ -20,18 +20,18 @@ func TestRealmLimitsReachTheRouters(t *testing.T) {
 
 	s := compile(new(Compiler), in, realms, nil)
 	if limit := load(t, s).RealmLimit("shop"); limit.Sessions == nil || *limit.Sessions != 100 || limit.Memory.Value() != 8<<20 {
-		t.Errorf("routers read the limit %+v", limit)
+		t.Errorf("routers read the limit %+v, want 100 sessions and 8 MiB", limit)
 	}
 	for key := range s.Entries {
 		expect(t, s, key, ReasonAccepted, "100 sessions and 8Mi of memory")
 	}
 
-	// A router of 0.3.0 refuses a snapshot with the field, and must still get the realms.
+	// A router of 0.3.0 rejects a snapshot with spec.realmLimits. The field is then left out, so that the router still gets the realms.
 	state := v1alpha1.RouterDocumentsState{Error: "/etc/wamp/snapshot.yaml:3: spec.realmLimits: unknown field; known here: replicas"}
 	in.Unsupported = NewStore().AppendUnsupported(nil, client.ObjectKeyFromObject(in.Cluster), state)
 	s = compile(new(Compiler), in, realms, nil)
 	if strings.Contains(string(s.Content), "realmLimits") {
-		t.Errorf("the snapshot has the field:\n%s", s.Content)
+		t.Errorf("want no realmLimits in the snapshot, got:\n%s", s.Content)
 	}
 	for key := range s.Entries {
 		expect(t, s, key, ReasonAccepted, "no effect until all routers are upgraded")
@@ -60,7 +60,7 @@ func TestRealmReportsLimitsThatAreLeftOut(t *testing.T) {
 	in.Cluster.Spec.Egress.CertificateAuthority = "\u009f"
 	s := compile(new(Compiler), in, []v1alpha1.WampRealm{tenant(t, "shop", "http: {}")}, nil)
 	if limit := load(t, s).RealmLimit("shop"); limit.Sessions != nil {
-		t.Errorf("routers read the limit %+v", limit)
+		t.Errorf("routers read the limit %+v, want no session limit", limit)
 	}
 	expect(t, s, tenantKey("shop"), ReasonAccepted, "has no effect", "spec.egress.certificateAuthority")
 }

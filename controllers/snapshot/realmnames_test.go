@@ -42,6 +42,6 @@ func TestRealmChangesItsNamespaceAfterRoutersRemovedIt(t *testing.T) {
 		}
 		publish("lab", ReasonAccepted)
 		publish("shop", ReasonConflict)
-		publish("lab", ReasonAccepted) // the namespace that had the name need not wait
+		publish("lab", ReasonAccepted) // the realm name's previous namespace can reuse it at once
 	}
 }

@@ -70,7 +70,7 @@ func TestDecisionsOnServices(t *testing.T) {
 			f.addProcedure("apps/add", 1, "com.billing.add", v1alpha1.InvokeRandom)
 			f.addService("apps/billing", 2, "com.billing.")
 		}, map[string]string{"billing": ReasonConflict}},
-		"in one second the service wins": {func(f *servicesFixture) {
+		"the service wins if both are equally old": {func(f *servicesFixture) {
 			f.addProcedure("apps/add", 1, "com.billing.add", v1alpha1.InvokeRandom)
 			f.addService("apps/billing", 1, "com.billing.")
 		}, map[string]string{"add": ReasonConflict}},
@@ -131,12 +131,12 @@ func TestServicesAreInvisibleToOlderRouters(t *testing.T) {
 				break
 			}
 			if err != nil {
-				t.Fatalf("%q: %v", text, err)
+				t.Fatalf("%q: parsing the snapshot failed: %v", text, err)
 			}
 			kinds = append(kinds, document.Kind)
 		}
 		if strings.Join(kinds, "") != v1alpha1.KindWampRealm {
-			t.Errorf("%q: an older router reads the kinds %q", text, kinds)
+			t.Errorf("%q: an older router reads the kinds %q, want only WampRealm", text, kinds)
 		}
 
 		key := ServiceKey(client.ObjectKeyFromObject(service))

@@ -23,7 +23,7 @@ func TestHTTPServices(t *testing.T) {
 
 	expect(t, s, key(v1alpha1.KindWampProcedure, "other", "foreign"), ReasonNamespaceNotAllowed, "namespace shop")
 	if got := s.Entries[key(v1alpha1.KindWampProcedure, "shop", "own")].ResolvedRefs; got.Reason != ReasonValueUnusable {
-		t.Errorf("a header of two lines: %+v", got)
+		t.Errorf("ResolvedRefs for a header of two lines = %+v, want ValueUnusable", got)
 	}
 	if recalled := parse(s.Content); len(s.references) != 1 || !reflect.DeepEqual(recalled, s.documentIndex) {
 		t.Errorf("a restarted operator reads %+v, want %+v", recalled, s.documentIndex)

@@ -65,8 +65,8 @@ func mutate(rnd *rand.Rand, spec any) {
 	}
 }
 
-// Whatever other namespaces write, shop is served as declared. The objects are not filtered by the CRDs, so the
-// property does not depend on their rules.
+// The realm and the procedure of the namespace shop are served as declared, whatever objects other namespaces contain. The generated
+// objects bypass CRD validation, so the property does not depend on it.
 func TestGeneratedTenantsStopNoOther(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, 60, 60) {
@@ -80,7 +80,7 @@ func TestGeneratedTenantsStopNoOther(t *testing.T) {
 			expect(t, s, tenantKey("shop"), ReasonAccepted)
 			expect(t, s, key(v1alpha1.KindWampProcedure, "shop", "p"), ReasonAccepted)
 			if values, _ := docs.Secret("shop", "s"); string(values["k"]) != "ticket" {
-				t.Errorf("the ticket of shop is %q", values["k"])
+				t.Errorf("the ticket of shop is %q, want \"ticket\"", values["k"])
 			}
 			checkServed(t, docs, realms)
 		})
@@ -89,7 +89,7 @@ func TestGeneratedTenantsStopNoOther(t *testing.T) {
 
 func generateTenants(t *testing.T, rnd *rand.Rand) ([]v1alpha1.WampRealm, []v1alpha1.WampProcedure) {
 	realms := []v1alpha1.WampRealm{tenant(t, "shop", withTicket+", procedureNamespaces: [shop]")}
-	realms[0].ObjectMeta = meta("shop", "shop", 2) // the oldest has the name
+	realms[0].ObjectMeta = meta("shop", "shop", 2) // make shop the oldest realm, so that it wins conflicts
 	procedures := []v1alpha1.WampProcedure{procedure("shop", "p", "shop", "p", 1)}
 	for i := range 8 {
 		name := fmt.Sprint("tenant", i)
@@ -121,7 +121,7 @@ func generateSecrets(rnd *rand.Rand, s *Snapshot) Secrets {
 			if name.Namespace == "shop" {
 				value = []byte("ticket")
 			}
-			// Kubernetes has no Secrets with the mutated names and keys.
+			// Fill only the original Secret names and keys, because the randomly mutated ones would not exist in Kubernetes.
 			if name.Name == v1alpha1.IssuerKeysName || name.Name == "s" && key == "k" {
 				secrets[name].Values[key] = value
 			}
@@ -130,7 +130,8 @@ func generateSecrets(rnd *rand.Rand, s *Snapshot) Secrets {
 	return secrets
 }
 
-// checkServed checks that realms arrive unchanged, compile, and do not reach into shop.
+// checkServed checks that the routers get the declared realms unchanged, that these compile, and that no other namespace uses or declares a
+// procedure of the realm shop.
 func checkServed(t *testing.T, docs *config.Documents, declared []v1alpha1.WampRealm) {
 	outgoing.Compile(docs)
 	for _, got := range docs.Realms {
@@ -138,7 +139,7 @@ func checkServed(t *testing.T, docs *config.Documents, declared []v1alpha1.WampR
 		want := declared[slices.IndexFunc(declared, func(r v1alpha1.WampRealm) bool { return r.Name == got.Name })].DeepCopy()
 		want.Default()
 		want.Spec.AuthGrants, want.Spec.ProcedureNamespaces = nil, nil
-		// shop grants nothing.
+		// Expect the authenticators in the realm shop to be removed, because shop has no authGrants.
 		want.Spec.Authenticators = slices.DeleteFunc(want.Spec.Authenticators, func(a v1alpha1.Authenticator) bool { return a.Realm == "shop" })
 		if len(want.Spec.Authenticators) == 0 {
 			want.Spec.Authenticators = nil

@@ -75,13 +75,13 @@ func TestOnlyTheOffenderIsRefused(t *testing.T) {
 	t.Parallel()
 	const foreign = `authenticators: [{methods: [ticket], procedure: login, realm: shop}]`
 	for name, c := range map[string]struct{ shop, lab, reason, says string }{
-		"method twice":            {"", `authenticators: [{methods: [ticket, ticket], procedure: a}]`, ReasonInvalid, "each method must be listed in at most one authenticator"},
-		"U+009F":                  {"", strings.Replace(withTicket, "u,", `"a\u009fb",`, 1), ReasonInvalid, "spec.principals[0].authid has a control character"},
-		"U+0085":                  {"", strings.Replace(withTicket, "u,", `"a\u0085b",`, 1), ReasonInvalid, "spec.principals[0].authid"},
-		"long key in credentials": {"", `tokens: [{audience: a, role: r, issuer: "https://a.test/` + strings.Repeat("&", 200) + `"}]`, ReasonInvalid, "special characters"},
-		"large Secret":            {withTicket, withTicket, ReasonTooLarge, "values of Secrets"},
-		"grant":                   {`authGrants: [{procedure: login, namespaces: [lab]}]`, foreign, ReasonAccepted, ""},
-		"grant to all":            {`authGrants: [{procedure: login, namespaces: ["*"]}]`, foreign, ReasonAccepted, ""},
+		"a method is listed twice": {"", `authenticators: [{methods: [ticket, ticket], procedure: a}]`, ReasonInvalid, "each method must be listed in at most one authenticator"},
+		"U+009F":                   {"", strings.Replace(withTicket, "u,", `"a\u009fb",`, 1), ReasonInvalid, "spec.principals[0].authid has a control character"},
+		"U+0085":                   {"", strings.Replace(withTicket, "u,", `"a\u0085b",`, 1), ReasonInvalid, "spec.principals[0].authid"},
+		"long key in credentials":  {"", `tokens: [{audience: a, role: r, issuer: "https://a.test/` + strings.Repeat("&", 200) + `"}]`, ReasonInvalid, "special characters"},
+		"large Secret":             {withTicket, withTicket, ReasonTooLarge, "values of Secrets"},
+		"an authenticator is granted to the namespace":  {`authGrants: [{procedure: login, namespaces: [lab]}]`, foreign, ReasonAccepted, ""},
+		"an authenticator is granted to all namespaces": {`authGrants: [{procedure: login, namespaces: ["*"]}]`, foreign, ReasonAccepted, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			realms := []v1alpha1.WampRealm{tenant(t, "shop", c.shop), tenant(t, "lab", c.lab), realm("late", "late", "lab", 0)}
@@ -123,7 +123,8 @@ func TestLargestNamespaceLosesItsNewestObjects(t *testing.T) {
 	}
 	c := new(Compiler)
 	c.Compile(sharedCluster(), realms, nil)
-	for _, r := range realms[1:] { // padded, since encoding 12 MB takes seconds
+	// Pad the cached documents, because encoding 12 MB of real ones would take seconds.
+	for _, r := range realms[1:] {
 		d := c.documents[r.UID]
 		d.content = append(d.content, "#"+strings.Repeat(" ", 600<<10)+"\n"...)
 		c.documents[r.UID] = d
@@ -144,7 +145,8 @@ func TestNamespaceThatNamesTooManySecrets(t *testing.T) {
 	realms := []v1alpha1.WampRealm{tenant(t, "shop", withTicket), tenant(t, "lab", withTicket), realm("lab", "greedy", "greedy", 100)}
 	c := new(Compiler)
 	c.Compile(sharedCluster(), realms, nil)
-	greedy := c.documents[realms[2].UID] // extended here, since encoding so many principals takes a second
+	// Add the Secret references to the cached document, because encoding so many principals would take a second.
+	greedy := c.documents[realms[2].UID]
 	for i := range maxSecrets - 1 {
 		greedy.references = append(greedy.references, reference{secret: types.NamespacedName{Namespace: "lab", Name: fmt.Sprint("s", i)}, key: "k"})
 	}
@@ -154,7 +156,7 @@ func TestNamespaceThatNamesTooManySecrets(t *testing.T) {
 	expect(t, s, tenantKey("lab"), ReasonAccepted)
 	expect(t, s, key(v1alpha1.KindWampRealm, "lab", "greedy"), ReasonTooLarge, "5000 Secrets")
 	if watched := len(s.References()); watched != 2 {
-		t.Errorf("%d Secrets are watched", watched)
+		t.Errorf("%d Secrets are watched, want 2", watched)
 	}
 }
 
@@ -167,7 +169,7 @@ func TestURLInASecret(t *testing.T) {
 		s := new(Compiler).Compile(sharedCluster(), []v1alpha1.WampRealm{shop}, nil)
 		s.Resolve("salt", Secrets{{Namespace: "shop", Name: "s"}: secretOf(url)})
 		if got := s.Entries[tenantKey("shop")].ResolvedRefs; got.Reason != want || strings.Contains(got.Message, "hunter2") {
-			t.Errorf("%q: %+v, want %s", url, got, want)
+			t.Errorf("%q: ResolvedRefs = %+v, want %s", url, got, want)
 		}
 	}
 }
@@ -178,7 +180,7 @@ func TestInvalidEgressStopsOnlyRequests(t *testing.T) {
 	in.Cluster.Spec.Egress.CertificateAuthority = "\u009f"
 	s := compile(new(Compiler), in, []v1alpha1.WampRealm{tenant(t, "shop", `webhooks: [{name: h, uri: t, url: "http://a.test"}]`)}, nil)
 	if got := s.Entries[tenantKey("shop")].ResolvedRefs; load(t, s).Egress() != nil || !strings.Contains(got.Message, "spec.egress.certificateAuthority") {
-		t.Errorf("%+v", got)
+		t.Errorf("ResolvedRefs = %+v, want a message about spec.egress.certificateAuthority, and no egress in the snapshot", got)
 	}
 }
 
@@ -186,7 +188,8 @@ func TestMissingGrantDisablesOnlyItsProcedure(t *testing.T) {
 	t.Parallel()
 	lab := tenant(t, "lab", `roles: [{name: r, authorizer: {procedure: may, realm: shop}}], anonymous: {role: r},
 		authenticators: [{methods: [ticket], procedure: login, realm: shop}, {methods: [wampcra], procedure: own}]`)
-	compiler := new(Compiler) // shared: the grants change while lab does not
+	// All cases share one compiler, so that the grants change while the realm lab stays cached.
+	compiler := new(Compiler)
 	for _, c := range []struct{ grants, served, reason, says string }{
 		{"", "own", ReasonRefNotPermitted, "add {procedure: login, namespaces: [lab]} to spec.authGrants of WampRealm shop/shop"},
 		{"{procedure: login, namespaces: [lab]}", "login own", ReasonRefNotPermitted, "authorizer may"},
@@ -205,7 +208,7 @@ func TestMissingGrantDisablesOnlyItsProcedure(t *testing.T) {
 		}
 		refs := s.Entries[tenantKey("lab")].ResolvedRefs
 		if strings.Join(served, " ") != c.served || spec.Anonymous == nil || refs.Reason != c.reason || !strings.Contains(refs.Message, c.says) {
-			t.Errorf("%+v: routers call %q; %+v", c, served, refs)
+			t.Errorf("routers call %q, and ResolvedRefs = %+v; want %+v", served, refs, c)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func TestObjectsThatRoutersRefuse(t *testing.T) {
 		state := v1alpha1.RouterDocumentsState{Error: "/etc/wamp/snapshot.yaml:3: " + problem + "\nand 3 more"}
 		in.Unsupported = store.AppendUnsupported(store.AppendUnsupported(nil, name, state), name, state)
 		if len(in.Unsupported) != 1 {
-			t.Fatalf("%s: %v", problem, in.Unsupported)
+			t.Fatalf("%s: Unsupported = %v, want one entry", problem, in.Unsupported)
 		}
 		s := compile(new(Compiler), in, realms, procedures)
 		load(t, s)
@@ -67,11 +67,11 @@ func TestErrorsOfTheRouterAreUnderstood(t *testing.T) {
 		_, err := config.ParseDocuments("snapshot.yaml", []byte(
 			"{apiVersion: wamp-operator.io/v1alpha1, kind: WampRealm, metadata: {name: a}, spec: {clusterRef: {name: c}, realm: a, "+spec+"}}"))
 		if err == nil {
-			t.Fatalf("%s is accepted", spec)
+			t.Fatalf("the router accepts %s, want an error", spec)
 		}
 		got := NewStore().AppendUnsupported(nil, client.ObjectKey{}, v1alpha1.RouterDocumentsState{Error: err.Error()})
 		if len(got) != 1 || got[0].String() != want {
-			t.Errorf("%v: got %v, want %s", err, got, want)
+			t.Errorf("%v: unsupported features = %v, want %s", err, got, want)
 		}
 	}
 }

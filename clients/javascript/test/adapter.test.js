@@ -1,11 +1,11 @@
-// What a program does through service.session must not harm the package's handlers.
+// Tests that using Autobahn directly through service.session does not disturb the package's handlers.
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const autobahn = require('autobahn');
 const { CALL, CANCEL, ERROR, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, setUp, until } = require('./router');
 
-test('the end of a registration through Autobahn keeps that of the package', async (t) => {
+test('unregistering through Autobahn keeps the registration of the package', async (t) => {
   const { service, join } = await setUp(t);
   service.procedure('com.p', () => 1, { invoke: 'roundrobin' });
   const peer = await join();
@@ -66,7 +66,7 @@ test('a handler of Autobahn cannot change the event that the package delivers', 
   assert.deepEqual(await received, ['a', 'b']);
 });
 
-/** Each subscribes a handler, and resolves with the function that unsubscribes it. */
+/** Each of these functions subscribes a handler, and resolves with a function that unsubscribes it. */
 const SUBSCRIBERS = {
   async 'the package'(service, topic, handler) {
     const end = service.subscribe(topic, handler);
@@ -80,7 +80,7 @@ const SUBSCRIBERS = {
 };
 
 for (const [leaving, coming] of [['the package', 'Autobahn'], ['Autobahn', 'the package'], ['Autobahn', 'Autobahn']]) {
-  /** Ends the subscription 5 of com.t while a SUBSCRIBE of a topic is open. */
+  /** Ends the subscription to com.t, which has ID 5, while a SUBSCRIBE for topic is unanswered. */
   async function overlap(t, topic) {
     const { service, join } = await setUp(t);
     const peer = await join();

@@ -1,4 +1,4 @@
-// Calls of one worker and of all workers.
+// Tests calls that are addressed to one worker or to all workers.
 'use strict';
 const assert = require('node:assert/strict');
 const { getEventListeners } = require('node:events');
@@ -13,7 +13,7 @@ const ABLE = { x_addressed_calls: true };
 const WORKERS = [{ session: 11, instance: 'a' }, { session: 12, instance: '' }];
 const timeout = 600_000;
 
-test('an instance becomes a session, and a refusal is final', async (t) => {
+test('an instance name is resolved to a session, and a refused call is not retried', async (t) => {
   const { service, join } = await setUp(t);
   const peer = await join(ABLE);
   const call = service.call('com.p', [], { instance: 'a', idempotent: true, timeout });
@@ -41,7 +41,7 @@ test('an older router gets no addressed call, also after a reconnect', async (t)
   assert.deepEqual(older.inbox, []);
 });
 
-test('parts have their own hashes, and end together', async (t) => {
+test('the calls of callAll have their own transaction hashes, and end together', async (t) => {
   const { service, join } = await setUp(t);
   const peer = await join(ABLE);
   const controller = new AbortController();
@@ -72,7 +72,7 @@ test('a stop lets an open callAll finish', async (t) => {
   await peer.expect(GOODBYE);
 });
 
-test('callAll checks and encodes its arguments once, before the list', async (t) => {
+test('callAll checks and encodes its arguments once, before it lists the workers', async (t) => {
   const { service, join } = await setUp(t);
   const peer = await join(ABLE);
   await assert.rejects(callAll(service, 'com.mistyped', [], { idempotnet: true }), TypeError);
@@ -92,7 +92,7 @@ test('callAll checks and encodes its arguments once, before the list', async (t)
   await call;
 });
 
-test('a hash leaves room for the largest session', async (t) => {
+test('a transaction hash must leave room for the longest session ID', async (t) => {
   const { service, join } = await setUp(t);
   const peer = await join(ABLE);
   for (const transactionHash of ['h'.repeat(240), 'é'.repeat(120)]) {
@@ -124,7 +124,7 @@ test('bad instances are refused', async (t) => {
   await assert.rejects(callAll({ call: async () => [] }, 'com.p'), TypeError);
 });
 
-test('an override of call cannot drop the address of a part', async (t) => {
+test('overriding call does not remove the target from the calls of callAll', async (t) => {
   const { service, join } = await setUp(t);
   const peer = await join(ABLE);
   const plain = service.call.bind(service);
@@ -137,7 +137,7 @@ test('an override of call cannot drop the address of a part', async (t) => {
   assert.deepEqual(await call, [{ instance: 'a', session: 11, result: 5 }]);
 });
 
-test('under test, the service is a pool of one, and stand-ins have names', async (t) => {
+test('with a TestClient, the service is the only worker, and stand-ins have instance names', async (t) => {
   const service = new Service({ instance: 'own' });
   service.procedure('com.own', () => 1);
   const client = new TestClient(service);

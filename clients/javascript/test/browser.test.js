@@ -1,4 +1,4 @@
-// The package as esbuild bundles it for a browser, in a context that has nothing of Node.js.
+// Tests the browser bundle that esbuild makes of the package, in a context without the globals of Node.js.
 'use strict';
 const assert = require('node:assert/strict');
 const { on, once } = require('node:events');
@@ -15,7 +15,7 @@ const { outputFiles: [bundle] } = buildSync({
   entryPoints: [join(__dirname, '..', 'index.js')], bundle: true, platform: 'browser', globalName: 'exported', write: false,
 });
 
-/** As in a browser, an error without a listener is no exception. */
+/** A WebSocket that, as in a browser, does not throw if an error event has no listener. */
 class PageWebSocket extends WebSocket {
   constructor(...args) {
     super(...args);
@@ -34,7 +34,7 @@ async function setUp(t, options, globals = {}, declare = () => {}) {
     AbortController, MessageChannel, TextEncoder, URL, atob, btoa, clearInterval, clearTimeout, performance, setInterval, setTimeout,
     WebSocket: PageWebSocket,
     Date: clock,
-    crypto: { getRandomValues: (bytes) => bytes.fill(1) }, // as on a page without TLS
+    crypto: { getRandomValues: (bytes) => bytes.fill(1) }, // a page without TLS has no randomUUID or subtle
     location: { protocol: 'http:', host: `127.0.0.1:${server.address().port}` },
     ...globals,
   });
@@ -105,7 +105,7 @@ test('a page refuses a proxy', async (t) => {
   assert.throws(() => new service.constructor({ proxy: 'http://proxy.invalid' }), /proxy is not available in a browser/);
 });
 
-/** As in React Native, the signal has neither a reason nor throwIfAborted. */
+/** An AbortController whose signal has neither reason nor throwIfAborted, as in React Native. */
 class BareAbortController extends AbortController {
   constructor() {
     super();
@@ -141,7 +141,7 @@ test('events, streams and signals work with the globals of React Native', async 
   await assert.rejects(service.call('com.p', [], { signal: controller.signal }), { name: 'AbortError' });
 });
 
-test('without crypto, a call asks for its polyfill', async (t) => {
+test('without the global crypto, a call fails and recommends a polyfill', async (t) => {
   const { service } = await setUp(t, {}, { crypto: undefined });
   await assert.rejects(service.call('com.p'), /crypto.getRandomValues is missing.*polyfill/);
 });

@@ -53,7 +53,7 @@ test('an idle stream ends with its signal, and with its reader', async (t) => {
   await peer.expect(CANCEL);
 });
 
-test('a handler learns of the end of its session, also if it looks late', async (t) => {
+test('a handler learns of the end of its session, even if it reads its signal late', async (t) => {
   const { service, join } = await setUp(t);
   let open;
   service.procedure('com.p', async (args, kwargs, invocation) => {

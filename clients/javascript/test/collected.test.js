@@ -1,4 +1,4 @@
-// A plain call of a stream gets an array of its items, if that fits into a message.
+// Tests that a plain call of a streaming procedure returns an array of its items, if the array fits into a message.
 'use strict';
 const assert = require('node:assert/strict');
 const { Readable } = require('node:stream');
@@ -57,7 +57,7 @@ test('an array that just fits is sent', async (t) => {
   assert.equal((await peer.expect(ERROR))[4], TOO_LARGE);
 });
 
-test('items count with their latest content', async (t) => {
+test('the size limit applies to the latest content of items that change', async (t) => {
   const peer = await serve(t, function* () {
     for (let i = 0; i < 10; i++) {
       const item = ['x'.repeat(LIMIT / 2)];

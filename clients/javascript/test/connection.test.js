@@ -12,7 +12,8 @@ for (const [abilities, want] of [[{ x_heartbeats: true }, 2000], [{}, 30_000]]) 
     await join(abilities);
     await until(() => watch.mock.callCount() === 1);
     const [timeout] = watch.mock.calls[0].arguments;
-    const connecting = performance.now() - began; // at least what the package adds
+    // The package adds the time for connecting to the timeout. This is an upper bound of that time.
+    const connecting = performance.now() - began;
     assert.ok(timeout >= want && timeout <= want + connecting, `${timeout} ms`);
   });
 }

@@ -1,4 +1,4 @@
-// Custom options of calls and events.
+// Tests the custom options of calls and events.
 'use strict';
 const assert = require('node:assert/strict');
 const { readFileSync } = require('node:fs');

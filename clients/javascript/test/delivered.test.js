@@ -1,4 +1,4 @@
-// Any value that a router delivers leaves the session alive. test/contract adds the conversions of a real router.
+// Tests that no value from a router ends the session. test/contract also covers the conversions of a real router.
 'use strict';
 const assert = require('node:assert/strict');
 const { createHash } = require('node:crypto');
@@ -8,7 +8,7 @@ const { CALL, ERROR, EVENT, INVOCATION, RESULT, YIELD, setUp, until } = require(
 
 const FIRST = Number(process.env.TEST_SEED || 1);
 const SEEDS = Number(process.env.TEST_SEEDS || (process.env.TEST_LEVEL === 'long' ? 500 : 30));
-// Routers refuse more than 128 levels.
+// Generated values stay below the 128 levels of nesting that routers allow.
 const DEPTH = 120;
 
 const KEYS = ['', '0', '-1', '__proto__', 'constructor', 'prototype', 'name', 'toJSON', 'toString', 'then', 'length', '\ud83d', '\0AQI='];
@@ -19,7 +19,7 @@ const LEAVES = [
   ...STRINGS.map((string) => JSON.stringify(string)),
 ];
 
-/** Returns the last fields of a message as text, since JSON.stringify cannot write all that a router passes on. */
+/** Returns a random payload as JSON text, because JSON.stringify cannot write every value that routers forward. */
 function drawPayload(seed) {
   let draws = 0;
   const pick = (choices) => choices[createHash('sha256').update(`${seed} ${draws++}`).digest().readUInt32BE() % choices.length];
@@ -28,7 +28,7 @@ function drawPayload(seed) {
   const list = (depth) => `[${several(() => value(depth - 1))}]`;
   const object = (depth) => `{${several(() => `${JSON.stringify(pick(KEYS))}:${value(depth - 1)}`)}}`;
   const value = (depth) => (depth === 0 ? leaf() : pick([leaf, list, object])(depth));
-  const encrypted = '"\\u0000AQI="'; // with enc_algo, bytes take the place of the list
+  const encrypted = '"\\u0000AQI="'; // an encrypted payload is binary data instead of an argument list
   return pick([encrypted, list(1), list(4), `${list(1)},${object(1)}`, `${list(4)},${object(4)}`]);
 }
 

@@ -129,7 +129,7 @@ test('stop undoes a registration that is under way', async (t) => {
   await peer.expect(UNREGISTER);
 });
 
-test('a reconnect without a position is a gap', async (t) => {
+test('a reconnect without a position reports a gap in the events', async (t) => {
   const { service, join } = await setUp(t);
   let gaps = 0;
   service.subscribe('com.t', () => {}, { resume: true, onGap: () => gaps++ });

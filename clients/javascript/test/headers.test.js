@@ -1,4 +1,4 @@
-// Headers for the WebSocket handshake.
+// Tests custom headers in the WebSocket handshake.
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
@@ -21,7 +21,7 @@ test('headers reach the router, whatever a member of that name holds', async (t)
   assert.equal(Buffer.from(headers['x-name'], 'latin1').toString(), 'Zoë €');
 });
 
-test('the function is asked for each attempt', async (t) => {
+test('a headers function is called for each connection attempt', async (t) => {
   const results = [() => assert.fail('no issuer'), () => ({ Cookie: 'sesame\n' }), () => ({ Cookie: 'a' }), async () => ({ Cookie: 'b' })];
   const { join, log } = await setUp(t, { headers: () => results.shift()() });
   for (const want of ['a', 'b']) {
@@ -34,11 +34,11 @@ test('the function is asked for each attempt', async (t) => {
   assert.doesNotMatch(log.join(), /sesame/);
 });
 
-test('a function that hangs fails its attempt', async () => {
+test('a headers function that hangs fails its connection attempt', async () => {
   await assert.rejects(fetchHeaders(hang, 1, new Flag()), /no result within 0.001 s/);
 });
 
-test('a stop does not wait for the function', async (t) => {
+test('a stop does not wait for a headers function', async (t) => {
   const headers = t.mock.fn(hang);
   const { service, log } = await setUp(t, { headers, redialAfter: 1 });
   service.start();

@@ -1,11 +1,11 @@
-// What the repeats of a move wait for in their new session.
+// Tests how long repeated calls are held back after a service has moved to a new session.
 'use strict';
 const assert = require('node:assert/strict');
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { test } = require('node:test');
 const { CALL, ERROR, EVENT, PUBLISH, PUBLISHED, RESULT, SUBSCRIBE, SUBSCRIBED, setUp } = require('./router');
 
-/** Stops the clock. The timers with the listed delays fire only when the test says so. */
+/** Sets up a service with a frozen clock. Timers with the delays listed below fire only when the test fires them. */
 async function begin(t) {
   const { service, join: joinWith, welcome } = await setUp(t, { silenceTimeout: 600_000 });
   const join = (abilities = { x_addressed_calls: true }) => joinWith(abilities);
@@ -19,11 +19,11 @@ async function begin(t) {
   });
   const calls = [];
   const world = { service, join, calls, timers, moved: false, details: {} };
-  /** Begins a call whose argument is its number. */
+  /** Starts a call whose argument is its index in calls. */
   world.call = (uri, options) => calls.push(service.call(uri, [calls.length], { timeout: null, ...options }));
   world.addSlowStep = () => service.onSession(() => world.moved && new Promise((resolve) => (world.endStep = resolve)));
 
-  /** Hands all calls back, and returns the successor. The URIs in during are called in the last step. */
+  /** Hands back all open calls, and returns the new session. The last step of the move calls the URIs in during. */
   world.move = async (old, ...during) => {
     const requests = [];
     while (requests.length < calls.length) requests.push((await old.expect(CALL))[1]);
@@ -40,7 +40,7 @@ async function begin(t) {
     return next;
   };
 
-  /** Checks that an event is the next message. */
+  /** Checks that the service has sent nothing, by publishing an event that must be the next message. */
   world.expectSilence = async (peer) => {
     const published = service.publish('com.t');
     peer.send(PUBLISHED, (await peer.expect(PUBLISH))[1], 1);
@@ -54,7 +54,7 @@ async function answer(peer, ...args) {
   for (const argument of args) assert.deepEqual(await peer.answer(), [argument]);
 }
 
-test('repeats follow subscriptions and registrations', async (t) => {
+test('repeated calls are sent after subscriptions and registrations are restored', async (t) => {
   const { service, join, call, calls, move, expectSilence } = await begin(t);
   service.subscribe('com.t', () => {});
   service.procedure('com.q', () => {});
@@ -88,7 +88,8 @@ test('only later calls of the same URIs wait behind the repeats', async (t) => {
   call('com.a');
   await expectSilence(next);
   world.endStep();
-  while (calls.length < 40) { // one new call in each microtask, before, during and after the release
+  // Start a new call in each microtask: before, while and after the held calls are released.
+  while (calls.length < 40) {
     call('com.a');
     await Promise.resolve();
   }
@@ -127,7 +128,7 @@ test('a call of another URI releases the repeats of an older router, which names
   await Promise.all(calls);
 });
 
-test('the calls of a step pass', async (t) => {
+test('calls from a setup step of the new session are not held', async (t) => {
   const world = await begin(t);
   const { service, join, call, calls, move } = world;
   service.onSession(async () => {
@@ -161,7 +162,7 @@ test('a move leaves no AsyncLocalStorage enabled, which would slow all promises 
   assert.equal(enabled.size, 0);
 });
 
-test('a call waits for a quarter of its time or a second, and releases the earlier ones', async (t) => {
+test('a call is held for a quarter of its timeout or a second, and then releases the earlier calls', async (t) => {
   const world = await begin(t);
   const { join, call, calls, move, timers, expectSilence } = world;
   world.addSlowStep();

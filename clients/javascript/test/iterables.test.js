@@ -15,7 +15,7 @@ function serve(t, handler, options, warn = () => {}) {
   return client;
 }
 
-/** Each kind of async iterable, made from a generator function. */
+/** Functions that make each kind of async iterable from a generator function. */
 const SOURCES = {
   'a ReadableStream': (generate) => ReadableStream.from(generate()),
   'a stream of Node.js': (generate) => Readable.from(generate()),
@@ -43,7 +43,7 @@ for (const [kind, create] of Object.entries(SOURCES)) {
   });
 }
 
-/** Sources that never have an item, and report their release. */
+/** Async iterables that never yield an item, and that report when they are closed. */
 const SILENT_SOURCES = {
   ReadableStream: (released) => new ReadableStream({ cancel: released }),
   Readable: (released) => new Readable({ read() {} }).on('close', released),
@@ -77,7 +77,7 @@ test('an async iterable is one value if it has toJSON, is an array, or has a sch
   }
 });
 
-/** Ways in which a program uses a stream. Each returns that stream. */
+/** Functions that each use a Node.js stream in a different way, and return the stream. */
 const USES = {
   'has a listener': (feed) => feed.on('data', () => {}),
   'is paused by its reader': (feed) => feed.on('data', () => {}).pause(),

@@ -4,7 +4,7 @@ const { test } = require('node:test');
 const { Flag } = require('../lib/flag');
 const { Jobs } = require('../lib/jobs');
 
-test('the pause of a slowly failing job grows enough to move it', async (t) => {
+test('the retry delay of a slowly failing job grows enough for another instance to take over', async (t) => {
   const runs = [31, 31, 31, 29, 299, 301];
   const pauses = [];
   const stopping = new Flag();

@@ -100,7 +100,7 @@ test('a job that ignores the loss of its lease never runs twice', async (t) => {
   const peer = await join();
   await peer.acceptRegistration();
   peer.send(INVOCATION, 1, 1, {});
-  await peer.expect(YIELD); // and no request for the lease
+  await peer.expect(YIELD); // this fails if the service requests the lease first
   assert.ok(leases[0].lost);
   proceed = true;
   await peer.expect(CALL, LEASE);

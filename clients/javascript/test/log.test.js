@@ -1,4 +1,4 @@
-// What the log shows of errors and addresses.
+// Tests how errors and addresses appear in the log.
 'use strict';
 const assert = require('node:assert/strict');
 const { once } = require('node:events');

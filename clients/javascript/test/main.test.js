@@ -1,11 +1,11 @@
-// The exit status and the log of scripts whose main fails after the stop.
+// Tests the exit status and the log of scripts whose main function fails after the service has stopped.
 'use strict';
 const assert = require('node:assert/strict');
 const { execFile } = require('node:child_process');
 const { test } = require('node:test');
 const { CALL, ERROR, GOODBYE, setUp } = require('./router');
 
-/** Runs code that has a service. */
+/** Runs code in a child process in which the variable service is defined. */
 function runCode(address, code) {
   const script = `
     const { setTimeout: sleep } = require('node:timers/promises');

@@ -1,4 +1,4 @@
-// What a forward proxy gets. test/contract tests tunnels to real routers.
+// Tests the requests that the package sends to a forward proxy. test/contract tests tunnels to real routers.
 'use strict';
 const assert = require('node:assert/strict');
 const { once } = require('node:events');

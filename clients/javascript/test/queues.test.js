@@ -8,10 +8,10 @@ const { Backlog } = require('../lib/backlog');
 const { CALL, CANCEL, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBED, YIELD, setUp, until } = require('./router');
 
 const PART = 'x'.repeat(1 << 20);
-const PARTS = 70; // a queue holds 64
+const PARTS = 70; // more than the 64 MiB that a queue holds
 const options = { silenceTimeout: 600_000 };
 
-/** Opens a stream that has all its parts at once, and reads the first one. */
+/** Opens a stream, sends all its partial results at once, and reads the first one. */
 async function flood(service, peer) {
   const items = service.stream('com.p');
   const first = items.next();
@@ -59,7 +59,7 @@ test('dropped events are one gap, and are counted', async (t) => {
   for (let i = 0; i < PARTS; i++) peer.send(EVENT, 5, 1, {}, [i, PART]);
   const call = service.call('com.p', [], { timeout: null });
   peer.send(RESULT, (await peer.expect(CALL))[1], {});
-  await call; // all events have arrived
+  await call; // the result follows the events, so they have all arrived
   proceed = true;
   await until(() => got.includes('gap'));
   peer.send(EVENT, 5, 1, {}, [PARTS]);

@@ -5,7 +5,7 @@ const { ABORT, CALL, ERROR, EVENT, GOODBYE, RESULT, SUBSCRIBE, UNSUBSCRIBE, setU
 
 const GRANT = { held: true, term: 1, release: false, duration: 600_000 };
 
-/** Starts a job that reads com.t, and returns the service's peer, that of the reader, and what the job has got. */
+/** Starts a job that reads com.t. Returns the peers of the service and of the reader, and the items read. */
 async function read(t, resume, step = () => {}) {
   const world = await setUp(t, { instance: 'one' });
   const { service } = world;

@@ -6,7 +6,7 @@ const { TestClient } = require('../testing');
 
 const TOPIC = 'com.shop.news.placed';
 
-/** A database that fails once, at the order o2. */
+/** A fake database that fails the first time that it gets the order o2. */
 class Ledger {
   mails = [];
   #fence;
@@ -33,7 +33,7 @@ class Ledger {
   }
 }
 
-/** The job that docs/events.md prints. */
+/** The example job from docs/events.md. */
 async function recipe(service, ledger, lease) {
   const placed = service.events('com.shop.news.placed', {
     resume: await ledger.position(lease.term),

@@ -1,4 +1,4 @@
-// What a program learns when it has no token or no permission, and how it logs out.
+// Tests how a missing token or permission is reported to a program, and how a program logs out.
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');

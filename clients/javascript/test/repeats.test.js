@@ -1,4 +1,4 @@
-// The order of the calls that a stopping router hands back, and the pauses between other attempts.
+// Tests the order in which calls are repeated after a stopping router hands them back, and the delays of other retries.
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
@@ -7,7 +7,7 @@ const { CALL, ERROR, EVENT, GOODBYE, RESULT, setUp } = require('./router');
 const timeout = 600_000;
 const REFUSED = { refused_by_router: true };
 
-/** Opens 20 calls. Each has its number as the argument. */
+/** Starts 20 calls, each with its index as the argument. */
 async function begin(t) {
   const world = await setUp(t);
   const old = await world.join();
@@ -42,7 +42,8 @@ test('a move repeats calls in order, before new ones and without the canceled on
   await assert.rejects(calls[2], { name: 'AbortError' });
   old.sendTogether([RESULT, requests[1], {}], [RESULT, move[1], {}]);
   await calls[1];
-  while (calls.length < 100) { // one new call in each microtask, before, during and after the change
+  // Start a new call in each microtask: before, during and after the move to the new session.
+  while (calls.length < 100) {
     call();
     await Promise.resolve();
   }
@@ -58,7 +59,7 @@ test('GOODBYE repeats calls in order and before new ones', async (t) => {
   await answerInOrder(next, 0);
 });
 
-test('the pauses stay short although a router asks for longer ones', async (t) => {
+test('retry delays stay short although a router asks for longer ones', async (t) => {
   const { service, join } = await setUp(t);
   const peer = await join();
   const result = service.call('com.p', [], { timeout });
@@ -70,7 +71,7 @@ test('the pauses stay short although a router asks for longer ones', async (t) =
   assert.ok(timers.mock.calls.some((call) => call.arguments[1] === 20));
 });
 
-test('a move does not start the time for repeats', async (t) => {
+test('a move does not start the time limit for repeating a call', async (t) => {
   const { service, join, welcome } = await setUp(t);
   const old = await join();
   const result = service.call('com.p', [], { idempotent: true, timeout: null });

@@ -1,4 +1,4 @@
-// A router whose messages the test writes itself. test/contract tests the package against real ones.
+// A fake router whose messages each test scripts. test/contract tests the package against real routers.
 'use strict';
 const assert = require('node:assert/strict');
 const { on, once } = require('node:events');
@@ -12,7 +12,7 @@ const TYPES = {
   INTERRUPT: 69, YIELD: 70, CHALLENGE: 4, AUTHENTICATE: 5, UNSUBSCRIBE: 34, UNSUBSCRIBED: 35,
 };
 
-/** Waits for a condition. The limit only ends a test that would hang. */
+/** Waits until condition is true. The timeout only keeps a failing test from hanging. */
 async function until(condition) {
   const deadline = performance.now() + 60_000;
   while (!condition()) {

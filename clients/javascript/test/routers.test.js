@@ -1,4 +1,4 @@
-// What the package makes of the abilities that a router announces.
+// Tests how the package uses the features and limits that a router announces in WELCOME.
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
@@ -73,7 +73,8 @@ test('a job runs under the first procedure with a lease', async (t) => {
   peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], { x_no_lease: true }, 'wamp.error.procedure_already_exists');
   await peer.acceptRegistration(1);
   await peer.acceptRegistration(2);
-  const requests = () => peer.inbox.filter(([type]) => type === CALL); // and not further attempts to register
+  // Look only at calls, because the service also keeps retrying the refused registration.
+  const requests = () => peer.inbox.filter(([type]) => type === CALL);
   await until(() => requests().length === 1);
   peer.send(ERROR, CALL, requests()[0][1], {}, 'wamp.error.invalid_argument');
   await until(() => requests().length === 2);
@@ -93,7 +94,7 @@ for (const refused of ['registration', 'lease']) {
     else peer.send(ERROR, REGISTER, (await peer.expect(REGISTER))[1], {}, 'wamp.error.procedure_already_exists');
     await peer.acceptRegistration(2);
     if (refused === 'lease') peer.send(ERROR, CALL, (await peer.expect(CALL))[1], {}, 'wamp.error.no_such_registration');
-    else await peer.acceptRegistration(1); // and no request for a lease before
+    else await peer.acceptRegistration(1); // this fails if the service requests a lease first
     assert.deepEqual((await peer.expect(CALL, 'wamp.service.lease'))[4], ['com.ledger']);
   });
 }

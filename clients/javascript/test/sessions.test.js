@@ -1,4 +1,4 @@
-// Moving away from a router that stops, renewing a token, and attributes.
+// Tests moving a session away from a stopping router, renewing tokens, and session attributes.
 'use strict';
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
@@ -101,7 +101,8 @@ test('a session that the program has used through Autobahn stays', async (t) => 
   const testament = 'wamp.session.add_testament';
   await Promise.all([service.session.call(testament, ['com.t', ['offline'], {}]), old.answer(testament)]);
   old.send(EVENT, 2 ** 53, 1, { topic: 'wamp.session.on_stop' });
-  for (let i = 0; i < 10; i++) { // a successor would connect meanwhile
+  // These round trips give the service time to open a new session, which it must not do.
+  for (let i = 0; i < 10; i++) {
     await Promise.all([service.call('com.p', [], { timeout }), old.answer('com.p')]);
   }
   old.send(GOODBYE, {}, 'wamp.close.drained');
@@ -130,7 +131,8 @@ test('a fresh token is presented in the session', async (t) => {
   const peer = await accept();
   peer.send(CHALLENGE, 'ticket', {});
   await peer.expect(AUTHENTICATE);
-  t.mock.method(performance, 'now', () => 0); // the token does not expire on a slow machine
+  // Freeze the clock, so that the token does not expire on a slow machine.
+  t.mock.method(performance, 'now', () => 0);
   peer.send(WELCOME, 1, { roles: {}, x_token_expires_in: 200 });
   assert.deepEqual(await peer.answer('wamp.session.renew_token', timeout), ['token-2']);
   t.mock.restoreAll();

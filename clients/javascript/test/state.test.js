@@ -12,7 +12,7 @@ async function answerGoodbye(peer) {
   peer.send(GOODBYE, {}, 'wamp.close.goodbye_and_out');
 }
 
-test('the state tells a refused log-in from an outage', async (t) => {
+test('the state distinguishes a refused log-in from an outage', async (t) => {
   const { service, accept, welcome, log } = await setUp(t);
   const states = [];
   service.onState((...state) => states.push(state.join(' ').trim()));
@@ -56,7 +56,7 @@ test('a subclass keeps its properties that are named like those of the state', (
   }
 });
 
-test('a step runs in each session, and again after a failure', async (t) => {
+test('a setup step runs in each session, and again after a failure', async (t) => {
   const { service, join, log } = await setUp(t);
   let attempts = 0;
   const end = service.onSession(async () => {

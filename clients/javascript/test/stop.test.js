@@ -12,8 +12,8 @@ const {
 const timeout = 600_000;
 
 /**
- * Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered. routed has the URI and
- * the result of each call that the router must get meanwhile.
+ * Runs the handler outer in term 11, after a stop has unregistered both procedures, and returns its result.
+ * routed has the URI and the result of each call that the router must get meanwhile.
  */
 async function answerWhileStopping(service, join, outer, routed = []) {
   let unregistered = false;

@@ -9,7 +9,7 @@ const {
 
 const timeout = 600_000;
 
-/** Resolves when the service has read all that the router has sent, and has sent nothing else before. */
+/** Waits until the service has read all messages from the router. Fails if it has sent anything unexpected. */
 async function roundTrip(service, peer) {
   await Promise.all([service.call('com.p', [], { timeout }), peer.answer('com.p')]);
 }
@@ -50,7 +50,7 @@ test('handlers share a topic, and each has its own arguments and retained events
   await until(() => got.first.length === 2 && got.second.length === 2);
   assert.deepEqual(got, { first: ['old', 'new'], second: ['old', 'new'] });
   endFirst();
-  await roundTrip(service, peer); // and no UNSUBSCRIBE
+  await roundTrip(service, peer); // this fails if the service has sent UNSUBSCRIBE
   peer.socket.terminate();
   peer = await join();
   assert.equal((await peer.acceptSubscription(5)).get_retained, true);
@@ -88,7 +88,7 @@ test('in any order of subscribing, ending and answers, the router has the topics
   const atRouter = new Set();
   const handlers = [];
 
-  /** Answers all that the service has sent so far. */
+  /** Answers every request that the service has sent so far. */
   async function answerAll() {
     const marker = service.call('com.marker', [], { timeout });
     await until(() => peer.inbox.some(([type]) => type === CALL));

@@ -6,7 +6,7 @@ const { SUBSCRIBE, SUBSCRIBED, UNSUBSCRIBE, UNSUBSCRIBED, setUp } = require('./r
 
 const TOPICS = Array.from({ length: 100 }, (_, i) => `com.t${i + 1}`);
 
-/** Accepts a subscription of each topic under the number in its name. */
+/** Accepts a SUBSCRIBE for each topic. The number in the topic's name becomes the subscription ID. */
 async function accept(peer, ...topics) {
   for (const topic of topics) peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE, topic))[1], Number(topic.slice('com.t'.length)));
 }
@@ -20,7 +20,7 @@ async function subscribeToAll(t) {
   return { service, join, peer };
 }
 
-test('a subscription and its end visit no other topic', async (t) => {
+test('subscribing and unsubscribing do not iterate over other topics', async (t) => {
   const { service, peer } = await subscribeToAll(t);
   const isOpen = t.mock.method(Topic.prototype, 'isOpen');
   const end = service.subscribe('com.t999', () => {});
@@ -31,7 +31,7 @@ test('a subscription and its end visit no other topic', async (t) => {
   assert.deepEqual(new Set(isOpen.mock.calls.map((call) => call.this.uri)), new Set(['com.t999']));
 });
 
-test('unchanged topics return after a revocation and a reconnect', async (t) => {
+test('unchanged topics are subscribed again after a revocation and a reconnect', async (t) => {
   const { service, join, peer } = await subscribeToAll(t);
   service.subscribe('com.t999', () => {});
   peer.send(UNSUBSCRIBED, 0, { subscription: 7 });

@@ -123,7 +123,7 @@ test('a browser converts binary data as Node.js does', () => {
 test('schemas convert arguments, and a mismatch names its field', async (t) => {
   const { service, join } = await setUp(t);
   const args = z.tuple([z.object({ at: z.coerce.date(), lines: z.array(z.number()) })]);
-  const issues = [{ message: 'too high', path: [{ key: 'limit' }] }]; // valibot's form of a path
+  const issues = [{ message: 'too high', path: [{ key: 'limit' }] }]; // valibot reports paths in this form
   const kwargs = { '~standard': { validate: async (value) => (value.limit > 9 ? { issues } : { value }) } };
   service.procedure('com.p', ([order]) => order.at.getUTCFullYear(), { args, kwargs });
   assert.throws(() => service.procedure('com.q', () => {}, { args: [z.string()] }), /not a Standard Schema/);

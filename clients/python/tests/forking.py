@@ -25,7 +25,7 @@ def exit_code_after_terminate(work: Callable[[Callable[[], None]], object]) -> i
     child = fork.Process(target=work, args=[begun.release])
     child.start()
     begun.acquire()
-    time.sleep(0.05)  # lets the child get into its work
+    time.sleep(0.05)  # give the child time to start its work
     child.terminate()
     child.join()
     return child.exitcode
@@ -102,7 +102,7 @@ def in_executor(work: Callable[[], Any]) -> Any:
 
 
 def break_executor() -> str:
-    """An executor terminates its other processes when one has died."""
+    """Breaks a ProcessPoolExecutor, which terminates its other processes when one has died."""
     with concurrent.futures.ProcessPoolExecutor(2, fork) as executor:
         executor.submit(time.sleep, 120)
         return type(executor.submit(os._exit, 1).exception()).__name__

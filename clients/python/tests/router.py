@@ -1,4 +1,4 @@
-"""A router whose messages the test writes itself."""
+"""A fake router whose messages each test scripts."""
 
 import asyncio
 import json
@@ -39,14 +39,14 @@ T = TypeVar("T")
 
 
 async def soon(awaitable: Awaitable[T]) -> T:
-    """Awaits with a timeout that only ends a test that would hang."""
+    """Awaits a result. The timeout only keeps a failing test from hanging."""
     return await asyncio.wait_for(awaitable, 60)
 
 
 class Peer(WebSocketServerProtocol):
     """The router's side of one connection."""
 
-    hello: dict[str, Any]  # its details
+    hello: dict[str, Any]  # the details of the client's HELLO
 
     def onConnect(self, request: Any) -> str:
         self.inbox: asyncio.Queue[list[Any]] = asyncio.Queue()
@@ -78,7 +78,7 @@ class Peer(WebSocketServerProtocol):
 
 
 class RouterTest(unittest.IsolatedAsyncioTestCase):
-    """Has a service that is not started, and the router at its address."""
+    """A test case with a fake router, and a service for that router that is not started yet."""
 
     async def asyncSetUp(self) -> None:
         asyncio.get_running_loop().set_debug(False)

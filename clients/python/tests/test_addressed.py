@@ -1,4 +1,4 @@
-"""Calls of one worker and of all workers."""
+"""Tests calls that are addressed to one worker or to all workers."""
 
 import asyncio
 import unittest

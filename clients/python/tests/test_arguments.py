@@ -1,4 +1,4 @@
-"""Arguments that a handler cannot take."""
+"""Tests calls whose arguments do not fit the handler's signature."""
 
 import functools
 import inspect
@@ -28,7 +28,8 @@ class ArgumentsTest(RouterTest):
         def add(left: int, right: int) -> int:
             return left + right
 
-        wrappers: dict[str, tuple[Any, list[int]]] = {  # with the arguments before the last
+        # Each URI maps to a handler, and to the arguments that a call passes before its last argument.
+        wrappers: dict[str, tuple[Any, list[int]]] = {
             "com.passes": (lambda *args: add(*args), [1]),
             "com.binds": (lambda *args: add(*inspect.signature(add).bind(*args).args), [1]),
             "com.inspects": (lambda *args: add(**inspect.getcallargs(add, *args)), [1]),

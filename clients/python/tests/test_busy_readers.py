@@ -1,4 +1,4 @@
-"""Readers of streams that compute and seldom or never wait."""
+"""Tests stream readers that keep the CPU busy and seldom or never yield to the event loop."""
 
 import asyncio
 import itertools
@@ -12,7 +12,7 @@ from wamp_service._streams import END, Stream
 from .router import RESULT
 
 ROW = [RESULT, 1, {"progress": True}, ["x" * 1000]]
-TEN_ROWS = 13_000  # in the backlog
+TEN_ROWS = 13_000  # the number of bytes that ten rows take in the backlog
 
 
 class BusyReaderTest(unittest.IsolatedAsyncioTestCase):
@@ -20,7 +20,7 @@ class BusyReaderTest(unittest.IsolatedAsyncioTestCase):
         asyncio.get_running_loop().set_debug(False)
 
     async def read(self, bursts: list[int], seconds_per_row: float) -> set[int]:
-        """Delivers a burst of rows in each turn of the event loop, and returns the counts of read rows at the turns."""
+        """Delivers a burst of rows in each iteration of the event loop. Returns the row counts that these saw."""
         rows = 0
         counts = set()
 

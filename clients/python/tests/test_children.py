@@ -10,7 +10,8 @@ from asyncio.subprocess import PIPE
 from .router import GOODBYE, INVOCATION, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
 from .test_threads import start_python
 
-# The first placeholder makes Python differ from CPython. The child's signal must not reach the worker.
+# This script checks that a signal to a forked child does not reach the worker. The first placeholder is code that
+# imitates another Python implementation.
 FORKS_IN_ANOTHER_PYTHON = """
 import _signal, asyncio, os, signal, sys
 from multiprocessing import context, popen_fork

@@ -1,4 +1,4 @@
-"""A plain call of a stream gets a list of its items, if that fits into a message."""
+"""Tests that a plain call of a streaming procedure returns a list of its items, if the list fits into a message."""
 
 import importlib.util
 import itertools
@@ -86,7 +86,7 @@ class CollectedStreamsTest(RouterTest):
 
         def pages() -> Iterator[object]:
             yield {date(2026, 1, 2): Page(rows=[1, 2])}
-            for _ in range(50):  # they nearly fill the message
+            for _ in range(50):  # these items nearly fill a message
                 yield Page(rows=[1, 2])
 
         await self.serve(pages)

@@ -12,7 +12,7 @@ from .router import INVOCATION, YIELD, RouterTest, soon
 class ConnectionTest(RouterTest):
     async def test_connection_that_closes_before_on_connect_raises_nothing(self) -> None:
         session = Session(mock.Mock(realm="realm1"), "ws://router")
-        session.onConnect()  # Autobahn has taken the transport away again
+        session.onConnect()  # the session has no transport, as if Autobahn had already lost the connection
         self.assertFalse(session.connected.is_set())
 
     async def test_writes_to_a_broken_connection_log_no_warning_each(self) -> None:
@@ -20,7 +20,7 @@ class ConnectionTest(RouterTest):
         await soon(self.service.ready())
         session = self.service.session
         assert isinstance(session, Session)
-        # The next write fails, as after a pause of the process in which the router has closed the connection.
+        # Make the next write fail, as if the router had closed the connection while the process was paused.
         session.protocol.transport.get_extra_info("socket").shutdown(socket.SHUT_WR)
         with self.assertNoLogs("asyncio", "WARNING"):
             for _ in range(20):
@@ -41,7 +41,8 @@ class ConnectionTest(RouterTest):
                     self.peer.drop()
                 await self.join(**abilities)
                 timeout = await soon(timeouts.get())
-                connecting = asyncio.get_running_loop().time() - began  # at least what the package adds
+                # The package adds the time for connecting to the timeout. This is an upper bound of that time.
+                connecting = asyncio.get_running_loop().time() - began
                 self.assertTrue(want <= timeout <= want + connecting, f"{abilities}: {timeout} s")
 
     async def test_large_messages_arrive_without_autobahns_slow_mask(self) -> None:
@@ -53,7 +54,8 @@ class ConnectionTest(RouterTest):
             mock.patch("wamp_service._transport._NATIVE_MASKER", False),
             mock.patch.object(Protocol, "sendFrame", autospec=True, side_effect=Protocol.sendFrame) as send_frame,
         ):
-            for size in [*range(124, 133), *range(65534, 65538)]:  # around each change of a frame's form
+            # Try the sizes around which a WebSocket frame changes the encoding of its length.
+            for size in [*range(124, 133), *range(65534, 65538)]:
                 send_frame.reset_mock()
                 peer.send(INVOCATION, 1, 1, {}, [size - envelope])
                 self.assertEqual((await peer.expect(YIELD))[3], ["é" + "x" * (size - envelope)])

@@ -1,4 +1,4 @@
-"""Custom options of calls and events."""
+"""Tests the custom options of calls and events."""
 
 import asyncio
 import re

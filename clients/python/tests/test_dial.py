@@ -1,4 +1,4 @@
-"""The way from an address to a connection."""
+"""Tests how the package opens a connection to an address."""
 
 import asyncio
 import contextlib

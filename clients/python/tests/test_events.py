@@ -21,7 +21,7 @@ from .test_jobs import grant
 
 
 async def accept(peer: Peer) -> Any:
-    """Accepts a subscription as 5, and returns its options."""
+    """Accepts the next SUBSCRIBE with the subscription ID 5, and returns its options."""
     subscribe = await peer.expect(SUBSCRIBE)
     peer.send(SUBSCRIBED, subscribe[1], 5)
     return subscribe[2]
@@ -145,7 +145,7 @@ class PublishTest(RouterTest):
 
 class ReadingTest(RouterTest):
     async def read(self, resume: str | None) -> tuple[Peer, Peer]:
-        """Starts a job that reads a topic, and returns the service's session and that of the reading."""
+        """Starts a job that reads a topic, and returns the peers of the service and of the reader."""
         self.got: list[object] = []
         self.service.procedure("com.p")(print)
 

@@ -1,4 +1,4 @@
-"""Headers for the WebSocket handshake."""
+"""Tests custom headers in the WebSocket handshake."""
 
 import asyncio
 from typing import Any

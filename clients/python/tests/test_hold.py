@@ -1,4 +1,4 @@
-"""What the repeats of a move wait for in their new session."""
+"""Tests how long repeated calls are held back after a service has moved to a new session."""
 
 import asyncio
 from typing import Any
@@ -33,11 +33,11 @@ class HoldTest(RouterTest):
             await self.step_may_end.wait()
 
     def call(self, uri: str, timeout: float | None = LONG) -> None:
-        """Begins a call whose argument is its number."""
+        """Starts a call whose argument is its index in self.calls."""
         self.calls.append(asyncio.create_task(self.service.call(uri, len(self.calls), timeout=timeout)))
 
     async def move(self, old: Peer, *during: str) -> Peer:
-        """Hands all calls back, and returns the successor. The URIs in during are called in the last step."""
+        """Hands back all open calls, and returns the new session. The move's last step calls the URIs in during."""
         self.addCleanup(old.drop)
         requests = [(await old.expect(CALL))[1] for _ in self.calls]
         old.send(EVENT, 1 << 53, 1, {"topic": "wamp.session.on_stop"})
@@ -60,7 +60,7 @@ class HoldTest(RouterTest):
             self.assertEqual(call[4], [argument])
 
     async def expect_silence(self, peer: Peer) -> None:
-        """Checks that an event is the next message."""
+        """Checks that the service has sent nothing, by publishing an event that must be the next message."""
         publishing = asyncio.create_task(self.service.publish("com.t"))
         peer.send(PUBLISHED, (await peer.expect(PUBLISH))[1], 1)
         await soon(publishing)
@@ -91,7 +91,7 @@ class HoldTest(RouterTest):
         self.call("com.a")
         await self.expect_silence(new)
         self.step_may_end.set()
-        while new.inbox.empty():  # one new call in each step of the loop
+        while new.inbox.empty():  # start a new call in each iteration of the event loop
             self.call("com.a")
             await asyncio.sleep(0)
         await self.answer(new, 0, 1, 3, 4, *range(6, len(self.calls)))

@@ -8,7 +8,7 @@ PACKAGE = pathlib.Path(__file__).parent.parent / "wamp_service"
 
 
 def imported_names(source: str) -> Iterator[str]:
-    """Yields the full name of all that a module of the package imports, also in functions and for type checkers."""
+    """Yields the full name of each import in a module, including those in functions and for type checkers."""
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)

@@ -49,7 +49,7 @@ class JobsTest(RouterTest):
         await peer.accept_registration(2)
         await grant(peer)
         pings: list[bytes] = []
-        peer.onPing = pings.append  # it answers none
+        peer.onPing = pings.append  # record pings without answering them
         peer.send(INVOCATION, 1, 2, {"receive_progress": True})
         await self.until(lambda: b"read" in pings)
         await asyncio.sleep(0.2)
@@ -65,7 +65,7 @@ class JobsTest(RouterTest):
         self.assertEqual((await peer.expect_call(LEASE))[4], ["com.p"])
 
     async def refuse_first(self, details: dict[str, bool]) -> Peer:
-        """Refuses com.p, and accepts com.q."""
+        """Refuses the registration of com.p, and accepts that of com.q."""
         self.service.procedure("com.q")(lambda: 2)
         self.service.job(self.wait_forever)
         peer = await self.join()
@@ -75,7 +75,7 @@ class JobsTest(RouterTest):
 
     async def test_job_waits_for_a_refused_procedure_that_may_have_a_lease(self) -> None:
         peer = await self.refuse_first({})
-        await peer.accept_registration(1)  # and no request for the lease of com.q before it
+        await peer.accept_registration(1)  # this fails if the service requests the lease of com.q first
         self.assertEqual((await peer.expect_call(LEASE))[4], ["com.p"])
 
     async def test_refused_procedure_without_a_lease_is_passed_over(self) -> None:
@@ -112,7 +112,7 @@ class JobsTest(RouterTest):
 
         with self.assertLogs("wamp_service", "INFO") as logs:
             peer = await self.hold()
-            await grant(peer, release=True)  # as in a switchover
+            await grant(peer, release=True)  # ask the service to release the lease, as a switchover does
             await peer.expect_call(LEASE)
             peer.send(RESULT, (await peer.expect_call(RELEASE))[1], {})
             await grant(peer, term=2)
@@ -125,7 +125,7 @@ class JobsTest(RouterTest):
     async def test_failed_job_is_retried_while_another_keeps_the_lease(self) -> None:
         async def failing(lease: Lease) -> None:
             self.leases.append(lease)
-            raise asyncio.CancelledError  # as when it awaits a task that was canceled
+            raise asyncio.CancelledError  # as if the job had awaited a canceled task
 
         self.service.job(failing)
         self.service.job(self.wait_forever)
@@ -157,7 +157,7 @@ class JobsTest(RouterTest):
         peer = await self.join()
         await peer.accept_registration()
         peer.send(INVOCATION, 1, 1, {})
-        await peer.expect(YIELD)  # and no request for the lease
+        await peer.expect(YIELD)  # this fails if the service requests the lease first
         self.assertTrue(self.leases[0].lost)
         proceed.set()
         await peer.expect_call(LEASE)

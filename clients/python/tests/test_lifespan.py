@@ -1,4 +1,4 @@
-"""The context manager around run."""
+"""Tests the lifespan argument of run, a context manager that encloses the running service."""
 
 import asyncio
 import contextlib
@@ -14,7 +14,7 @@ from wamp_service import Service, run
 from .router import GOODBYE, INVOCATION, RESULT, UNREGISTER, UNREGISTERED, YIELD, RouterTest, soon
 from .test_threads import start_python
 
-# The placeholders are the address and a signal.
+# The placeholders in this script are the router's address and a signal.
 SLOW_START = """
 import asyncio, contextlib, signal
 from wamp_service import Service
@@ -35,7 +35,7 @@ async def lifespan():
 service.run(lifespan=lifespan)
 """
 
-# The placeholder is the address.
+# The placeholder in this script is the router's address.
 EXITS_DURING_A_CALL = """
 import asyncio, contextlib, sys
 from wamp_service import Service
@@ -64,7 +64,7 @@ async def main():
 service.run(main, lifespan=lifespan)
 """
 
-# The placeholder is the address.
+# The placeholder in this script is the router's address.
 EXITS_WITH_AN_OUTGOING_CALL = """
 import asyncio, contextlib, sys
 from wamp_service import Service
@@ -126,7 +126,7 @@ class LifespanTest(RouterTest):
             token = pool.set("the pool")
             steps.append("opened")
             yield
-            pool.reset(token)  # it fails in another task
+            pool.reset(token)  # this raises an error unless the lifespan ends in the task that entered it
             steps.append("closed")
 
         @self.service.procedure("com.p")

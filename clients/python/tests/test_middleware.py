@@ -16,7 +16,7 @@ path: contextvars.ContextVar[str] = contextvars.ContextVar("path", default="")
 
 
 def as_async(hook: Any) -> Any:
-    """Returns an async hook with the steps of a plain one."""
+    """Converts a synchronous middleware hook into an equivalent async hook."""
 
     async def converted(call: Incoming) -> AsyncIterator[None]:
         steps = hook(call)

@@ -18,7 +18,7 @@ class OptionsTest(RouterTest):
         self.log.clear()
 
     async def publish(self, *args: Any, **kwargs: Any) -> list[Any]:
-        """Returns the options and the arguments that the router gets."""
+        """Publishes an event, and returns the options and the arguments that the router receives."""
         publishing = asyncio.create_task(self.service.publish("com.t", *args, **kwargs))
         _, request, options, _, *arguments = await self.peer.expect(PUBLISH)
         self.peer.send(PUBLISHED, request, 1)

@@ -1,4 +1,4 @@
-"""The option threads bounds synchronous handlers, and their calls do not deadlock."""
+"""Tests that the option `threads` limits synchronous handlers, and that their nested calls do not deadlock."""
 
 import asyncio
 import threading
@@ -23,7 +23,7 @@ class PlacesTest(RouterTest):
         return peer
 
     async def route(self, peer: Peer, uris: list[str], keep_hash: bool = True) -> list[Any]:
-        """Makes calls, and plays the router for nested ones. A procedure of no handler returns 1."""
+        """Invokes the URIs, and routes the handlers' nested calls. A procedure without a handler returns 1."""
         for request, uri in enumerate(uris, 1):
             peer.send(INVOCATION, request, self.registrations[uri], {})
         results: list[Any] = []

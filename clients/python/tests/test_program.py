@@ -1,4 +1,4 @@
-"""What becomes of an error of main when run cancels it."""
+"""Tests how run reports an error that the main function raises while it is canceled."""
 
 import asyncio
 import os
@@ -8,7 +8,7 @@ import unittest
 from .router import RouterTest, soon
 from .test_threads import start_python
 
-# The placeholder is the address.
+# The placeholder in this script is the router's address.
 FAILS_AFTER_A_SIGNAL = """
 import asyncio, signal
 from wamp_service import Service
@@ -26,7 +26,7 @@ async def main():
 service.run(main)
 """
 
-# The placeholders are the address and the lifespan.
+# The placeholders in this script are the router's address and the lifespan argument.
 EXITS = """
 import contextlib, sys
 from wamp_service import Service

@@ -1,4 +1,4 @@
-"""The forward proxy. The contract suite tests it with real routers and TLS."""
+"""Tests connections through a forward proxy. test/contract covers real routers and TLS."""
 
 import asyncio
 import base64

@@ -21,7 +21,7 @@ import pydantic
 import pydantic_core
 from pydantic import BaseModel, Field, PlainSerializer
 
-# The annotation and the default of a parameter.
+# Each entry is the source text that follows a parameter's name: its annotation and its default.
 FORMS: list[str] = [
     ": int",
     ": int = 4",
@@ -85,7 +85,7 @@ class SignaturesTest(unittest.TestCase):
                 return data
 
         class Offer(BaseModel, strict=True):
-            day: datetime.date | None = None  # only the rules for JSON take it
+            day: datetime.date | None = None  # a strict model accepts a date as a string only in JSON mode
             default: Price
 
         def handler(offer: Offer) -> None: ...
@@ -129,7 +129,8 @@ class SignaturesTest(unittest.TestCase):
                 continue
             parameters = Parameters("com.p", names["handler"])
             for args, kwargs in CALLS:
-                if "alias" in second and ("b" in kwargs or "alias" in first):  # the package takes the name too
+                # Unlike pydantic, the package also accepts the name of a parameter that has an alias.
+                if "alias" in second and ("b" in kwargs or "alias" in first):
                     continue
                 try:
                     want = reference(*args, **kwargs)
@@ -263,7 +264,7 @@ class Order(BaseModel):
 
 class DescribeTest(unittest.TestCase):
     def describe(self, handler: Any) -> tuple[Any, Any, Any]:
-        """Returns the schemas of the request and the response, and the named ones."""
+        """Returns the schemas of a handler's request and response, and the named schemas that they refer to."""
         service = Service("ws://unused", realm="shop")
         service.procedure("com.p")(handler)
         document = service.describe()

@@ -74,7 +74,7 @@ class QueuesTest(RouterTest):
             peer.send(EVENT, 5, 1, {}, [number, PART])
         call = asyncio.create_task(self.service.call("com.p", timeout=None))
         peer.send(RESULT, (await peer.expect(CALL))[1], {})
-        await soon(call)  # all events have arrived
+        await soon(call)  # the result follows the events, so they have all arrived
         proceed.set()
         await self.until(lambda: "gap" in got)
         peer.send(EVENT, 5, 1, {}, [300, ""])

@@ -1,4 +1,4 @@
-"""The order of the calls that a stopping router hands back, and the pauses between other attempts."""
+"""Tests the order of repeated calls after a stopping router hands them back, and the delays of other retries."""
 
 import asyncio
 from typing import Any
@@ -24,7 +24,7 @@ class RepeatTest(RouterTest):
         self.calls.append(asyncio.create_task(self.service.call("com.p", len(self.calls), timeout=600)))
 
     async def answer_in_order(self, new: Peer, first: int) -> None:
-        while new.inbox.empty():  # one new call in each step of the loop
+        while new.inbox.empty():  # start a new call in each iteration of the event loop
             self.call()
             await asyncio.sleep(0)
         sent = [await new.expect(CALL) for _ in self.calls[first:]]

@@ -1,4 +1,4 @@
-"""A program learns why its subscription, handler or exit is waiting."""
+"""Tests that the package reports why a subscription, a handler or the program's exit is waiting."""
 
 import asyncio
 import subprocess

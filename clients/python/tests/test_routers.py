@@ -1,4 +1,4 @@
-"""What the package makes of the abilities that a router announces."""
+"""Tests how the package uses the features and limits that a router announces in WELCOME."""
 
 import asyncio
 from typing import Any
@@ -98,7 +98,7 @@ class RoutersTest(RouterTest):
         async def next_request() -> list[Any]:
             while True:
                 request = await soon(peer.inbox.get())
-                if request[0] == CALL:  # and not another attempt to register
+                if request[0] == CALL:  # skip the retries of the refused registration
                     return request
 
         request = await next_request()

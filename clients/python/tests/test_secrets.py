@@ -1,4 +1,4 @@
-"""Secrets in addresses and files."""
+"""Tests how the package handles secrets in addresses and files."""
 
 import importlib.util
 import tempfile

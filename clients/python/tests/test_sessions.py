@@ -1,4 +1,4 @@
-"""What a program sees of its sessions: their state, their end, their tokens, and moves between routers."""
+"""Tests the state and the end of sessions, their tokens, and moves between routers."""
 
 import asyncio
 import tempfile
@@ -261,7 +261,8 @@ class MoveTest(RouterTest):
         self.assertTrue(new.inbox.empty())
         old.send(RESULT, move[1], {})
         calls: list[asyncio.Task[Any]] = []
-        while new.inbox.qsize() < 3:  # one call in each step of the loop, before, during and after the change
+        # Start a call in each iteration of the event loop: before, during and after the move to the new session.
+        while new.inbox.qsize() < 3:
             calls.append(asyncio.create_task(self.service.call("com.p", len(calls), timeout=600)))
             await asyncio.sleep(0)
         sent = [await soon(new.inbox.get()) for _ in range(len(calls) + 1)]
@@ -284,7 +285,8 @@ class MoveTest(RouterTest):
         old.send(RESULT, (await old.expect(CALL))[1], {})
         await soon(testament)
         old.send(EVENT, 1 << 53, 1, {"topic": "wamp.session.on_stop"})
-        for _ in range(10):  # a successor would connect meanwhile
+        # These round trips give the service time to open a new session, which it must not do.
+        for _ in range(10):
             call = asyncio.create_task(self.service.call("com.p", timeout=600))
             old.send(RESULT, (await old.expect_call("com.p"))[1], {})
             await soon(call)

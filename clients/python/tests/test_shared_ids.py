@@ -17,7 +17,7 @@ class SharedIdsTest(RouterTest):
         peer.send(SUBSCRIBED, (await peer.expect(SUBSCRIBE))[1], 5)
 
         requests = asyncio.gather((await soon(subscribing)).unsubscribe(), self.service.call("com.p"))
-        peer.send(RESULT, (await peer.expect(CALL))[1], {})  # no UNSUBSCRIBE comes before it
+        peer.send(RESULT, (await peer.expect(CALL))[1], {})  # this fails if the service has sent UNSUBSCRIBE
         await soon(requests)
         peer.send(EVENT, 5, 1, {})
         await self.until(lambda: heard)
@@ -88,5 +88,5 @@ class SharedIdsTest(RouterTest):
         await peer.accept_registration(5)
 
         requests = asyncio.gather((await soon(registering)).unregister(), self.service.call("com.p"))
-        peer.send(RESULT, (await peer.expect(CALL))[1], {})  # no UNREGISTER comes before it
+        peer.send(RESULT, (await peer.expect(CALL))[1], {})  # this fails if the service has sent UNREGISTER
         await soon(requests)

@@ -1,4 +1,4 @@
-"""Children of multiprocessing, and Ctrl-C. make test-clients LEVEL=long sets START_METHOD to each method in turn."""
+"""Tests multiprocessing children and Ctrl-C. make test-clients LEVEL=long sets START_METHOD to each method in turn."""
 
 import asyncio
 import contextlib
@@ -16,7 +16,7 @@ from .test_threads import start_python
 
 METHOD = os.environ.get("START_METHOD", "spawn")
 
-# The placeholders are the body of a task, and the address.
+# The placeholders in this script are the body of a task and the router's address.
 INTERRUPTS_A_TASK = """
 import asyncio, signal
 from wamp_service import Service
@@ -50,7 +50,7 @@ class StartMethodsTest(RouterTest):
         await self.peer.accept_registration()
 
     async def kill_worker(self) -> str:
-        """Returns the log."""
+        """Kills the worker, and returns its log."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.worker.pid, signal.SIGKILL)
         _, log = await soon(self.worker.communicate())
@@ -113,7 +113,7 @@ class StartMethodsTest(RouterTest):
         assert self.worker.stdout
         self.peer.send(INVOCATION, 1, 1, {}, ["pool_recipe", str(self.release)])
         self.assertEqual(await soon(self.worker.stdout.readline()), b"waiting\n")
-        self.worker.terminate()  # as systemd does with KillMode=mixed
+        self.worker.terminate()  # signal only the main process, as systemd does with KillMode=mixed
         self.peer.send(UNREGISTERED, (await self.peer.expect(UNREGISTER))[1])
         self.release.touch()
         self.assertEqual(await self.answers(1), {1: "finished"})

@@ -24,7 +24,7 @@ from .test_jobs import grant
 
 class StopTest(RouterTest):
     async def answer_while_stopping(self, outer: Callable[[], Awaitable[Any]], *routed: tuple[str, Any]) -> Any:
-        """Returns the result of outer, which runs in term 11 after it and one other procedure are unregistered.
+        """Runs the handler outer in term 11, after a stop has unregistered both procedures, and returns its result.
 
         routed has the URI and the result of each call that the router must get meanwhile.
         """
@@ -173,7 +173,7 @@ class StopTest(RouterTest):
                 peer.send(INVOCATION, request, 1, {}, ["call"])
             both = "still stopping: waiting for the handlers of com.news, com.retire"
             await self.until(lambda: both in self.log)
-            await asyncio.sleep(0.02)  # further checks
+            await asyncio.sleep(0.02)  # give the service time to check its pending handlers again
             releases["event"].set()
             await self.until(lambda: "still stopping: waiting for the handlers of com.retire" in self.log)
             releases["call"].set()

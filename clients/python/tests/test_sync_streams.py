@@ -19,7 +19,7 @@ print(next(items))
 
 class SyncStreamTest(RouterTest):
     async def read_first_item(self) -> tuple[Generator[Any, None, None], int]:
-        """Returns a stream that has yielded before its end, and its request."""
+        """Opens a stream and reads its first item. Returns the stream and the request ID of its call."""
         await self.join()
         items = self.service.sync.stream("com.p", "prompt", tokens=3)
         first = asyncio.create_task(asyncio.to_thread(next, items))

@@ -1,4 +1,4 @@
-"""The package in programs with threads, and with more than one event loop."""
+"""Tests the package in programs with threads, and with more than one event loop."""
 
 import asyncio
 import importlib.util
@@ -52,7 +52,8 @@ class ThreadsTest(RouterTest):
         for request in range(1, 6):
             peer.send(INVOCATION, request, 1, {}, [1])
         results: list[int] = []
-        while len(results) < 5:  # the test is the router, and adds 100 to the id of a nested call
+        # Act as the router: forward each nested call as an invocation whose ID is the call's ID plus 100.
+        while len(results) < 5:
             msg = await soon(peer.inbox.get())
             if msg[0] == CALL:
                 peer.send(INVOCATION, 100 + msg[1], 1 if msg[3] == "com.p" else 2, msg[2], msg[4])

@@ -1,4 +1,4 @@
-"""Log-in and renewal with token functions."""
+"""Tests logging in and renewing tokens with token functions."""
 
 import asyncio
 import sys

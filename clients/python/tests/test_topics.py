@@ -16,7 +16,7 @@ class ManyTopicsTest(RouterTest):
         await self.accept(*TOPICS)
 
     async def accept(self, *topics: str) -> None:
-        """Accepts a subscription of each topic under the number in its name."""
+        """Accepts a SUBSCRIBE for each topic. The number in the topic's name becomes the subscription ID."""
         for topic in topics:
             _, request, _, uri = await self.peer.expect(SUBSCRIBE)
             self.assertEqual(uri, topic)

@@ -1,4 +1,4 @@
-"""Any value that a router delivers leaves the session alive. FIRST and SEEDS choose the generated values."""
+"""Tests that no value from a router ends the session. The variables FIRST and SEEDS choose the random values."""
 
 import asyncio
 import json
@@ -14,9 +14,10 @@ from .router import CALL, ERROR, EVENT, INVOCATION, RESULT, SUBSCRIBE, SUBSCRIBE
 
 FIRST = int(os.environ.get("FIRST") or 1)
 SEEDS = int(os.environ.get("SEEDS") or 100)
-MAX_DEPTH = 128  # of routers
+MAX_DEPTH = 128  # the deepest nesting that routers accept
 LONG = "9" * 5000
-# Routers pass JSON on as it is, and write the values of MessagePack and CBOR in these forms too.
+# A client can receive these unusual numbers, because routers forward JSON unchanged and convert MessagePack and CBOR
+# values to it.
 NUMBERS = [LONG, f"-{LONG}", f"0.{LONG}", f"1e{LONG}", "9" * 4300, str(2**64), "-0", "5e-324", "NaN", "-Infinity"]
 PIECES = [r"\ud83d", r"\ude00", r"\u0000", "AAAA", "A", "=", r"\\", r"\"", "é", "😀", r"\uffff", "{}", "%s"]
 KEYS = ["self", "fun", "error", "callee", "enc_algo", "args", "details", "__class__", "refused_by_router"]

@@ -44,7 +44,7 @@ func TestGreet(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := result.Args()[0]; got != "Hello Ann, from test" {
-		t.Errorf("got %q", got)
+		t.Errorf("result = %q, want \"Hello Ann, from test\"", got)
 	}
 
 	self, err := os.FindProcess(os.Getpid())

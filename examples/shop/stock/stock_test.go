@@ -30,11 +30,11 @@ func TestReserve(t *testing.T) {
 	}
 	var cents int
 	if err := result.Decode(&cents); err != nil || cents != 2500 {
-		t.Errorf("got %d cents, %v", cents, err)
+		t.Errorf("price = %d cents (error: %v), want 2500", cents, err)
 	}
 	events := c.Published()
 	if len(events) != 1 || events[0].Topic != "com.shop.news.reserved" || !slices.Equal(events[0].Args(), []any{"order-1", "lamp"}) {
-		t.Errorf("published %v", events)
+		t.Errorf("published %v, want one reservation of a lamp for order-1", events)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestOffersAreAnnouncedUntilTheLeaseEnds(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		if offers := len(c.Published()); offers != 2 {
-			t.Errorf("%d offers", offers)
+			t.Errorf("published %d offers, want 2", offers)
 		}
 	})
 }

@@ -27,7 +27,7 @@ func TestEveryProgramIsPinned(t *testing.T) {
 	}
 }
 
-// A changed pin must lead to a new directory, or the old programs would go on being used.
+// Changing a pinned version changes the directory of the built programs. Otherwise the old programs would still be used.
 func TestDirectoryFollowsThePins(t *testing.T) {
 	l := layout{Repo: t.TempDir(), Cache: "/cache"}
 	for _, g := range buildGroups {
@@ -44,7 +44,7 @@ func TestDirectoryFollowsThePins(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, _ := l.binDir(); again != before {
-		t.Errorf("unchanged pins: %s, then %s", before, again)
+		t.Errorf("binDir with unchanged pins = %s, then %s; want the same directory", before, again)
 	}
 	if err := os.WriteFile(filepath.Join(l.Repo, "hack/kube/build/etcd/go.mod"), []byte("v2"), 0o644); err != nil {
 		t.Fatal(err)

@@ -75,7 +75,7 @@ func TestDNSKinds(t *testing.T) {
 			t.Errorf("%s: pods do not ask %s", kind, want.server)
 		}
 		if caches := nodeCaches(l, "coredns", list); (len(caches) == 2) != (kind == dnsNodeLocal) {
-			t.Errorf("%s: %d nodes have a cache", kind, len(caches))
+			t.Errorf("%s: %d nodes have a cache, want 2 exactly with node-local DNS", kind, len(caches))
 		}
 	}
 }
@@ -92,7 +92,7 @@ func TestPodNetworkIsJSON(t *testing.T) {
 			}
 		}
 		if err := json.Unmarshal([]byte(cniConfig(n)), &conf); err != nil {
-			t.Fatalf("%s: %v", n.Name(), err)
+			t.Fatalf("the CNI configuration of %s is invalid: %v", n.Name(), err)
 		}
 		if got := conf.Plugins[0].IPAM.Ranges[0][0].Subnet; got != n.PodSubnet() {
 			t.Errorf("%s: pods get addresses of %s, want %s", n.Name(), got, n.PodSubnet())
@@ -121,7 +121,7 @@ func TestCertificatesCoverEveryName(t *testing.T) {
 		}
 		for _, host := range hosts {
 			if _, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: host}); err != nil {
-				t.Errorf("%s for %s: %v", server, host, err)
+				t.Errorf("the certificate of %s is not valid for %s: %v", server, host, err)
 			}
 		}
 	}

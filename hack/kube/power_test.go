@@ -17,7 +17,7 @@ func TestPowerFailureCoversTheDNSCacheOfItsNode(t *testing.T) {
 		}
 		_, programs, err := workerNode(l, "node2")
 		if err != nil || slices.Contains(programs, "node-cache@node2") != (kind == dnsNodeLocal) {
-			t.Errorf("%s: the components are %q: %v", kind, programs, err)
+			t.Errorf("%s: components = %q (error: %v), want node-cache@node2 exactly with node-local DNS", kind, programs, err)
 		}
 	}
 }

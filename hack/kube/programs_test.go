@@ -161,7 +161,7 @@ func TestArchivesAreDownloadedOnce(t *testing.T) {
 	m.expect(testPrograms, nil, "archives", "archives", "archives", "archives")
 	m.expectPrinted("helm v9.8.7: from archives (cached)\n")
 	if n := m.requests.Load(); n != 0 {
-		t.Errorf("%d requests for programs that are in the cache", n)
+		t.Errorf("%d requests for programs that are in the cache, want 0", n)
 	}
 }
 
@@ -223,7 +223,7 @@ func TestSilentServerIsGivenUp(t *testing.T) {
 	}
 }
 
-// A kubelet must not be newer than its API server.
+// All Kubernetes programs come from the same source, because a kubelet must not be newer than its API server.
 func TestProgramsOfKubernetesComeFromOneSource(t *testing.T) {
 	m := newMachine(t)
 	m.expect([]string{"kube-apiserver"}, nil, "archives")

@@ -26,7 +26,7 @@ func f() bool {
 	}
 	_, err = parser.ParseFile(token.NewFileSet(), "p.go", source, 0)
 	if err != nil {
-		t.Fatalf("%v in\n%s", err, source)
+		t.Fatalf("a mutant does not parse: %v\n%s", err, source)
 	}
 	want := []string{"f: shift t.Before(u)", "f: shift n < 2"}
 	for _, operand := range []string{"a", "b", "(b && !l.Flaw.Is(x))", "n == 1", "any(func() bool { return n == 1 })", "n < 2"} {
@@ -39,7 +39,7 @@ func f() bool {
 	slices.Sort(got)
 	slices.Sort(want)
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("mutants = %q, want %q", got, want)
 	}
 }
 
@@ -51,7 +51,7 @@ func TestSurvivorsMustBeFewAndListed(t *testing.T) {
 		"but no survivor": checkSurvivors(20, nil, []string{"f: drop a"}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
+			t.Errorf("checkSurvivors = %v, want %q", err, want)
 		}
 	}
 	err := checkSurvivors(20, survivors, []string{"f: drop a"})

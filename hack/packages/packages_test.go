@@ -23,7 +23,7 @@ func TestPythonVersion(t *testing.T) {
 	} {
 		got, err := pythonVersion(version)
 		if got != want || (err != nil) != (want == "") {
-			t.Errorf("%q: got %q, %v; want %q", version, got, err, want)
+			t.Errorf("%q: Python version = %q, %v; want %q", version, got, err, want)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func TestArchivesAreReproducible(t *testing.T) {
 	}
 }
 
-// PyPI refuses data descriptors, although pip installs a wheel that has them.
+// The wheel has no ZIP data descriptors, because PyPI rejects them although pip accepts them.
 func TestWheelHasNoDataDescriptors(t *testing.T) {
 	created := time.Unix(1e9, 0).UTC()
 	built, err := wheel(os.DirFS("../../clients/python"), "1.2.3", created)
@@ -55,14 +55,14 @@ func TestWheelHasNoDataDescriptors(t *testing.T) {
 	}
 	const hasDataDescriptor = 1 << 3
 	for _, member := range archive.File {
-		_, err := fs.ReadFile(archive, member.Name) // verifies size and checksum
+		_, err := fs.ReadFile(archive, member.Name) // reading a member verifies its size and checksum
 		if err != nil || member.Flags&hasDataDescriptor != 0 || !member.Modified.Equal(created) {
-			t.Errorf("%s has the flags %#x and the time %s; reading it: %v", member.Name, member.Flags, member.Modified, err)
+			t.Errorf("%s has the flags %#x and the time %s (read error: %v), want no data descriptor and %s", member.Name, member.Flags, member.Modified, err, created)
 		}
 	}
 }
 
-// A package that is installed from git or from a checkout has the version in its source.
+// The sources of the client packages have the chart's version, because an installation from git takes its version from them.
 func TestSourcesHaveTheVersionOfTheChart(t *testing.T) {
 	find := func(path, pattern string) string {
 		found := regexp.MustCompile(pattern).FindSubmatch(content(t, "../../"+path))

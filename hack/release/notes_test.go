@@ -42,7 +42,7 @@ func TestTagMustMatchChartAndChangelog(t *testing.T) {
 		sourcesOf(t, test.version, test.appVersion)
 		err := new(release).check(test.tag)
 		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%+v: %v", test, err)
+			t.Errorf("%+v: check = %v, want the error text %q", test, err, test.want)
 		}
 	}
 }
@@ -63,12 +63,12 @@ func TestNotes(t *testing.T) {
 		"[this](" + repository + "/blob/v1.2.3/docs/upgrade.md#rolling-back)",
 		"[that](" + repository + "/blob/v1.2.3/CHANGELOG.md#122)",
 		"[the rest](https://example.com/a).\n\n### Install",
-		"npm install ./wamp-service-1.2.3.tgz\n", // npm 12 refuses a URL
+		"npm install ./wamp-service-1.2.3.tgz\n", // the notes install a local file, because npm 12 refuses URLs
 		"cosign verify ghcr.io/another-owner/$name:1.2.3",
 		"--certificate-identity " + repository + "/.github/workflows/" + filepath.Base(workflowFile) + "@refs/tags/v1.2.3",
 	} {
 		if !strings.Contains(string(data), want) {
-			t.Errorf("%q is not in\n%s", want, data)
+			t.Errorf("the release notes lack %q:\n%s", want, data)
 		}
 	}
 }

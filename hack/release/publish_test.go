@@ -57,7 +57,8 @@ func testRelease(t *testing.T) *release {
 	return r
 }
 
-// extract unpacks an archive with the system's tar, which unlike Go's reader notices a missing end, and returns a file.
+// extract returns the content of a file in an archive. It uses the system's tar, which rejects a truncated archive that Go's reader
+// accepts.
 func extract(t *testing.T, archive io.Reader, file string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -72,7 +73,7 @@ func extract(t *testing.T, archive io.Reader, file string) string {
 	return string(data)
 }
 
-// The images reach a registry with the digests in IMAGES, and each architecture pulled from it has its program.
+// push uploads the images with the digests in the file IMAGES. The image for each architecture contains the matching program.
 func TestPush(t *testing.T) {
 	t.Setenv("DOCKER_CONFIG", t.TempDir())
 	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
@@ -92,7 +93,7 @@ func TestPush(t *testing.T) {
 		pushed, err := remote.Head(tag)
 		must(t, err)
 		if !strings.Contains(string(list), fmt.Sprintf("%s@%s\n", tag, pushed.Digest)) || !strings.Contains(outputs.String(), fmt.Sprintf("%s=%s\n", program, pushed.Digest)) {
-			t.Errorf("%s has the digest %s; IMAGES:\n%soutputs:\n%s", tag, pushed.Digest, list, outputs.String())
+			t.Errorf("want the digest of %s, %s, in both lists; IMAGES:\n%soutputs:\n%s", tag, pushed.Digest, list, outputs.String())
 		}
 		for _, arch := range architectures {
 			image, err := remote.Image(tag, remote.WithPlatform(v1.Platform{OS: "linux", Architecture: arch}))
@@ -102,7 +103,7 @@ func TestPush(t *testing.T) {
 			layer, err := layers[0].Compressed()
 			must(t, err)
 			if got := extract(t, layer, "usr/local/bin/"+program); got != placeholder(program, "linux", arch) {
-				t.Errorf("%s for %s has the program %q", tag, arch, got)
+				t.Errorf("%s for %s has the program %q, want %q", tag, arch, got, placeholder(program, "linux", arch))
 			}
 			must(t, layer.Close())
 		}
@@ -110,7 +111,7 @@ func TestPush(t *testing.T) {
 
 	must(t, os.Rename(filepath.Join(r.out, "wamp-router.oci.tar"), filepath.Join(r.out, "wamp-operator.oci.tar")))
 	if err := push(t.Context(), r.out, io.Discard); err == nil || !strings.Contains(err.Error(), "does not have the image in IMAGES") {
-		t.Errorf("an archive with another image: %v", err)
+		t.Errorf("push of an archive with the wrong image = %v, want an error about IMAGES", err)
 	}
 }
 
@@ -132,7 +133,7 @@ func TestKrewManifest(t *testing.T) {
 	}
 	must(t, yaml.Unmarshal(data, &plugin))
 	if plugin.Spec.Version != "v1.2.3" || len(plugin.Spec.Platforms) != 6 {
-		t.Fatalf("manifest:\n%s", data)
+		t.Fatalf("want version v1.2.3 and 6 platforms in the manifest:\n%s", data)
 	}
 	for _, platform := range plugin.Spec.Platforms {
 		archive, err := os.ReadFile(filepath.Join(r.out, path.Base(platform.URI)))
@@ -142,7 +143,7 @@ func TestKrewManifest(t *testing.T) {
 		}
 		labels := platform.Selector.MatchLabels
 		if got := extract(t, bytes.NewReader(archive), platform.Bin); got != placeholder("kubectl-wamp", labels.OS, labels.Arch) {
-			t.Errorf("%+v has the program %q", platform, got)
+			t.Errorf("%+v has the program %q, want kubectl-wamp for that platform", platform, got)
 		}
 	}
 }

@@ -34,7 +34,7 @@ import (
 
 var realPrograms = flag.Bool("rehearsal.programs", false, "rehearse with the real programs for Linux instead of placeholders")
 
-// rehearsal is a release that another owner has published on a server of this machine.
+// rehearsal is a trial release that is published on a local server, under the name of another repository owner.
 type rehearsal struct {
 	*release
 	t      *testing.T
@@ -129,7 +129,7 @@ func (r *rehearsal) startAPIServer() {
 	r.env = append(r.env, "KUBECONFIG="+kubeconfig, "PATH="+filepath.Dir(r.helm)+":"+filepath.Dir(r.kubectl)+":"+os.Getenv("PATH"))
 }
 
-// command returns the command of the notes that begins with a prefix.
+// command returns the installation command in the release notes that begins with prefix.
 func (r *rehearsal) command(prefix string) string {
 	r.t.Helper()
 	notes, err := os.ReadFile(filepath.Join(r.out, notesFile))
@@ -142,7 +142,7 @@ func (r *rehearsal) command(prefix string) string {
 	return command[1]
 }
 
-// run runs a line of the shell with further variables, and returns its output.
+// run runs a shell command with additional environment variables, and returns its output.
 func (r *rehearsal) run(line string, env ...string) string {
 	r.t.Helper()
 	command := exec.CommandContext(r.t.Context(), "sh", "-c", line)
@@ -150,7 +150,7 @@ func (r *rehearsal) run(line string, env ...string) string {
 	command.Env = slices.Concat(os.Environ(), r.env, env)
 	out, err := command.CombinedOutput()
 	if err != nil {
-		r.t.Fatalf("%s: %v\n%s", line, err, out)
+		r.t.Fatalf("%s failed: %v\n%s", line, err, out)
 	}
 	return string(out)
 }
@@ -208,7 +208,7 @@ func (r *rehearsal) download(url string) []byte {
 	defer response.Body.Close()
 	data, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		r.t.Fatalf("%s: %s, %v", url, response.Status, err)
+		r.t.Fatalf("GET %s = %s (error: %v), want 200", url, response.Status, err)
 	}
 	return data
 }
@@ -271,7 +271,7 @@ func (r *rehearsal) checkNPM() {
 	must(r.t, os.WriteFile(filepath.Join(r.dir, "package.json"), project, 0o644))
 	r.run(r.command("curl "))
 	r.run(r.command("npm "), "npm_config_registry="+r.server.URL, "npm_config_audit=false", "npm_config_update_notifier=false")
-	// npm 12 refuses a dependency on a URL. The npm of this machine may be older.
+	// Check that the dependency is a file, because npm 12 refuses a URL that an older installed npm would accept.
 	r.expect(r.run("cat package.json"), `"file:wamp-service-`)
 	// npm accepts the provenance of a package only from the repository that the package names.
 	r.expect(r.run("cat node_modules/wamp-service/package.json"), "git+"+r.home.URL+".git")

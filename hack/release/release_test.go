@@ -45,7 +45,7 @@ func TestBill(t *testing.T) {
 		t.Errorf("components %s, want %s", have, want)
 	}
 	if list.BomFormat != "CycloneDX" || list.Metadata.Timestamp != "2026-01-02T03:04:05Z" || list.Metadata.Component.Name != "hello" || list.Metadata.Component.Version != "v1.2.3" {
-		t.Errorf("%s", data)
+		t.Errorf("want a CycloneDX SBOM of hello v1.2.3 with the given timestamp, got %s", data)
 	}
 }
 
@@ -77,7 +77,7 @@ func TestTimeless(t *testing.T) {
 	}
 	two, err := normalizeArchive(packed(moment.Add(time.Hour), "c/Chart.yaml", "c/A", "c/values.yaml"), moment)
 	if err != nil || !bytes.Equal(one, two) {
-		t.Errorf("they differ (%v)", err)
+		t.Errorf("the normalized archives differ (error: %v), want them identical", err)
 	}
 	unzip, err := gzip.NewReader(bytes.NewReader(one))
 	if err != nil {
@@ -85,7 +85,7 @@ func TestTimeless(t *testing.T) {
 	}
 	first, err := tar.NewReader(unzip).Next()
 	if err != nil || first.Name != "c/Chart.yaml" || !first.ModTime.Equal(moment) {
-		t.Errorf("first %+v, %v", first, err)
+		t.Errorf("first entry = %+v (error: %v), want c/Chart.yaml with the time %v", first, err, moment)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestTimeless(t *testing.T) {
 func TestVersion(t *testing.T) {
 	for _, version := range []string{"", "1.2.3", "v1.2", "v1.2.3 ", "latest"} {
 		if err := (&release{out: "/nonexistent"}).make(version); err == nil || !strings.Contains(err.Error(), "write one such as") {
-			t.Errorf("%q: %v", version, err)
+			t.Errorf("make(%q) = %v, want an error with an example of a valid version", version, err)
 		}
 	}
 }
@@ -105,7 +105,7 @@ func TestLicenseName(t *testing.T) {
 		"licenses": false, "README.md": false,
 	} {
 		if licenseName.MatchString(name) != want {
-			t.Errorf("%s: %v", name, !want)
+			t.Errorf("licenseName matches %s = %v, want %v", name, !want, want)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestNothingIsPublishedBeforeTheGate(t *testing.T) {
 		}
 	}
 	if jobs["gate"].Uses != "./.github/workflows/ci.yml" || !strings.Contains(jobs["pypi"].If, "vars.") || !strings.Contains(jobs["npm"].If, "vars.") {
-		t.Errorf("the gate is %q, and the packages are published if %q and %q", jobs["gate"].Uses, jobs["pypi"].If, jobs["npm"].If)
+		t.Errorf("the gate is %q, and the packages are published if %q and %q; want ci.yml, and conditions on repository variables", jobs["gate"].Uses, jobs["pypi"].If, jobs["npm"].If)
 	}
 }
 
@@ -87,11 +87,11 @@ func TestPrivatePackages(t *testing.T) {
 	check := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Run, "--no-creds") })
 	publish := slices.IndexFunc(steps, func(s step) bool { return strings.Contains(s.Run, "gh release create") })
 	if check < 0 || check > publish {
-		t.Fatalf("step %d checks whether everybody can pull, step %d publishes", check, publish)
+		t.Fatalf("step %d checks whether everybody can pull, step %d publishes; want the check first", check, publish)
 	}
 	for _, test := range []struct {
 		private, says string
-		// opened makes the package public during the first pause.
+		// opened makes the package public while the workflow waits for the first time. fails is whether the step must fail.
 		opened, fails bool
 	}{
 		{private: "nothing"},
@@ -109,7 +109,7 @@ func TestPrivatePackages(t *testing.T) {
 		command.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GITHUB_REF_NAME=v1.2.3", "GITHUB_REPOSITORY=team/routers", "REGISTRY=example.com/team")
 		out, err := command.CombinedOutput()
 		if (err != nil) != test.fails || !strings.Contains(string(out), test.says) || strings.Count(string(out), "::warning::") > 1 {
-			t.Errorf("%s is private: %v\n%s", test.private, err, out)
+			t.Errorf("%s is private: the step returned %v, want failure = %t, the text %q and at most one warning:\n%s", test.private, err, test.fails, test.says, out)
 		}
 	}
 }

@@ -56,20 +56,20 @@ func TestLinks(t *testing.T) {
 
 func TestPageBeginsWithItsTitle(t *testing.T) {
 	if got := prepared(t, "<!-- generated -->\n# Start\n", "pages/docs/start.md"); got != "# Start\n" {
-		t.Errorf("the page is %q", got)
+		t.Errorf("the page is %q, want only its title", got)
 	}
 }
 
 func TestDiagramLoadsTheScriptOfTheSite(t *testing.T) {
 	got := prepared(t, "```mermaid\nflowchart TD\n```\n", "pages/docs/start.md")
 	if !strings.Contains(got, `<script src="../../mermaid.min.js">`) {
-		t.Errorf("the page is %q", got)
+		t.Errorf("the page is %q, want it to load the site's mermaid.min.js", got)
 	}
 }
 
 func TestPictureIsCopied(t *testing.T) {
 	if got := prepared(t, "![a](page.png)", "pages/docs/page.png"); got != "picture" {
-		t.Errorf("the picture is %q", got)
+		t.Errorf("the picture is %q, want \"picture\"", got)
 	}
 }
 

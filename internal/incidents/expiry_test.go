@@ -21,7 +21,7 @@ func TestOldChangesExpire(t *testing.T) {
 	log.Inherit(&History{Member: "busy", Since: began, Changes: []Change{{At: began}, {At: later}}})
 
 	if log.Expire(began.Add(Retention)) {
-		t.Error("something expired early")
+		t.Error("Expire = true within the retention period, want false")
 	}
 	version := log.Version()
 	var left History
@@ -33,7 +33,7 @@ func TestOldChangesExpire(t *testing.T) {
 	log.Expire(later.Add(Retention + time.Second))
 	for field, value := range reflect.ValueOf(log).Fields() {
 		if value.Kind() == reflect.Slice && value.Len() > 0 {
-			t.Errorf("%s has %d entries in the end", field.Name, value.Len())
+			t.Errorf("%s has %d entries after all have expired, want 0", field.Name, value.Len())
 		}
 	}
 }

@@ -73,7 +73,7 @@ func TestMerge(t *testing.T) {
 				instance(6, InstanceLeft, orders, "o1"), move(6, orders, "o1", "o2", v1alpha1.CauseRouterLost), router(6.2, RouterLost, "r0")),
 			[]string{"routine: orders gained o1 and o2", "failure: r0 lost; orders moved from o1 to o2"},
 		},
-		"a return belongs to its loss, however late": {
+		"a router's return belongs to the incident of its loss, however late": {
 			seenBy("r1 r2", router(0, RouterLost, "r0"), instance(100, InstanceJoined, billing, "b1"), router(600, RouterJoined, "r0")),
 			[]string{"failure: r0 lost for 10 min", "routine: billing gained b1"},
 		},
@@ -145,10 +145,10 @@ func TestMerge(t *testing.T) {
 					router(30, RouterJoined, "r1"), router(30, RouterJoined, "r2"), instance(30, OutageEnded, orders, ""))...),
 			[]string{"failure: r0 lost for 30 s"},
 		},
-		"a kind of a later release": {seenBy("r1", instance(0, "Renamed", orders, "o1")), []string{"routine: orders: Renamed"}},
+		"an unknown kind of change from a later release": {seenBy("r1", instance(0, "Renamed", orders, "o1")), []string{"routine: orders: Renamed"}},
 	} {
 		if got := summaries(c.histories); !slices.Equal(got, c.want) {
-			t.Errorf("%s:\ngot  %q\nwant %q", name, got, c.want)
+			t.Errorf("%s: summaries:\ngot  %q\nwant %q", name, got, c.want)
 		}
 	}
 }
@@ -194,14 +194,14 @@ func TestMergeAddsTheCallersOfAllRouters(t *testing.T) {
 	histories[0].Impacts = []Impact{{At: at(0), Subject: orders, CallStats: CallStats{Calls: 100, Failed: 1, WaitedSeconds: 1.2}}}
 	histories[1].Impacts = []Impact{
 		{At: at(1), CallStats: CallStats{Calls: 50, Failed: 2, WaitedSeconds: 0.3}},
-		{At: at(500), Subject: billing, CallStats: CallStats{Calls: 7, Failed: 7}}, // its change has been dropped
+		{At: at(500), Subject: billing, CallStats: CallStats{Calls: 7, Failed: 7}}, // the history no longer has the change that caused this impact
 	}
 	incident := Merge(histories)[0]
 	if want := "r0 lost; orders moved from o1 to o2; calls waited up to 1.2 s; 3 calls failed, not counting callers at r0"; incident.Summary != want || incident.Callers.Calls != 150 {
 		t.Errorf("got %q with %d calls, want %q with 150", incident.Summary, incident.Callers.Calls, want)
 	}
 	if len(incident.Events) != 2 || !slices.Equal(incident.Events[0].SeenBy, []string{"r1", "r2"}) {
-		t.Errorf("events: %+v", incident.Events)
+		t.Errorf("events = %+v, want 2, the first seen by r1 and r2", incident.Events)
 	}
 }
 
@@ -216,11 +216,11 @@ func TestCrashingInstanceDoesNotDisplaceALostRouter(t *testing.T) {
 	log.CopyTo(&history)
 	changes, impacts := history.Changes, history.Impacts
 	if len(changes) != 1+MaxEntries || len(impacts) != MaxEntries {
-		t.Errorf("the log has %d changes and %d impacts", len(changes), len(impacts))
+		t.Errorf("the log has %d changes and %d impacts, want %d and %d", len(changes), len(impacts), 1+MaxEntries, MaxEntries)
 	}
 	found := Merge([]*History{{Changes: changes}})
 	if len(found) != 2 || found[1].Summary != "r0 lost" || len(found[0].Events) != maxEvents || found[0].Omitted != MaxEntries-maxEvents {
-		t.Errorf("got %q", summaries([]*History{{Changes: changes}}))
+		t.Errorf("incidents = %q, want one with truncated events, followed by \"r0 lost\"", summaries([]*History{{Changes: changes}}))
 	}
 }
 
@@ -230,6 +230,6 @@ func TestSummaryOfManyProblemsHasTheFirstAndTheLatest(t *testing.T) {
 		events = append(events, &Event{Change: Change{Kind: ProblemFound, ID: name, Detail: name}})
 	}
 	if got := strings.Join(problemClauses(events), "; "); got != "a; c; d; 1 more problem" {
-		t.Errorf("got %q", got)
+		t.Errorf("problemClauses = %q, want \"a; c; d; 1 more problem\"", got)
 	}
 }

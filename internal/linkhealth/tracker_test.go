@@ -17,11 +17,11 @@ func TestSeriesEndAndRoutersAreForgotten(t *testing.T) {
 		}
 		tracker.RecordLinkDown("a", "a.1", Silence)
 		if got := tracker.Peers()[0]; got.Total != 3 || got.Latest.Count != 2 || got.Latest.Reason != Reset {
-			t.Errorf("got %+v", got)
+			t.Errorf("peer = %+v, want 3 failures in total, and a latest series of 2 with the reason Reset", got)
 		}
 		time.Sleep(peerRetention + time.Second)
 		if got := tracker.Peers(); len(got) > 0 {
-			t.Errorf("still known: %+v", got)
+			t.Errorf("peers after the retention period = %+v, want none", got)
 		}
 	})
 }
@@ -34,7 +34,7 @@ func TestEndOfAnEarlierProcessIsIgnored(t *testing.T) {
 	tracker.RecordLinkUp("a", "a.2")
 	tracker.RecordLinkDown("a", "a.1", DeadConnection)
 	if got := tracker.Peers()[0]; got.Total != 0 {
-		t.Errorf("got %+v", got)
+		t.Errorf("peer = %+v, want Total = 0", got)
 	}
 }
 
@@ -46,7 +46,7 @@ func TestOnlyUnannouncedRestartsAreLosses(t *testing.T) {
 		tracker.RecordLinkDown("a", member, Reset)
 	}
 	if got := tracker.Peers()[0]; got.RouterLosses.Count != 1 || got.Losses != got.RouterLosses || got.Total != 1 {
-		t.Errorf("got %+v", got)
+		t.Errorf("peer = %+v, want exactly one loss, counted as a router loss", got)
 	}
 }
 
@@ -63,7 +63,7 @@ func TestLinkIsSlowWhileLateAnswersRecur(t *testing.T) {
 				tracker.RecordRoundTrip("a", roundTrip)
 				slow := !tracker.Peers()[0].SlowSince.IsZero()
 				if second == 15 && slow != want || (second < 10 || second > 25) && slow {
-					t.Errorf("one in %d is late: after %d s the link is slow: %t", lateEvery, second, slow)
+					t.Errorf("one in %d answers is late: after %d s, slow = %t, want %t", lateEvery, second, slow, !slow)
 				}
 				time.Sleep(time.Second)
 			}

@@ -2,7 +2,7 @@ package majority
 
 import "testing"
 
-// isMajority is a direct implementation of the rule in the comment of Side.
+// isMajority is a direct implementation of the rule that the comment of Supporters states.
 func isMajority(own int64, voters []Voter) bool {
 	largest := own
 	for _, v := range voters {
@@ -44,7 +44,7 @@ func TestEverySideOfFourRouters(t *testing.T) {
 			for own := range int64(routers + 1) {
 				got := sideOf(own, voters...).IsMajority()
 				if got != isMajority(own, voters) {
-					t.Fatalf("with the size %d, IsMajority of %+v is %t", own, voters, got)
+					t.Fatalf("with the size %d, IsMajority of %+v is %t, want %t", own, voters, got, !got)
 				}
 			}
 			return
@@ -71,7 +71,7 @@ func TestHighNumbers(t *testing.T) {
 		size, first, last int64
 		want              bool
 	}{
-		{"they are left out of a small size", 3, 63, 66, false},
+		{"high numbers do not count in a small cluster", 3, 63, 66, false},
 		{"33 of 64", 64, 31, 63, true},
 		{"32 of 64, and one that is left out", 64, 32, 64, false},
 		{"51 of 100, and one that is left out", 100, 49, 100, true},
@@ -79,7 +79,7 @@ func TestHighNumbers(t *testing.T) {
 	} {
 		got := sideOf(test.size, numbered(test.first, test.last, test.size)...).IsMajority()
 		if got != test.want {
-			t.Errorf("%s: IsMajority is %t", test.name, got)
+			t.Errorf("%s: IsMajority is %t, want %t", test.name, got, test.want)
 		}
 	}
 }
@@ -90,15 +90,15 @@ func TestIsComplete(t *testing.T) {
 		side *Supporters
 		want bool
 	}{
-		{"three of three", sideOf(3, numbered(0, 2, 3)...), true},
-		{"three without numbers", sideOf(3, Voter{Size: 3}, Voter{Size: 3}, Voter{Size: 3}), true},
-		{"two of three, and one that is left out", sideOf(3, numbered(1, 3, 3)...), false},
-		{"three that have moved on to four", sideOf(3, numbered(0, 2, 4)...), false},
+		{"all three routers are present", sideOf(3, numbered(0, 2, 3)...), true},
+		{"three routers without numbers", sideOf(3, Voter{Size: 3}, Voter{Size: 3}, Voter{Size: 3}), true},
+		{"two of three routers, and one whose number is too high", sideOf(3, numbered(1, 3, 3)...), false},
+		{"three routers that already expect four", sideOf(3, numbered(0, 2, 4)...), false},
 		{"the policy Available", sideOf(0, Voter{}), false},
 	} {
 		got := test.side.IsComplete()
 		if got != test.want {
-			t.Errorf("%s: IsComplete is %t", test.name, got)
+			t.Errorf("%s: IsComplete is %t, want %t", test.name, got, test.want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ const roles = `roles: [{name: own, permissions: [{uri: "user.{authid}.inbox"}]},
 func checkFindings(t *testing.T, spec string, found []Finding, want string) {
 	t.Helper()
 	if want == "" && len(found) > 0 || want != "" && (len(found) != 1 || !strings.Contains(fmt.Sprint(found[0]), want)) {
-		t.Errorf("%s: got %v, want %q", spec, found, want)
+		t.Errorf("%s: findings = %v, want %q", spec, found, want)
 	}
 }
 

@@ -16,12 +16,12 @@ func TestAddress(t *testing.T) {
 		"ws://ame@router:8080":           "ws://xxxxx@router:8080",
 	} {
 		if got := Address(address); got != want {
-			t.Errorf("%s: got %s, want %s", address, got, want)
+			t.Errorf("%s: Address = %s, want %s", address, got, want)
 		}
 	}
 	for _, address := range []string{"", "router:8080", "127.0.0.1:8080", "ws://a b", "ws://router:8080/ws?user=ann@shop", "unix:///run/a@b"} {
 		if got := Address(address); got != address {
-			t.Errorf("%s became %s", address, got)
+			t.Errorf("Address(%q) = %q, want it unchanged", address, got)
 		}
 	}
 }

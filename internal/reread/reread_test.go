@@ -84,7 +84,7 @@ func TestLastValidFileStaysInUse(t *testing.T) {
 			must(t, os.Truncate(file, 10))
 		}
 		if lines := strings.Count(log.String(), "\n"); lines != outage {
-			t.Errorf("%d outages made the log:\n%s", outage, &log)
+			t.Errorf("want one log line for each of %d outages, got:\n%s", outage, &log)
 		}
 	}
 }
@@ -97,6 +97,6 @@ func TestDeviceIsReadOnce(t *testing.T) {
 	}, os.DevNull)
 	must(t, err)
 	if got := current(); got != 1 {
-		t.Errorf("it was read %d times", got)
+		t.Errorf("the device was read %d times, want once", got)
 	}
 }

@@ -21,10 +21,10 @@ import (
 // plainNo is a placeholder for the unquoted YAML word no, which JSON cannot express. kubectl reads that word as a boolean.
 const plainNo = "plain no"
 
-// wrongTypes are tried in every field.
+// wrongTypes holds values of various types, which the test tries in every field.
 var wrongTypes = []any{schematest.Absent{}, nil, 0.5, json.Number("1.0"), true, plainNo, "1", []any{}, []any{nil}, map[string]any{}}
 
-// textsByFunction are tried in the fields with a rule that contains the key.
+// textsByFunction maps a fragment of a validation rule to the strings that the test tries in each field with such a rule.
 var textsByFunction = map[string][]any{
 	"duration(": {"0", "0s", "-1s", "+5s", ".5m", "1500000us", "500ms", "90m", "99999h"},
 	"quantity(": {"0", "-1", "2Ki", "1.5Mi", "32Mi", "2Ti", "1e30"},
@@ -128,11 +128,11 @@ func compareGenerated(t *testing.T, server *apiServer, kind string) {
 	}
 	t.Logf("%d fields, %d files, %d of them served with a warning", len(fields), files, warned)
 	if warned == 0 {
-		t.Error("no file reached the schema")
+		t.Error("no generated file caused a schema warning, want at least one")
 	}
 }
 
-// smallExample returns a valid document with little else than a field, since the time of a comparison grows with its size.
+// smallExample returns a valid document with the field and as little else as possible, because larger documents take longer to compare.
 func smallExample(t *testing.T, server *apiServer, examples []schematest.Document, field schematest.Field) schematest.Document {
 	whole := schematest.SortByPathDepth(examples, field)[0]
 	small := whole.TrimmedTo(field)
@@ -165,7 +165,7 @@ func compareTestData(t *testing.T, server *apiServer, kind string) {
 			}
 			err := server.create(t.Context(), file)
 			if (err == nil) != valid {
-				t.Errorf("%s: the API server's error is %v for\n%s", name, err, file)
+				t.Errorf("%s: the API server returned %v, want valid = %t for\n%s", name, err, valid, file)
 			}
 			compare(t, server, name, file)
 		}

@@ -38,10 +38,10 @@ func TestNamesMissNoCandidate(t *testing.T) {
 			above := slices.Collect(index.covering(next.Match, next.URI))
 			for _, earlier := range all {
 				if Overlap(earlier, next) && !slices.Contains(near, earlier) {
-					t.Fatalf("seed %d: %+v overlaps with %+v, and is not near it", seed, earlier, next)
+					t.Fatalf("seed %d: %+v overlaps with %+v, but is missing from the index's candidates", seed, earlier, next)
 				}
 				if Selects(earlier, next.Match, next.URI) && !slices.Contains(above, earlier) {
-					t.Fatalf("seed %d: %+v selects %+v, and is not above it", seed, earlier, next)
+					t.Fatalf("seed %d: %+v selects %+v, but is missing from the index's candidates", seed, earlier, next)
 				}
 			}
 			index.add(next.Match, next.URI, next)

@@ -59,13 +59,13 @@ func TestLookupAppliesTheMostSpecificSetting(t *testing.T) {
 	} {
 		found, spec := index.Lookup("realm1", test.match, test.uri)
 		if (found != nil) != (test.timeout != 0) {
-			t.Errorf("%s %s: belongs to the service: %v", test.match, test.uri, found != nil)
+			t.Errorf("%s %s: belongs to the service: %v, want %v", test.match, test.uri, found != nil, found == nil)
 		}
 		if found == nil {
 			continue
 		}
 		if spec.Timeout.Duration != test.timeout || spec.Idempotent != test.idempotent || *spec.Failover.MaxAttempts != test.attempts {
-			t.Errorf("%s %s: timeout %v, idempotent %v, maxAttempts %d", test.match, test.uri, spec.Timeout, spec.Idempotent, *spec.Failover.MaxAttempts)
+			t.Errorf("%s %s: timeout %v, idempotent %v, maxAttempts %d; want %v, %v, %d", test.match, test.uri, spec.Timeout, spec.Idempotent, *spec.Failover.MaxAttempts, test.timeout, test.idempotent, test.attempts)
 		}
 		if spec.Invoke != v1alpha1.InvokeFirst || !spec.Failover.Exclusive {
 			t.Errorf("%s %s does not have the election of the service: %+v", test.match, test.uri, spec)
@@ -77,7 +77,8 @@ func TestLookupAppliesTheMostSpecificSetting(t *testing.T) {
 }
 
 func TestExclusiveByDefault(t *testing.T) {
-	for spec, want := range map[string][2]bool{ // with Available and with Majority
+	// The two expected values are for the partition policies Available and Majority.
+	for spec, want := range map[string][2]bool{
 		"invoke: first":                {false, true},
 		"invoke: single":               {false, true},
 		"invoke: roundrobin":           {false, false},
@@ -87,7 +88,7 @@ func TestExclusiveByDefault(t *testing.T) {
 		service := newService(t, spec)
 		got := [2]bool{service.Spec.Exclusive(v1alpha1.PartitionAvailable), service.Spec.Exclusive(v1alpha1.PartitionMajority)}
 		if got != want {
-			t.Errorf("%s: %v, want %v", spec, got, want)
+			t.Errorf("%s: exclusive = %v, want %v", spec, got, want)
 		}
 	}
 }
@@ -114,7 +115,7 @@ func TestServicesThatOverlapConflict(t *testing.T) {
 			claims.AddService(newService(t, "procedures: ["+order[0]+"]"))
 			conflict := claims.AddService(newService(t, "procedures: ["+order[1]+"]"))
 			if (conflict != nil) != test.conflict {
-				t.Errorf("%s, then %s: %+v", order[0], order[1], conflict)
+				t.Errorf("adding %s, then %s: conflict = %+v, want a conflict = %t", order[0], order[1], conflict, test.conflict)
 			}
 		}
 	}

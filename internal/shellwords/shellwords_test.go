@@ -11,7 +11,7 @@ import (
 func TestIsPlainName(t *testing.T) {
 	for _, name := range []string{"com.example.add", "_a", "billing-7d9f8-x2k4q", "shop/billing", "ann@example.com", "urn:a+b", "com.größe", "注文.作成"} {
 		if !IsPlainName(name) {
-			t.Errorf("%q is not plain", name)
+			t.Errorf("IsPlainName(%q) = false, want true", name)
 		}
 	}
 	names := []string{"", "-x", "--address", ":4", "@splat", "a\xff", "a\u2018b", "a\u00a0b", "a\u202eb"}
@@ -20,7 +20,7 @@ func TestIsPlainName(t *testing.T) {
 	}
 	for _, name := range names {
 		if IsPlainName(name) {
-			t.Errorf("%q is plain", name)
+			t.Errorf("IsPlainName(%q) = true, want false", name)
 		}
 	}
 }
@@ -29,7 +29,7 @@ func TestLineKeepsWordsAsText(t *testing.T) {
 	words := []string{"plain-1", "two words", "it's", `back\slash\'`, "$(echo x)", "`echo x`", "a;b", "*", "~", "!!", "{a,b}", "=ls", "größe", ""}
 	line, ok := Line(append([]string{"printf", "%s|"}, words...)...)
 	if !ok {
-		t.Fatal("the words were refused")
+		t.Fatal("Line refused the words, want a command line")
 	}
 	for _, shell := range []string{"sh", "bash", "zsh", "fish"} {
 		t.Run(shell, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestLineKeepsWordsAsText(t *testing.T) {
 			}
 			out, err := exec.CommandContext(t.Context(), shell, "-c", line).Output()
 			if want := strings.Join(words, "|") + "|"; err != nil || string(out) != want {
-				t.Errorf("got %q, %v; want %q", out, err, want)
+				t.Errorf("output of the shell = %q, %v; want %q", out, err, want)
 			}
 		})
 	}
@@ -47,7 +47,7 @@ func TestLineKeepsWordsAsText(t *testing.T) {
 func TestLineRefusesKeystrokes(t *testing.T) {
 	for _, word := range []string{"a\x15echo x\n", "a\x03", "\x1b[201~", "a\rb", "a\tb", "a\u009b", "a\xff"} {
 		if line, ok := Line("drain", word); ok {
-			t.Errorf("got %q", line)
+			t.Errorf("Line = %q, want it to refuse the word %q", line, word)
 		}
 	}
 }

@@ -23,6 +23,6 @@ func TestFloodPushesNoOtherGroupDown(t *testing.T) {
 		got = append(got, g.URI)
 	}
 	if want := []string{"x199", "x198", "x197", "x196", "orders.purge", "orders.gte", "orders.get", "x195", "x194"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("listed procedures = %q, want %q", got, want)
 	}
 }

@@ -8,7 +8,7 @@ func TestNearest(t *testing.T) {
 		"com.orders.gte":   "com.orders.get",
 		"com.odrers.get":   "com.orders.get",
 		"com.Orders.lists": "com.orders.list",
-		"com.orders.let":   "com.orders.get", // as near as com.orders.set
+		"com.orders.let":   "com.orders.get", // com.orders.set is equally similar, so this tests a tie
 		"com.orders.get":   "com.orders.set",
 		"com.billing.pay":  "",
 		"c.d":              "",
@@ -19,7 +19,7 @@ func TestNearest(t *testing.T) {
 			nearest.Consider(uri)
 		}
 		if nearest.URI != want {
-			t.Errorf("%q: got %q, want %q", typed, nearest.URI, want)
+			t.Errorf("%q: nearest URI = %q, want %q", typed, nearest.URI, want)
 		}
 	}
 }

@@ -15,6 +15,6 @@ func TestOverloadsOfRoutersAddUp(t *testing.T) {
 	})
 	want := []Overload{{Subject: orders, Backlog: 7, BacklogMillis: 700, RecentRefusals: 3}, {Subject: mail, Backlog: 9}}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+		t.Errorf("overload reports = %+v, want %+v", got, want)
 	}
 }

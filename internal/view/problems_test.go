@@ -29,20 +29,20 @@ func TestOfProcedure(t *testing.T) {
 		callees callees
 		want    []Reason
 	}{
-		"a callee and a standby":   {first, "first", callees{{}, {}}, nil},
-		"no callee":                {first, "", nil, []Reason{NoCallee}},
-		"scaled to zero":           {scaled, "", nil, nil},
-		"the last standby is gone": {first, "first", callees{{}}, []Reason{StandbyMissing}},
-		"the standby is drained":   {first, "first", callees{{}, {Drained: true}}, []Reason{StandbyMissing}},
-		"one of three is drained":  {first, "first", callees{{}, {}, {Drained: true}}, nil},
-		"one of three is ejected":  {first, "first", callees{{}, {}, {EjectedUntil: 1}}, []Reason{CalleesFailing}},
-		"none is usable":           {first, "first", callees{{Unreachable: true}, {Drained: true}}, []Reason{NoUsableCallee}},
-		"single has no standby":    {v1alpha1.WampProcedureSpec{Invoke: v1alpha1.InvokeSingle}, "single", callees{{}}, nil},
-		"another policy":           {first, "last", callees{{}, {}}, []Reason{PolicyDiffers}},
+		"a callee and a standby":                              {first, "first", callees{{}, {}}, nil},
+		"no callee":                                           {first, "", nil, []Reason{NoCallee}},
+		"scaled to zero":                                      {scaled, "", nil, nil},
+		"the last standby is gone":                            {first, "first", callees{{}}, []Reason{StandbyMissing}},
+		"the standby is drained":                              {first, "first", callees{{}, {Drained: true}}, []Reason{StandbyMissing}},
+		"one of three callees is drained":                     {first, "first", callees{{}, {}, {Drained: true}}, nil},
+		"one of three callees is ejected":                     {first, "first", callees{{}, {}, {EjectedUntil: 1}}, []Reason{CalleesFailing}},
+		"no callee is usable":                                 {first, "first", callees{{Unreachable: true}, {Drained: true}}, []Reason{NoUsableCallee}},
+		"single has no standby":                               {v1alpha1.WampProcedureSpec{Invoke: v1alpha1.InvokeSingle}, "single", callees{{}}, nil},
+		"the registered policy differs from the declared one": {first, "last", callees{{}, {}}, []Reason{PolicyDiffers}},
 	} {
 		got := reasons(EvaluateProcedure(&c.spec, &v1alpha1.RouterProcedureState{Invoke: c.invoke, Callees: c.callees}))
 		if !slices.Equal(got, c.want) {
-			t.Errorf("%s: got %v, want %v", name, got, c.want)
+			t.Errorf("%s: reasons = %v, want %v", name, got, c.want)
 		}
 	}
 }
@@ -55,14 +55,14 @@ func TestOfService(t *testing.T) {
 		state v1alpha1.RouterServiceState
 		want  []Reason
 	}{
-		"two complete instances":        {v1alpha1.RouterServiceState{Instances: instances{{}, {}}}, nil},
-		"no instance":                   {v1alpha1.RouterServiceState{MissingCount: 1}, []Reason{NoCallee}},
-		"the standby lacks a procedure": {v1alpha1.RouterServiceState{Instances: instances{{}, {Lacks: 1}}}, []Reason{StandbyMissing}},
-		"the active one lacks one":      {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, MissingCount: 1}, []Reason{ProceduresMissing}},
-		"beside an older router":        {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, Limitations: []string{"Old."}}, []Reason{GuaranteeLimited}},
+		"two complete instances":                {v1alpha1.RouterServiceState{Instances: instances{{}, {}}}, nil},
+		"no instance":                           {v1alpha1.RouterServiceState{MissingCount: 1}, []Reason{NoCallee}},
+		"the standby lacks a procedure":         {v1alpha1.RouterServiceState{Instances: instances{{}, {Lacks: 1}}}, []Reason{StandbyMissing}},
+		"the active instance lacks a procedure": {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, MissingCount: 1}, []Reason{ProceduresMissing}},
+		"beside an older router":                {v1alpha1.RouterServiceState{Instances: instances{{}, {}}, Active: 1, Limitations: []string{"Old."}}, []Reason{GuaranteeLimited}},
 	} {
 		if got := reasons(EvaluateService(service, &c.state)); !slices.Equal(got, c.want) {
-			t.Errorf("%s: got %v, want %v", name, got, c.want)
+			t.Errorf("%s: reasons = %v, want %v", name, got, c.want)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func TestOfCalls(t *testing.T) {
 		{CallCounts{All: 1000, Unserved: 5}, []Reason{CallsUnserved}},
 	} {
 		if got := reasons(EvaluateCalls(Subject{}, &c.calls)); !slices.Equal(got, c.want) {
-			t.Errorf("%+v: got %v, want %v", c.calls, got, c.want)
+			t.Errorf("%+v: reasons = %v, want %v", c.calls, got, c.want)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func TestMergeListsEachProblemOnce(t *testing.T) {
 	}
 	got := MergeProblems(answers).Problems
 	if !slices.Equal(reasons(got), []Reason{CallsFail, StandbyMissing}) || !strings.HasPrefix(got[0].Text, "12 of the last 20 calls at a, b failed: 12 timed out.") {
-		t.Errorf("got %+v", got)
+		t.Errorf("problems = %+v, want CallsFail for 12 of 20 calls at a and b, and StandbyMissing", got)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestListKeepsTheMostSevere(t *testing.T) {
 	all := slices.Repeat([]Problem{{Reason: StandbyMissing}}, MaxProblems)
 	list := NewProblems(append(all, Problem{Reason: NoCallee}))
 	if list.Problems[0].Reason != NoCallee || len(list.Problems) != MaxProblems || list.Omitted != 1 {
-		t.Errorf("got %d problems, the first %v, and %d omitted", len(list.Problems), list.Problems[0], list.Omitted)
+		t.Errorf("got %d problems, the first %v, and %d omitted; want %d, NoCallee and 1", len(list.Problems), list.Problems[0], list.Omitted, MaxProblems)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestPoolWithOneWorker(t *testing.T) {
 		state := &v1alpha1.RouterProcedureState{Invoke: invoke, Callees: make([]v1alpha1.RouterCalleeState, 1)}
 		got := EvaluateProcedure(&v1alpha1.WampProcedureSpec{Invoke: invoke}, state)
 		if len(got) != 1 || got[0].Summary != want {
-			t.Errorf("%s: got %+v, want %q", invoke, got, want)
+			t.Errorf("%s: problems = %+v, want %q", invoke, got, want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ func TestTallySinceARestartedCounter(t *testing.T) {
 		"a restart that has caught up": {Tally{Calls: 130, Errors: 3}, Tally{Calls: 30}},
 	} {
 		if got := test.now.Since(before); got != test.want {
-			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
+			t.Errorf("%s: Since = %+v, want %+v", name, got, test.want)
 		}
 	}
 }

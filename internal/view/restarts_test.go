@@ -18,9 +18,9 @@ func TestRouterThatKeepsCrashingHasOneNotice(t *testing.T) {
 		{Routers: LinkEnds("r1", "r2"), Losses: [2]linkhealth.FailureSeries{0: lost(2)}},
 	})
 	if got := LinkNotices(links, now); len(got) != 1 || got[0].Summary != "r1 was lost and restarted 3 times" {
-		t.Errorf("got %+v", got)
+		t.Errorf("LinkNotices = %+v, want one notice that r1 was lost and restarted 3 times", got)
 	}
 	if got := LinkNotices(links, now.Add(linkhealth.MaxFailureGap+time.Second)); len(got) > 0 {
-		t.Errorf("still shown: %+v", got)
+		t.Errorf("LinkNotices after MaxFailureGap = %+v, want none", got)
 	}
 }

@@ -17,6 +17,6 @@ func TestLossesOfTestamentsHideNoOtherLoss(t *testing.T) {
 	notices := RetainedNotices(merged.RetainedLosses)
 	const want = `Routers have dropped 3 retained events, the last one on "stock" because it is full.`
 	if len(notices) != maxRetainedLosses || notices[0].Text != want || notices[1].Reason != RetainedTestamentsDropped {
-		t.Errorf("the notices are %+v", notices)
+		t.Errorf("notices = %+v, want %d, starting with %q and the dropped testaments", notices, maxRetainedLosses, want)
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 )
 
-// The container runtime verifies that the layer matches the digest in the config and finds both
-// through manifest.json; an image that breaks this loads nowhere.
+// An image archive is consistent: manifest.json names the config and the layer, and the layer matches its digest in the config. Container
+// runtimes load no image otherwise.
 func TestArchiveIsConsistent(t *testing.T) {
 	bin := filepath.Join(t.TempDir(), "hello")
 	if err := os.WriteFile(bin, []byte("program"), 0o755); err != nil {
@@ -54,7 +54,7 @@ func TestArchiveIsConsistent(t *testing.T) {
 
 	files := untar(t, layer)
 	if f := files["usr/local/bin/hello"]; string(f.data) != "program" || f.mode != 0o755 {
-		t.Errorf("binary in layer: %q mode %o", f.data, f.mode)
+		t.Errorf("the binary in the layer has the content %q and the mode %o, want \"program\" and 755", f.data, f.mode)
 	}
 	if f, ok := files["tmp/"]; !ok || f.mode != 0o1777 {
 		t.Errorf("/tmp is missing or not world-writable: %o", f.mode)
@@ -100,7 +100,7 @@ func untar(t *testing.T, b []byte) map[string]entry {
 	}
 }
 
-// Go's tar reader accepts an archive without its end, but tar and some container tools do not.
+// A layer ends with tar's end-of-archive marker. Go's tar reader does not need the marker, but tar and some container tools do.
 func TestLayerIsComplete(t *testing.T) {
 	layer, err := Image{}.layer()
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
-// A registry verifies every digest on the way from the index to the layer.
+// In an OCI archive, every digest from the index down to the layer matches its blob, because registries verify them all.
 func TestOCI(t *testing.T) {
 	dir := t.TempDir()
 	var images []Image
@@ -44,7 +44,7 @@ func TestOCI(t *testing.T) {
 		t.Helper()
 		data := files["blobs/sha256/"+d.Digest.Hex].data
 		if digest(data) != d.Digest || int64(len(data)) != d.Size {
-			t.Fatalf("blob %+v has %d bytes of digest %s", d, len(data), digest(data))
+			t.Fatalf("blob %+v has %d bytes of digest %s; want the descriptor's size and digest", d, len(data), digest(data))
 		}
 		return data
 	}
@@ -55,7 +55,7 @@ func TestOCI(t *testing.T) {
 	}
 	decode(t, blob(entry.Manifests[0]), &index)
 	if len(index.Manifests) != 2 {
-		t.Fatalf("index %+v", index)
+		t.Fatalf("index = %+v, want 2 manifests", index)
 	}
 	for _, d := range index.Manifests {
 		if d.ArtifactType != "" {
@@ -76,7 +76,7 @@ func TestOCI(t *testing.T) {
 		in := untar(t, layer)
 		if config.Architecture != d.Platform.Architecture || config.RootFS.DiffIDs[0] != digest(layer) ||
 			string(in["bin/hello"].data) != "program for "+config.Architecture || in["usr/share/doc/hello/LICENSE"].mode != 0o644 {
-			t.Errorf("for %s: %+v", d.Platform.Architecture, config)
+			t.Errorf("the image for %s has the config %+v, want that architecture and the digest of a layer with its program and license", d.Platform.Architecture, config)
 		}
 	}
 }

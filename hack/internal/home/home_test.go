@@ -25,7 +25,7 @@ func TestInvalidRepository(t *testing.T) {
 	for _, repository := range []string{"", "team", "team/", "a/b/c", "https://github.com/a/b", "a/b c"} {
 		_, err := Of(repository)
 		if err == nil {
-			t.Errorf("%q is accepted", repository)
+			t.Errorf("Of(%q) succeeded, want an error", repository)
 		}
 	}
 }

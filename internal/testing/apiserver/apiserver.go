@@ -8,5 +8,6 @@ import "sigs.k8s.io/controller-runtime/pkg/envtest"
 func UseLoopback(environment *envtest.Environment) {
 	flags := environment.ControlPlane.GetAPIServer().Configure()
 	flags.Set("advertise-address", "127.0.0.1")
-	flags.Set("endpoint-reconciler-type", "none") // an endpoint cannot have a loopback address
+	// Do not maintain the endpoints of the kubernetes Service, because an endpoint cannot have a loopback address.
+	flags.Set("endpoint-reconciler-type", "none")
 }

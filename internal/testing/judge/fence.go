@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Work is what a callee does for a procedure in a term: a call that it has not answered, or its background job.
+// Work is an activity of a callee for a procedure in one term: an open call, or a background job.
 type Work struct {
 	Procedure string
 	// Callee identifies the session. It must be comparable.
 	Callee any
-	// Term is 0 for a call without one.
+	// Term is the fencing term of the work, or 0 for a call that has none.
 	Term uint64
 	Job  bool
-	// Life of a job ends when its lease runs out, or when it stops. A test moves the end with each renewal.
+	// Life is the time span of the work. A job ends when it stops or its lease expires, so a test extends Life with each renewal.
 	Life Span
 	// Renewed is when a job got its latest renewal, or 0.
 	Renewed time.Duration
@@ -28,8 +28,8 @@ func (w *Work) String() string {
 	return fmt.Sprintf("%s of %v in term %d from %v", kind, w.Callee, w.Term, w.Life.From)
 }
 
-// Fence checks P8 for each procedure, from the view of a database that refuses writes of earlier terms. It knows nothing of services,
-// so no edit of a declaration can hide a violation.
+// Fence checks the guarantee P8 (exclusive callees) for each procedure, from the view of a database that refuses writes of earlier terms.
+// It knows nothing of services, so no edit of a declaration can hide a violation.
 //
 // Each field other than Report corresponds to an exception in docs/guarantees.md, and never applies if it is zero.
 type Fence struct {
@@ -37,18 +37,18 @@ type Fence struct {
 
 	// FinishWithin, unless it is 0, is how long a call must have been open before a later term may begin beside it.
 	FinishWithin time.Duration
-	// Undeclared: some router may have had no election for the procedure when the work began.
+	// Undeclared reports whether some router may have had no election for the procedure when the work began.
 	Undeclared func(w *Work) bool
-	// CutOff: the callee of a call may have been cut off or paused, so that it works on the call after its term.
+	// CutOff reports whether the callee of a call may have been cut off or paused, so that it works on the call after its term.
 	CutOff func(call *Work) bool
-	// Forgotten: all routers that knew the term of the earlier work were lost or cut off, and clocks differ.
+	// Forgotten reports whether all routers that knew the term of the earlier work were lost or cut off, and clocks differ.
 	Forgotten func(earlier, later *Work) bool
-	// LeaseLost: all routers that knew the lease of a job were lost.
+	// LeaseLost reports whether all routers that knew the lease of a job were lost.
 	LeaseLost func(job *Work) bool
 
 	// open holds, for each procedure, the work that had not ended when the latest work began.
 	open map[string][]*Work
-	// latest has the first work in the largest term of each procedure.
+	// latest holds, for each procedure, the first work of the highest term so far.
 	latest map[string]*Work
 }
 
@@ -73,8 +73,8 @@ func (f *Fence) Begin(w *Work) {
 	f.open[w.Procedure] = append(open, w)
 }
 
-// checkWithoutTerm checks a call that has no term. A lease outlasts its declaration, so the call must not go to
-// another callee while a lease lasts.
+// checkWithoutTerm checks a call that has no term. A lease stays valid after its procedure's declaration is deleted, so the call must not
+// go to another callee until the lease ends.
 func (f *Fence) checkWithoutTerm(call *Work, open []*Work) {
 	if call.Job || !applies(f.Undeclared, call) {
 		f.report("no term", "%v has no term", call)

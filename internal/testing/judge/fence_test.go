@@ -24,7 +24,7 @@ func TestFence(t *testing.T) {
 		want  []string
 	}{
 		{name: "handover", work: []*Work{job("a", 1, 0, 5), call("a", 1, 4, 6), job("b", 2, 6, 9), call("b", 2, 7, 8)}},
-		{name: "two jobs", work: []*Work{job("a", 1, 0, 5), job("b", 2, 4, 9)}, want: []string{"two leases"}},
+		{name: "two jobs overlap", work: []*Work{job("a", 1, 0, 5), job("b", 2, 4, 9)}, want: []string{"two leases"}},
 		{name: "new term during a job", fence: Fence{CutOff: always}, work: []*Work{job("a", 1, 0, 5), call("a", 2, 4, 9)}, want: []string{"lease"}},
 		{name: "new term during a call", work: []*Work{call("a", 1, 0, 5), call("a", 2, 4, 9)}, want: []string{"open call"}},
 		{name: "call of a callee that is cut off", fence: Fence{CutOff: always}, work: []*Work{job("b", 2, 0, 5), call("a", 1, 4, 9)}},
@@ -36,12 +36,12 @@ func TestFence(t *testing.T) {
 		},
 		{name: "shared term", fence: Fence{CutOff: always}, work: []*Work{call("a", 1, 0, 1), call("b", 1, 4, 9)}, want: []string{"shared term"}},
 		{name: "no term", work: []*Work{call("a", 0, 0, 1)}, want: []string{"no term"}},
-		{name: "holder after a deletion", fence: Fence{Undeclared: onlyCalls}, work: []*Work{job("a", 1, 0, 5), call("a", 0, 4, 9)}},
+		{name: "the lease holder is called after the declaration was deleted", fence: Fence{Undeclared: onlyCalls}, work: []*Work{job("a", 1, 0, 5), call("a", 0, 4, 9)}},
 		{
-			name: "standby after a deletion", fence: Fence{Undeclared: onlyCalls},
+			name: "a standby is called after the declaration was deleted", fence: Fence{Undeclared: onlyCalls},
 			work: []*Work{job("a", 1, 0, 5), call("b", 0, 4, 9)}, want: []string{"lease"},
 		},
-		{name: "another procedure", work: []*Work{job("a", 2, 0, 5), {Procedure: "q", Callee: "b", Term: 1, Life: Since(1)}}},
+		{name: "work of different procedures overlaps", work: []*Work{job("a", 2, 0, 5), {Procedure: "q", Callee: "b", Term: 1, Life: Since(1)}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var broken []string

@@ -53,7 +53,8 @@ func (j *Judge) Invoked(c *Call, r *Registration, now time.Duration) *Invocation
 	return inv
 }
 
-// Piece records a piece of a call at its callee. The first one has the number 0. more is INVOCATION.Details.progress.
+// Piece records that a callee has received a piece of a progressive call. Pieces are numbered from 0, and more is
+// INVOCATION.Details.progress.
 func (j *Judge) Piece(inv *Invocation, number int, more bool) {
 	if number != inv.pieces || more != (number < inv.Call.Pieces) {
 		j.failf("P7", "pieces", "piece %d (progress: %v) arrived in place of piece %d: %v", number, more, inv.pieces, inv.Call)
@@ -61,8 +62,8 @@ func (j *Judge) Piece(inv *Invocation, number int, more bool) {
 	inv.pieces++
 }
 
-// Result records a RESULT at the caller. Callees number the results of an invocation from 0, the final one included.
-// Answered must follow for that one.
+// Result records a RESULT at the caller. Callees number the results of an invocation from 0, the final one included. After the final
+// result, the test must also call Answered.
 func (j *Judge) Result(c *Call, number int, progressive bool) {
 	switch {
 	case c.Outcome != "":

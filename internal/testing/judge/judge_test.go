@@ -9,7 +9,7 @@ import (
 
 const ms = time.Millisecond
 
-// scene writes a history with one caller. Each event takes a millisecond.
+// scene builds a history with one caller, and passes it to a Judge. Each event takes a millisecond.
 type scene struct {
 	Judge
 	now    time.Duration
@@ -132,12 +132,12 @@ var brokenHistories = []struct {
 		s.invoke(c, second).End(s.tick(), "")
 		s.serve(c, second)
 	}, unreachable},
-	{"two callees are single", "P3 single", func(s *scene) {
+	{"two callees register with the policy single", "P3 single", func(s *scene) {
 		s.p.Invoke = "single"
 		s.callee()
 		s.callee()
 	}, func(s *scene) { s.Apart = alwaysFor }},
-	{"a key moves", "P3 key", func(s *scene) {
+	{"calls with one key go to different callees", "P3 key", func(s *scene) {
 		s.p.ByKey = true
 		s.serve(s.keyed("alice"), s.callee())
 		s.serve(s.keyed("alice"), s.callee())
@@ -256,7 +256,7 @@ var brokenHistories = []struct {
 	}, nil},
 }
 
-// brokenRules plays a history, and returns the rules that it breaks.
+// brokenRules builds a history from parts, and returns the rules that it breaks.
 func brokenRules(parts ...func(*scene)) []string {
 	s := &scene{p: &Procedure{URI: "com.example.add", Invoke: "roundrobin"}}
 	s.Slack = 100 * ms
@@ -274,7 +274,7 @@ func TestBrokenHistories(t *testing.T) {
 	for _, test := range brokenHistories {
 		t.Run(test.name, func(t *testing.T) {
 			if got := brokenRules(test.play); !slices.Equal(got, []string{test.want}) {
-				t.Errorf("got %q, want %q", got, test.want)
+				t.Errorf("broken rules = %q, want %q", got, test.want)
 			}
 			if test.excuse == nil {
 				return

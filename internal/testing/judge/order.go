@@ -1,6 +1,6 @@
 package judge
 
-// destination is where the calls of a session keep their order: a callee, or one of its registrations and a key.
+// destination is a scope within which the calls of one session must arrive in order: a callee, or one of its registrations and a key.
 type destination struct {
 	callee       *Session
 	registration *Registration
@@ -12,14 +12,15 @@ type destination struct {
 func (inv *Invocation) noteOrder() {
 	c := inv.Call
 	queue := destination{registration: inv.Registration, key: c.Key}
-	if c.Addressee != nil { // the address takes the place of the key
+	// Addressed calls have a queue of their own, regardless of their keys.
+	if c.Addressee != nil {
 		queue = destination{registration: inv.Registration, addressed: true}
 	}
 	inv.overtakenInQueue = c.arrive(queue)
 	inv.overtakenAtCallee = c.arrive(destination{callee: inv.Registration.Callee})
 }
 
-// arrive returns the latest call of the same caller that has arrived at a destination, if that is a later one.
+// arrive records that c has arrived at a destination. It returns the caller's latest call that has overtaken c there, or nil.
 func (c *Call) arrive(at destination) *Call {
 	caller := c.Caller
 	if latest := caller.latest[at]; latest != nil && latest.Number > c.Number {

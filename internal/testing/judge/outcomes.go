@@ -50,7 +50,8 @@ func (j *Judge) hasCause(c *Call) bool {
 	return false
 }
 
-// lackedAddressee reports whether the callee of an addressed call has declined it, or was not there for all of its life.
+// lackedAddressee reports whether the target of an addressed call has declined it, or was unregistered or unreachable at some time during
+// the call.
 func (j *Judge) lackedAddressee(c *Call) bool {
 	if c.Addressee == nil {
 		return false
@@ -83,8 +84,8 @@ func (j *Judge) declinedByAll(c *Call) bool {
 	})
 }
 
-// CheckProcedureFound checks that a call ends in wamp.error.no_such_procedure only after its procedure has had no
-// callee for all of its hold.
+// CheckProcedureFound checks that a call ends in wamp.error.no_such_procedure only after its procedure has had no callee for the whole
+// declared hold time.
 func (j *Judge) CheckProcedureFound(c *Call) {
 	switch {
 	case c.Outcome != NoSuchProcedure:

@@ -27,7 +27,7 @@ func (s Span) Overlaps(other Span) bool { return s.From <= other.To && other.Fro
 // Covers reports whether the span begins before another one and ends after it.
 func (s Span) Covers(other Span) bool { return s.From < other.From && s.To > other.To }
 
-// Outcomes of calls, and answers of callees. Any other text is an error URI of the application.
+// These constants are the outcomes of calls and the answers of callees. Any other outcome is an error URI of the application.
 const (
 	Succeeded = "ok"
 	// Declined is the answer of a callee that leaves the call to another one.
@@ -42,7 +42,7 @@ const (
 
 // Session is a caller or a callee.
 type Session struct {
-	// Of is the test's own state of the session, for its Exceptions. The same holds for the other records.
+	// Of links to the test's own state for the session, for use in its Exceptions. The other record types have the same field.
 	Of any
 	// Ended is when the session ended, or 0 while it is open.
 	Ended time.Duration
@@ -60,14 +60,14 @@ type Procedure struct {
 	Idempotent bool
 	// Failover reports that only the active callee gets calls.
 	Failover bool
-	// ByKey reports that calls with the same key go to the same callee. With KeyWaits they also do while that callee is
-	// at its concurrency.
+	// ByKey reports whether calls with the same key go to the same callee. KeyWaits reports whether they also wait for that callee while it
+	// is at its concurrency limit.
 	ByKey    bool
 	KeyWaits bool
 	// Registrations has the confirmed registrations. A test may remove those that have ended.
 	Registrations []*Registration
 
-	// homes has the latest first delivery of each key.
+	// homes holds, for each key, the first invocation of the latest call with that key.
 	homes map[string]*Invocation
 }
 
@@ -100,7 +100,7 @@ type Call struct {
 	Addressee *Session
 	// Timeout is the shorter of the caller's timeout and the declared one, or 0.
 	Timeout time.Duration
-	// Pieces is the number of further pieces of a progressive call.
+	// Pieces is the number of CALL messages that follow the first one in a progressive call.
 	Pieces int
 	// Streams reports that the caller accepts progressive results.
 	Streams bool
@@ -170,7 +170,8 @@ func (inv *Invocation) End(now time.Duration, answer string) bool {
 	return true
 }
 
-// isRerouted reports whether the previous callee declined the call. A call that is lost after that starts anew.
+// isRerouted reports whether the callee of the call's previous invocation declined it. Earlier declines do not count, because the router
+// chooses from all callees again after a call is lost.
 func (inv *Invocation) isRerouted() bool {
 	return len(inv.earlier) > 0 && inv.earlier[len(inv.earlier)-1].Answer == Declined
 }

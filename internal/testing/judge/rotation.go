@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// Rotation checks P2 for one roundrobin procedure with one caller that makes one call at a time: each call goes to the callee that
-// registered next after the callee of the previous call.
+// Rotation checks the guarantee P2 for one roundrobin procedure with one caller that makes one call at a time: each call goes to the callee
+// that registered next after the callee of the previous call.
 //
 // Pass the operations to Add in the order in which they ended, and read the result with Faults. Rotation keeps a few numbers for each
 // registered callee, and none for callees that have left. While the list is stable, the cost of a call does not depend on the number
@@ -32,17 +32,21 @@ import (
 // The zero value is ready for use. Rotation is not safe for concurrent use.
 type Rotation struct {
 	callees map[int64]*callee
-	order   list.List // of *callee that are certainly there, by mark, latest first
-	arrived *callee   // REGISTERED was read after the last call ended; linked by next
+	// order holds each *callee that is known to be registered, sorted by descending mark.
+	order list.List
+	// arrived is a linked list of the newly registered callees that are not yet in order.
+	arrived *callee
 	trouble map[string][]span
 	changes int     // number of changes of the callee list
 	calls   int64   // number of ended calls
 	last    *callee // the callee of the last call; nil if that call failed
 	errors  credits
-	// suspected is judged in the order of calls, so that failed calls excuse as many skips as possible.
+	// suspected holds the skips that have not been counted yet. They are counted in the order of calls, so that failed calls excuse as many
+	// as possible.
 	suspected []*suspicion
-	repeated  int64 // the last call that was suspected to go to the callee of the call before
-	faults    Faults
+	// repeated is the number of the last call that is suspected of skipping a callee by repeating the previous one.
+	repeated int64
+	faults   Faults
 }
 
 // Faults is the result of a Rotation check.
@@ -51,10 +55,9 @@ type Faults struct {
 	Calls, Answered int64
 	// PassedOver counts the skips of callees. Repeated counts the calls with a skip that went to the callee of the previous call.
 	PassedOver, Repeated int64
-	// Excused is how often a callee was passed over because a call had failed or its replica was
-	// in trouble.
+	// Excused counts the skips that are explained by a failed call or by a fault of the callee's replica.
 	Excused int64
-	// First are the first faults.
+	// First holds the details of the first maxFirst faults.
 	First []Fault
 }
 
@@ -63,7 +66,7 @@ type Fault struct {
 	Callee int64 // the callee that was passed over
 	For    int64 // the callee that answered instead
 	Call   int64 // number of the call, from 1
-	At     int64 // when its answer was read
+	At     int64 // the time at which the call's answer was read
 }
 
 func (f Fault) String() string {
@@ -80,20 +83,25 @@ const maxSuspected = 1 << 16
 
 type span struct{ start, end int64 }
 
-// callee is a registration.
+// callee is the state that Rotation keeps for one registration.
 type callee struct {
-	id         int64
-	replica    string
-	start, end int64 // times of the Register; 0 and history.Never until it is added
-	certain    int64 // number of the first call for which it was certainly there; 0: none yet
-	turn       int64 // number of the last call that it answered; 0: none
-	turnStart  int64 // when that call began
-	// mark is the number of the last call up to which the callee is owed no turn: its last turn, the call before the first for which
-	// it was certainly there, or the last call for which its skip was excused.
-	mark      int64
-	place     *list.Element
-	next      *callee // in Rotation.arrived
-	follower  *callee // the callee that correctly followed this one; valid while agreed equals Rotation.changes
+	id      int64
+	replica string
+	// start and end are the times of the Register operation. They are 0 and history.Never until that operation is added.
+	start, end int64
+	// certain is the number of the first call during which the callee was known to be registered, or 0.
+	certain int64
+	// turn is the number of the last call that the callee answered, or 0.
+	turn int64
+	// turnStart is the start time of the last call that the callee answered.
+	turnStart int64
+	// mark is the number of the last call up to which the callee cannot have missed a turn. It advances when the callee registers, answers
+	// a call, or is suspected of having been skipped.
+	mark  int64
+	place *list.Element
+	next  *callee // the next entry of the list Rotation.arrived
+	// follower caches the callee that correctly got the call after this one. It is valid while agreed equals Rotation.changes.
+	follower  *callee
 	agreed    int
 	suspected []*suspicion
 }
@@ -101,9 +109,11 @@ type callee struct {
 // suspicion is a skip, which counts as a fault if the callee turns out to have been registered.
 type suspicion struct {
 	Fault
-	callee      *callee
-	repeated    bool  // the first skip of a call that went to the callee of the previous call
-	owedSince   int64 // mark of the callee
+	callee *callee
+	// repeated is set for the first skip of a call that went to the same callee as the previous call.
+	repeated bool
+	// owedSince is the number of the last call up to which the skipped callee had missed no turn.
+	owedSince   int64
 	windowStart int64
 	verdict     verdict
 }
@@ -112,8 +122,8 @@ type verdict uint8
 
 const (
 	open    verdict = iota
-	there           // the callee was there
-	leaving         // it was not certainly there
+	there           // the callee was registered when it was skipped
+	leaving         // the callee may already have been leaving when it was skipped
 )
 
 // Add takes the next operation. Register and Unregister count from their answer; a Register that
@@ -167,7 +177,8 @@ func (r *Rotation) unregister(op history.Op) {
 		r.last = nil
 	}
 	delete(r.callees, c.id)
-	c.certain, c.end, c.follower = 0, history.Never, nil // it may still be in arrived
+	// Mark the callee as gone, because the list r.arrived may still contain it.
+	c.certain, c.end, c.follower = 0, history.Never, nil
 	r.changes++
 }
 
@@ -228,7 +239,7 @@ func (r *Rotation) arrive(n, start int64) {
 	for c := r.arrived; c != nil; {
 		next := c.next
 		switch {
-		case c.end == history.Never: // it has left again
+		case c.end == history.Never: // the callee has already unregistered
 		case c.end <= start:
 			c.certain = n
 			c.place = r.order.PushFront(c)
@@ -242,7 +253,7 @@ func (r *Rotation) arrive(n, start int64) {
 	r.arrived = later
 }
 
-// mark records that a callee is owed no turn up to call n.
+// mark records that a callee has missed no uncounted turn up to call n, and moves it to its new place in r.order.
 func (r *Rotation) mark(c *callee, n int64) {
 	c.mark = n
 	if c.place != nil {
@@ -251,7 +262,7 @@ func (r *Rotation) mark(c *callee, n int64) {
 	}
 }
 
-// sink restores the order after a callee was put in front.
+// sink moves a callee from the front of r.order back to its sorted position.
 func (r *Rotation) sink(c *callee) {
 	for e := c.place.Next(); e != nil && e.Value.(*callee).mark > c.mark; e = c.place.Next() {
 		r.order.MoveAfter(c.place, e)
@@ -278,8 +289,8 @@ func (r *Rotation) suspect(c, by *callee, windowStart, n int64, op history.Op) {
 	r.mark(c, n)
 }
 
-// inOrder suspects a skip of each callee that registered between a and b, which answered consecutive calls. It reports whether there
-// was none.
+// inOrder reports whether b may get the call that follows a call to a. It records a suspected skip for each callee between them in the
+// rotation.
 func (r *Rotation) inOrder(a, b *callee, n int64, op history.Op) bool {
 	fine := true
 	for _, c := range r.callees {
@@ -294,7 +305,7 @@ func (r *Rotation) inOrder(a, b *callee, n int64, op history.Op) bool {
 // before reports whether a is known to have registered before b.
 func before(a, b *callee) bool { return a.end <= b.start }
 
-// between reports whether c is known to come after a and before b on the ring.
+// between reports whether c is known to come after a and before b in the cyclic order of registration.
 func between(a, c, b *callee) bool {
 	switch {
 	case a == b:
@@ -324,7 +335,7 @@ func (r *Rotation) prove(c *callee, until int64) {
 	r.judge()
 }
 
-// judge counts the decided suspicions as faults or as excused, in the order of calls.
+// judge counts each suspected skip that has been decided as a fault or as excused, in the order of calls.
 func (r *Rotation) judge() {
 	for len(r.suspected) > 0 && r.suspected[0].verdict != open {
 		s := r.suspected[0]

@@ -55,15 +55,15 @@ func TestRotationFinds(t *testing.T) {
 		repeated int64
 		excused  int64
 	}{
-		{name: "nothing in a rotation", play: func(h *tape) {
+		{name: "no fault in a correct rotation", play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 2, 3, 1)
 		}},
-		{name: "nothing in a rotation that begins somewhere", play: func(h *tape) {
+		{name: "no fault if the rotation starts in the middle", play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(2, 3, 1, 2, 3)
 		}},
-		{name: "nothing when callees come and go", play: func(h *tape) {
+		{name: "no fault if callees register and leave", play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2)
 			h.registers(4)
@@ -90,9 +90,10 @@ func TestRotationFinds(t *testing.T) {
 		{name: "callees that change places", passed: 3, play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
-			h.calls(2, 1, 3, 1) // 1, 3 and 2 are passed over; the order is back with 3, 1
+			// Callees 1, 3 and 2 are each skipped once. The last two calls are in order again.
+			h.calls(2, 1, 3, 1)
 		}},
-		{name: "a newcomer in a place that is not the last", passed: 4, play: func(h *tape) {
+		{name: "a new callee that is not placed last", passed: 4, play: func(h *tape) {
 			h.registers(1, 2)
 			h.calls(1, 2)
 			h.registers(3)
@@ -102,21 +103,21 @@ func TestRotationFinds(t *testing.T) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1)
 			h.registers(4)
-			h.calls(1, 2, 3, 4, 1) // 2 was next
+			h.calls(1, 2, 3, 4, 1) // the rotation restarts at callee 1, although callee 2 was next
 		}, repeated: 1},
-		{name: "nothing when one call failed and one turn is missing", excused: 1, play: func(h *tape) {
+		{name: "no fault if a failed call explains a missing turn", excused: 1, play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 0, 3, 1, 2, 3)
 		}},
-		{name: "nothing when a call failed and used no turn", play: func(h *tape) {
+		{name: "no fault if a failed call used no turn", play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 0, 1, 0, 2, 3)
 		}},
-		{name: "one turn too many for one failed call", passed: 1, excused: 1, play: func(h *tape) {
+		{name: "two missing turns for one failed call", passed: 1, excused: 1, play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 0, 1, 2, 3)
 		}},
-		{name: "nothing when the callee was leaving", play: func(h *tape) {
+		{name: "no fault if the skipped callee was leaving", play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
 			h.add(history.Op{Kind: history.Unregister, Callee: 2}).End = 1000
@@ -128,7 +129,7 @@ func TestRotationFinds(t *testing.T) {
 			h.ends(2)
 			h.calls(3, 1)
 		}},
-		{name: "nothing when its session was lost long before that was known", play: func(h *tape) {
+		{name: "no fault if the skipped callee's session was already lost", play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
 			lost := h.now
@@ -136,7 +137,7 @@ func TestRotationFinds(t *testing.T) {
 			op := h.add(history.Op{Kind: history.Unregister, Callee: 2})
 			op.Start, op.End = lost, history.Never
 		}},
-		{name: "nothing when the replica was in trouble", excused: 2, play: func(h *tape) {
+		{name: "no fault if the skipped callee's replica was unreachable", excused: 2, play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
 			from := h.now
@@ -144,19 +145,20 @@ func TestRotationFinds(t *testing.T) {
 			h.ops = append(h.ops, history.Op{Kind: history.Trouble, Replica: replicaOf(2), Start: from, End: h.now})
 			h.calls(1, 2, 3)
 		}},
-		{name: "a callee whose replica is well while another is in trouble", passed: 1, play: func(h *tape) {
+		{name: "a callee that is skipped while another replica is unreachable", passed: 1, play: func(h *tape) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 3)
 			h.ops = append(h.ops, history.Op{Kind: history.Trouble, Replica: replicaOf(3), Start: 0, End: h.now})
 			h.calls(1, 2, 3)
 		}},
-		{name: "nothing before REGISTERED was read", play: func(h *tape) {
+		{name: "no fault before REGISTERED was read", play: func(h *tape) {
 			h.registers(1, 2)
 			h.calls(1, 2)
 			h.add(history.Op{Kind: history.Register, Callee: 3}).End = h.now + 13
-			h.calls(1, 2, 3, 1, 2, 1, 2, 3, 1) // seen once, and then not, before it was read
+			// Callee 3 is called once and then skipped, both before its REGISTERED is read.
+			h.calls(1, 2, 3, 1, 2, 1, 2, 3, 1)
 		}},
-		{name: "nothing where it is not known who registered first", play: func(h *tape) {
+		{name: "no fault if the order of registration is unknown", play: func(h *tape) {
 			h.registers(1, 2, 3)
 			for i := range h.ops {
 				h.ops[i].Start, h.ops[i].End = 1, h.now
@@ -182,7 +184,7 @@ func TestFaultSaysWhatHappened(t *testing.T) {
 	h.calls(1, 2, 3, 1, 3, 2)
 	got := RotationOf(h.ops).First
 	if len(got) == 0 || !strings.Contains(got[0].String(), "call 5, answered at 0.000000 s by registration 3: registration 2 was passed over") {
-		t.Errorf("%v", got)
+		t.Errorf("faults = %v, want first that call 5 passed over registration 2", got)
 	}
 }
 
@@ -246,7 +248,7 @@ func TestRotationOfRandomRuns(t *testing.T) {
 			h.calls(r.turn())
 		}
 		if got := RotationOf(h.ops); got.PassedOver != int64(errs) {
-			t.Fatalf("seed %d: %d callees were passed over, found %+v", seed, errs, got)
+			t.Fatalf("seed %d: want PassedOver = %d, got %+v", seed, errs, got)
 		}
 	}
 }
@@ -268,7 +270,7 @@ func judgeRotation(t testing.TB, calls int64) {
 	}
 	r.Finish()
 	if f := r.Faults(); f.PassedOver != 0 || f.Answered != calls {
-		t.Errorf("%+v", f)
+		t.Errorf("Faults = %+v, want no skips and %d answered calls", f, calls)
 	}
 }
 

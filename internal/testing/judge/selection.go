@@ -40,7 +40,7 @@ func (j *Judge) CheckKey(inv *Invocation) {
 	c := inv.Call
 	p := c.Procedure
 	if !p.KeyWaits && (inv.Registration.Concurrency > 0 || previous.Registration.Concurrency > 0) {
-		return // a key whose callee is at its concurrency goes to another one
+		return // a call may go to another callee while its key's callee is at its concurrency limit
 	}
 	both := Span{From: min(previous.Call.Life.From, c.Life.From), To: inv.Life.From}
 	if !appliesTo(j.CalleesChanged, p, both) {

@@ -27,7 +27,7 @@ func Spread(ops []history.Op) (difference, counted int64) {
 			least, most = min(least, counts[id]), max(most, counts[id])
 		}
 		for id, n := range counts {
-			if !listed[id] { // called before its REGISTERED was read
+			if !listed[id] { // the callee was called before its REGISTERED was read
 				return
 			}
 			sum += n

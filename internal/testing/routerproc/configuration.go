@@ -37,7 +37,7 @@ type Cluster struct {
 type Replica struct {
 	// Address is the host and port for clients, and Admin that of the administration port.
 	Address, Admin string
-	// Configuration is the path of its RouterConfiguration.
+	// Configuration is the path of the replica's RouterConfiguration file.
 	Configuration string
 }
 
@@ -85,7 +85,7 @@ func (c Cluster) Write() ([]Replica, error) {
 // WriteConfiguration writes c to a file, with its kind and API version.
 func WriteConfiguration(path string, c v1alpha1.RouterConfiguration) error {
 	c.TypeMeta = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "RouterConfiguration"}
-	content, err := json.Marshal(c) // JSON is YAML
+	content, err := json.Marshal(c) // the router reads YAML, of which JSON is a subset
 	if err != nil {
 		return fmt.Errorf("writing %s: %w", path, err)
 	}

@@ -105,7 +105,7 @@ func (p *Process) Terminate(limit time.Duration) error {
 	case <-p.Exited:
 		return p.err
 	case <-time.After(limit):
-		_ = p.Kill() // it may have ended this moment
+		_ = p.Kill() // Kill fails only if the process has just exited
 		return fmt.Errorf("the router was still running %v after SIGTERM", limit)
 	}
 }

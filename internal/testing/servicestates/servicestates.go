@@ -1,6 +1,5 @@
-// Package servicestates generates what routers report of one WampService. The tests of conditions, page and commands
-// get the same cases, and each compares its output with the verdict of the case. So the three cannot contradict each
-// other.
+// Package servicestates generates the routers' reports about one WampService. The tests of the status conditions, the web UI and the
+// commands all compare their output with the expected result of the same cases, so the three cannot contradict each other.
 package servicestates
 
 import (
@@ -20,13 +19,13 @@ const cases = 1000
 
 var routers = []string{"r0", "r1", "r2"}
 
-// Case is a service with the reports of three routers. One of them may still list an instance that has left another.
+// Case is a service with the reports of three routers. One report may be stale, and list an instance that has left another router.
 type Case struct {
 	Service *v1alpha1.WampService
 	States  map[string]*v1alpha1.RouterState
 	// Truth is the actual state of the service, from which the reports are derived.
 	Truth v1alpha1.RouterServiceState
-	// Roles are those of the instances of Truth, and Problems its problems, the most severe first.
+	// Roles holds the expected role of each instance in Truth. Problems holds the expected problems, the most severe first.
 	Roles    []string
 	Problems []view.Problem
 }
@@ -54,7 +53,7 @@ func Each(t *testing.T, check func(*Case)) {
 		c := generate(random)
 		check(c)
 		if t.Failed() {
-			t.Fatalf("standbys: %d, roles %v, problems %+v, in %+v", *c.Service.Spec.Standbys, c.Roles, c.Problems, c.Truth)
+			t.Fatalf("the failed case has standbys: %d, roles %v, problems %+v, in %+v", *c.Service.Spec.Standbys, c.Roles, c.Problems, c.Truth)
 		}
 	}
 }

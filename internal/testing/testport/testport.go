@@ -19,11 +19,11 @@ const (
 	firstPort = 16_000
 	blockSize = 32
 	blocks    = 500
-	// maxOwned is how many blocks a program takes. A longer run uses them again, the oldest first.
+	// maxOwned is the largest number of port blocks that one test program takes. A longer run reuses its blocks, oldest first.
 	maxOwned = 150
 )
 
-// pool has the blocks of one program.
+// pool holds the port blocks that one test program owns.
 type pool struct {
 	mu sync.Mutex
 	// guards has the listener on the last port of each block, in the order of use. They stay open until the program ends.

@@ -38,12 +38,12 @@ func TestPortInUseIsSkipped(t *testing.T) {
 		t.Fatal(err)
 	}
 	stranger, err := listen(first + 1)
-	if err == nil { // otherwise the port is in use already
+	if err == nil { // an error means that the port is already in use, which serves the test too
 		defer stranger.Close()
 	}
 	second, err := p.reserve(1)
 	if err != nil || second == first+1 {
-		t.Errorf("got port %d and error %v while port %d is in use", second, err, first+1)
+		t.Errorf("reserve = %d, %v; want a port other than the occupied %d", second, err, first+1)
 	}
 }
 

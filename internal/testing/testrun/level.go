@@ -11,7 +11,7 @@ import (
 type Level int
 
 const (
-	// Short is for a contributor's every change. It is the level of go test -short.
+	// Short is the level that contributors run after every change. go test -short selects it.
 	Short Level = iota
 	// Gate is what each pull request has to pass. It is the level of a plain go test.
 	Gate
@@ -41,7 +41,7 @@ func current() Level {
 // AtLeast reports whether this run includes a level.
 func AtLeast(level Level) bool { return current() >= level }
 
-// Need skips the test below a level.
+// Need skips the test if the level of this run is lower than level.
 func Need(t testing.TB, level Level) {
 	t.Helper()
 	if !AtLeast(level) {

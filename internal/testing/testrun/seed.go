@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Seed returns the seed of a test that generates its input. It is 1, so that each run has the same verdict,
-// unless TEST_SEED has another. A test that fails prints the command that repeats it.
+// Seed returns the seed of a test that generates its input. It is 1, so that each run has the same result, unless TEST_SEED sets another
+// seed. A test that fails prints the command that repeats it.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	seed := number(t, "TEST_SEED", 1)
@@ -44,8 +44,8 @@ func ReplayOnFailure(t testing.TB, seed uint64) {
 	})
 }
 
-// Replay returns a line with the command that repeats one seed of a test of the main module. A target that prepares more
-// than make test does names itself in TEST_TARGET.
+// Replay returns the make command that repeats a test of the main module with one seed. TEST_TARGET, if set, names the make target to use
+// instead of test.
 func Replay(t testing.TB, seed uint64) string {
 	target := os.Getenv("TEST_TARGET")
 	if target == "" {
@@ -76,7 +76,7 @@ func number(t testing.TB, variable string, fallback uint64) uint64 {
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || n == 0 {
-		t.Fatalf("%s is %q, which is no positive whole number", variable, text)
+		t.Fatalf("%s is %q, want a positive integer", variable, text)
 	}
 	return n
 }

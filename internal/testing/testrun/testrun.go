@@ -20,7 +20,7 @@ func Parallel(n int) {
 	if given {
 		return
 	}
-	// With the race detector tests compute more and wait less.
+	// Run half as many tests at once with the race detector, which makes them use more processor time.
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		n = max(1, n/2)
 	}

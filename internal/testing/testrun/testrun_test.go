@@ -58,7 +58,7 @@ func TestLevelDecidesWhatRuns(t *testing.T) {
 		got.longTest = end(func(t testing.TB) { Need(t, Long) })
 		got.lacksTool = end(func(t testing.TB) { Missing(t, "no tool") })
 		if got != want {
-			t.Errorf("got %+v, want %+v", got, want)
+			t.Errorf("effects of the level = %+v, want %+v", got, want)
 		}
 	}
 }
@@ -72,6 +72,6 @@ func TestSeedsCanBeChosenAndReplayed(t *testing.T) {
 	}
 	const want = "replay it: make test PKG=./internal/testing/testrun RUN='^TestSeedsCanBeChosenAndReplayed$' LEVEL=long FIRST=8 SEEDS=1"
 	if got := Replay(t, 8); got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("Replay = %q, want %q", got, want)
 	}
 }

@@ -48,7 +48,7 @@ func TestErrorsAreAbsorbedAsInCEL(t *testing.T) {
 			got = "false"
 		}
 		if got != want {
-			t.Errorf("%s: got %s, want %s", source, got, want)
+			t.Errorf("%s: result = %s, want %s", source, got, want)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (k *Kind) UnmarshalText(name []byte) error {
 // Never is the End of an operation that was not answered.
 const Never int64 = math.MaxInt64
 
-// Op is one operation.
+// Op is one entry of a history: a client's request with its answer, or a fault.
 type Op struct {
 	Kind      Kind   `json:"kind"`
 	Realm     string `json:"realm,omitempty"`

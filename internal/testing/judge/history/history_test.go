@@ -37,7 +37,7 @@ func TestSavedHistoryIsTheSame(t *testing.T) {
 func TestLoadSaysWhatIsWrong(t *testing.T) {
 	_, err := Read(strings.NewReader("{\"kind\":\"call\"}\n{\"kind\":\"shout\"}\n"))
 	if err == nil || !strings.Contains(err.Error(), `"shout" is not a kind of operation`) || !strings.Contains(err.Error(), "operation 2") {
-		t.Errorf("got %v", err)
+		t.Errorf("Read = %v, want an error that names the kind \"shout\" and operation 2", err)
 	}
 }
 
@@ -54,6 +54,6 @@ func TestRecorderIsSafeForAll(t *testing.T) {
 	}
 	all.Wait()
 	if n := len(r.Ops()); n != 800 {
-		t.Errorf("%d operations", n)
+		t.Errorf("recorded %d operations, want 800", n)
 	}
 }

@@ -13,7 +13,7 @@ func TestAuthorizerDecidesOnAddressedCalls(t *testing.T) {
 	t.Parallel()
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
 		const uri = "com.shop.work"
-		r := &rules{answer: func(string, string) any { return true }}
+		r := &recordingAuthorizer{answer: func(string, string) any { return true }}
 		if _, err := join(0, "back").Register(t.Context(), "com.back.authorize", r.authorize); err != nil {
 			t.Fatal(err)
 		}
@@ -27,9 +27,9 @@ func TestAuthorizerDecidesOnAddressedCalls(t *testing.T) {
 		}
 		for _, denied := range []string{uri, addressed.FindProcedure} {
 			r.set(func(asked, _ string) any { return asked != denied })
-			r.questions()
+			r.takeRequests()
 			_, ofList := caller.Call(t.Context(), addressed.FindProcedure, uri)
-			if asked := r.questions(); !slices.Contains(asked, "shop user call "+denied+" <nil>") {
+			if asked := r.takeRequests(); !slices.Contains(asked, "shop user call "+denied+" <nil>") {
 				t.Errorf("the authorizer was asked %q, want a request to call %s", asked, denied)
 			}
 			_, ofCall := caller.Call(t.Context(), uri, client.Options{addressed.Option: outcomes[0].Session})

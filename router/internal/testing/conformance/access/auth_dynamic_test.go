@@ -18,7 +18,7 @@ import (
 
 // authenticator registers a dynamic authenticator on the last replica. The authenticator answers with the result of know, or with
 // an error if know returns nil.
-func authenticator(t *testing.T, s *site, know func(authID string, details map[string]any) any) *wamptest.Client {
+func authenticator(t *testing.T, s *authCluster, know func(authID string, details map[string]any) any) *wamptest.Client {
 	t.Helper()
 	last := len(s.dev.Routers) - 1
 	callee := wamptest.Join(t, suite.RawSocket(s.dev.Routers[last]), "people", wamp.CBOR)
@@ -41,7 +41,7 @@ func authenticator(t *testing.T, s *site, know func(authID string, details map[s
 func TestDynamicAuthenticator(t *testing.T) {
 	t.Parallel()
 	key := hex.EncodeToString(suite.AliceKey.Public().(ed25519.PublicKey))
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		authenticator(t, s, func(authID string, details map[string]any) any {
 			extra, _ := details["authextra"].(map[string]any)
 			transport, _ := details["transport"].(map[string]any)
@@ -97,7 +97,7 @@ func TestDynamicAuthenticator(t *testing.T) {
 // Other clients can log in while an authenticator works on a request, and the router waits for its answer.
 func TestSlowAuthenticatorHoldsUpNobodyElse(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		asked := make(chan *wamptest.Message, 1)
 		last := len(s.dev.Routers) - 1
 		callee := wamptest.Join(t, suite.RawSocket(s.dev.Routers[last]), "people", wamp.JSON)
@@ -135,7 +135,7 @@ func TestSlowAuthenticatorHoldsUpNobodyElse(t *testing.T) {
 // A login fails with authentication_failed if the authenticator is not registered or returns an unknown role.
 func TestNoAuthenticator(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		for i, c := range []struct {
 			realm string
 			login *wamptest.Login
@@ -164,7 +164,7 @@ func TestChallengesOfAnAuthenticatorTellNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	dev := suite.Start(t, 2, func(c *router.DevConfig) { c.Documents = []string{file} })
-	authenticator(t, &site{dev: dev}, func(authID string, _ map[string]any) any {
+	authenticator(t, &authCluster{dev: dev}, func(authID string, _ map[string]any) any {
 		if authID != "dave" {
 			return nil
 		}

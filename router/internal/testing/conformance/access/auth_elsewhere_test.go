@@ -17,8 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// halls declares two realms that trust the same authenticator, and one realm that trusts none.
-const halls = `
+// sharedAuthenticatorRealms declares two realms that trust the same authenticator, and one realm that trusts none.
+const sharedAuthenticatorRealms = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: east}
@@ -56,15 +56,15 @@ spec:
   - {name: knower, permissions: [{uri: com.example.authenticate, allow: [register]}]}
 `
 
-// hallsEverywhere runs a test on one replica and on three.
-func hallsEverywhere(t *testing.T, test func(t *testing.T, s *site)) {
+// withSharedAuthenticator runs a test on one replica and on three.
+func withSharedAuthenticator(t *testing.T, test func(t *testing.T, s *authCluster)) {
 	file := filepath.Join(t.TempDir(), "realms.yaml")
-	if err := os.WriteFile(file, []byte(halls), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(sharedAuthenticatorRealms), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
-			test(t, &site{dev: suite.Start(t, replicas, func(c *router.DevConfig) { c.Documents = []string{file} })})
+			test(t, &authCluster{dev: suite.Start(t, replicas, func(c *router.DevConfig) { c.Documents = []string{file} })})
 		})
 	}
 }
@@ -73,7 +73,7 @@ func hallsEverywhere(t *testing.T, test func(t *testing.T, s *site)) {
 // another realm. A client that requests no realm learns its realm from WELCOME.
 func TestAuthenticatorChoosesTheRealm(t *testing.T) {
 	t.Parallel()
-	hallsEverywhere(t, func(t *testing.T, s *site) {
+	withSharedAuthenticator(t, func(t *testing.T, s *authCluster) {
 		authenticator(t, s, func(authID string, _ map[string]any) any {
 			if authID == "" {
 				return "guest"
@@ -104,7 +104,7 @@ func TestAuthenticatorChoosesTheRealm(t *testing.T) {
 // code crashes is not passed on.
 func TestAuthenticatorRefusesInItsWords(t *testing.T) {
 	t.Parallel()
-	hallsEverywhere(t, func(t *testing.T, s *site) {
+	withSharedAuthenticator(t, func(t *testing.T, s *authCluster) {
 		last := len(s.dev.Routers) - 1
 		callee := wamptest.Join(t, suite.RawSocket(s.dev.Routers[last]), "people", wamp.CBOR)
 		if _, err := callee.Register("com.example.authenticate", nil, func(m *wamptest.Message) {
@@ -144,7 +144,7 @@ func TestAuthenticatorRefusesInItsWords(t *testing.T) {
 // A login that begins before the authenticator has registered, as after a restart of both, succeeds once it registers.
 func TestClientWaitsForTheAuthenticator(t *testing.T) {
 	t.Parallel()
-	hallsEverywhere(t, func(t *testing.T, s *site) {
+	withSharedAuthenticator(t, func(t *testing.T, s *authCluster) {
 		conn := suite.Dial(t, s.dev.Routers[0], wamp.JSON)
 		if err := conn.Send(wamptest.HelloWith("east", wamp.JSON, map[string]any{"authid": "joe", "authmethods": []string{"ticket"}})); err != nil {
 			t.Fatal(err)
@@ -163,7 +163,7 @@ func TestClientWaitsForTheAuthenticator(t *testing.T) {
 // An authenticator receives the headers and cookies of the HTTP request that opened the connection.
 func TestAuthenticatorSeesHeaders(t *testing.T) {
 	t.Parallel()
-	hallsEverywhere(t, func(t *testing.T, s *site) {
+	withSharedAuthenticator(t, func(t *testing.T, s *authCluster) {
 		seen := make(chan map[string]any, 1)
 		authenticator(t, s, func(_ string, details map[string]any) any {
 			about, _ := details["transport"].(map[string]any)
@@ -192,7 +192,7 @@ func TestAuthenticatorSeesHeaders(t *testing.T) {
 // With a salt, an authenticator may return either the client's password or the key that is derived from it.
 func TestSaltedSecretOfAnAuthenticator(t *testing.T) {
 	t.Parallel()
-	hallsEverywhere(t, func(t *testing.T, s *site) {
+	withSharedAuthenticator(t, func(t *testing.T, s *authCluster) {
 		derived, err := auth.DeriveCRA(suite.Password, v1alpha1.CRASalt{Salt: "saltsalt", Iterations: 100, KeyLength: 32})
 		if err != nil {
 			t.Fatal(err)

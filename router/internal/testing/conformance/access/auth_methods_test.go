@@ -15,7 +15,7 @@ import (
 // A client with the correct secret joins with the declared authid and role, on every replica.
 func TestRightSecretsGetIn(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		for i, c := range []struct {
 			name   string
 			login  *wamptest.Login
@@ -52,7 +52,7 @@ func TestRightSecretsGetIn(t *testing.T) {
 // principal whose Secret is missing.
 func TestWrongSecretsAndUnknownNamesAreRefusedAlike(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		refused := map[string][]string{}
 		for i, l := range []*wamptest.Login{
 			wamptest.WithTicket("alice", "open says me"), wamptest.WithTicket("mallory", suite.Password),
@@ -83,7 +83,7 @@ func TestWrongSecretsAndUnknownNamesAreRefusedAlike(t *testing.T) {
 
 func TestMethodsThatAreNotThere(t *testing.T) {
 	t.Parallel()
-	s := openGates(t, 1, false)
+	s := startAuthCluster(t, 1, false)
 	for _, c := range []struct {
 		login *wamptest.Login
 		uri   string
@@ -103,7 +103,7 @@ func TestMethodsThatAreNotThere(t *testing.T) {
 // The signature of a successful login is refused in a second login.
 func TestSignaturesCannotBeReplayed(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		for i, l := range []*wamptest.Login{
 			wamptest.WithCRA("alice", suite.Password), wamptest.WithSCRAM("alice", suite.Password, ""), wamptest.WithCryptosign("alice", suite.AliceKey, ""),
 		} {
@@ -129,7 +129,7 @@ func TestSignaturesCannotBeReplayed(t *testing.T) {
 // With channel binding, a signature is valid only on the TLS connection for which it was made.
 func TestChannelBinding(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, true, func(t *testing.T, s *site) {
+	withAuthCluster(t, true, func(t *testing.T, s *authCluster) {
 		twelve := func(c *tls.Config) { c.MaxVersion = tls.VersionTLS12 }
 		for i, c := range []struct {
 			binding string
@@ -168,7 +168,7 @@ func TestChannelBinding(t *testing.T) {
 // A client that requests channel binding on a connection without TLS is refused.
 func TestChannelBindingNeedsTLS(t *testing.T) {
 	t.Parallel()
-	s := openGates(t, 1, false)
+	s := startAuthCluster(t, 1, false)
 	for _, l := range []*wamptest.Login{
 		wamptest.WithCryptosign("alice", suite.AliceKey, "tls-exporter"), wamptest.WithSCRAM("alice", suite.Password, "tls-unique"),
 	} {
@@ -180,7 +180,7 @@ func TestChannelBindingNeedsTLS(t *testing.T) {
 
 func TestClientCertificates(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, true, func(t *testing.T, s *site) {
+	withAuthCluster(t, true, func(t *testing.T, s *authCluster) {
 		for i, c := range []struct {
 			name  string
 			shown *suite.Certificate

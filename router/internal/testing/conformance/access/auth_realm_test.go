@@ -24,9 +24,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// gates declares a realm with every authentication method. The principal alice uses most methods, and bob uses variants such as
+// authDocuments declares a realm with every authentication method. The principal alice uses most methods, and bob uses variants such as
 // salted WAMP-CRA. An authenticator in the realm "people" handles all other principals.
-var gates = template.Must(template.New("gates").Parse(`
+var authDocuments = template.Must(template.New("gates").Parse(`
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: gates}
@@ -114,8 +114,8 @@ metadata: {name: dora}
 stringData: {stored: {{.Dora.Stored}}, server: {{.Dora.Server}}}
 `))
 
-// site holds the routers that serve the gates template, and the values that fill in the template.
-type site struct {
+// authCluster holds the routers that serve the authDocuments template, and the values that fill in the template.
+type authCluster struct {
 	dev  *router.Dev
 	file string
 	fill map[string]any
@@ -136,11 +136,11 @@ func base64Keys(t testing.TB, kdf auth.KDF) map[string]string {
 	}
 }
 
-// openGates starts routers that serve the gates template. If secure is true, they accept only TLS.
-func openGates(t *testing.T, replicas int, secure bool) *site {
+// startAuthCluster starts routers that serve the authDocuments template. If secure is true, they accept only TLS.
+func startAuthCluster(t *testing.T, replicas int, secure bool) *authCluster {
 	t.Helper()
 	dir, salt := t.TempDir(), []byte("salt of a test")
-	s := &site{file: filepath.Join(dir, "realms.yaml")}
+	s := &authCluster{file: filepath.Join(dir, "realms.yaml")}
 	derived, err := auth.DeriveCRA(suite.Password, v1alpha1.CRASalt{Salt: "saltsalt", Iterations: 100, KeyLength: 32})
 	if err != nil {
 		t.Fatal(err)
@@ -174,10 +174,10 @@ func openGates(t *testing.T, replicas int, secure bool) *site {
 }
 
 // write renders the documents and replaces their file atomically, because the routers watch it.
-func (s *site) write(t *testing.T) {
+func (s *authCluster) write(t *testing.T) {
 	t.Helper()
 	var b bytes.Buffer
-	if err := gates.Execute(&b, s.fill); err != nil {
+	if err := authDocuments.Execute(&b, s.fill); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(s.file+".new", b.Bytes(), 0o600); err != nil {
@@ -189,13 +189,13 @@ func (s *site) write(t *testing.T) {
 }
 
 // logIn logs in on replica i modulo the number of replicas.
-func (s *site) logIn(t *testing.T, i int, realm string, l *wamptest.Login) (*wamptest.Client, error) {
+func (s *authCluster) logIn(t *testing.T, i int, realm string, l *wamptest.Login) (*wamptest.Client, error) {
 	t.Helper()
 	return wamptest.LogIn(t, suite.Dial(t, s.dev.Routers[i%len(s.dev.Routers)], wamp.Formats[i%len(wamp.Formats)]), realm, l)
 }
 
 // secureDial connects with TLS. change, if not nil, modifies the client's TLS configuration.
-func (s *site) secureDial(t *testing.T, i int, change func(*tls.Config)) transport.Conn {
+func (s *authCluster) secureDial(t *testing.T, i int, change func(*tls.Config)) transport.Conn {
 	t.Helper()
 	d := &transport.Dialer{TLS: s.tls.Clone()}
 	if change != nil {
@@ -212,9 +212,9 @@ func (s *site) secureDial(t *testing.T, i int, change func(*tls.Config)) transpo
 	return conn
 }
 
-// gatesEverywhere runs a test on one replica and on three.
-func gatesEverywhere(t *testing.T, secure bool, test func(t *testing.T, s *site)) {
+// withAuthCluster runs a test on one replica and on three.
+func withAuthCluster(t *testing.T, secure bool, test func(t *testing.T, s *authCluster)) {
 	for _, replicas := range []int{1, 3} {
-		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) { test(t, openGates(t, replicas, secure)) })
+		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) { test(t, startAuthCluster(t, replicas, secure)) })
 	}
 }

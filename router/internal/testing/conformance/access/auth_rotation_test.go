@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// everybodyServes writes the documents and waits until all replicas have loaded them.
-func (s *site) everybodyServes(t *testing.T) {
+// reloadDocuments writes the documents and waits until all replicas have loaded them.
+func (s *authCluster) reloadDocuments(t *testing.T) {
 	t.Helper()
 	before := make([]string, len(s.dev.Routers))
 	for i, r := range s.dev.Routers {
@@ -32,7 +32,7 @@ func (s *site) everybodyServes(t *testing.T) {
 // A changed secret applies to new logins. Existing sessions stay connected.
 func TestSecretsRotate(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		there, err := s.logIn(t, 0, "gates", wamptest.WithTicket("alice", suite.Password))
 		if err != nil {
 			t.Fatal(err)
@@ -46,7 +46,7 @@ func TestSecretsRotate(t *testing.T) {
 		s.fill["Alice"] = map[string]string{
 			"Stored": base64.StdEncoding.EncodeToString(keys.Stored), "Server": base64.StdEncoding.EncodeToString(keys.Server),
 		}
-		s.everybodyServes(t)
+		s.reloadDocuments(t)
 		for i := range s.dev.Routers {
 			for _, with := range []func(password string) *wamptest.Login{
 				func(p string) *wamptest.Login { return wamptest.WithTicket("alice", p) },
@@ -70,7 +70,7 @@ func TestSecretsRotate(t *testing.T) {
 // The router's state has a warning about a principal whose Secret is missing. Other principals can still log in.
 func TestMissingSecretsAreReported(t *testing.T) {
 	t.Parallel()
-	s := openGates(t, 1, false)
+	s := startAuthCluster(t, 1, false)
 	documents := s.dev.Routers[0].State().Documents
 	const want = "principal carol of realm gates cannot log in by ticket: there is no Secret carol"
 	if documents.Warnings != want || documents.Error != "" {
@@ -84,7 +84,7 @@ func TestMissingSecretsAreReported(t *testing.T) {
 // Removing a principal ends its sessions with GOODBYE on every replica. Other sessions stay connected.
 func TestRemovedPrincipalsLeave(t *testing.T) {
 	t.Parallel()
-	gatesEverywhere(t, false, func(t *testing.T, s *site) {
+	withAuthCluster(t, false, func(t *testing.T, s *authCluster) {
 		var alices, others []*wamptest.Client
 		for i := range s.dev.Routers {
 			for _, l := range []*wamptest.Login{wamptest.WithTicket("alice", suite.Password), wamptest.WithCryptosign("", suite.AliceKey, "")} {
@@ -101,7 +101,7 @@ func TestRemovedPrincipalsLeave(t *testing.T) {
 			others = append(others, bob)
 		}
 		s.fill["NoAlice"] = true
-		s.everybodyServes(t)
+		s.reloadDocuments(t)
 		for _, alice := range alices {
 			if end := alice.End(); end == nil || end.Type != wamp.Goodbye || end.URI != wamp.CloseKilled {
 				t.Errorf("alice's session ended with %+v, want GOODBYE with wamp.close.killed", end)

@@ -40,14 +40,14 @@ spec:
     - {uri: com.shop.private., match: prefix, allow: []}
 `
 
-// rules is an authorizer that records what it was asked.
-type rules struct {
+// recordingAuthorizer is an authorizer that records what it was asked.
+type recordingAuthorizer struct {
 	mu     sync.Mutex
 	asked  []string
 	answer func(uri, action string) any
 }
 
-func (r *rules) authorize(_ context.Context, call *client.Invocation) (any, error) {
+func (r *recordingAuthorizer) authorize(_ context.Context, call *client.Invocation) (any, error) {
 	var session, options map[string]any
 	var uri, action string
 	if err := call.Decode(&session, &uri, &action, &options); err != nil {
@@ -59,14 +59,14 @@ func (r *rules) authorize(_ context.Context, call *client.Invocation) (any, erro
 	return r.answer(uri, action), nil
 }
 
-func (r *rules) set(answer func(uri, action string) any) {
+func (r *recordingAuthorizer) set(answer func(uri, action string) any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.answer = answer
 }
 
-// questions returns the authorization requests since its previous call.
-func (r *rules) questions() []string {
+// takeRequests returns the authorization requests since its previous call.
+func (r *recordingAuthorizer) takeRequests() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	all := r.asked
@@ -109,7 +109,7 @@ func TestAuthorizerDecides(t *testing.T) {
 	t.Parallel()
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
 		ctx := t.Context()
-		r := &rules{answer: func(uri, action string) any { return action == "register" || uri == "com.shop.open" }}
+		r := &recordingAuthorizer{answer: func(uri, action string) any { return action == "register" || uri == "com.shop.open" }}
 		if _, err := join(0, "back").Register(ctx, "com.back.authorize", r.authorize); err != nil {
 			t.Fatal(err)
 		}
@@ -126,7 +126,7 @@ func TestAuthorizerDecides(t *testing.T) {
 			t.Errorf("registering a prefix that covers private procedures: got error %v, want %v", err, wamp.ErrNotAuthorized)
 		}
 		want := []string{"shop user register com.shop.open <nil>", "shop user register com.shop.closed <nil>", "shop user register com.other. prefix"}
-		if got := r.questions(); fmt.Sprint(got) != fmt.Sprint(want) {
+		if got := r.takeRequests(); fmt.Sprint(got) != fmt.Sprint(want) {
 			t.Errorf("the authorizer was asked %q, want %q", got, want)
 		}
 		for uri, want := range map[string]string{
@@ -153,7 +153,7 @@ func TestAuthorizerIsCached(t *testing.T) {
 	authorizedEverywhere(t, func(t *testing.T, join func(i int, realm string) *client.Client) {
 		ctx := t.Context()
 		allow := true
-		r := &rules{answer: func(string, string) any { return map[string]any{"allow": allow, "cache": true, "disclose": true} }}
+		r := &recordingAuthorizer{answer: func(string, string) any { return map[string]any{"allow": allow, "cache": true, "disclose": true} }}
 		back := join(0, "back")
 		if _, err := back.Register(ctx, "com.back.authorize", r.authorize); err != nil {
 			t.Fatal(err)
@@ -166,7 +166,7 @@ func TestAuthorizerIsCached(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.questions()
+		r.takeRequests()
 		for range 3 {
 			var role string
 			result, err := caller.Call(ctx, "com.shop.who")
@@ -177,7 +177,7 @@ func TestAuthorizerIsCached(t *testing.T) {
 				t.Errorf("the callee saw the caller's role as %q (error %v), want user", role, err)
 			}
 		}
-		if got := r.questions(); len(got) != 1 {
+		if got := r.takeRequests(); len(got) != 1 {
 			t.Errorf("the authorizer was asked %q, want one request", got)
 		}
 		r.mu.Lock()

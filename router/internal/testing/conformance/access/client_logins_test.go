@@ -14,7 +14,7 @@ import (
 // The Go client logs in by every method, over TLS.
 func TestClientLogsIn(t *testing.T) {
 	t.Parallel()
-	s := openGates(t, 1, true)
+	s := startAuthCluster(t, 1, true)
 	shown := s.tls.Clone()
 	shown.Certificates = []tls.Certificate{s.alice.Pair()}
 	address := s.dev.Routers[0].Address()

@@ -41,8 +41,8 @@ metadata: {name: tickets}
 stringData: {ann: secret}
 `
 
-// trusting returns an option that makes routers trust proxy, apply limits and write to log.
-func trusting(proxy string, limits v1alpha1.Limits, log *suite.Logbook) func(*router.DevConfig) {
+// withTrustedProxy returns an option that makes routers trust proxy, apply limits and write to log.
+func withTrustedProxy(proxy string, limits v1alpha1.Limits, log *suite.Logbook) func(*router.DevConfig) {
 	return func(c *router.DevConfig) {
 		c.Logger = slog.New(slog.NewTextHandler(log, nil))
 		c.Configure = func(_ int, c *v1alpha1.RouterConfiguration) {
@@ -69,7 +69,7 @@ func TestForwardedAddressIsShownButIdentifiesNoPod(t *testing.T) {
 	t.Parallel()
 	for dialect, want := range map[string]string{"": "tcp:203.0.113.9:0", "dialect: Crossbar": "tcp4:203.0.113.9:0"} {
 		realm := fmt.Sprintf(forwardedRealm, "authenticators: [{methods: [ticket], procedure: com.example.authenticate}]\n  "+dialect)
-		dev := suite.Start(t, 2, suite.Documents(t, realm), trusting("127.0.0.1", v1alpha1.Limits{}, &suite.Logbook{}))
+		dev := suite.Start(t, 2, suite.Documents(t, realm), withTrustedProxy("127.0.0.1", v1alpha1.Limits{}, &suite.Logbook{}))
 		check := func(where string, details any) {
 			about, _ := details.(map[string]any)["transport"].(map[string]any)
 			if about["peer"] != want || about["forwarded_peer"] != nil {
@@ -110,7 +110,7 @@ func TestForwardedAddressIsShownButIdentifiesNoPod(t *testing.T) {
 func TestFailedLoginsCountForTheForwardedAddress(t *testing.T) {
 	t.Parallel()
 	var log suite.Logbook
-	r := suite.Start(t, 1, suite.Documents(t, guarded), trusting("127.0.0.1", v1alpha1.Limits{}, &log)).Routers[0]
+	r := suite.Start(t, 1, suite.Documents(t, guarded), withTrustedProxy("127.0.0.1", v1alpha1.Limits{}, &log)).Routers[0]
 	for _, host := range []string{"1", "2", "1", "2", "1", "2", "1"} {
 		_, err := logInFor(t, r, "203.0.113."+host, wamptest.WithTicket("ann", "wrong"))
 		if wamptest.URI(err) != wamp.ErrAuthenticationDenied {
@@ -143,7 +143,7 @@ func TestRateLimitBehindAProxy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var log suite.Logbook
 			limits := v1alpha1.Limits{MessagesPerSecond: new(int32(1))}
-			dev := suite.Start(t, 1, suite.Documents(t, fmt.Sprintf(forwardedRealm, "")), trusting(test.proxy, limits, &log))
+			dev := suite.Start(t, 1, suite.Documents(t, fmt.Sprintf(forwardedRealm, "")), withTrustedProxy(test.proxy, limits, &log))
 			web := suite.NewWeb(t, dev.Routers[0], "realm1")
 			refused := false
 			for i := range 30 {
@@ -169,7 +169,7 @@ func TestConnectionLimitWarnsOfAnUnlistedProxy(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []transport.Kind{transport.WebSocket, transport.LongPoll} {
 		var log suite.Logbook
-		r := suite.Start(t, 1, trusting("192.0.2.1", v1alpha1.Limits{ConnectionsPerAddress: new(int32(1))}, &log)).Routers[0]
+		r := suite.Start(t, 1, withTrustedProxy("192.0.2.1", v1alpha1.Limits{ConnectionsPerAddress: new(int32(1))}, &log)).Routers[0]
 		if kind == transport.LongPoll { // The HTTP connection is within the limit, but the long-poll session exceeds it.
 			suite.NewWeb(t, r, "longpoll").Post("open", `{"protocols": ["wamp.2.json"]}`, "X-Forwarded-For: 203.0.113.9")
 		} else {

@@ -12,10 +12,10 @@ import (
 )
 
 func TestBacklogFollowsTheActiveCallee(t *testing.T) {
-	withLines(t, "invoke: first, failover: {}, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "invoke: first, failover: {}, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		const calls = 40
-		first := newLineWorker(t, c, 1, 100*time.Millisecond, suite.URI)
-		second := newLineWorker(t, c, 2, 100*time.Millisecond, suite.URI)
+		first := newRecordingWorker(t, c, 1, 100*time.Millisecond, suite.URI)
+		second := newRecordingWorker(t, c, 2, 100*time.Millisecond, suite.URI)
 		answers := numberedCalls(c.Join(0), calls, 0, suite.URI)
 		admin := c.Join(0)
 		for range 2 {
@@ -37,7 +37,7 @@ func TestBacklogFollowsTheActiveCallee(t *testing.T) {
 
 func TestWaitingKeysMoveToTheCalleeThatJoins(t *testing.T) {
 	const fields = "invoke: roundrobin, selection: {by: Key, whenBusy: Wait}, concurrency: 1"
-	withLines(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		const keys = 90
 		caller := c.Join(0)
 		callKeys := func(firstNumber int) (answers []<-chan *wamptest.Message) {
@@ -47,7 +47,7 @@ func TestWaitingKeysMoveToTheCalleeThatJoins(t *testing.T) {
 			}
 			return answers
 		}
-		workers := []*lineWorker{newLineWorker(t, c, 0, time.Second, suite.URI), newLineWorker(t, c, 1, time.Second, suite.URI)}
+		workers := []*recordingWorker{newRecordingWorker(t, c, 0, time.Second, suite.URI), newRecordingWorker(t, c, 1, time.Second, suite.URI)}
 		answers := callKeys(0)
 		time.Sleep(100 * time.Millisecond)
 		var begun []int
@@ -55,7 +55,7 @@ func TestWaitingKeysMoveToTheCalleeThatJoins(t *testing.T) {
 			got, _ := w.seen()
 			begun = append(begun, got...)
 		}
-		workers = append(workers, newLineWorker(t, c, 2, time.Second, suite.URI))
+		workers = append(workers, newRecordingWorker(t, c, 2, time.Second, suite.URI))
 		allEndIn(t, "", answers...)
 		allEndIn(t, "", callKeys(keys)...)
 
@@ -86,10 +86,10 @@ func TestRegistrationThatMatchesBetterTakesOverWaitingCalls(t *testing.T) {
 		{registration{"wildcard", "a.b..d"}, registration{"wildcard", "a.b.c."}},
 	} {
 		t.Run(fmt.Sprint(test), func(t *testing.T) {
-			withLines(t, "", nil, func(t *testing.T, c *routertest.Cluster) {
+			withProcedures(t, "", nil, func(t *testing.T, c *routertest.Cluster) {
 				const calls = 10
-				register := func(at int, r registration, takes time.Duration) *lineWorker {
-					w := &lineWorker{Client: c.Join(at)}
+				register := func(at int, r registration, takes time.Duration) *recordingWorker {
+					w := &recordingWorker{Client: c.Join(at)}
 					options := map[string]any{"match": r.match, "concurrency": 1}
 					if _, err := w.Register(r.uri, options, func(m *wamptest.Message) { w.invoked(m, takes) }); err != nil {
 						t.Fatal(err)

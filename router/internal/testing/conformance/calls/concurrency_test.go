@@ -12,29 +12,29 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// holding is a callee that keeps its invocations until the test calls answer.
-type holding struct {
+// manualCallee is a callee that keeps its invocations until the test calls answer.
+type manualCallee struct {
 	*wamptest.Client
 	mu   sync.Mutex
 	got  []*wamptest.Message
 	most int // most is the largest number of invocations that were open at once.
 }
 
-func (h *holding) take(m *wamptest.Message) {
+func (h *manualCallee) take(m *wamptest.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.got = append(h.got, m)
 	h.most = max(h.most, len(h.got))
 }
 
-func (h *holding) open() int {
+func (h *manualCallee) open() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return len(h.got)
 }
 
 // answer answers the oldest open invocation, and reports whether there was one.
-func (h *holding) answer() bool {
+func (h *manualCallee) answer() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.got) == 0 {
@@ -45,11 +45,11 @@ func (h *holding) answer() bool {
 	return true
 }
 
-func holdings(t *testing.T, dev *router.Dev, invoke string, asked ...int) []*holding {
+func startManualCallees(t *testing.T, dev *router.Dev, invoke string, asked ...int) []*manualCallee {
 	t.Helper()
-	var callees []*holding
+	var callees []*manualCallee
 	for i, n := range asked {
-		c := &holding{Client: suite.Join(t, dev, i)}
+		c := &manualCallee{Client: suite.Join(t, dev, i)}
 		options := map[string]any{"invoke": invoke}
 		if n > 0 {
 			options["concurrency"] = n
@@ -70,7 +70,7 @@ func TestDeclaredConcurrency(t *testing.T) {
 	for _, policy := range []string{"roundrobin", "random", "first", "last"} {
 		t.Run(policy, func(t *testing.T) {
 			suite.Declared(t, suite.Declaration("invoke: "+policy, "concurrency: 2"), func(t *testing.T, dev *router.Dev, _ func(string)) {
-				callees := holdings(t, dev, policy, 0, 1, 5)
+				callees := startManualCallees(t, dev, policy, 0, 1, 5)
 				var answers []<-chan *wamptest.Message
 				var callers []*wamptest.Client
 				for i := range 30 {
@@ -110,7 +110,7 @@ func TestDeclaredConcurrency(t *testing.T) {
 func TestDeclaredConcurrencyChanges(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("concurrency: 2"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
-		callee, caller := holdings(t, dev, "single", 0)[0], suite.Join(t, dev, 1)
+		callee, caller := startManualCallees(t, dev, "single", 0)[0], suite.Join(t, dev, 1)
 		var answers []<-chan *wamptest.Message
 		for range 12 {
 			answers = append(answers, caller.StartCall(suite.URI))

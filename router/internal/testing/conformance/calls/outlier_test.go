@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// unsteady is a callee whose behavior the test sets in answer: an error URI, the constant silence, or "" to return its name.
-type unsteady struct {
+// faultyCallee is a callee whose behavior the test sets in answer: an error URI, the constant silence, or "" to return its name.
+type faultyCallee struct {
 	*wamptest.Client
 	answer atomic.Value
 	calls  atomic.Int64
@@ -22,9 +22,9 @@ type unsteady struct {
 
 const silence = "silence"
 
-func newUnsteady(t *testing.T, dev *router.Dev, i int, invoke string) *unsteady {
+func newFaultyCallee(t *testing.T, dev *router.Dev, i int, invoke string) *faultyCallee {
 	t.Helper()
-	c := &unsteady{Client: suite.Join(t, dev, i)}
+	c := &faultyCallee{Client: suite.Join(t, dev, i)}
 	c.answer.Store("")
 	if _, err := c.Register(suite.URI, map[string]any{"invoke": invoke}, func(m *wamptest.Message) {
 		c.calls.Add(1)
@@ -52,12 +52,12 @@ func ejected(r *router.Router) map[uint64]bool {
 	return out
 }
 
-func everywhereEjected(t *testing.T, dev *router.Dev, want ...*unsteady) {
+func everywhereEjected(t *testing.T, dev *router.Dev, want ...*faultyCallee) {
 	t.Helper()
 	for _, r := range dev.Routers {
 		suite.Eventually(t, "the ejected callees", func() bool {
 			now := ejected(r)
-			return len(now) == len(want) && !slices.ContainsFunc(want, func(c *unsteady) bool { return !now[uint64(c.ID)] })
+			return len(now) == len(want) && !slices.ContainsFunc(want, func(c *faultyCallee) bool { return !now[uint64(c.ID)] })
 		})
 	}
 }
@@ -90,9 +90,9 @@ func TestFailingCalleeIsEjected(t *testing.T) {
 				spec = append(spec, c.selection)
 			}
 			suite.DeclaredVirtually(t, suite.Declaration(spec...), func(t *testing.T, dev *router.Dev, _ func(string)) {
-				var callees []*unsteady
+				var callees []*faultyCallee
 				for i := range 3 {
-					callees = append(callees, newUnsteady(t, dev, i, c.invoke))
+					callees = append(callees, newFaultyCallee(t, dev, i, c.invoke))
 				}
 				bad := callees[c.bad]
 				var callers []*wamptest.Client
@@ -142,9 +142,9 @@ func TestLastCalleeIsNotEjected(t *testing.T) {
 	t.Parallel()
 	suite.Declared(t, suite.Declaration("invoke: roundrobin", "outlierDetection: {consecutiveFailures: 1, baseEjectionTime: 1h}"),
 		func(t *testing.T, dev *router.Dev, rewrite func(string)) {
-			a, b := newUnsteady(t, dev, 0, "roundrobin"), newUnsteady(t, dev, 1, "roundrobin")
+			a, b := newFaultyCallee(t, dev, 0, "roundrobin"), newFaultyCallee(t, dev, 1, "roundrobin")
 			caller := suite.Join(t, dev, 2)
-			for _, c := range []*unsteady{a, b} {
+			for _, c := range []*faultyCallee{a, b} {
 				before := c.calls.Load()
 				c.answer.Store(wamp.ErrUnavailable)
 				suite.Eventually(t, "a failed call", func() bool { _, _ = caller.Call(suite.URI); return c.calls.Load() > before })
@@ -154,11 +154,11 @@ func TestLastCalleeIsNotEjected(t *testing.T) {
 				}
 			}
 			everywhereEjected(t, dev)
-			for _, c := range []*unsteady{a, b} {
+			for _, c := range []*faultyCallee{a, b} {
 				before := c.calls.Load()
 				suite.Eventually(t, "calls", func() bool { suite.Who(t, caller); return c.calls.Load() > before })
 			}
-			third := newUnsteady(t, dev, 2, "roundrobin")
+			third := newFaultyCallee(t, dev, 2, "roundrobin")
 			everywhereEjected(t, dev, a, b)
 			for range 10 {
 				if got := suite.Who(t, caller); got != suite.Name(2) {
@@ -168,7 +168,7 @@ func TestLastCalleeIsNotEjected(t *testing.T) {
 			third.Kill()
 			everywhereEjected(t, dev)
 			suite.Who(t, caller)
-			newUnsteady(t, dev, 2, "roundrobin")
+			newFaultyCallee(t, dev, 2, "roundrobin")
 			everywhereEjected(t, dev, a, b)
 			rewrite(suite.Declaration("invoke: roundrobin"))
 			everywhereEjected(t, dev)

@@ -66,7 +66,7 @@ func TestStalledStreamDelaysNoRequestOfItsCallee(t *testing.T) {
 
 func TestSessionIsReadWhileOthersUseUpTheMemory(t *testing.T) {
 	withSmallLimits(t, smallMemory, "invoke: first, hold: 1m", func(t *testing.T, c *routertest.Cluster) {
-		newLineWorker(t, c, 0, 0, "a.echo")
+		newRecordingWorker(t, c, 0, 0, "a.echo")
 		flooder, caller, flood := c.Join(0), c.Join(0), make(chan []<-chan *wamptest.Message, 1)
 		go func() { flood <- numberedCalls(flooder, 200, 25_000, suite.URI) }()
 		time.Sleep(time.Second)
@@ -85,7 +85,7 @@ func TestSessionIsReadWhileOthersUseUpTheMemory(t *testing.T) {
 		if used := int(c.Metrics(0).Sum("client_memory_bytes")); used < smallMemory*3/4 || used > smallMemory*9/8 {
 			t.Errorf("client_memory_bytes = %d, want close to the limit of %d", used, smallMemory)
 		}
-		w := newLineWorker(t, c, 1, 0, suite.URI)
+		w := newRecordingWorker(t, c, 1, 0, suite.URI)
 		allEndIn(t, "", <-flood...)
 		w.gotInOrder(t, 200)
 	})
@@ -93,10 +93,10 @@ func TestSessionIsReadWhileOthersUseUpTheMemory(t *testing.T) {
 
 func TestFullConnectionOfOneCalleeKeepsTheOrderAtAll(t *testing.T) {
 	withSmallLimits(t, 1<<30, "invoke: roundrobin", func(t *testing.T, c *routertest.Cluster) {
-		slow, other := newLineWorker(t, c, 1, 0, suite.URI), newLineWorker(t, c, 0, 0, suite.URI)
+		slow, other := newRecordingWorker(t, c, 1, 0, suite.URI), newRecordingWorker(t, c, 0, 0, suite.URI)
 		slow.stallFor(500 * time.Millisecond)
 		allEndIn(t, "", numberedCalls(c.Join(0), 200, 10_000, suite.URI)...)
-		for _, w := range []*lineWorker{slow, other} {
+		for _, w := range []*recordingWorker{slow, other} {
 			if got, _ := w.seen(); !slices.IsSorted(got) {
 				t.Errorf("calls arrived as %v, want ascending order", got)
 			}
@@ -113,11 +113,11 @@ func TestFullConnectionOfOneCalleeKeepsTheOrderAtAll(t *testing.T) {
 }
 
 func TestHeldBacklogDoesNotTravelToItsFirstCallee(t *testing.T) {
-	withLines(t, "invoke: roundrobin, concurrency: 1, hold: 5s", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "invoke: roundrobin, concurrency: 1, hold: 5s", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		numberedCalls(c.Join(1), 100, 10_000, suite.URI)
 		time.Sleep(time.Second)
 		before := c.LinkBytes()
-		w := newLineWorker(t, c, 2, neverAnswers, suite.URI)
+		w := newRecordingWorker(t, c, 2, neverAnswers, suite.URI)
 		time.Sleep(100 * time.Millisecond)
 		w.gotInOrder(t, 1)
 		if sent := c.LinkBytes() - before; sent > 100_000 {
@@ -127,7 +127,7 @@ func TestHeldBacklogDoesNotTravelToItsFirstCallee(t *testing.T) {
 }
 
 func TestHeldCallIsNotLostWithItsOwner(t *testing.T) {
-	withLines(t, "hold: 2s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "hold: 2s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		answers := numberedCalls(c.Join(0), len(spreadURIs), 0, spreadURIs...)
 		time.Sleep(1900 * time.Millisecond)
 		c.Pause(1)
@@ -138,7 +138,7 @@ func TestHeldCallIsNotLostWithItsOwner(t *testing.T) {
 
 func TestCallOfAFullCalleeDelaysNoneOfItsAnswers(t *testing.T) {
 	withSmallLimits(t, 1<<30, "invoke: first", func(t *testing.T, c *routertest.Cluster) {
-		w, caller := newLineWorker(t, c, 0, 200*time.Millisecond, suite.URI), c.Join(0)
+		w, caller := newRecordingWorker(t, c, 0, 200*time.Millisecond, suite.URI), c.Join(0)
 		first := caller.StartCall(suite.URI, 0)
 		time.Sleep(10 * time.Millisecond)
 		w.stallFor(time.Second)
@@ -152,8 +152,8 @@ func TestCallOfAFullCalleeDelaysNoneOfItsAnswers(t *testing.T) {
 
 func TestWaitForMemoryUsesNoHoldWhileThereIsACallee(t *testing.T) {
 	withSmallLimits(t, smallMemory, "match: prefix, invoke: first, concurrency: 1, hold: 1s", func(t *testing.T, c *routertest.Cluster) {
-		register := func(takes time.Duration) *lineWorker {
-			w := &lineWorker{Client: c.Join(0)}
+		register := func(takes time.Duration) *recordingWorker {
+			w := &recordingWorker{Client: c.Join(0)}
 			if _, err := w.Register(suite.URI, map[string]any{"match": "prefix"}, func(m *wamptest.Message) { w.invoked(m, takes) }); err != nil {
 				t.Fatal(err)
 			}
@@ -174,8 +174,8 @@ func TestWaitForMemoryUsesNoHoldWhileThereIsACallee(t *testing.T) {
 }
 
 func TestWaitForAnOwnerUsesNoHold(t *testing.T) {
-	withLines(t, "invoke: roundrobin, hold: 1s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
-		w, caller := newLineWorker(t, c, 0, 0, spreadURIs...), c.Join(0)
+	withProcedures(t, "invoke: roundrobin, hold: 1s", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+		w, caller := newRecordingWorker(t, c, 0, 0, spreadURIs...), c.Join(0)
 		c.Split(0)
 		for n := 0; c.Metrics(0).Sum("calls_held") == 0; n++ { // Wait until the router detects that the procedures' owners are unreachable.
 			if n == 100 {
@@ -214,7 +214,7 @@ func TestDeclinedCallIsReroutedWhileOthersUseUpTheMemory(t *testing.T) {
 		time.Sleep(time.Second)
 
 		allEndIn(t, "", c.Join(1).StartCall("a.echo", strings.Repeat("x", 30_000)))
-		newLineWorker(t, c, 1, 0, suite.URI)
+		newRecordingWorker(t, c, 1, 0, suite.URI)
 		allEndIn(t, "", <-flood...)
 	})
 }

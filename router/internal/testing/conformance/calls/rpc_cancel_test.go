@@ -10,8 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// plain joins a client that announces all features but those in without, which are written like "callee.call_reroute".
-func plain(t testing.TB, dev *router.Dev, i int, without ...string) *wamptest.Client {
+// joinWithoutFeatures joins a client that announces all features but those in without, which are written like "callee.call_reroute".
+func joinWithoutFeatures(t testing.TB, dev *router.Dev, i int, without ...string) *wamptest.Client {
 	t.Helper()
 	url := suite.RawSocket(dev.Routers[i%len(dev.Routers)])
 	hello := wamptest.HelloWith("realm1", wamp.MessagePack, map[string]any{"roles": wamptest.Roles(without...)})
@@ -22,8 +22,8 @@ func plain(t testing.TB, dev *router.Dev, i int, without ...string) *wamptest.Cl
 	return c
 }
 
-// silent registers a new procedure that never answers. It returns the URI and the inboxes of the invocations and interrupts.
-func silent(t testing.TB, c *wamptest.Client, options map[string]any) (uri string, invocations, interrupts suite.Inbox) {
+// registerUnanswered registers a new procedure that never answers. It returns the URI and the inboxes of the invocations and interrupts.
+func registerUnanswered(t testing.TB, c *wamptest.Client, options map[string]any) (uri string, invocations, interrupts suite.Inbox) {
 	t.Helper()
 	uri = suite.FreshURI()
 	invocations, interrupts = suite.NewInbox(), suite.NewInbox()
@@ -34,8 +34,8 @@ func silent(t testing.TB, c *wamptest.Client, options map[string]any) (uri strin
 	return uri, invocations, interrupts
 }
 
-// apart runs a test with the callee on the caller's replica and on another one.
-func apart(t *testing.T, test func(t *testing.T, dev *router.Dev, callee, caller int)) {
+// forEachCalleeReplica runs a test with the callee on the caller's replica and on another one.
+func forEachCalleeReplica(t *testing.T, test func(t *testing.T, dev *router.Dev, callee, caller int)) {
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for _, callee := range []int{0, 1, 2}[:len(dev.Routers)] {
 			test(t, dev, callee, 0)
@@ -46,10 +46,10 @@ func apart(t *testing.T, test func(t *testing.T, dev *router.Dev, callee, caller
 // With the mode killnowait, which is the default, a canceled call ends at once and its callee gets INTERRUPT.
 func TestCancelKillNoWait(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, policy := range []string{"single", "roundrobin"} {
 			callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-			uri, invocations, interrupts := silent(t, callee, map[string]any{"invoke": policy})
+			uri, invocations, interrupts := registerUnanswered(t, callee, map[string]any{"invoke": policy})
 			for _, options := range []map[string]any{nil, {"mode": "killnowait"}} {
 				id, answer := caller.StartOptions(uri, nil, nil)
 				invocation := invocations.Next(t)
@@ -70,9 +70,9 @@ func TestCancelKillNoWait(t *testing.T) {
 // With the mode kill, a canceled call stays open until the callee answers the INTERRUPT, and the caller gets that answer.
 func TestCancelKill(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-		uri, invocations, interrupts := silent(t, callee, nil)
+		uri, invocations, interrupts := registerUnanswered(t, callee, nil)
 		id, answer := caller.StartOptions(uri, nil, nil)
 		invocations.Next(t)
 		caller.Cancel(id, map[string]any{"mode": "kill"})
@@ -93,9 +93,9 @@ func TestCancelKill(t *testing.T) {
 // With the mode skip, the callee gets no INTERRUPT, and its later answer is dropped.
 func TestCancelSkip(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-		uri, invocations, interrupts := silent(t, callee, nil)
+		uri, invocations, interrupts := registerUnanswered(t, callee, nil)
 		id, answer := caller.StartOptions(uri, nil, nil)
 		invocation := invocations.Next(t)
 		caller.Cancel(id, map[string]any{"mode": "skip"})
@@ -116,9 +116,9 @@ func TestCancelSkip(t *testing.T) {
 // A callee that has not announced call_canceling gets no INTERRUPT. The canceled call still ends at once in every mode.
 func TestCancelAtACalleeThatCannot(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
-		callee, caller := plain(t, dev, calleeAt, "callee.call_canceling"), suite.Join(t, dev, callerAt)
-		uri, invocations, interrupts := silent(t, callee, nil)
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+		callee, caller := joinWithoutFeatures(t, dev, calleeAt, "callee.call_canceling"), suite.Join(t, dev, callerAt)
+		uri, invocations, interrupts := registerUnanswered(t, callee, nil)
 		for _, mode := range []string{"kill", "killnowait", "skip"} {
 			id, answer := caller.StartOptions(uri, nil, nil)
 			invocation := invocations.Next(t)
@@ -138,10 +138,10 @@ func TestCancelAtACalleeThatCannot(t *testing.T) {
 // When a caller disconnects, its callee gets INTERRUPT for each open call.
 func TestCallerLeavesDuringACall(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, policy := range []string{"single", "roundrobin"} {
 			callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-			uri, invocations, interrupts := silent(t, callee, map[string]any{"invoke": policy})
+			uri, invocations, interrupts := registerUnanswered(t, callee, map[string]any{"invoke": policy})
 			for range 3 {
 				caller.StartCall(uri)
 			}
@@ -167,7 +167,7 @@ func TestCancelOfNothing(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
 	callee, caller := suite.Join(t, dev, 0), wamptest.Dial(t, suite.RawSocket(dev.Routers[0]), wamp.JSON)
-	uri, invocations, _ := silent(t, callee, nil)
+	uri, invocations, _ := registerUnanswered(t, callee, nil)
 	say := func(m *wamp.Message) {
 		t.Helper()
 		if err := caller.Send(m); err != nil {
@@ -195,7 +195,7 @@ func TestCallTimeout(t *testing.T) {
 	t.Parallel()
 	suite.ApartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-		uri, invocations, interrupts := silent(t, callee, nil)
+		uri, invocations, interrupts := registerUnanswered(t, callee, nil)
 		began := time.Now()
 		_, answer := caller.StartOptions(uri, map[string]any{"timeout": 50}, nil)
 		invocation := invocations.Next(t)
@@ -227,7 +227,7 @@ func TestForwardedTimeout(t *testing.T) {
 	t.Parallel()
 	suite.ApartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-		uri, invocations, interrupts := silent(t, callee, map[string]any{"forward_timeout": true})
+		uri, invocations, interrupts := registerUnanswered(t, callee, map[string]any{"forward_timeout": true})
 		began := time.Now()
 		_, answer := caller.StartOptions(uri, map[string]any{"timeout": 50}, nil)
 		invocation := invocations.Next(t)

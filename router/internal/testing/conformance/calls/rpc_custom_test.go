@@ -12,7 +12,7 @@ import (
 // The trace context and other custom options of a call reach the callee unchanged. Other unknown options are dropped.
 func TestCustomOptions(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		uri, callee, caller := suite.FreshURI(), suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
 		details := make(chan map[string]any, 1)
 		if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {

@@ -19,7 +19,7 @@ var passthru = map[string]any{
 // The ppt_ options and the payload of payload passthru mode reach the other peer unchanged, in calls, results and progressive results.
 func TestPayloadPassthru(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		uri, callee, caller := suite.FreshURI(), suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
 		blob := []byte{0, 1, 2, 255}
 		if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
@@ -56,13 +56,13 @@ func TestPayloadPassthru(t *testing.T) {
 // payload_passthru_mode.
 func TestPayloadPassthruToThoseWhoCannot(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
-		callee, caller := plain(t, dev, calleeAt, "callee.payload_passthru_mode"), suite.Join(t, dev, callerAt)
-		uri, _, _ := silent(t, callee, nil)
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+		callee, caller := joinWithoutFeatures(t, dev, calleeAt, "callee.payload_passthru_mode"), suite.Join(t, dev, callerAt)
+		uri, _, _ := registerUnanswered(t, callee, nil)
 		_, answer := caller.StartOptions(uri, passthru, nil, []byte{1})
 		suite.Fails(t, caller, answer, wamp.ErrFeatureNotSupported)
 
-		other, unable := suite.Join(t, dev, calleeAt), plain(t, dev, callerAt, "caller.payload_passthru_mode")
+		other, unable := suite.Join(t, dev, calleeAt), joinWithoutFeatures(t, dev, callerAt, "caller.payload_passthru_mode")
 		uri = suite.FreshURI()
 		if _, err := other.Register(uri, nil, func(m *wamptest.Message) { other.YieldOptions(m, passthru, []byte{1}) }); err != nil {
 			t.Fatal(err)
@@ -78,12 +78,12 @@ func TestPayloadPassthruToThoseWhoCannot(t *testing.T) {
 func TestPayloadPassthruUnannounced(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
-	caller := plain(t, dev, 0, "caller.payload_passthru_mode")
+	caller := joinWithoutFeatures(t, dev, 0, "caller.payload_passthru_mode")
 	caller.StartOptions(suite.URI, passthru, nil, []byte{1})
 	if end := caller.End(); end == nil || end.Type != wamp.Abort || end.URI != wamp.ErrProtocolViolation {
 		t.Errorf("the caller's session ended with %v, want ABORT with protocol_violation", end)
 	}
-	callee := plain(t, dev, 0, "callee.payload_passthru_mode")
+	callee := joinWithoutFeatures(t, dev, 0, "callee.payload_passthru_mode")
 	if _, err := callee.Register(suite.URI, nil, func(m *wamptest.Message) { callee.YieldOptions(m, passthru, []byte{1}) }); err != nil {
 		t.Fatal(err)
 	}

@@ -184,7 +184,7 @@ func TestCallerIdentification(t *testing.T) {
 
 func TestErrorNamesADrainedPattern(t *testing.T) {
 	const prefix = "com.example"
-	withLines(t, "match: prefix, invoke: first, traffic: [{instances: a, percent: 0}]", []string{prefix}, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "match: prefix, invoke: first, traffic: [{instances: a, percent: 0}]", []string{prefix}, func(t *testing.T, c *routertest.Cluster) {
 		callee := c.JoinWith(0, map[string]any{"authextra": map[string]any{"instance": "a"}})
 		if _, err := callee.Register(prefix, map[string]any{"match": "prefix"}, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {
 			t.Fatal(err)

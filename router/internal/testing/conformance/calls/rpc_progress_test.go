@@ -19,7 +19,7 @@ import (
 // Progressive results reach the caller in order and before the final one.
 func TestProgressiveResults(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		const pieces = 200
 		for _, policy := range []string{"single", "roundrobin"} {
 			uri, callee, caller := suite.FreshURI(), suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
@@ -55,9 +55,9 @@ func TestProgressiveResults(t *testing.T) {
 // would mistake it for the final result.
 func TestProgressThatNobodyAskedFor(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, without := range []string{"", "callee.progressive_call_results"} {
-			uri, callee, caller := suite.FreshURI(), plain(t, dev, calleeAt, without), suite.Join(t, dev, callerAt)
+			uri, callee, caller := suite.FreshURI(), joinWithoutFeatures(t, dev, calleeAt, without), suite.Join(t, dev, callerAt)
 			if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
 				if _, told := wamptest.Details(m)["receive_progress"]; told {
 					t.Errorf("without feature %q: INVOCATION has receive_progress, want it absent", without)
@@ -84,7 +84,7 @@ func TestTimeoutBetweenProgressiveResults(t *testing.T) {
 	t.Parallel()
 	suite.ApartVirtually(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-		uri, invocations, interrupts := silent(t, callee, nil)
+		uri, invocations, interrupts := registerUnanswered(t, callee, nil)
 		progress := suite.NewInbox()
 		began := time.Now()
 		_, answer := caller.StartOptions(uri, map[string]any{"receive_progress": true, "timeout": 1000}, progress.Put)
@@ -193,7 +193,7 @@ func TestEachPieceHasTheTermOfItsCall(t *testing.T) {
 // The chunks of a progressive call reach one callee in order, with the same invocation ID.
 func TestProgressiveInvocations(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		const pieces = 100
 		for _, policy := range []string{"roundrobin", "random", "first"} {
 			uri, invocations := suite.FreshURI(), suite.NewInbox()
@@ -242,7 +242,7 @@ func TestProgressiveInvocations(t *testing.T) {
 // A call can send progressive invocations and receive progressive results at the same time.
 func TestProgressBothWays(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		uri, callee, caller := suite.FreshURI(), suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
 		if _, err := callee.Register(uri, nil, func(m *wamptest.Message) {
 			more := wamptest.Details(m)["progress"] == true
@@ -268,9 +268,9 @@ func TestProgressBothWays(t *testing.T) {
 // A progressive call to a callee without progressive_call_invocations is refused. Its later chunks cause no further error.
 func TestProgressiveInvocationOfACalleeThatCannot(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		for _, without := range []string{"callee.progressive_call_invocations"} {
-			uri, callee, caller := suite.FreshURI(), plain(t, dev, calleeAt, without), suite.Join(t, dev, callerAt)
+			uri, callee, caller := suite.FreshURI(), joinWithoutFeatures(t, dev, calleeAt, without), suite.Join(t, dev, callerAt)
 			if _, err := callee.Register(uri, nil, func(m *wamptest.Message) { callee.Yield(m) }); err != nil {
 				t.Fatal(err)
 			}
@@ -289,9 +289,9 @@ func TestProgressiveInvocationOfACalleeThatCannot(t *testing.T) {
 // A callee that has received part of a progressive call gets INTERRUPT when the caller disconnects.
 func TestCallerLeavesDuringAProgressiveCall(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-		uri, invocations, interrupts := silent(t, callee, nil)
+		uri, invocations, interrupts := registerUnanswered(t, callee, nil)
 		id, _ := caller.StartOptions(uri, map[string]any{"progress": true}, nil, 1)
 		caller.More(id, uri, false, 2)
 		first := invocations.Next(t)

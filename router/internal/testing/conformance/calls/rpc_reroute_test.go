@@ -109,7 +109,7 @@ func TestUnavailableWithoutReroute(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
 		for i := range 2 {
-			c := plain(t, dev, i, "callee.call_reroute")
+			c := joinWithoutFeatures(t, dev, i, "callee.call_reroute")
 			_, err := c.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { c.Fail(m, wamp.ErrUnavailable, suite.Name(i)) })
 			if err != nil {
 				t.Fatal(err)
@@ -184,9 +184,9 @@ func TestConcurrency(t *testing.T) {
 // Queued calls go to another callee when their callee leaves. A call that is canceled while it is queued is not delivered.
 func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
-		uri, invocations, _ := silent(t, callee, map[string]any{"invoke": "last", "concurrency": 1})
+		uri, invocations, _ := registerUnanswered(t, callee, map[string]any{"invoke": "last", "concurrency": 1})
 		var answers []<-chan *wamptest.Message
 		var ids []wamp.ID
 		for i := range 4 {
@@ -225,7 +225,7 @@ func TestQueuedCallsOfACalleeThatLeaves(t *testing.T) {
 // A call that was canceled with the mode kill is not rerouted, even if the cancellation and the declined call cross on the link
 // between two routers.
 func TestKilledCallIsNotRerouted(t *testing.T) {
-	withLines(t, "invoke: first", []string{trafficURI}, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "invoke: first", []string{trafficURI}, func(t *testing.T, c *routertest.Cluster) {
 		first := c.Join(1)
 		offered := make(chan *wamptest.Message, 1)
 		if _, err := first.Register(trafficURI, nil, func(m *wamptest.Message) { offered <- m }); err != nil {
@@ -251,7 +251,7 @@ func TestKilledCallIsNotRerouted(t *testing.T) {
 }
 
 func TestKilledCallThatWasLostIsNotSaidToBeUndelivered(t *testing.T) {
-	withLines(t, "invoke: first, idempotent: true", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "invoke: first, idempotent: true", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		callee := c.Join(0)
 		invocations := suite.NewInbox()
 		if _, err := callee.Register(suite.URI, nil, invocations.Put); err != nil {

@@ -13,12 +13,12 @@ import (
 // only if it has announced registration_revocation.
 func TestRegistrationRevocation(t *testing.T) {
 	t.Parallel()
-	apart(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
+	forEachCalleeReplica(t, func(t *testing.T, dev *router.Dev, calleeAt, callerAt int) {
 		callee, caller := suite.Join(t, dev, calleeAt), suite.Join(t, dev, callerAt)
 		revoked := suite.NewInbox()
 		callee.On(wamp.Unregistered, revoked.Put)
-		uri, invocations, _ := silent(t, callee, map[string]any{"invoke": "first"})
-		deaf := plain(t, dev, calleeAt, "callee.registration_revocation") // This client fails the test if it gets UNREGISTERED.
+		uri, invocations, _ := registerUnanswered(t, callee, map[string]any{"invoke": "first"})
+		deaf := joinWithoutFeatures(t, dev, calleeAt, "callee.registration_revocation") // This client fails the test if it gets UNREGISTERED.
 		if _, err := deaf.Register(uri, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { deaf.Yield(m, "deaf") }); err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ func TestEveryCallEndsOnce(t *testing.T) {
 		for _, policy := range []string{"roundrobin", "random", "first"} {
 			uri := suite.FreshURI()
 			for i := range 4 {
-				moody(t, suite.Join(t, dev, i), uri, policy, rand.New(rand.NewPCG(seed, uint64(i))), i == 0)
+				registerRandomCallee(t, suite.Join(t, dev, i), uri, policy, rand.New(rand.NewPCG(seed, uint64(i))), i == 0)
 			}
 			stop := make(chan struct{})
 			var comers, callers sync.WaitGroup
@@ -35,13 +35,13 @@ func TestEveryCallEndsOnce(t *testing.T) {
 					default:
 					}
 					c := suite.Join(t, dev, i)
-					moody(t, c, uri, policy, rand.New(rand.NewPCG(seed, uint64(100+i))), false)
+					registerRandomCallee(t, c, uri, policy, rand.New(rand.NewPCG(seed, uint64(100+i))), false)
 					time.Sleep(5 * time.Millisecond)
 					c.Kill()
 				}
 			})
 			for i := range 4 {
-				callers.Go(func() { demanding(t, suite.Join(t, dev, i), uri, rand.New(rand.NewPCG(seed, uint64(10+i)))) })
+				callers.Go(func() { makeRandomCalls(t, suite.Join(t, dev, i), uri, rand.New(rand.NewPCG(seed, uint64(10+i)))) })
 			}
 			callers.Wait()
 			close(stop)
@@ -50,8 +50,8 @@ func TestEveryCallEndsOnce(t *testing.T) {
 	})
 }
 
-// moody registers a callee that answers at random with results, progressive results or errors, or does not answer.
-func moody(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Rand, steady bool) {
+// registerRandomCallee registers a callee that answers at random with results, progressive results or errors, or does not answer.
+func registerRandomCallee(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Rand, steady bool) {
 	c.On(wamp.Interrupt, func(m *wamptest.Message) {
 		if wamptest.Details(m)["mode"] == "kill" { // The INTERRUPT may arrive before the last chunk.
 			c.Fail(m, wamp.ErrCanceled)
@@ -82,8 +82,8 @@ func moody(t *testing.T, c *wamptest.Client, uri, policy string, random *rand.Ra
 	}
 }
 
-// demanding makes calls with a random mix of progressive chunks, progressive results, timeouts and cancellations.
-func demanding(t *testing.T, c *wamptest.Client, uri string, random *rand.Rand) {
+// makeRandomCalls makes calls with a random mix of progressive chunks, progressive results, timeouts and cancellations.
+func makeRandomCalls(t *testing.T, c *wamptest.Client, uri string, random *rand.Rand) {
 	type open struct {
 		id     wamp.ID
 		what   string

@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// ends calls a callee that does not answer. It checks that the call times out no sooner than atLeast, and that the callee gets INTERRUPT.
-func ends(t *testing.T, caller *wamptest.Client, uri string, options map[string]any, interrupts suite.Inbox, atLeast time.Duration) {
+// expectTimeout calls a callee that does not answer. It checks that the call times out no sooner than atLeast, and that the callee gets INTERRUPT.
+func expectTimeout(t *testing.T, caller *wamptest.Client, uri string, options map[string]any, interrupts suite.Inbox, atLeast time.Duration) {
 	t.Helper()
 	began := time.Now()
 	_, answer := caller.StartOptions(uri, options, nil)
@@ -37,16 +37,16 @@ func TestDeclaredTimeout(t *testing.T) {
 	t.Parallel()
 	suite.DeclaredVirtually(t, suite.Declaration("timeout: 100ms"), func(t *testing.T, dev *router.Dev, rewrite func(string)) {
 		callee := suite.Join(t, dev, 0)
-		other, _, interrupts := silent(t, callee, nil)
+		other, _, interrupts := registerUnanswered(t, callee, nil)
 		invocations := suite.NewInbox()
 		if _, err := callee.Register(suite.URI, nil, invocations.Put); err != nil {
 			t.Fatal(err)
 		}
 		for i := range dev.Routers {
 			caller := suite.Join(t, dev, i)
-			ends(t, caller, suite.URI, nil, interrupts, 100*time.Millisecond)
-			ends(t, caller, suite.URI, map[string]any{"timeout": 60_000}, interrupts, 100*time.Millisecond)
-			ends(t, caller, suite.URI, map[string]any{"timeout": 20}, interrupts, 20*time.Millisecond)
+			expectTimeout(t, caller, suite.URI, nil, interrupts, 100*time.Millisecond)
+			expectTimeout(t, caller, suite.URI, map[string]any{"timeout": 60_000}, interrupts, 100*time.Millisecond)
+			expectTimeout(t, caller, suite.URI, map[string]any{"timeout": 20}, interrupts, 20*time.Millisecond)
 		}
 		for len(invocations) > 0 {
 			callee.Yield(invocations.Next(t)) // Simulate answers that cross their INTERRUPTs.
@@ -62,7 +62,7 @@ func TestDeclaredTimeout(t *testing.T) {
 		long := caller.StartCall(suite.URI)
 		invocation := invocations.Next(t)
 		rewrite(suite.Declaration("timeout: 100ms"))
-		ends(t, caller, suite.URI, nil, interrupts, 100*time.Millisecond)
+		expectTimeout(t, caller, suite.URI, nil, interrupts, 100*time.Millisecond)
 		wamptest.Nothing(t, long, callee, caller)
 		callee.Yield(invocation)
 		if _, err := caller.Await(long); err != nil {
@@ -115,13 +115,13 @@ func TestDeclaredTimeoutOfAPattern(t *testing.T) {
 		if _, err := callee.Register("com.example.", map[string]any{"match": "prefix"}, invocations.Put); err != nil {
 			t.Fatal(err)
 		}
-		ends(t, caller, "com.example.x", nil, interrupts, 100*time.Millisecond)
+		expectTimeout(t, caller, "com.example.x", nil, interrupts, 100*time.Millisecond)
 		if _, err := callee.Register("com.example.own", nil, own.Put); err != nil {
 			t.Fatal(err)
 		}
 		unbound := caller.StartCall("com.example.own")
 		invocation := own.Next(t)
-		ends(t, caller, "com.example.x", nil, interrupts, 100*time.Millisecond)
+		expectTimeout(t, caller, "com.example.x", nil, interrupts, 100*time.Millisecond)
 		callee.Yield(invocation)
 		if _, err := caller.Await(unbound); err != nil {
 			t.Errorf("a call that does not go to the pattern: unexpected error: %v", err)

@@ -130,8 +130,8 @@ func TestCallsWhileAllInstancesAreDrained(t *testing.T) {
 }
 
 func TestReturnedCallIsDisclosedToANewCallee(t *testing.T) {
-	withLines(t, "invoke: random, concurrency: 1", []string{trafficURI}, func(t *testing.T, c *routertest.Cluster) {
-		newLineWorker(t, c, 1, neverAnswers, trafficURI)
+	withProcedures(t, "invoke: random, concurrency: 1", []string{trafficURI}, func(t *testing.T, c *routertest.Cluster) {
+		newRecordingWorker(t, c, 1, neverAnswers, trafficURI)
 		answers := numberedCalls(c.Join(0), 11, 0, trafficURI)
 		time.Sleep(time.Second)
 		callee := c.Join(2)

@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lineWorker is a callee that records the first argument of its invocations, and its INTERRUPTs.
-type lineWorker struct {
+// recordingWorker is a callee that records the first argument of its invocations, and its INTERRUPTs.
+type recordingWorker struct {
 	*wamptest.Client
 	mu         sync.Mutex
 	got        []int
@@ -29,11 +29,11 @@ type lineWorker struct {
 
 const neverAnswers = -1
 
-// newLineWorker registers procedures that answer after the duration in takes. They never answer if takes is neverAnswers. A
+// newRecordingWorker registers procedures that answer after the duration in takes. They never answer if takes is neverAnswers. A
 // progressive call is answered only after its last chunk.
-func newLineWorker(t *testing.T, c *routertest.Cluster, replica int, takes time.Duration, uris ...string) *lineWorker {
+func newRecordingWorker(t *testing.T, c *routertest.Cluster, replica int, takes time.Duration, uris ...string) *recordingWorker {
 	t.Helper()
-	w := &lineWorker{Client: c.Join(replica)}
+	w := &recordingWorker{Client: c.Join(replica)}
 	w.On(wamp.Interrupt, func(m *wamptest.Message) {
 		w.mu.Lock()
 		w.interrupts++
@@ -48,7 +48,7 @@ func newLineWorker(t *testing.T, c *routertest.Cluster, replica int, takes time.
 	return w
 }
 
-func (w *lineWorker) invoked(m *wamptest.Message, takes time.Duration) {
+func (w *recordingWorker) invoked(m *wamptest.Message, takes time.Duration) {
 	w.mu.Lock()
 	stall := w.stall
 	w.got, w.stall = append(w.got, int(m.Args[0].(int64))), 0
@@ -59,19 +59,19 @@ func (w *lineWorker) invoked(m *wamptest.Message, takes time.Duration) {
 	}
 }
 
-func (w *lineWorker) stallFor(d time.Duration) {
+func (w *recordingWorker) stallFor(d time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.got, w.stall = nil, d
 }
 
-func (w *lineWorker) seen() (got []int, interrupts int) {
+func (w *recordingWorker) seen() (got []int, interrupts int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.got), w.interrupts
 }
 
-func (w *lineWorker) gotInOrder(t *testing.T, n int) {
+func (w *recordingWorker) gotInOrder(t *testing.T, n int) {
 	t.Helper()
 	if got, _ := w.seen(); len(got) != n || !slices.IsSorted(got) {
 		t.Errorf("got %d calls, want %d in order: %v", len(got), n, got)
@@ -101,8 +101,8 @@ func allEndIn(t *testing.T, want string, answers ...<-chan *wamptest.Message) {
 	}
 }
 
-// withLines runs a test on three replicas that declare each of uris as a WampProcedure with the given fields.
-func withLines(t *testing.T, fields string, uris []string, test func(*testing.T, *routertest.Cluster)) {
+// withProcedures runs a test on three replicas that declare each of uris as a WampProcedure with the given fields.
+func withProcedures(t *testing.T, fields string, uris []string, test func(*testing.T, *routertest.Cluster)) {
 	t.Parallel()
 	documents := routertest.OpenRealm
 	for _, uri := range uris {
@@ -111,7 +111,7 @@ func withLines(t *testing.T, fields string, uris []string, test func(*testing.T,
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, test)
 }
 
-var linePolicies = []string{"invoke: first", "invoke: roundrobin", "invoke: random, selection: {by: LeastBusy}"}
+var queuePolicies = []string{"invoke: first", "invoke: roundrobin", "invoke: random, selection: {by: LeastBusy}"}
 
 // spreadURIs are enough procedures that each replica owns some.
 var spreadURIs = strings.Fields("a.a a.b a.c a.d a.e a.f a.g a.h a.i a.j a.k a.l")
@@ -119,10 +119,10 @@ var spreadURIs = strings.Fields("a.a a.b a.c a.d a.e a.f a.g a.h a.i a.j a.k a.l
 func TestBurstWaitsInOrderAndIsCountedOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	for _, policy := range linePolicies {
+	for _, policy := range queuePolicies {
 		t.Run(policy, func(t *testing.T) {
-			withLines(t, policy+", concurrency: 10", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-				w := newLineWorker(t, c, 0, 10*time.Millisecond, suite.URI)
+			withProcedures(t, policy+", concurrency: 10", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+				w := newRecordingWorker(t, c, 0, 10*time.Millisecond, suite.URI)
 				for at := range 3 {
 					w.stallFor(12 * time.Second)
 					answers := numberedCalls(c.Join(at), 1100, 1000, suite.URI)
@@ -148,9 +148,9 @@ func TestFullConnectionKeepsOrderAcrossProcedures(t *testing.T) {
 	t.Parallel()
 	for policy, uris := range map[string][]string{"invoke: first": spreadURIs[:3], "invoke: roundrobin": spreadURIs[:1]} {
 		t.Run(policy, func(t *testing.T) {
-			withLines(t, policy, append([]string{suite.URI}, uris...), func(t *testing.T, c *routertest.Cluster) {
-				w := newLineWorker(t, c, 0, 0, uris...)
-				newLineWorker(t, c, 0, 0, suite.URI)
+			withProcedures(t, policy, append([]string{suite.URI}, uris...), func(t *testing.T, c *routertest.Cluster) {
+				w := newRecordingWorker(t, c, 0, 0, uris...)
+				newRecordingWorker(t, c, 0, 0, suite.URI)
 				for at := range 3 {
 					w.stallFor(2 * time.Second)
 					caller, began := c.Join(at), time.Now()
@@ -170,8 +170,8 @@ func TestFullConnectionKeepsOrderAcrossProcedures(t *testing.T) {
 }
 
 func TestSessionCallsItselfBeyondItsConcurrency(t *testing.T) {
-	withLines(t, "invoke: roundrobin, concurrency: 10", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-		w := newLineWorker(t, c, 0, 0, suite.URI)
+	withProcedures(t, "invoke: roundrobin, concurrency: 10", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		w := newRecordingWorker(t, c, 0, 0, suite.URI)
 		allEndIn(t, "", numberedCalls(w.Client, 1100, 0, suite.URI)...)
 		w.gotInOrder(t, 1100)
 	})
@@ -179,8 +179,8 @@ func TestSessionCallsItselfBeyondItsConcurrency(t *testing.T) {
 
 // During a drain, the calls of a session to its own procedure stay in order. The drain pauses only the calls of other sessions.
 func TestSessionCallsItselfInOrderDuringADrain(t *testing.T) {
-	withLines(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-		w := newLineWorker(t, c, 0, 15*time.Millisecond, suite.URI)
+	withProcedures(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		w := newRecordingWorker(t, c, 0, 15*time.Millisecond, suite.URI)
 		answers := []<-chan *wamptest.Message{w.StartCall(suite.URI, 0)}
 		time.Sleep(time.Millisecond)
 		drained := c.Drain(0)
@@ -195,9 +195,9 @@ func TestSessionCallsItselfInOrderDuringADrain(t *testing.T) {
 }
 
 func TestNoCallWaitsWhileACalleeIsIdle(t *testing.T) {
-	withLines(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-		newLineWorker(t, c, 0, neverAnswers, suite.URI)
-		quick := newLineWorker(t, c, 1, 100*time.Millisecond, suite.URI)
+	withProcedures(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		newRecordingWorker(t, c, 0, neverAnswers, suite.URI)
+		quick := newRecordingWorker(t, c, 1, 100*time.Millisecond, suite.URI)
 		began := time.Now()
 		allEndIn(t, "", numberedCalls(c.Join(2), 10, 0, suite.URI)[1:]...)
 		if quick.gotInOrder(t, 9); time.Since(began) > time.Second {
@@ -207,13 +207,13 @@ func TestNoCallWaitsWhileACalleeIsIdle(t *testing.T) {
 }
 
 func TestWaitingCallsOutliveTheReplicaOfTheirCallee(t *testing.T) {
-	withLines(t, "concurrency: 1, hold: 2s", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-		newLineWorker(t, c, 0, neverAnswers, suite.URI)
+	withProcedures(t, "concurrency: 1, hold: 2s", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		newRecordingWorker(t, c, 0, neverAnswers, suite.URI)
 		answers := numberedCalls(c.Join(1), 10, 0, suite.URI)
 		time.Sleep(3 * time.Second) // waiting for a busy callee does not use up the hold
 		c.Kill(0)
 		time.Sleep(time.Second)
-		next := newLineWorker(t, c, 2, time.Second, suite.URI)
+		next := newRecordingWorker(t, c, 2, time.Second, suite.URI)
 		allEndIn(t, wamp.ErrCanceled, answers[0])
 		allEndIn(t, "", answers[1:]...)
 		next.gotInOrder(t, 9)
@@ -221,7 +221,7 @@ func TestWaitingCallsOutliveTheReplicaOfTheirCallee(t *testing.T) {
 }
 
 func TestPiecesWaitWithTheirCall(t *testing.T) {
-	withLines(t, "concurrency: 1, hold: 1m", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "concurrency: 1, hold: 1m", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
 		for at := range 2 {
 			caller, options := c.Join(at), map[string]any{"progress": true}
 			a, first := caller.StartOptions(suite.URI, options, nil, 0)
@@ -231,7 +231,7 @@ func TestPiecesWaitWithTheirCall(t *testing.T) {
 				caller.More(a, suite.URI, i == 19, i)
 			}
 			time.Sleep(12 * time.Second)
-			w := newLineWorker(t, c, 0, 0, suite.URI)
+			w := newRecordingWorker(t, c, 0, 0, suite.URI)
 			allEndIn(t, "", first, second)
 			w.gotInOrder(t, 40)
 			w.Kill()
@@ -250,8 +250,8 @@ func TestEveryInvocationIsInterruptedOnce(t *testing.T) {
 		"caller's replica paused": func(c *routertest.Cluster, _ func()) { c.Pause(1); time.Sleep(2 * time.Second); c.Resume(1) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			withLines(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
-				w, caller := newLineWorker(t, c, 0, neverAnswers, spreadURIs...), c.Join(1)
+			withProcedures(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+				w, caller := newRecordingWorker(t, c, 0, neverAnswers, spreadURIs...), c.Join(1)
 				calls := map[wamp.ID]<-chan *wamptest.Message{}
 				for _, uri := range spreadURIs {
 					request, answer := caller.StartOptions(uri, nil, nil, 0)
@@ -279,7 +279,7 @@ func TestEveryInvocationIsInterruptedOnce(t *testing.T) {
 // The first callee of a procedure learns the caller's identity exactly if it asks for it. That holds even when the owner of the
 // procedure knows the callee before the caller's router does.
 func TestFirstCalleeGetsTheCallerOnlyIfItAsks(t *testing.T) {
-	withLines(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		caller := c.Join(0)
 		callee := c.Join(1)
 		for i, uri := range spreadURIs {
@@ -309,7 +309,7 @@ func TestFirstCalleeGetsTheCallerOnlyIfItAsks(t *testing.T) {
 }
 
 func TestUnregisterStaysBehindOwnCall(t *testing.T) {
-	withLines(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "invoke: roundrobin", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		s := c.Join(0)
 		for _, uri := range spreadURIs {
 			id, err := s.Register(uri, nil, func(m *wamptest.Message) { s.Yield(m) })
@@ -336,10 +336,10 @@ func TestWhenAKeyLeavesItsCallee(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			fields := "invoke: roundrobin, selection: {by: Key, key: {argument: 1}" + test.fields
-			withLines(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-				var workers []*lineWorker
+			withProcedures(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+				var workers []*recordingWorker
 				for i := range 3 {
-					workers = append(workers, newLineWorker(t, c, i, time.Second, suite.URI))
+					workers = append(workers, newRecordingWorker(t, c, i, time.Second, suite.URI))
 					workers[i].stallFor(time.Second)
 				}
 				caller := c.Join(0)
@@ -373,9 +373,9 @@ func TestOnlyTimeAtTheCalleeEjectsIt(t *testing.T) {
 		"callee hangs":  {neverAnswers, 0, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withLines(t, "invoke: first, concurrency: 1, timeout: 1s, outlierDetection: {}", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-				newLineWorker(t, c, 0, test.takes, suite.URI)
-				newLineWorker(t, c, 1, 0, suite.URI)
+			withProcedures(t, "invoke: first, concurrency: 1, timeout: 1s, outlierDetection: {}", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+				newRecordingWorker(t, c, 0, test.takes, suite.URI)
+				newRecordingWorker(t, c, 1, 0, suite.URI)
 				caller := c.Join(2)
 				for i := range 80 {
 					caller.StartOptions(suite.URI, map[string]any{"timeout": test.timeout}, nil, i)
@@ -390,8 +390,8 @@ func TestOnlyTimeAtTheCalleeEjectsIt(t *testing.T) {
 }
 
 func TestSlowReaderDelaysNoOtherCaller(t *testing.T) {
-	withLines(t, "invoke: first", []string{suite.URI, "a.stream"}, func(t *testing.T, c *routertest.Cluster) {
-		w, streams := newLineWorker(t, c, 0, 0, suite.URI), make(chan *wamptest.Message, 1)
+	withProcedures(t, "invoke: first", []string{suite.URI, "a.stream"}, func(t *testing.T, c *routertest.Cluster) {
+		w, streams := newRecordingWorker(t, c, 0, 0, suite.URI), make(chan *wamptest.Message, 1)
 		if _, err := w.Register("a.stream", nil, func(m *wamptest.Message) { streams <- m }); err != nil {
 			t.Fatal(err)
 		}
@@ -427,20 +427,20 @@ func TestCallerBeyondItsMemoryIsOnlySlowedDown(t *testing.T) {
 			t.Errorf("CANCEL took %v, want at most 100 ms", time.Since(began))
 		}
 		time.Sleep(30 * time.Second)
-		w := newLineWorker(t, c, 0, time.Millisecond, suite.URI)
+		w := newRecordingWorker(t, c, 0, time.Millisecond, suite.URI)
 		allEndIn(t, "", answers...)
 		w.gotInOrder(t, 30)
 	})
 }
 
 func TestBacklogDoesNotTravelToEachNewCallee(t *testing.T) {
-	withLines(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-		newLineWorker(t, c, 0, neverAnswers, suite.URI)
+	withProcedures(t, "invoke: roundrobin, concurrency: 1", []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		newRecordingWorker(t, c, 0, neverAnswers, suite.URI)
 		numberedCalls(c.Join(1), 100, 10_000, suite.URI)
 		time.Sleep(time.Second)
 		before := c.LinkBytes()
 		for range 3 {
-			w := newLineWorker(t, c, 2, neverAnswers, suite.URI)
+			w := newRecordingWorker(t, c, 2, neverAnswers, suite.URI)
 			time.Sleep(100 * time.Millisecond)
 			w.gotInOrder(t, 1)
 		}
@@ -455,7 +455,7 @@ func TestHeldCallsOfAPatternKeepTheirOrder(t *testing.T) {
 	documents := routertest.OpenRealm + routertest.Procedure("a.item", "match: prefix, invoke: single, hold: 5s")
 	routertest.Everywhere(t, routertest.Config{Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		const calls = 60
-		caller, w := c.Join(0), &lineWorker{Client: c.Join(1)}
+		caller, w := c.Join(0), &recordingWorker{Client: c.Join(1)}
 		for i := range calls {
 			caller.StartCall(fmt.Sprint("a.item.", i%7), i)
 		}
@@ -471,7 +471,7 @@ func TestHeldCallsOfAPatternKeepTheirOrder(t *testing.T) {
 // Calls without a key stay in order beside calls with a key. Calls without a key travel through the owner of the procedure.
 // Meanwhile, calls with a key fill the callee's concurrency, and the callee then gets room again.
 func TestCallsWithoutAKeyKeepTheirOrderBesideKeys(t *testing.T) {
-	withLines(t, "invoke: roundrobin, selection: {by: Key}, concurrency: 3", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
+	withProcedures(t, "invoke: roundrobin, selection: {by: Key}, concurrency: 3", spreadURIs, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(10*time.Millisecond, 0)
 		for _, uri := range spreadURIs {
 			service, box := c.Join(0), suite.NewInbox()
@@ -507,9 +507,9 @@ func TestCallsWithoutAKeyKeepTheirOrderBesideKeys(t *testing.T) {
 // callee of their key in order.
 func TestReturnedCallsMoveWithTheirKey(t *testing.T) {
 	fields := "invoke: random, selection: {by: Key, key: {argument: 1}}"
-	withLines(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
-		stalled := newLineWorker(t, c, 1, 0, suite.URI)
-		other := newLineWorker(t, c, 2, 0, suite.URI)
+	withProcedures(t, fields, []string{suite.URI}, func(t *testing.T, c *routertest.Cluster) {
+		stalled := newRecordingWorker(t, c, 1, 0, suite.URI)
+		other := newRecordingWorker(t, c, 2, 0, suite.URI)
 		caller := c.Join(0)
 		key := 0
 		for ; ; key++ {

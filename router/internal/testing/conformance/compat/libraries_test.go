@@ -29,9 +29,9 @@ type foreignLibrary struct {
 	hello, anonymous, login string
 	// sign answers the CHALLENGE.
 	sign func(extra map[string]any) string
-	// says holds the library's messages that differ from the defaults in usual.
-	says map[string]string
-	// acknowledged is true if the PUBLISH in says asks for PUBLISHED.
+	// messages holds the library's messages that differ from those in defaultMessages.
+	messages map[string]string
+	// acknowledged is true if the PUBLISH in messages asks for PUBLISHED.
 	acknowledged bool
 	// interrupts is true if the library's callees support INTERRUPT. Other libraries end the session or raise an error on it.
 	interrupts bool
@@ -39,8 +39,8 @@ type foreignLibrary struct {
 	reads map[string]kind
 }
 
-// usual holds the default form of each message, which most libraries use.
-var usual = map[string]string{
+// defaultMessages holds the default form of each message, which most libraries use.
+var defaultMessages = map[string]string{
 	"AUTHENTICATE": `[5,"$signature",{}]`,
 	"SUBSCRIBE":    `[32,$id,{},"com.example.topic"]`,
 	"PUBLISH":      `[16,$id,{},"com.example.topic",["€ 7/8",7]]`,
@@ -55,17 +55,19 @@ var usual = map[string]string{
 	"GOODBYE":      `[6,{},"wamp.close.normal"]`,
 }
 
-func (l *foreignLibrary) message(kind string) string { return cmp.Or(l.says[kind], usual[kind]) }
+func (l *foreignLibrary) message(kind string) string {
+	return cmp.Or(l.messages[kind], defaultMessages[kind])
+}
 
 const paulaByCRA = `"authmethods":["wampcra"],"authid":"paula"`
 
-func oneByOne() func(string) uint64 {
+func sequentialIDs() func(string) uint64 {
 	last := uint64(0)
 	return func(string) uint64 { last++; return last }
 }
 
-// forEachType returns a generator that numbers the requests of each type separately, so that IDs repeat.
-func forEachType() func(string) uint64 {
+// perTypeIDs returns a generator that numbers the requests of each type separately, so that IDs repeat.
+func perTypeIDs() func(string) uint64 {
 	last := map[string]uint64{}
 	return func(kind string) uint64 {
 		kind, _, _ = strings.Cut(kind, " ")
@@ -74,7 +76,7 @@ func forEachType() func(string) uint64 {
 	}
 }
 
-func atRandom(most uint64) func() func(string) uint64 {
+func randomIDs(most uint64) func() func(string) uint64 {
 	return func() func(string) uint64 {
 		return func(string) uint64 { return most - rand.Uint64N(most/2) }
 	}
@@ -95,28 +97,28 @@ const wampSharp = `{"roles":{"caller":{"features":{"caller_identification":true,
 
 var foreignLibraries = []*foreignLibrary{
 	{
-		name: "WampSharp 20.0 (.NET)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: atRandom(1 << 50),
+		name: "WampSharp 20.0 (.NET)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: randomIDs(1 << 50),
 		hello: wampSharp,
 		login: "," + paulaByCRA, sign: byCRA, interrupts: true, reads: identity,
-		says: map[string]string{"CANCEL": `[49,$id,{}]`},
+		messages: map[string]string{"CANCEL": `[49,$id,{}]`},
 	},
 	{
 		// If a program passes null options, this library sends null.
-		name: "WampSharp 20.0 (.NET), without options", subprotocols: "wamp.2.msgpack", format: wamp.MessagePack, ids: atRandom(1 << 50),
+		name: "WampSharp 20.0 (.NET), without options", subprotocols: "wamp.2.msgpack", format: wamp.MessagePack, ids: randomIDs(1 << 50),
 		hello: wampSharp, login: "," + paulaByCRA, sign: byCRA, interrupts: true, reads: identity,
-		says: map[string]string{
+		messages: map[string]string{
 			"SUBSCRIBE": `[32,$id,null,"com.example.topic"]`, "REGISTER": `[64,$id,null,"com.example.echo"]`,
 			"CALL": `[48,$id,null,"com.example.echo",["€ 7/8",7]]`, "YIELD": `[70,$of,null,["€ 7/8",7]]`,
 			"CANCEL": `[49,$id,null]`,
 		},
 	},
 	{
-		name: "Thruway client 0063c78 (PHP)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: atRandom(1<<53 - 1),
+		name: "Thruway client 0063c78 (PHP)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: randomIDs(1<<53 - 1),
 		hello: `{"roles":{"publisher":{"features":{"subscriber_blackwhite_listing":true,"publisher_exclusion":true}},"subscriber":{"features":{}},` +
 			`"caller":{"features":{"caller_identification":true,"progressive_call_results":true,"call_canceling":true}},` +
 			`"callee":{"features":{"caller_identification":true,"progressive_call_results":true,"call_canceling":true}}},$who}`,
 		anonymous: `"authmethods":[],"authid":"anonymous"`, login: paulaByCRA, sign: byCRA, interrupts: true, reads: identity,
-		says: map[string]string{
+		messages: map[string]string{
 			"PUBLISH": `[16,$id,{},"com.example.topic",["\u20ac 7\/8",7]]`,
 			"CALL":    `[48,$id,{},"com.example.echo",["\u20ac 7\/8",7]]`,
 			"YIELD":   `[70,$of,{},["\u20ac 7\/8",7]]`,
@@ -126,45 +128,45 @@ var foreignLibraries = []*foreignLibrary{
 	},
 	{
 		// This library cannot derive a key from a password, so it needs a secret without a salt.
-		name: "autobahn-java 18.3.1", subprotocols: "wamp.2.cbor,wamp.2.msgpack,wamp.2.json", format: wamp.CBOR, ids: oneByOne,
+		name: "autobahn-java 18.3.1", subprotocols: "wamp.2.cbor,wamp.2.msgpack,wamp.2.json", format: wamp.CBOR, ids: sequentialIDs,
 		hello: `{"roles":{"publisher":{},"subscriber":{},"caller":{},"callee":{}}$who}`,
 		login: `,"authmethods":["wampcra"],"authid":"peter"`, sign: byCRA, reads: identity,
-		says:         map[string]string{"PUBLISH": `[16,$id,{"acknowledge":true},"com.example.topic",["€ 7/8",7]]`},
+		messages:     map[string]string{"PUBLISH": `[16,$id,{"acknowledge":true},"com.example.topic",["€ 7/8",7]]`},
 		acknowledged: true,
 	},
 	{
 		// Older versions send null as the extra of AUTHENTICATE. If a program chooses the serializers, a comma follows each one.
-		name: "autobahn-java 0041d19, with one serializer", subprotocols: "wamp.2.json,", format: wamp.JSON, ids: oneByOne,
+		name: "autobahn-java 0041d19, with one serializer", subprotocols: "wamp.2.json,", format: wamp.JSON, ids: sequentialIDs,
 		hello: `{"roles":{"publisher":{},"subscriber":{},"caller":{},"callee":{}}$who}`,
 		login: `,"authmethods":["ticket"],"authid":"peter"`, sign: byTicket, reads: identity,
-		says: map[string]string{
+		messages: map[string]string{
 			"AUTHENTICATE": `[5,"$signature",null]`,
 			"PUBLISH":      `[16,$id,{"acknowledge":true,"exclude_me":true},"com.example.topic",["€ 7/8",7]]`,
 		},
 		acknowledged: true,
 	},
 	{
-		name: "jawampa 0.5.0 (Java)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: oneByOne,
+		name: "jawampa 0.5.0 (Java)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: sequentialIDs,
 		hello: `{"agent":"Jawampa-0.5.0","roles":{"caller":{"features":{"caller_identification":true}},"callee":{},` +
 			`"publisher":{"features":{"publisher_exclusion":true}},"subscriber":{"features":{"pattern_based_subscription":true}}}$who}`,
 		login: `,"authid":"peter","authmethods":["ticket"]`, sign: byTicket, reads: map[string]kind{"roles": aDict},
-		says: map[string]string{"GOODBYE": `[6,{},"wamp.error.system_shutdown"]`},
+		messages: map[string]string{"GOODBYE": `[6,{},"wamp.error.system_shutdown"]`},
 	},
 	{
-		name: "autobahn-cpp 97bdc26 (C++)", handshake: "\x7f\xf2\x00\x00", format: wamp.MessagePack, ids: oneByOne,
+		name: "autobahn-cpp 97bdc26 (C++)", handshake: "\x7f\xf2\x00\x00", format: wamp.MessagePack, ids: sequentialIDs,
 		hello: `{"authid":$who,"roles":{"subscriber":{},"publisher":{},"callee":{"features":{"call_timeout":true}},` +
 			`"caller":{"features":{"call_timeout":true}}}}`,
 		anonymous: `"","authmethods":[]`, login: `"paula","authmethods":["wampcra"]`, sign: byCRA, reads: identity,
-		says: map[string]string{"ERROR": `[8,68,$of,{},"com.example.error",["no"],{"what":"no"}]`},
+		messages: map[string]string{"ERROR": `[8,68,$of,{},"com.example.error",["no"],{"what":"no"}]`},
 	},
 	{
-		name: "wampcc 1.5 (C++)", handshake: "\x7f\xf1\x00\x00", format: wamp.JSON, ids: oneByOne,
+		name: "wampcc 1.5 (C++)", handshake: "\x7f\xf1\x00\x00", format: wamp.JSON, ids: sequentialIDs,
 		hello: `{"agent":"wampcc 1.5",$who"roles":{"callee":{},"caller":{"features":{"caller_identification":true}},` +
 			`"publisher":{"features":{"publisher_identification":true}},"subscriber":{}}}`,
 		login: paulaByCRA + ",", sign: byCRA, reads: map[string]kind{},
 	},
 	{
-		name: "connectanum 1.1.5 (Dart)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: forEachType,
+		name: "connectanum 1.1.5 (Dart)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: perTypeIDs,
 		hello: `{"roles":{"caller":{"features":{"call_canceling":false,"call_timeout":false,"caller_identification":true,` +
 			`"payload_transparency":true,"progressive_call_results":true}},` +
 			`"callee":{"features":{"caller_identification":true,"call_trustlevels":false,"pattern_based_registration":false,` +
@@ -174,21 +176,21 @@ var foreignLibraries = []*foreignLibrary{
 			`"publisher":{"features":{"publisher_identification":true,"subscriber_blackwhite_listing":true,"publisher_exclusion":true,` +
 			`"payload_transparency":true}}}$who}`,
 		login: `,"authid":"paula","authmethods":["wampcra"]`, sign: byCRA, reads: identity,
-		says: map[string]string{"GOODBYE": `[6,{"message":"Regular closing"},"wamp.error.goodbye_and_out"]`},
+		messages: map[string]string{"GOODBYE": `[6,{"message":"Regular closing"},"wamp.error.goodbye_and_out"]`},
 	},
 	{
 		// This library requires the handshake reply to announce the same maximum length as its request.
-		name: "wamp_async 0.3.0 (Rust)", handshake: "\x7f\xf2\x00\x00", format: wamp.MessagePack, ids: atRandom(1 << 53),
+		name: "wamp_async 0.3.0 (Rust)", handshake: "\x7f\xf2\x00\x00", format: wamp.MessagePack, ids: randomIDs(1 << 53),
 		hello: `{"roles":{"callee":{},"subscriber":{},"caller":{},"publisher":{}},"agent":"wamp_async_rs-0.3.0"$who}`,
 		login: `,"authmethods":["ticket"],"authid":"peter"`, sign: byTicket, reads: identity,
-		says: map[string]string{
+		messages: map[string]string{
 			"CALL named":  `[48,$id,{},"com.example.echo",null,{"a":1}]`,
 			"YIELD named": `[70,$of,{},null,{"a":1}]`,
 			"GOODBYE":     `[6,{},"wamp.close.close_realm"]`,
 		},
 	},
 	{
-		name: "wamp_client 0.1.3 (Ruby)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: atRandom(1 << 53),
+		name: "wamp_client 0.1.3 (Ruby)", subprotocols: "wamp.2.json", format: wamp.JSON, ids: randomIDs(1 << 53),
 		hello: `{"roles":{"caller":{"features":{"caller_identification":true,"call_timeout":true,"call_canceling":true,"progressive_call_results":true}},` +
 			`"callee":{"features":{"caller_identification":true,"pattern_based_registration":true,"shared_registration":true,` +
 			`"call_canceling":true,"progressive_call_results":true,"registration_revocation":true}},` +
@@ -196,7 +198,7 @@ var foreignLibraries = []*foreignLibrary{
 			`"subscriber":{"features":{"publisher_identification":true,"pattern_based_subscription":true,"subscription_revocation":true}}},` +
 			`"agent":"Ruby-Wamp::Client-0.1.3"$who}`,
 		login: `,"authid":"paula","authmethods":["wampcra"]`, sign: byCRA, interrupts: true, reads: identity,
-		says: map[string]string{
+		messages: map[string]string{
 			"CANCEL":  `[49,$id,{"mode":"skip"}]`,
 			"GOODBYE": `[6,{"message":"user initiated"},"wamp.close.normal"]`,
 		},
@@ -241,7 +243,7 @@ func TestMessagesOfOtherLibraries(t *testing.T) {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
 			dev := suite.Start(t, replicas, suite.Documents(t, fmt.Sprintf(foreignRealm, suite.Password, derived)))
 			for _, lib := range foreignLibraries {
-				t.Run(lib.name, func(t *testing.T) { converse(t, dev, lib) })
+				t.Run(lib.name, func(t *testing.T) { exchangeMessages(t, dev, lib) })
 			}
 		})
 	}
@@ -275,8 +277,8 @@ func (s *wireSession) ask(procedure string, session int64) []any {
 	return s.read()
 }
 
-// converse exchanges every message that lib describes between two sessions, on the first and the last replica.
-func converse(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
+// exchangeMessages exchanges every message that lib describes between two sessions, on the first and the last replica.
+func exchangeMessages(t *testing.T, dev *router.Dev, lib *foreignLibrary) {
 	args, named := []any{"€ 7/8", int64(7)}, map[string]any{"a": int64(1)}
 	callee, caller := dialAs(t, dev.Routers[0], lib), dialAs(t, dev.Routers[len(dev.Routers)-1], lib)
 	callee.join(lib.login)

@@ -148,12 +148,12 @@ func TestMetaArgumentsByName(t *testing.T) {
 	}
 }
 
-// told collects the meta events that a subscriber receives about a URI.
-type told struct{ from chan string }
+// metaEvents collects the meta events that a subscriber receives about a URI.
+type metaEvents struct{ from chan string }
 
-func watchMeta(t *testing.T, c *wamptest.Client, of, uri string) *told {
+func watchMeta(t *testing.T, c *wamptest.Client, of, uri string) *metaEvents {
 	t.Helper()
-	w := &told{from: make(chan string, 1024)}
+	w := &metaEvents{from: make(chan string, 1024)}
 	details := map[wamp.ID]bool{}
 	for _, what := range []string{"on_create", "on_register", "on_unregister", "on_subscribe", "on_unsubscribe", "on_delete"} {
 		if _, err := c.Subscribe(of+what, func(m *wamptest.Message) {
@@ -172,7 +172,7 @@ func watchMeta(t *testing.T, c *wamptest.Client, of, uri string) *told {
 	return w
 }
 
-func (w *told) expect(t *testing.T, want ...string) {
+func (w *metaEvents) expect(t *testing.T, want ...string) {
 	t.Helper()
 	for i := range want {
 		select {
@@ -195,7 +195,7 @@ func (w *told) expect(t *testing.T, want ...string) {
 func TestRegistrationEvents(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
-		var watchers []*told
+		var watchers []*metaEvents
 		for i := range 3 {
 			watchers = append(watchers, watchMeta(t, suite.Join(t, dev, i), "wamp.registration.", suite.URI))
 		}

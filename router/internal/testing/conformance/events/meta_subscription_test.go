@@ -79,7 +79,7 @@ func TestSubscriptionMetaProcedures(t *testing.T) {
 func TestSubscriptionEvents(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
-		var watchers []*told
+		var watchers []*metaEvents
 		for i := range 3 {
 			watchers = append(watchers, watchMeta(t, suite.Join(t, dev, i), "wamp.subscription.", "com..news"))
 		}
@@ -114,7 +114,7 @@ func TestSubscriptionEvents(t *testing.T) {
 func TestRemoveSubscriber(t *testing.T) {
 	t.Parallel()
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
-		admin, goes, quiet := suite.Join(t, dev, 0), suite.Join(t, dev, 1), without(t, dev, 1, "subscriber.subscription_revocation")
+		admin, goes, quiet := suite.Join(t, dev, 0), suite.Join(t, dev, 1), joinWithoutFeature(t, dev, 1, "subscriber.subscription_revocation")
 		revoked := make(chan *wamptest.Message, 1)
 		goes.On(wamp.Unsubscribed, func(m *wamptest.Message) { revoked <- m })
 		got, gotQuiet := goes.Listen(suite.Topic, nil), quiet.Listen(suite.Topic, nil)

@@ -41,7 +41,7 @@ func history(t *testing.T, c *wamptest.Client, subscription wamp.ID, kwargs map[
 	return events
 }
 
-func firsts(events []map[string]any) (all []int) {
+func firstArguments(events []map[string]any) (all []int) {
 	for _, e := range events {
 		all = append(all, int(e["args"].([]any)[0].(int64)))
 	}
@@ -74,7 +74,7 @@ func TestEventHistory(t *testing.T) {
 				t.Fatal(err)
 			}
 			suite.Eventually(t, "the last four events remembered", func() bool {
-				return slices.Equal(firsts(history(t, c, id, nil)), []int{4, 5, 6, 7})
+				return slices.Equal(firstArguments(history(t, c, id, nil)), []int{4, 5, 6, 7})
 			})
 			all := history(t, c, id, nil)
 			second, third := all[1], all[2]
@@ -96,7 +96,7 @@ func TestEventHistory(t *testing.T) {
 				"until_time":         {map[string]any{"until_time": third["timestamp"], "from_time": second["timestamp"]}, []int{5, 6}},
 				"another topic":      {map[string]any{"topic": "com.example.b"}, nil},
 			} {
-				if got := firsts(history(t, c, id, x.kwargs)); !slices.Equal(got, x.want) {
+				if got := firstArguments(history(t, c, id, x.kwargs)); !slices.Equal(got, x.want) {
 					t.Errorf("%s: history = %v, want %v", name, got, x.want)
 				}
 			}

@@ -29,12 +29,12 @@ func TestKeptEventsOutliveReplicas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	suite.Eventually(t, "the history has come", func() bool { return fmt.Sprint(firsts(history(t, c, id, nil))) == "[0 1 2]" })
+	suite.Eventually(t, "the history has come", func() bool { return fmt.Sprint(firstArguments(history(t, c, id, nil))) == "[0 1 2]" })
 	dev.Close()
 	if m := receive(t, c.Listen("com.example.kept", getRetained)); m.Args[0] != int64(2) || wamptest.Details(m)["retained"] != true {
 		t.Errorf("got the event %v, want the retained event [2]", m.Args)
 	}
-	if got := fmt.Sprint(firsts(history(t, c, id, nil))); got != "[0 1 2]" {
+	if got := fmt.Sprint(firstArguments(history(t, c, id, nil))); got != "[0 1 2]" {
 		t.Errorf("history = %s, want %q", got, "[0 1 2]")
 	}
 }

@@ -11,8 +11,8 @@ import (
 
 var ppt = map[string]any{"ppt_scheme": "x_mine", "ppt_serializer": "cbor", "ppt_cipher": "none", "ppt_keyid": "7"}
 
-// without returns a client on replica i that does not announce feature.
-func without(t *testing.T, dev *router.Dev, i int, feature string) *wamptest.Client {
+// joinWithoutFeature returns a client on replica i that does not announce feature.
+func joinWithoutFeature(t *testing.T, dev *router.Dev, i int, feature string) *wamptest.Client {
 	t.Helper()
 	hello := wamptest.HelloWith("realm1", wamp.MessagePack, map[string]any{"roles": wamptest.Roles(feature)})
 	c, err := wamptest.Enter(t, suite.Dial(t, dev.Routers[i%len(dev.Routers)], wamp.MessagePack), hello, nil)
@@ -29,7 +29,7 @@ func TestPublishInPayloadPassthruMode(t *testing.T) {
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
 		publisher, able := suite.Join(t, dev, 0), suite.Join(t, dev, 1)
 		inboxes := []<-chan *wamptest.Message{
-			able.Listen(suite.Topic, nil), without(t, dev, 1, "subscriber.payload_passthru_mode").Listen(suite.Topic, nil),
+			able.Listen(suite.Topic, nil), joinWithoutFeature(t, dev, 1, "subscriber.payload_passthru_mode").Listen(suite.Topic, nil),
 		}
 		if _, err := publisher.Publish(suite.Topic, ppt, []byte{1, 2, 3}); err != nil {
 			t.Fatal(err)
@@ -52,7 +52,7 @@ func TestPublishInPayloadPassthruMode(t *testing.T) {
 func TestPassthruUnannouncedIsAViolation(t *testing.T) {
 	t.Parallel()
 	dev := suite.Start(t, 1)
-	publisher := without(t, dev, 0, "publisher.payload_passthru_mode")
+	publisher := joinWithoutFeature(t, dev, 0, "publisher.payload_passthru_mode")
 	if _, err := publisher.Publish(suite.Topic, ppt, []byte{1}); err == nil {
 		t.Error("a passthru publication succeeded although the feature was not announced")
 	}

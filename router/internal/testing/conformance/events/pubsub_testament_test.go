@@ -9,8 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// bequeath adds testaments in both scopes. Subscribers must receive them in the order that the WAMP specification defines.
-func bequeath(t *testing.T, c *wamptest.Client) {
+// addTestaments adds testaments in both scopes. Subscribers must receive them in the order that the WAMP specification defines.
+func addTestaments(t *testing.T, c *wamptest.Client) {
 	t.Helper()
 	for _, x := range []struct{ what, scope string }{{"first", "destroyed"}, {"second", "destroyed"}, {"detached", "detached"}} {
 		m, err := c.CallWith("wamp.session.add_testament", []any{suite.Topic, []any{x.what}, map[string]any{"of": uint64(c.ID)}}, map[string]any{"scope": x.scope})
@@ -20,7 +20,7 @@ func bequeath(t *testing.T, c *wamptest.Client) {
 	}
 }
 
-func inherited(t *testing.T, from <-chan *wamptest.Message, of wamp.ID) {
+func expectTestaments(t *testing.T, from <-chan *wamptest.Message, of wamp.ID) {
 	t.Helper()
 	for _, want := range []string{"detached", "first", "second"} {
 		if m := receive(t, from); m.Args[0] != want || m.Kwargs["of"] != int64(of) {
@@ -42,12 +42,12 @@ func TestTestaments(t *testing.T) {
 			"lost": (*wamptest.Client).Kill,
 		} {
 			c := suite.Join(t, dev, 1)
-			bequeath(t, c)
+			addTestaments(t, c)
 			wamptest.Nothing(t, inboxes[0], c, heir)
 			end(c)
 			for i, inbox := range inboxes {
 				t.Logf("%s, subscriber %d", name, i)
-				inherited(t, inbox, c.ID)
+				expectTestaments(t, inbox, c.ID)
 			}
 		}
 	})
@@ -58,7 +58,7 @@ func TestTestamentsAreFlushedByScope(t *testing.T) {
 	suite.Everywhere(t, func(t *testing.T, dev *router.Dev) {
 		got := suite.Join(t, dev, 0).Listen(suite.Topic, nil)
 		c := suite.Join(t, dev, 1)
-		bequeath(t, c)
+		addTestaments(t, c)
 		if _, err := c.CallWith("wamp.session.flush_testaments", nil, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +67,7 @@ func TestTestamentsAreFlushedByScope(t *testing.T) {
 			t.Errorf("got the testament %v, want %q", m.Args, "detached")
 		}
 		d := suite.Join(t, dev, 1)
-		bequeath(t, d)
+		addTestaments(t, d)
 		if _, err := d.CallWith("wamp.session.flush_testaments", nil, map[string]any{"scope": "detached"}); err != nil {
 			t.Fatal(err)
 		}
@@ -89,13 +89,13 @@ func TestTestamentsOfAReplicaThatDies(t *testing.T) {
 	for _, r := range replicas[1:] {
 		inboxes = append(inboxes, wamptest.Join(t, r.Address, "realm1", wamp.CBOR).Listen(suite.Topic, nil))
 	}
-	bequeath(t, c)
+	addTestaments(t, c)
 	c.Listen("com.example.others", nil) // once the other replicas know this subscription, they also know the testaments
 	if err := replicas[0].Kill(); err != nil {
 		t.Fatal(err)
 	}
 	for _, inbox := range inboxes {
-		inherited(t, inbox, c.ID)
+		expectTestaments(t, inbox, c.ID)
 	}
 }
 

@@ -31,8 +31,8 @@ func (f *fenced) declareRoles(permissions, entries string, replicas ...int) {
 	time.Sleep(7 * time.Second)
 }
 
-// visit registers a procedure for one second, from a session whose role may register everything.
-func (f *fenced) visit(uri string) {
+// registerBriefly registers a procedure for one second, from a session whose role may register everything.
+func (f *fenced) registerBriefly(uri string) {
 	visitor := f.start(2, "visitor", uri)
 	time.Sleep(time.Second)
 	visitor.Kill()
@@ -110,7 +110,7 @@ func TestBarOfAListedProcedureEndsWithItsEntry(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.declareRoles(mayRegisterAAndB, belowSvc)
 		job := f.startOwner(0, "owner-0")
-		f.visit("svc.a")
+		f.registerBriefly("svc.a")
 		f.declareRoles(mayRegisterAAndB, belowSvc+listsFuture)
 		f.isNotServed("svc.a")
 		f.reportsLimitation(`"svc.future"`)
@@ -124,7 +124,7 @@ func TestBarOfARegistrationEndsWithAPermissionForThePrefix(t *testing.T) {
 	withFenced(t, "first", "", func(_ *testing.T, f *fenced) {
 		f.declareRoles(mayRegisterAAndB, belowSvc)
 		job := f.startOwner(0, "owner-0")
-		f.visit("svc.debug")
+		f.registerBriefly("svc.debug")
 		f.declareRoles(mayRegisterAAndB, belowSvc+listsFuture)
 		f.declareRoles(mayRegisterAAndB, belowSvc)
 		f.isNotServed("svc.a")

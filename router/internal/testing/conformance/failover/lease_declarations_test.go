@@ -53,8 +53,8 @@ func (s *standbyService) declareInTurn(declarations []string, order ...int) {
 	}
 }
 
-// hasNever checks that the callee has never held the lease.
-func (h *leaseHolder) hasNever(t *testing.T) {
+// neverHeldLease checks that the callee has never held the lease.
+func (h *leaseHolder) neverHeldLease(t *testing.T) {
 	t.Helper()
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -82,8 +82,8 @@ func TestDeclarationKeepsTheInstanceAndLetsItsJobFinish(t *testing.T) {
 					time.Sleep(6 * time.Second)
 					s.answers(2, "a")
 					s.worked("a")
-					standby.hasNever(t)
-					newcomer.hasNever(t)
+					standby.neverHeldLease(t)
+					newcomer.neverHeldLease(t)
 					holder.mu.Lock()
 					defer holder.mu.Unlock()
 					last := s.terms[len(s.terms)-1]

@@ -44,8 +44,8 @@ var longWorks = map[string]longWork{
 	"calls of 1 to 3 s among short ones": {every: 400 * time.Millisecond, least: time.Second, most: 3 * time.Second, timeout: packageTimeout, besideShort: true},
 }
 
-// workday is a service with the active instance a and the standby b.
-type workday struct {
+// longWorkFixture is a service with the active instance a and the standby b.
+type longWorkFixture struct {
 	*fenced
 	fields string
 	active *instance
@@ -63,11 +63,11 @@ type workday struct {
 	overlapped bool
 }
 
-// withWorkday runs a test in which svc.work has the given duringHandover policy.
-func withWorkday(t *testing.T, cluster, policy string, test func(*testing.T, *workday)) {
+// withLongWork runs a test in which svc.work has the given duringHandover policy.
+func withLongWork(t *testing.T, cluster, policy string, test func(*testing.T, *longWorkFixture)) {
 	procedures := belowSvc + ", {uri: svc.work, duringHandover: " + policy + "}"
 	withFenced(t, "first", cluster+serviceOf("svc", procedures), func(t *testing.T, f *fenced) {
-		w := &workday{fenced: f, fields: cluster + serviceWith("svc", procedures, "%s"), done: make(chan struct{}), working: map[string]int{}}
+		w := &longWorkFixture{fenced: f, fields: cluster + serviceWith("svc", procedures, "%s"), done: make(chan struct{}), working: map[string]int{}}
 		w.active = w.startInstance(0, "a")
 		w.startInstance(1, "b")
 		time.Sleep(2 * time.Second)
@@ -77,7 +77,7 @@ func withWorkday(t *testing.T, cluster, policy string, test func(*testing.T, *wo
 	})
 }
 
-func (w *workday) startInstance(replica int, name string, more ...string) *instance {
+func (w *longWorkFixture) startInstance(replica int, name string, more ...string) *instance {
 	i := w.start(replica, name, append(more, "svc.a")...)
 	ends := map[wamp.ID]func(){}
 	i.On(wamp.Interrupt, func(m *wamptest.Message) { ends[m.Request]() })
@@ -104,7 +104,7 @@ func (w *workday) startInstance(replica int, name string, more ...string) *insta
 	return i
 }
 
-func (w *workday) noteWork(name string, change int) {
+func (w *longWorkFixture) noteWork(name string, change int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.working[name] += change
@@ -112,14 +112,14 @@ func (w *workday) noteWork(name string, change int) {
 	w.overlapped = w.overlapped || len(w.working) > 1
 }
 
-func (w *workday) workAt(name string) int {
+func (w *longWorkFixture) workAt(name string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.working[name]
 }
 
 // repeat calls f at once and then at each interval, until end is called.
-func (w *workday) repeat(every time.Duration, f func()) {
+func (w *longWorkFixture) repeat(every time.Duration, f func()) {
 	for {
 		f()
 		select {
@@ -130,7 +130,7 @@ func (w *workday) repeat(every time.Duration, f func()) {
 	}
 }
 
-func (w *workday) watchJobs() {
+func (w *longWorkFixture) watchJobs() {
 	lastRun := time.Now()
 	w.repeat(50*time.Millisecond, func() {
 		w.mu.Lock()
@@ -145,7 +145,7 @@ func (w *workday) watchJobs() {
 }
 
 // call makes a call, and returns the channel of its final answer.
-func (w *workday) call(uri string, takes, timeout time.Duration, stream bool) <-chan *wamptest.Message {
+func (w *longWorkFixture) call(uri string, takes, timeout time.Duration, stream bool) <-chan *wamptest.Message {
 	options := map[string]any{"timeout": timeout.Milliseconds(), "receive_progress": stream}
 	_, reply := w.caller.StartOptions(uri, options, func(*wamptest.Message) {}, takes.Milliseconds())
 	return reply
@@ -153,7 +153,7 @@ func (w *workday) call(uri string, takes, timeout time.Duration, stream bool) <-
 
 // expect waits in the background for a call's reply, and records an error. For a short call, it also records the duration as
 // waiting time.
-func (w *workday) expect(reply <-chan *wamptest.Message, short bool) {
+func (w *longWorkFixture) expect(reply <-chan *wamptest.Message, short bool) {
 	began := time.Now()
 	w.running.Go(func() {
 		m := <-reply
@@ -168,14 +168,14 @@ func (w *workday) expect(reply <-chan *wamptest.Message, short bool) {
 	})
 }
 
-func (w *workday) callShort(uri string) {
+func (w *longWorkFixture) callShort(uri string) {
 	w.running.Go(func() {
 		w.repeat(250*time.Millisecond, func() { w.expect(w.call(uri, 0, packageTimeout, false), true) })
 	})
 }
 
 // begin starts the long work, and returns after about 30 s, when the load is steady.
-func (w *workday) begin(work longWork) {
+func (w *longWorkFixture) begin(work longWork) {
 	random := rand.New(rand.NewPCG(1, 1))
 	if work.besideShort {
 		w.callShort(workURI)
@@ -190,7 +190,7 @@ func (w *workday) begin(work longWork) {
 }
 
 // end waits for the open calls, and checks that none has failed.
-func (w *workday) end() {
+func (w *longWorkFixture) end() {
 	w.t.Helper()
 	close(w.done)
 	w.running.Wait()
@@ -199,7 +199,7 @@ func (w *workday) end() {
 	}
 }
 
-func (w *workday) atMost(what string, got, limit time.Duration) {
+func (w *longWorkFixture) atMost(what string, got, limit time.Duration) {
 	w.t.Helper()
 	if got > limit {
 		w.t.Errorf("%s: %v, want at most %v", what, got, limit)
@@ -207,7 +207,7 @@ func (w *workday) atMost(what string, got, limit time.Duration) {
 }
 
 // awaitJobAt waits up to two minutes for the named instance to run the job, and returns how long it waited.
-func (w *workday) awaitJobAt(name string) time.Duration {
+func (w *longWorkFixture) awaitJobAt(name string) time.Duration {
 	began := time.Now()
 	for time.Since(began) < 2*time.Minute {
 		for _, j := range w.jobs {
@@ -221,35 +221,35 @@ func (w *workday) awaitJobAt(name string) time.Duration {
 }
 
 // plannedSteps start a handover away from the instance a, and return the name of its successor.
-var plannedSteps = map[string]func(w *workday) string{
-	"switchover": func(w *workday) string {
+var plannedSteps = map[string]func(w *longWorkFixture) string{
+	"switchover": func(w *longWorkFixture) string {
 		w.expect(w.c.Join(1).StartCall(switchoverURI, "svc.a"), false)
 		return "b"
 	},
-	"leave": func(w *workday) string {
+	"leave": func(w *longWorkFixture) string {
 		w.expect(w.active.StartCall(leaveURI), false)
 		return "b"
 	},
-	"drain": func(w *workday) string {
+	"drain": func(w *longWorkFixture) string {
 		w.declareInTurn(fmt.Sprintf(w.fields, drainOf("a")), 0, 1, 2)
 		return "b"
 	},
-	"failback": func(w *workday) string {
+	"failback": func(w *longWorkFixture) string {
 		w.declareInTurn(fmt.Sprintf(w.fields, "failover: {prefer: [b], failbackAfter: 0s}"), 0, 1, 2)
 		return "b"
 	},
-	"release": func(w *workday) string {
+	"release": func(w *longWorkFixture) string {
 		w.startInstance(1, "c", "svc.added")
 		time.Sleep(5 * time.Second) // Wait for the probation period of the new release.
 		return "c"
 	},
 }
 
-func eachStep(t *testing.T, cluster, policy string, test func(w *workday, step string, take func() string)) {
+func eachStep(t *testing.T, cluster, policy string, test func(w *longWorkFixture, step string, take func() string)) {
 	t.Parallel()
 	for step, take := range plannedSteps {
 		t.Run(step, func(t *testing.T) {
-			withWorkday(t, cluster, policy, func(_ *testing.T, w *workday) { test(w, step, func() string { return take(w) }) })
+			withLongWork(t, cluster, policy, func(_ *testing.T, w *longWorkFixture) { test(w, step, func() string { return take(w) }) })
 		})
 	}
 }
@@ -259,7 +259,7 @@ func TestUndeclaredWorkRunsOut(t *testing.T) {
 	t.Parallel()
 	for name, work := range longWorks {
 		t.Run(name, func(t *testing.T) {
-			eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+			eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 				w.begin(work)
 				took := w.awaitJobAt(take())
 				w.end()
@@ -289,7 +289,7 @@ func TestOverlappingWorkDelaysNothing(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"calls of 15 s", "streams of 5 to 15 s", "rare calls among short ones"} {
 		t.Run(name, func(t *testing.T) {
-			eachStep(t, majorityOfThree, "Overlap", func(w *workday, _ string, take func() string) {
+			eachStep(t, majorityOfThree, "Overlap", func(w *longWorkFixture, _ string, take func() string) {
 				w.begin(longWorks[name])
 				w.atMost("the handover took", w.awaitJobAt(take()), time.Second)
 				if w.workAt("a") == 0 {
@@ -304,7 +304,7 @@ func TestOverlappingWorkDelaysNothing(t *testing.T) {
 }
 
 func TestStandbyTakesOverFromAStoppingRouterBesideOverlappingWork(t *testing.T) {
-	withWorkday(t, "", "Overlap", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Overlap", func(_ *testing.T, w *longWorkFixture) {
 		w.begin(longWorks["calls of 15 s"])
 		drained := w.c.Drain(0)
 		w.atMost("the handover took", w.awaitJobAt("b"), 2*time.Second)
@@ -316,7 +316,7 @@ func TestStandbyTakesOverFromAStoppingRouterBesideOverlappingWork(t *testing.T) 
 }
 
 // wasEnded checks that a call was canceled with a message that contains text, and is not marked as not executed.
-func (w *workday) wasEnded(reply <-chan *wamptest.Message, text string) {
+func (w *longWorkFixture) wasEnded(reply <-chan *wamptest.Message, text string) {
 	w.t.Helper()
 	if len(reply) == 0 {
 		w.t.Errorf("after %v, the call is still open", w.now())
@@ -329,7 +329,7 @@ func (w *workday) wasEnded(reply <-chan *wamptest.Message, text string) {
 }
 
 func TestCallsWithEndAreEndedAtOnce(t *testing.T) {
-	eachStep(t, "", "End", func(w *workday, _ string, take func() string) {
+	eachStep(t, "", "End", func(w *longWorkFixture, _ string, take func() string) {
 		stream := w.call(workURI, forever, 0, true)
 		plain := w.call(workURI, forever, 0, false)
 		time.Sleep(time.Second)
@@ -346,7 +346,7 @@ func TestEndlessStreamKeepsNoJobFromItsNextRouter(t *testing.T) {
 	t.Parallel()
 	for policy, age := range map[string]time.Duration{"End": time.Second, "Wait": 61 * time.Second} {
 		t.Run(policy, func(t *testing.T) {
-			withWorkday(t, "", policy, func(_ *testing.T, w *workday) {
+			withLongWork(t, "", policy, func(_ *testing.T, w *longWorkFixture) {
 				stream := w.call(workURI, forever, 0, true)
 				time.Sleep(age)
 				began := time.Now()
@@ -411,7 +411,7 @@ func TestEntryAppliesToTheCallsOfAPatternRegistration(t *testing.T) {
 
 func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.expect(w.call(workURI, 30*time.Second, 0, true), false)
 		endless := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
@@ -431,7 +431,7 @@ func TestImportFinishesAndEndlessStreamEnds(t *testing.T) {
 
 func TestOldStreamIsNotWaitedFor(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		old := w.call(workURI, forever, 0, true)
 		time.Sleep(time.Minute)
 		young := w.call(workURI, forever, 0, true)
@@ -449,7 +449,7 @@ func TestOldStreamIsNotWaitedFor(t *testing.T) {
 
 func TestNearlyFinishedExportOutlastsAHandover(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.expect(w.call(workURI, 80*time.Second, 0, true), false)
 		time.Sleep(62 * time.Second)
 		w.expect(w.call(workURI, 15*time.Second, 0, true), false)
@@ -469,7 +469,7 @@ func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
 	t.Parallel()
 	for policy, cluster := range map[string]string{"End": "", "Wait": majorityOfThree} {
 		t.Run(policy, func(t *testing.T) {
-			withWorkday(t, cluster, policy, func(_ *testing.T, w *workday) {
+			withLongWork(t, cluster, policy, func(_ *testing.T, w *longWorkFixture) {
 				old := w.call(workURI, forever, 0, true)
 				time.Sleep(61 * time.Second)
 				w.atMost("the handover took", w.awaitJobAt(plannedSteps["switchover"](w)), time.Second)
@@ -482,7 +482,7 @@ func TestOldStreamEndsAtOnceWithEndOrExclusive(t *testing.T) {
 
 func TestHungInstanceGetsNoRunOut(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *workday, _ string, take func() string) {
+	eachStep(t, "", "Wait", func(w *longWorkFixture, _ string, take func() string) {
 		w.expect(w.call(workURI, 0, packageTimeout, false), true)
 		w.running.Go(func() {
 			w.repeat(time.Second, func() { w.call(workURI, forever, packageTimeout, false) })
@@ -500,7 +500,7 @@ func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
 	t.Parallel()
 	for _, age := range []time.Duration{500 * time.Millisecond, 3 * time.Second, 8 * time.Second} {
 		t.Run(age.String(), func(t *testing.T) {
-			withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+			withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 				w.begin(longWork{every: 500 * time.Millisecond, least: 2 * time.Second, most: 2 * time.Second, timeout: packageTimeout})
 				w.expect(w.call(workURI, 18*time.Second, 0, false), false)
 				time.Sleep(age)
@@ -514,7 +514,7 @@ func TestOutlierAmongSlowCallsPausesThemBriefly(t *testing.T) {
 // A failback does not pause calls that would time out during the pause.
 func TestFailbackFailsNoLongCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.begin(longWork{every: time.Second, least: 15 * time.Second, most: 15 * time.Second, timeout: 20 * time.Second})
 		plannedSteps["failback"](w)
 		time.Sleep(time.Minute)
@@ -526,7 +526,7 @@ func TestFailbackFailsNoLongCall(t *testing.T) {
 // A failback does not pause a procedure if the calls with the shortest timeout would fail, even if its other calls could wait.
 func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.running.Go(func() {
 			w.repeat(500*time.Millisecond, func() { w.expect(w.call(workURI, 1500*time.Millisecond, packageTimeout, false), false) })
 		})
@@ -543,7 +543,7 @@ func TestFailbackHeedsTheShortestTimeout(t *testing.T) {
 // delivered with the rest of their timeouts.
 func TestFailbackPausesAgainAfterASlowJob(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.mu.Lock()
 		w.jobs[0].finishing = 5 * time.Second
 		w.mu.Unlock()
@@ -555,7 +555,7 @@ func TestFailbackPausesAgainAfterASlowJob(t *testing.T) {
 
 // An instance that is leaving gets no new call of a slow procedure. A call of 25 s would still run when the instance is killed.
 func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.expect(w.call(workURI, 25*time.Second, 0, false), false)
 		time.Sleep(26 * time.Second)
 		w.expect(w.call("svc.a", 15*time.Second, 0, false), false)
@@ -574,7 +574,7 @@ func TestLeavingInstanceGetsNoCallOfASlowProcedure(t *testing.T) {
 
 // Paused calls are delivered while a slow job finishes. Calls of 4 s would time out if they also waited for the job.
 func TestPausedCallsDoNotWaitForASlowJob(t *testing.T) {
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.mu.Lock()
 		w.jobs[0].finishing = 12 * time.Second
 		w.mu.Unlock()
@@ -617,7 +617,7 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 		"three staggered workers":           {3, takes/3 - time.Second, takes * 2 / 3, takes * 5 / 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+			eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 				w.callShort(workURI)
 				for range c.workers {
 					w.running.Go(func() {
@@ -644,7 +644,7 @@ func TestLongCallsInARowAmongShortOnes(t *testing.T) {
 // router ends the pause, so that short calls do not wait.
 func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	eachStep(t, "", "Wait", func(w *workday, step string, take func() string) {
+	eachStep(t, "", "Wait", func(w *longWorkFixture, step string, take func() string) {
 		w.callShort(workURI)
 		first := 5 * time.Second
 		if step == "release" {
@@ -663,7 +663,7 @@ func TestPauseForATrailingCallIsGivenUp(t *testing.T) {
 }
 
 func TestStreamWithEndDoesNotKeepItsCallerAtAStoppingRouter(t *testing.T) {
-	withWorkday(t, "", "End", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "End", func(_ *testing.T, w *longWorkFixture) {
 		caller := w.c.Join(2)
 		_, stream := caller.StartOptions(workURI, map[string]any{"receive_progress": true}, func(*wamptest.Message) {}, forever.Milliseconds())
 		plain := caller.StartCall(workURI, 7000)
@@ -684,7 +684,7 @@ func TestStreamWithEndDoesNotKeepItsCallerAtAStoppingRouter(t *testing.T) {
 }
 
 func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		const calls, takes = 5, 1200 * time.Millisecond
 		w.call(workURI, forever, 0, true)
 		time.Sleep(time.Second)
@@ -702,7 +702,7 @@ func TestFailbackThatAStreamHoldsUpSlowsNoWorker(t *testing.T) {
 // Suppose that one long call has ended while a much older call is still open. The older call is then known to take longer, so a
 // handover does not pause short calls in the hope that it ends soon.
 func TestNoShortPauseBesideAnEarlierCall(t *testing.T) {
-	withWorkday(t, "", "Wait", func(_ *testing.T, w *workday) {
+	withLongWork(t, "", "Wait", func(_ *testing.T, w *longWorkFixture) {
 		w.callShort(workURI)
 		w.expect(w.call(workURI, 12*time.Second, 0, false), false)
 		time.Sleep(time.Second)

@@ -26,8 +26,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// joinOverLine returns a session on a real socket, and a function that makes the socket drop all incoming segments, or accept them again.
-func joinOverLine(t *testing.T, r *router.Router, scheme string) (c *wamptest.Client, cut func(bool)) {
+// joinWithPacketFilter returns a session on a real socket, and a function that makes the socket drop all incoming segments, or accept them again.
+func joinWithPacketFilter(t *testing.T, r *router.Router, scheme string) (c *wamptest.Client, cut func(bool)) {
 	t.Helper()
 	suite.NeedTCPState(t)
 	nc, err := net.Dial("tcp", r.Address())
@@ -78,7 +78,7 @@ func TestCallsThatHangAtALostCalleeAreAProblem(t *testing.T) {
 		t.Run(fields, func(t *testing.T) {
 			t.Parallel()
 			dev := startDeclaring(t, fields)
-			primary, cut := joinOverLine(t, dev.Routers[0], "tcp")
+			primary, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 			registerBlocking(t, primary, "primary", 0)
 			cut(true)
 			suite.Join(t, dev, 1).StartCall(suite.URI)
@@ -105,7 +105,7 @@ func TestUnreachableCalleeIsPassedOver(t *testing.T) {
 		t.Run("idempotent "+idempotent, func(t *testing.T) {
 			t.Parallel()
 			dev := startDeclaring(t, "invoke: first, idempotent: "+idempotent)
-			primary, cut := joinOverLine(t, dev.Routers[0], "tcp")
+			primary, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 			registerBlocking(t, primary, "primary", 0)
 			near, far := suite.Join(t, dev, 0), suite.Join(t, dev, 1)
 			cut(true)
@@ -135,7 +135,7 @@ func TestIdleUnreachableCalleeGetsNoCall(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	dev := startDeclaring(t, "invoke: first")
-	primary, cut := joinOverLine(t, dev.Routers[0], "ws")
+	primary, cut := joinWithPacketFilter(t, dev.Routers[0], "ws")
 	registerBlocking(t, primary, "primary", 0)
 	registerBlocking(t, suite.Join(t, dev, 1), "standby", 0)
 	caller := suite.Join(t, dev, 1)
@@ -156,7 +156,7 @@ func TestUnreachableDuringALongCall(t *testing.T) {
 		t.Run(scheme, func(t *testing.T) {
 			t.Parallel()
 			dev := startDeclaring(t, "invoke: first, idempotent: true, concurrency: 1")
-			primary, cut := joinOverLine(t, dev.Routers[0], scheme)
+			primary, cut := joinWithPacketFilter(t, dev.Routers[0], scheme)
 			invoked := make(chan *wamptest.Message, 2)
 			if _, err := primary.Register(suite.URI, map[string]any{"invoke": "first"}, func(m *wamptest.Message) { invoked <- m }); err != nil {
 				t.Fatal(err)
@@ -175,7 +175,7 @@ func TestUnreachableDuringALongCall(t *testing.T) {
 func TestUnreachableAfterFreesAnIdleSingle(t *testing.T) {
 	t.Parallel()
 	dev := startDeclaring(t, "failover: {unreachableAfter: 2s}")
-	holder, cut := joinOverLine(t, dev.Routers[0], "tcp")
+	holder, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 	if _, err := holder.Register(suite.URI, nil, func(*wamptest.Message) {}); err != nil {
 		t.Fatal(err)
 	}
@@ -198,9 +198,9 @@ func TestRawSocketClientsOfADeadHostAreDropped(t *testing.T) {
 			c.Limits.KeepAlive = &metav1.Duration{Duration: time.Second}
 		}
 	})
-	alive, _ := joinOverLine(t, dev.Routers[0], "tcp")
+	alive, _ := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 	for _, topic := range []string{"com.example.quiet", "wamp.registration.on_create"} {
-		c, cut := joinOverLine(t, dev.Routers[0], "tcp")
+		c, cut := joinWithPacketFilter(t, dev.Routers[0], "tcp")
 		c.Listen(topic, nil)
 		cut(true)
 	}

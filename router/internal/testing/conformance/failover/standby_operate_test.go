@@ -21,12 +21,12 @@ const (
 	// reconnectWithin is the longest time that a callee needs to connect again.
 	reconnectWithin = 1500 * time.Millisecond
 	// maxStall is how long a call may wait while all instances are registered and idle.
-	maxStall    = 500 * time.Millisecond
-	operatedFor = 14 * time.Second
+	maxStall       = 500 * time.Millisecond
+	changesLastFor = 14 * time.Second
 )
 
-// operated is a service of three instances and two procedures. A seed determines its settings and the changes that the test makes.
-type operated struct {
+// randomService is a service of three instances and two procedures. A seed determines its settings and the changes that the test makes.
+type randomService struct {
 	t   *testing.T
 	c   *routertest.Cluster
 	ctx context.Context // ctx ends when the test stops making changes.
@@ -48,8 +48,8 @@ type operated struct {
 	active time.Time                 // active is when an instance last joined, began a call or ended one.
 }
 
-func newOperated(seed uint64) *operated {
-	o := &operated{away: 3, random: rand.New(rand.NewPCG(seed, 0)), open: map[string]map[string]int{}, last: map[string]string{}}
+func newRandomService(seed uint64) *randomService {
+	o := &randomService{away: 3, random: rand.New(rand.NewPCG(seed, 0)), open: map[string]map[string]int{}, last: map[string]string{}}
 	maybe := func(to *[]string, field string) bool {
 		chosen := o.pick(2) == 0
 		if chosen {
@@ -78,34 +78,34 @@ func newOperated(seed uint64) *operated {
 	return o
 }
 
-func (o *operated) pick(n int) int {
+func (o *randomService) pick(n int) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.random.IntN(n)
 }
 
 // pause sleeps for a random duration below most, and reports whether the test is still making changes.
-func (o *operated) pause(most time.Duration) bool {
+func (o *randomService) pause(most time.Duration) bool {
 	time.Sleep(time.Duration(o.pick(int(most))))
 	return o.ctx.Err() == nil
 }
 
-func (o *operated) note(format string, args ...any) {
+func (o *randomService) note(format string, args ...any) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.trace = append(o.trace, fmt.Sprintf("%v ", time.Since(o.began).Round(time.Millisecond))+fmt.Sprintf(format, args...))
 }
 
-func (o *operated) fail(format string, args ...any) {
+func (o *randomService) fail(format string, args ...any) {
 	o.note("WRONG: "+format, args...)
 	o.t.Fail()
 }
 
-func (o *operated) pattern(name string) string {
+func (o *randomService) pattern(name string) string {
 	return map[string]string{"exact": "svc." + name + ".x", "prefix": "svc." + name, "wildcard": "svc." + name + "."}[o.match]
 }
 
-func (o *operated) documents() string {
+func (o *randomService) documents() string {
 	documents := routertest.OpenRealm + standbyTokens()
 	if o.majority {
 		documents += majorityOfThree
@@ -118,7 +118,7 @@ func (o *operated) documents() string {
 }
 
 // serve runs an instance that reconnects as Autobahn does: after the end of a session it waits, and begins a new one.
-func (o *operated) serve(instance string, stop <-chan struct{}) {
+func (o *randomService) serve(instance string, stop <-chan struct{}) {
 	host := o.c.ClientHost("10.0.2.1" + instance[1:])
 	for {
 		valid := time.Hour
@@ -163,14 +163,14 @@ func (o *operated) serve(instance string, stop <-chan struct{}) {
 	}
 }
 
-func (o *operated) countAway(n int) {
+func (o *randomService) countAway(n int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.away, o.active = o.away+n, time.Now()
 }
 
 // stalled reports whether a call has waited for maxStall while all instances were connected and idle.
-func (o *operated) stalled(since time.Time) bool {
+func (o *randomService) stalled(since time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.away > 0 || min(time.Since(since), time.Since(o.active)) < maxStall {
@@ -180,7 +180,7 @@ func (o *operated) stalled(since time.Time) bool {
 	return true
 }
 
-func (o *operated) register(session *wamptest.Client, instance, name string, answered func()) {
+func (o *randomService) register(session *wamptest.Client, instance, name string, answered func()) {
 	for {
 		_, err := session.Register(o.pattern(name), map[string]any{"invoke": o.invoke, "match": o.match}, func(m *wamptest.Message) {
 			o.work(session, instance, name, m)
@@ -192,7 +192,7 @@ func (o *operated) register(session *wamptest.Client, instance, name string, ans
 	}
 }
 
-func (o *operated) work(session *wamptest.Client, instance, name string, m *wamptest.Message) {
+func (o *randomService) work(session *wamptest.Client, instance, name string, m *wamptest.Message) {
 	if o.keyed {
 		name += fmt.Sprint(m.Args[0])
 	}
@@ -234,7 +234,7 @@ func (o *operated) work(session *wamptest.Client, instance, name string, m *wamp
 	})
 }
 
-func (o *operated) call(name string, reply <-chan *wamptest.Message) {
+func (o *randomService) call(name string, reply <-chan *wamptest.Message) {
 	for began := time.Now(); ; {
 		select {
 		case m := <-reply:
@@ -254,7 +254,7 @@ func (o *operated) call(name string, reply <-chan *wamptest.Message) {
 	}
 }
 
-func (o *operated) switchOver(operator *wamptest.Client) {
+func (o *randomService) switchOver(operator *wamptest.Client) {
 	to, began := fmt.Sprint("i", o.pick(3)), time.Now()
 	o.note("switchover to %s", to)
 	_, err := operator.CallWith(switchoverURI, []any{o.pattern("a")}, map[string]any{"to": to, "match": o.match})
@@ -265,7 +265,7 @@ func (o *operated) switchOver(operator *wamptest.Client) {
 }
 
 // edit changes settings that must not disturb the service.
-func (o *operated) edit() {
+func (o *randomService) edit() {
 	documents := o.documents()
 	for _, change := range [][2]string{
 		{"exclusive: true", "exclusive: false"}, {"[i0, i1]", "[i2, i0]"}, {"concurrency: 4", "concurrency: 6"}, {"returnWithin: 5s", "returnWithin: 4s"},
@@ -278,8 +278,8 @@ func (o *operated) edit() {
 	o.c.Declare(documents)
 }
 
-func (o *operated) run(t *testing.T, c *routertest.Cluster) {
-	ctx, cancel := context.WithTimeout(t.Context(), operatedFor)
+func (o *randomService) run(t *testing.T, c *routertest.Cluster) {
+	ctx, cancel := context.WithTimeout(t.Context(), changesLastFor)
 	defer cancel()
 	o.t, o.c, o.ctx, o.began = t, c, ctx, time.Now()
 	suite.Provide(t, c.Join(2), "other", func(*wamptest.Message) any {
@@ -345,7 +345,7 @@ func TestOperatedService(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			testrun.ReplayOnFailure(t, seed)
-			o := newOperated(seed)
+			o := newRandomService(seed)
 			routertest.Run(t, routertest.Config{Replicas: 3, Documents: o.documents(), Seed: seed}, o.run)
 		})
 	}

@@ -122,10 +122,10 @@ func (c *churn) use(realm, name string) []*wamptest.Client {
 	return clients
 }
 
-// rest sleeps for d and returns the census of the two lasting routers, with the numbers of their series and goroutines. Each
+// countAfter sleeps for d and returns the census of the two lasting routers, with the numbers of their series and goroutines. Each
 // number is the minimum of several samples, which excludes work in progress. The first router is stopped meanwhile, which
 // halves the cost of simulating that time.
-func (c *churn) rest(d time.Duration) map[string]int {
+func (c *churn) countAfter(d time.Duration) map[string]int {
 	c.Kill(0)
 	time.Sleep(d)
 	least := c.count()
@@ -176,11 +176,11 @@ func TestNamesAreForgotten(t *testing.T) {
 			routertest.Run(t, cfg, func(t *testing.T, cluster *routertest.Cluster) {
 				c := &churn{Cluster: cluster, t: t, policy: policy}
 				c.round(0) // a warm-up creates the state of the lasting realm and services
-				before := c.rest(rememberedFor)
+				before := c.countAfter(rememberedFor)
 				for number := range rounds {
 					c.round(1 + number)
 				}
-				after := c.rest(reportedFor)
+				after := c.countAfter(reportedFor)
 				for _, what := range slices.Sorted(maps.Keys(after)) {
 					switch grown := after[what] - before[what]; {
 					case grown >= rounds:

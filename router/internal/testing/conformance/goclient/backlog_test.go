@@ -15,8 +15,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// backlogWorld has a job that reads com.news.orders, and a publisher at the last router.
-type backlogWorld struct {
+// backlogFixture has a job that reads com.news.orders, and a publisher at the last router.
+type backlogFixture struct {
 	*routertest.Cluster
 	t         *testing.T
 	ledger    ledger
@@ -28,17 +28,17 @@ const (
 	sharedHistory = "{uri: com.news., match: prefix, limit: 40}"
 )
 
-func runBacklog(t *testing.T, routers int, history string, test func(*backlogWorld)) {
+func runBacklog(t *testing.T, routers int, history string, test func(*backlogFixture)) {
 	t.Helper()
 	documents := strings.Replace(billingService, "\n---", "  eventHistory: ["+history+"]\n---", 1)
 	documents = strings.Replace(documents, "Majority", fmt.Sprint("Majority, replicas: ", routers), 1)
 	routertest.Run(t, routertest.Config{Replicas: routers, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-		test(&backlogWorld{Cluster: c, t: t, publisher: dial(t, virtual(c, routers-1))})
+		test(&backlogFixture{Cluster: c, t: t, publisher: dial(t, virtual(c, routers-1))})
 	})
 }
 
 // start starts an instance at the first router, whose job needs some time for each event.
-func (w *backlogWorld) start(each time.Duration) (stop func()) {
+func (w *backlogFixture) start(each time.Duration) (stop func()) {
 	service := newService(w.Cluster, "one", 0)
 	service.Procedure("com.billing.echo", echo)
 	service.Job(func(ctx context.Context, lease *client.Lease) error {
@@ -62,7 +62,7 @@ func (w *backlogWorld) start(each time.Duration) (stop func()) {
 	return stop
 }
 
-func (w *backlogWorld) publish(topic string, events int) {
+func (w *backlogFixture) publish(topic string, events int) {
 	for i := range events {
 		publish(w.t, w.publisher, "com.news."+topic, i)
 	}
@@ -70,7 +70,7 @@ func (w *backlogWorld) publish(topic string, events int) {
 
 // expect waits for the next renewal of the lease, and then checks that the job's problems and notices match the regular
 // expression.
-func (w *backlogWorld) expect(pattern string) {
+func (w *backlogFixture) expect(pattern string) {
 	w.t.Helper()
 	time.Sleep(3 * time.Second)
 	var reported view.Problems
@@ -92,7 +92,7 @@ func (w *backlogWorld) expect(pattern string) {
 	}
 }
 
-func (w *backlogWorld) expectMetric(name string, want float64) {
+func (w *backlogFixture) expectMetric(name string, want float64) {
 	w.t.Helper()
 	if got := w.Metrics().Sum("job_"+name, `topic="com.news.orders"`); got != want {
 		w.t.Errorf("%s is %v, want %v", name, got, want)
@@ -103,7 +103,7 @@ func TestBacklogIsShownBeforeAndAfterItIsLost(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	for _, history := range []string{ownHistory, sharedHistory} {
-		runBacklog(t, 1, history, func(w *backlogWorld) {
+		runBacklog(t, 1, history, func(w *backlogFixture) {
 			stop := w.start(time.Hour)
 			w.expect("")
 			w.publish("orders", 10)
@@ -131,7 +131,7 @@ func TestBacklogIsShownBeforeAndAfterItIsLost(t *testing.T) {
 
 func TestJobThatCatchesUpHasNoProblem(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 1, ownHistory, func(w *backlogWorld) {
+	runBacklog(t, 1, ownHistory, func(w *backlogFixture) {
 		w.start(100 * time.Millisecond)
 		w.publish("orders", 100)
 		w.expect(`problem JobBehindHistory: .*`)
@@ -142,7 +142,7 @@ func TestJobThatCatchesUpHasNoProblem(t *testing.T) {
 
 func TestOtherTopicsProveNoLoss(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 1, sharedHistory, func(w *backlogWorld) {
+	runBacklog(t, 1, sharedHistory, func(w *backlogFixture) {
 		stop := w.start(time.Hour)
 		w.publish("prices", 100)
 		w.expect("")
@@ -158,7 +158,7 @@ func TestOtherTopicsProveNoLoss(t *testing.T) {
 
 func TestEventsForOthersProveNoLoss(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 1, ownHistory, func(w *backlogWorld) {
+	runBacklog(t, 1, ownHistory, func(w *backlogFixture) {
 		stop := w.start(0)
 		stop()
 		for range 50 {
@@ -174,7 +174,7 @@ func TestEventsForOthersProveNoLoss(t *testing.T) {
 
 func TestEventsForTheJobProveALoss(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 1, ownHistory, func(w *backlogWorld) {
+	runBacklog(t, 1, ownHistory, func(w *backlogFixture) {
 		stop := w.start(time.Hour)
 		for range 50 {
 			options := client.Options{"acknowledge": true, "exclude_authrole": []any{"auditor"}}
@@ -191,7 +191,7 @@ func TestEventsForTheJobProveALoss(t *testing.T) {
 
 func TestBacklogWithoutHistoryIsNoProblem(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 1, "", func(w *backlogWorld) {
+	runBacklog(t, 1, "", func(w *backlogFixture) {
 		w.start(time.Hour)
 		w.publish("orders", 50)
 		w.expect(`notice JobBehind: .* 50 events of com.news.orders.\nnotice JobGap: .*`)
@@ -200,7 +200,7 @@ func TestBacklogWithoutHistoryIsNoProblem(t *testing.T) {
 
 func TestLossOutlastsRestartsAndManyTopics(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 3, ownHistory+", {uri: com.news.devices., match: prefix, limit: 1}", func(w *backlogWorld) {
+	runBacklog(t, 3, ownHistory+", {uri: com.news.devices., match: prefix, limit: 1}", func(w *backlogFixture) {
 		stop := w.start(0)
 		stop()
 		w.publish("orders", 41)
@@ -218,7 +218,7 @@ func TestLossOutlastsRestartsAndManyTopics(t *testing.T) {
 
 func TestCrashOfARouterProvesNoLoss(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 3, ownHistory, func(w *backlogWorld) {
+	runBacklog(t, 3, ownHistory, func(w *backlogFixture) {
 		w.start(0)
 		w.publish("orders", 50)
 		w.expect("")
@@ -230,7 +230,7 @@ func TestCrashOfARouterProvesNoLoss(t *testing.T) {
 
 func TestInvalidReadingCostsNoLease(t *testing.T) {
 	t.Parallel()
-	runBacklog(t, 1, ownHistory, func(w *backlogWorld) {
+	runBacklog(t, 1, ownHistory, func(w *backlogFixture) {
 		if _, err := w.publisher.Register(w.t.Context(), "com.billing.echo", echo); err != nil {
 			w.t.Fatal(err)
 		}

@@ -18,51 +18,51 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// lineDelay is the network delay in the tests of this file. It lets a context end before an answer arrives.
-const lineDelay = 2 * time.Millisecond
+// networkDelay is the network delay in the tests of this file. It lets a context end before an answer arrives.
+const networkDelay = 2 * time.Millisecond
 
 var sharedProcedure = client.Options{"invoke": "roundrobin"}
 
-// holding is a registration or subscription that a program has asked for.
-type holding struct {
+// binding is a registration or subscription that a program has asked for.
+type binding struct {
 	name      int
 	uri       string
 	procedure bool
 	events    atomic.Int32
-	// end unregisters or unsubscribes. It is nil while the holding is not established.
+	// end unregisters or unsubscribes. It is nil while the binding is not established.
 	end func(context.Context) error
 }
 
-// holder simulates a program that registers and subscribes while it runs. The observer's router never stops.
-type holder struct {
+// bindingFixture simulates a program that registers and subscribes while it runs. The observer's router never stops.
+type bindingFixture struct {
 	*routertest.Cluster
 	t        *testing.T
 	client   *client.Client
 	observer *client.Client
-	all      []*holding
+	all      []*binding
 }
 
 var heldURIs = []string{"com.example.a", "com.example.b"}
 
-func runHolder(t *testing.T, seed uint64, test func(*holder)) {
+func withBindingFixture(t *testing.T, seed uint64, test func(*bindingFixture)) {
 	routertest.Run(t, routertest.Config{Replicas: 3, Seed: seed}, func(t *testing.T, c *routertest.Cluster) {
-		c.Net.SetDelay(lineDelay, 0)
+		c.Net.SetDelay(networkDelay, 0)
 		cfg := virtual(c, 0, 1)
 		cfg.MaxBackoff = 100 * time.Millisecond
-		h := &holder{Cluster: c, t: t, client: dial(t, cfg), observer: dial(t, virtual(c, 2))}
+		h := &bindingFixture{Cluster: c, t: t, client: dial(t, cfg), observer: dial(t, virtual(c, 2))}
 		register(t, h.observer, "com.example.slow", takes(time.Second))
 		test(h)
 	})
 }
 
-func (h *holder) add(procedure bool, uri string) *holding {
-	one := &holding{name: len(h.all), uri: uri, procedure: procedure}
+func (h *bindingFixture) add(procedure bool, uri string) *binding {
+	one := &binding{name: len(h.all), uri: uri, procedure: procedure}
 	h.all = append(h.all, one)
 	return one
 }
 
 // begin registers or subscribes with a context that ends after limit.
-func (h *holder) begin(one *holding, limit time.Duration) {
+func (h *bindingFixture) begin(one *binding, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(h.t.Context(), limit)
 	defer cancel()
 	var err error
@@ -85,7 +85,7 @@ func (h *holder) begin(one *holding, limit time.Duration) {
 }
 
 // end unregisters or unsubscribes with a context that ends after limit.
-func (h *holder) end(one *holding, limit time.Duration) {
+func (h *bindingFixture) end(one *binding, limit time.Duration) {
 	if one.end == nil {
 		return
 	}
@@ -98,7 +98,7 @@ func (h *holder) end(one *holding, limit time.Duration) {
 }
 
 // router returns the index of the router to which the client is connected.
-func (h *holder) router() int {
+func (h *bindingFixture) router() int {
 	if strings.Contains(h.client.Session().Address, h.Address(0)) {
 		return 0
 	}
@@ -106,7 +106,7 @@ func (h *holder) router() int {
 }
 
 // check verifies that the program's registrations and subscriptions work, and that the routers list no others.
-func (h *holder) check() {
+func (h *bindingFixture) check() {
 	h.t.Helper()
 	time.Sleep(time.Second)
 	if _, err := h.client.Call(within(h.t), "wamp.session.count"); err != nil {
@@ -114,8 +114,8 @@ func (h *holder) check() {
 	}
 	for _, uri := range heldURIs {
 		publish(h.t, h.observer, uri, 1)
-		time.Sleep(20 * lineDelay)
-		var newest *holding
+		time.Sleep(20 * networkDelay)
+		var newest *binding
 		subscribed := false
 		for _, one := range h.all {
 			held := one.uri == uri && one.end != nil
@@ -140,7 +140,7 @@ func (h *holder) check() {
 	}
 }
 
-func (h *holder) ask(procedure string, args ...any) (answer any) {
+func (h *bindingFixture) ask(procedure string, args ...any) (answer any) {
 	h.t.Helper()
 	result, err := h.observer.Call(within(h.t), procedure, args...)
 	if err == nil {
@@ -152,7 +152,7 @@ func (h *holder) ask(procedure string, args ...any) (answer any) {
 	return answer
 }
 
-func (h *holder) expectListed(kind, uri string, want bool) {
+func (h *bindingFixture) expectListed(kind, uri string, want bool) {
 	h.t.Helper()
 	if listed := h.ask("wamp."+kind+".lookup", uri) != nil; listed != want {
 		h.t.Fatalf("the routers have a %s of %s: %v, want %v", kind, uri, listed, want)
@@ -161,36 +161,36 @@ func (h *holder) expectListed(kind, uri string, want bool) {
 
 func TestBindingsThatShareAnID(t *testing.T) {
 	t.Parallel()
-	for name, scenario := range map[string]func(h *holder, first, second *holding){
-		"the second binding times out": func(h *holder, first, second *holding) {
+	for name, scenario := range map[string]func(h *bindingFixture, first, second *binding){
+		"the second binding times out": func(h *bindingFixture, first, second *binding) {
 			h.begin(first, patience)
-			h.begin(second, lineDelay)
+			h.begin(second, networkDelay)
 		},
-		"the first binding times out": func(h *holder, first, second *holding) {
-			h.begin(first, lineDelay)
+		"the first binding times out": func(h *bindingFixture, first, second *binding) {
+			h.begin(first, networkDelay)
 			h.begin(second, patience)
 		},
-		"the first binding ends": func(h *holder, first, second *holding) {
+		"the first binding ends": func(h *bindingFixture, first, second *binding) {
 			h.begin(first, patience)
 			h.begin(second, patience)
 			h.end(first, patience)
 		},
-		"the second binding ends": func(h *holder, first, second *holding) {
+		"the second binding ends": func(h *bindingFixture, first, second *binding) {
 			h.begin(first, patience)
 			h.begin(second, patience)
 			h.end(second, patience)
 		},
-		"the context has ended": func(h *holder, first, _ *holding) {
+		"the context has ended": func(h *bindingFixture, first, _ *binding) {
 			for range 20 {
 				h.begin(first, patience)
 				h.end(first, 0)
 			}
 		},
-		"the context has ended during a restore": func(h *holder, first, _ *holding) {
+		"the context has ended during a restore": func(h *bindingFixture, first, _ *binding) {
 			h.begin(first, patience)
 			h.Kill(0)
 			for !strings.Contains(h.client.Session().Address, h.Address(1)) {
-				time.Sleep(lineDelay / 2)
+				time.Sleep(networkDelay / 2)
 			}
 			synctest.Wait()
 			h.end(first, 0)
@@ -200,7 +200,7 @@ func TestBindingsThatShareAnID(t *testing.T) {
 	} {
 		for kind, procedure := range map[string]bool{"registration": true, "subscription": false} {
 			t.Run(kind+"/"+name, func(t *testing.T) {
-				runHolder(t, 1, func(h *holder) {
+				withBindingFixture(t, 1, func(h *bindingFixture) {
 					scenario(h, h.add(procedure, heldURIs[0]), h.add(procedure, heldURIs[0]))
 					h.check()
 				})
@@ -220,13 +220,13 @@ func (c lateConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if bytes.Contains(b[:n], []byte(c.marker)) {
 		c.coming <- true
-		time.Sleep(lineDelay)
+		time.Sleep(networkDelay)
 	}
 	return n, err
 }
 
 func TestShutdownAfterARevocationWaitsForHandlers(t *testing.T) {
-	for name, delay := range map[string]time.Duration{"known": 2 * lineDelay, "crossing": 0} {
+	for name, delay := range map[string]time.Duration{"known": 2 * networkDelay, "crossing": 0} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{Replicas: 1}, func(t *testing.T, c *routertest.Cluster) {
 				coming := make(chan bool, 1)
@@ -287,8 +287,8 @@ func TestUnregisterThatCrossesGoodbye(t *testing.T) {
 	})
 }
 
-// playRound begins and ends bindings at overlapping times, while the client's router may stop.
-func (h *holder) playRound(random *rand.Rand) {
+// runRound begins and ends bindings at overlapping times, while the client's router may stop.
+func (h *bindingFixture) runRound(random *rand.Rand) {
 	var steps sync.WaitGroup
 	router := h.router()
 	switch oneOf(random, "none", "none", "kill", "stop", "move") {
@@ -301,8 +301,8 @@ func (h *holder) playRound(random *rand.Rand) {
 	case "stop":
 		steps.Go(func() { h.Restart(router) })
 	}
-	limit := func() time.Duration { return oneOf(random, 0, lineDelay, 3*lineDelay, patience, patience) }
-	moment := func() time.Duration { return time.Duration(1+random.IntN(20)) * lineDelay / 4 }
+	limit := func() time.Duration { return oneOf(random, 0, networkDelay, 3*networkDelay, patience, patience) }
+	moment := func() time.Duration { return time.Duration(1+random.IntN(20)) * networkDelay / 4 }
 	for _, one := range h.all {
 		if one.end != nil && random.IntN(4) > 0 {
 			after := 5 * moment()
@@ -334,11 +334,11 @@ func (h *holder) playRound(random *rand.Rand) {
 func TestWhatAProgramHoldsWorks(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 2, 5, 100) {
-		runHolder(t, seed, func(h *holder) {
+		withBindingFixture(t, seed, func(h *bindingFixture) {
 			testrun.ReplayOnFailure(h.t, seed)
 			random := rand.New(rand.NewPCG(seed, 0))
 			for range 8 {
-				h.playRound(random)
+				h.runRound(random)
 				h.check()
 			}
 		})
@@ -350,7 +350,7 @@ func TestWhatAProgramHoldsWorks(t *testing.T) {
 func TestRefusalIsReportedOnlyToTheRequest(t *testing.T) {
 	t.Parallel()
 	routertest.Run(t, routertest.Config{Replicas: 1}, func(t *testing.T, c *routertest.Cluster) {
-		c.Net.SetDelay(lineDelay, 0)
+		c.Net.SetDelay(networkDelay, 0)
 		cfg := virtual(c, 0)
 		cfg.OnError = func(err error) { t.Errorf("OnError was called with %v, want no call", err) }
 		for range 20 {

@@ -29,7 +29,7 @@ func TestFollow(t *testing.T) {
 	}
 	publisher := connect(t, dev.Routers[0])
 	for topic, missed := range map[string][]string{"long": {"b", "c"}, "short": {"gap", "c"}, "none": {"gap"}} {
-		var wire line
+		var wire breakableDialer
 		var offline sync.Mutex
 		c := dial(t, client.Config{Addresses: []string{raw(dev.Routers[0])}, NetDial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			offline.Lock()

@@ -17,18 +17,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// batchStage has three routers, and a worker at the last one that runs one call at a time.
-type batchStage struct {
+// batchFixture has three routers, and a worker at the last one that runs one call at a time.
+type batchFixture struct {
 	*routertest.Cluster
 	t       *testing.T
 	arrived recorder
 	open    sync.WaitGroup
 }
 
-func runBatchStage(t *testing.T, fields string, takes time.Duration, test func(*batchStage)) {
+func withBatchFixture(t *testing.T, fields string, takes time.Duration, test func(*batchFixture)) {
 	documents := routertest.OpenRealm + "  http: {}\n" + routertest.Service("jobs", "invoke: roundrobin, concurrency: 1, "+fields)
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-		s := &batchStage{Cluster: c, t: t}
+		s := &batchFixture{Cluster: c, t: t}
 		register(t, dial(t, virtual(c, 2, 0)), "jobs.work", func(_ context.Context, call *client.Invocation) (any, error) {
 			s.arrived.add(&call.Message)
 			time.Sleep(takes)
@@ -40,7 +40,7 @@ func runBatchStage(t *testing.T, fields string, takes time.Duration, test func(*
 }
 
 // begin makes a call that must succeed.
-func (s *batchStage) begin(caller *client.Client, args ...any) {
+func (s *batchFixture) begin(caller *client.Client, args ...any) {
 	s.open.Add(1)
 	caller.Go(context.Background(), func(_ *client.Result, err error) {
 		defer s.open.Done()
@@ -51,7 +51,7 @@ func (s *batchStage) begin(caller *client.Client, args ...any) {
 }
 
 // expect waits for the answers, and checks that the numbers below n have arrived in order.
-func (s *batchStage) expect(n int) {
+func (s *batchFixture) expect(n int) {
 	s.t.Helper()
 	s.open.Wait()
 	got := s.arrived.all()
@@ -75,7 +75,7 @@ func TestBatchSurvivesARolloutOfAllRouters(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			runBatchStage(t, test.queue, time.Minute/time.Duration(test.calls), func(s *batchStage) {
+			withBatchFixture(t, test.queue, time.Minute/time.Duration(test.calls), func(s *batchFixture) {
 				caller := dial(s.t, virtual(s.Cluster, 0, 1, 2))
 				args := append([]any{0}, test.options...)
 				for n := range test.calls {
@@ -97,7 +97,7 @@ func TestBatchSurvivesARolloutOfAllRouters(t *testing.T) {
 func TestRepeatedCallsKeepTheirPositionAmongOthers(t *testing.T) {
 	t.Parallel()
 	for _, queue := range []string{"", "queue: {timeout: 15s}"} {
-		runBatchStage(t, queue, 400*time.Millisecond, func(s *batchStage) {
+		withBatchFixture(t, queue, 400*time.Millisecond, func(s *batchFixture) {
 			var callers []*client.Client
 			for _, routers := range [][]int{{0, 1, 2}, {1, 2}, {0, 1, 2}, {2}} {
 				callers = append(callers, dial(s.t, virtual(s.Cluster, routers...)))
@@ -116,7 +116,7 @@ func TestRepeatedCallsKeepTheirPositionAmongOthers(t *testing.T) {
 
 func TestRepeatedCallDoesNotProlongTheHoldOfOthers(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "hold: 6s", 0, func(s *batchStage) {
+	withBatchFixture(t, "hold: 6s", 0, func(s *batchFixture) {
 		for router := range 2 {
 			caller := dial(s.t, virtual(s.Cluster, router, 1))
 			s.open.Go(func() {
@@ -136,7 +136,7 @@ func TestRepeatedCallDoesNotProlongTheHoldOfOthers(t *testing.T) {
 // Without a backlog the client does not move. It repeats, in order, the calls that the router held before its GOODBYE.
 func TestHeldCallsKeepTheirOrderWithoutAMove(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "", 100*time.Millisecond, func(s *batchStage) {
+	withBatchFixture(t, "", 100*time.Millisecond, func(s *batchFixture) {
 		caller := dial(s.t, virtual(s.Cluster, 0, 1))
 		stopped := s.Drain(0)
 		time.Sleep(980 * time.Millisecond) // Call just before the stopping router disconnects its clients, after one second.
@@ -155,7 +155,7 @@ func TestHeldCallsKeepTheirOrderWithoutAMove(t *testing.T) {
 // Canceled calls do not block the calls that are repeated after a move. Some call is canceled in each phase of the move.
 func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {
+	withBatchFixture(t, "", 3*time.Second, func(s *batchFixture) {
 		s.Net.SetDelay(5*time.Millisecond, 0)
 		caller := dial(s.t, virtual(s.Cluster, 0, 1))
 		s.begin(caller, 0)
@@ -181,7 +181,7 @@ func TestCanceledCallsHoldUpNoRepeat(t *testing.T) {
 // would repeat the calls in any order.
 func TestCallerWithoutTheFeatureKeepsItsWaitingCalls(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "", time.Second, func(s *batchStage) {
+	withBatchFixture(t, "", time.Second, func(s *batchFixture) {
 		caller := s.JoinWith(0, map[string]any{"authextra": map[string]any{move.SupportsMovesKey: true}})
 		caller.Expect(move.NoticeSubscription, func(*wamptest.Message) {})
 		const calls = 8

@@ -74,7 +74,7 @@ func TestHeadersAreCopied(t *testing.T) {
 func TestHeadersAreRequestedForEachConnection(t *testing.T) {
 	t.Parallel()
 	host, seen := startGateway(t)
-	var wire line
+	var wire breakableDialer
 	errIssuer := errors.New("the issuer is down")
 	failures := make(chan error, 1)
 	requests := 0

@@ -16,11 +16,11 @@ import (
 )
 
 // dialMover returns a caller at the first router. It runs step in OnConnect of each session but its first.
-func (s *batchStage) dialMover(step func(caller *client.Client)) *client.Client {
+func (s *batchFixture) dialMover(step func(caller *client.Client)) *client.Client {
 	return s.dialMoverWith(virtual(s.Cluster, 0, 1), step)
 }
 
-func (s *batchStage) dialMoverWith(cfg client.Config, step func(caller *client.Client)) *client.Client {
+func (s *batchFixture) dialMoverWith(cfg client.Config, step func(caller *client.Client)) *client.Client {
 	var caller atomic.Pointer[client.Client]
 	cfg.OnConnect = func(client.Session) {
 		if c := caller.Load(); c != nil {
@@ -35,7 +35,7 @@ func (s *batchStage) dialMoverWith(cfg client.Config, step func(caller *client.C
 
 // heldCalls is a caller whose calls of jobs.held wait for a callee until it has moved.
 type heldCalls struct {
-	*batchStage
+	*batchFixture
 	caller *client.Client
 	// arrivals receives, for each call of jobs.held, the time since the caller's OnConnect step began.
 	arrivals chan time.Duration
@@ -43,12 +43,12 @@ type heldCalls struct {
 
 // runHeldCalls runs test with a caller that runs step in OnConnect after its move. The callee registers when step begins.
 func runHeldCalls(t *testing.T, step, test func(*heldCalls)) {
-	runHeldCallsWith(t, func(s *batchStage) client.Config { return virtual(s.Cluster, 0, 1) }, step, test)
+	runHeldCallsWith(t, func(s *batchFixture) client.Config { return virtual(s.Cluster, 0, 1) }, step, test)
 }
 
-func runHeldCallsWith(t *testing.T, config func(*batchStage) client.Config, step, test func(*heldCalls)) {
-	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
-		h := &heldCalls{batchStage: s, arrivals: make(chan time.Duration, 100)}
+func runHeldCallsWith(t *testing.T, config func(*batchFixture) client.Config, step, test func(*heldCalls)) {
+	withBatchFixture(t, "hold: 1m", 0, func(s *batchFixture) {
+		h := &heldCalls{batchFixture: s, arrivals: make(chan time.Duration, 100)}
 		callee := dial(s.t, virtual(s.Cluster, 1))
 		stepped := make(chan struct{})
 		h.caller = s.dialMoverWith(config(s), func(*client.Client) {
@@ -133,7 +133,7 @@ func (c prefixlessConn) Read(b []byte) (int, error) {
 }
 
 // atOlderRouters returns the configuration of a caller to which the routers look like those before 0.10.0.
-func (s *batchStage) atOlderRouters() client.Config {
+func (s *batchFixture) atOlderRouters() client.Config {
 	cfg := virtual(s.Cluster, 0, 1)
 	cfg.NetDial = func(ctx context.Context, network, address string) (net.Conn, error) {
 		nc, err := s.NetDial(ctx, network, address)
@@ -145,7 +145,7 @@ func (s *batchStage) atOlderRouters() client.Config {
 // The client refuses to send an addressed call to an older router, which would ignore the address and choose a callee itself.
 func TestAddressedCallIsNotSentToAnOlderRouter(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
+	withBatchFixture(t, "hold: 1m", 0, func(s *batchFixture) {
 		caller := dial(s.t, s.atOlderRouters())
 		for _, address := range []any{client.Instance("worker-0"), client.Options{"x_callee": 1}} {
 			_, err := caller.Call(s.t.Context(), "jobs.work", 0, address)
@@ -170,7 +170,7 @@ func TestCallOfAnotherURIReleasesTheRepeatsOfAnOlderRouter(t *testing.T) {
 		})
 		time.Sleep(5 * time.Second)
 	}
-	runHeldCallsWith(t, (*batchStage).atOlderRouters, step, func(h *heldCalls) {
+	runHeldCallsWith(t, (*batchFixture).atOlderRouters, step, func(h *heldCalls) {
 		h.call(h.t.Context(), 0)
 		<-h.Drain(0)
 		h.expectAt(300, 300)
@@ -189,7 +189,7 @@ func TestCallsOfAPatternKeepTheirOrderInAMove(t *testing.T) {
 		{"jobs.item.", "prefix", "jobs.item.n%d", true},
 		{"jobs..set", "wildcard", "jobs.n%d.set", true},
 	} {
-		runBatchStage(t, "", 0, func(s *batchStage) {
+		withBatchFixture(t, "", 0, func(s *batchFixture) {
 			_, err := dial(s.t, virtual(s.Cluster, 1)).Register(s.t.Context(), pattern.uri, func(_ context.Context, call *client.Invocation) (any, error) {
 				s.arrived.add(&call.Message)
 				time.Sleep(100 * time.Millisecond)
@@ -264,7 +264,7 @@ func TestCallWithLittleTimeReleasesEarlierRepeats(t *testing.T) {
 
 func TestRepeatsFollowSubscriptions(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "hold: 1m", 0, func(s *batchStage) {
+	withBatchFixture(t, "hold: 1m", 0, func(s *batchFixture) {
 		s.Net.SetDelay(5*time.Millisecond, 0)
 		caller := dial(s.t, virtual(s.Cluster, 0, 1))
 		const topics = 200 // This exceeds the number of subscriptions that the client restores at once.
@@ -297,7 +297,7 @@ func TestRepeatsFollowSubscriptions(t *testing.T) {
 // Repeated calls keep their order among those of another caller, also if OnConnect makes the first call of the new session.
 func TestRepeatsKeepTheirPositionBehindACallOfOnConnect(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {
+	withBatchFixture(t, "", 3*time.Second, func(s *batchFixture) {
 		other := dial(s.t, virtual(s.Cluster, 1))
 		register(s.t, other, "com.announce", echo)
 		mover := s.dialMover(func(caller *client.Client) {

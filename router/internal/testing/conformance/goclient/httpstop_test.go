@@ -13,7 +13,7 @@ import (
 // connection, and those steps take long if another router is slow.
 func TestStoppingRouterAnswersALateHTTPCall(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "rotation: Replica, queue: {timeout: 10s}", 3*time.Second, func(s *batchStage) {
+	withBatchFixture(t, "rotation: Replica, queue: {timeout: 10s}", 3*time.Second, func(s *batchFixture) {
 		stopped := s.Drain(0)
 		time.Sleep(900 * time.Millisecond)
 		s.Pause(1)
@@ -33,7 +33,7 @@ func TestStoppingRouterAnswersALateHTTPCall(t *testing.T) {
 // its next call just when the router closes the connection.
 func TestHTTPCallThatOutlastsTheStartOfADrainEndsItsConnection(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "", 3*time.Second, func(s *batchStage) {
+	withBatchFixture(t, "", 3*time.Second, func(s *batchFixture) {
 		web := &http.Client{Transport: &http.Transport{DialContext: s.NetDial}}
 		defer web.CloseIdleConnections()
 		s.open.Go(func() {
@@ -53,7 +53,7 @@ func TestHTTPCallThatOutlastsTheStartOfADrainEndsItsConnection(t *testing.T) {
 
 func TestHTTPCallThatStillWaitsAtTheDeadlineIsMarkedAsNotExecuted(t *testing.T) {
 	t.Parallel()
-	runBatchStage(t, "", 25*time.Second, func(s *batchStage) {
+	withBatchFixture(t, "", 25*time.Second, func(s *batchFixture) {
 		s.begin(dial(s.t, virtual(s.Cluster, 1)), 0)
 		time.Sleep(time.Second)
 		stopped := s.Drain(0)

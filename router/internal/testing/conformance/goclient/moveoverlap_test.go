@@ -101,7 +101,7 @@ func TestWhichCalleesMoveBesideAnOpenCall(t *testing.T) {
 // A callee that does not announce support for moving with open invocations moves only after it has answered them. The Go client of
 // 0.7.0 is such a callee: its Shutdown waits only for the invocations of the current session.
 func TestCalleeWithoutTheFeatureAnswersBeforeItMoves(t *testing.T) {
-	runMoveStage(t, routertest.Service("pool", overlappingPool), func(s *moveStage) {
+	withMoveFixture(t, routertest.Service("pool", overlappingPool), func(s *moveFixture) {
 		old := s.busy("ann")
 		invocations := make(chan *wamptest.Message, 1)
 		s.must(old.Register("pool.answer", map[string]any{"invoke": "roundrobin"}, func(m *wamptest.Message) { invocations <- m }))

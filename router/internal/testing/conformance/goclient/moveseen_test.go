@@ -16,9 +16,9 @@ import (
 
 // These tests check what other clients and authenticators see of a move.
 
-// moveStage has three routers, of which router 0 will stop. The application at router 2 admits every authid, and has a
+// moveFixture has three routers, of which router 0 will stop. The application at router 2 admits every authid, and has a
 // procedure that never answers.
-type moveStage struct {
+type moveFixture struct {
 	*routertest.Cluster
 	t   *testing.T
 	app *wamptest.Client
@@ -26,11 +26,11 @@ type moveStage struct {
 	extras chan any
 }
 
-// runMoveStage runs a test with further fields of the realm, or further documents.
-func runMoveStage(t *testing.T, more string, test func(*moveStage)) {
+// withMoveFixture runs a test with further fields of the realm, or further documents.
+func withMoveFixture(t *testing.T, more string, test func(*moveFixture)) {
 	documents := routertest.OpenRealm + "  authenticators: [{methods: [ticket], procedure: auth.login}]\n" + more
 	routertest.Run(t, routertest.Config{Replicas: 3, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
-		s := &moveStage{Cluster: c, t: t, app: c.Join(2), extras: make(chan any, 100)}
+		s := &moveFixture{Cluster: c, t: t, app: c.Join(2), extras: make(chan any, 100)}
 		s.must(s.app.Register("auth.login", nil, func(m *wamptest.Message) {
 			s.extras <- m.Args[2].(map[string]any)["authextra"]
 			s.app.Yield(m, "all")
@@ -40,7 +40,7 @@ func runMoveStage(t *testing.T, more string, test func(*moveStage)) {
 	})
 }
 
-func (s *moveStage) must(_ any, err error) {
+func (s *moveFixture) must(_ any, err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
@@ -48,7 +48,7 @@ func (s *moveStage) must(_ any, err error) {
 }
 
 // tryJoin opens a session that is able to move. It is anonymous if authID is empty. predecessor may be nil.
-func (s *moveStage) tryJoin(router int, authID string, predecessor *wamptest.Client) (*wamptest.Client, error) {
+func (s *moveFixture) tryJoin(router int, authID string, predecessor *wamptest.Client) (*wamptest.Client, error) {
 	defer time.Sleep(200 * time.Millisecond)
 	extra := map[string]any{move.SupportsMovesKey: true}
 	if predecessor != nil {
@@ -63,7 +63,7 @@ func (s *moveStage) tryJoin(router int, authID string, predecessor *wamptest.Cli
 	return wamptest.LogIn(s.t, conn, routertest.Realm, login)
 }
 
-func (s *moveStage) join(router int, authID string, predecessor *wamptest.Client) *wamptest.Client {
+func (s *moveFixture) join(router int, authID string, predecessor *wamptest.Client) *wamptest.Client {
 	s.t.Helper()
 	c, err := s.tryJoin(router, authID, predecessor)
 	s.must(c, err)
@@ -71,7 +71,7 @@ func (s *moveStage) join(router int, authID string, predecessor *wamptest.Client
 }
 
 // busy returns a session at router 0 with an open call.
-func (s *moveStage) busy(authID string) *wamptest.Client {
+func (s *moveFixture) busy(authID string) *wamptest.Client {
 	c := s.join(0, authID, nil)
 	c.Expect(move.NoticeSubscription, func(*wamptest.Message) {})
 	c.StartCall("com.example.hang")
@@ -80,7 +80,7 @@ func (s *moveStage) busy(authID string) *wamptest.Client {
 
 // drain starts to drain router 0, and returns when the busy sessions have received the notice. finish ends their calls, and
 // waits until the router has stopped.
-func (s *moveStage) drain() (finish func()) {
+func (s *moveFixture) drain() (finish func()) {
 	stopped := s.Drain(0)
 	time.Sleep(1500 * time.Millisecond)
 	return func() {
@@ -89,19 +89,19 @@ func (s *moveStage) drain() (finish func()) {
 	}
 }
 
-func (s *moveStage) move(old *wamptest.Client) {
+func (s *moveFixture) move(old *wamptest.Client) {
 	s.t.Helper()
 	s.must(old.Call(move.PrepareProcedure))
 	s.must(old.Call(move.Procedure))
 }
 
-func (s *moveStage) isListed(c *wamptest.Client) bool {
+func (s *moveFixture) isListed(c *wamptest.Client) bool {
 	_, err := s.app.Call("wamp.session.get", uint64(c.ID))
 	return err == nil
 }
 
 // watch returns a function that checks the topics of all events since its last call.
-func (s *moveStage) watch() func(want ...string) {
+func (s *moveFixture) watch() func(want ...string) {
 	topics := make(chan string, 100)
 	for name, topic := range map[string]string{"join": "wamp.session.on_join", "leave": "wamp.session.on_leave", "hello": "com.example.hello"} {
 		s.must(s.app.Subscribe(topic, func(*wamptest.Message) { topics <- name }))
@@ -121,7 +121,7 @@ func (s *moveStage) watch() func(want ...string) {
 
 func TestMoveLooksLikeAReconnect(t *testing.T) {
 	for _, idle := range []time.Duration{0, time.Second} {
-		runMoveStage(t, "", func(s *moveStage) {
+		withMoveFixture(t, "", func(s *moveFixture) {
 			old := s.busy("ann")
 			expect := s.watch()
 			defer s.drain()()
@@ -141,7 +141,7 @@ func TestMoveLooksLikeAReconnect(t *testing.T) {
 }
 
 func TestOnlyAnUnusedSuccessorIsHidden(t *testing.T) {
-	runMoveStage(t, "", func(s *moveStage) {
+	withMoveFixture(t, "", func(s *moveFixture) {
 		old := s.busy("ann")
 		expect := s.watch()
 		s.join(1, "ann", old) // This successor is visible, because the old session's router is not stopping.
@@ -164,7 +164,7 @@ func TestKillEndsUnlistedSessions(t *testing.T) {
 	for _, moved := range []bool{false, true} {
 		for _, by := range []string{"authid", "authrole", "all", "the listed id", "the unlisted id"} {
 			t.Run(fmt.Sprint(by, ", moved: ", moved), func(t *testing.T) {
-				runMoveStage(t, "", func(s *moveStage) {
+				withMoveFixture(t, "", func(s *moveFixture) {
 					listed := s.busy("ann")
 					defer s.drain()()
 					unlisted := s.join(1, "ann", listed)
@@ -201,7 +201,7 @@ func TestKillEndsUnlistedSessions(t *testing.T) {
 }
 
 func TestKillSparesTheKillerAndOtherUsers(t *testing.T) {
-	runMoveStage(t, "", func(s *moveStage) {
+	withMoveFixture(t, "", func(s *moveFixture) {
 		old := s.busy("ann")
 		open := old.StartCall("com.example.hang")
 		defer s.drain()()
@@ -228,7 +228,7 @@ metadata: {name: test}
 spec: {replicas: 3, realmLimits: [{realm: realm1, sessions: 3}]}
 `
 	for _, user := range []string{"ann", ""} {
-		runMoveStage(t, threeSessions, func(s *moveStage) {
+		withMoveFixture(t, threeSessions, func(s *moveFixture) {
 			refused := func(what string, router int, authID string, predecessor *wamptest.Client) {
 				if _, err := s.tryJoin(router, authID, predecessor); wamptest.URI(err) != wamp.ErrUnavailable {
 					s.t.Errorf("user %q, %s: got error %v, want %v", user, what, err, wamp.ErrUnavailable)
@@ -256,7 +256,7 @@ spec: {replicas: 3, realmLimits: [{realm: realm1, sessions: 3}]}
 
 func TestRealmWithoutMovesKeepsABusySession(t *testing.T) {
 	for setting, stays := range map[string]bool{"Enabled": false, "Disabled": true} {
-		runMoveStage(t, "  sessionMoves: "+setting, func(s *moveStage) {
+		withMoveFixture(t, "  sessionMoves: "+setting, func(s *moveFixture) {
 			caller := dial(s.t, virtual(s.Cluster, 0, 1))
 			first := caller.Session().ID
 			caller.Go(s.t.Context(), func(*client.Result, error) {}, "com.example.hang")
@@ -270,7 +270,7 @@ func TestRealmWithoutMovesKeepsABusySession(t *testing.T) {
 }
 
 func TestAuthenticatorDoesNotSeeThatAClientMoves(t *testing.T) {
-	runMoveStage(t, "", func(s *moveStage) {
+	withMoveFixture(t, "", func(s *moveFixture) {
 		for value, want := range map[any]string{true: "map[instance:a]", "e2-e4": "map[instance:a moves:e2-e4]"} {
 			login := wamptest.WithTicket("ann", "secret")
 			login.Extra = map[string]any{"instance": "a", move.SupportsMovesKey: value}

@@ -69,8 +69,8 @@ func oddPayload(random *rand.Rand, f wamp.Format) wamp.Payload {
 	return wamp.Payload{Format: f, Args: fmt.Appendf(nil, syntax.list, value), Kwargs: fmt.Appendf(nil, syntax.entry, key(), value)}
 }
 
-// deliverOddly sends a payload to a new client as an event, an invocation, a result and an error. It returns how many arrived.
-func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f wamp.Format) int {
+// deliverPayload sends a payload to a new client as an event, an invocation, a result and an error. It returns how many arrived.
+func deliverPayload(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f wamp.Format) int {
 	cfg := virtual(c, 0)
 	cfg.Serialization = f
 	receiver := dial(t, cfg)
@@ -104,7 +104,7 @@ func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f w
 		if kind == wamp.Publish || kind == wamp.Call {
 			sender.Start(m)
 		} else {
-			fetchOddly(t, sender, receiver, m, read)
+			callWithAnswer(t, sender, receiver, m, read)
 		}
 		time.Sleep(20 * time.Millisecond)
 		sender.Kill()
@@ -115,8 +115,8 @@ func deliverOddly(t *testing.T, c *routertest.Cluster, payload wamp.Payload, f w
 	return int(arrived.Load())
 }
 
-// fetchOddly makes a call to which the callee sends the given answer, and passes the payload that arrives to read.
-func fetchOddly(t *testing.T, callee *wamptest.Client, caller *client.Client, answer *wamp.Message, read func([]any, map[string]any)) {
+// callWithAnswer makes a call to which the callee sends the given answer, and passes the payload that arrives to read.
+func callWithAnswer(t *testing.T, callee *wamptest.Client, caller *client.Client, answer *wamp.Message, read func([]any, map[string]any)) {
 	_, err := callee.Register("odd.give", nil, func(call *wamptest.Message) {
 		answer.Request = call.Request
 		_ = callee.Send(answer)
@@ -149,7 +149,7 @@ func TestNoValueEndsASession(t *testing.T) {
 			const values = 100
 			arrived := 0
 			for range values {
-				arrived += deliverOddly(t, c, oddPayload(random, oneOf(random, formats...)), oneOf(random, formats...))
+				arrived += deliverPayload(t, c, oddPayload(random, oneOf(random, formats...)), oneOf(random, formats...))
 			}
 			if arrived < 2*values {
 				t.Errorf("only %d of %d messages arrived", arrived, 4*values)
@@ -287,7 +287,7 @@ func TestTooDeepDetailsFailAlone(t *testing.T) {
 				if kind == wamp.Publish || kind == wamp.Call {
 					sender.Start(m)
 				} else {
-					fetchOddly(t, sender, receiver, m, func([]any, map[string]any) {})
+					callWithAnswer(t, sender, receiver, m, func([]any, map[string]any) {})
 				}
 				time.Sleep(time.Second)
 				sender.Kill()

@@ -15,13 +15,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// line dials connections, and can cut all of them.
-type line struct {
+// breakableDialer dials connections, and can cut all of them.
+type breakableDialer struct {
 	mu    sync.Mutex
 	conns []net.Conn
 }
 
-func (l *line) dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (l *breakableDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	nc, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err == nil {
 		l.mu.Lock()
@@ -31,7 +31,7 @@ func (l *line) dial(ctx context.Context, network, address string) (net.Conn, err
 	return nc, err
 }
 
-func (l *line) cut() {
+func (l *breakableDialer) cut() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, nc := range l.conns {
@@ -42,7 +42,7 @@ func (l *line) cut() {
 
 func TestConnectsAgain(t *testing.T) {
 	dev := start(t, 2)
-	var wire line
+	var wire breakableDialer
 	connected, failed := make(chan client.Session, 10), make(chan error, 100)
 	c := dial(t, client.Config{
 		Addresses: []string{raw(dev.Routers[0]), raw(dev.Routers[1])}, NetDial: wire.dial,

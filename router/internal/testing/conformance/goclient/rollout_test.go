@@ -78,7 +78,7 @@ func (p rolloutPlan) run(t *testing.T, seed uint64) {
 	routertest.Run(t, routertest.Config{Replicas: rolloutRouters, Seed: seed, Documents: documents}, func(t *testing.T, c *routertest.Cluster) {
 		c.Net.SetDelay(p.roundTrip/4, p.roundTrip/2)
 		r := &rollout{rolloutPlan: p, t: t, cluster: c}
-		r.play()
+		r.execute()
 	})
 }
 
@@ -95,7 +95,7 @@ type rollout struct {
 	stopping atomic.Int64
 }
 
-func (r *rollout) play() {
+func (r *rollout) execute() {
 	const httpCallers = 3
 	r.stopping.Store(-1)
 	for worker := range r.workers {

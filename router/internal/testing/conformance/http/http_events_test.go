@@ -11,8 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// remembered declares a history of com.example.stored.
-const remembered = `
+// historyRealm declares a history of com.example.stored.
+const historyRealm = `
 apiVersion: wamp-operator.io/v1alpha1
 kind: WampRealm
 metadata: {name: streams}
@@ -33,7 +33,7 @@ spec:
 // An HTTP event stream delivers the events of all replicas, and can resume at another replica after its last event.
 func TestEventStreams(t *testing.T) {
 	t.Parallel()
-	suite.Declared(t, remembered, func(t *testing.T, dev *router.Dev, _ func(string)) {
+	suite.Declared(t, historyRealm, func(t *testing.T, dev *router.Dev, _ func(string)) {
 		replica := func(i int) *router.Router { return dev.Routers[i%len(dev.Routers)] }
 		publisher := wamptest.Join(t, suite.RawSocket(replica(1)), "streams", wamp.MessagePack)
 		publish := func(topic string, arg any) {

@@ -13,13 +13,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// slowDisk is a router host that delivers the documents only when the test calls apply.
-type slowDisk struct {
+// delayedDocumentsHost is a router host that delivers the documents only when the test calls apply.
+type delayedDocumentsHost struct {
 	*memnet.Host
 	apply func(*config.Documents, error)
 }
 
-func (d *slowDisk) WatchDocuments(apply func(*config.Documents, error)) { d.apply = apply }
+func (d *delayedDocumentsHost) WatchDocuments(apply func(*config.Documents, error)) { d.apply = apply }
 
 func TestRequestWaitsForTheFirstDocuments(t *testing.T) {
 	t.Parallel()
@@ -38,7 +38,7 @@ func TestRequestWaitsForTheFirstDocuments(t *testing.T) {
 		{"ws", time.Minute, http.StatusMethodNotAllowed},
 	} {
 		routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-			disk := &slowDisk{Host: c.ClientHost("10.0.2.1")}
+			disk := &delayedDocumentsHost{Host: c.ClientHost("10.0.2.1")}
 			configuration := &v1alpha1.RouterConfiguration{
 				Listen: ":8080", Admin: v1alpha1.RouterAdmin{Listen: ":9090"}, EventLoop: v1alpha1.EventLoopDisabled,
 			}

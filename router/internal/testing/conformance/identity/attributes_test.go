@@ -19,14 +19,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// witnesses are the callees, subscribers and authorizer of a realm. They report the attributes that they get.
-type witnesses struct {
+// attributeObservers are the callees, subscribers and authorizer of a realm. They report the attributes that they get.
+type attributeObservers struct {
 	t    *testing.T
 	seen chan any
 }
 
-func newWitnesses(t *testing.T, c *routertest.Cluster, at int) *witnesses {
-	w := &witnesses{t: t, seen: make(chan any, 10)}
+func newAttributeObservers(t *testing.T, c *routertest.Cluster, at int) *attributeObservers {
+	w := &attributeObservers{t: t, seen: make(chan any, 10)}
 	client := c.Join(at)
 	called := func(m *wamptest.Message) any {
 		w.seen <- wamptest.Details(m)[contract.CallerAttributes]
@@ -48,8 +48,8 @@ func newWitnesses(t *testing.T, c *routertest.Cluster, at int) *witnesses {
 	return w
 }
 
-// saw checks that the next reported attributes name tenant, or are absent if tenant is empty.
-func (w *witnesses) saw(what, tenant string) {
+// expectTenant checks that the next reported attributes name tenant, or are absent if tenant is empty.
+func (w *attributeObservers) expectTenant(what, tenant string) {
 	w.t.Helper()
 	var want any
 	if tenant != "" {
@@ -106,7 +106,7 @@ func TestNoClientCanSetAnAttribute(t *testing.T) {
 			}
 			run(t, cfg, func(t *testing.T, c *routertest.Cluster) {
 				random := rand.New(rand.NewPCG(uint64(seed), 0))
-				w := newWitnesses(t, c, 1)
+				w := newAttributeObservers(t, c, 1)
 				for range 8 {
 					for _, u := range users() {
 						forgeInSession(t, c, w, random, u)
@@ -123,7 +123,7 @@ func TestNoClientCanSetAnAttribute(t *testing.T) {
 	}
 }
 
-func forgeInSession(t *testing.T, c *routertest.Cluster, w *witnesses, random *rand.Rand, u user) {
+func forgeInSession(t *testing.T, c *routertest.Cluster, w *attributeObservers, random *rand.Rand, u user) {
 	format := wamp.Formats[random.IntN(len(wamp.Formats))]
 	conn := c.Dial(random.IntN(c.Size()), format)
 	hello := forgery(random, dict{"authmethods": []any{"ticket"}, "authid": u.authID, "authextra": forgery(random, nil)})
@@ -144,14 +144,14 @@ func forgeInSession(t *testing.T, c *routertest.Cluster, w *witnesses, random *r
 			_, answer := client.StartOptions(request.uri, options, nil)
 			<-answer
 		}
-		w.saw(request.uri, request.tenant)
+		w.expectTenant(request.uri, request.tenant)
 	}
 	must(client.CallWith("wamp.session.add_testament", []any{"named.topic", []any{}, dict{}}, dict{"publish_options": forgery(random, nil)}))
 	conn.CloseWith(transport.CloseNormal, "")
-	w.saw("testament", u.tenant)
+	w.expectTenant("testament", u.tenant)
 }
 
-func forgeByHTTP(c *routertest.Cluster, w *witnesses, random *rand.Rand, u user) {
+func forgeByHTTP(c *routertest.Cluster, w *attributeObservers, random *rand.Rand, u user) {
 	for _, path := range []string{"call/named.call", "publish/named.topic", "call/asked.call"} {
 		body := must(json.Marshal(dict{"options": forgery(random, nil), "kwargs": forgery(random, nil)}))
 		request := must(http.NewRequest(http.MethodPost, "http://"+c.Address(random.IntN(c.Size()))+"/realm1/"+path, bytes.NewReader(body)))
@@ -161,7 +161,7 @@ func forgeByHTTP(c *routertest.Cluster, w *witnesses, random *rand.Rand, u user)
 			request.SetBasicAuth(u.authID, u.ticket)
 		}
 		_ = must(c.HTTP().Do(request)).Body.Close()
-		w.saw("HTTP "+path, u.tenant)
+		w.expectTenant("HTTP "+path, u.tenant)
 	}
 }
 
@@ -184,11 +184,11 @@ func TestOnlyTheCalleeThatAsksGetsAttributes(t *testing.T) {
 
 func TestClaimsBecomeText(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		w := newWitnesses(t, c, 0)
+		w := newAttributeObservers(t, c, 0)
 		longest := strings.Repeat("ü", 1024-len("tenant"))
 		for want, claim := range map[string]any{"9007199254740993": int64(9007199254740993), "true": true, `["a&b","c"]`: []any{"a&b", "c"}, longest: longest} {
 			must(must(logIn(t, c, "", token(time.Hour, dict{"org": dict{"id": claim}}))).Call("named.call"))
-			w.saw("claim", want)
+			w.expectTenant("claim", want)
 		}
 		_, err := logIn(t, c, "", token(time.Hour, dict{"org": dict{"id": longest + "ü"}}))
 		if wamptest.URI(err) != wamp.ErrAuthenticationDenied || strings.Contains(err.Error(), "ü") {
@@ -199,7 +199,7 @@ func TestClaimsBecomeText(t *testing.T) {
 
 func TestChangedAttributesEndOnlyTheirSessions(t *testing.T) {
 	run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-		w := newWitnesses(t, c, 0)
+		w := newAttributeObservers(t, c, 0)
 		for tenant, change := range map[string][2]string{
 			"acme": {"tenant: acme", "tenant: umbrella"}, "globex": {"extra.org", "extra.team"}, "initech": {"org.id", "org.team"},
 		} {
@@ -212,7 +212,7 @@ func TestChangedAttributesEndOnlyTheirSessions(t *testing.T) {
 			for session, u := range sessions {
 				if u.tenant != tenant {
 					must(session.Call("named.call"))
-					w.saw("after the change", u.tenant)
+					w.expectTenant("after the change", u.tenant)
 				} else if end := session.End(); end.URI != wamp.CloseKilled {
 					t.Errorf("the session of %s has ended with %s, want %v", tenant, end.URI, wamp.CloseKilled)
 				}

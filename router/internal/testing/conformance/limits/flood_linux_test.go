@@ -107,7 +107,7 @@ func TestFlood(t *testing.T) {
 	lasts := cmp.Or(*floodTime, testrun.ByLevel(6*time.Second, 6*time.Second, 2*time.Minute))
 	round, longest := *floodFrom, time.Duration(0)
 	sent := int64(0)
-	for began := time.Now(); time.Since(began) < lasts || round < len(known); round++ {
+	for began := time.Now(); time.Since(began) < lasts || round < len(fixedPlans); round++ {
 		random := rand.New(rand.NewPCG(seed, uint64(round)))
 		plans := plansOf(round, random)
 		t.Logf("round %d:%s", round, listPlans(plans))
@@ -135,8 +135,8 @@ func TestFlood(t *testing.T) {
 // plansOf returns the clients' plans for a round.
 func plansOf(round int, random *rand.Rand) (plans []plan) {
 	switch {
-	case round < len(known):
-		return known[round : round+1]
+	case round < len(fixedPlans):
+		return fixedPlans[round : round+1]
 	case round%2 == 0: // In even rounds, all clients follow the same plan.
 		return []plan{anyPlan(random, 20<<20)}
 	}
@@ -200,7 +200,7 @@ func pair(t *testing.T, r *suite.Process) (caller *wamptest.Client) {
 func callUntil(t *testing.T, r *suite.Process, caller *wamptest.Client, over <-chan struct{}) (longest time.Duration) {
 	t.Helper()
 	for {
-		before, began := starved(r.Pid, os.Getpid()), time.Now()
+		before, began := readCPUDelays(r.Pid, os.Getpid()), time.Now()
 		select {
 		case m, ok := <-caller.StartCall(suite.URI):
 			if !ok || m.Type != wamp.Result || m.Args[0] != "still here" {
@@ -230,8 +230,8 @@ type delays struct {
 	threads []map[string]time.Duration
 }
 
-// starved reads the delays of processes from /proc/PID/task/TID/schedstat. See the kernel's sched-stats.rst.
-func starved(pids ...int) delays {
+// readCPUDelays reads the delays of processes from /proc/PID/task/TID/schedstat. See the kernel's sched-stats.rst.
+func readCPUDelays(pids ...int) delays {
 	d := delays{pids: pids}
 	for _, pid := range pids {
 		threads := map[string]time.Duration{}
@@ -250,7 +250,7 @@ func starved(pids ...int) delays {
 
 // since returns the CPU wait since d was read. It takes the thread with the longest wait in each process, and sums those waits.
 func (d delays) since() (sum time.Duration) {
-	for i, threads := range starved(d.pids...).threads {
+	for i, threads := range readCPUDelays(d.pids...).threads {
 		longest := time.Duration(0)
 		for file, waited := range threads {
 			longest = max(longest, waited-d.threads[i][file])

@@ -103,7 +103,7 @@ func (c *flooder) open() error {
 
 func (c *flooder) send(p *plan, encoded *bodies, r *rand.Rand) error {
 	hello := body{kind: wamp.Hello, uri: "realm1", dict: encoded.hello}
-	if !p.strange {
+	if !p.misplacedHello {
 		if err := c.write(hello.message(c.format, 0, 0, ""), p.cut && len(p.steps) == 0); err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (c *flooder) send(p *plan, encoded *bodies, r *rand.Rand) error {
 			if err := c.write(b.message(c.format, c.id(s.kind, r), c.given.Load(), tag), p.cut && last); err != nil {
 				return err
 			}
-			if p.strange && r.IntN(10) == 0 {
+			if p.misplacedHello && r.IntN(10) == 0 {
 				if err := c.write(hello.message(c.format, 0, 0, ""), false); err != nil {
 					return err
 				}

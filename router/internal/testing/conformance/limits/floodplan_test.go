@@ -28,12 +28,12 @@ const floodStay = 300 * time.Millisecond
 
 // plan describes the behavior of one flooding client.
 type plan struct {
-	hello   int  // hello is the size of the HELLO details in bytes.
-	strange bool // strange makes the client omit HELLO, or send it among the other messages.
-	steps   []step
-	cut     bool          // cut makes the client send only part of its last message.
-	deaf    bool          // deaf makes the client read nothing.
-	stays   time.Duration // stays is how long the client stays connected after its last message.
+	hello          int  // hello is the size of the HELLO details in bytes.
+	misplacedHello bool // misplacedHello makes the client omit HELLO, or send it among the other messages.
+	steps          []step
+	cut            bool          // cut makes the client send only part of its last message.
+	deaf           bool          // deaf makes the client read nothing.
+	stays          time.Duration // stays is how long the client stays connected after its last message.
 }
 
 // step is a number of messages of one kind.
@@ -53,7 +53,7 @@ type step struct {
 
 func (p plan) String() string {
 	var s strings.Builder
-	fmt.Fprintf(&s, "HELLO %d B, strange %t, deaf %t, cut %t, stays %v", p.hello, p.strange, p.deaf, p.cut, p.stays)
+	fmt.Fprintf(&s, "HELLO %d B, strange %t, deaf %t, cut %t, stays %v", p.hello, p.misplacedHello, p.deaf, p.cut, p.stays)
 	for _, at := range p.steps {
 		fmt.Fprintf(&s, "; %d %v %s", at.count, at.kind, at.uri)
 		if !at.same {
@@ -75,8 +75,8 @@ func (p *plan) bytes() int {
 
 var wildcard = map[string]any{"match": "wildcard"}
 
-// known lists the plans that every run begins with. Each can crash or exhaust a router that lacks the matching limit.
-var known = []plan{
+// fixedPlans lists the plans that every run begins with. Each can crash or exhaust a router that lacks the matching limit.
+var fixedPlans = []plan{
 	{steps: []step{{kind: wamp.Subscribe, count: 1, dots: 8 << 20, options: wildcard}}},
 	{steps: []step{{kind: wamp.Subscribe, count: 20, dots: 100 << 10, options: wildcard}}, stays: floodStay},
 	{hello: 15 << 20, cut: true, stays: floodStay},
@@ -126,7 +126,7 @@ var floodOptions = []map[string]any{
 
 // anyPlan returns a random plan whose messages are not much larger than most bytes.
 func anyPlan(r *rand.Rand, most int) plan {
-	p := plan{strange: r.IntN(6) == 0, cut: r.IntN(4) == 0, deaf: r.IntN(5) == 0, stays: time.Duration(r.IntN(1000)) * time.Millisecond}
+	p := plan{misplacedHello: r.IntN(6) == 0, cut: r.IntN(4) == 0, deaf: r.IntN(5) == 0, stays: time.Duration(r.IntN(1000)) * time.Millisecond}
 	if r.IntN(4) == 0 {
 		p.hello = anySize(r, most)
 	}

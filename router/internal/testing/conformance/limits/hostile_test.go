@@ -81,8 +81,8 @@ func TestNonsenseEndsItsOwnConnection(t *testing.T) {
 	suite.Eventually(t, "only the good session is left", func() bool { return dev.Routers[0].State().Sessions == 1 })
 }
 
-// impatient runs a test on one replica and on three, with a small send buffer and a write timeout of three seconds.
-func impatient(t *testing.T, test func(t *testing.T, dev *router.Dev)) {
+// withShortWriteTimeout runs a test on one replica and on three, with a small send buffer and a write timeout of three seconds.
+func withShortWriteTimeout(t *testing.T, test func(t *testing.T, dev *router.Dev)) {
 	for _, replicas := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d replicas", replicas), func(t *testing.T) {
 			test(t, suite.Start(t, replicas, func(c *router.DevConfig) {
@@ -97,8 +97,8 @@ func impatient(t *testing.T, test func(t *testing.T, dev *router.Dev)) {
 	}
 }
 
-// deaf returns a connection that has joined, sent request and read the answer. It reads nothing after that.
-func deaf(t *testing.T, dev *router.Dev, i int, request *wamp.Message) transport.Conn {
+// joinAndStopReading returns a connection that has joined, sent request and read the answer. It reads nothing after that.
+func joinAndStopReading(t *testing.T, dev *router.Dev, i int, request *wamp.Message) transport.Conn {
 	t.Helper()
 	conn := suite.Dial(t, dev.Routers[i%len(dev.Routers)], wamp.MessagePack)
 	for _, m := range []*wamp.Message{wamptest.Hello("realm1", wamp.MessagePack), request} {
@@ -132,9 +132,9 @@ func stalls(t *testing.T, dev *router.Dev) (n int) {
 func TestCalleeThatStopsReading(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	impatient(t, func(t *testing.T, dev *router.Dev) {
+	withShortWriteTimeout(t, func(t *testing.T, dev *router.Dev) {
 		const procedure, calls = "com.example.deaf", 150
-		deaf(t, dev, 0, &wamp.Message{Type: wamp.Register, Request: 1, URI: procedure})
+		joinAndStopReading(t, dev, 0, &wamp.Message{Type: wamp.Register, Request: 1, URI: procedure})
 		callee := suite.Join(t, dev, 1)
 		if _, err := callee.Register(suite.URI, nil, func(m *wamptest.Message) { callee.Yield(m, "still here") }); err != nil {
 			t.Fatal(err)
@@ -181,9 +181,9 @@ func TestCalleeThatStopsReading(t *testing.T) {
 func TestSubscriberThatStopsReading(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	impatient(t, func(t *testing.T, dev *router.Dev) {
+	withShortWriteTimeout(t, func(t *testing.T, dev *router.Dev) {
 		const topic, events = "com.example.deaf", 150
-		conn := deaf(t, dev, 0, &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: topic})
+		conn := joinAndStopReading(t, dev, 0, &wamp.Message{Type: wamp.Subscribe, Request: 1, URI: topic})
 		heard := suite.Join(t, dev, 1).Listen(topic, nil)
 		publisher := suite.Join(t, dev, 2)
 		payload := strings.Repeat("x", 64<<10)

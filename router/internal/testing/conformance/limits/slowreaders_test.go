@@ -24,8 +24,8 @@ const (
 	proxyPieces = 48
 )
 
-// line is a connection from a router to a client that reads at a limited rate.
-type line struct {
+// throttledConn is a connection from a router to a client that reads at a limited rate.
+type throttledConn struct {
 	net.Conn
 	rate    int // rate is in bytes per second.
 	proxied bool
@@ -35,7 +35,7 @@ type line struct {
 	buffered []byte // buffered is the data that the proxy holds.
 }
 
-func (l *line) Read(b []byte) (int, error) {
+func (l *throttledConn) Read(b []byte) (int, error) {
 	n, err := l.receive(b[:min(len(b), l.rate/4)])
 	time.Sleep(time.Duration(n) * time.Second / time.Duration(l.rate))
 	if l.frozen.Load() {
@@ -45,7 +45,7 @@ func (l *line) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (l *line) receive(b []byte) (int, error) {
+func (l *throttledConn) receive(b []byte) (int, error) {
 	if !l.proxied {
 		return l.Conn.Read(b)
 	}
@@ -60,7 +60,7 @@ func (l *line) receive(b []byte) (int, error) {
 }
 
 // fillProxy waits for data, and then reads until no more arrives or the proxy's buffer is full.
-func (l *line) fillProxy() error {
+func (l *throttledConn) fillProxy() error {
 	piece := make([]byte, proxyPiece)
 	_ = l.SetReadDeadline(time.Time{})
 	for len(l.buffered) < proxyPieces*proxyPiece {
@@ -75,7 +75,7 @@ func (l *line) fillProxy() error {
 }
 
 // join opens a session at a replica over the throttled connection.
-func (l *line) join(t *testing.T, c *routertest.Cluster, replica int) *wamptest.Client {
+func (l *throttledConn) join(t *testing.T, c *routertest.Cluster, replica int) *wamptest.Client {
 	t.Helper()
 	l.closed = make(chan struct{})
 	dialer := transport.Dialer{Config: transport.Config{KeepAlive: -1}, NetDial: func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -106,7 +106,7 @@ func serveDownload(t *testing.T, callee *wamptest.Client, size int) {
 	}
 }
 
-// slowTransfer is a client on a slow line. done is closed or receives a value when all data has arrived.
+// slowTransfer is a client on a slow connection. done is closed or receives a value when all data has arrived.
 type slowTransfer struct {
 	name   string
 	client *wamptest.Client
@@ -126,7 +126,7 @@ func TestSlowReadersStay(t *testing.T) {
 		for _, rate := range []int{10_000, 32_000, 125_000, 1_000_000} {
 			for replica := range 2 {
 				for _, proxied := range []bool{false, true} {
-					l := &line{rate: rate, proxied: proxied}
+					l := &throttledConn{rate: rate, proxied: proxied}
 					client := l.join(t, c, replica)
 					name := fmt.Sprintf("result at %d B/s, replica %d, proxy %v", rate, replica, proxied)
 					transfers = append(transfers, slowTransfer{name, client, client.StartCall("com.example.download")})
@@ -158,7 +158,7 @@ func TestSlowReadersStay(t *testing.T) {
 func slowSubscriber(t *testing.T, c *routertest.Cluster, publisher *wamptest.Client, size int) slowTransfer {
 	t.Helper()
 	const each = 8000
-	client := (&line{rate: 10_000, proxied: true}).join(t, c, 1)
+	client := (&throttledConn{rate: 10_000, proxied: true}).join(t, c, 1)
 	done := make(chan *wamptest.Message, 1)
 	left := size / each
 	if _, err := client.Subscribe("com.example.feed", func(m *wamptest.Message) {
@@ -179,7 +179,7 @@ func slowSubscriber(t *testing.T, c *routertest.Cluster, publisher *wamptest.Cli
 // slowCallee sends a large call to a callee behind a proxy.
 func slowCallee(t *testing.T, c *routertest.Cluster, caller *wamptest.Client, size int) slowTransfer {
 	t.Helper()
-	client := (&line{rate: 10_000, proxied: true}).join(t, c, 1)
+	client := (&throttledConn{rate: 10_000, proxied: true}).join(t, c, 1)
 	if _, err := client.Register("com.example.upload", nil, func(m *wamptest.Message) { client.Yield(m) }); err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +198,7 @@ func TestFrozenReadersAreDropped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			routertest.Run(t, routertest.Config{}, func(t *testing.T, c *routertest.Cluster) {
-				l := &line{rate: 100_000_000}
+				l := &throttledConn{rate: 100_000_000}
 				client := l.join(t, c, 0)
 				sender := c.Join(0)
 				blob := strings.Repeat("x", 100_000)
@@ -241,7 +241,7 @@ func TestSlowHTTPClientGetsItsAnswer(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := io.ReadAll(&line{Conn: conn, rate: 10_000, proxied: true})
+		answer, err := io.ReadAll(&throttledConn{Conn: conn, rate: 10_000, proxied: true})
 		if len(answer) < size {
 			t.Errorf("got %d bytes of %d: %v: %.200s", len(answer), size, err, answer)
 		}

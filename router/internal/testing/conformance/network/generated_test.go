@@ -11,21 +11,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// mendedWithin is the time in which a link with a dead connection is replaced or relayed.
-const mendedWithin = 8 * time.Second
+// repairedWithin is the time in which a link with a dead connection is replaced or relayed.
+const repairedWithin = 8 * time.Second
 
 // linkFault is a fault of the link that router a has dialed to router b.
 type linkFault struct {
 	name string
 	// harmless faults break no link, and lose nothing.
 	harmless bool
-	begin    func(w *world, rng *rand.Rand, a, b int)
+	begin    func(c *testCluster, rng *rand.Rand, a, b int)
 }
 
-func stops(connection int, directions ...func(memnet.Connection)) func(*world, *rand.Rand, int, int) {
-	return func(w *world, _ *rand.Rand, a, b int) {
+func stops(connection int, directions ...func(memnet.Connection)) func(*testCluster, *rand.Rand, int, int) {
+	return func(c *testCluster, _ *rand.Rand, a, b int) {
 		for _, stop := range directions {
-			stop(w.connections(a, b)[connection])
+			stop(c.connections(a, b)[connection])
 		}
 	}
 }
@@ -39,53 +39,53 @@ var linkFaults = []linkFault{
 	{name: "call connection stalls outbound", begin: stops(1, memnet.Connection.StopOutbound)},
 	{name: "call connection stalls inbound", begin: stops(1, memnet.Connection.StopInbound)},
 	{name: "call connection stalls both ways", begin: stops(1, memnet.Connection.StopOutbound, memnet.Connection.StopInbound)},
-	{name: "wrong MTU outbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(a), w.IP(b), wrongMTU(rng)) }},
-	{name: "wrong MTU inbound", begin: func(w *world, rng *rand.Rand, a, b int) { w.Net.SetPath(w.IP(b), w.IP(a), wrongMTU(rng)) }},
-	{name: "MTU", begin: func(w *world, rng *rand.Rand, a, b int) { w.setPaths(a, b, wrongMTU(rng)) }},
-	{name: "resets", begin: func(w *world, rng *rand.Rand, a, b int) {
+	{name: "wrong MTU outbound", begin: func(c *testCluster, rng *rand.Rand, a, b int) { c.Net.SetPath(c.IP(a), c.IP(b), wrongMTU(rng)) }},
+	{name: "wrong MTU inbound", begin: func(c *testCluster, rng *rand.Rand, a, b int) { c.Net.SetPath(c.IP(b), c.IP(a), wrongMTU(rng)) }},
+	{name: "MTU", begin: func(c *testCluster, rng *rand.Rand, a, b int) { c.setPaths(a, b, wrongMTU(rng)) }},
+	{name: "resets", begin: func(c *testCluster, rng *rand.Rand, a, b int) {
 		for range 6 {
-			time.AfterFunc(between(rng, 0, 4*time.Second), func() { w.reset(a, b) })
+			time.AfterFunc(between(rng, 0, 4*time.Second), func() { c.reset(a, b) })
 		}
 	}},
-	{name: "short outage", begin: func(w *world, rng *rand.Rand, a, b int) {
-		w.Net.Split([]string{w.IP(a)}, []string{w.IP(b)})
-		time.AfterFunc(between(rng, time.Second, 2*time.Second), w.Heal)
+	{name: "short outage", begin: func(c *testCluster, rng *rand.Rand, a, b int) {
+		c.Net.Split([]string{c.IP(a)}, []string{c.IP(b)})
+		time.AfterFunc(between(rng, time.Second, 2*time.Second), c.Heal)
 	}},
-	{name: "delay", harmless: true, begin: func(w *world, rng *rand.Rand, a, b int) {
-		w.setPaths(a, b, memnet.Path{Delay: between(rng, 10*time.Millisecond, 80*time.Millisecond)})
+	{name: "delay", harmless: true, begin: func(c *testCluster, rng *rand.Rand, a, b int) {
+		c.setPaths(a, b, memnet.Path{Delay: between(rng, 10*time.Millisecond, 80*time.Millisecond)})
 	}},
-	{name: "narrow", harmless: true, begin: func(w *world, rng *rand.Rand, a, b int) {
-		w.setPaths(a, b, memnet.Path{BytesPerSecond: 100_000 + rng.IntN(1_000_000)})
+	{name: "narrow", harmless: true, begin: func(c *testCluster, rng *rand.Rand, a, b int) {
+		c.setPaths(a, b, memnet.Path{BytesPerSecond: 100_000 + rng.IntN(1_000_000)})
 	}},
 }
 
-// routerFaults are faults of one router. Each play function returns when its fault has ended.
+// routerFaults are faults of one router. Each inject function returns when its fault has ended.
 var routerFaults = []struct {
 	name string
 	// endsSessions is true if the fault ends the router's sessions. Their calls then get no answers, which guarantee P5 allows.
 	endsSessions bool
-	play         func(w *world, router int, lasts time.Duration)
+	inject       func(c *testCluster, router int, lasts time.Duration)
 }{
-	{"kill", true, func(w *world, router int, lasts time.Duration) {
-		w.Kill(router)
+	{"kill", true, func(c *testCluster, router int, lasts time.Duration) {
+		c.Kill(router)
 		time.Sleep(lasts)
-		w.Start(router)
+		c.Start(router)
 	}},
-	{"power off", true, func(w *world, router int, lasts time.Duration) {
-		w.PowerOff(router)
+	{"power off", true, func(c *testCluster, router int, lasts time.Duration) {
+		c.PowerOff(router)
 		time.Sleep(lasts)
-		w.Start(router)
+		c.Start(router)
 	}},
-	{"restart", false, func(w *world, router int, _ time.Duration) { w.Restart(router) }},
-	{"pause", false, func(w *world, router int, lasts time.Duration) {
-		w.Pause(router)
+	{"restart", false, func(c *testCluster, router int, _ time.Duration) { c.Restart(router) }},
+	{"pause", false, func(c *testCluster, router int, lasts time.Duration) {
+		c.Pause(router)
 		time.Sleep(lasts)
-		w.Resume(router)
+		c.Resume(router)
 	}},
-	{"split", false, func(w *world, router int, lasts time.Duration) {
-		w.Split(router)
+	{"split", false, func(c *testCluster, router int, lasts time.Duration) {
+		c.Split(router)
 		time.Sleep(lasts)
-		w.Heal()
+		c.Heal()
 	}},
 }
 
@@ -94,7 +94,7 @@ func between(rng *rand.Rand, least, most time.Duration) time.Duration {
 }
 
 // forEachLinkFault runs a test for each fault, on a generated cluster and a pair of its routers.
-func forEachLinkFault(t *testing.T, test func(w *world, rng *rand.Rand, fault linkFault, a, b int)) {
+func forEachLinkFault(t *testing.T, test func(c *testCluster, rng *rand.Rand, fault linkFault, a, b int)) {
 	seed := testrun.Seed(t)
 	for i, fault := range linkFaults {
 		t.Run(fault.name, func(t *testing.T) {
@@ -103,71 +103,71 @@ func forEachLinkFault(t *testing.T, test func(w *world, rng *rand.Rand, fault li
 			b := 1 + rng.IntN(s.routers-1)
 			a := rng.IntN(b)
 			t.Logf("between r%d and r%d of %+v", a, b, s)
-			s.run(t, func(w *world) {
+			s.run(t, func(c *testCluster) {
 				time.Sleep(between(rng, time.Second, 3*time.Second))
-				test(w, rng, fault, a, b)
+				test(c, rng, fault, a, b)
 			})
 		})
 	}
 }
 
-func (w *world) expectAnswers(l *load) {
-	w.t.Helper()
+func (c *testCluster) expectAnswers(l *load) {
+	c.t.Helper()
 	open, _ := outcomes(l.calls)
 	if open > 0 {
-		w.t.Fatalf("%d of %d calls hang", open, len(l.calls))
+		c.t.Fatalf("%d of %d calls hang", open, len(l.calls))
 	}
 }
 
 func TestFaultOfALinkIsSurvivedAndNamed(t *testing.T) {
-	forEachLinkFault(t, func(w *world, rng *rand.Rand, fault linkFault, a, b int) {
-		l := w.newLoad()
-		fault.begin(w, rng, a, b)
+	forEachLinkFault(t, func(c *testCluster, rng *rand.Rand, fault linkFault, a, b int) {
+		l := c.newLoad()
+		fault.begin(c, rng, a, b)
 		l.send(large)
-		l.sendFor(mendedWithin)
+		l.sendFor(repairedWithin)
 		if fault.harmless {
-			w.expectNoLoss(l, time.Second)
-			w.expectNotices("")
+			c.expectNoLoss(l, time.Second)
+			c.expectNotices("")
 			return
 		}
-		w.expectAnswers(l)
-		w.expectNotices(fmt.Sprintf(`The link between r%d and r%d broke \d times?: .*`, a, b))
-		w.expectService()
+		c.expectAnswers(l)
+		c.expectNotices(fmt.Sprintf(`The link between r%d and r%d broke \d times?: .*`, a, b))
+		c.expectService()
 
 		// The new link does not break again, and becomes direct without losing a message when the path works again.
-		breaks := w.breaks()
-		l = w.newLoad()
+		breaks := c.breaks()
+		l = c.newLoad()
 		time.Sleep(5 * time.Second)
 		l.send(large)
-		w.Heal()
+		c.Heal()
 		l.sendFor(5 * time.Second)
-		w.expectNoLoss(l, time.Second)
-		if w.breaks() != breaks || w.relayOf(a, b) != "" {
-			w.t.Errorf("the breaks grew from %v to %v, and the relay is %q, want no new break and no relay", breaks, w.breaks(), w.relayOf(a, b))
+		c.expectNoLoss(l, time.Second)
+		if c.breaks() != breaks || c.relayOf(a, b) != "" {
+			c.t.Errorf("the breaks grew from %v to %v, and the relay is %q, want no new break and no relay", breaks, c.breaks(), c.relayOf(a, b))
 		}
 	})
 }
 
 func TestFaultOfALinkDuringAFaultOfARouter(t *testing.T) {
-	forEachLinkFault(t, func(w *world, rng *rand.Rand, fault linkFault, a, b int) {
+	forEachLinkFault(t, func(c *testCluster, rng *rand.Rand, fault linkFault, a, b int) {
 		other := routerFaults[rng.IntN(len(routerFaults))]
-		router := rng.IntN(w.Size())
-		w.t.Logf("%s of r%d", other.name, router)
-		l := w.newLoad()
+		router := rng.IntN(c.Size())
+		c.t.Logf("%s of r%d", other.name, router)
+		l := c.newLoad()
 		if other.endsSessions {
 			l.callers = slices.Delete(l.callers, router, router+1)
 		}
-		fault.begin(w, rng, a, b)
+		fault.begin(c, rng, a, b)
 		l.send(large)
-		l.sendFor(between(rng, 0, mendedWithin))
-		other.play(w, router, between(rng, 100*time.Millisecond, 3*time.Second))
+		l.sendFor(between(rng, 0, repairedWithin))
+		other.inject(c, router, between(rng, 100*time.Millisecond, 3*time.Second))
 		// A restarted router detects a wrong MTU only when it sends a large message.
-		time.Sleep(mendedWithin)
-		later := w.newLoad()
+		time.Sleep(repairedWithin)
+		later := c.newLoad()
 		later.send(large)
-		time.Sleep(mendedWithin)
-		w.expectAnswers(l)
-		w.expectAnswers(later)
-		w.expectService()
+		time.Sleep(repairedWithin)
+		c.expectAnswers(l)
+		c.expectAnswers(later)
+		c.expectService()
 	})
 }

@@ -22,8 +22,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// spoken describes how to write the frames of a transport by hand, with JSON as the serialization.
-type spoken struct {
+// wireFormat describes how to write the frames of a transport by hand, with JSON as the serialization.
+type wireFormat struct {
 	name, open string
 	// head returns the frame header for a message of n bytes. The message follows it unchanged.
 	head func(n int) string
@@ -32,7 +32,7 @@ type spoken struct {
 	socket bool // socket is true for WebSocket.
 }
 
-var spokenWays = []spoken{
+var wireFormats = []wireFormat{
 	{"RawSocket", "\x7f\xf1\x00\x00", suite.RawHead, "\x05\x00\x00\x00", false},
 	{"RawSocket that takes 1024 bytes", "\x7f\x11\x00\x00", suite.RawHead, "\x05\x00\x00\x00", false},
 	{"WebSocket", suite.UpgradeToJSON, func(n int) string {
@@ -40,10 +40,10 @@ var spokenWays = []spoken{
 	}, "\x81\x02[]", true},
 }
 
-func (s *spoken) message(text string) string { return s.head(len(text)) + text }
+func (s *wireFormat) message(text string) string { return s.head(len(text)) + text }
 
 // ping waits until the router serves a connection. A router that closes earlier aborts the handshake without a reason.
-func (s *spoken) ping(t *testing.T, nc net.Conn) {
+func (s *wireFormat) ping(t *testing.T, nc net.Conn) {
 	t.Helper()
 	frame := "\x01\x00\x00\x01~"
 	if s.socket {
@@ -67,41 +67,41 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 	type ending struct {
 		name   string
 		limits v1alpha1.RouterLimits
-		send   func(s *spoken) string // send returns the bytes to send after the transport's handshake.
+		send   func(s *wireFormat) string // send returns the bytes to send after the transport's handshake.
 		then   func(t *testing.T, r *router.Router)
 		says   []string
 		code   transport.CloseCode
 		quiet  bool // quiet means that a WebSocket gets only the close code and reason, and no WAMP message.
 	}
-	joined := func(more func(s *spoken) string) func(s *spoken) string {
-		return func(s *spoken) string { return s.message(helloInJSON) + more(s) }
+	joined := func(more func(s *wireFormat) string) func(s *wireFormat) string {
+		return func(s *wireFormat) string { return s.message(helloInJSON) + more(s) }
 	}
-	nothing := func(*spoken) string { return "" }
+	nothing := func(*wireFormat) string { return "" }
 	for _, e := range []ending{
 		{
 			name: "HELLO that is too large", limits: v1alpha1.RouterLimits{HandshakeSize: new(resource.MustParse("1Ki"))},
-			send: func(s *spoken) string { return s.head(5000) },
+			send: func(s *wireFormat) string { return s.head(5000) },
 			says: []string{wamp.ErrProtocolViolation, "a message of 5000 bytes is above the limit of 1024 (limits.handshakeSize"}, code: transport.CloseTooBig,
 		},
 		{
 			name: "message that is too large", limits: v1alpha1.RouterLimits{MessageSize: new(resource.MustParse("64Ki"))},
-			send: joined(func(s *spoken) string { return s.head(70_000) }),
+			send: joined(func(s *wireFormat) string { return s.head(70_000) }),
 			says: []string{wamp.ErrProtocolViolation, "a message of 70000 bytes is above the limit of 65536 (limits.messageSize"}, code: transport.CloseTooBig,
 		},
 		{
-			name: "frame that is forbidden", send: joined(func(s *spoken) string { return s.broken }),
+			name: "frame that is forbidden", send: joined(func(s *wireFormat) string { return s.broken }),
 			says: []string{wamp.ErrProtocolViolation}, code: transport.CloseProtocolError,
 		},
 		{
-			name: "message that cannot be decoded", send: joined(func(s *spoken) string { return s.message("[") }),
+			name: "message that cannot be decoded", send: joined(func(s *wireFormat) string { return s.message("[") }),
 			says: []string{wamp.ErrProtocolViolation, "not a WAMP message"}, code: transport.CloseInvalidData,
 		},
 		{
-			name: "message out of order", send: joined(func(s *spoken) string { return s.message(helloInJSON) }),
+			name: "message out of order", send: joined(func(s *wireFormat) string { return s.message(helloInJSON) }),
 			says: []string{wamp.ErrProtocolViolation, "HELLO in a session"}, code: transport.CloseProtocolError,
 		},
 		{
-			name: "realm with a long name", send: func(s *spoken) string {
+			name: "realm with a long name", send: func(s *wireFormat) string {
 				return s.message(`[1,"` + strings.Repeat("x", 3000) + `",{"roles":{"caller":{}}}]`)
 			},
 			says: []string{wamp.ErrNoSuchRealm}, code: transport.CloseNormal,
@@ -112,7 +112,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 		},
 		{
 			name: "no answer to pings", limits: v1alpha1.RouterLimits{KeepAlive: &metav1.Duration{Duration: 50 * time.Millisecond}},
-			send: func(s *spoken) string { // The agent is needed, because the router does not ping unknown RawSocket clients.
+			send: func(s *wireFormat) string { // The agent is needed, because the router does not ping unknown RawSocket clients.
 				return s.message(`[1,"realm1",{"agent":"wamp-operator-go","roles":{"caller":{}}}]`)
 			},
 			says: []string{wamp.ErrTimeout, "did not answer two pings"}, code: transport.ClosePolicy, quiet: true,
@@ -131,7 +131,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 			name: "large message that stalls", limits: v1alpha1.RouterLimits{
 				Memory: new(resource.MustParse("16Mi")), HandshakeTimeout: &metav1.Duration{Duration: 10 * time.Second}, // All three clients must join within this timeout.
 			},
-			send: joined(func(s *spoken) string { return s.head(16<<20-1) + strings.Repeat("x", 16<<20-100) }),
+			send: joined(func(s *wireFormat) string { return s.head(16<<20-1) + strings.Repeat("x", 16<<20-100) }),
 			then: func(t *testing.T, r *router.Router) {
 				suite.Eventually(t, "the message has the memory", func() bool { return suite.ClientMemory(t, r) >= 16<<20-100 })
 				for range 2 { // one connection gets memory despite the limit, and the other waits
@@ -149,7 +149,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 			name: "client that reads too slowly", limits: v1alpha1.RouterLimits{
 				MessageSize: new(resource.MustParse("64Ki")), OutboundSoft: new(resource.MustParse("64Ki")), OutboundHard: new(resource.MustParse("128Ki")),
 			},
-			send: joined(func(s *spoken) string { return s.message(`[32,1,{},"com.example.much"]`) }),
+			send: joined(func(s *wireFormat) string { return s.message(`[32,1,{},"com.example.much"]`) }),
 			then: func(t *testing.T, r *router.Router) {
 				publisher := wamptest.Join(t, suite.RawSocket(r), "realm1", wamp.JSON)
 				const dropped = `wamp_router_connections_dropped_total{reason="overflow"} 1`
@@ -168,7 +168,7 @@ func TestConnectionsEndWithAReason(t *testing.T) {
 			says: []string{wamp.ErrPayloadSizeExceeded, "reads too slowly"}, code: transport.ClosePolicy, quiet: true,
 		},
 	} {
-		for _, s := range spokenWays {
+		for _, s := range wireFormats {
 			t.Run(e.name+", "+s.name, func(t *testing.T) {
 				t.Parallel()
 				r := suite.Limited(t, e.limits).Routers[0]

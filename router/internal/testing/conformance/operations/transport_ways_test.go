@@ -19,8 +19,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// way is a named transport over which a test connects to a replica.
-type way struct {
+// transportCase is a named transport over which a test connects to a replica.
+type transportCase struct {
 	name string
 	dial func(t *testing.T, r *router.Router, i int, f wamp.Format) transport.Conn
 }
@@ -60,7 +60,7 @@ func TestEveryTransportReachesEveryOther(t *testing.T) {
 			sockets, change := withEverything(t)
 			dev := suite.Start(t, replicas, change)
 			ws := func(r *router.Router, _ int) string { return suite.WebSocket(r) }
-			ways := []way{
+			ways := []transportCase{
 				{"websocket", dialWith(&transport.Dialer{}, ws)},
 				{"rawsocket", dialWith(&transport.Dialer{}, func(r *router.Router, _ int) string { return suite.RawSocket(r) })},
 				{"batched", dialWith(&transport.Dialer{Batched: true}, ws)},

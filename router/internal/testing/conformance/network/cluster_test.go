@@ -29,14 +29,14 @@ type setup struct {
 	configure func(router int, c *v1alpha1.RouterClusterConfiguration)
 }
 
-type world struct {
+type testCluster struct {
 	*routertest.Cluster
 	t *testing.T
 	// loads counts the calls of newLoad, so that each has its own URIs.
 	loads int
 }
 
-func (s setup) run(t *testing.T, test func(w *world)) {
+func (s setup) run(t *testing.T, test func(c *testCluster)) {
 	t.Helper()
 	documents := routertest.OpenRealm + routertest.Service("app", "invoke: first")
 	if s.majority {
@@ -59,11 +59,11 @@ spec: {replicas: %d, partitionPolicy: Majority}
 		}
 	}
 	config := routertest.Config{Replicas: s.routers, Seed: s.seed, Documents: documents, Configure: configure}
-	routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) { test(&world{Cluster: c, t: t}) })
+	routertest.Run(t, config, func(t *testing.T, c *routertest.Cluster) { test(&testCluster{Cluster: c, t: t}) })
 }
 
 // withEachPolicy runs a test with the partition policies Available and Majority.
-func (s setup) withEachPolicy(t *testing.T, test func(w *world)) {
+func (s setup) withEachPolicy(t *testing.T, test func(c *testCluster)) {
 	t.Helper()
 	for _, s.majority = range []bool{false, true} {
 		t.Run(fmt.Sprintf("majority=%t", s.majority), func(t *testing.T) { s.run(t, test) })
@@ -78,29 +78,29 @@ func must(t *testing.T, err error) {
 }
 
 // connections returns the link connections that router a has opened to router b. The control connection of a link comes first.
-func (w *world) connections(a, b int) []memnet.Connection {
-	return w.Net.Connections(w.IP(a), w.IP(b), memnet.LinksPort)
+func (c *testCluster) connections(a, b int) []memnet.Connection {
+	return c.Net.Connections(c.IP(a), c.IP(b), memnet.LinksPort)
 }
 
-func (w *world) reset(a, b int) {
-	for _, connection := range w.connections(a, b) {
+func (c *testCluster) reset(a, b int) {
+	for _, connection := range c.connections(a, b) {
 		connection.Reset()
 	}
 }
 
 // setPaths sets the faults of both directions between two routers.
-func (w *world) setPaths(a, b int, path memnet.Path) {
-	w.Net.SetPath(w.IP(a), w.IP(b), path)
-	w.Net.SetPath(w.IP(b), w.IP(a), path)
+func (c *testCluster) setPaths(a, b int, path memnet.Path) {
+	c.Net.SetPath(c.IP(a), c.IP(b), path)
+	c.Net.SetPath(c.IP(b), c.IP(a), path)
 }
 
 // instance registers app.do at a router. It answers with the router's name and its term.
-func (w *world) instance(router int) {
-	callee := w.Join(router)
+func (c *testCluster) instance(router int) {
+	callee := c.Join(router)
 	_, err := callee.Register("app.do", nil, func(m *wamptest.Message) {
 		callee.Yield(m, fmt.Sprint("r", router), wamptest.Details(m)["_term"])
 	})
-	must(w.t, err)
+	must(c.t, err)
 }
 
 // load has a client at each router, which calls all clients and publishes to the others.
@@ -113,15 +113,15 @@ type load struct {
 	missingEvents atomic.Int64
 }
 
-func (w *world) newLoad() *load {
-	w.loads++
-	l := &load{prefix: fmt.Sprint("load", w.loads, "."), routers: w.Size()}
-	for router := range w.Size() {
-		client := w.Join(router)
+func (c *testCluster) newLoad() *load {
+	c.loads++
+	l := &load{prefix: fmt.Sprint("load", c.loads, "."), routers: c.Size()}
+	for router := range c.Size() {
+		client := c.Join(router)
 		_, err := client.Register(fmt.Sprint(l.prefix, router), nil, func(m *wamptest.Message) { client.Yield(m, m.Args...) })
-		must(w.t, err)
+		must(c.t, err)
 		_, err = client.Subscribe(l.prefix+"news", func(*wamptest.Message) { l.missingEvents.Add(-1) })
-		must(w.t, err)
+		must(c.t, err)
 		l.callers = append(l.callers, client)
 	}
 	return l
@@ -161,25 +161,25 @@ func outcomes(calls []<-chan *wamptest.Message) (open, failed int) {
 }
 
 // expectNoLoss checks that all calls of l succeed and all its events arrive within the given time.
-func (w *world) expectNoLoss(l *load, within time.Duration) {
-	w.t.Helper()
+func (c *testCluster) expectNoLoss(l *load, within time.Duration) {
+	c.t.Helper()
 	time.Sleep(within)
 	open, failed := outcomes(l.calls)
 	if open+failed > 0 || l.missingEvents.Load() != 0 {
-		w.t.Fatalf("of %d calls, %d hang and %d failed; %d events are missing", len(l.calls), open, failed, l.missingEvents.Load())
+		c.t.Fatalf("of %d calls, %d hang and %d failed; %d events are missing", len(l.calls), open, failed, l.missingEvents.Load())
 	}
 }
 
 // expectService checks that new clients can register and subscribe at once, and reach each other with large calls.
-func (w *world) expectService() {
-	w.t.Helper()
+func (c *testCluster) expectService() {
+	c.t.Helper()
 	began := time.Now()
-	l := w.newLoad()
+	l := c.newLoad()
 	if took := time.Since(began); took > 2*time.Second {
-		w.t.Fatalf("registering and subscribing took %v, want at most 2 s", took)
+		c.t.Fatalf("registering and subscribing took %v, want at most 2 s", took)
 	}
 	l.send(large)
-	w.expectNoLoss(l, time.Second)
+	c.expectNoLoss(l, time.Second)
 }
 
-func (w *world) breaks() float64 { return w.Metrics().Sum("link_breaks_total") }
+func (c *testCluster) breaks() float64 { return c.Metrics().Sum("link_breaks_total") }

@@ -27,10 +27,10 @@ func kustomize(t *testing.T, folder string) []*unstructured.Unstructured {
 	return split(t, out)
 }
 
-// documented returns objects as YAML by kind and name, without the differences that the chart's README documents: release and
+// withoutDocumentedDifferences returns objects as YAML by kind and name, without the differences that the chart's README documents: release and
 // version labels, the annotation that keeps CRDs, the namespace in ClusterRole names, and the pod of helm test. It also omits
 // the Namespace, which `helm install --create-namespace` creates.
-func documented(objects []*unstructured.Unstructured) map[string]string {
+func withoutDocumentedDifferences(objects []*unstructured.Unstructured) map[string]string {
 	texts := map[string]string{}
 	for _, u := range objects {
 		if u.GetAnnotations()["helm.sh/hook"] != "" || u.GetKind() == "Namespace" {
@@ -83,10 +83,10 @@ func TestSameAsKustomize(t *testing.T) {
 		{"prometheus", "metrics.serviceMonitor.enabled=true,metrics.prometheusRule.enabled=true"},
 		{"grafana", "metrics.dashboard.enabled=true"},
 	} {
-		want := documented(kustomize(t, c.folder))
-		have := documented(render(t))
+		want := withoutDocumentedDifferences(kustomize(t, c.folder))
+		have := withoutDocumentedDifferences(render(t))
 		if c.sets != "" {
-			more := documented(render(t, strings.Split(c.sets, ",")...))
+			more := withoutDocumentedDifferences(render(t, strings.Split(c.sets, ",")...))
 			maps.DeleteFunc(more, func(name, _ string) bool { return have[name] != "" })
 			have = more
 		}

@@ -40,9 +40,9 @@ type release struct {
 	t *testing.T
 }
 
-// node imitates a kubelet for the chart's Job and test pod. It runs their commands as their ServiceAccount, and writes the
+// runKubelet imitates a kubelet for the chart's Job and test pod. It runs their commands as their ServiceAccount, and writes the
 // result to their status.
-func (r *release) node(ctx context.Context) {
+func (r *release) runKubelet(ctx context.Context) {
 	done := map[types.UID]bool{}
 	for ctx.Err() == nil {
 		var jobs batchv1.JobList
@@ -155,7 +155,7 @@ func (r *release) output(args ...string) (string, error) {
 	return out.String(), nil
 }
 
-func (r *release) must(args ...string) {
+func (r *release) mustHelm(args ...string) {
 	r.t.Helper()
 	if err := r.helm(args...); err != nil {
 		r.t.Fatal(err)
@@ -176,8 +176,8 @@ func (r *release) owner() *corev1.ConfigMap {
 	return found
 }
 
-// has checks that exactly these procedures, with these policies, and these realms exist, and that the ConfigMap owns them.
-func (r *release) has(procedures map[string]v1alpha1.InvocationPolicy, realms ...string) {
+// expectObjects checks that exactly these procedures, with these policies, and these realms exist, and that the ConfigMap owns them.
+func (r *release) expectObjects(procedures map[string]v1alpha1.InvocationPolicy, realms ...string) {
 	r.t.Helper()
 	var haveProcedures v1alpha1.WampProcedureList
 	var haveRealms v1alpha1.WampRealmList
@@ -214,7 +214,7 @@ func TestLifecycle(t *testing.T) {
 	defer r.removeCRDs()
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})
-	go func() { r.node(ctx); close(ended) }()
+	go func() { r.runKubelet(ctx); close(ended) }()
 	defer func() { stop(); <-ended }()
 
 	values := func(procedures, more string) []string {
@@ -222,17 +222,17 @@ func TestLifecycle(t *testing.T) {
 	}
 	realm := `,"realms":{"realm1":{"anonymous":{"role":"guest"},"roles":[{"name":"guest"}]}}`
 	first := `{"a":{"realm":"realm1","uri":"com.a"},"b":{"realm":"realm1","uri":"com.b","invoke":"last"}}`
-	r.must(append([]string{"install", "wamp-operator", chart}, values(first, realm)...)...)
-	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
+	r.mustHelm(append([]string{"install", "wamp-operator", chart}, values(first, realm)...)...)
+	r.expectObjects(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 	var cluster v1alpha1.WampCluster
 	if err := r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: "wamp"}, &cluster); err != nil || *cluster.Spec.Replicas != 2 {
 		t.Fatalf("WampCluster spec = %+v (error: %v), want 2 replicas", cluster.Spec, err)
 	}
 
-	r.must(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com.a","invoke":"first"},"c":{"realm":"realm1","uri":"com.c"}}`, "")...)...)
-	r.has(map[string]v1alpha1.InvocationPolicy{"a": "first", "c": "single"})
-	r.must("rollback", "wamp-operator", "1", "--timeout", "180s")
-	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
+	r.mustHelm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com.a","invoke":"first"},"c":{"realm":"realm1","uri":"com.c"}}`, "")...)...)
+	r.expectObjects(map[string]v1alpha1.InvocationPolicy{"a": "first", "c": "single"})
+	r.mustHelm("rollback", "wamp-operator", "1", "--timeout", "180s")
+	r.expectObjects(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 
 	// An upgrade fails if the API server rejects one of its objects. Objects that the chart did not create are left alone.
 	if err := r.helm(append([]string{"upgrade", "wamp-operator", chart}, values(`{"a":{"realm":"realm1","uri":"com..a"}}`, realm)...)...); err == nil {
@@ -250,8 +250,8 @@ func TestLifecycle(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A successful upgrade removes everything that the failed upgrades have left.
-	r.must(append([]string{"upgrade", "wamp-operator", chart}, values(first, realm)...)...)
-	r.has(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
+	r.mustHelm(append([]string{"upgrade", "wamp-operator", chart}, values(first, realm)...)...)
+	r.expectObjects(map[string]v1alpha1.InvocationPolicy{"a": "single", "b": "last"}, "realm1")
 	// The Job of a failed upgrade is deleted together with its pods. A Job that is deleted without its pods would remain here, because no
 	// controller removes its finalizer.
 	var jobs batchv1.JobList
@@ -270,13 +270,13 @@ func TestLifecycle(t *testing.T) {
 		t.Errorf("the Job that failed has the owners %v, want only the ConfigMap", o)
 	}
 
-	r.tested()
+	r.checkHelmTest()
 
-	r.must("upgrade", "wamp-operator", chart, "--reset-values", "--timeout", "180s")
+	r.mustHelm("upgrade", "wamp-operator", chart, "--reset-values", "--timeout", "180s")
 	if r.owner() != nil {
 		t.Error("with cluster.enabled=false the owner of the WampCluster is still there")
 	}
-	r.must("uninstall", "wamp-operator", "--wait", "--timeout", "30s")
+	r.mustHelm("uninstall", "wamp-operator", "--wait", "--timeout", "30s")
 	if err := r.admin.Get(ctx, types.NamespacedName{Namespace: releaseNamespace, Name: "wamp"}, &cluster); err != nil {
 		t.Errorf("the WampCluster is unreadable after helm uninstall, which must keep the CRDs: %v", err)
 	}
@@ -286,8 +286,8 @@ func TestLifecycle(t *testing.T) {
 	}
 }
 
-// tested checks that helm test fails without a running operator and passes with one.
-func (r *release) tested() {
+// checkHelmTest checks that helm test fails without a running operator and passes with one.
+func (r *release) checkHelmTest() {
 	r.t.Helper()
 	ctx := r.t.Context()
 	name := types.NamespacedName{Namespace: releaseNamespace, Name: "wamp-operator"}
@@ -319,7 +319,7 @@ func (r *release) tested() {
 	if err := r.admin.Update(ctx, l); err != nil {
 		r.t.Fatal(err)
 	}
-	r.must("test", "wamp-operator", "--timeout", "180s")
+	r.mustHelm("test", "wamp-operator", "--timeout", "180s")
 }
 
 // helm upgrade skips a deleted namespace in watchNamespaces, and creates the Role there once the namespace exists again.
@@ -350,7 +350,7 @@ func TestUpgradeWithoutNamespace(t *testing.T) {
 	if err := watch("install", ""); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { r.must("uninstall", "wamp-some") }()
+	defer func() { r.mustHelm("uninstall", "wamp-some") }()
 	// Without a namespace controller, the namespace stays Terminating and accepts no new objects.
 	if err := r.admin.Delete(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "upgrade-ending"}}); err != nil {
 		t.Fatal(err)

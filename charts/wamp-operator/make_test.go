@@ -50,7 +50,7 @@ func TestMakeInstallUndeployAndUninstall(t *testing.T) {
 	definitions := append([]string{"crd"}, crds...)
 
 	r.runMake("install", lightCRDs, "NAMESPACE="+releaseNamespace)
-	r.must("install", "wamp-operator", chart, "--no-hooks")
+	r.mustHelm("install", "wamp-operator", chart, "--no-hooks")
 	r.runMake("install", lightCRDs, "NAMESPACE=elsewhere")
 	owners, err := r.kubectl(t.Context(), nil, append([]string{"get", "-o", `jsonpath={..meta\.helm\.sh/release-namespace}`}, definitions...)...)
 	if err != nil || strings.Count(owners, releaseNamespace) != len(crds) {

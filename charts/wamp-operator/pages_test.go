@@ -16,9 +16,9 @@ var (
 	helmCommand = regexp.MustCompile(`(?m)^    (helm (?:install|upgrade) (?:.*\\\n)*.*)$`)
 	// upgradeFlags removes the flags of helm upgrade that helm template lacks.
 	upgradeFlags = strings.NewReplacer(" --install", "", " --reset-then-reuse-values", "")
-	// serverless matches manifests that the test's API server does not know: kinds that exist only in files, and kinds of other
+	// unknownToServer matches manifests that the test's API server does not know: kinds that exist only in files, and kinds of other
 	// projects. make e2e-keda applies those of KEDA, and make test-manifests those of Gateway API.
-	serverless = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|BackendTLSPolicy|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
+	unknownToServer = regexp.MustCompile(`(?m)^kind: (RouterConfiguration|RouterPeers|Gateway|BackendTLSPolicy|Kustomization)$|^# kustomization\.yaml|^apiVersion: keda\.sh|^- seriesQuery`)
 )
 
 // An API server accepts the manifests in the manual, and helm accepts the manual's helm commands.
@@ -52,7 +52,7 @@ func TestPagesWorkAsPrinted(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, block := range yamlBlock.FindAllStringSubmatch(string(content), -1) {
-			if serverless.MatchString(block[1]) || !strings.Contains(block[1], "apiVersion:") {
+			if unknownToServer.MatchString(block[1]) || !strings.Contains(block[1], "apiVersion:") {
 				continue
 			}
 			manifests++

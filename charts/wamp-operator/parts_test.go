@@ -18,8 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// parent creates a chart that has this one as a dependency, under alias if that is not empty, and returns its directory.
-func parent(t *testing.T, alias string) string {
+// parentChart creates a chart that has this one as a dependency, under alias if that is not empty, and returns its directory.
+func parentChart(t *testing.T, alias string) string {
 	t.Helper()
 	folder := t.TempDir()
 	if err := os.CopyFS(filepath.Join(folder, "charts", "wamp-operator"), os.DirFS(".")); err != nil {
@@ -46,7 +46,7 @@ func TestPartOfAnotherChart(t *testing.T) {
 			if key == "" {
 				key = "wamp-operator"
 			}
-			args := []string{"template", "shop", parent(t, alias), "--namespace", "shop", "--set", "global.a=b," + key + ".cluster.enabled=true"}
+			args := []string{"template", "shop", parentChart(t, alias), "--namespace", "shop", "--set", "global.a=b," + key + ".cluster.enabled=true"}
 			out, err := helm(t, append(args, "--set", key+".enabled=true")...)
 			if err != nil {
 				t.Fatalf("helm template failed:\n%s", out)
@@ -57,7 +57,7 @@ func TestPartOfAnotherChart(t *testing.T) {
 			for _, kind := range []string{"ServiceAccount", "NetworkPolicy"} {
 				find(t, objects, kind, name, &corev1.ObjectReference{})
 			}
-			if !reaches(t, deployment.Spec.Template.Labels) {
+			if !reachesAdminPort(t, deployment.Spec.Template.Labels) {
 				t.Errorf("the routers' NetworkPolicy keeps out an operator with the labels %v", deployment.Spec.Template.Labels)
 			}
 			if out, err := helm(t, append(args, "--set", key+".enabled=false")...); err != nil || strings.Contains(string(out), "wamp-operator") {
@@ -67,8 +67,8 @@ func TestPartOfAnotherChart(t *testing.T) {
 	}
 }
 
-// reaches reports whether a WampCluster's NetworkPolicy opens the admin port specifically to pods with these labels.
-func reaches(t *testing.T, pod map[string]string) bool {
+// reachesAdminPort reports whether a WampCluster's NetworkPolicy opens the admin port specifically to pods with these labels.
+func reachesAdminPort(t *testing.T, pod map[string]string) bool {
 	t.Helper()
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
 	cluster.Spec.NetworkPolicy.Monitoring = []networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "192.0.2.1/32"}}}

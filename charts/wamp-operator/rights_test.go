@@ -30,7 +30,7 @@ func TestUpgradeKeepsTheRightToNodesAsItIs(t *testing.T) {
 		{[]string{"upgrade", "--set", "rbac.nodes=true"}, true},
 		{[]string{"upgrade"}, true},
 	} {
-		r.must(slices.Concat(step.args, []string{"wamp-operator", chart}, common)...)
+		r.mustHelm(slices.Concat(step.args, []string{"wamp-operator", chart}, common)...)
 		name := namespace + ":wamp-operator"
 		var clusterRole rbacv1.ClusterRole
 		var role rbacv1.Role
@@ -44,5 +44,5 @@ func TestUpgradeKeepsTheRightToNodesAsItIs(t *testing.T) {
 			t.Errorf("after %v: the ClusterRole has %v, and the Role %v; want access to nodes = %v, and only in the ClusterRole", step.args, clusterRole.Rules, role.Rules, step.want)
 		}
 	}
-	r.must("uninstall", "wamp-operator", "--namespace", namespace)
+	r.mustHelm("uninstall", "wamp-operator", "--namespace", namespace)
 }

@@ -59,7 +59,7 @@ func TestUpgradeAddsNoRights(t *testing.T) {
 			{"upgrade", ",rbac.updates=true", added},
 			{"upgrade", "", added},
 		} {
-			r.must(step.command, "wamp-operator", chart, "--namespace", namespace, "--set", values+step.value)
+			r.mustHelm(step.command, "wamp-operator", chart, "--namespace", namespace, "--set", values+step.value)
 			var role rbacv1.Role
 			var clusterRole rbacv1.ClusterRole
 			name := namespace + ":wamp-operator"
@@ -79,7 +79,7 @@ func TestUpgradeAddsNoRights(t *testing.T) {
 				t.Errorf("%s with %s: the added rights are %q, want %q", step.command, values+step.value, got, step.want)
 			}
 		}
-		r.must("uninstall", "wamp-operator", "--namespace", namespace)
+		r.mustHelm("uninstall", "wamp-operator", "--namespace", namespace)
 	}
 }
 

@@ -30,8 +30,8 @@ func TestTemplateHasWhatInstallMakes(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	r := installer(t)
 	values := []string{"--set", "crds.install=false,cluster.enabled=true,replicas=2"}
-	r.must(slices.Concat([]string{"install", "ways", ".", "--no-hooks"}, values)...)
-	defer r.must("uninstall", "ways", "--no-hooks")
+	r.mustHelm(slices.Concat([]string{"install", "ways", ".", "--no-hooks"}, values)...)
+	defer r.mustHelm("uninstall", "ways", "--no-hooks")
 	texts := func(command ...string) map[string]string {
 		t.Helper()
 		out, err := r.output(command...)
@@ -68,12 +68,12 @@ func TestTemplateHasWhatInstallMakes(t *testing.T) {
 func TestUpgradeWithReusedValues(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	r := installer(t)
-	r.must("install", "previous", "../../test/e2e/testdata/wamp-operator-0.1.0.tgz", "--no-hooks", "--set", "crds.install=false,logLevel=debug")
-	r.must("upgrade", "previous", ".", "--no-hooks", "--reuse-values")
+	r.mustHelm("install", "previous", "../../test/e2e/testdata/wamp-operator-0.1.0.tgz", "--no-hooks", "--set", "crds.install=false,logLevel=debug")
+	r.mustHelm("upgrade", "previous", ".", "--no-hooks", "--reuse-values")
 	if values, err := r.output("get", "values", "previous"); err != nil || !strings.Contains(values, "logLevel: debug") {
 		t.Errorf("helm get values returned %v, want success and logLevel: debug:\n%s", err, values)
 	}
-	r.must("uninstall", "previous", "--no-hooks")
+	r.mustHelm("uninstall", "previous", "--no-hooks")
 
 	older := t.TempDir()
 	for name, content := range map[string]string{
@@ -89,12 +89,12 @@ func TestUpgradeWithReusedValues(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r.must("install", "older", older, "--set", "crds.install=false")
-	defer r.must("uninstall", "older", "--no-hooks")
+	r.mustHelm("install", "older", older, "--set", "crds.install=false")
+	defer r.mustHelm("uninstall", "older", "--no-hooks")
 	if out, err := r.output("upgrade", "older", ".", "--no-hooks", "--reuse-values"); err == nil || !strings.Contains(out, "use --reset-then-reuse-values") {
 		t.Errorf("helm upgrade returned %v, want an error that recommends --reset-then-reuse-values:\n%s", err, out)
 	}
-	r.must("upgrade", "older", ".", "--no-hooks", "--reset-then-reuse-values")
+	r.mustHelm("upgrade", "older", ".", "--no-hooks", "--reset-then-reuse-values")
 }
 
 // After the operator of `make demo` is uninstalled, its release still owns the CRDs. Another release can be installed with
@@ -105,13 +105,13 @@ func TestInstallAfterAnotherRelease(t *testing.T) {
 	r.namespace(t, "shown")
 	chart := lightChart(t)
 	defer r.removeCRDs()
-	r.must("install", "wamp-operator", chart, "--namespace", "shown", "--no-hooks", "--take-ownership")
-	r.must("uninstall", "wamp-operator", "--namespace", "shown", "--no-hooks")
+	r.mustHelm("install", "wamp-operator", chart, "--namespace", "shown", "--no-hooks", "--take-ownership")
+	r.mustHelm("uninstall", "wamp-operator", "--namespace", "shown", "--no-hooks")
 	if out, err := r.output("install", "own", chart, "--no-hooks"); err == nil || !strings.Contains(out, "invalid ownership metadata") {
 		t.Errorf("helm install returned %v, want an ownership error for the CRDs of another release:\n%s", err, out)
 	}
-	r.must("install", "own", chart, "--no-hooks", "--take-ownership")
-	r.must("uninstall", "own", "--no-hooks")
+	r.mustHelm("install", "own", chart, "--no-hooks", "--take-ownership")
+	r.mustHelm("uninstall", "own", "--no-hooks")
 	var accounts corev1.ServiceAccountList
 	if err := r.admin.List(t.Context(), &accounts); err != nil || slices.ContainsFunc(accounts.Items, func(a corev1.ServiceAccount) bool { return strings.HasPrefix(a.Name, "own-") }) {
 		t.Errorf("ServiceAccounts after helm uninstall = %v (error: %v), want none of the release", accounts.Items, err)

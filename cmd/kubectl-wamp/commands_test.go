@@ -35,8 +35,8 @@ import (
 
 var now = time.Date(2026, 11, 23, 3, 14, 0, 0, time.UTC)
 
-// answers serves the admin API of the only router, demo-0.
-func answers(w http.ResponseWriter, r *http.Request) {
+// serveAdminAPI serves the admin API of the only router, demo-0.
+func serveAdminAPI(w http.ResponseWriter, r *http.Request) {
 	procedure := v1alpha1.RouterProcedureState{
 		Realm: "realm1", URI: "com.example.add", Match: "exact", Invoke: "roundrobin", Registration: 7,
 		Callees: []v1alpha1.RouterCalleeState{{Stamp: uint64(now.Add(-time.Minute).UnixMicro()), Replica: "demo-0", Session: 42}},
@@ -60,10 +60,10 @@ func answers(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(answer)
 }
 
-// kubernetes returns a plugin for a fake Kubernetes with the WampCluster shop/demo, one router, and a WampProcedure without a callee.
-func kubernetes(t *testing.T, intercept interceptor.Funcs, more ...client.Object) *plugin {
+// newFakePlugin returns a plugin for a fake Kubernetes with the WampCluster shop/demo, one router, and a WampProcedure without a callee.
+func newFakePlugin(t *testing.T, intercept interceptor.Funcs, more ...client.Object) *plugin {
 	t.Helper()
-	server := httptest.NewServer(http.HandlerFunc(answers))
+	server := httptest.NewServer(http.HandlerFunc(serveAdminAPI))
 	t.Cleanup(server.Close)
 	one := int32(1)
 	demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}, Spec: v1alpha1.WampClusterSpec{Replicas: &one}}
@@ -126,7 +126,7 @@ func TestCommands(t *testing.T) {
 		"completion bash":                             {"kubectl-wamp"},
 		"rotate-gossip-key demo":                      {"Requested a new gossip key", "2026-11-23T03:14:00.000Z"},
 	} {
-		out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Split(line, " ")...)
+		out, err := run(newFakePlugin(t, interceptor.Funcs{}), strings.Split(line, " ")...)
 		if err != nil {
 			t.Errorf("%s failed: %v", line, err)
 		}
@@ -148,13 +148,13 @@ func TestWithoutOperator(t *testing.T) {
 		"status":      "report that they are ready: 1 of 1.",
 		"status -A":   "No operator has been active in namespace shop for 7m",
 	} {
-		out, err := run(kubernetes(t, interceptor.Funcs{}, lease), strings.Split(line, " ")...)
+		out, err := run(newFakePlugin(t, interceptor.Funcs{}, lease), strings.Split(line, " ")...)
 		if err != nil || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 			t.Errorf("%s: %v, no %q in\n%s", line, err, want, out)
 		}
 	}
 	lease.Spec.RenewTime = ptr.To(metav1.NewMicroTime(now.Add(-time.Minute)))
-	if out, err := run(kubernetes(t, interceptor.Funcs{}, lease), "status", "demo"); err != nil || strings.Contains(out, "No operator") {
+	if out, err := run(newFakePlugin(t, interceptor.Funcs{}, lease), "status", "demo"); err != nil || strings.Contains(out, "No operator") {
 		t.Errorf("with an active operator, status returned %v, want success and no warning about the operator:\n%s", err, out)
 	}
 }
@@ -164,7 +164,7 @@ func TestOutputForScripts(t *testing.T) {
 	for _, line := range []string{"status demo", "status -A", "procedures demo", "callees demo com.example.add", "explain subtract", "version"} {
 		var a, b any
 		for format, into := range map[string]*any{"json": &a, "yaml": &b} {
-			out, err := run(kubernetes(t, interceptor.Funcs{}), append(strings.Split(line, " "), "-o", format)...)
+			out, err := run(newFakePlugin(t, interceptor.Funcs{}), append(strings.Split(line, " "), "-o", format)...)
 			if err == nil {
 				err = yaml.Unmarshal([]byte(out), into)
 			}
@@ -191,7 +191,7 @@ func TestErrorsAreForPeople(t *testing.T) {
 		"rotate-gossip-key dmo":              "it has: demo",
 		"rotate-gossip-key demo --timeout x": "must be a duration",
 	} {
-		if out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Split(line, " ")...); err == nil || !strings.Contains(err.Error(), want) {
+		if out, err := run(newFakePlugin(t, interceptor.Funcs{}), strings.Split(line, " ")...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error = %v, want %q\n%s", line, err, want, out)
 		}
 	}
@@ -210,7 +210,7 @@ func TestErrorsAreForPeople(t *testing.T) {
 }
 
 func TestFileErrorDoesNotBlameTheAPIServer(t *testing.T) {
-	_, err := run(reported(t, false), "report", "demo", "-f", t.TempDir())
+	_, err := run(newReportPlugin(t, false), "report", "demo", "-f", t.TempDir())
 	if err == nil {
 		t.Fatal("the report replaced a folder")
 	}
@@ -222,7 +222,7 @@ func TestFileErrorDoesNotBlameTheAPIServer(t *testing.T) {
 // rotate-gossip-key --wait prints each step of the rotation once, and exits when the rotation is complete.
 func TestRotationIsAwaited(t *testing.T) {
 	steps, read := []string{"below", "below", "above", ""}, 0
-	p := kubernetes(t, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	p := newFakePlugin(t, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 		err := c.Get(ctx, key, o, opts...)
 		cluster, ok := o.(*v1alpha1.WampCluster)
 		if !ok || cluster.Annotations[v1alpha1.AnnotationRotateGossipKey] == "" {
@@ -244,7 +244,7 @@ func TestRotationIsAwaited(t *testing.T) {
 
 // rotate-gossip-key --wait times out if no operator acts, and does not repeat a pending request.
 func TestRotationThatDoesNotBegin(t *testing.T) {
-	p := kubernetes(t, interceptor.Funcs{})
+	p := newFakePlugin(t, interceptor.Funcs{})
 	for _, said := range []string{"Requested a new", "is already being replaced"} {
 		out, err := run(p, "rotate-gossip-key", "demo", "--wait", "--timeout", "50ms")
 		if err == nil || !strings.Contains(err.Error(), "the operator has not started") || !strings.Contains(out, said) {

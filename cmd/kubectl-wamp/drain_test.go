@@ -35,7 +35,7 @@ func exampleService(name string) *v1alpha1.WampService {
 
 func TestDrainAndUndrain(t *testing.T) {
 	service := exampleService("billing")
-	p := kubernetes(t, interceptor.Funcs{}, service, exampleService("subtract"))
+	p := newFakePlugin(t, interceptor.Funcs{}, service, exampleService("subtract"))
 	s, _ := p.connect(p)
 	canary := service.Spec.Traffic[0]
 	drained := v1alpha1.Traffic{{Instances: "canary-*"}, canary}
@@ -76,7 +76,7 @@ func TestDrainAndUndrain(t *testing.T) {
 }
 
 func TestListsKnowServices(t *testing.T) {
-	p := kubernetes(t, interceptor.Funcs{}, exampleService("billing"))
+	p := newFakePlugin(t, interceptor.Funcs{}, exampleService("billing"))
 	for line, wanted := range map[string][]string{
 		"procedures demo": {"wampservice/billing", "com.example.refund"},
 		"explain billing": {"WampService shop/billing is not Ready", "No instance has registered com.example.refund."},

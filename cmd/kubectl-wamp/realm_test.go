@@ -80,8 +80,8 @@ metadata: {name: people, namespace: shop}
 stringData: {alice: open sesame, bob: open barley}
 `
 
-// shop is a fake Kubernetes with the WampCluster demo, whose two routers are real.
-type shop struct {
+// realmFixture is a fake Kubernetes with the WampCluster demo, whose two routers are real.
+type realmFixture struct {
 	*plugin
 	client.WithWatch
 	addresses map[string]string // the real addresses behind the pods and the Service
@@ -89,7 +89,7 @@ type shop struct {
 	dialed    []string
 }
 
-func newShop(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.RouterTLS) *shop {
+func newRealmFixture(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.RouterTLS) *realmFixture {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "documents.yaml")
 	if err := os.WriteFile(file, []byte(documents), 0o600); err != nil {
@@ -108,7 +108,7 @@ func newShop(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.Route
 	if err := dev.Ready(ctx); err != nil {
 		t.Fatal(err)
 	}
-	s := &shop{plugin: &plugin{}, addresses: map[string]string{"demo.shop.svc:8080": dev.Routers[0].Address()}}
+	s := &realmFixture{plugin: &plugin{}, addresses: map[string]string{"demo.shop.svc:8080": dev.Routers[0].Address()}}
 	demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo"}}
 	if listener != nil {
 		demo.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "certificate"}
@@ -151,11 +151,11 @@ func newShop(t *testing.T, intercept interceptor.Funcs, listener *v1alpha1.Route
 	return s
 }
 
-func (s *shop) dial(ctx context.Context, _, pod string, port int) (net.Conn, error) {
+func (s *realmFixture) dial(ctx context.Context, _, pod string, port int) (net.Conn, error) {
 	return s.reach(ctx, "tcp", fmt.Sprintf("%s:%d", pod, port))
 }
 
-func (s *shop) reach(ctx context.Context, _, address string) (net.Conn, error) {
+func (s *realmFixture) reach(ctx context.Context, _, address string) (net.Conn, error) {
 	s.mu.Lock()
 	s.dialed = append(s.dialed, address)
 	s.mu.Unlock()
@@ -167,7 +167,7 @@ func (s *shop) reach(ctx context.Context, _, address string) (net.Conn, error) {
 }
 
 // execute runs a command, and returns its exit code and what it printed.
-func (s *shop) execute(ctx context.Context, args ...string) (code int, out, said string) {
+func (s *realmFixture) execute(ctx context.Context, args ...string) (code int, out, said string) {
 	own := *s.plugin // a copy, because several commands run at once
 	root := command(&own)
 	var o, e bytes.Buffer
@@ -183,7 +183,7 @@ func (s *shop) execute(ctx context.Context, args ...string) (code int, out, said
 
 // The client commands work through the API server as they do in wamp.
 func TestCommandsInARealm(t *testing.T) {
-	s := newShop(t, interceptor.Funcs{}, nil)
+	s := newRealmFixture(t, interceptor.Funcs{}, nil)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	answered, heard := make(chan string, 1), make(chan string, 1)
@@ -233,7 +233,7 @@ func TestCommandsInARealm(t *testing.T) {
 // The flags select the principal, and its secret is read from the Secret that the WampRealm refers to.
 func TestLogins(t *testing.T) {
 	forbidden := false
-	s := newShop(t, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
+	s := newRealmFixture(t, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, opts ...client.GetOption) error {
 		if _, ok := o.(*corev1.Secret); ok && forbidden {
 			return apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, key.Name, errors.New("no"))
 		}
@@ -283,7 +283,7 @@ func TestLogins(t *testing.T) {
 }
 
 func TestLoginIgnoresRefusedRealms(t *testing.T) {
-	s := newShop(t, interceptor.Funcs{}, nil)
+	s := newRealmFixture(t, interceptor.Funcs{}, nil)
 	call := func(flags ...string) {
 		t.Helper()
 		code, _, said := s.execute(t.Context(), append([]string{"call", "demo", "wamp.session.count"}, flags...)...)
@@ -309,7 +309,7 @@ func TestLoginIgnoresRefusedRealms(t *testing.T) {
 // cluster fakes how Kubernetes runs a Job. It creates a pod, runs the program with the Secret's files, and stops the program
 // when the Job is deleted.
 type cluster struct {
-	*shop
+	*realmFixture
 	t       *testing.T
 	deleted chan struct{}
 	job     *batchv1.Job
@@ -333,7 +333,7 @@ func (w watchedWriter) Write(p []byte) (int, error) {
 func newCluster(t *testing.T, listener *v1alpha1.RouterTLS) *cluster {
 	c := &cluster{t: t, deleted: make(chan struct{}), measured: func() {}}
 	var once sync.Once
-	c.shop = newShop(t, interceptor.Funcs{
+	c.realmFixture = newRealmFixture(t, interceptor.Funcs{
 		Create: func(ctx context.Context, w client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 			if err := w.Create(ctx, o, opts...); err != nil {
 				return err
@@ -415,8 +415,8 @@ func (c *cluster) logs(ctx context.Context, _, _ string, _ *corev1.PodLogOptions
 	return r, nil
 }
 
-// gone fails the test if a Job is left.
-func (c *cluster) gone(t *testing.T) {
+// expectNoJobs fails the test if a Job is left.
+func (c *cluster) expectNoJobs(t *testing.T) {
 	t.Helper()
 	var jobs batchv1.JobList
 	if err := c.List(t.Context(), &jobs); err != nil || len(jobs.Items) > 0 {
@@ -431,7 +431,7 @@ func TestBenchAsAJob(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "calls/s") || !strings.Contains(out, ", 0 failed\n") {
 		t.Errorf("bench exited with %d, want 0, a call rate and no failed calls: %s%s", code, out, said)
 	}
-	c.gone(t)
+	c.expectNoJobs(t)
 	pod := c.job.Spec.Template
 	if pod.Spec.Containers[0].Image != "wamp-router:0.5.0" || strings.Contains(fmt.Sprint(pod), "sesame") {
 		t.Errorf("pod template = %+v, want the routers' image and no password", pod)
@@ -462,7 +462,7 @@ func TestBenchAsAJobWithFailures(t *testing.T) {
 	if code != 1 || !strings.Contains(out, `"total":true`) || !strings.Contains(said, "calls ended in wamp.error.no_such_procedure") {
 		t.Errorf("bench exited with %d, want 1, a total and a report of no_such_procedure: %s%s", code, out, said)
 	}
-	c.gone(t)
+	c.expectNoJobs(t)
 }
 
 // An interrupted Job prints what it has measured so far.
@@ -474,11 +474,11 @@ func TestBenchAsAJobInterrupted(t *testing.T) {
 	if code != 0 || !strings.Contains(out, ", 0 failed\n") {
 		t.Errorf("bench exited with %d, want 0 and no failed calls: %s%s", code, out, said)
 	}
-	c.gone(t)
+	c.expectNoJobs(t)
 }
 
-// certified writes a self-signed certificate and its key to files, and returns the TLS settings for them.
-func certified(t *testing.T) *v1alpha1.RouterTLS {
+// writeCertificate writes a self-signed certificate and its key to files, and returns the TLS settings for them.
+func writeCertificate(t *testing.T) *v1alpha1.RouterTLS {
 	t.Helper()
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
@@ -504,7 +504,7 @@ func certified(t *testing.T) *v1alpha1.RouterTLS {
 
 // With TLS, commands reach the routers regardless of the names in the certificate. A Job verifies the certificate.
 func TestRoutersWithTLS(t *testing.T) {
-	c := newCluster(t, certified(t))
+	c := newCluster(t, writeCertificate(t))
 	for _, where := range [][]string{nil, {"--job"}} {
 		code, out, said := c.execute(t.Context(), append([]string{"bench", "demo", "--realm", "realm1", "--duration", "200ms"}, where...)...)
 		if code != 0 || !strings.Contains(out, ", 0 failed\n") {

@@ -49,14 +49,14 @@ func unpack(t *testing.T, archive []byte) map[string]string {
 	}
 }
 
-// reported returns a plugin for a fake Kubernetes with events, logs, and passwords in the places where users commonly put them.
-func reported(t *testing.T, forbidden bool) *plugin {
+// newReportPlugin returns a plugin for a fake Kubernetes with events, logs, and passwords in the places where users commonly put them.
+func newReportPlugin(t *testing.T, forbidden bool) *plugin {
 	t.Helper()
 	event := func(name, of string) *corev1.Event {
 		return &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Reason: "Pulled", Message: "about " + of,
 			InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: "shop", Name: of}}
 	}
-	p := kubernetes(t, interceptor.Funcs{}, event("one", "demo-0"), event("two", "database-0"))
+	p := newFakePlugin(t, interceptor.Funcs{}, event("one", "demo-0"), event("two", "database-0"))
 	connect := p.connect
 	p.connect = func(p *plugin) (*kubeSession, error) {
 		s, err := connect(p)
@@ -99,7 +99,7 @@ func reported(t *testing.T, forbidden bool) *plugin {
 // The report archive contains everything that a support case needs, and no secret.
 func TestReport(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "report.tar.gz")
-	if out, err := run(reported(t, false), "report", "demo", "-f", file); err != nil || !strings.Contains(out, file) {
+	if out, err := run(newReportPlugin(t, false), "report", "demo", "-f", file); err != nil || !strings.Contains(out, file) {
 		t.Fatalf("report returned %v, want success and the file's name in the output: %s", err, out)
 	}
 	archive, err := os.ReadFile(file)
@@ -133,13 +133,13 @@ func TestReport(t *testing.T) {
 	if strings.Contains(files["events.txt"], "database") || files["missing.txt"] != "" {
 		t.Errorf("want no events of the database and nothing missing; events.txt:\n%s\nmissing.txt:\n%s", files["events.txt"], files["missing.txt"])
 	}
-	if _, err := run(reported(t, false), "report", "demo", "-f", file); !errors.Is(err, os.ErrExist) {
+	if _, err := run(newReportPlugin(t, false), "report", "demo", "-f", file); !errors.Is(err, os.ErrExist) {
 		t.Errorf("report to an existing file returned %v, want os.ErrExist", err)
 	}
 }
 
 func TestReportCountsRepeatedEvents(t *testing.T) {
-	p := reported(t, false)
+	p := newReportPlugin(t, false)
 	s, err := p.connect(p)
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +162,7 @@ func TestReportCountsRepeatedEvents(t *testing.T) {
 
 // The report lists the items that the user may not read in missing.txt, and contains the rest.
 func TestReportWithFewRights(t *testing.T) {
-	out, err := run(reported(t, true), "report", "demo", "-f", "-")
+	out, err := run(newReportPlugin(t, true), "report", "demo", "-f", "-")
 	if err != nil {
 		t.Fatal(err)
 	}

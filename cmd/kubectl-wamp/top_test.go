@@ -19,7 +19,7 @@ import (
 
 // top lists the slowest of three callees on two routers first, with a note.
 func TestTopFindsTheSlowCallee(t *testing.T) {
-	s := newShop(t, interceptor.Funcs{}, nil)
+	s := newRealmFixture(t, interceptor.Funcs{}, nil)
 	token := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "demo-admin"}, Data: map[string][]byte{"token": []byte("any")}}
 	if err := s.Create(t.Context(), token); err != nil {
 		t.Fatal(err)

@@ -25,7 +25,7 @@ func TestUI(t *testing.T) {
 	if err := dev.Ready(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	p := kubernetes(t, interceptor.Funcs{})
+	p := newFakePlugin(t, interceptor.Funcs{})
 	connect := p.connect
 	p.connect = func(p *plugin) (*kubeSession, error) {
 		s, err := connect(p)
@@ -82,7 +82,7 @@ func TestUIWithoutCluster(t *testing.T) {
 		"ui -n other --browser=false": "no WampClusters found in namespace other",
 		"ui --port 70000":             "invalid argument",
 	} {
-		if out, err := run(kubernetes(t, interceptor.Funcs{}), strings.Split(line, " ")...); err == nil || !strings.Contains(err.Error(), want) {
+		if out, err := run(newFakePlugin(t, interceptor.Funcs{}), strings.Split(line, " ")...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s returned %v and printed %q, want an error with %q", line, err, out, want)
 		}
 	}

@@ -34,24 +34,24 @@ spec:
   traffic: [{instances: canary-*, percent: 50}]
 `
 
-// operatedCluster is three routers that require an admin token. The test's environment variables point to them.
-type operatedCluster struct {
+// adminCluster is three routers that require an admin token. The test's environment variables point to them.
+type adminCluster struct {
 	*router.Dev
 	t   *testing.T
 	log output
 }
 
-func startOperated(t *testing.T) *operatedCluster { return startServing(t, operated) }
+func startAdminCluster(t *testing.T) *adminCluster { return startServing(t, operated) }
 
 // startServing starts routers that serve the given documents.
-func startServing(t *testing.T, documents string) *operatedCluster {
+func startServing(t *testing.T, documents string) *adminCluster {
 	folder := t.TempDir()
 	for name, content := range map[string]string{"wamp.yaml": documents, "token": "sesame\n"} {
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c := &operatedCluster{t: t}
+	c := &adminCluster{t: t}
 	dev, err := router.StartDev(router.DevConfig{
 		Replicas: 3, Listen: "127.0.0.1:0", Documents: []string{folder}, OpenRealms: true, Logger: slog.New(slog.NewTextHandler(&c.log, nil)),
 		Configure: func(_ int, c *v1alpha1.RouterConfiguration) { c.Admin.TokenFile = filepath.Join(folder, "token") },
@@ -76,7 +76,7 @@ func startServing(t *testing.T, documents string) *operatedCluster {
 }
 
 // join connects an instance to a router, and registers a procedure unless uri is empty.
-func (c *operatedCluster) join(at int, instance, uri string, handler client.Handler) *client.Client {
+func (c *adminCluster) join(at int, instance, uri string, handler client.Handler) *client.Client {
 	joined, err := client.Dial(c.t.Context(), client.Config{Addresses: []string{"ws://" + c.Routers[at].Address() + "/ws"}, Realm: "realm1", Instance: instance})
 	if err != nil {
 		c.t.Fatal(err)
@@ -90,8 +90,8 @@ func (c *operatedCluster) join(at int, instance, uri string, handler client.Hand
 	return joined
 }
 
-// shows runs a command until its output matches all patterns, in which a space stands for any white space.
-func shows(t *testing.T, line string, patterns ...string) {
+// awaitOutput runs a command until its output matches all patterns, in which a space stands for any white space.
+func awaitOutput(t *testing.T, line string, patterns ...string) {
 	t.Helper()
 	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
 		_, out, stderr := execute(t, "", strings.Fields(line)...)
@@ -112,45 +112,45 @@ func shows(t *testing.T, line string, patterns ...string) {
 }
 
 func TestFindWhyCallsTimeOut(t *testing.T) {
-	c := startOperated(t)
+	c := startAdminCluster(t)
 	c.join(1, "slow-1", "com.slow", func(ctx context.Context, _ *client.Invocation) (any, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
 	for _, r := range c.Routers[:2] {
-		shows(t, "call com.slow --option timeout=200 --address "+r.Address(), `no result within 200ms: the call ran at a callee for \d+ms`)
+		awaitOutput(t, "call com.slow --option timeout=200 --address "+r.Address(), `no result within 200ms: the call ran at a callee for \d+ms`)
 	}
 	c.log.until(t, "instance=slow-1")
 	caller := c.join(2, "shop-1", "", nil)
 	for range 2 {
 		caller.Go(t.Context(), func(*client.Result, error) {}, "com.slow", "secret")
 	}
-	shows(t, "calls", `s running realm1 com.slow shop-1 dev-2 slow-1 dev-1\n`, `s waiting realm1 com.slow shop-1 dev-2`)
-	shows(t, "calls --limit 1", "and 1 younger call")
+	awaitOutput(t, "calls", `s running realm1 com.slow shop-1 dev-2 slow-1 dev-1\n`, `s waiting realm1 com.slow shop-1 dev-2`)
+	awaitOutput(t, "calls --limit 1", "and 1 younger call")
 	for range 5 {
-		shows(t, "call com.slow --option timeout=100", `the call waited for a callee for \d+ms and did not run`)
+		awaitOutput(t, "call com.slow --option timeout=100", `the call waited for a callee for \d+ms and did not run`)
 	}
-	shows(t, "status", "Cluster dev is Ready", "com.slow in realm1: calls fail", "com.slow in realm1: no standby", "Service billing in realm1: no callee")
-	shows(t, "top com.slow --count 1 --every 10ms", "slow-1 has not answered")
-	shows(t, "top --count 1 --every 10ms", `sessions(?s:.*)CALLS/S`)
+	awaitOutput(t, "status", "Cluster dev is Ready", "com.slow in realm1: calls fail", "com.slow in realm1: no standby", "Service billing in realm1: no callee")
+	awaitOutput(t, "top com.slow --count 1 --every 10ms", "slow-1 has not answered")
+	awaitOutput(t, "top --count 1 --every 10ms", `sessions(?s:.*)CALLS/S`)
 
 	c.Routers[2].Close()
-	shows(t, "status", "Cluster dev is not Ready: 2 of 3 routers responded", "out of reach")
+	awaitOutput(t, "status", "Cluster dev is not Ready: 2 of 3 routers responded", "out of reach")
 	t.Setenv("WAMP_ADMIN_TOKEN_FILE", "")
-	shows(t, "status --admin "+c.Routers[0].AdminAddress(), "--admin-token-file")
+	awaitOutput(t, "status --admin "+c.Routers[0].AdminAddress(), "--admin-token-file")
 }
 
 func TestJudgeACanary(t *testing.T) {
-	c := startOperated(t)
+	c := startAdminCluster(t)
 	c.join(0, "stable-1", "com.billing.pay", func(context.Context, *client.Invocation) (any, error) { return nil, nil })
 	canary := c.join(1, "canary-1", "com.billing.pay", func(context.Context, *client.Invocation) (any, error) { return nil, errors.New("broken") })
 	caller := c.join(2, "", "", nil)
 	for range 60 {
 		_, _ = caller.Call(t.Context(), "com.billing.pay") // the calls that reach the canary are meant to fail
 	}
-	shows(t, "status", "billing realm1 roundrobin 1 2")
+	awaitOutput(t, "status", "billing realm1 roundrobin 1 2")
 	canary.Close()
-	shows(t, "callees com.billing.pay", "declared by WampService billing", `canary-\* 50 \d+ 100.0%`, `\(others\) 50 \d+ 0.0%`)
+	awaitOutput(t, "callees com.billing.pay", "declared by WampService billing", `canary-\* 50 \d+ 100.0%`, `\(others\) 50 \d+ 0.0%`)
 
 	response, err := http.Get("http://" + c.Routers[1].AdminAddress() + "/metrics")
 	if err != nil {
@@ -201,7 +201,7 @@ spec: {clusterRef: {name: dev}, realm: lab, uri: com.probe}
 
 func TestTopNeedsOnlyTheAdministrationToken(t *testing.T) {
 	startServing(t, closedRealms)
-	shows(t, "call com.probe --realm lab", "no_such_procedure")
+	awaitOutput(t, "call com.probe --realm lab", "no_such_procedure")
 	for _, c := range []struct {
 		name, flags, cause string
 		showsProbe         bool
@@ -228,23 +228,23 @@ metadata: {name: below}
 spec: {clusterRef: {name: dev}, realm: realm1, uri: com.slow, match: prefix}
 `)
 	const top = "top com.slow --count 1 --every 1ms -o json"
-	shows(t, top, "--realm realm1 --pattern prefix")
+	awaitOutput(t, top, "--realm realm1 --pattern prefix")
 	for _, match := range []string{"exact", "prefix"} {
-		shows(t, top+" --realm realm1 --pattern "+match, `"match":\s*"`+match)
+		awaitOutput(t, top+" --realm realm1 --pattern "+match, `"match":\s*"`+match)
 	}
-	shows(t, top+" --pattern any", "write exact, prefix or wildcard")
+	awaitOutput(t, top+" --pattern any", "write exact, prefix or wildcard")
 }
 
 func TestInstancesOfAServiceHaveTheirRoles(t *testing.T) {
-	c := startOperated(t)
+	c := startAdminCluster(t)
 	var rows []string
 	for i, uri := range []string{"com.billing.pay", "com.billing.pay", "com.billing.refund"} {
 		session := c.join(i, "", uri, func(context.Context, *client.Invocation) (any, error) { return nil, nil }).Session()
 		rows = append(rows, regexp.QuoteMeta(session.AuthID)+`",\s*"authrole":\s*"`+session.AuthRole)
 	}
-	shows(t, "callees billing -o json", rows...)
+	awaitOutput(t, "callees billing -o json", rows...)
 }
 
 func TestStatusKnowsThatServicesDeclareProcedures(t *testing.T) {
-	shows(t, "status --admin "+startRouter(t).AdminAddress(), "Procedures: declared by 1 WampService")
+	awaitOutput(t, "status --admin "+startRouter(t).AdminAddress(), "Procedures: declared by 1 WampService")
 }

@@ -40,16 +40,16 @@ func TestCommandsShowThatCallsWaitForALease(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	shows(t, "status", `orders realm1 first 1 2 one \d+ Held`)
+	awaitOutput(t, "status", `orders realm1 first 1 2 one \d+ Held`)
 	if _, out, _ := execute(t, "", "status"); strings.Contains(out, notice) {
 		t.Errorf("status has the notice while the holder of the lease is active:\n%s", out)
 	}
 
 	one.Close()
-	shows(t, "status", `orders realm1 first 1 1 - - Awaited`, "Service orders in realm1: waiting for a lease "+notice, "com.greet in realm1: waiting for a lease "+notice)
-	shows(t, "status -o json", `"active": "two", "lease": "Held"`)
+	awaitOutput(t, "status", `orders realm1 first 1 1 - - Awaited`, "Service orders in realm1: waiting for a lease "+notice, "com.greet in realm1: waiting for a lease "+notice)
+	awaitOutput(t, "status -o json", `"active": "two", "lease": "Held"`)
 	for _, name := range append(uris, "orders") {
-		shows(t, "callees "+name, `waiting two\n`, notice)
-		shows(t, "callees "+name+" -o json", `"calls": "active"`)
+		awaitOutput(t, "callees "+name, `waiting two\n`, notice)
+		awaitOutput(t, "callees "+name+" -o json", `"calls": "active"`)
 	}
 }

@@ -359,7 +359,7 @@ spec:
 	if err != nil {
 		t.Fatal(err)
 	}
-	shows(t, "bench com.slow --rate 1 --duration 50ms --timeout 1s --realm crossbar --address "+address, `ended in wamp\.error\.(timeout|canceled)`)
+	awaitOutput(t, "bench com.slow --rate 1 --duration 50ms --timeout 1s --realm crossbar --address "+address, `ended in wamp\.error\.(timeout|canceled)`)
 }
 
 func TestContexts(t *testing.T) {

@@ -33,7 +33,7 @@ func TestLoginFromTheEnvironment(t *testing.T) {
 				name, value, _ := strings.Cut(variable, "=")
 				t.Setenv(name, strings.Replace(value, "FILE", secret, 1))
 			}
-			shows(t, "sessions "+c.flags, c.want)
+			awaitOutput(t, "sessions "+c.flags, c.want)
 		})
 	}
 }
@@ -68,7 +68,7 @@ func TestLoginOfAContextWinsOverTheEnvironment(t *testing.T) {
 				name, value, _ := strings.Cut(variable, "=")
 				t.Setenv(name, value)
 			}
-			shows(t, "sessions "+c.flags, c.want)
+			awaitOutput(t, "sessions "+c.flags, c.want)
 		})
 	}
 }
@@ -110,14 +110,14 @@ func TestFilesOfAContextAreFoundFromAnyFolder(t *testing.T) {
 	t.Chdir(folder)
 	exits(t, 0, "context set here --ca-file ca.pem")
 	t.Chdir(t.TempDir())
-	shows(t, "sessions", "ca.pem has no certificate")
+	awaitOutput(t, "sessions", "ca.pem has no certificate")
 
 	contexts := filepath.Join(folder, "contexts.yaml")
 	if err := os.WriteFile(contexts, []byte("{current: here, contexts: {here: {caFile: ca.pem}}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("WAMP_CONFIG", contexts)
-	shows(t, "sessions", "ca.pem has no certificate")
+	awaitOutput(t, "sessions", "ca.pem has no certificate")
 }
 
 // pipeWith returns the path of a pipe that delivers content once, as <(command) does in a shell.

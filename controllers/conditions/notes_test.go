@@ -15,23 +15,25 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// sheet is a fake event sink that records the events written to it.
-type sheet struct {
+// fakeSink is a fake event sink that records the events written to it.
+type fakeSink struct {
 	mu     sync.Mutex
 	events []*eventsv1.Event
 	counts []string
 }
 
-func (s *sheet) Create(_ context.Context, e *eventsv1.Event) (*eventsv1.Event, error) {
+func (s *fakeSink) Create(_ context.Context, e *eventsv1.Event) (*eventsv1.Event, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.events = append(s.events, e)
 	return e, nil
 }
 
-func (s *sheet) Update(_ context.Context, e *eventsv1.Event) (*eventsv1.Event, error) { return e, nil }
+func (s *fakeSink) Update(_ context.Context, e *eventsv1.Event) (*eventsv1.Event, error) {
+	return e, nil
+}
 
-func (s *sheet) Patch(_ context.Context, e *eventsv1.Event, _ []byte) (*eventsv1.Event, error) {
+func (s *fakeSink) Patch(_ context.Context, e *eventsv1.Event, _ []byte) (*eventsv1.Event, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts = append(s.counts, e.Note)
@@ -43,7 +45,7 @@ func TestAnotherNoteIsAnotherEvent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		recorder, _ := newRecorder(t)
 		ctx, cancel := context.WithCancel(t.Context())
-		server := &sheet{}
+		server := &fakeSink{}
 		to, err := newWriter(ctx, server, recorder.Scheme, "wamp-operator")
 		if err != nil {
 			t.Fatal(err)

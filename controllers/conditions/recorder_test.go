@@ -18,13 +18,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// notebook is a fake event recorder. It records the object, type, reason and note of each event.
-type notebook struct {
+// fakeRecorder is a fake event recorder. It records the object, type, reason and note of each event.
+type fakeRecorder struct {
 	mu     sync.Mutex
 	events []string
 }
 
-func (b *notebook) Eventf(regarding, related runtime.Object, kind, reason, _, note string, args ...any) {
+func (b *fakeRecorder) Eventf(regarding, related runtime.Object, kind, reason, _, note string, args ...any) {
 	about := regarding.(*corev1.ObjectReference)
 	line := fmt.Sprintf("%s/%s@%s", about.Kind, about.Name, about.ResourceVersion)
 	if related != nil {
@@ -35,7 +35,7 @@ func (b *notebook) Eventf(regarding, related runtime.Object, kind, reason, _, no
 	b.events = append(b.events, strings.Join([]string{line, kind, reason, fmt.Sprintf(note, args...)}, " "))
 }
 
-func (b *notebook) since() []string {
+func (b *fakeRecorder) since() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := b.events
@@ -43,7 +43,7 @@ func (b *notebook) since() []string {
 	return out
 }
 
-func newRecorder(t *testing.T) (*Recorder, *notebook) {
+func newRecorder(t *testing.T) (*Recorder, *fakeRecorder) {
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
@@ -51,12 +51,12 @@ func newRecorder(t *testing.T) (*Recorder, *notebook) {
 	if err := corev1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)
 	}
-	book := &notebook{}
+	sink := &fakeRecorder{}
 	demo := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo"}}
 	return &Recorder{
-		To: book, Scheme: scheme, Now: time.Now,
+		To: sink, Scheme: scheme, Now: time.Now,
 		Clusters: fake.NewClientBuilder().WithScheme(scheme).WithObjects(demo).Build(),
-	}, book
+	}, sink
 }
 
 func procedureOf(cluster string, i int) *v1alpha1.WampProcedure {
@@ -69,7 +69,7 @@ func procedureOf(cluster string, i int) *v1alpha1.WampProcedure {
 // clusters' procedures and about WampClusters are all written.
 func TestTooManyEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, book := newRecorder(t)
+		r, sink := newRecorder(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		go func() { _ = r.Start(ctx) }()
@@ -77,20 +77,20 @@ func TestTooManyEvents(t *testing.T) {
 		for i := range 5000 {
 			Emit(r, procedureOf("demo", i), nil, bad)
 		}
-		if written := book.since(); len(written) != Burst || written[0] != "WampProcedure/p0@ Warning NoRouters 100% bad" {
+		if written := sink.since(); len(written) != Burst || written[0] != "WampProcedure/p0@ Warning NoRouters 100% bad" {
 			t.Errorf("wrote %d events, starting with %q; want %d, starting with the warning about p0", len(written), written[:1], Burst)
 		}
 		Emit(r, procedureOf("other", 1), nil, bad)
 		Emit(r, &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "demo", ResourceVersion: "8"}},
 			&corev1.Pod{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "9"}}, bad)
-		if written := book.since(); len(written) != 2 || written[1] != "WampCluster/demo@ and Pod Warning NoRouters 100% bad" {
+		if written := sink.since(); len(written) != 2 || written[1] != "WampCluster/demo@ and Pod Warning NoRouters 100% bad" {
 			t.Errorf("events outside the rate limit = %q, want 2, the second about the WampCluster and a Pod", written)
 		}
 		synctest.Wait()
 		time.Sleep(2 * summaryDelay)
 		synctest.Wait()
 		const want = "WampCluster/demo@ Warning EventsLeftOut 4900 events about its realms and procedures were omitted because too many occurred at once (4900 NoRouters): "
-		if written := book.since(); len(written) != 1 || !strings.HasPrefix(written[0], want) {
+		if written := sink.since(); len(written) != 1 || !strings.HasPrefix(written[0], want) {
 			t.Errorf("summary events = %q, want one that starts with %q", written, want)
 		}
 		if n := r.LeftOut(types.NamespacedName{Namespace: "apps", Name: "demo"}); n != 4900 {
@@ -105,7 +105,7 @@ func TestTooManyEvents(t *testing.T) {
 		}
 		synctest.Wait()
 		single, summaries := 0, []string(nil)
-		for _, e := range book.since() {
+		for _, e := range sink.since() {
 			if strings.Contains(e, ReasonEventsLeftOut) {
 				summaries = append(summaries, e)
 			} else {
@@ -116,7 +116,7 @@ func TestTooManyEvents(t *testing.T) {
 			t.Errorf("wrote %d events within 100 s, want %v to %v", single, Burst/2+90*PerSecond, Burst/2+100*PerSecond)
 		}
 		Emit(r, procedureOf("demo", 1), nil, bad)
-		if written := book.since(); len(written) != 1 || !strings.Contains(written[0], " Warning NoRouters ") {
+		if written := sink.since(); len(written) != 1 || !strings.Contains(written[0], " Warning NoRouters ") {
 			t.Errorf("events for a warning after many normal events = %q, want the warning NoRouters", written)
 		}
 		if len(summaries) != 1 || !strings.Contains(summaries[0], " Normal EventsLeftOut ") {
@@ -128,7 +128,7 @@ func TestTooManyEvents(t *testing.T) {
 // The recorder drops its state for idle clusters, and writes no summary for a WampCluster that does not exist.
 func TestRecorderForgets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, book := newRecorder(t)
+		r, sink := newRecorder(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		go func() { _ = r.Start(ctx) }()
@@ -137,12 +137,12 @@ func TestRecorderForgets(t *testing.T) {
 			Emit(r, procedureOf("nobody", i), nil, e)
 			Emit(r, procedureOf(fmt.Sprintf("cluster%d", i), i), nil, e)
 		}
-		if written := book.since(); len(written) != 3*Burst {
+		if written := sink.since(); len(written) != 3*Burst {
 			t.Errorf("wrote %d events, want %d", len(written), 3*Burst)
 		}
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
-		if written := book.since(); len(written) != 0 {
+		if written := sink.since(); len(written) != 0 {
 			t.Errorf("summaries for missing clusters = %q, want none", written)
 		}
 		if len(r.clusters) != 0 {

@@ -22,47 +22,47 @@ import (
 )
 
 // parsed decodes YAML text into a value of type T.
-func parsed[T any](w *world, text string) (value T) {
-	w.t.Helper()
-	w.Expect(yaml.UnmarshalStrict([]byte(text), &value)).To(Succeed())
+func parsed[T any](fx *fixture, text string) (value T) {
+	fx.t.Helper()
+	fx.Expect(yaml.UnmarshalStrict([]byte(text), &value)).To(Succeed())
 	return value
 }
 
 // quotaWith creates a quota with the status that Kubernetes' controller would give it.
-func (w *world) quotaWith(name, spec, used string) *corev1.ResourceQuota {
-	w.t.Helper()
-	quota := &corev1.ResourceQuota{ObjectMeta: w.meta(name), Spec: parsed[corev1.ResourceQuotaSpec](w, spec)}
-	w.create(quota)
-	quota.Status = corev1.ResourceQuotaStatus{Hard: quota.Spec.Hard, Used: parsed[corev1.ResourceList](w, used)}
-	w.Expect(admin.Status().Update(w.ctx, quota)).To(Succeed())
+func (fx *fixture) quotaWith(name, spec, used string) *corev1.ResourceQuota {
+	fx.t.Helper()
+	quota := &corev1.ResourceQuota{ObjectMeta: fx.meta(name), Spec: parsed[corev1.ResourceQuotaSpec](fx, spec)}
+	fx.create(quota)
+	quota.Status = corev1.ResourceQuotaStatus{Hard: quota.Spec.Hard, Used: parsed[corev1.ResourceList](fx, used)}
+	fx.Expect(admin.Status().Update(fx.ctx, quota)).To(Succeed())
 	return quota
 }
 
-// operatorClient returns a client that impersonates the world's operator. It waits until the operator's RBAC rules are in effect.
-func (w *world) operatorClient() client.Client {
-	w.t.Helper()
+// operatorClient returns a client that impersonates the fixture's operator. It waits until the operator's RBAC rules are in effect.
+func (fx *fixture) operatorClient() client.Client {
+	fx.t.Helper()
 	as := rest.CopyConfig(config)
-	as.Impersonate = rest.ImpersonationConfig{UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:authenticated"}}
+	as.Impersonate = rest.ImpersonationConfig{UserName: cmp.Or(fx.user, operatorUser), Groups: []string{"system:authenticated"}}
 	c, err := client.New(as, client.Options{Scheme: controllers.NewScheme(), Mapper: admin.RESTMapper()})
-	w.Expect(err).NotTo(HaveOccurred())
-	w.Eventually(func() error { return c.List(w.ctx, &corev1.ResourceQuotaList{}, client.InNamespace(w.namespace)) }).Should(Succeed())
+	fx.Expect(err).NotTo(HaveOccurred())
+	fx.Eventually(func() error { return c.List(fx.ctx, &corev1.ResourceQuotaList{}, client.InNamespace(fx.namespace)) }).Should(Succeed())
 	return c
 }
 
 // routerAndSet creates a router pod and its ControllerRevision with the resources in before. It returns the pod, and a
 // StatefulSet whose template has the resources in after.
-func (w *world) routerAndSet(before, after string) (*corev1.Pod, *appsv1.StatefulSet) {
-	w.t.Helper()
+func (fx *fixture) routerAndSet(before, after string) (*corev1.Pod, *appsv1.StatefulSet) {
+	fx.t.Helper()
 	with := func(resources string) *appsv1.StatefulSet {
 		set := &appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Name: "demo", UID: "set"}}
-		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "router", Image: routerImage, Resources: parsed[corev1.ResourceRequirements](w, resources)}}
+		set.Spec.Template.Spec.Containers = []corev1.Container{{Name: "router", Image: routerImage, Resources: parsed[corev1.ResourceRequirements](fx, resources)}}
 		return set
 	}
 	data, err := json.Marshal(with(before))
-	w.Expect(err).NotTo(HaveOccurred())
-	router := &corev1.Pod{ObjectMeta: w.meta("demo-0"), Spec: with(before).Spec.Template.Spec}
+	fx.Expect(err).NotTo(HaveOccurred())
+	router := &corev1.Pod{ObjectMeta: fx.meta("demo-0"), Spec: with(before).Spec.Template.Spec}
 	router.Labels = map[string]string{appsv1.StatefulSetRevisionLabel: "demo-before"}
-	w.create(router, &appsv1.ControllerRevision{ObjectMeta: w.meta("demo-before"), Data: runtime.RawExtension{Raw: data}})
+	fx.create(router, &appsv1.ControllerRevision{ObjectMeta: fx.meta("demo-before"), Data: runtime.RawExtension{Raw: data}})
 	return router, with(after)
 }
 
@@ -105,23 +105,23 @@ func TestAdmissionOfASuccessor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newQuietWorld(t)
+			fx := newFixtureWithoutOperator(t)
 			if test.limitRange {
-				w.defaultMemoryLimit(defaultLimit)
+				fx.defaultMemoryLimit(defaultLimit)
 			}
-			router, set := w.routerAndSet(test.before, test.after)
-			w.quotaWith("team", test.quota, test.used)
-			w.Eventually(func() string {
-				return fmt.Sprint(admitted(t, w.namespace, *set.Spec.Template.DeepCopy()))
+			router, set := fx.routerAndSet(test.before, test.after)
+			fx.quotaWith("team", test.quota, test.used)
+			fx.Eventually(func() string {
+				return fmt.Sprint(admitted(t, fx.namespace, *set.Spec.Template.DeepCopy()))
 			}).Should(ContainSubstring(cmp.Or(test.refusal, "<nil>")))
 
-			asking := w.operatorClient()
-			w.withoutUpdateRights()
-			for way, api := range map[string]client.Client{"dry run": asking, "estimate": w.operatorClient()} {
-				obstacle, err := placement.UpdateObstacle(w.ctx, api, set, router, nil)
-				w.Expect(err).NotTo(HaveOccurred(), way)
-				w.Expect(obstacle.Message).To(MatchRegexp(test.want), way)
-				w.Expect(obstacle.Message).NotTo(MatchRegexp("team.*rbac.updates=false"), way)
+			asking := fx.operatorClient()
+			fx.withoutUpdateRights()
+			for way, api := range map[string]client.Client{"dry run": asking, "estimate": fx.operatorClient()} {
+				obstacle, err := placement.UpdateObstacle(fx.ctx, api, set, router, nil)
+				fx.Expect(err).NotTo(HaveOccurred(), way)
+				fx.Expect(obstacle.Message).To(MatchRegexp(test.want), way)
+				fx.Expect(obstacle.Message).NotTo(MatchRegexp("team.*rbac.updates=false"), way)
 			}
 		})
 	}
@@ -131,52 +131,52 @@ func TestAdmissionOfASuccessor(t *testing.T) {
 // room once the old router is gone.
 func TestEveryQuotaMustAdmitTheSuccessor(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
-	router, set := w.routerAndSet("{requests: {memory: 64Mi}}", "{requests: {memory: 1Gi}}")
-	w.quotaWith("a", "{hard: {pods: 1}}", "{pods: 1}")
-	w.quotaWith("b", "{hard: {memory: 512Mi}}", "{memory: 64Mi}")
-	w.quotaWith("c", "{hard: {pods: 1}}", "{pods: 1}")
-	api := w.operatorClient()
-	w.Eventually(func() (placement.Obstacle, error) {
-		return placement.UpdateObstacle(w.ctx, api, set, router, nil)
+	fx := newFixtureWithoutOperator(t)
+	router, set := fx.routerAndSet("{requests: {memory: 64Mi}}", "{requests: {memory: 1Gi}}")
+	fx.quotaWith("a", "{hard: {pods: 1}}", "{pods: 1}")
+	fx.quotaWith("b", "{hard: {memory: 512Mi}}", "{memory: 64Mi}")
+	fx.quotaWith("c", "{hard: {pods: 1}}", "{pods: 1}")
+	api := fx.operatorClient()
+	fx.Eventually(func() (placement.Obstacle, error) {
+		return placement.UpdateObstacle(fx.ctx, api, set, router, nil)
 	}).Should(HaveField("Message", HavePrefix("ResourceQuota b ")))
 }
 
 func TestPodSecurityRefusesTheSuccessor(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
-	router, set := w.routerAndSet("{}", "{}")
-	w.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: w.namespace}}, `{"metadata":{"labels":{"pod-security.kubernetes.io/enforce":"restricted"}}}`)
-	api := w.operatorClient()
-	w.Eventually(func() (placement.Obstacle, error) {
-		return placement.UpdateObstacle(w.ctx, api, set, router, nil)
+	fx := newFixtureWithoutOperator(t)
+	router, set := fx.routerAndSet("{}", "{}")
+	fx.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fx.namespace}}, `{"metadata":{"labels":{"pod-security.kubernetes.io/enforce":"restricted"}}}`)
+	api := fx.operatorClient()
+	fx.Eventually(func() (placement.Obstacle, error) {
+		return placement.UpdateObstacle(fx.ctx, api, set, router, nil)
 	}).Should(HaveField("Message", ContainSubstring(`pods "demo-0" is forbidden: violates PodSecurity`)))
 	var pods corev1.PodList
-	w.Expect(admin.List(w.ctx, &pods, client.InNamespace(w.namespace))).To(Succeed())
-	w.Expect(pods.Items).To(HaveLen(1))
+	fx.Expect(admin.List(fx.ctx, &pods, client.InNamespace(fx.namespace))).To(Succeed())
+	fx.Expect(pods.Items).To(HaveLen(1))
 }
 
 // If an admission policy rejects the operator's dry run, the obstacle recommends rbac.updates=false, and that setting removes
 // the obstacle.
 func TestPolicyAgainstBarePods(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
-	router, set := w.routerAndSet("{}", "{}")
-	policy := parsed[admissionv1.ValidatingAdmissionPolicy](w, fmt.Sprintf(`
+	fx := newFixtureWithoutOperator(t)
+	router, set := fx.routerAndSet("{}", "{}")
+	policy := parsed[admissionv1.ValidatingAdmissionPolicy](fx, fmt.Sprintf(`
 metadata: {name: %[1]s}
 spec:
   matchConstraints:
     namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
     resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
-  validations: [{expression: "request.userInfo.username.endsWith(':statefulset-controller')"}]`, w.namespace))
-	enforced := parsed[admissionv1.ValidatingAdmissionPolicyBinding](w, fmt.Sprintf(
-		"{metadata: {name: %[1]s}, spec: {policyName: %[1]s, validationActions: [Deny]}}", w.namespace))
-	w.create(&policy, &enforced)
-	api := w.operatorClient()
-	w.Eventually(func() (placement.Obstacle, error) {
-		return placement.UpdateObstacle(w.ctx, api, set, router, nil)
+  validations: [{expression: "request.userInfo.username.endsWith(':statefulset-controller')"}]`, fx.namespace))
+	enforced := parsed[admissionv1.ValidatingAdmissionPolicyBinding](fx, fmt.Sprintf(
+		"{metadata: {name: %[1]s}, spec: {policyName: %[1]s, validationActions: [Deny]}}", fx.namespace))
+	fx.create(&policy, &enforced)
+	api := fx.operatorClient()
+	fx.Eventually(func() (placement.Obstacle, error) {
+		return placement.UpdateObstacle(fx.ctx, api, set, router, nil)
 	}).Should(HaveField("Message", ContainSubstring("--set rbac.updates=false")))
 
-	w.withoutUpdateRights()
-	w.Expect(placement.UpdateObstacle(w.ctx, w.operatorClient(), set, router, nil)).To(BeZero())
+	fx.withoutUpdateRights()
+	fx.Expect(placement.UpdateObstacle(fx.ctx, fx.operatorClient(), set, router, nil)).To(BeZero())
 }

@@ -21,21 +21,21 @@ import (
 // condition, and is accepted once the older one is deleted.
 func TestRivals(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.cluster("demo", 0), w.realm("realm1", "realm1", "demo"))
-	older := w.procedure("zzz-older", "com.example.add", "demo", v1alpha1.InvokeFirst)
-	w.create(older)
-	w.Eventually(w.condition(older, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx := newFixture(t)
+	fx.create(fx.cluster("demo", 0), fx.realm("realm1", "realm1", "demo"))
+	older := fx.procedure("zzz-older", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	fx.create(older)
+	fx.Eventually(fx.condition(older, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 	nextSecond(older) // creation timestamps have a resolution of one second
-	younger := w.procedure("aaa-younger", "com.example.add", "demo", v1alpha1.InvokeLast)
-	w.create(younger)
-	w.Eventually(w.condition(younger, v1alpha1.ConditionAccepted)).Should(And(
-		be(metav1.ConditionFalse, "Conflict"), HaveField("Message", ContainSubstring(w.namespace+"/zzz-older"))))
-	w.Expect(w.condition(older, v1alpha1.ConditionAccepted)()).To(be(metav1.ConditionTrue, "Accepted"))
-	w.Expect(w.condition(younger, v1alpha1.ConditionReady)()).To(be(metav1.ConditionFalse, "Conflict"))
+	younger := fx.procedure("aaa-younger", "com.example.add", "demo", v1alpha1.InvokeLast)
+	fx.create(younger)
+	fx.Eventually(fx.condition(younger, v1alpha1.ConditionAccepted)).Should(And(
+		be(metav1.ConditionFalse, "Conflict"), HaveField("Message", ContainSubstring(fx.namespace+"/zzz-older"))))
+	fx.Expect(fx.condition(older, v1alpha1.ConditionAccepted)()).To(be(metav1.ConditionTrue, "Accepted"))
+	fx.Expect(fx.condition(younger, v1alpha1.ConditionReady)()).To(be(metav1.ConditionFalse, "Conflict"))
 
-	w.Expect(admin.Delete(w.ctx, older)).To(Succeed())
-	w.Eventually(w.condition(younger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx.Expect(admin.Delete(fx.ctx, older)).To(Succeed())
+	fx.Eventually(fx.condition(younger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
 // nextSecond waits until the second in which the object was created has passed.
@@ -48,43 +48,43 @@ func nextSecond(o client.Object) {
 func TestNamespaces(t *testing.T) {
 	t.Parallel()
 	other := newNamespace(t, nil)
-	w := newWorld(t, other)
-	cluster := w.cluster("demo", 0)
-	w.create(cluster, w.realm("realm1", "realm1", "demo"))
-	stranger := w.procedure("stranger", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	fx := newFixture(t, other)
+	cluster := fx.cluster("demo", 0)
+	fx.create(cluster, fx.realm("realm1", "realm1", "demo"))
+	stranger := fx.procedure("stranger", "com.example.add", "demo", v1alpha1.InvokeFirst)
 	stranger.Namespace = other
-	stranger.Spec.ClusterRef.Namespace = w.namespace
-	w.create(stranger)
-	w.Eventually(w.condition(stranger, v1alpha1.ConditionAccepted)).Should(And(
+	stranger.Spec.ClusterRef.Namespace = fx.namespace
+	fx.create(stranger)
+	fx.Eventually(fx.condition(stranger, v1alpha1.ConditionAccepted)).Should(And(
 		be(metav1.ConditionFalse, "NamespaceNotAllowed"), HaveField("Message", ContainSubstring("from: All"))))
 
 	allow := func(allowed v1alpha1.AllowedNamespaces) {
-		w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, fx.key("demo"), cluster)).To(Succeed())
 		before := cluster.DeepCopy()
 		cluster.Spec.AllowedNamespaces = allowed
-		w.Expect(admin.Patch(w.ctx, cluster, client.MergeFrom(before))).To(Succeed())
+		fx.Expect(admin.Patch(fx.ctx, cluster, client.MergeFrom(before))).To(Succeed())
 	}
 	allow(v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromAll})
-	w.Eventually(w.condition(stranger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx.Eventually(fx.condition(stranger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 
 	allow(v1alpha1.AllowedNamespaces{From: v1alpha1.NamespacesFromSelector,
 		Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"team": "a"}}})
-	w.Eventually(w.condition(stranger, v1alpha1.ConditionAccepted)).Should(And(
+	fx.Eventually(fx.condition(stranger, v1alpha1.ConditionAccepted)).Should(And(
 		be(metav1.ConditionFalse, "NamespaceNotAllowed"), HaveField("Message", ContainSubstring(`"team=a"`))))
 
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: other}}
-	w.Expect(admin.Patch(w.ctx, namespace, client.RawPatch("application/merge-patch+json", []byte(`{"metadata":{"labels":{"team":"a"}}}`)))).To(Succeed())
-	w.Eventually(w.condition(stranger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx.Expect(admin.Patch(fx.ctx, namespace, client.RawPatch("application/merge-patch+json", []byte(`{"metadata":{"labels":{"team":"a"}}}`)))).To(Succeed())
+	fx.Eventually(fx.condition(stranger, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 }
 
 // A reference to a WampCluster in a namespace that the operator does not watch is reported as ClusterNotFound.
 func TestUnwatchedNamespace(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	p := w.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	fx := newFixture(t)
+	p := fx.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
 	p.Spec.ClusterRef.Namespace = "kube-system"
-	w.create(p)
-	w.Eventually(w.condition(p, v1alpha1.ConditionAccepted)).Should(And(
+	fx.create(p)
+	fx.Eventually(fx.condition(p, v1alpha1.ConditionAccepted)).Should(And(
 		be(metav1.ConditionFalse, "ClusterNotFound"), HaveField("Message", ContainSubstring("kube-system/demo"))))
 }
 
@@ -92,35 +92,35 @@ func TestUnwatchedNamespace(t *testing.T) {
 func TestDeletionInAnyOrder(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 0)
-	realm := w.realm("realm1", "realm1", "demo")
-	p := w.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
-	w.create(cluster, realm, p)
-	w.Eventually(w.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 0)
+	realm := fx.realm("realm1", "realm1", "demo")
+	p := fx.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	fx.create(cluster, realm, p)
+	fx.Eventually(fx.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 
 	gone := func(o client.Object) {
-		w.Expect(o.GetFinalizers()).To(BeEmpty())
-		w.Expect(admin.Delete(w.ctx, o)).To(Succeed())
-		w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(o), o)).NotTo(Succeed(), "%s is still there", o.GetName())
+		fx.Expect(o.GetFinalizers()).To(BeEmpty())
+		fx.Expect(admin.Delete(fx.ctx, o)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, client.ObjectKeyFromObject(o), o)).NotTo(Succeed(), "%s is still there", o.GetName())
 	}
 	gone(realm)
-	w.Eventually(w.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "RealmNotDeclared"))
+	fx.Eventually(fx.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "RealmNotDeclared"))
 	gone(cluster)
-	w.Eventually(w.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
+	fx.Eventually(fx.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
 
-	w.create(w.realm("realm1", "realm1", "demo"), w.cluster("again", 0))
+	fx.create(fx.realm("realm1", "realm1", "demo"), fx.cluster("again", 0))
 	// Without a garbage collector, the objects of the deleted WampCluster remain. A new WampCluster of the same name reports
 	// that it waits for their deletion, and becomes ready once they are gone.
-	second := w.cluster("demo", 0)
-	w.create(second)
-	w.Eventually(w.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
-	w.Eventually(w.condition(second, v1alpha1.ConditionReady)).Should(And(
+	second := fx.cluster("demo", 0)
+	fx.create(second)
+	fx.Eventually(fx.condition(p, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx.Eventually(fx.condition(second, v1alpha1.ConditionReady)).Should(And(
 		be(metav1.ConditionFalse, "NameTaken"), HaveField("Message", ContainSubstring("garbage collector"))))
-	for _, o := range owned(w, "demo") {
-		w.Expect(client.IgnoreNotFound(admin.Delete(w.ctx, o))).To(Succeed())
+	for _, o := range owned(fx, "demo") {
+		fx.Expect(client.IgnoreNotFound(admin.Delete(fx.ctx, o))).To(Succeed())
 	}
-	w.Eventually(w.condition(second, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	fx.Eventually(fx.condition(second, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 	gone(p)
 }
 
@@ -129,16 +129,16 @@ func TestManyProcedures(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	n := testrun.ByLevel(20, 20, 400)
-	w := newWorld(t)
-	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"))
-	w.startPods("demo", 2)
-	w.Eventually(func() string { return w.snapshot("demo") }).ShouldNot(BeEmpty())
+	fx := newFixture(t)
+	fx.create(fx.cluster("demo", 2), fx.realm("realm1", "realm1", "demo"))
+	fx.startPods("demo", 2)
+	fx.Eventually(func() string { return fx.snapshot("demo") }).ShouldNot(BeEmpty())
 
 	var published atomic.Int64
 	watcher, err := client.NewWithWatch(config, client.Options{Scheme: admin.Scheme()})
-	w.Expect(err).NotTo(HaveOccurred())
-	events, err := watcher.Watch(w.ctx, &corev1.ConfigMapList{}, client.InNamespace(w.namespace))
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
+	events, err := watcher.Watch(fx.ctx, &corev1.ConfigMapList{}, client.InNamespace(fx.namespace))
+	fx.Expect(err).NotTo(HaveOccurred())
 	t.Cleanup(events.Stop)
 	go func() {
 		for e := range events.ResultChan() {
@@ -149,18 +149,18 @@ func TestManyProcedures(t *testing.T) {
 	}()
 	begin := time.Now()
 	for i := range n {
-		w.create(w.procedure(fmt.Sprintf("p%d", i), fmt.Sprintf("com.example.p%d", i), "demo", v1alpha1.InvokeRoundRobin))
+		fx.create(fx.procedure(fmt.Sprintf("p%d", i), fmt.Sprintf("com.example.p%d", i), "demo", v1alpha1.InvokeRoundRobin))
 	}
 	created := time.Since(begin)
-	cluster := w.cluster("demo", 0)
-	w.Eventually(func() int32 {
-		w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
+	cluster := fx.cluster("demo", 0)
+	fx.Eventually(func() int32 {
+		fx.Expect(admin.Get(fx.ctx, fx.key("demo"), cluster)).To(Succeed())
 		return cluster.Status.Procedures
 	}).Should(BeEquivalentTo(n))
-	w.Eventually(func() (programmed int) {
-		w.kubelet("demo", 2) // snapshots are rate-limited, so the last one may still be pending
+	fx.Eventually(func() (programmed int) {
+		fx.deliverSnapshot("demo", 2) // snapshots are rate-limited, so the last one may still be pending
 		var list v1alpha1.WampProcedureList
-		w.Expect(admin.List(w.ctx, &list, client.InNamespace(w.namespace))).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, &list, client.InNamespace(fx.namespace))).To(Succeed())
 		for _, p := range list.Items {
 			for _, c := range p.Status.Conditions {
 				if c.Type == v1alpha1.ConditionProgrammed && c.Status == metav1.ConditionTrue {
@@ -169,26 +169,26 @@ func TestManyProcedures(t *testing.T) {
 			}
 		}
 		return programmed
-	}).WithTimeout(2 * patient).WithPolling(200 * time.Millisecond).Should(Equal(n))
+	}).WithTimeout(2 * eventuallyTimeout).WithPolling(200 * time.Millisecond).Should(Equal(n))
 	t.Logf("%d procedures created in %s, programmed after %s, with %d snapshots", n, created, time.Since(begin), published.Load())
 	if limit := int64(8 + time.Since(begin).Seconds()); published.Load() > limit {
 		t.Errorf("%d snapshots were written, want at most %d", published.Load(), limit)
 	}
 
 	// One more WampProcedure causes one snapshot, and no write to the other WampProcedures.
-	versions, before := w.versions(), w.snapshot("demo")
-	w.create(w.procedure("one-more", "com.example.more", "demo", v1alpha1.InvokeRoundRobin))
-	one := w.procedure("one-more", "", "demo", "")
-	w.Eventually(w.condition(one, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionFalse, "Pending"))
-	w.Eventually(func() string { return w.snapshot("demo") }).ShouldNot(Equal(before))
-	hash := w.snapshot("demo")
-	w.Eventually(func() string {
-		w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
+	versions, before := fx.versions(), fx.snapshot("demo")
+	fx.create(fx.procedure("one-more", "com.example.more", "demo", v1alpha1.InvokeRoundRobin))
+	one := fx.procedure("one-more", "", "demo", "")
+	fx.Eventually(fx.condition(one, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionFalse, "Pending"))
+	fx.Eventually(func() string { return fx.snapshot("demo") }).ShouldNot(Equal(before))
+	hash := fx.snapshot("demo")
+	fx.Eventually(func() string {
+		fx.Expect(admin.Get(fx.ctx, fx.key("demo"), cluster)).To(Succeed())
 		return cluster.Status.SnapshotHash
 	}).Should(Equal(hash))
-	w.kubelet("demo", 2)
-	w.Eventually(w.condition(one, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
-	for name, version := range w.versions() {
+	fx.deliverSnapshot("demo", 2)
+	fx.Eventually(fx.condition(one, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+	for name, version := range fx.versions() {
 		if before, known := versions[name]; known && before != version {
 			t.Fatalf("the status of %s was rewritten, want no write for an unchanged procedure", name)
 		}
@@ -196,9 +196,9 @@ func TestManyProcedures(t *testing.T) {
 }
 
 // versions returns the resource versions of all procedures.
-func (w *world) versions() map[string]string {
+func (fx *fixture) versions() map[string]string {
 	var list v1alpha1.WampProcedureList
-	w.Expect(admin.List(w.ctx, &list, client.InNamespace(w.namespace))).To(Succeed())
+	fx.Expect(admin.List(fx.ctx, &list, client.InNamespace(fx.namespace))).To(Succeed())
 	out := map[string]string{}
 	for _, p := range list.Items {
 		out[p.Name] = p.ResourceVersion
@@ -207,10 +207,10 @@ func (w *world) versions() map[string]string {
 }
 
 // owned returns the objects that have the label of the named WampCluster.
-func owned(w *world, cluster string) []client.Object {
+func owned(fx *fixture, cluster string) []client.Object {
 	var out []client.Object
 	for _, list := range ownedLists() {
-		w.Expect(admin.List(w.ctx, list, client.InNamespace(w.namespace), client.MatchingLabels{resource.LabelCluster: cluster})).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, list, client.InNamespace(fx.namespace), client.MatchingLabels{resource.LabelCluster: cluster})).To(Succeed())
 		out = append(out, items(list)...)
 	}
 	return out
@@ -221,15 +221,15 @@ func owned(w *world, cluster string) []client.Object {
 func TestSnapshotFollowsTheAttributesAnnotation(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	realm := w.realm("shop", "realm1", "demo")
-	w.create(w.cluster("demo", 0), realm)
-	parts := func() [][]byte { return w.parts("demo") }
-	w.Eventually(parts).Should(ContainElement(ContainSubstring("realm1")))
+	fx := newFixture(t)
+	realm := fx.realm("shop", "realm1", "demo")
+	fx.create(fx.cluster("demo", 0), realm)
+	parts := func() [][]byte { return fx.parts("demo") }
+	fx.Eventually(parts).Should(ContainElement(ContainSubstring("realm1")))
 	before := parts()
 
-	w.patch(realm, `{"metadata":{"annotations":{"wamp-operator.io/attributes":"tenant"}}}`)
-	w.Eventually(parts).Should(ContainElement(ContainSubstring("wamp-operator.io/attributes: tenant")))
-	w.patch(realm, `{"metadata":{"annotations":null}}`)
-	w.Eventually(parts).Should(Equal(before))
+	fx.patch(realm, `{"metadata":{"annotations":{"wamp-operator.io/attributes":"tenant"}}}`)
+	fx.Eventually(parts).Should(ContainElement(ContainSubstring("wamp-operator.io/attributes: tenant")))
+	fx.patch(realm, `{"metadata":{"annotations":null}}`)
+	fx.Eventually(parts).Should(Equal(before))
 }

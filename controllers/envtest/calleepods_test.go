@@ -19,8 +19,8 @@ const (
 )
 
 // calleePod returns a pod of an application that lists the readiness gate.
-func (w *world) calleePod(name, node string) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: w.meta(name), Spec: corev1.PodSpec{
+func (fx *fixture) calleePod(name, node string) *corev1.Pod {
+	return &corev1.Pod{ObjectMeta: fx.meta(name), Spec: corev1.PodSpec{
 		NodeName:       node,
 		Containers:     []corev1.Container{{Name: "app", Image: "example.com/app"}},
 		ReadinessGates: []corev1.PodReadinessGate{{ConditionType: registeredGate}},
@@ -28,17 +28,17 @@ func (w *world) calleePod(name, node string) *corev1.Pod {
 }
 
 // runPod creates a pod unless it exists, and reports its address as a kubelet does.
-func (w *world) runPod(pod *corev1.Pod, ip string) {
-	w.t.Helper()
+func (fx *fixture) runPod(pod *corev1.Pod, ip string) {
+	fx.t.Helper()
 	if pod.UID == "" {
-		w.create(pod)
+		fx.create(pod)
 	}
 	patch := client.MergeFrom(pod.DeepCopy())
 	pod.Status.Phase = corev1.PodRunning
 	pod.Status.PodIP = ip
 	pod.Status.PodIPs = []corev1.PodIP{{IP: ip}}
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.ContainersReady, Status: corev1.ConditionTrue}}
-	w.Expect(admin.Status().Patch(w.ctx, pod, patch)).To(Succeed())
+	fx.Expect(admin.Status().Patch(fx.ctx, pod, patch)).To(Succeed())
 }
 
 // podMarks holds the readiness gate, the active label and the deletion cost that the operator writes to a callee's pod.
@@ -50,10 +50,10 @@ var (
 )
 
 // marks polls the readiness gate, the active label and the deletion cost of a pod.
-func (w *world) marks(pod *corev1.Pod) func() podMarks {
+func (fx *fixture) marks(pod *corev1.Pod) func() podMarks {
 	return func() podMarks {
 		var stored corev1.Pod
-		w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(pod), &stored)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, client.ObjectKeyFromObject(pod), &stored)).To(Succeed())
 		marks := podMarks{label: stored.Labels[activeLabel], cost: stored.Annotations[corev1.PodDeletionCost]}
 		for _, condition := range stored.Status.Conditions {
 			if condition.Type == registeredGate {
@@ -61,7 +61,7 @@ func (w *world) marks(pod *corev1.Pod) func() podMarks {
 			}
 		}
 		if stored.Status.PodIP != "" {
-			w.Expect(stored.Status.Conditions).To(ContainElement(HaveField("Type", corev1.ContainersReady)), "the kubelet's conditions stay")
+			fx.Expect(stored.Status.Conditions).To(ContainElement(HaveField("Type", corev1.ContainersReady)), "the kubelet's conditions stay")
 		}
 		return marks
 	}
@@ -71,60 +71,60 @@ func (w *world) marks(pod *corev1.Pod) func() podMarks {
 func TestPodsOfAService(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	w.startDemo()
-	billing := w.wampService("billing", "com.billing.")
-	a := w.calleePod("billing-a", "node-1")
-	b := w.calleePod("billing-b", "node-1")
-	c := w.calleePod("billing-c", "node-2")
-	w.create(billing, b)
-	w.runPod(a, "10.1.0.1")
-	w.runPod(c, "10.1.0.3")
+	fx := newFixture(t)
+	fx.startDemo()
+	billing := fx.wampService("billing", "com.billing.")
+	a := fx.calleePod("billing-a", "node-1")
+	b := fx.calleePod("billing-b", "node-1")
+	c := fx.calleePod("billing-c", "node-2")
+	fx.create(billing, b)
+	fx.runPod(a, "10.1.0.1")
+	fx.runPod(c, "10.1.0.3")
 	state := instancesOf(billing, "billing-a", "billing-b")
-	w.reportService(state)
-	w.Eventually(w.marks(a)).Should(Equal(activeMarks))
-	w.Expect(w.marks(b)()).To(BeZero(), "the kubelet has not reported the address yet")
-	w.runPod(b, "10.1.0.2")
-	w.Eventually(w.marks(b)).Should(Equal(standbyMarks))
-	w.Expect(w.marks(c)()).To(BeZero(), "the pod has not registered")
-	redundant := w.condition(billing, v1alpha1.ConditionRedundant)
-	w.Eventually(redundant).Should(And(be(metav1.ConditionTrue, "SharedNode"), HaveField("Message", ContainSubstring("node-1"))))
+	fx.reportService(state)
+	fx.Eventually(fx.marks(a)).Should(Equal(activeMarks))
+	fx.Expect(fx.marks(b)()).To(BeZero(), "the kubelet has not reported the address yet")
+	fx.runPod(b, "10.1.0.2")
+	fx.Eventually(fx.marks(b)).Should(Equal(standbyMarks))
+	fx.Expect(fx.marks(c)()).To(BeZero(), "the pod has not registered")
+	redundant := fx.condition(billing, v1alpha1.ConditionRedundant)
+	fx.Eventually(redundant).Should(And(be(metav1.ConditionTrue, "SharedNode"), HaveField("Message", ContainSubstring("node-1"))))
 
 	state = instancesOf(billing, "billing-a", "billing-b", "billing-c")
 	state.Instances[2].Lacks = 3
-	w.reportService(state)
-	w.Eventually(w.marks(c)).Should(Equal(podMarks{gate: "False"}), "the gate must stay closed for a release with too few procedures")
+	fx.reportService(state)
+	fx.Eventually(fx.marks(c)).Should(Equal(podMarks{gate: "False"}), "the gate must stay closed for a release with too few procedures")
 	state.Instances[2].Lacks = 0
-	w.reportService(state)
-	w.Eventually(w.marks(c)).Should(Equal(standbyMarks))
-	w.Eventually(redundant).Should(be(metav1.ConditionTrue, "StandbysThere"))
+	fx.reportService(state)
+	fx.Eventually(fx.marks(c)).Should(Equal(standbyMarks))
+	fx.Eventually(redundant).Should(be(metav1.ConditionTrue, "StandbysThere"))
 
 	// The pods' gates, labels and deletion costs stay unchanged while each router is either silent or in a minority.
-	w.routers.of("demo-1").setSilent(true)
-	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
-	w.Eventually(w.condition(billing, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
-	w.reportService(instancesOf(billing, "billing-c"))
-	w.Consistently(w.marks(c), 500*time.Millisecond).Should(Equal(standbyMarks))
-	w.Expect(w.marks(a)()).To(Equal(activeMarks))
-	w.reportService(state)
-	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = false, true })
-	w.routers.of("demo-0").setSilent(true)
-	w.Eventually(redundant).Should(be(metav1.ConditionUnknown, "RoutersSilent"))
-	w.Consistently(w.marks(a), 500*time.Millisecond).Should(Equal(activeMarks))
+	fx.routers.of("demo-1").setSilent(true)
+	fx.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
+	fx.Eventually(fx.condition(billing, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
+	fx.reportService(instancesOf(billing, "billing-c"))
+	fx.Consistently(fx.marks(c), 500*time.Millisecond).Should(Equal(standbyMarks))
+	fx.Expect(fx.marks(a)()).To(Equal(activeMarks))
+	fx.reportService(state)
+	fx.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = false, true })
+	fx.routers.of("demo-0").setSilent(true)
+	fx.Eventually(redundant).Should(be(metav1.ConditionUnknown, "RoutersSilent"))
+	fx.Consistently(fx.marks(a), 500*time.Millisecond).Should(Equal(activeMarks))
 
 	// The active instance changes while no operator runs.
-	w.stop()
+	fx.stop()
 	state.Instances = state.Instances[1:]
 	state.Active = 1001
-	w.reportService(state)
-	w.routers.of("demo-0").setSilent(false)
-	w.routers.of("demo-1").setSilent(false)
-	w.startOperator()
-	w.Eventually(w.marks(b)).Should(Equal(activeMarks))
-	w.Eventually(w.marks(a)).Should(Equal(standbyMarks), "the gate stays open without a session")
+	fx.reportService(state)
+	fx.routers.of("demo-0").setSilent(false)
+	fx.routers.of("demo-1").setSilent(false)
+	fx.startOperator()
+	fx.Eventually(fx.marks(b)).Should(Equal(activeMarks))
+	fx.Eventually(fx.marks(a)).Should(Equal(standbyMarks), "the gate stays open without a session")
 
-	w.Expect(admin.Delete(w.ctx, billing)).To(Succeed())
-	w.Eventually(w.marks(b)).Should(Equal(standbyMarks))
+	fx.Expect(admin.Delete(fx.ctx, billing)).To(Succeed())
+	fx.Eventually(fx.marks(b)).Should(Equal(standbyMarks))
 }
 
 // A WampCluster without a serving router does not keep the operator from updating the callee pods of another WampCluster in the
@@ -132,29 +132,29 @@ func TestPodsOfAService(t *testing.T) {
 func TestLabelMovesBesideAClusterThatDoesNotServe(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	w.startDemo()
-	stranded := w.procedure("stranded", "com.stranded", "other", v1alpha1.InvokeFirst)
-	w.create(w.cluster("other", 1), w.realm("other-realm", "realm1", "other"), stranded)
-	w.startPods("other", 1)
-	w.routers.of("other-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
-	w.Eventually(w.condition(stranded, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
+	fx := newFixture(t)
+	fx.startDemo()
+	stranded := fx.procedure("stranded", "com.stranded", "other", v1alpha1.InvokeFirst)
+	fx.create(fx.cluster("other", 1), fx.realm("other-realm", "realm1", "other"), stranded)
+	fx.startPods("other", 1)
+	fx.routers.of("other-0").report(func(s *v1alpha1.RouterReplicaState) { s.Minority, s.Ready = true, false })
+	fx.Eventually(fx.condition(stranded, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "NoRouters"))
 
-	billing := w.wampService("billing", "com.billing.")
-	a := w.calleePod("billing-a", "node-1")
-	b := w.calleePod("billing-b", "node-2")
-	w.create(billing)
-	w.runPod(a, "10.1.0.1")
-	w.runPod(b, "10.1.0.2")
+	billing := fx.wampService("billing", "com.billing.")
+	a := fx.calleePod("billing-a", "node-1")
+	b := fx.calleePod("billing-b", "node-2")
+	fx.create(billing)
+	fx.runPod(a, "10.1.0.1")
+	fx.runPod(b, "10.1.0.2")
 	state := instancesOf(billing, "billing-a", "billing-b")
-	w.reportService(state)
-	w.Eventually(w.marks(a)).Should(Equal(activeMarks))
+	fx.reportService(state)
+	fx.Eventually(fx.marks(a)).Should(Equal(activeMarks))
 
 	state.Instances = state.Instances[1:]
 	state.Active = 1001
-	w.reportService(state)
-	w.Eventually(w.marks(b)).Should(Equal(activeMarks))
-	w.Expect(w.marks(a)()).To(Equal(standbyMarks))
+	fx.reportService(state)
+	fx.Eventually(fx.marks(b)).Should(Equal(activeMarks))
+	fx.Expect(fx.marks(a)()).To(Equal(standbyMarks))
 }
 
 // The operator matches a callee to a pod only by its address or its token. It writes only to pods that have opted in and are in
@@ -163,20 +163,20 @@ func TestWhichPodsAreWritten(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	other := newNamespace(t, nil)
-	w := newWorld(t, other)
-	w.startDemo()
-	w.create(w.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst))
+	fx := newFixture(t, other)
+	fx.startDemo()
+	fx.create(fx.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst))
 
-	unnamed := w.calleePod("unnamed", "node-1")
+	unnamed := fx.calleePod("unnamed", "node-1")
 	unnamed.Annotations = map[string]string{corev1.PodDeletionCost: "5"}
-	withToken := w.calleePod("with-token", "node-1")
-	merelyNamed := w.calleePod("merely-named", "node-1")
-	tokenElsewhere := w.calleePod("token-elsewhere", "node-1")
-	notOptedIn := w.calleePod("not-opted-in", "node-1")
+	withToken := fx.calleePod("with-token", "node-1")
+	merelyNamed := fx.calleePod("merely-named", "node-1")
+	tokenElsewhere := fx.calleePod("token-elsewhere", "node-1")
+	notOptedIn := fx.calleePod("not-opted-in", "node-1")
 	notOptedIn.Spec.ReadinessGates = nil
-	hostNetwork := w.calleePod("host-network", "node-1")
+	hostNetwork := fx.calleePod("host-network", "node-1")
 	hostNetwork.Spec.HostNetwork = true
-	foreign := w.calleePod("foreign", "node-1")
+	foreign := fx.calleePod("foreign", "node-1")
 	foreign.Namespace = other
 
 	state := callees("com.example.add", v1alpha1.InvokeFirst)
@@ -186,7 +186,7 @@ func TestWhichPodsAreWritten(t *testing.T) {
 		callee v1alpha1.RouterCalleeState
 	}{
 		{unnamed, "fd00::1", v1alpha1.RouterCalleeState{Address: "[fd00::1]:40000"}},
-		{withToken, "10.1.0.2", v1alpha1.RouterCalleeState{Instance: "with-token", PodNamespace: w.namespace, Address: "127.0.0.6:40000"}},
+		{withToken, "10.1.0.2", v1alpha1.RouterCalleeState{Instance: "with-token", PodNamespace: fx.namespace, Address: "127.0.0.6:40000"}},
 		{merelyNamed, "10.1.0.3", v1alpha1.RouterCalleeState{Instance: "merely-named", Address: "10.9.9.9:40000"}},
 		{tokenElsewhere, "10.1.0.4", v1alpha1.RouterCalleeState{Instance: "token-elsewhere", PodNamespace: other, Address: "10.9.9.9:40001"}},
 		{notOptedIn, "10.1.0.5", v1alpha1.RouterCalleeState{Instance: "not-opted-in", Address: "10.1.0.5:40000"}},
@@ -195,23 +195,23 @@ func TestWhichPodsAreWritten(t *testing.T) {
 		{nil, "", v1alpha1.RouterCalleeState{Instance: "../" + other + "/pods/foreign", Address: "10.1.0.7:40001"}},
 	} {
 		if test.pod != nil {
-			w.runPod(test.pod, test.ip)
+			fx.runPod(test.pod, test.ip)
 		}
 		test.callee.Replica = "demo-0"
 		test.callee.Session = uint64(100 + i)
 		test.callee.Stamp = uint64(1000 + i)
 		state.Callees = append(state.Callees, test.callee)
 	}
-	w.routers.of("demo-0").register(state)
-	w.Eventually(w.marks(unnamed)).Should(Equal(podMarks{gate: "True", label: "true", cost: "5"}))
-	w.Eventually(w.marks(withToken)).Should(Equal(standbyMarks))
-	w.Eventually(func() []string { return w.notes(merelyNamed, "CalleeNotVerified") }).Should(ConsistOf(ContainSubstring("connects from 10.9.9.9")))
+	fx.routers.of("demo-0").register(state)
+	fx.Eventually(fx.marks(unnamed)).Should(Equal(podMarks{gate: "True", label: "true", cost: "5"}))
+	fx.Eventually(fx.marks(withToken)).Should(Equal(standbyMarks))
+	fx.Eventually(func() []string { return fx.notes(merelyNamed, "CalleeNotVerified") }).Should(ConsistOf(ContainSubstring("connects from 10.9.9.9")))
 
 	state.Active = 1004
-	w.routers.of("demo-0").register(state)
-	w.Eventually(w.marks(unnamed)).Should(Equal(podMarks{gate: "True", cost: "5"}), "the user's deletion cost stays")
+	fx.routers.of("demo-0").register(state)
+	fx.Eventually(fx.marks(unnamed)).Should(Equal(podMarks{gate: "True", cost: "5"}), "the user's deletion cost stays")
 	for _, pod := range []*corev1.Pod{merelyNamed, tokenElsewhere, notOptedIn, hostNetwork, foreign} {
-		w.Consistently(w.marks(pod), 200*time.Millisecond).Should(BeZero(), pod.Name)
+		fx.Consistently(fx.marks(pod), 200*time.Millisecond).Should(BeZero(), pod.Name)
 	}
 }
 
@@ -220,25 +220,25 @@ func TestServiceMarksNoPodOfAnotherNamespace(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	other := newNamespace(t, nil)
-	w := newWorld(t, other)
-	w.startDemo()
-	billing := w.wampService("billing", "com.billing.")
-	w.create(billing)
+	fx := newFixture(t, other)
+	fx.startDemo()
+	billing := fx.wampService("billing", "com.billing.")
+	fx.create(billing)
 
-	own := w.calleePod("own", "node-1")
-	namesake := w.calleePod("foreign", "node-1")
-	foreign := w.calleePod("foreign", "node-1")
+	own := fx.calleePod("own", "node-1")
+	namesake := fx.calleePod("foreign", "node-1")
+	foreign := fx.calleePod("foreign", "node-1")
 	foreign.Namespace = other
-	w.runPod(own, "10.2.0.1")
-	w.runPod(namesake, "10.2.0.2")
-	w.runPod(foreign, "10.2.0.3")
+	fx.runPod(own, "10.2.0.1")
+	fx.runPod(namesake, "10.2.0.2")
+	fx.runPod(foreign, "10.2.0.3")
 
 	state := instancesOf(billing, "foreign", "own")
 	state.Instances[0].PodNamespace = other
-	state.Instances[1].PodNamespace = w.namespace
-	w.reportService(state)
-	w.Eventually(w.marks(own)).Should(Equal(standbyMarks))
+	state.Instances[1].PodNamespace = fx.namespace
+	fx.reportService(state)
+	fx.Eventually(fx.marks(own)).Should(Equal(standbyMarks))
 	for _, pod := range []*corev1.Pod{namesake, foreign} {
-		w.Consistently(w.marks(pod), 200*time.Millisecond).Should(BeZero(), pod.Namespace)
+		fx.Consistently(fx.marks(pod), 200*time.Millisecond).Should(BeZero(), pod.Namespace)
 	}
 }

@@ -61,62 +61,62 @@ func TestManyTransitionsAtOnce(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	n := testrun.ByLevel(75, 75, 300)
-	w := newQuietWorld(t)
-	w.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + patient)
-	w.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)
-	w.resync = time.Minute
+	fx := newFixtureWithoutOperator(t)
+	fx.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + eventuallyTimeout)
+	fx.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)
+	fx.resync = time.Minute
 	written := &latencies{took: map[string][]time.Duration{}}
-	w.transport = written.wrap
-	cluster := w.cluster("demo", 1)
-	w.create(cluster, w.realm("realm1", "realm1", "demo"))
+	fx.transport = written.wrap
+	cluster := fx.cluster("demo", 1)
+	fx.create(cluster, fx.realm("realm1", "realm1", "demo"))
 	uri := func(i int) string { return fmt.Sprintf("com.example.many.number%05d", i) }
-	router := w.routers.of("demo-0")
-	w.many(16, n, func(i int) error {
+	router := fx.routers.of("demo-0")
+	fx.inParallel(16, n, func(i int) error {
 		router.register(callees(uri(i), v1alpha1.InvokeFirst, "demo-0"))
-		return admin.Create(w.ctx, w.procedure(nameOf(i), uri(i), "demo", v1alpha1.InvokeFirst))
+		return admin.Create(fx.ctx, fx.procedure(nameOf(i), uri(i), "demo", v1alpha1.InvokeFirst))
 	})
 	begin := time.Now()
-	w.startOperator()
-	w.startPods("demo", 1)
+	fx.startOperator()
+	fx.startPods("demo", 1)
 	ready := func() int {
-		w.kubelet("demo", 1)
-		return int(w.shown("demo")()["wamp_operator_procedures True"])
+		fx.deliverSnapshot("demo", 1)
+		return int(fx.clusterMetrics("demo")()["wamp_operator_procedures True"])
 	}
-	w.Eventually(ready).Should(Equal(n))
+	fx.Eventually(ready).Should(Equal(n))
 	t.Logf("%d procedures are ready after %s: %s", n, time.Since(begin).Round(time.Millisecond), strings.Join(written.since(), "; "))
 	for _, silent := range []bool{true, false, true} {
 		want := map[bool]int{true: 0, false: n}[silent]
 		router.setSilent(silent)
 		changed := time.Now()
-		w.Eventually(ready).Should(Equal(want))
+		fx.Eventually(ready).Should(Equal(want))
 		t.Logf("%d of them are ready after another %s: %s", want, time.Since(changed).Round(time.Millisecond), strings.Join(written.since(), "; "))
 	}
-	w.Eventually(w.eventsOf("WampCluster")).Should(HaveKey("Warning " + conditions.ReasonEventsLeftOut))
+	fx.Eventually(fx.eventsOf("WampCluster")).Should(HaveKey("Warning " + conditions.ReasonEventsLeftOut))
 	bound := conditions.Burst + int(conditions.PerSecond*time.Since(begin).Seconds()) + 1
 	count, warnings := 0, 0
-	for event, c := range w.eventsOf("WampProcedure")() {
+	for event, c := range fx.eventsOf("WampProcedure")() {
 		count += c
 		if strings.HasPrefix(event, "Warning ") {
 			warnings += c
 		}
 	}
-	t.Logf("%d events about %d transitions: %v and %v", count, 4*n, w.eventsOf("WampProcedure")(), w.eventsOf("WampCluster")())
-	w.Expect(count).To(And(BeNumerically(">=", conditions.Burst-1), BeNumerically("<=", bound)))
+	t.Logf("%d events about %d transitions: %v and %v", count, 4*n, fx.eventsOf("WampProcedure")(), fx.eventsOf("WampCluster")())
+	fx.Expect(count).To(And(BeNumerically(">=", conditions.Burst-1), BeNumerically("<=", bound)))
 	// The rate limit reserves half of its burst for warnings. Some of those are NoRouters, from procedures that are reconciled before the
 	// pod starts.
-	w.Expect(warnings).To(BeNumerically(">=", conditions.Burst/2-1), "half of the burst must be reserved for warnings")
-	w.Expect(w.eventsOf("WampProcedure")()).To(HaveKey("Warning RoutersSilent"))
-	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_events_left_out_total", BeNumerically(">=", 4*n-bound-1)))
+	fx.Expect(warnings).To(BeNumerically(">=", conditions.Burst/2-1), "half of the burst must be reserved for warnings")
+	fx.Expect(fx.eventsOf("WampProcedure")()).To(HaveKey("Warning RoutersSilent"))
+	fx.Expect(fx.clusterMetrics("demo")()).To(HaveKeyWithValue("wamp_operator_events_left_out_total", BeNumerically(">=", 4*n-bound-1)))
 	// Events about the WampCluster are not held back by the rate limit.
-	w.Expect(w.eventsOf("WampCluster")()).To(And(HaveKeyWithValue("Normal Ready", 1), HaveKeyWithValue("Warning RouterUnreachable", 1)),
+	fx.Expect(fx.eventsOf("WampCluster")()).To(And(HaveKeyWithValue("Normal Ready", 1), HaveKeyWithValue("Warning RouterUnreachable", 1)),
 		"a repeated event must not create another Event")
 }
 
 // eventsOf counts the events about objects of a kind, by type and reason.
-func (w *world) eventsOf(kind string) func() map[string]int {
+func (fx *fixture) eventsOf(kind string) func() map[string]int {
 	return func() map[string]int {
 		var list eventsv1.EventList
-		w.Expect(admin.List(w.ctx, &list, client.InNamespace(w.namespace))).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, &list, client.InNamespace(fx.namespace))).To(Succeed())
 		out := map[string]int{}
 		for _, e := range list.Items {
 			if e.Regarding.Kind == kind {

@@ -16,16 +16,16 @@ import (
 )
 
 // events polls the events about an object. Each is formatted as its type, reason, action and related pod.
-func (w *world) events(o client.Object, kind string) func() []string {
+func (fx *fixture) events(o client.Object, kind string) func() []string {
 	return func() (out []string) {
 		var list eventsv1.EventList
-		w.Expect(admin.List(w.ctx, &list, client.InNamespace(o.GetNamespace()))).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, &list, client.InNamespace(o.GetNamespace()))).To(Succeed())
 		for _, e := range list.Items {
 			if e.Regarding.Kind != kind || e.Regarding.UID != o.GetUID() {
 				continue
 			}
-			w.Expect(e.ReportingController).To(Equal("wamp-operator"))
-			w.Expect(e.Note).NotTo(BeEmpty())
+			fx.Expect(e.ReportingController).To(Equal("wamp-operator"))
+			fx.Expect(e.Note).NotTo(BeEmpty())
 			text := strings.Join([]string{e.Type, e.Reason, e.Action}, " ")
 			if e.Related != nil {
 				text += " " + e.Related.Kind + "/" + e.Related.Name
@@ -41,9 +41,9 @@ func (w *world) events(o client.Object, kind string) func() []string {
 }
 
 // notes returns the notes of an object's events with the given reason.
-func (w *world) notes(o client.Object, reason string) (out []string) {
+func (fx *fixture) notes(o client.Object, reason string) (out []string) {
 	var list eventsv1.EventList
-	w.Expect(admin.List(w.ctx, &list, client.InNamespace(o.GetNamespace()))).To(Succeed())
+	fx.Expect(admin.List(fx.ctx, &list, client.InNamespace(o.GetNamespace()))).To(Succeed())
 	for _, e := range list.Items {
 		if e.Regarding.UID == o.GetUID() && e.Reason == reason {
 			out = append(out, e.Note)
@@ -57,43 +57,43 @@ func (w *world) notes(o client.Object, reason string) (out []string) {
 func TestEventsTellOfTransitions(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	w.startKubernetes("com.example.add")
-	cluster, realm := w.cluster("demo", 2), w.realm("realm1", "realm1", "demo")
-	younger := w.realm("younger", "realm1", "demo")
-	p := w.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
-	orphan := w.procedure("orphan", "com.example.orphan", "nobody", v1alpha1.InvokeFirst)
-	w.create(cluster, realm, p, orphan)
-	w.ready(cluster)
-	w.Eventually(w.condition(p, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.Eventually(w.condition(realm, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.create(younger)
+	fx := newFixture(t)
+	fx.startKubernetes("com.example.add")
+	cluster, realm := fx.cluster("demo", 2), fx.realm("realm1", "realm1", "demo")
+	younger := fx.realm("younger", "realm1", "demo")
+	p := fx.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	orphan := fx.procedure("orphan", "com.example.orphan", "nobody", v1alpha1.InvokeFirst)
+	fx.create(cluster, realm, p, orphan)
+	fx.ready(cluster)
+	fx.Eventually(fx.condition(p, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	fx.Eventually(fx.condition(realm, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	fx.create(younger)
 
-	w.Eventually(w.events(cluster, "WampCluster")).Should(ContainElement("Normal Ready Observe"))
-	w.Eventually(w.events(realm, "WampRealm")).Should(ContainElement("Normal Ready Observe"))
-	w.Eventually(w.events(p, "WampProcedure")).Should(ContainElement("Normal Ready Observe"))
-	w.Eventually(w.events(orphan, "WampProcedure")).Should(Equal([]string{"Warning ClusterNotFound Accept"}))
-	w.Eventually(w.events(younger, "WampRealm")).Should(Equal([]string{"Warning Conflict Stall"}))
+	fx.Eventually(fx.events(cluster, "WampCluster")).Should(ContainElement("Normal Ready Observe"))
+	fx.Eventually(fx.events(realm, "WampRealm")).Should(ContainElement("Normal Ready Observe"))
+	fx.Eventually(fx.events(p, "WampProcedure")).Should(ContainElement("Normal Ready Observe"))
+	fx.Eventually(fx.events(orphan, "WampProcedure")).Should(Equal([]string{"Warning ClusterNotFound Accept"}))
+	fx.Eventually(fx.events(younger, "WampRealm")).Should(Equal([]string{"Warning Conflict Stall"}))
 
 	// Neither further reconciliations nor a restarted operator emit more events.
-	told := map[client.Object][]string{}
+	reported := map[client.Object][]string{}
 	kinds := map[client.Object]string{cluster: "WampCluster", realm: "WampRealm", younger: "WampRealm", p: "WampProcedure", orphan: "WampProcedure"}
-	w.Consistently(func() int { return len(w.events(p, "WampProcedure")()) }).WithTimeout(time.Second).Should(Equal(len(w.events(p, "WampProcedure")())))
+	fx.Consistently(func() int { return len(fx.events(p, "WampProcedure")()) }).WithTimeout(time.Second).Should(Equal(len(fx.events(p, "WampProcedure")())))
 	for o, kind := range kinds {
-		told[o] = w.events(o, kind)()
+		reported[o] = fx.events(o, kind)()
 	}
-	connects := func() int { f := w.routers.of("demo-0"); f.mu.Lock(); defer f.mu.Unlock(); return f.connects }
+	connects := func() int { f := fx.routers.of("demo-0"); f.mu.Lock(); defer f.mu.Unlock(); return f.connects }
 	n := connects()
-	w.stop()
-	w.startOperator()
-	w.Eventually(connects).Should(BeNumerically(">", n))
-	w.Consistently(func(g Gomega) {
+	fx.stop()
+	fx.startOperator()
+	fx.Eventually(connects).Should(BeNumerically(">", n))
+	fx.Consistently(func(g Gomega) {
 		for o, kind := range kinds {
-			g.Expect(w.events(o, kind)()).To(Equal(told[o]), "%s %s", kind, o.GetName())
+			g.Expect(fx.events(o, kind)()).To(Equal(reported[o]), "%s %s", kind, o.GetName())
 		}
 	}).WithTimeout(2 * time.Second).Should(Succeed())
 
-	w.patch(cluster, `{"spec":{"image":"example.com/wamp-router:2"}}`)
-	w.Eventually(w.events(cluster, "WampCluster")).Should(And(
+	fx.patch(cluster, `{"spec":{"image":"example.com/wamp-router:2"}}`)
+	fx.Eventually(fx.events(cluster, "WampCluster")).Should(And(
 		ContainElement("Normal DrainingRouter Drain Pod/demo-1"), ContainElement("Normal DrainingRouter Drain Pod/demo-0")))
 }

@@ -31,7 +31,7 @@ func someFields(fields []schematest.Field) (some []schematest.Field) {
 
 // extremes stores objects that have an extreme value in one field.
 type extremes struct {
-	*world
+	*fixture
 	// count is used to give each object a unique name. stored describes each admitted object, by name.
 	count  int
 	stored map[string]string
@@ -41,8 +41,8 @@ type extremes struct {
 func TestExtremesAffectOneObject(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	e := &extremes{world: newQuietWorld(t), stored: map[string]string{}}
-	e.resync = patient
+	e := &extremes{fixture: newFixtureWithoutOperator(t), stored: map[string]string{}}
+	e.resync = eventuallyTimeout
 	e.create(e.cluster("demo", 0), e.realm("realm1", "realm1", "demo"))
 	e.startOperator()
 	for _, kind := range schematest.Kinds {
@@ -180,28 +180,28 @@ func (e *extremes) expectServed(name string) {
 func TestLargeNumberStallsItsClusterAndKeepsItsRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	w.startKubernetes()
-	cluster := w.cluster("demo", 1)
-	w.startClusters(cluster)
-	routers := w.routerUIDs(cluster)
-	template := w.template("demo")
+	fx := newFixture(t)
+	fx.startKubernetes()
+	cluster := fx.cluster("demo", 1)
+	fx.startClusters(cluster)
+	routers := fx.routerUIDs(cluster)
+	template := fx.template("demo")
 
 	const spread = `{"spec":{"pod":{"topologySpreadConstraints":[{"maxSkew":5000000000,"topologyKey":"zone","whenUnsatisfiable":"ScheduleAnyway"}]}}}`
-	err := admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(spread)))
+	err := admin.Patch(fx.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(spread)))
 	says := "spec.pod.topologySpreadConstraints[0].maxSkew is 5000000000"
 	if apierrors.IsInvalid(err) {
 		// Newer API servers reject the large number, so use an invalid quantity, which stalls the WampCluster in the same way.
 		const limit = `{"spec":{"pod":{"resources":{"limits":{"cpu":"1e1.5"}}}}}`
 		says = `spec.pod.resources.limits.cpu is "1e1.5"`
-		err = admin.Patch(w.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(limit)))
+		err = admin.Patch(fx.ctx, cluster, client.RawPatch(types.MergePatchType, []byte(limit)))
 	}
-	w.Expect(err).NotTo(HaveOccurred())
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
+	fx.Expect(err).NotTo(HaveOccurred())
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
 		HaveField("Message", HavePrefix(says))))
-	w.Expect(w.template("demo")).To(Equal(template))
+	fx.Expect(fx.template("demo")).To(Equal(template))
 
-	w.patch(cluster, `{"spec":{"pod":null}}`)
-	w.ready(cluster)
-	w.Expect(w.routerUIDs(cluster)).To(Equal(routers))
+	fx.patch(cluster, `{"spec":{"pod":null}}`)
+	fx.ready(cluster)
+	fx.Expect(fx.routerUIDs(cluster)).To(Equal(routers))
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// bothFamilies gives the test its own dual-stack API server. Services get IPv4 by default, and IPv6 on request.
-func bothFamilies(t *testing.T) {
+// useDualStackServer gives the test its own dual-stack API server. Services get IPv4 by default, and IPv6 on request.
+func useDualStackServer(t *testing.T) {
 	t.Helper()
 	environment := newEnvironment("10.0.0.0/24,fd00::/112")
 	other, err := environment.Start()
@@ -42,32 +42,32 @@ func bothFamilies(t *testing.T) {
 // family is not the default one is recreated.
 func TestFamiliesThatAreAskedForNoMore(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	bothFamilies(t)
-	w := newWorld(t)
-	cluster := w.cluster("demo", 0)
+	useDualStackServer(t)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 0)
 	cluster.Spec.Service.IPFamilyPolicy = corev1.IPFamilyPolicyRequireDualStack
-	w.create(cluster)
+	fx.create(cluster)
 	services := []string{"demo", "demo-headless", "demo-peers"}
 	have := func(families ...corev1.IPFamily) {
 		t.Helper()
 		for _, name := range services {
-			w.Eventually(func() []corev1.IPFamily {
+			fx.Eventually(func() []corev1.IPFamily {
 				service := &corev1.Service{}
-				_ = admin.Get(w.ctx, w.key(name), service) // the Service is briefly missing while it is recreated
+				_ = admin.Get(fx.ctx, fx.key(name), service) // the Service is briefly missing while it is recreated
 				return service.Spec.IPFamilies
 			}).Should(Equal(families), name)
 		}
-		w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+		fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 	}
 	have(corev1.IPv4Protocol, corev1.IPv6Protocol)
-	w.patch(cluster, `{"spec":{"service":{"ipFamilyPolicy":null}}}`)
+	fx.patch(cluster, `{"spec":{"service":{"ipFamilyPolicy":null}}}`)
 	have(corev1.IPv4Protocol)
 
-	six := w.cluster("six", 0)
+	six := fx.cluster("six", 0)
 	six.Spec.Service.IPFamilies = []corev1.IPFamily{corev1.IPv6Protocol}
-	w.create(six)
+	fx.create(six)
 	cluster, services = six, []string{"six", "six-headless", "six-peers"}
 	have(corev1.IPv6Protocol)
-	w.patch(cluster, `{"spec":{"service":{"ipFamilies":null}}}`)
+	fx.patch(cluster, `{"spec":{"service":{"ipFamilies":null}}}`)
 	have(corev1.IPv4Protocol)
 }

@@ -20,7 +20,7 @@ import (
 
 var (
 	lastClusters = []string{"a", "b", "c"}
-	lastURIs     = []string{"com.example.one", "com.example.two", "com.example.three", "com.example.four"}
+	actionURIs   = []string{"com.example.one", "com.example.two", "com.example.three", "com.example.four"}
 )
 
 // action is a single change to a WampCluster or its environment.
@@ -31,9 +31,9 @@ type action struct {
 	do        func(cluster string)
 }
 
-// furnish creates WampClusters with two routers, a realm, a principal with a Secret, and procedures, one of them in the other
+// createClusters creates WampClusters with two routers, a realm, a principal with a Secret, and procedures, one of them in the other
 // namespace. It leaves out some objects at random, so that actions can create them later.
-func (l *lasts) furnish() {
+func (l *actionRunner) createClusters() {
 	l.t.Helper()
 	for i, x := range lastClusters {
 		cluster := l.cluster(x, 2)
@@ -42,23 +42,23 @@ func (l *lasts) furnish() {
 			{From: v1alpha1.NamespacesFromAll}, {From: v1alpha1.NamespacesFromSame},
 		}[i]
 		cluster.Spec.NetworkPolicy.Mode = pick(l.Rand, v1alpha1.NetworkPolicyManaged, v1alpha1.NetworkPolicyNone)
-		l.create(cluster, l.lastProcedure(x, 0), l.lastProcedure(x, 1))
+		l.create(cluster, l.actionProcedure(x, 0), l.actionProcedure(x, 1))
 		if l.IntN(4) > 0 {
-			l.create(l.lastRealm(x))
+			l.create(l.actionRealm(x))
 		}
 		if l.IntN(4) > 0 {
-			l.create(l.lastSecret(x))
+			l.create(l.actionSecret(x))
 		}
 		if l.IntN(2) == 0 {
-			l.create(l.lastProcedure(x, 2))
+			l.create(l.actionProcedure(x, 2))
 		}
 		if l.IntN(2) == 0 {
-			l.create(l.elsewhere(x))
+			l.create(l.procedureInOtherNamespace(x))
 		}
 	}
 }
 
-func (l *lasts) lastRealm(x string) *v1alpha1.WampRealm {
+func (l *actionRunner) actionRealm(x string) *v1alpha1.WampRealm {
 	realm := l.realm("realm-"+x, "realm1", x)
 	realm.Spec.Roles = []v1alpha1.Role{{Name: "user"}}
 	realm.Spec.Principals = []v1alpha1.Principal{{AuthID: "principal", Role: "user",
@@ -66,41 +66,41 @@ func (l *lasts) lastRealm(x string) *v1alpha1.WampRealm {
 	return realm
 }
 
-func (l *lasts) lastSecret(x string) *corev1.Secret {
+func (l *actionRunner) actionSecret(x string) *corev1.Secret {
 	return &corev1.Secret{ObjectMeta: l.meta("secret-" + x), Data: map[string][]byte{"x": []byte("value")}}
 }
 
-func (l *lasts) lastProcedure(x string, i int) *v1alpha1.WampProcedure {
-	return l.procedure(fmt.Sprintf("%s-%d", x, i), lastURIs[i], x, v1alpha1.InvokeFirst)
+func (l *actionRunner) actionProcedure(x string, i int) *v1alpha1.WampProcedure {
+	return l.procedure(fmt.Sprintf("%s-%d", x, i), actionURIs[i], x, v1alpha1.InvokeFirst)
 }
 
-// elsewhere returns a WampProcedure in the other namespace that refers to the WampCluster x.
-func (l *lasts) elsewhere(x string) *v1alpha1.WampProcedure {
-	p := l.procedure(x, lastURIs[3], x, v1alpha1.InvokeFirst)
+// procedureInOtherNamespace returns a WampProcedure in the other namespace that refers to the WampCluster x.
+func (l *actionRunner) procedureInOtherNamespace(x string) *v1alpha1.WampProcedure {
+	p := l.procedure(x, actionURIs[3], x, v1alpha1.InvokeFirst)
 	p.Spec.ClusterRef.Namespace, p.Namespace = l.namespace, l.other
 	return p
 }
 
 // actions returns every possible action once.
-func (l *lasts) actions() []action {
+func (l *actionRunner) actions() []action {
 	return []action{
 		{name: "a procedure changes", do: func(x string) {
-			change(l, l.lastProcedure(x, 1), func(p *v1alpha1.WampProcedure) {
+			change(l, l.actionProcedure(x, 1), func(p *v1alpha1.WampProcedure) {
 				p.Spec.Invoke = other(p.Spec.Invoke, v1alpha1.InvokeFirst, v1alpha1.InvokeLast)
 			})
 		}},
-		{name: "a procedure is created or deleted", do: func(x string) { l.toggle(l.lastProcedure(x, 2)) }},
-		{name: "a procedure in the other namespace is created or deleted", do: func(x string) { l.toggle(l.elsewhere(x)) }},
+		{name: "a procedure is created or deleted", do: func(x string) { l.toggle(l.actionProcedure(x, 2)) }},
+		{name: "a procedure in the other namespace is created or deleted", do: func(x string) { l.toggle(l.procedureInOtherNamespace(x)) }},
 		{name: "the realm changes", do: func(x string) {
-			l.have(l.lastRealm(x))
-			change(l, l.lastRealm(x), func(r *v1alpha1.WampRealm) { r.Spec.Roles = append(r.Spec.Roles, v1alpha1.Role{Name: "more"}) })
+			l.ensureExists(l.actionRealm(x))
+			change(l, l.actionRealm(x), func(r *v1alpha1.WampRealm) { r.Spec.Roles = append(r.Spec.Roles, v1alpha1.Role{Name: "more"}) })
 		}},
-		{name: "the realm is created or deleted", do: func(x string) { l.toggle(l.lastRealm(x)) }},
+		{name: "the realm is created or deleted", do: func(x string) { l.toggle(l.actionRealm(x)) }},
 		{name: "the Secret changes", do: func(x string) {
-			l.have(l.lastSecret(x))
-			change(l, l.lastSecret(x), func(s *corev1.Secret) { s.Data["x"] = append(s.Data["x"], 'e') })
+			l.ensureExists(l.actionSecret(x))
+			change(l, l.actionSecret(x), func(s *corev1.Secret) { s.Data["x"] = append(s.Data["x"], 'e') })
 		}},
-		{name: "the Secret is created or deleted", do: func(x string) { l.toggle(l.lastSecret(x)) }},
+		{name: "the Secret is created or deleted", do: func(x string) { l.toggle(l.actionSecret(x)) }},
 		{name: "the other namespace gets another label", do: func(string) {
 			change(l, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: l.other}}, func(n *corev1.Namespace) { n.Labels["team"] = other(n.Labels["team"], "a", "b") })
 		}},
@@ -122,17 +122,17 @@ func (l *lasts) actions() []action {
 		}},
 		{name: "procedures change quickly", slow: true, do: func(x string) {
 			for i := range 12 {
-				change(l, l.lastProcedure(x, i%2), func(p *v1alpha1.WampProcedure) {
+				change(l, l.actionProcedure(x, i%2), func(p *v1alpha1.WampProcedure) {
 					p.Spec.Invoke = other(p.Spec.Invoke, v1alpha1.InvokeFirst, v1alpha1.InvokeLast)
 				})
 				<-time.After(30 * time.Millisecond)
 			}
 		}},
-		{name: "callees register or leave", do: func(x string) { l.callees(x, lastURIs[0]) }},
+		{name: "callees register or leave", do: func(x string) { l.callees(x, actionURIs[0]) }},
 		{name: "callees leave and return while the caches are stale", lag: true, do: func(x string) {
-			l.callees(x, lastURIs[1])
+			l.callees(x, actionURIs[1])
 			<-time.After(200 * time.Millisecond)
-			l.callees(x, lastURIs[1])
+			l.callees(x, actionURIs[1])
 		}},
 		{name: "routers lose their connections", do: func(x string) {
 			for i := range 3 {
@@ -160,7 +160,7 @@ func other[T comparable](is, a, b T) T {
 }
 
 // change edits an object, and retries if a concurrent write causes a conflict.
-func change[T client.Object](l *lasts, o T, how func(T)) {
+func change[T client.Object](l *actionRunner, o T, how func(T)) {
 	l.t.Helper()
 	l.Eventually(func() error {
 		if err := admin.Get(l.ctx, client.ObjectKeyFromObject(o), o); err != nil {
@@ -171,13 +171,13 @@ func change[T client.Object](l *lasts, o T, how func(T)) {
 	}).WithPolling(5 * time.Millisecond).Should(Succeed())
 }
 
-func (l *lasts) spec(x string, how func(*v1alpha1.WampClusterSpec)) {
+func (l *actionRunner) spec(x string, how func(*v1alpha1.WampClusterSpec)) {
 	l.t.Helper()
 	change(l, l.cluster(x, 0), func(c *v1alpha1.WampCluster) { how(&c.Spec) })
 }
 
 // toggle deletes the object if it exists, and creates it otherwise.
-func (l *lasts) toggle(o client.Object) {
+func (l *actionRunner) toggle(o client.Object) {
 	l.t.Helper()
 	err := admin.Delete(l.ctx, o)
 	if apierrors.IsNotFound(err) {
@@ -189,8 +189,8 @@ func (l *lasts) toggle(o client.Object) {
 	l.Expect(err).NotTo(HaveOccurred())
 }
 
-// have creates the object if it does not exist.
-func (l *lasts) have(o client.Object) {
+// ensureExists creates the object if it does not exist.
+func (l *actionRunner) ensureExists(o client.Object) {
 	l.t.Helper()
 	if err := admin.Create(l.ctx, o); !apierrors.IsAlreadyExists(err) {
 		l.Expect(err).NotTo(HaveOccurred())
@@ -198,7 +198,7 @@ func (l *lasts) have(o client.Object) {
 }
 
 // callees toggles whether the routers of the WampCluster x report a callee for uri.
-func (l *lasts) callees(x, uri string) {
+func (l *actionRunner) callees(x, uri string) {
 	l.t.Helper()
 	key := x + " " + uri
 	if _, gone := l.gone.LoadAndDelete(key); !gone {
@@ -215,7 +215,7 @@ func (l *lasts) callees(x, uri string) {
 	}
 }
 
-func (l *lasts) deleteOwned(x string) {
+func (l *actionRunner) deleteOwned(x string) {
 	l.t.Helper()
 	owned := []client.Object{
 		&corev1.ConfigMap{ObjectMeta: l.meta(resource.SnapshotName(x, 0))},
@@ -235,7 +235,7 @@ func (l *lasts) deleteOwned(x string) {
 	}
 }
 
-func (l *lasts) changeOwned(x string) {
+func (l *actionRunner) changeOwned(x string) {
 	l.t.Helper()
 	what := l.IntN(4)
 	l.note("the thing number %d", what)

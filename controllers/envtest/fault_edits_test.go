@@ -44,63 +44,63 @@ var specChoices = [][]string{
 // group, because the pods' user depends on the stored template only there.
 func TestEditsLeaveNoTrace(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	install(newQuietWorld(t), schema.GroupVersionKind{Group: "security.openshift.io", Version: "v1", Kind: "SecurityContextConstraint"})
+	install(newFixtureWithoutOperator(t), schema.GroupVersionKind{Group: "security.openshift.io", Version: "v1", Kind: "SecurityContextConstraint"})
 	for _, seed := range testrun.Seeds(t, 0, 2, 6) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			testrun.ReplayOnFailure(t, seed)
-			testEdits(newWorld(t), rand.New(rand.NewPCG(seed, 4)))
+			testEdits(newFixture(t), rand.New(rand.NewPCG(seed, 4)))
 		})
 	}
 }
 
-func testEdits(w *world, dice *rand.Rand) {
+func testEdits(fx *fixture, rng *rand.Rand) {
 	var clusters []*v1alpha1.WampCluster
 	for i := range 4 {
-		cluster := w.cluster(fmt.Sprint("c", i), 0)
-		w.drawSpec(cluster, dice, 0.8)
-		w.create(cluster)
+		cluster := fx.cluster(fmt.Sprint("c", i), 0)
+		fx.drawSpec(cluster, rng, 0.8)
+		fx.create(cluster)
 		clusters = append(clusters, cluster)
 	}
-	w.awaitObjects(clusters)
+	fx.awaitObjects(clusters)
 	for _, cluster := range clusters {
 		before := cluster.DeepCopy()
-		w.drawSpec(cluster, dice, 0.3)
-		w.Expect(admin.Patch(w.ctx, cluster, client.MergeFrom(before))).To(Succeed())
+		fx.drawSpec(cluster, rng, 0.3)
+		fx.Expect(admin.Patch(fx.ctx, cluster, client.MergeFrom(before))).To(Succeed())
 	}
-	w.awaitObjects(clusters)
+	fx.awaitObjects(clusters)
 	for _, cluster := range clusters {
-		w.awaitPass(cluster) // the next reconciliation removes the router configuration of the earlier template
+		fx.awaitReconcile(cluster) // the next reconciliation removes the router configuration of the earlier template
 	}
-	w.stop()
-	edited := w.takeOwnedObjects()
+	fx.stop()
+	edited := fx.takeOwnedObjects()
 
-	w.startAfresh(w.namespace)
-	w.startOperator()
-	w.awaitObjects(clusters)
-	w.stop()
-	compare(w.t, "after the edit", edited, "without the earlier spec", w.takeOwnedObjects())
+	fx.removeOperatorOutput(fx.namespace)
+	fx.startOperator()
+	fx.awaitObjects(clusters)
+	fx.stop()
+	compare(fx.t, "after the edit", edited, "without the earlier spec", fx.takeOwnedObjects())
 }
 
 // drawSpec gives a WampCluster a random spec with zero replicas. Each part in specChoices is set with the probability share.
-func (w *world) drawSpec(cluster *v1alpha1.WampCluster, dice *rand.Rand, share float64) {
+func (fx *fixture) drawSpec(cluster *v1alpha1.WampCluster, rng *rand.Rand, share float64) {
 	cluster.Spec = v1alpha1.WampClusterSpec{Replicas: new(int32(0))}
 	var parts []string
 	for _, choices := range specChoices {
-		if dice.Float64() < share {
-			part := pick(dice, choices...)
-			w.Expect(yaml.UnmarshalStrict([]byte(part), &cluster.Spec)).To(Succeed())
+		if rng.Float64() < share {
+			part := pick(rng, choices...)
+			fx.Expect(yaml.UnmarshalStrict([]byte(part), &cluster.Spec)).To(Succeed())
 			parts = append(parts, part)
 		}
 	}
-	w.t.Log(cluster.Name, "gets", strings.Join(parts, "; "))
+	fx.t.Log(cluster.Name, "gets", strings.Join(parts, "; "))
 }
 
 // awaitObjects waits until the operator has applied the specs of WampClusters without routers.
-func (w *world) awaitObjects(clusters []*v1alpha1.WampCluster) {
-	w.t.Helper()
+func (fx *fixture) awaitObjects(clusters []*v1alpha1.WampCluster) {
+	fx.t.Helper()
 	for _, cluster := range clusters {
 		cluster.Status = v1alpha1.WampClusterStatus{}
-		w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).
+		fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).
 			Should(And(be(metav1.ConditionTrue, "ScaledToZero"), HaveField("ObservedGeneration", cluster.Generation)))
 	}
 }
@@ -112,10 +112,10 @@ var (
 )
 
 // takeOwnedObjects deletes the objects of all WampClusters, and returns them without keys and allocated ports.
-func (w *world) takeOwnedObjects() map[string]string {
+func (fx *fixture) takeOwnedObjects() map[string]string {
 	objects := map[string]string{}
 	for _, list := range ownedLists() {
-		w.Expect(admin.List(w.ctx, list, client.InNamespace(w.namespace))).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, list, client.InNamespace(fx.namespace))).To(Succeed())
 		for _, object := range items(list) {
 			switch object := object.(type) {
 			case *corev1.Secret:
@@ -125,9 +125,9 @@ func (w *world) takeOwnedObjects() map[string]string {
 					return hashedConfig.MatchString(name) && content == object.Data[resource.ConfigFile]
 				})
 			}
-			text := hashedConfig.ReplaceAllString(w.essence(object, false), resource.ConfigFile)
+			text := hashedConfig.ReplaceAllString(fx.comparableText(object, false), resource.ConfigFile)
 			objects[fmt.Sprintf("%T %s", object, object.GetName())] = nodePort.ReplaceAllString(text, "nodePort: allocated")
-			w.Expect(admin.Delete(w.ctx, object)).To(Succeed())
+			fx.Expect(admin.Delete(fx.ctx, object)).To(Succeed())
 		}
 	}
 	return objects

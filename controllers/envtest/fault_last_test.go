@@ -22,20 +22,20 @@ import (
 // must then find nothing to change.
 func testLastFaults(t *testing.T, seed uint64) {
 	other := newNamespace(t, map[string]string{"team": "a"})
-	w, f := newQuietWorld(t), newFaults(seed)
-	w.transport, w.resync, w.retry = f.wrap, 10*time.Minute, 50*time.Millisecond
-	l := &lasts{world: w, Rand: rand.New(rand.NewPCG(seed, 2)), other: other, begin: time.Now(), secrets: map[string]string{}}
+	fx, f := newFixtureWithoutOperator(t), newFaults(seed)
+	fx.transport, fx.resync, fx.retry = f.wrap, 10*time.Minute, 50*time.Millisecond
+	l := &actionRunner{fixture: fx, Rand: rand.New(rand.NewPCG(seed, 2)), other: other, begin: time.Now(), secrets: map[string]string{}}
 	t.Cleanup(func() {
 		t.Logf("seed %d: %s", seed, f)
 		if t.Failed() || testing.Verbose() {
 			t.Logf("what was done:\n%s", strings.Join(l.did, "\n"))
 		}
 	})
-	w.startOperator(other)
-	k := &kubernetes{world: w, uris: lastURIs, slow: true}
+	fx.startOperator(other)
+	k := &fakeKubernetes{fixture: fx, uris: actionURIs, slow: true}
 	k.start()
-	l.furnish()
-	f.calm(w, 1500*time.Millisecond)
+	l.createClusters()
+	f.awaitIdle(fx, 1500*time.Millisecond)
 
 	actions := l.actions()
 	l.Shuffle(len(actions), func(i, j int) { actions[i], actions[j] = actions[j], actions[i] })
@@ -57,37 +57,37 @@ func testLastFaults(t *testing.T, seed uint64) {
 			l.note("round %d: %s: %s", round, lastClusters[x], a.name)
 			a.do(lastClusters[x])
 		}
-		f.calm(w, patience)
+		f.awaitIdle(fx, patience)
 		l.note("calm")
 		f.on.Store(false)
 		f.lag.Store(0)
-		f.calm(w, 200*time.Millisecond)
-		got := w.everything(other)
-		l.secretsStay()
+		f.awaitIdle(fx, 200*time.Millisecond)
+		got := fx.operatorOutput(other)
+		l.expectSecretsUnchanged()
 
 		f.narrow.Store(uint64(2*round + 1))
 		f.on.Store(true)
-		w.stop()
-		w.startOperator(other)
+		fx.stop()
+		fx.startOperator(other)
 		l.note("begun anew")
-		f.calm(w, time.Second)
+		f.awaitIdle(fx, time.Second)
 		l.note("calm")
 		f.on.Store(false)
-		f.calm(w, 200*time.Millisecond)
-		want = w.everything(other)
-		l.secretsStay()
+		f.awaitIdle(fx, 200*time.Millisecond)
+		want = fx.operatorOutput(other)
+		l.expectSecretsUnchanged()
 		if !compare(t, fmt.Sprintf("after faults in round %d", round), got, "when the operator has begun anew", want) {
 			return
 		}
 	}
 	got := want
-	w.stop()
+	fx.stop()
 	k.stop()
-	w.startAfresh(other)
-	w.startOperator(other)
+	fx.removeOperatorOutput(other)
+	fx.startOperator(other)
 	k.start()
-	f.calm(w, 1500*time.Millisecond)
-	compare(t, "after faults", got, "without faults", w.everything(other))
+	f.awaitIdle(fx, 1500*time.Millisecond)
+	compare(t, "after faults", got, "without faults", fx.operatorOutput(other))
 	l.note("compared")
 }
 
@@ -103,9 +103,9 @@ func compare(t *testing.T, when string, got map[string]string, otherwise string,
 	return same
 }
 
-// lasts is a world that applies the actions of testLastFaults to its WampClusters.
-type lasts struct {
-	*world
+// actionRunner is a fixture that applies the actions of testLastFaults to its WampClusters.
+type actionRunner struct {
+	*fixture
 	*rand.Rand
 	other string
 	begin time.Time
@@ -114,13 +114,13 @@ type lasts struct {
 	secrets map[string]string
 }
 
-func (l *lasts) note(format string, args ...any) {
+func (l *actionRunner) note(format string, args ...any) {
 	l.did = append(l.did, fmt.Sprintf("%6.2f ", time.Since(l.begin).Seconds())+fmt.Sprintf(format, args...))
 }
 
-// secretsStay checks that the admin token and the salt never change. An operator that cannot read them must not generate new
+// expectSecretsUnchanged checks that the admin token and the salt never change. An operator that cannot read them must not generate new
 // ones, because the running routers use the old ones.
-func (l *lasts) secretsStay() {
+func (l *actionRunner) expectSecretsUnchanged() {
 	l.t.Helper()
 	for _, cluster := range lastClusters {
 		for name, part := range map[string]func(*corev1.Secret) string{

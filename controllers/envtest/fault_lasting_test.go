@@ -29,7 +29,7 @@ func TestFaultsThatLast(t *testing.T) {
 		t.Run(fmt.Sprint("errors/seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			testrun.ReplayOnFailure(t, seed)
-			newMoments(t, seed).playErrors()
+			newLastingFaultFixture(t, seed).editDuringFaults()
 		})
 	}
 }
@@ -37,7 +37,7 @@ func TestFaultsThatLast(t *testing.T) {
 const seedsForAll = 3
 
 // shareOf returns the elements of list that the current seed covers, in random order.
-func shareOf[T any](m *moments, list []T) (share []T) {
+func shareOf[T any](m *lastingFaultFixture, list []T) (share []T) {
 	for _, i := range m.Perm(len(list)) {
 		if uint64(i)%seedsForAll == m.faults.seed%seedsForAll {
 			share = append(share, list[i])
@@ -46,9 +46,9 @@ func shareOf[T any](m *moments, list []T) (share []T) {
 	return share
 }
 
-// moments is a world that checks every request of the operator.
-type moments struct {
-	*world
+// lastingFaultFixture is a fixture that checks every request of the operator.
+type lastingFaultFixture struct {
+	*fixture
 	*rand.Rand
 	faults *faults
 	demo   *v1alpha1.WampCluster
@@ -60,9 +60,9 @@ type moments struct {
 
 const lastingURI = "com.example.add"
 
-func newMoments(t *testing.T, seed uint64) *moments {
-	m := &moments{world: newQuietWorld(t), Rand: rand.New(rand.NewPCG(seed, 3)), faults: newFaults(seed)}
-	m.faults.judge = m.judge
+func newLastingFaultFixture(t *testing.T, seed uint64) *lastingFaultFixture {
+	m := &lastingFaultFixture{fixture: newFixtureWithoutOperator(t), Rand: rand.New(rand.NewPCG(seed, 3)), faults: newFaults(seed)}
+	m.faults.checkRequest = m.checkRequest
 	m.transport = m.faults.wrap
 	// With this long resync period, the operator treats no 403 in the test as permanent.
 	m.resync = time.Hour
@@ -71,8 +71,8 @@ func newMoments(t *testing.T, seed uint64) *moments {
 	return m
 }
 
-// judge fails the test if a request removes the ticket from the routers' credentials.
-func (m *moments) judge(request *http.Request) {
+// checkRequest fails the test if a request removes the ticket from the routers' credentials.
+func (m *lastingFaultFixture) checkRequest(request *http.Request) {
 	if m.hasTicket.Load() && request.Method == http.MethodPatch && strings.HasSuffix(request.URL.Path, "/"+resource.CredentialsName("demo")) {
 		var published corev1.Secret
 		err := json.Unmarshal([]byte(bodyOf(request)), &published)
@@ -82,7 +82,7 @@ func (m *moments) judge(request *http.Request) {
 	}
 }
 
-func (m *moments) maybeRestartOperator() {
+func (m *lastingFaultFixture) maybeRestartOperator() {
 	if m.IntN(2) == 0 {
 		m.t.Log("the operator restarts")
 		m.upgradeTo(m.image)
@@ -90,7 +90,7 @@ func (m *moments) maybeRestartOperator() {
 }
 
 // failWrites makes the writes to a path fail: all of them, or only those of this round's edit.
-func (m *moments) failWrites(path string) *lastingFault {
+func (m *lastingFaultFixture) failWrites(path string) *lastingFault {
 	content := pick(m.Rand, "", m.mark)
 	if strings.HasPrefix(path, "/pods/") {
 		content = ""
@@ -104,7 +104,7 @@ func (m *moments) failWrites(path string) *lastingFault {
 }
 
 // failReads makes the reads of a path fail.
-func (m *moments) failReads(path string, err *apierrors.StatusError) *lastingFault {
+func (m *lastingFaultFixture) failReads(path string, err *apierrors.StatusError) *lastingFault {
 	fault := &lastingFault{err: err, matches: func(request *http.Request) bool {
 		return request.Method == http.MethodGet && strings.HasSuffix(request.URL.Path, path)
 	}}
@@ -146,8 +146,8 @@ var faultTargets = []faultTarget{
 	{invalid: `"commonMetadata":{"labels":{"owner":"shop@example.com"}}`},
 }
 
-// playErrors edits all objects of a WampCluster while the requests for one of them fail.
-func (m *moments) playErrors() {
+// editDuringFaults edits all objects of a WampCluster while the requests for one of them fail.
+func (m *lastingFaultFixture) editDuringFaults() {
 	m.demo = m.cluster("demo", 1)
 	people := &corev1.Secret{ObjectMeta: m.meta("people"), StringData: map[string]string{"alice": "ticket"}}
 	realm := m.principals("realm1", "realm1", "demo", map[string]v1alpha1.SecretKeyReference{"alice": {Name: "people", Key: "alice"}})
@@ -183,7 +183,7 @@ func (m *moments) playErrors() {
 }
 
 // beginFault makes the requests for a target fail. The returned function reports whether one of them has failed yet.
-func (m *moments) beginFault(target faultTarget) func() bool {
+func (m *lastingFaultFixture) beginFault(target faultTarget) func() bool {
 	switch {
 	case target.readError != nil:
 		return m.failReads(target.path, target.readError).met.Load
@@ -196,7 +196,7 @@ func (m *moments) beginFault(target faultTarget) func() bool {
 }
 
 // expectStatusFollowsCallees removes and restores the callee of a procedure, and checks that the status shows both changes.
-func (m *moments) expectStatusFollowsCallees(procedure *v1alpha1.WampProcedure) {
+func (m *lastingFaultFixture) expectStatusFollowsCallees(procedure *v1alpha1.WampProcedure) {
 	available := func() metav1.Condition {
 		m.routers.of("demo-0").register(m.calleesOf("demo", lastingURI, []string{"demo-0"}))
 		return m.condition(procedure, v1alpha1.ConditionAvailable)()

@@ -52,13 +52,13 @@ func TestFaults(t *testing.T) {
 
 func testFaults(t *testing.T, seed uint64) {
 	other := newNamespace(t, map[string]string{"team": "a"})
-	w, f := newQuietWorld(t), newFaults(seed)
-	w.transport = f.wrap
+	fx, f := newFixtureWithoutOperator(t), newFaults(seed)
+	fx.transport = f.wrap
 	// No periodic resync occurs during the test, so the operator has to notice and retry each failure.
-	w.resync = 10 * time.Minute
-	w.startOperator(other)
-	k := w.startKubernetes(walkURIs...)
-	users := &walker{world: w, Rand: rand.New(rand.NewPCG(seed, 1)), other: other}
+	fx.resync = 10 * time.Minute
+	fx.startOperator(other)
+	k := fx.startKubernetes(walkURIs...)
+	users := &randomEditor{fixture: fx, Rand: rand.New(rand.NewPCG(seed, 1)), other: other}
 	t.Cleanup(func() {
 		t.Logf("seed %d: %s", seed, f)
 		if t.Failed() {
@@ -68,7 +68,7 @@ func testFaults(t *testing.T, seed uint64) {
 
 	began := time.Now()
 	f.on.Store(true)
-	w.create(w.cluster("a", 2), w.cluster("b", 1), w.realm("realm0", "realm1", "a"), w.realm("realm1", "realm1", "b"))
+	fx.create(fx.cluster("a", 2), fx.cluster("b", 1), fx.realm("realm0", "realm1", "a"), fx.realm("realm1", "realm1", "b"))
 	for range 4 {
 		users.walk(testrun.ByLevel(3, 3, 10))
 		switch users.IntN(3) {
@@ -77,10 +77,10 @@ func testFaults(t *testing.T, seed uint64) {
 			users.walk(2)
 			f.down.Store(false)
 		case 1: // the operator restarts
-			w.stop()
+			fx.stop()
 			users.walk(2)
 			f.on.Store(false) // the operator needs API discovery to succeed before it starts
-			w.startOperator(other)
+			fx.startOperator(other)
 			f.on.Store(true)
 		}
 	}
@@ -90,37 +90,37 @@ func testFaults(t *testing.T, seed uint64) {
 	<-time.After(2 * time.Second)
 	f.on.Store(false)
 	walked := time.Since(began)
-	got := w.quiet(other)
+	got := fx.awaitStableOutput(other)
 	calm := time.Since(began)
 
-	w.stop()
+	fx.stop()
 	k.stop()
-	w.startAfresh(other)
-	w.transport = nil
-	w.startOperator(other)
-	w.startKubernetes(walkURIs...)
-	want := w.quiet(other)
+	fx.removeOperatorOutput(other)
+	fx.transport = nil
+	fx.startOperator(other)
+	fx.startKubernetes(walkURIs...)
+	want := fx.awaitStableOutput(other)
 	t.Logf("walked %s, calm after %s, compared after %s", walked, calm, time.Since(began))
 	compare(t, "after faults", got, "without faults", want)
 }
 
-// startAfresh removes all objects and statuses that the operator wrote. It keeps the Secrets, whose content is generated only once.
-func (w *world) startAfresh(other string) {
-	w.t.Helper()
+// removeOperatorOutput removes all objects and statuses that the operator wrote. It keeps the Secrets, whose content is generated only once.
+func (fx *fixture) removeOperatorOutput(other string) {
+	fx.t.Helper()
 	for _, list := range ownedLists() {
 		if _, secrets := list.(*corev1.SecretList); secrets {
 			continue
 		}
-		w.Expect(admin.List(w.ctx, list, client.InNamespace(w.namespace))).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, list, client.InNamespace(fx.namespace))).To(Succeed())
 		for _, o := range items(list) {
 			if metav1.GetControllerOf(o) != nil {
-				w.Expect(client.IgnoreNotFound(admin.Delete(w.ctx, o, client.GracePeriodSeconds(0)))).To(Succeed())
+				fx.Expect(client.IgnoreNotFound(admin.Delete(fx.ctx, o, client.GracePeriodSeconds(0)))).To(Succeed())
 			}
 		}
 	}
-	for _, namespace := range []string{w.namespace, other} {
+	for _, namespace := range []string{fx.namespace, other} {
 		for _, list := range userLists() {
-			w.Expect(admin.List(w.ctx, list, client.InNamespace(namespace))).To(Succeed())
+			fx.Expect(admin.List(fx.ctx, list, client.InNamespace(namespace))).To(Succeed())
 			for _, o := range items(list) {
 				switch o := o.(type) {
 				case *v1alpha1.WampCluster:
@@ -130,7 +130,7 @@ func (w *world) startAfresh(other string) {
 				case *v1alpha1.WampProcedure:
 					o.Status = v1alpha1.WampProcedureStatus{}
 				}
-				w.Expect(admin.Status().Update(w.ctx, o)).To(Succeed())
+				fx.Expect(admin.Status().Update(fx.ctx, o)).To(Succeed())
 			}
 		}
 	}
@@ -140,35 +140,35 @@ func userLists() []client.ObjectList {
 	return []client.ObjectList{&v1alpha1.WampClusterList{}, &v1alpha1.WampRealmList{}, &v1alpha1.WampProcedureList{}}
 }
 
-// quiet waits until the operator's objects and statuses have stopped changing, and returns them.
-func (w *world) quiet(other string) map[string]string {
-	w.t.Helper()
+// awaitStableOutput waits until the operator's objects and statuses have stopped changing, and returns them.
+func (fx *fixture) awaitStableOutput(other string) map[string]string {
+	fx.t.Helper()
 	// The quiet period must exceed the 5 s after which the operator retries a name that is taken.
-	const calm, limit = 6 * time.Second, 3 * patient
-	last, since := w.everything(other), time.Now()
+	const calm, limit = 6 * time.Second, 3 * eventuallyTimeout
+	last, since := fx.operatorOutput(other), time.Now()
 	for begin := time.Now(); time.Since(since) < calm; {
 		if time.Since(begin) > limit {
-			w.t.Fatalf("the operator's objects are still changing after %s", limit)
+			fx.t.Fatalf("the operator's objects are still changing after %s", limit)
 		}
 		<-time.After(time.Second) // poll rarely, because each poll takes twenty list requests
-		if now := w.everything(other); !maps.Equal(now, last) {
+		if now := fx.operatorOutput(other); !maps.Equal(now, last) {
 			last, since = now, time.Now()
 		}
 	}
 	return last
 }
 
-// everything returns all objects and statuses that the operator wrote, by kind and name. It omits the values that differ
+// operatorOutput returns all objects and statuses that the operator wrote, by kind and name. It omits the values that differ
 // between runs: versions, times, addresses and random keys.
-func (w *world) everything(other string) map[string]string {
-	w.t.Helper()
+func (fx *fixture) operatorOutput(other string) map[string]string {
+	fx.t.Helper()
 	out := map[string]string{}
-	for _, namespace := range []string{w.namespace, other} {
+	for _, namespace := range []string{fx.namespace, other} {
 		for _, list := range append(ownedLists(), userLists()...) {
-			w.Expect(admin.List(w.ctx, list, client.InNamespace(namespace))).To(Succeed())
+			fx.Expect(admin.List(fx.ctx, list, client.InNamespace(namespace))).To(Succeed())
 			for _, o := range items(list) {
 				if user := isUserKind(o); user || metav1.GetControllerOf(o) != nil {
-					out[fmt.Sprintf("%T %s", o, client.ObjectKeyFromObject(o))] = w.essence(o, user)
+					out[fmt.Sprintf("%T %s", o, client.ObjectKeyFromObject(o))] = fx.comparableText(o, user)
 				}
 			}
 		}
@@ -184,12 +184,12 @@ func isUserKind(o client.Object) bool {
 	return false
 }
 
-func (w *world) essence(o client.Object, user bool) string {
-	w.t.Helper()
+func (fx *fixture) comparableText(o client.Object, user bool) string {
+	fx.t.Helper()
 	data, err := json.Marshal(o)
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	var m map[string]any
-	w.Expect(json.Unmarshal(data, &m)).To(Succeed())
+	fx.Expect(json.Unmarshal(data, &m)).To(Succeed())
 	meta := m["metadata"].(map[string]any)
 	for _, name := range []string{"resourceVersion", "uid", "generation", "creationTimestamp", "managedFields"} {
 		delete(meta, name)
@@ -218,7 +218,7 @@ func (w *world) essence(o client.Object, user bool) string {
 		}
 	}
 	out, err := yaml.Marshal(m)
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	return string(out)
 }
 

@@ -42,8 +42,8 @@ type faults struct {
 	last atomic.Int64
 	// lasting, if set, answers all requests of one kind with an error.
 	lasting atomic.Pointer[lastingFault]
-	// judge, if set, is called for every request, including those that get a fault.
-	judge func(*http.Request)
+	// checkRequest, if set, is called for every request, including those that get a fault.
+	checkRequest func(*http.Request)
 
 	mu    sync.Mutex
 	made  map[string]uint64
@@ -101,19 +101,19 @@ func (f roundTrip) RoundTrip(request *http.Request) (*http.Response, error) { re
 
 var errNetwork = errors.New("read tcp: connection reset by peer (made up)")
 
-// fate is the fault that is injected into one request.
-type fate string
+// faultKind is the fault that is injected into one request.
+type faultKind string
 
 const (
-	refused   fate = "refused"         // the request is not executed and returns an error
-	cut       fate = "cut"             // the request is not executed and gets no response
-	doneError fate = "done, error"     // the request is executed but returns an error
-	doneCut   fate = "done, no answer" // the request is executed but gets no response
-	doneLate  fate = "done, late"      // the request is executed and the response is delayed
-	late      fate = "late"            // the request is delayed
-	broken    fate = "watch broken"    // the watch ends after a while
-	behind    fate = "watch behind"    // watch events are delayed, so the cache is stale
-	expired   fate = "watch expired"   // the watch's resource version is too old
+	refused   faultKind = "refused"         // the request is not executed and returns an error
+	cut       faultKind = "cut"             // the request is not executed and gets no response
+	doneError faultKind = "done, error"     // the request is executed but returns an error
+	doneCut   faultKind = "done, no answer" // the request is executed but gets no response
+	doneLate  faultKind = "done, late"      // the request is executed and the response is delayed
+	late      faultKind = "late"            // the request is delayed
+	broken    faultKind = "watch broken"    // the watch ends after a while
+	behind    faultKind = "watch behind"    // watch events are delayed, so the cache is stale
+	expired   faultKind = "watch expired"   // the watch's resource version is too old
 )
 
 func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Response, error) {
@@ -121,8 +121,8 @@ func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Resp
 	if !watch && resourceOf(request.URL.Path) != "events" {
 		f.last.Store(time.Now().UnixNano())
 	}
-	if f.judge != nil {
-		f.judge(request)
+	if f.checkRequest != nil {
+		f.checkRequest(request)
 	}
 	lasting := f.lasting.Load()
 	switch {
@@ -140,25 +140,25 @@ func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Resp
 		return next.RoundTrip(request)
 	}
 	write := request.Method != http.MethodGet
-	dice, met := f.meets(request)
+	rng, met := f.shouldInject(request)
 	if !met {
 		return next.RoundTrip(request)
 	}
-	fates := []fate{refused, refused, cut, late}
+	fates := []faultKind{refused, refused, cut, late}
 	if write {
 		fates = append(fates, doneError, doneCut, doneCut, doneLate)
 	}
-	what := fates[dice.IntN(len(fates))]
+	what := fates[rng.IntN(len(fates))]
 	f.note(string(what))
 	switch what {
 	case refused:
 		closeBody(request)
-		return answer(request, refusal(dice, write)), nil
+		return answer(request, refusal(rng, write)), nil
 	case cut:
 		closeBody(request)
 		return nil, errNetwork
 	case late:
-		return f.after(next, request, time.Duration(dice.IntN(150))*time.Millisecond)
+		return f.after(next, request, time.Duration(rng.IntN(150))*time.Millisecond)
 	}
 	response, err := next.RoundTrip(request)
 	if err != nil {
@@ -167,7 +167,7 @@ func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Resp
 	if what == doneLate {
 		select {
 		case <-request.Context().Done():
-		case <-time.After(time.Duration(50+dice.IntN(200)) * time.Millisecond):
+		case <-time.After(time.Duration(50+rng.IntN(200)) * time.Millisecond):
 		}
 		return response, nil
 	}
@@ -176,33 +176,33 @@ func (f *faults) pass(next http.RoundTripper, request *http.Request) (*http.Resp
 	if what == doneCut {
 		return nil, errNetwork
 	}
-	return answer(request, refusal(dice, false)), nil
+	return answer(request, refusal(rng, false)), nil
 }
 
-// meets reports whether a request gets a fault, and returns the random source for choosing that fault.
-func (f *faults) meets(request *http.Request) (*rand.Rand, bool) {
+// shouldInject reports whether a request gets a fault, and returns the random source for choosing that fault.
+func (f *faults) shouldInject(request *http.Request) (*rand.Rand, bool) {
 	round := f.narrow.Load()
 	if round == 0 {
-		dice, _ := f.dice(request, "")
+		rng, _ := f.randomFor(request, "")
 		share := f.share
 		if f.hard.Load() {
 			share = 0.6
 		}
-		return dice, dice.Float64() < share
+		return rng, rng.Float64() < share
 	}
 	if !named(request.URL.Path) {
 		return nil, false
 	}
 	key := fmt.Sprint(round, request.Method, request.URL.Path)
-	dice, _ := f.dice(request, fmt.Sprint(round))
+	rng, _ := f.randomFor(request, fmt.Sprint(round))
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if dice.Float64() >= 0.5 || f.row[key] >= mostInARow {
+	if rng.Float64() >= 0.5 || f.row[key] >= mostInARow {
 		f.row[key] = 0
 		return nil, false
 	}
 	f.row[key]++
-	return dice, true
+	return rng, true
 }
 
 // named reports whether path refers to a single namespaced object or to one of its subresources.
@@ -212,22 +212,22 @@ func named(path string) bool {
 	return place >= 0 && place+3 < len(parts)
 }
 
-// calm waits until the operator has made no request for the given duration. The fake Kubernetes must also have run a matching
+// awaitIdle waits until the operator has made no request for the given duration. The fake Kubernetes must also have run a matching
 // number of steps in that time, because on a busy machine a pause does not mean that the work is done.
-func (f *faults) calm(w *world, during time.Duration) {
-	w.t.Helper()
-	const limit = 3 * patient
-	begin, looks := time.Now(), w.looks.Load()
+func (f *faults) awaitIdle(fx *fixture, during time.Duration) {
+	fx.t.Helper()
+	const limit = 3 * eventuallyTimeout
+	begin, steps := time.Now(), fx.steps.Load()
 	for last := f.last.Load(); time.Since(begin) < limit; <-time.After(20 * time.Millisecond) {
 		if now := f.last.Load(); now != last {
-			last, looks = now, w.looks.Load()
+			last, steps = now, fx.steps.Load()
 		}
 		quiet := min(time.Since(begin), time.Since(time.Unix(0, last)))
-		if quiet >= during && w.looks.Load()-looks >= int64(during/(2*lookPause)) {
+		if quiet >= during && fx.steps.Load()-steps >= int64(during/(2*stepInterval)) {
 			return
 		}
 	}
-	w.t.Fatalf("the operator is still sending requests after %s", limit)
+	fx.t.Fatalf("the operator is still sending requests after %s", limit)
 }
 
 func (f *faults) after(next http.RoundTripper, request *http.Request, wait time.Duration) (*http.Response, error) {
@@ -246,11 +246,11 @@ const maxWatchFaults = 4
 
 // watch forwards a watch request, and injects a fault into about half of them.
 func (f *faults) watch(next http.RoundTripper, request *http.Request) (*http.Response, error) {
-	dice, n := f.dice(request, "")
-	what := fate("")
+	rng, n := f.randomFor(request, "")
+	what := faultKind("")
 	if f.on.Load() && f.narrow.Load() == 0 && n <= maxWatchFaults {
-		fates := []fate{"", "", "", behind, broken, pick(dice, broken, expired)}
-		if what = fates[dice.IntN(len(fates))]; what != "" {
+		fates := []faultKind{"", "", "", behind, broken, pick(rng, broken, expired)}
+		if what = fates[rng.IntN(len(fates))]; what != "" {
 			f.note(string(what))
 		}
 	}
@@ -261,12 +261,12 @@ func (f *faults) watch(next http.RoundTripper, request *http.Request) (*http.Res
 	if err != nil {
 		return nil, err
 	}
-	late := &lateBody{ReadCloser: response.Body, faults: f, dice: dice}
+	late := &lateBody{ReadCloser: response.Body, faults: f, rng: rng}
 	if what == behind {
-		late.delay = 1 + dice.Int64N(400)
+		late.delay = 1 + rng.Int64N(400)
 	}
 	if what == broken {
-		time.AfterFunc(time.Duration(100+dice.IntN(1500))*time.Millisecond, func() { _ = late.Close() })
+		time.AfterFunc(time.Duration(100+rng.IntN(1500))*time.Millisecond, func() { _ = late.Close() })
 	}
 	response.Body = late
 	return response, nil
@@ -276,29 +276,29 @@ func (f *faults) watch(next http.RoundTripper, request *http.Request) (*http.Res
 type lateBody struct {
 	io.ReadCloser
 	faults *faults
-	dice   *rand.Rand // needs no lock, because only one goroutine calls Read
+	rng    *rand.Rand // needs no lock, because only one goroutine calls Read
 	delay  int64      // maximum delay in milliseconds while faults are on
 	until  time.Time  // end of the latest delay
 }
 
-// together is the time after a delay in which events are not delayed again, because they have already waited as long.
-const together = 50 * time.Millisecond
+// delayCooldown is the time after a delay in which events are not delayed again, because they have already waited as long.
+const delayCooldown = 50 * time.Millisecond
 
 func (b *lateBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	delay := b.faults.lag.Load()
 	if b.delay > 0 && b.faults.on.Load() {
-		delay += b.dice.Int64N(b.delay)
+		delay += b.rng.Int64N(b.delay)
 	}
-	if delay > 0 && time.Since(b.until) > together {
+	if delay > 0 && time.Since(b.until) > delayCooldown {
 		time.Sleep(time.Duration(delay) * time.Millisecond)
 		b.until = time.Now()
 	}
 	return n, err
 }
 
-// dice returns the random source for a request, and n, the number of times that the request has been made in the round.
-func (f *faults) dice(request *http.Request, round string) (dice *rand.Rand, n uint64) {
+// randomFor returns the random source for a request, and n, the number of times that the request has been made in the round.
+func (f *faults) randomFor(request *http.Request, round string) (rng *rand.Rand, n uint64) {
 	key := round + request.Method + " " + request.URL.Path + " " + request.URL.Query().Get("watch")
 	f.mu.Lock()
 	f.made[key]++
@@ -332,7 +332,7 @@ func newFaults(seed uint64) *faults {
 }
 
 // refusal returns a random transient API error.
-func refusal(dice *rand.Rand, write bool) *apierrors.StatusError {
+func refusal(rng *rand.Rand, write bool) *apierrors.StatusError {
 	things := schema.GroupResource{Resource: "things"}
 	errs := []*apierrors.StatusError{
 		apierrors.NewInternalError(errors.New("made up")),
@@ -344,7 +344,7 @@ func refusal(dice *rand.Rand, write bool) *apierrors.StatusError {
 	if write {
 		errs = append(errs, apierrors.NewConflict(things, "made-up", errors.New("made up")))
 	}
-	return errs[dice.IntN(len(errs))]
+	return errs[rng.IntN(len(errs))]
 }
 
 // answer returns the HTTP response that an API server sends for err.

@@ -91,70 +91,70 @@ func testGeneratedQuota(t *testing.T, seed uint64) {
 	t.Parallel()
 	policy := generatePolicy(seed)
 	t.Logf("generated policy: %+v", policy)
-	w := newQuietWorld(t)
+	fx := newFixtureWithoutOperator(t)
 	if !policy.dryRuns {
-		w.withoutUpdateRights()
+		fx.withoutUpdateRights()
 	}
-	w.startOperator()
-	routers := &census{seen: map[types.UID]bool{}}
-	w.startKubelets(routers.observe(w))
+	fx.startOperator()
+	routers := &routerTracker{seen: map[types.UID]bool{}}
+	fx.startKubelets(routers.observe(fx))
 	if policy.limitRange {
-		w.defaultMemoryLimit(defaultLimit)
+		fx.defaultMemoryLimit(defaultLimit)
 	}
-	w.nodeWith("0", "", 2)
-	w.nodeWith("1", "", 1)
-	cluster := w.slotCluster("demo", 3)
+	fx.nodeWith("0", "", 2)
+	fx.nodeWith("1", "", 1)
+	cluster := fx.slotCluster("demo", 3)
 	cluster.Spec.PlacementRepair = v1alpha1.PlacementRepairNone
 	cluster.Spec.Pod.Resources.Requests = corev1.ResourceList{corev1.ResourceMemory: mebibytes(requestedMemory)}
-	w.create(cluster)
-	w.ready(cluster)
+	fx.create(cluster)
+	fx.ready(cluster)
 
-	quota := &corev1.ResourceQuota{ObjectMeta: w.meta("memory")}
+	quota := &corev1.ResourceQuota{ObjectMeta: fx.meta("memory")}
 	quota.Spec.Hard = corev1.ResourceList{policy.counted: mebibytes(policy.hard())}
 	if policy.scope != "" {
 		quota.Spec.Scopes = []corev1.ResourceQuotaScope{policy.scope}
 	}
-	w.create(quota)
-	w.Eventually(func() corev1.ResourceList {
-		w.Expect(admin.Get(w.ctx, w.key(quota.Name), quota)).To(Succeed())
+	fx.create(quota)
+	fx.Eventually(func() corev1.ResourceList {
+		fx.Expect(admin.Get(fx.ctx, fx.key(quota.Name), quota)).To(Succeed())
 		return quota.Status.Used
 	}).Should(HaveKey(policy.counted))
-	w.nodeWith("2", "", 1)
+	fx.nodeWith("2", "", 1)
 
-	stalled := w.condition(cluster, v1alpha1.ConditionStalled)
+	stalled := fx.condition(cluster, v1alpha1.ConditionStalled)
 	// await polls a condition of the WampCluster, and fails at once if Kubernetes refuses to create a pod.
 	await := func(kind string) AsyncAssertion {
-		return w.Eventually(func() (metav1.Condition, error) {
+		return fx.Eventually(func() (metav1.Condition, error) {
 			if c := stalled(); c.Reason == "PodRefused" {
 				return c, StopTrying("a router is lost: " + c.Message)
 			}
-			c := w.condition(cluster, kind)()
+			c := fx.condition(cluster, kind)()
 			if c.ObservedGeneration != cluster.Generation {
 				return metav1.Condition{}, nil
 			}
 			return c, nil
 		})
 	}
-	w.patch(cluster, `{"spec":{"placementRepair":"Auto"}}`)
+	fx.patch(cluster, `{"spec":{"placementRepair":"Auto"}}`)
 	if policy.admitsRepair() {
 		await(v1alpha1.ConditionRedundant).Should(be(metav1.ConditionTrue, "Spread"))
 	} else {
 		await(v1alpha1.ConditionRedundant).Should(HaveField("Message", MatchRegexp(`(?i)quota.*memory`)))
 	}
-	w.ready(cluster)
+	fx.ready(cluster)
 
 	edit := ""
 	if policy.edited > 0 {
 		edit = fmt.Sprintf(`,"pod":{"resources":{"requests":{"memory":"%[1]dMi"},"limits":{"memory":"%[1]dMi"}}}`, policy.edited)
 	}
-	w.patch(cluster, `{"spec":{"placementRepair":"None","image":"example.com/wamp-router:next"`+edit+`}}`)
+	fx.patch(cluster, `{"spec":{"placementRepair":"None","image":"example.com/wamp-router:next"`+edit+`}}`)
 	if policy.admitsUpdate() {
 		await(v1alpha1.ConditionProgressing).Should(HaveField("Reason", "Settled"))
-		w.Eventually(w.imagesOf("demo", 3)).Should(Equal(all(3, "example.com/wamp-router:next")))
+		fx.Eventually(fx.imagesOf("demo", 3)).Should(Equal(all(3, "example.com/wamp-router:next")))
 	} else {
 		await(v1alpha1.ConditionProgressing).Should(HaveField("Reason", "NoRoom"))
 	}
-	w.Eventually(func() int {
+	fx.Eventually(func() int {
 		running, _ := routers.count()
 		return running
 	}).Should(Equal(3))

@@ -21,8 +21,8 @@ import (
 )
 
 // startError returns why a router could not start and serve in a pod, with the files that the pod would mount now.
-func (w *world) startError(pod corev1.PodSpec) error {
-	files := &realRouters{w: w, pod: pod, root: w.t.TempDir()}
+func (fx *fixture) startError(pod corev1.PodSpec) error {
+	files := &realRouters{fx: fx, pod: pod, root: fx.t.TempDir()}
 	if err := files.mount(); err != nil {
 		return err
 	}
@@ -53,32 +53,32 @@ type heldUpdate struct {
 	// spec has the changed fields, as JSON without the braces.
 	spec string
 	// prepare, if set, creates the obstacle.
-	prepare func(*world, *v1alpha1.WampCluster)
+	prepare func(*fixture, *v1alpha1.WampCluster)
 }
 
 // check provokes the held update, and expects that a router can start in each existing pod and in a new one.
-func (h heldUpdate) check(w *world) {
-	k := w.startKubernetes()
-	cluster := w.cluster("demo", 2)
-	w.create(w.tlsSecret("web"), cluster)
-	w.ready(cluster)
+func (h heldUpdate) check(fx *fixture) {
+	k := fx.startKubernetes()
+	cluster := fx.cluster("demo", 2)
+	fx.create(fx.tlsSecret("web"), cluster)
+	fx.ready(cluster)
 	k.stop() // the fake Kubernetes would overwrite the router state that the test sets
 	if h.prepare != nil {
-		h.prepare(w, cluster)
+		h.prepare(fx, cluster)
 	}
-	w.patch(cluster, `{"spec":{`+h.spec+`}}`)
-	w.Eventually(func() (metav1.Condition, error) {
-		_, err := k.roll(w.ctx, w.set("demo")())
-		return w.condition(cluster, v1alpha1.ConditionProgressing)(), err
+	fx.patch(cluster, `{"spec":{`+h.spec+`}}`)
+	fx.Eventually(func() (metav1.Condition, error) {
+		_, err := k.roll(fx.ctx, fx.set("demo")())
+		return fx.condition(cluster, v1alpha1.ConditionProgressing)(), err
 	}).Should(And(HaveField("Reason", h.reason), HaveField("ObservedGeneration", cluster.Generation)))
 
 	var pods corev1.PodList
-	w.Expect(admin.List(w.ctx, &pods, client.InNamespace(w.namespace))).To(Succeed())
-	w.Expect(pods.Items).NotTo(BeEmpty())
+	fx.Expect(admin.List(fx.ctx, &pods, client.InNamespace(fx.namespace))).To(Succeed())
+	fx.Expect(pods.Items).NotTo(BeEmpty())
 	for _, pod := range pods.Items {
-		w.Expect(w.startError(pod.Spec)).To(Succeed(), "a restarted container of %s must be able to start", pod.Name)
+		fx.Expect(fx.startError(pod.Spec)).To(Succeed(), "a restarted container of %s must be able to start", pod.Name)
 	}
-	w.Expect(w.startError(w.template("demo").Spec)).To(Succeed(), "a replacement pod must be able to start")
+	fx.Expect(fx.startError(fx.template("demo").Spec)).To(Succeed(), "a replacement pod must be able to start")
 }
 
 const (
@@ -88,18 +88,18 @@ const (
 
 func TestRoutersCanStartWhileTheCertificateIsNotIssued(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
-	w := newQuietWorld(t)
-	install(w, resource.CertificateKind)
-	w.Eventually(func() error {
-		return client.IgnoreNotFound(w.foreign(resource.CertificateKind, "demo-tls", &unstructured.Unstructured{})())
+	fx := newFixtureWithoutOperator(t)
+	install(fx, resource.CertificateKind)
+	fx.Eventually(func() error {
+		return client.IgnoreNotFound(fx.foreign(resource.CertificateKind, "demo-tls", &unstructured.Unstructured{})())
 	}).Should(Succeed())
-	w.startOperator()
-	heldUpdate{reason: "CertificateNotIssued", spec: issuedCertificate}.check(w)
+	fx.startOperator()
+	heldUpdate{reason: "CertificateNotIssued", spec: issuedCertificate}.check(fx)
 }
 
 func TestRoutersCanStartWhileAnUpdateIsHeld(t *testing.T) {
 	t.Parallel()
-	secondBudget := func(w *world, _ *v1alpha1.WampCluster) { w.platformBudget() }
+	secondBudget := func(fx *fixture, _ *v1alpha1.WampCluster) { fx.platformBudget() }
 	for name, held := range map[string]heldUpdate{
 		"no cert-manager":     {testrun.Short, "CertManagerMissing", issuedCertificate, nil},
 		"no Secret":           {testrun.Gate, "CertificateMissing", `"listener":{"tls":{"secretName":"later"}}`, nil},
@@ -109,42 +109,42 @@ func TestRoutersCanStartWhileAnUpdateIsHeld(t *testing.T) {
 		"broken successor":    {testrun.Gate, "RouterBroken", ownCertificate + `,"image":"` + brokenImage + `"`, nil},
 		"budget":              {testrun.Long, "DisruptionBudget", ownCertificate, secondBudget},
 		"budget and new port": {testrun.Long, "DisruptionBudget", `"listener":{"port":8443}`, secondBudget},
-		"invalid certificate": {testrun.Long, "CertificateInvalid", ownCertificate, func(w *world, _ *v1alpha1.WampCluster) {
-			w.patch(&corev1.Secret{ObjectMeta: w.meta("web")}, `{"stringData":{"tls.crt":"junk"}}`)
+		"invalid certificate": {testrun.Long, "CertificateInvalid", ownCertificate, func(fx *fixture, _ *v1alpha1.WampCluster) {
+			fx.patch(&corev1.Secret{ObjectMeta: fx.meta("web")}, `{"stringData":{"tls.crt":"junk"}}`)
 		}},
-		"no room": {testrun.Long, "NoRoom", ownCertificate + `,"pod":{"resources":{"requests":{"memory":"1Gi"}}}`, func(w *world, _ *v1alpha1.WampCluster) {
-			w.quotaWith("memory", "{hard: {requests.memory: 128Mi}}", "{requests.memory: 128Mi}")
-			w.Eventually(func() error { return admitted(w.t, w.namespace, w.template("demo")) }).Should(MatchError(ContainSubstring("exceeded quota")))
+		"no room": {testrun.Long, "NoRoom", ownCertificate + `,"pod":{"resources":{"requests":{"memory":"1Gi"}}}`, func(fx *fixture, _ *v1alpha1.WampCluster) {
+			fx.quotaWith("memory", "{hard: {requests.memory: 128Mi}}", "{requests.memory: 128Mi}")
+			fx.Eventually(func() error { return admitted(fx.t, fx.namespace, fx.template("demo")) }).Should(MatchError(ContainSubstring("exceeded quota")))
 		}},
-		"silent router": {testrun.Long, "RouterNotHeard", ownCertificate, func(w *world, cluster *v1alpha1.WampCluster) {
-			w.routers.of("demo-0").setSilent(true)
-			w.Eventually(w.condition(cluster, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "RouterUnreachable"))
+		"silent router": {testrun.Long, "RouterNotHeard", ownCertificate, func(fx *fixture, cluster *v1alpha1.WampCluster) {
+			fx.routers.of("demo-0").setSilent(true)
+			fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgrammed)).Should(HaveField("Reason", "RouterUnreachable"))
 		}},
-		"refused snapshot": {testrun.Long, "SnapshotRefused", ownCertificate, func(w *world, _ *v1alpha1.WampCluster) {
-			w.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.Documents.Error = "unreadable" })
+		"refused snapshot": {testrun.Long, "SnapshotRefused", ownCertificate, func(fx *fixture, _ *v1alpha1.WampCluster) {
+			fx.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.Documents.Error = "unreadable" })
 		}},
-		"different lists": {testrun.Long, "ListsDiffer", ownCertificate, func(w *world, cluster *v1alpha1.WampCluster) {
-			w.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.ListHash = "other" })
-			w.Eventually(w.condition(cluster, v1alpha1.ConditionConsistent)).Should(HaveField("Reason", "Disagreement"))
+		"different lists": {testrun.Long, "ListsDiffer", ownCertificate, func(fx *fixture, cluster *v1alpha1.WampCluster) {
+			fx.routers.of("demo-1").report(func(s *v1alpha1.RouterReplicaState) { s.ListHash = "other" })
+			fx.Eventually(fx.condition(cluster, v1alpha1.ConditionConsistent)).Should(HaveField("Reason", "Disagreement"))
 		}},
-		"new gossip key": {testrun.Long, "ReplacingGossipKey", ownCertificate, func(w *world, cluster *v1alpha1.WampCluster) {
-			w.patch(cluster, `{"metadata":{"annotations":{"`+v1alpha1.AnnotationRotateGossipKey+`":"now"}}}`)
-			w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Reason", "ReplacingGossipKey"))
+		"new gossip key": {testrun.Long, "ReplacingGossipKey", ownCertificate, func(fx *fixture, cluster *v1alpha1.WampCluster) {
+			fx.patch(cluster, `{"metadata":{"annotations":{"`+v1alpha1.AnnotationRotateGossipKey+`":"now"}}}`)
+			fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Reason", "ReplacingGossipKey"))
 		}},
-		"failed trial": {testrun.Long, "ImageTrialFailed", ownCertificate + `,"image":null`, func(w *world, cluster *v1alpha1.WampCluster) {
-			k := w.startKubernetes()
+		"failed trial": {testrun.Long, "ImageTrialFailed", ownCertificate + `,"image":null`, func(fx *fixture, cluster *v1alpha1.WampCluster) {
+			k := fx.startKubernetes()
 			defer k.stop()
-			w.patch(cluster, `{"spec":{"image":"`+routerImage+`"}}`)
-			first := w.cluster("first", 2)
-			w.startClusters(first)
-			w.upgradeTo(brokenImage)
-			w.Eventually(w.condition(first, v1alpha1.ConditionProgressing)).Should(HaveField("Reason", "RouterBroken"))
+			fx.patch(cluster, `{"spec":{"image":"`+routerImage+`"}}`)
+			first := fx.cluster("first", 2)
+			fx.startClusters(first)
+			fx.upgradeTo(brokenImage)
+			fx.Eventually(fx.condition(first, v1alpha1.ConditionProgressing)).Should(HaveField("Reason", "RouterBroken"))
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			testrun.Need(t, held.level)
 			t.Parallel()
-			held.check(newWorld(t))
+			held.check(newFixture(t))
 		})
 	}
 }

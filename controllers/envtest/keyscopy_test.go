@@ -17,46 +17,46 @@ import (
 func TestDeletedKeysComeBack(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.resync = time.Hour
-	w.startOperator()
-	w.create(w.cluster("demo", 1))
+	fx := newFixtureWithoutOperator(t)
+	fx.resync = time.Hour
+	fx.startOperator()
+	fx.create(fx.cluster("demo", 1))
 	names := []string{resource.GossipSecretName("demo"), resource.AdminSecretName("demo"), resource.CredentialsName("demo")}
 	read := func(name string) func() map[string][]byte {
 		return func() map[string][]byte {
 			secret := &corev1.Secret{}
-			_ = admin.Get(w.ctx, w.key(name), secret)
+			_ = admin.Get(fx.ctx, fx.key(name), secret)
 			return secret.Data
 		}
 	}
 	for _, name := range append(names, resource.KeysCopyName("demo")) {
-		w.Eventually(read(name)).ShouldNot(BeEmpty(), name)
+		fx.Eventually(read(name)).ShouldNot(BeEmpty(), name)
 	}
 	for _, down := range []bool{false, true} {
 		for _, name := range names {
 			had := read(name)()
 			if down {
-				w.stop()
+				fx.stop()
 			}
-			w.Expect(admin.Delete(w.ctx, &corev1.Secret{ObjectMeta: w.meta(name)})).To(Succeed())
+			fx.Expect(admin.Delete(fx.ctx, &corev1.Secret{ObjectMeta: fx.meta(name)})).To(Succeed())
 			if down {
-				w.startOperator()
+				fx.startOperator()
 			}
 			same := Equal(had)
 			if down && name == resource.CredentialsName("demo") {
 				// The credentials are rebuilt from the realms' Secrets with a new salt, so their content differs.
 				same = Not(BeEmpty())
 			}
-			w.Eventually(read(name)).Should(same, "%s, operator down: %t", name, down)
+			fx.Eventually(read(name)).Should(same, "%s, operator down: %t", name, down)
 		}
 	}
 	had := read(names[0])()
 	usable := base64.StdEncoding.EncodeToString([]byte(base64.StdEncoding.EncodeToString([]byte("a key of others "))))
 	for _, key := range []string{"c3BvaWx0", usable} {
-		w.stop()
-		w.patch(&corev1.Secret{ObjectMeta: w.meta(names[0])}, `{"data":{"key":"`+key+`"}}`)
-		w.startOperator()
-		w.Eventually(read(names[0])).Should(Equal(had), key)
+		fx.stop()
+		fx.patch(&corev1.Secret{ObjectMeta: fx.meta(names[0])}, `{"data":{"key":"`+key+`"}}`)
+		fx.startOperator()
+		fx.Eventually(read(names[0])).Should(Equal(had), key)
 	}
 }
 
@@ -64,12 +64,12 @@ func TestDeletedKeysComeBack(t *testing.T) {
 // without the backup.
 func TestNameOfKeysCopyIsTaken(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	theirs := &corev1.Secret{ObjectMeta: w.meta(resource.KeysCopyName("demo")), Data: map[string][]byte{"a": []byte("b")}}
-	w.create(theirs, w.cluster("demo", 1))
-	w.startPods("demo", 1)
+	fx := newFixture(t)
+	theirs := &corev1.Secret{ObjectMeta: fx.meta(resource.KeysCopyName("demo")), Data: map[string][]byte{"a": []byte("b")}}
+	fx.create(theirs, fx.cluster("demo", 1))
+	fx.startPods("demo", 1)
 	there := &corev1.Secret{}
-	w.Expect(admin.Get(w.ctx, w.key(theirs.Name), there)).To(Succeed())
-	w.Expect(there.Data).To(Equal(theirs.Data))
-	w.Expect(there.OwnerReferences).To(BeEmpty())
+	fx.Expect(admin.Get(fx.ctx, fx.key(theirs.Name), there)).To(Succeed())
+	fx.Expect(there.Data).To(Equal(theirs.Data))
+	fx.Expect(there.OwnerReferences).To(BeEmpty())
 }

@@ -26,11 +26,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-// kubernetes fakes the components that envtest lacks: the garbage collector, the StatefulSet and PodDisruptionBudget
+// fakeKubernetes fakes the components that envtest lacks: the garbage collector, the StatefulSet and PodDisruptionBudget
 // controllers, and kubelets whose pods are ready at once. Its routers are connected to each other, serve the mounted snapshot,
 // and each have a callee for every URI in uris.
-type kubernetes struct {
-	*world
+type fakeKubernetes struct {
+	*fixture
 	uris []string
 	stop func()
 	// slow imitates a kubelet that rarely syncs: a pod's volumes are refreshed only when the pod is new or its annotations change.
@@ -41,8 +41,8 @@ type kubernetes struct {
 	skipped int
 }
 
-// lookPause is the pause between two steps of the fake Kubernetes.
-const lookPause = 100 * time.Millisecond
+// stepInterval is the pause between two steps of the fake Kubernetes.
+const stepInterval = 100 * time.Millisecond
 
 // mount records the snapshot hash and the keys that a router has mounted, and the annotations of its pod at that time.
 type mount struct {
@@ -51,37 +51,37 @@ type mount struct {
 }
 
 // startKubernetes runs a fake Kubernetes until the test ends or stop is called.
-func (w *world) startKubernetes(uris ...string) *kubernetes {
-	k := &kubernetes{world: w, uris: uris}
+func (fx *fixture) startKubernetes(uris ...string) *fakeKubernetes {
+	k := &fakeKubernetes{fixture: fx, uris: uris}
 	k.start()
 	return k
 }
 
 // start runs the fake Kubernetes until the test ends or stop is called.
-func (k *kubernetes) start() {
-	w := k.world
-	ctx, cancel := context.WithCancel(w.ctx)
+func (k *fakeKubernetes) start() {
+	fx := k.fixture
+	ctx, cancel := context.WithCancel(fx.ctx)
 	k.seen = -1
 	k.mounted = map[types.UID]mount{}
 	var running sync.WaitGroup
 	running.Go(func() {
 		for ctx.Err() == nil {
 			if err := k.step(ctx); err != nil && ctx.Err() == nil {
-				w.t.Errorf("a step of the fake Kubernetes failed: %v", err)
+				fx.t.Errorf("a step of the fake Kubernetes failed: %v", err)
 				return
 			}
-			w.looks.Add(1)
+			fx.steps.Add(1)
 			select {
 			case <-ctx.Done():
-			case <-time.After(lookPause):
+			case <-time.After(stepInterval):
 			}
 		}
 	})
 	k.stop = func() { cancel(); running.Wait() }
-	w.t.Cleanup(k.stop)
+	fx.t.Cleanup(k.stop)
 }
 
-func (k *kubernetes) step(ctx context.Context) error {
+func (k *fakeKubernetes) step(ctx context.Context) error {
 	// Skip the step if no object has changed. Still run every tenth step, because the routers' state changes outside the API server.
 	now := changesIn(k.namespace).Load()
 	if now == k.seen && k.skipped < 9 {
@@ -112,7 +112,7 @@ func (k *kubernetes) step(ctx context.Context) error {
 }
 
 // collect deletes the objects whose owner no longer exists.
-func (k *kubernetes) collect(ctx context.Context) error {
+func (k *fakeKubernetes) collect(ctx context.Context) error {
 	alive := map[types.UID]bool{}
 	// Owners are listed after their dependents, so that an object created in between is not mistaken for an orphan.
 	var owned []client.Object
@@ -145,7 +145,7 @@ func (k *kubernetes) collect(ctx context.Context) error {
 }
 
 // roll creates and deletes pods to match a StatefulSet, as the StatefulSet controller does.
-func (k *kubernetes) roll(ctx context.Context, set *appsv1.StatefulSet) ([]corev1.Pod, error) {
+func (k *fakeKubernetes) roll(ctx context.Context, set *appsv1.StatefulSet) ([]corev1.Pod, error) {
 	template, err := json.Marshal(set.Spec.Template)
 	if err != nil {
 		return nil, err
@@ -200,7 +200,7 @@ func (k *kubernetes) roll(ctx context.Context, set *appsv1.StatefulSet) ([]corev
 }
 
 // pod creates a running and ready pod of a StatefulSet.
-func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal int, revision string) (*corev1.Pod, error) {
+func (k *fakeKubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal int, revision string) (*corev1.Pod, error) {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Name: fmt.Sprintf("%s-%d", set.Name, ordinal), Namespace: set.Namespace,
 		Labels: set.Spec.Template.DeepCopy().Labels, Annotations: set.Spec.Template.DeepCopy().Annotations,
@@ -232,7 +232,7 @@ func (k *kubernetes) pod(ctx context.Context, set *appsv1.StatefulSet, ordinal i
 const brokenImage = "example.com/wamp-router:missing"
 
 // budget updates the status of the PodDisruptionBudget so that it allows one eviction.
-func (k *kubernetes) budget(ctx context.Context, set *appsv1.StatefulSet, pods []corev1.Pod) error {
+func (k *fakeKubernetes) budget(ctx context.Context, set *appsv1.StatefulSet, pods []corev1.Pod) error {
 	budget := &policyv1.PodDisruptionBudget{}
 	if err := admin.Get(ctx, k.key(resource.PodDisruptionBudgetName(set.Name)), budget); err != nil {
 		return err
@@ -249,7 +249,7 @@ func (k *kubernetes) budget(ctx context.Context, set *appsv1.StatefulSet, pods [
 }
 
 // run makes the routers in the pods report their mounted snapshot, their keys and their members.
-func (k *kubernetes) run(_ context.Context, cluster string, pods []corev1.Pod) {
+func (k *fakeKubernetes) run(_ context.Context, cluster string, pods []corev1.Pod) {
 	var names []string
 	for i := range pods {
 		names = append(names, pods[i].Name)
@@ -286,7 +286,7 @@ func (k *kubernetes) run(_ context.Context, cluster string, pods []corev1.Pod) {
 }
 
 // refresh returns the snapshot hash and the keys that a pod has mounted, given the published ones.
-func (k *kubernetes) refresh(pod *corev1.Pod, hash string, keys []string) (string, []string) {
+func (k *fakeKubernetes) refresh(pod *corev1.Pod, hash string, keys []string) (string, []string) {
 	if !k.slow {
 		return hash, keys
 	}
@@ -299,8 +299,8 @@ func (k *kubernetes) refresh(pod *corev1.Pod, hash string, keys []string) (strin
 }
 
 // calleesOf returns the state that a cluster's routers report for uri. Either every router has a callee, or none has.
-func (w *world) calleesOf(cluster, uri string, routers []string) v1alpha1.RouterProcedureState {
-	if _, gone := w.gone.Load(cluster + " " + uri); gone {
+func (fx *fixture) calleesOf(cluster, uri string, routers []string) v1alpha1.RouterProcedureState {
+	if _, gone := fx.gone.Load(cluster + " " + uri); gone {
 		routers = nil
 	}
 	return callees(uri, v1alpha1.InvokeFirst, routers...)

@@ -91,120 +91,120 @@ func TestThousandsOfProcedures(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
 	n := testrun.ByLevel(40, 40, 5000)
-	w := newQuietWorld(t)
-	w.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + patient)
-	w.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)
-	w.resync = time.Minute
+	fx := newFixtureWithoutOperator(t)
+	fx.SetDefaultEventuallyTimeout(time.Duration(n)*40*time.Millisecond + eventuallyTimeout)
+	fx.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)
+	fx.resync = time.Minute
 	counted := &writes{count: map[string]int{}}
-	w.transport = counted.wrap
+	fx.transport = counted.wrap
 
-	cluster := w.cluster("demo", 3)
-	w.create(cluster, w.realm("realm1", "realm1", "demo"))
-	w.declareMany(n)
+	cluster := fx.cluster("demo", 3)
+	fx.create(cluster, fx.realm("realm1", "realm1", "demo"))
+	fx.declareMany(n)
 
 	begin := time.Now()
 	took := func(what string, args ...any) {
 		t.Logf("%s: %s", fmt.Sprintf(what, args...), time.Since(begin).Round(10*time.Millisecond))
 	}
-	w.startOperator()
-	w.Eventually(func() int { return len(w.parts("demo")) }).Should(BeNumerically(">", n/4500))
-	parts := len(w.parts("demo"))
+	fx.startOperator()
+	fx.Eventually(func() int { return len(fx.parts("demo")) }).Should(BeNumerically(">", n/4500))
+	parts := len(fx.parts("demo"))
 	took("%d procedures published in %d parts", n, parts)
-	w.startPods("demo", 3)
-	w.kubelet("demo", 3)
-	last := w.procedure(nameOf(n-1), "", "demo", "")
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
-	w.Eventually(w.unready("demo")).Should(Equal(n), "procedures without callees must not be ready")
+	fx.startPods("demo", 3)
+	fx.deliverSnapshot("demo", 3)
+	last := fx.procedure(nameOf(n-1), "", "demo", "")
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+	fx.Eventually(fx.unready("demo")).Should(Equal(n), "procedures without callees must not be ready")
 	// The procedures are listed only after the writes have stopped, because the list is expensive for the API server.
 	programmed := func() int {
-		w.kubelet("demo", 3)
-		w.settled(counted)
-		return w.without(v1alpha1.ConditionProgrammed)
+		fx.deliverSnapshot("demo", 3)
+		fx.awaitNoWrites(counted)
+		return fx.countWithoutCondition(v1alpha1.ConditionProgrammed)
 	}
-	w.Eventually(programmed).Should(BeZero())
+	fx.Eventually(programmed).Should(BeZero())
 	took("all accepted and programmed")
 	taken := time.Since(begin)
 	wrote := counted.since()
 	wroteStatuses := wrote["wampprocedures/status"]
 	t.Logf("written: %v", wrote)
-	w.Expect(w.without(v1alpha1.ConditionAccepted)).To(BeZero())
+	fx.Expect(fx.countWithoutCondition(v1alpha1.ConditionAccepted)).To(BeZero())
 	// Allow a fixed number of extra status writes for the brief states while the routers start one after another.
 	const inBetween = 200
-	w.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 3*n+inBetween), "each status is written when it is accepted, when routers come, and when they serve it")
-	w.Expect(wrote["configmaps"]).To(Equal(parts+1), "each snapshot part and router.yaml must be written once")
-	w.Expect(w.shown("demo")()).To(HaveKeyWithValue("wamp_operator_snapshot_publish_total", 1.0))
-	memory(t, "after that")
+	fx.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 3*n+inBetween), "each status is written when it is accepted, when routers come, and when they serve it")
+	fx.Expect(wrote["configmaps"]).To(Equal(parts+1), "each snapshot part and router.yaml must be written once")
+	fx.Expect(fx.clusterMetrics("demo")()).To(HaveKeyWithValue("wamp_operator_snapshot_publish_total", 1.0))
+	logMemory(t, "after that")
 
 	// A restarted operator must change nothing.
-	w.stop()
-	before := w.everyVersion()
+	fx.stop()
+	before := fx.everyVersion()
 	counted.since()
 	begin = time.Now()
-	w.startOperator()
-	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams open", 3.0))
+	fx.startOperator()
+	fx.Eventually(fx.clusterMetrics("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams open", 3.0))
 	took("an operator that starts anew hears all routers")
 	// Wait for the StatefulSet to be written. On a busy machine, a pause in the first reconciliation could be mistaken for its end.
-	w.Eventually(func() int { return counted.of("statefulsets") }).Should(BeNumerically(">", 0))
-	w.settled(counted)
+	fx.Eventually(func() int { return counted.of("statefulsets") }).Should(BeNumerically(">", 0))
+	fx.awaitNoWrites(counted)
 	took("and has been quiet for a second")
 	wrote = counted.since()
 	t.Logf("asked for: %v", wrote)
-	w.Expect(w.everyVersion()).To(Equal(before), "a restarted operator must change nothing")
-	w.Expect(slices.Collect(maps.Keys(wrote))).To(HaveEach(BeElementOf("configmaps", "services", "serviceaccounts",
+	fx.Expect(fx.everyVersion()).To(Equal(before), "a restarted operator must change nothing")
+	fx.Expect(slices.Collect(maps.Keys(wrote))).To(HaveEach(BeElementOf("configmaps", "services", "serviceaccounts",
 		"poddisruptionbudgets", "networkpolicies", "statefulsets")), "it applies what the cluster owns, to find that it is there")
-	w.Expect(wrote["configmaps"]).To(BeNumerically("<=", 1), "only router.yaml may be written, and no snapshot part")
-	memory(t, "of an operator that started anew")
+	fx.Expect(wrote["configmaps"]).To(BeNumerically("<=", 1), "only router.yaml may be written, and no snapshot part")
+	logMemory(t, "of an operator that started anew")
 
 	// Changing one procedure must cause one snapshot.
-	published := func() int { return int(w.shown("demo")()["wamp_operator_snapshot_publish_total"]) }
-	w.Expect(published()).To(BeZero())
-	w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(last), last)).To(Succeed())
+	published := func() int { return int(fx.clusterMetrics("demo")()["wamp_operator_snapshot_publish_total"]) }
+	fx.Expect(published()).To(BeZero())
+	fx.Expect(admin.Get(fx.ctx, client.ObjectKeyFromObject(last), last)).To(Succeed())
 	old := last.DeepCopy()
 	last.Spec.Invoke = v1alpha1.InvokeLast
 	begin = time.Now()
-	w.Expect(admin.Patch(w.ctx, last, client.MergeFrom(old))).To(Succeed())
-	w.Eventually(published).WithPolling(5 * time.Millisecond).Should(Equal(1))
+	fx.Expect(admin.Patch(fx.ctx, last, client.MergeFrom(old))).To(Succeed())
+	fx.Eventually(published).WithPolling(5 * time.Millisecond).Should(Equal(1))
 	took("one procedure changed and published")
-	w.kubelet("demo", 3)
-	w.Eventually(w.condition(last, v1alpha1.ConditionProgrammed)).WithPolling(10 * time.Millisecond).Should(And(
+	fx.deliverSnapshot("demo", 3)
+	fx.Eventually(fx.condition(last, v1alpha1.ConditionProgrammed)).WithPolling(10 * time.Millisecond).Should(And(
 		be(metav1.ConditionTrue, "Programmed"), HaveField("ObservedGeneration", last.Generation)))
 	took("and programmed")
-	w.settled(counted)
+	fx.awaitNoWrites(counted)
 	wrote = counted.since()
 	t.Logf("written: %v", wrote)
-	w.Expect(published()).To(Equal(1))
-	w.Expect(wrote["configmaps"]).To(BeNumerically("<=", parts), "no part is written twice")
-	w.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 2), "only the status of the changed procedure may be written")
+	fx.Expect(published()).To(Equal(1))
+	fx.Expect(wrote["configmaps"]).To(BeNumerically("<=", parts), "no part is written twice")
+	fx.Expect(wrote["wampprocedures/status"]).To(BeNumerically("<=", 2), "only the status of the changed procedure may be written")
 
 	// A tenth of the procedures change as fast as the API server allows.
 	begin = time.Now()
-	w.changeMany(n / 10)
+	fx.changeMany(n / 10)
 	changing := time.Since(begin)
-	w.Eventually(programmed).Should(BeZero())
+	fx.Eventually(programmed).Should(BeZero())
 	took("%d procedures changed within %s, published %d times and programmed", n/10, changing.Round(10*time.Millisecond), published()-1)
 	t.Logf("written: %v", counted.since())
 	// Snapshots are published after at least 100, 200, 400 and 800 ms, and then at most every two seconds.
-	w.Expect(published() - 1).To(BeNumerically("<=", 7+int(changing/(2*time.Second))))
-	memory(t, "at the end")
+	fx.Expect(published() - 1).To(BeNumerically("<=", 7+int(changing/(2*time.Second))))
+	logMemory(t, "at the end")
 
 	// Measure the API server's own cost of a status write as a baseline. This asserts nothing, so only large runs do it.
 	if n < 1000 {
 		return
 	}
-	w.stop()
-	bare := w.rewriteStatuses(1000)
+	fx.stop()
+	bare := fx.rewriteStatuses(1000)
 	t.Logf("the operator wrote %.0f statuses a second; a client that does nothing else writes %.0f of them, as many at a time",
 		float64(wroteStatuses)/taken.Seconds(), 1/bare.Seconds())
 }
 
 // rewriteStatuses rewrites the status of n procedures with a changed message, at the operator's concurrency. It returns the
 // time per write.
-func (w *world) rewriteStatuses(n int) time.Duration {
-	w.t.Helper()
+func (fx *fixture) rewriteStatuses(n int) time.Duration {
+	fx.t.Helper()
 	desired := make([]*applyconfiguration.WampProcedureApplyConfiguration, n)
 	for i := range desired {
 		p := &v1alpha1.WampProcedure{}
-		w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(w.procedure(nameOf(i), "", "demo", "")), p)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, client.ObjectKeyFromObject(fx.procedure(nameOf(i), "", "demo", "")), p)).To(Succeed())
 		for k := range p.Status.Conditions {
 			p.Status.Conditions[k].Message += " (again)"
 		}
@@ -212,14 +212,14 @@ func (w *world) rewriteStatuses(n int) time.Duration {
 			WithStatus(ssa.Convert[applyconfiguration.WampProcedureStatusApplyConfiguration](p.Status))
 	}
 	begin := time.Now()
-	w.many(8, n, func(i int) error {
-		return admin.Status().Apply(w.ctx, desired[i], client.FieldOwner(ssa.StatusFieldOwner), client.ForceOwnership)
+	fx.inParallel(8, n, func(i int) error {
+		return admin.Status().Apply(fx.ctx, desired[i], client.FieldOwner(ssa.StatusFieldOwner), client.ForceOwnership)
 	})
 	return time.Since(begin) / time.Duration(n)
 }
 
-// memory logs the heap use of the process, which contains both the operator and the test.
-func memory(t *testing.T, when string) {
+// logMemory logs the heap use of the process, which contains both the operator and the test.
+func logMemory(t *testing.T, when string) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	before := m.HeapAlloc
@@ -231,9 +231,9 @@ func memory(t *testing.T, when string) {
 
 func nameOf(i int) string { return fmt.Sprintf("p%05d", i) }
 
-// many calls do for each number below n, from the given number of goroutines.
-func (w *world) many(workers, n int, do func(i int) error) {
-	w.t.Helper()
+// inParallel calls do for each number below n, from the given number of goroutines.
+func (fx *fixture) inParallel(workers, n int, do func(i int) error) {
+	fx.t.Helper()
 	var group sync.WaitGroup
 	failed := make(chan error, workers)
 	for worker := range workers {
@@ -249,36 +249,36 @@ func (w *world) many(workers, n int, do func(i int) error) {
 	group.Wait()
 	close(failed)
 	for err := range failed {
-		w.t.Fatal(err)
+		fx.t.Fatal(err)
 	}
 }
 
 // declareMany creates n procedures.
-func (w *world) declareMany(n int) {
-	w.t.Helper()
-	w.many(16, n, func(i int) error {
-		return admin.Create(w.ctx, w.procedure(nameOf(i), fmt.Sprintf("com.example.department.of.many.procedures.number%05d", i), "demo", v1alpha1.InvokeRoundRobin))
+func (fx *fixture) declareMany(n int) {
+	fx.t.Helper()
+	fx.inParallel(16, n, func(i int) error {
+		return admin.Create(fx.ctx, fx.procedure(nameOf(i), fmt.Sprintf("com.example.department.of.many.procedures.number%05d", i), "demo", v1alpha1.InvokeRoundRobin))
 	})
 }
 
 // changeMany changes the first n procedures.
-func (w *world) changeMany(n int) {
-	w.t.Helper()
-	w.many(16, n, func(i int) error {
-		p := &v1alpha1.WampProcedure{ObjectMeta: w.meta(nameOf(i))}
-		return admin.Patch(w.ctx, p, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"invoke":"random"}}`)))
+func (fx *fixture) changeMany(n int) {
+	fx.t.Helper()
+	fx.inParallel(16, n, func(i int) error {
+		p := &v1alpha1.WampProcedure{ObjectMeta: fx.meta(nameOf(i))}
+		return admin.Patch(fx.ctx, p, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"invoke":"random"}}`)))
 	})
 }
 
 // unready polls the operator's metric for the number of procedures that are not ready.
-func (w *world) unready(cluster string) func() int {
-	return func() int { return int(w.shown(cluster)()["wamp_operator_procedures False"]) }
+func (fx *fixture) unready(cluster string) func() int {
+	return func() int { return int(fx.clusterMetrics(cluster)()["wamp_operator_procedures False"]) }
 }
 
-// without counts the procedures whose condition of the given type is not true for their current generation.
-func (w *world) without(kind string) (missing int) {
+// countWithoutCondition counts the procedures whose condition of the given type is not true for their current generation.
+func (fx *fixture) countWithoutCondition(kind string) (missing int) {
 	var all v1alpha1.WampProcedureList
-	w.Expect(admin.List(w.ctx, &all, client.InNamespace(w.namespace))).To(Succeed())
+	fx.Expect(admin.List(fx.ctx, &all, client.InNamespace(fx.namespace))).To(Succeed())
 	for i := range all.Items {
 		p := &all.Items[i]
 		if c := meta.FindStatusCondition(p.Status.Conditions, kind); c == nil || c.Status != metav1.ConditionTrue || c.ObservedGeneration != p.Generation {
@@ -289,10 +289,10 @@ func (w *world) without(kind string) (missing int) {
 }
 
 // everyVersion returns the resource versions of all objects in the namespace that an operator may write.
-func (w *world) everyVersion() map[string]string {
+func (fx *fixture) everyVersion() map[string]string {
 	out := map[string]string{}
 	for _, list := range append(ownedLists(), &v1alpha1.WampClusterList{}, &v1alpha1.WampRealmList{}, &v1alpha1.WampProcedureList{}, &corev1.PodList{}, &eventsv1.EventList{}) {
-		w.Expect(admin.List(w.ctx, list, client.InNamespace(w.namespace))).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, list, client.InNamespace(fx.namespace))).To(Succeed())
 		for _, o := range items(list) {
 			out[fmt.Sprintf("%T %s", o, o.GetName())] = o.GetResourceVersion()
 		}
@@ -300,9 +300,9 @@ func (w *world) everyVersion() map[string]string {
 	return out
 }
 
-// settled waits until the operator has written nothing for a second.
-func (w *world) settled(counted *writes) {
-	w.t.Helper()
+// awaitNoWrites waits until the operator has written nothing for a second.
+func (fx *fixture) awaitNoWrites(counted *writes) {
+	fx.t.Helper()
 	total := func() (n int) {
 		counted.mu.Lock()
 		defer counted.mu.Unlock()
@@ -312,7 +312,7 @@ func (w *world) settled(counted *writes) {
 		return n
 	}
 	before, since := total(), time.Now()
-	w.Eventually(func() time.Duration {
+	fx.Eventually(func() time.Duration {
 		if now := total(); now != before {
 			before, since = now, time.Now()
 		}

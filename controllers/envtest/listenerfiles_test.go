@@ -23,17 +23,17 @@ import (
 )
 
 // tlsSecret returns a Secret with a new certificate for the given hosts, valid for a day, and its key.
-func (w *world) tlsSecret(name string, hosts ...string) *corev1.Secret {
-	w.t.Helper()
+func (fx *fixture) tlsSecret(name string, hosts ...string) *corev1.Secret {
+	fx.t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	template := &x509.Certificate{SerialNumber: big.NewInt(time.Now().UnixNano()), NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour)}
 	template.DNSNames = hosts
 	der, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	key, err := x509.MarshalPKCS8PrivateKey(private)
-	w.Expect(err).NotTo(HaveOccurred())
-	return &corev1.Secret{ObjectMeta: w.meta(name), Data: map[string][]byte{
+	fx.Expect(err).NotTo(HaveOccurred())
+	return &corev1.Secret{ObjectMeta: fx.meta(name), Data: map[string][]byte{
 		"tls.crt": pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
 		"tls.key": pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
 	}}
@@ -44,38 +44,38 @@ func (w *world) tlsSecret(name string, hosts ...string) *corev1.Secret {
 func TestUnusableCertificate(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	k := w.startKubernetes("com.example.add")
+	fx := newFixture(t)
+	k := fx.startKubernetes("com.example.add")
 	defer k.stop()
-	secret := w.tlsSecret("web")
-	cluster := w.cluster("demo", 2)
+	secret := fx.tlsSecret("web")
+	cluster := fx.cluster("demo", 2)
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "web"}
-	w.create(secret, cluster, w.realm("realm1", "realm1", "demo"))
-	w.ready(cluster)
+	fx.create(secret, cluster, fx.realm("realm1", "realm1", "demo"))
+	fx.ready(cluster)
 
 	good := secret.DeepCopy()
 	secret.Data["tls.crt"] = []byte("junk")
-	w.Expect(admin.Patch(w.ctx, secret, client.MergeFrom(good))).To(Succeed())
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(be(metav1.ConditionFalse, "CertificateInvalid"),
-		HaveField("Message", ContainSubstring("The certificate in Secret "+w.namespace+"/web is invalid"))))
-	w.Expect(w.condition(cluster, v1alpha1.ConditionStalled)()).To(be(metav1.ConditionTrue, "CertificateInvalid"))
-	w.Expect(w.condition(cluster, v1alpha1.ConditionAvailable)()).To(be(metav1.ConditionTrue, "RoutersReady"))
+	fx.Expect(admin.Patch(fx.ctx, secret, client.MergeFrom(good))).To(Succeed())
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(And(be(metav1.ConditionFalse, "CertificateInvalid"),
+		HaveField("Message", ContainSubstring("The certificate in Secret "+fx.namespace+"/web is invalid"))))
+	fx.Expect(fx.condition(cluster, v1alpha1.ConditionStalled)()).To(be(metav1.ConditionTrue, "CertificateInvalid"))
+	fx.Expect(fx.condition(cluster, v1alpha1.ConditionAvailable)()).To(be(metav1.ConditionTrue, "RoutersReady"))
 	junk := secret.DeepCopy()
-	secret.Data = w.tlsSecret("web").Data
-	w.Expect(admin.Patch(w.ctx, secret, client.MergeFrom(junk))).To(Succeed())
-	w.ready(cluster)
+	secret.Data = fx.tlsSecret("web").Data
+	fx.Expect(admin.Patch(fx.ctx, secret, client.MergeFrom(junk))).To(Succeed())
+	fx.ready(cluster)
 
-	uids, _ := w.pods("demo", 2)
-	w.patch(cluster, `{"spec":{"listener":{"tls":{"secretName":"other"}}}}`)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(And(be(metav1.ConditionTrue, "CertificateMissing"),
-		HaveField("Message", ContainSubstring("Secret "+w.namespace+"/other not found"))))
-	w.Expect(w.condition(cluster, v1alpha1.ConditionStalled)()).To(be(metav1.ConditionFalse, "WaitingForReference"))
-	w.Consistently(func() any { now, _ := w.pods("demo", 2); return now }, time.Second).Should(Equal(uids), "no pod is replaced")
-	w.create(w.tlsSecret("other"))
-	w.ready(cluster)
-	now, _ := w.pods("demo", 2)
+	uids, _ := fx.pods("demo", 2)
+	fx.patch(cluster, `{"spec":{"listener":{"tls":{"secretName":"other"}}}}`)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgressing)).Should(And(be(metav1.ConditionTrue, "CertificateMissing"),
+		HaveField("Message", ContainSubstring("Secret "+fx.namespace+"/other not found"))))
+	fx.Expect(fx.condition(cluster, v1alpha1.ConditionStalled)()).To(be(metav1.ConditionFalse, "WaitingForReference"))
+	fx.Consistently(func() any { now, _ := fx.pods("demo", 2); return now }, time.Second).Should(Equal(uids), "no pod is replaced")
+	fx.create(fx.tlsSecret("other"))
+	fx.ready(cluster)
+	now, _ := fx.pods("demo", 2)
 	for name, uid := range uids {
-		w.Expect(now[name]).NotTo(Equal(uid), "%s is replaced once the Secret is there", name)
+		fx.Expect(now[name]).NotTo(Equal(uid), "%s is replaced once the Secret is there", name)
 	}
 }
 
@@ -88,25 +88,25 @@ func TestScalingWhileANewCertificateIsMissing(t *testing.T) {
 		t.Run(string(policy), func(t *testing.T) {
 			testrun.Need(t, level)
 			t.Parallel()
-			w := newWorld(t)
-			k := w.startKubernetes()
+			fx := newFixture(t)
+			k := fx.startKubernetes()
 			defer k.stop()
-			cluster := w.cluster("demo", 4)
+			cluster := fx.cluster("demo", 4)
 			cluster.Spec.PartitionPolicy = policy
-			w.create(cluster)
-			w.ready(cluster)
-			w.patch(cluster, `{"spec":{"listener":{"tls":{"secretName":"later"}}}}`)
-			w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Reason", "CertificateMissing"))
+			fx.create(cluster)
+			fx.ready(cluster)
+			fx.patch(cluster, `{"spec":{"listener":{"tls":{"secretName":"later"}}}}`)
+			fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Reason", "CertificateMissing"))
 
 			for _, size := range []int32{3, 4} {
 				scale := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, size))
-				w.Expect(admin.SubResource("scale").Patch(w.ctx, cluster, scale, client.WithSubResourceBody(&autoscalingv1.Scale{}))).To(Succeed())
-				w.Eventually(func() int32 { return *w.set("demo")().Spec.Replicas }).Should(Equal(size))
+				fx.Expect(admin.SubResource("scale").Patch(fx.ctx, cluster, scale, client.WithSubResourceBody(&autoscalingv1.Scale{}))).To(Succeed())
+				fx.Eventually(func() int32 { return *fx.set("demo")().Spec.Replicas }).Should(Equal(size))
 			}
-			w.Expect(w.startError(w.template("demo").Spec)).To(Succeed(), "an added pod must be able to start")
+			fx.Expect(fx.startError(fx.template("demo").Spec)).To(Succeed(), "an added pod must be able to start")
 
-			w.patch(cluster, `{"spec":{"replicas":3,"listener":{"tls":null}}}`)
-			w.ready(cluster)
+			fx.patch(cluster, `{"spec":{"replicas":3,"listener":{"tls":null}}}`)
+			fx.ready(cluster)
 		})
 	}
 }
@@ -116,11 +116,11 @@ func TestScalingWhileANewCertificateIsMissing(t *testing.T) {
 func TestClientCAInBinaryData(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	secret := w.tlsSecret("web")
-	ca := &corev1.ConfigMap{ObjectMeta: w.meta("clients"), BinaryData: map[string][]byte{"ca.crt": secret.Data["tls.crt"]}}
-	cluster := w.cluster("demo", 0)
+	fx := newFixture(t)
+	secret := fx.tlsSecret("web")
+	ca := &corev1.ConfigMap{ObjectMeta: fx.meta("clients"), BinaryData: map[string][]byte{"ca.crt": secret.Data["tls.crt"]}}
+	cluster := fx.cluster("demo", 0)
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "web", ClientCA: &v1alpha1.ClientCA{ConfigMapName: "clients"}}
-	w.create(secret, ca, cluster)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(be(metav1.ConditionFalse, "NotStalled"))
+	fx.create(secret, ca, cluster)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionStalled)).Should(be(metav1.ConditionFalse, "NotStalled"))
 }

@@ -17,19 +17,19 @@ import (
 func TestMetricsOfClusters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 3)
-	w.create(cluster, w.cluster("other", 1), w.realm("realm1", "realm1", "demo"))
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 3)
+	fx.create(cluster, fx.cluster("other", 1), fx.realm("realm1", "realm1", "demo"))
 	for _, name := range []string{"add", "sub", "mul"} {
-		w.create(w.procedure(name, "com.example."+name, "demo", v1alpha1.InvokeFirst))
+		fx.create(fx.procedure(name, "com.example."+name, "demo", v1alpha1.InvokeFirst))
 	}
-	w.startPods("demo", 3)
-	w.Eventually(func() metav1.Condition {
-		w.kubelet("demo", 3)
-		return w.condition(cluster, v1alpha1.ConditionProgrammed)()
+	fx.startPods("demo", 3)
+	fx.Eventually(func() metav1.Condition {
+		fx.deliverSnapshot("demo", 3)
+		return fx.condition(cluster, v1alpha1.ConditionProgrammed)()
 	}).Should(be(metav1.ConditionTrue, "Programmed"))
 
-	w.Eventually(w.shown("demo")).Should(And(
+	fx.Eventually(fx.clusterMetrics("demo")).Should(And(
 		HaveKeyWithValue("wamp_operator_cluster_routers wanted", 3.0),
 		HaveKeyWithValue("wamp_operator_cluster_routers created", 3.0),
 		HaveKeyWithValue("wamp_operator_cluster_routers ready", 3.0),
@@ -45,24 +45,24 @@ func TestMetricsOfClusters(t *testing.T) {
 		HaveKeyWithValue("wamp_operator_snapshot_bytes", BeNumerically(">", 100)),
 		HaveKeyWithValue("wamp_operator_snapshot_publish_total", BeNumerically(">=", 1)),
 	))
-	series := len(w.shown("demo")())
-	w.create(w.procedure("div", "com.example.div", "demo", v1alpha1.InvokeFirst))
-	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_procedures False", 4.0))
-	w.Expect(w.shown("demo")()).To(HaveLen(series), "another procedure must not add a series")
+	series := len(fx.clusterMetrics("demo")())
+	fx.create(fx.procedure("div", "com.example.div", "demo", v1alpha1.InvokeFirst))
+	fx.Eventually(fx.clusterMetrics("demo")).Should(HaveKeyWithValue("wamp_operator_procedures False", 4.0))
+	fx.Expect(fx.clusterMetrics("demo")()).To(HaveLen(series), "another procedure must not add a series")
 
-	w.routers.of("demo-1").setSilent(true)
-	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams broken", 1.0))
+	fx.routers.of("demo-1").setSilent(true)
+	fx.Eventually(fx.clusterMetrics("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams broken", 1.0))
 
-	w.Expect(admin.Delete(w.ctx, cluster)).To(Succeed())
-	w.Eventually(w.shown("demo")).Should(BeEmpty(), "the series of a deleted cluster must be removed")
-	w.Expect(w.shown("other")()).To(HaveLen(series), "the series of other clusters must remain")
+	fx.Expect(admin.Delete(fx.ctx, cluster)).To(Succeed())
+	fx.Eventually(fx.clusterMetrics("demo")).Should(BeEmpty(), "the series of a deleted cluster must be removed")
+	fx.Expect(fx.clusterMetrics("other")()).To(HaveLen(series), "the series of other clusters must remain")
 }
 
-// shown polls the metrics of a WampCluster. Each key is a metric's name, followed by the value of its additional label.
-func (w *world) shown(cluster string) func() map[string]float64 {
+// clusterMetrics polls the metrics of a WampCluster. Each key is a metric's name, followed by the value of its additional label.
+func (fx *fixture) clusterMetrics(cluster string) func() map[string]float64 {
 	return func() map[string]float64 {
-		families, err := w.metrics.Gather()
-		w.Expect(err).NotTo(HaveOccurred())
+		families, err := fx.metrics.Gather()
+		fx.Expect(err).NotTo(HaveOccurred())
 		out := map[string]float64{}
 		for _, family := range families {
 			for _, m := range family.Metric {
@@ -73,7 +73,7 @@ func (w *world) shown(cluster string) func() map[string]float64 {
 						more = l.GetValue()
 					}
 				}
-				if labels["namespace"] == w.namespace && labels[resource.LabelMetricsCluster] == cluster {
+				if labels["namespace"] == fx.namespace && labels[resource.LabelMetricsCluster] == cluster {
 					out[strings.TrimSpace(family.GetName()+" "+more)] = m.GetGauge().GetValue() + m.GetCounter().GetValue()
 				}
 			}

@@ -32,10 +32,10 @@ func pointToMirror(template *corev1.PodTemplateSpec) {
 	router.Image = mirror + strings.TrimPrefix(router.Image, mirror)
 }
 
-// mutateTemplates installs a webhook that changes the template of each StatefulSet in the world's namespace, and adds a
+// mutateTemplates installs a webhook that changes the template of each StatefulSet in the fixture's namespace, and adds a
 // label to it. It returns when the webhook is in effect.
-func (w *world) mutateTemplates(change func(*corev1.PodTemplateSpec)) {
-	w.t.Helper()
+func (fx *fixture) mutateTemplates(change func(*corev1.PodTemplateSpec)) {
+	fx.t.Helper()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(out http.ResponseWriter, request *http.Request) {
 		var review admissionv1.AdmissionReview
 		var set appsv1.StatefulSet
@@ -49,8 +49,8 @@ func (w *world) mutateTemplates(change func(*corev1.PodTemplateSpec)) {
 		review.Response = &admissionv1.AdmissionResponse{UID: review.Request.UID, Allowed: true, PatchType: new(admissionv1.PatchTypeJSONPatch), Patch: patch}
 		_ = json.NewEncoder(out).Encode(review)
 	}))
-	w.t.Cleanup(server.Close)
-	webhook := parsed[registrationv1.MutatingWebhookConfiguration](w, fmt.Sprintf(`
+	fx.t.Cleanup(server.Close)
+	webhook := parsed[registrationv1.MutatingWebhookConfiguration](fx, fmt.Sprintf(`
 metadata: {name: %[1]s}
 webhooks:
 - name: policy.example.com
@@ -59,80 +59,80 @@ webhooks:
   timeoutSeconds: 30
   admissionReviewVersions: [v1]
   namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
-  rules: [{apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [statefulsets]}]`, w.namespace, server.URL))
+  rules: [{apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [statefulsets]}]`, fx.namespace, server.URL))
 	webhook.Webhooks[0].ClientConfig.CABundle = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	w.create(&webhook)
-	w.Eventually(func() (map[string]string, error) {
-		set := ssa.Convert[appsv1.StatefulSet](resource.StatefulSet(w.cluster("probe", 0), routerImage, 1))
+	fx.create(&webhook)
+	fx.Eventually(func() (map[string]string, error) {
+		set := ssa.Convert[appsv1.StatefulSet](resource.StatefulSet(fx.cluster("probe", 0), routerImage, 1))
 		set.OwnerReferences = nil
-		err := admin.Create(w.ctx, set, client.DryRunAll)
+		err := admin.Create(fx.ctx, set, client.DryRunAll)
 		return set.Spec.Template.Labels, err
 	}).Should(HaveKey("team"))
 }
 
 // asOfAnEarlierRelease removes from a StatefulSet the annotation that the operators before 0.10.0 do not write.
-func (w *world) asOfAnEarlierRelease(cluster string) {
-	w.patch(w.set(cluster)(), `{"metadata":{"annotations":{"wamp-operator.io/applied":null}}}`)
+func (fx *fixture) asOfAnEarlierRelease(cluster string) {
+	fx.patch(fx.set(cluster)(), `{"metadata":{"annotations":{"wamp-operator.io/applied":null}}}`)
 }
 
-// awaitPass waits until the operator has applied the objects of a WampCluster once more.
-func (w *world) awaitPass(cluster *v1alpha1.WampCluster) {
-	w.t.Helper()
-	w.patch(cluster, fmt.Sprintf(`{"spec":{"service":{"annotations":{"after":"%d"}}}}`, cluster.Generation))
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("ObservedGeneration", cluster.Generation))
+// awaitReconcile waits until the operator has applied the objects of a WampCluster once more.
+func (fx *fixture) awaitReconcile(cluster *v1alpha1.WampCluster) {
+	fx.t.Helper()
+	fx.patch(cluster, fmt.Sprintf(`{"spec":{"service":{"annotations":{"after":"%d"}}}}`, cluster.Generation))
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("ObservedGeneration", cluster.Generation))
 }
 
 func TestTrialRunsWhereAdmissionRewritesImages(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	w.mutateTemplates(pointToMirror)
-	w.startKubernetes()
-	alone := w.cluster("alone", 1)
-	tried := w.cluster("tried", 2)
-	w.startClusters(alone, tried)
-	before := map[*v1alpha1.WampCluster]map[string]types.UID{alone: w.routerUIDs(alone), tried: w.routerUIDs(tried)}
+	fx := newFixture(t)
+	fx.mutateTemplates(pointToMirror)
+	fx.startKubernetes()
+	alone := fx.cluster("alone", 1)
+	tried := fx.cluster("tried", 2)
+	fx.startClusters(alone, tried)
+	before := map[*v1alpha1.WampCluster]map[string]types.UID{alone: fx.routerUIDs(alone), tried: fx.routerUIDs(tried)}
 	upgradeFromEarlierRelease := func(image string) {
-		w.stop()
+		fx.stop()
 		for cluster := range before {
-			w.asOfAnEarlierRelease(cluster.Name)
-			w.patch(w.set(cluster.Name)(), fmt.Sprintf(`{"metadata":{"annotations":{"wamp-operator.io/images":"{\"served\":[\"%s\"]}"}}}`, mirror+routerImage))
+			fx.asOfAnEarlierRelease(cluster.Name)
+			fx.patch(fx.set(cluster.Name)(), fmt.Sprintf(`{"metadata":{"annotations":{"wamp-operator.io/images":"{\"served\":[\"%s\"]}"}}}`, mirror+routerImage))
 		}
-		w.upgradeTo(image)
+		fx.upgradeTo(image)
 	}
 
 	upgradeFromEarlierRelease(routerImage)
 	for cluster, routers := range before {
-		w.awaitPass(cluster)
-		w.ready(cluster)
-		w.Expect(w.routerUIDs(cluster)).To(Equal(routers))
+		fx.awaitReconcile(cluster)
+		fx.ready(cluster)
+		fx.Expect(fx.routerUIDs(cluster)).To(Equal(routers))
 	}
 
 	upgradeFromEarlierRelease(brokenImage)
 	held := be(metav1.ConditionTrue, "ImageTrialFailed")
-	w.Eventually(w.condition(alone, v1alpha1.ConditionStalled)).Should(held)
-	w.Expect(w.routerUIDs(alone)).To(Equal(before[alone]))
+	fx.Eventually(fx.condition(alone, v1alpha1.ConditionStalled)).Should(held)
+	fx.Expect(fx.routerUIDs(alone)).To(Equal(before[alone]))
 
 	// A router that became ready with a manually edited image is no proof that the default image works.
-	w.stop()
-	w.patch(w.set("tried")(), fmt.Sprintf(`{"spec":{"template":{"spec":{"containers":%s}}}}`, withImage(w, w.template("tried"), "by-hand")))
-	w.Eventually(func() bool { set := w.set("tried")(); return set.Status.ObservedGeneration == set.Generation }).Should(BeTrue())
-	w.deletePod("tried-1")
-	w.Eventually(w.imagesOf("tried", 2)).Should(HaveKeyWithValue("tried-1", mirror+"by-hand"))
-	w.Eventually(w.readyPods("tried", 2)).Should(HaveLen(2))
-	w.startOperator()
-	w.awaitPass(tried)
-	w.Expect(w.set("tried")().Annotations["wamp-operator.io/images"]).NotTo(MatchRegexp(`"served":\[[^]]*` + brokenImage))
+	fx.stop()
+	fx.patch(fx.set("tried")(), fmt.Sprintf(`{"spec":{"template":{"spec":{"containers":%s}}}}`, withImage(fx, fx.template("tried"), "by-hand")))
+	fx.Eventually(func() bool { set := fx.set("tried")(); return set.Status.ObservedGeneration == set.Generation }).Should(BeTrue())
+	fx.deletePod("tried-1")
+	fx.Eventually(fx.imagesOf("tried", 2)).Should(HaveKeyWithValue("tried-1", mirror+"by-hand"))
+	fx.Eventually(fx.readyPods("tried", 2)).Should(HaveLen(2))
+	fx.startOperator()
+	fx.awaitReconcile(tried)
+	fx.Expect(fx.set("tried")().Annotations["wamp-operator.io/images"]).NotTo(MatchRegexp(`"served":\[[^]]*` + brokenImage))
 
-	w.upgradeTo(nextImage)
-	w.awaitImage(mirror+nextImage, alone, tried)
+	fx.upgradeTo(nextImage)
+	fx.awaitImage(mirror+nextImage, alone, tried)
 }
 
 // withImage returns the containers of a template as JSON, with another image.
-func withImage(w *world, template corev1.PodTemplateSpec, image string) []byte {
+func withImage(fx *fixture, template corev1.PodTemplateSpec, image string) []byte {
 	template.Spec.Containers[0].Image = image
 	text, err := json.Marshal(template.Spec.Containers)
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	return text
 }
 
@@ -156,14 +156,14 @@ func TestMutationIsNoReasonForAnotherTemplate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
-			w.mutateTemplates(change)
-			cluster := w.cluster("demo", 0)
-			w.create(cluster)
-			w.Eventually(w.set("demo")).ShouldNot(BeNil())
-			w.upgradeTo(routerImage)
-			w.awaitPass(cluster)
-			w.Expect(w.set("demo")().Generation).To(BeEquivalentTo(1))
+			fx := newFixture(t)
+			fx.mutateTemplates(change)
+			cluster := fx.cluster("demo", 0)
+			fx.create(cluster)
+			fx.Eventually(fx.set("demo")).ShouldNot(BeNil())
+			fx.upgradeTo(routerImage)
+			fx.awaitReconcile(cluster)
+			fx.Expect(fx.set("demo")().Generation).To(BeEquivalentTo(1))
 		})
 	}
 }

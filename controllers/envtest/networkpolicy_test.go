@@ -18,61 +18,61 @@ import (
 func TestNetworkPolicy(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 0)
-	w.create(cluster)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 0)
+	fx.create(cluster)
 	policy := &networkingv1.NetworkPolicy{}
-	there := func() error { return admin.Get(w.ctx, w.key("demo-router"), policy) }
+	there := func() error { return admin.Get(fx.ctx, fx.key("demo-router"), policy) }
 	gone := WithTransform(apierrors.IsNotFound, BeTrue())
-	w.Eventually(there).Should(Succeed())
-	w.Expect(metav1.IsControlledBy(policy, cluster)).To(BeTrue())
+	fx.Eventually(there).Should(Succeed())
+	fx.Expect(metav1.IsControlledBy(policy, cluster)).To(BeTrue())
 
-	w.patch(cluster, `{"spec":{"networkPolicy":{"clients":[{"ipBlock":{"cidr":"10.0.0.0/8"}}]}}}`)
+	fx.patch(cluster, `{"spec":{"networkPolicy":{"clients":[{"ipBlock":{"cidr":"10.0.0.0/8"}}]}}}`)
 	clients := func() []networkingv1.NetworkPolicyPeer {
-		w.Expect(there()).To(Succeed())
+		fx.Expect(there()).To(Succeed())
 		return policy.Spec.Ingress[2].From
 	}
-	w.Eventually(clients).Should(Equal([]networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "10.0.0.0/8"}}}))
+	fx.Eventually(clients).Should(Equal([]networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "10.0.0.0/8"}}}))
 
 	// A manual edit that opens the policy is reverted.
-	w.patch(policy, `{"spec":{"ingress":[{}]}}`)
-	w.Eventually(func() int { w.Expect(there()).To(Succeed()); return len(policy.Spec.Ingress) }).Should(Equal(3))
-	w.Expect(admin.Delete(w.ctx, policy)).To(Succeed())
-	w.Eventually(there).Should(Succeed())
+	fx.patch(policy, `{"spec":{"ingress":[{}]}}`)
+	fx.Eventually(func() int { fx.Expect(there()).To(Succeed()); return len(policy.Spec.Ingress) }).Should(Equal(3))
+	fx.Expect(admin.Delete(fx.ctx, policy)).To(Succeed())
+	fx.Eventually(there).Should(Succeed())
 
-	w.patch(cluster, `{"spec":{"networkPolicy":{"mode":"None"}}}`)
-	w.Eventually(there).Should(gone)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
-	w.patch(cluster, `{"spec":{"networkPolicy":{"mode":"Managed"}}}`)
-	w.Eventually(there).Should(Succeed())
+	fx.patch(cluster, `{"spec":{"networkPolicy":{"mode":"None"}}}`)
+	fx.Eventually(there).Should(gone)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	fx.patch(cluster, `{"spec":{"networkPolicy":{"mode":"Managed"}}}`)
+	fx.Eventually(there).Should(Succeed())
 }
 
 // With mode None, a foreign NetworkPolicy is left alone, even if it has the name that the operator would use.
 func TestNetworkPolicyOfSomebodyElse(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	mine := &networkingv1.NetworkPolicy{ObjectMeta: w.meta("demo-router")}
-	cluster := w.cluster("demo", 0)
+	fx := newFixture(t)
+	mine := &networkingv1.NetworkPolicy{ObjectMeta: fx.meta("demo-router")}
+	cluster := fx.cluster("demo", 0)
 	cluster.Spec.NetworkPolicy.Mode = v1alpha1.NetworkPolicyNone
-	w.create(mine, cluster)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
-	w.Expect(admin.Get(w.ctx, w.key("demo-router"), mine)).To(Succeed())
+	fx.create(mine, cluster)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	fx.Expect(admin.Get(fx.ctx, fx.key("demo-router"), mine)).To(Succeed())
 
-	w.patch(cluster, `{"spec":{"networkPolicy":{"mode":"Managed"}}}`)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(
-		be(metav1.ConditionFalse, "NameTaken"), HaveField("Message", ContainSubstring("NetworkPolicy "+w.namespace+"/demo-router"))))
+	fx.patch(cluster, `{"spec":{"networkPolicy":{"mode":"Managed"}}}`)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(And(
+		be(metav1.ConditionFalse, "NameTaken"), HaveField("Message", ContainSubstring("NetworkPolicy "+fx.namespace+"/demo-router"))))
 }
 
 // The CRD does not validate NetworkPolicy peers, so the status quotes the API server's error for an invalid one.
 func TestNetworkPolicyThatIsRefused(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 0)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 0)
 	cluster.Spec.NetworkPolicy.Clients = []networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: "10.0.0.0/99"}}}
-	w.create(cluster)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(And(
+	fx.create(cluster)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(And(
 		be(metav1.ConditionFalse, "Refused"), HaveField("Message", ContainSubstring("10.0.0.0/99"))))
 }
 
@@ -80,21 +80,21 @@ func TestNetworkPolicyThatIsRefused(t *testing.T) {
 func TestNetworkPolicyFollowsTheMesh(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.resync = time.Hour
-	w.startOperator()
-	cluster := w.cluster("demo", 0)
-	w.create(cluster)
+	fx := newFixtureWithoutOperator(t)
+	fx.resync = time.Hour
+	fx.startOperator()
+	cluster := fx.cluster("demo", 0)
+	fx.create(cluster)
 	policy := func() (string, error) {
 		var stored networkingv1.NetworkPolicy
-		err := admin.Get(w.ctx, w.key("demo-router"), &stored)
+		err := admin.Get(fx.ctx, fx.key("demo-router"), &stored)
 		return stored.Spec.String(), err
 	}
 	mesh := And(ContainSubstring("fd16:"), ContainSubstring("15008"))
 	noMesh := Not(Or(ContainSubstring("CIDR"), ContainSubstring("15008")))
-	w.Eventually(policy).Should(noMesh)
-	w.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: w.namespace}}, `{"metadata":{"labels":{"istio.io/dataplane-mode":"ambient"}}}`)
-	w.Eventually(policy).Should(mesh)
-	w.patch(cluster, `{"spec":{"pod":{"labels":{"istio.io/dataplane-mode":"none"}}}}`)
-	w.Eventually(policy).Should(noMesh)
+	fx.Eventually(policy).Should(noMesh)
+	fx.patch(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: fx.namespace}}, `{"metadata":{"labels":{"istio.io/dataplane-mode":"ambient"}}}`)
+	fx.Eventually(policy).Should(mesh)
+	fx.patch(cluster, `{"spec":{"pod":{"labels":{"istio.io/dataplane-mode":"none"}}}}`)
+	fx.Eventually(policy).Should(noMesh)
 }

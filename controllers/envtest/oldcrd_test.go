@@ -41,19 +41,19 @@ func withoutField(name string) func(http.RoundTripper) http.RoundTripper {
 func TestStatusIsWrittenWithAnOlderCRD(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.transport = func(next http.RoundTripper) http.RoundTripper {
+	fx := newFixtureWithoutOperator(t)
+	fx.transport = func(next http.RoundTripper) http.RoundTripper {
 		return withoutField("activeName")(withoutField("activeInstance")(next))
 	}
-	w.startOperator()
-	w.startDemo()
-	add := w.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst)
-	w.create(add)
+	fx.startOperator()
+	fx.startDemo()
+	add := fx.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	fx.create(add)
 	state := callees("com.example.add", v1alpha1.InvokeFirst, "demo-0")
-	w.routers.of("demo-0").register(state)
-	w.routers.of("demo-1").register(state)
-	w.Eventually(func() v1alpha1.WampProcedureStatus {
-		w.Expect(admin.Get(w.ctx, w.key("add"), add)).To(Succeed())
+	fx.routers.of("demo-0").register(state)
+	fx.routers.of("demo-1").register(state)
+	fx.Eventually(func() v1alpha1.WampProcedureStatus {
+		fx.Expect(admin.Get(fx.ctx, fx.key("add"), add)).To(Succeed())
 		return add.Status
 	}).Should(And(HaveField("ActiveCallee", HavePrefix("demo-0/")), HaveField("ActiveName", BeEmpty())))
 }
@@ -61,8 +61,8 @@ func TestStatusIsWrittenWithAnOlderCRD(t *testing.T) {
 func TestClusterStatusIsWrittenWithAnOlderCRD(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.transport = func(next http.RoundTripper) http.RoundTripper {
+	fx := newFixtureWithoutOperator(t)
+	fx.transport = func(next http.RoundTripper) http.RoundTripper {
 		older := withoutField("version")(next)
 		return roundTrip(func(request *http.Request) (*http.Response, error) {
 			if strings.HasSuffix(request.URL.Path, "/wampclusters/demo/status") {
@@ -71,10 +71,10 @@ func TestClusterStatusIsWrittenWithAnOlderCRD(t *testing.T) {
 			return next.RoundTrip(request)
 		})
 	}
-	w.startOperator()
-	w.startKubernetes()
-	cluster := w.cluster("demo", 1)
-	w.startClusters(cluster)
-	w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
-	w.Expect(cluster.Status.Version).To(BeEmpty())
+	fx.startOperator()
+	fx.startKubernetes()
+	cluster := fx.cluster("demo", 1)
+	fx.startClusters(cluster)
+	fx.Expect(admin.Get(fx.ctx, fx.key("demo"), cluster)).To(Succeed())
+	fx.Expect(cluster.Status.Version).To(BeEmpty())
 }

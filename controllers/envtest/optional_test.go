@@ -17,21 +17,21 @@ import (
 )
 
 // forbid creates a quota that allows no object of these resources.
-func (w *world) forbid(resources ...corev1.ResourceName) *corev1.ResourceQuota {
+func (fx *fixture) forbid(resources ...corev1.ResourceName) *corev1.ResourceQuota {
 	none := corev1.ResourceList{}
 	for _, name := range resources {
 		none[name] = resource.MustParse("0")
 	}
-	quota := &corev1.ResourceQuota{ObjectMeta: w.meta("forbidden"), Spec: corev1.ResourceQuotaSpec{Hard: none}}
-	w.create(quota)
+	quota := &corev1.ResourceQuota{ObjectMeta: fx.meta("forbidden"), Spec: corev1.ResourceQuotaSpec{Hard: none}}
+	fx.create(quota)
 	quota.Status = corev1.ResourceQuotaStatus{Hard: none, Used: none}
-	w.Expect(admin.Status().Update(w.ctx, quota)).To(Succeed())
+	fx.Expect(admin.Status().Update(fx.ctx, quota)).To(Succeed())
 	return quota
 }
 
 // refuse makes matching requests fail with err. It applies to the next operator that the test starts.
-func (w *world) refuse(err *apierrors.StatusError, matches func(*http.Request) bool) {
-	w.transport = func(next http.RoundTripper) http.RoundTripper {
+func (fx *fixture) refuse(err *apierrors.StatusError, matches func(*http.Request) bool) {
+	fx.transport = func(next http.RoundTripper) http.RoundTripper {
 		return roundTrip(func(request *http.Request) (*http.Response, error) {
 			if !matches(request) {
 				return next.RoundTrip(request)
@@ -45,25 +45,25 @@ func (w *world) refuse(err *apierrors.StatusError, matches func(*http.Request) b
 func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	quota := w.forbid("count/poddisruptionbudgets.policy", "count/networkpolicies.networking.k8s.io")
-	w.startOperator()
-	cluster := w.cluster("demo", 1)
-	w.create(cluster)
-	w.startPods("demo", 1)
-	ready := w.served("demo", 1, cluster, v1alpha1.ConditionReady)
-	w.Eventually(ready).Should(And(be(metav1.ConditionTrue, "Ready"), HaveField("Message", And(
+	fx := newFixtureWithoutOperator(t)
+	quota := fx.forbid("count/poddisruptionbudgets.policy", "count/networkpolicies.networking.k8s.io")
+	fx.startOperator()
+	cluster := fx.cluster("demo", 1)
+	fx.create(cluster)
+	fx.startPods("demo", 1)
+	ready := fx.served("demo", 1, cluster, v1alpha1.ConditionReady)
+	fx.Eventually(ready).Should(And(be(metav1.ConditionTrue, "Ready"), HaveField("Message", And(
 		ContainSubstring("refuses PodDisruptionBudget demo"), ContainSubstring("refuses NetworkPolicy demo"), ContainSubstring("exceeded quota")))))
-	w.Eventually(func() []string { return w.notes(cluster, "ObjectRefused") }).Should(HaveLen(2))
+	fx.Eventually(func() []string { return fx.notes(cluster, "ObjectRefused") }).Should(HaveLen(2))
 
 	// Once the spec restricts clients, the NetworkPolicy is no longer optional, so its rejection stalls the WampCluster.
-	w.patch(cluster, `{"spec":{"networkPolicy":{"clients":[{"podSelector":{}}]}}}`)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
+	fx.patch(cluster, `{"spec":{"networkPolicy":{"clients":[{"podSelector":{}}]}}}`)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionStalled)).Should(And(be(metav1.ConditionTrue, "Refused"),
 		HaveField("Message", ContainSubstring("NetworkPolicy"))))
 
-	w.Expect(admin.Delete(w.ctx, quota)).To(Succeed())
-	w.Eventually(ready).Should(And(be(metav1.ConditionTrue, "Ready"), HaveField("Message", Not(ContainSubstring("refuses")))))
-	w.Expect(admin.Get(w.ctx, w.key("demo"), &policyv1.PodDisruptionBudget{})).To(Succeed())
+	fx.Expect(admin.Delete(fx.ctx, quota)).To(Succeed())
+	fx.Eventually(ready).Should(And(be(metav1.ConditionTrue, "Ready"), HaveField("Message", Not(ContainSubstring("refuses")))))
+	fx.Expect(admin.Get(fx.ctx, fx.key("demo"), &policyv1.PodDisruptionBudget{})).To(Succeed())
 }
 
 // A webhook that rejects the peers Service, or the dry run that finds the default IP family, does not block a WampCluster.
@@ -71,17 +71,17 @@ func TestRefusedOptionalObjectIsAWarning(t *testing.T) {
 func TestWebhookThatRefusesOptionalServicesBlocksNothing(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.refuse(apierrors.NewBadRequest("admission webhook denied the request"), func(request *http.Request) bool {
+	fx := newFixtureWithoutOperator(t)
+	fx.refuse(apierrors.NewBadRequest("admission webhook denied the request"), func(request *http.Request) bool {
 		peers := request.Method == http.MethodPatch && strings.HasSuffix(request.URL.Path, "/demo-peers")
 		return peers || request.URL.Query().Has("dryRun")
 	})
-	w.startOperator()
-	cluster := w.cluster("demo", 0)
+	fx.startOperator()
+	cluster := fx.cluster("demo", 0)
 	cluster.Spec.Service.IPFamilies = []corev1.IPFamily{corev1.IPv4Protocol}
-	w.create(cluster)
-	ready := w.condition(cluster, v1alpha1.ConditionReady)
-	w.Eventually(ready).Should(be(metav1.ConditionTrue, "ScaledToZero"))
-	w.patch(cluster, `{"spec":{"service":{"ipFamilies":null}}}`)
-	w.Eventually(ready).Should(And(be(metav1.ConditionTrue, "ScaledToZero"), HaveField("ObservedGeneration", cluster.Generation)))
+	fx.create(cluster)
+	ready := fx.condition(cluster, v1alpha1.ConditionReady)
+	fx.Eventually(ready).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	fx.patch(cluster, `{"spec":{"service":{"ipFamilies":null}}}`)
+	fx.Eventually(ready).Should(And(be(metav1.ConditionTrue, "ScaledToZero"), HaveField("ObservedGeneration", cluster.Generation)))
 }

@@ -15,23 +15,23 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// beside returns a world for a second operator that watches the same namespace, with its own name and router image.
-func (w *world) beside(name, image string) *world {
-	return &world{WithT: w.WithT, t: w.t, ctx: w.ctx, namespace: w.namespace, routers: w.routers,
-		name: name, image: image, ownership: w.ownership}
+// secondOperator returns a fixture for a second operator that watches the same namespace, with its own name and router image.
+func (fx *fixture) secondOperator(name, image string) *fixture {
+	return &fixture{WithT: fx.WithT, t: fx.t, ctx: fx.ctx, namespace: fx.namespace, routers: fx.routers,
+		name: name, image: image, ownership: fx.ownership}
 }
 
-func (w *world) owner() string {
+func (fx *fixture) owner() string {
 	lease := &coordinationv1.Lease{}
-	if err := admin.Get(w.ctx, w.key(ownership.LeaseName), lease); err != nil {
+	if err := admin.Get(fx.ctx, fx.key(ownership.LeaseName), lease); err != nil {
 		return err.Error()
 	}
 	return *lease.Spec.HolderIdentity
 }
 
-func (w *world) routerImage(cluster string) string {
+func (fx *fixture) routerImage(cluster string) string {
 	set := &appsv1.StatefulSet{}
-	if err := admin.Get(w.ctx, w.key(cluster), set); err != nil {
+	if err := admin.Get(fx.ctx, fx.key(cluster), set); err != nil {
 		return err.Error()
 	}
 	for _, c := range set.Spec.Template.Spec.Containers {
@@ -47,41 +47,41 @@ func (w *world) routerImage(cluster string) string {
 func TestTwoOperatorsOnOneNamespace(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.name, w.image, w.ownership = "first", "example.com/wamp-router:first", 4*time.Second
-	w.startOperator()
-	cluster, realm := w.cluster("demo", 1), w.realm("realm1", "realm1", "demo")
-	w.create(cluster, realm)
-	w.Eventually(w.condition(realm, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
-	w.Eventually(func() string { return w.routerImage("demo") }).Should(Equal(w.image))
-	w.Expect(w.owner()).To(Equal("first"))
+	fx := newFixtureWithoutOperator(t)
+	fx.name, fx.image, fx.ownership = "first", "example.com/wamp-router:first", 4*time.Second
+	fx.startOperator()
+	cluster, realm := fx.cluster("demo", 1), fx.realm("realm1", "realm1", "demo")
+	fx.create(cluster, realm)
+	fx.Eventually(fx.condition(realm, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx.Eventually(func() string { return fx.routerImage("demo") }).Should(Equal(fx.image))
+	fx.Expect(fx.owner()).To(Equal("first"))
 
-	second := w.beside("second", "example.com/wamp-router:second")
+	second := fx.secondOperator("second", "example.com/wamp-router:second")
 	second.startOperator()
-	w.Eventually(w.events(cluster, "WampCluster")).Should(ContainElement("Warning OtherOperator Leave"))
+	fx.Eventually(fx.events(cluster, "WampCluster")).Should(ContainElement("Warning OtherOperator Leave"))
 	set := &appsv1.StatefulSet{}
-	w.Expect(admin.Get(w.ctx, w.key("demo"), set)).To(Succeed())
-	w.patch(cluster, `{"spec":{"replicas":2}}`)
-	w.Eventually(func() int32 {
-		w.Expect(admin.Get(w.ctx, w.key("demo"), set)).To(Succeed())
+	fx.Expect(admin.Get(fx.ctx, fx.key("demo"), set)).To(Succeed())
+	fx.patch(cluster, `{"spec":{"replicas":2}}`)
+	fx.Eventually(func() int32 {
+		fx.Expect(admin.Get(fx.ctx, fx.key("demo"), set)).To(Succeed())
 		return *set.Spec.Replicas
 	}).Should(BeEquivalentTo(2))
-	w.Consistently(func() string { return w.routerImage("demo") }, 2*w.ownership).Should(Equal(w.image))
-	w.Expect(w.owner()).To(Equal("first"))
-	w.Expect(set.Generation).To(BeNumerically("<=", 3), "the StatefulSet was written again and again")
+	fx.Consistently(func() string { return fx.routerImage("demo") }, 2*fx.ownership).Should(Equal(fx.image))
+	fx.Expect(fx.owner()).To(Equal("first"))
+	fx.Expect(set.Generation).To(BeNumerically("<=", 3), "the StatefulSet was written again and again")
 
-	w.stop()
-	w.Consistently(func() string { return w.routerImage("demo") }, w.ownership/2).Should(Equal(w.image), "a restart changes no owner")
-	w.Eventually(func() string { return w.routerImage("demo") }).Should(Equal(second.image))
-	w.Expect(w.owner()).To(Equal("second"))
+	fx.stop()
+	fx.Consistently(func() string { return fx.routerImage("demo") }, fx.ownership/2).Should(Equal(fx.image), "a restart changes no owner")
+	fx.Eventually(func() string { return fx.routerImage("demo") }).Should(Equal(second.image))
+	fx.Expect(fx.owner()).To(Equal("second"))
 
-	w.startOperator()
-	w.Consistently(func() string { return w.routerImage("demo") }, w.ownership).Should(Equal(second.image))
-	w.create(w.realm("realm2", "realm2", "demo"))
-	w.Eventually(w.condition(w.realm("realm2", "", ""), v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx.startOperator()
+	fx.Consistently(func() string { return fx.routerImage("demo") }, fx.ownership).Should(Equal(second.image))
+	fx.create(fx.realm("realm2", "realm2", "demo"))
+	fx.Eventually(fx.condition(fx.realm("realm2", "", ""), v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
 
 	// A user hands the namespace back to the first operator by editing the Lease.
-	w.patch(&coordinationv1.Lease{ObjectMeta: w.meta(ownership.LeaseName)}, `{"spec":{"holderIdentity":"first"}}`)
-	w.Eventually(func() string { return w.routerImage("demo") }).Should(Equal(w.image))
-	w.Consistently(func() string { return w.routerImage("demo") }, w.ownership).Should(Equal(w.image))
+	fx.patch(&coordinationv1.Lease{ObjectMeta: fx.meta(ownership.LeaseName)}, `{"spec":{"holderIdentity":"first"}}`)
+	fx.Eventually(func() string { return fx.routerImage("demo") }).Should(Equal(fx.image))
+	fx.Consistently(func() string { return fx.routerImage("demo") }, fx.ownership).Should(Equal(fx.image))
 }

@@ -18,75 +18,75 @@ import (
 func TestPause(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 1)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 1)
 	cluster.Annotations = map[string]string{v1alpha1.AnnotationRotateGossipKey: "first"}
-	realm := w.realm("realm1", "realm1", "demo")
-	w.create(cluster, realm)
-	w.startPods("demo", 1)
-	w.Eventually(w.served("demo", 1, realm, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.patch(cluster, `{"spec":{"paused":true}}`)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(be(metav1.ConditionFalse, "Paused"))
-	w.Expect(admin.Delete(w.ctx, &corev1.Service{ObjectMeta: w.meta("demo")})).To(Succeed())
-	w.Expect(admin.Delete(w.ctx, &corev1.ConfigMap{ObjectMeta: w.meta("demo-config")})).To(Succeed())
+	realm := fx.realm("realm1", "realm1", "demo")
+	fx.create(cluster, realm)
+	fx.startPods("demo", 1)
+	fx.Eventually(fx.served("demo", 1, realm, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	fx.patch(cluster, `{"spec":{"paused":true}}`)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgressing)).Should(be(metav1.ConditionFalse, "Paused"))
+	fx.Expect(admin.Delete(fx.ctx, &corev1.Service{ObjectMeta: fx.meta("demo")})).To(Succeed())
+	fx.Expect(admin.Delete(fx.ctx, &corev1.ConfigMap{ObjectMeta: fx.meta("demo-config")})).To(Succeed())
 	versions := func() []string {
 		var all []string
-		for _, o := range w.clusterObjects("demo") {
+		for _, o := range fx.clusterObjects("demo") {
 			all = append(all, fmt.Sprintf("%T %s %s", o, o.GetName(), o.GetResourceVersion()))
 		}
 		return all
 	}
 	before := versions()
 
-	w.stop()
-	w.patch(cluster, `{"spec":{"image":"example.com/wamp-router:next"}}`)
-	added := w.realm("realm2", "realm2", "demo")
-	w.create(added)
-	w.startOperator()
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "Paused"))
-	w.Eventually(w.condition(added, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionFalse, "Pending"))
-	w.Expect(w.condition(realm, v1alpha1.ConditionReady)()).To(be(metav1.ConditionTrue, "Ready"))
-	w.Expect(versions()).To(Equal(before))
-	w.Expect(cluster.Status.GossipKey).To(HaveValue(HaveField("Rotated", "first")))
+	fx.stop()
+	fx.patch(cluster, `{"spec":{"image":"example.com/wamp-router:next"}}`)
+	added := fx.realm("realm2", "realm2", "demo")
+	fx.create(added)
+	fx.startOperator()
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "Paused"))
+	fx.Eventually(fx.condition(added, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionFalse, "Pending"))
+	fx.Expect(fx.condition(realm, v1alpha1.ConditionReady)()).To(be(metav1.ConditionTrue, "Ready"))
+	fx.Expect(versions()).To(Equal(before))
+	fx.Expect(cluster.Status.GossipKey).To(HaveValue(HaveField("Rotated", "first")))
 
-	w.patch(cluster, `{"spec":{"paused":null}}`)
-	w.Eventually(w.served("demo", 1, added, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.Eventually(func() error { return admin.Get(w.ctx, w.key("demo"), &corev1.Service{}) }).Should(Succeed())
+	fx.patch(cluster, `{"spec":{"paused":null}}`)
+	fx.Eventually(fx.served("demo", 1, added, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	fx.Eventually(func() error { return admin.Get(fx.ctx, fx.key("demo"), &corev1.Service{}) }).Should(Succeed())
 }
 
 // A backup lacks the routers' ConfigMap. The operator creates it for a paused WampCluster too, and then leaves it alone.
 func TestPausedClusterIsRestored(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 3)
-	w.create(cluster)
-	w.Eventually(func() error { return admin.Get(w.ctx, w.key("demo"), &appsv1.StatefulSet{}) }).Should(Succeed())
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 3)
+	fx.create(cluster)
+	fx.Eventually(func() error { return admin.Get(fx.ctx, fx.key("demo"), &appsv1.StatefulSet{}) }).Should(Succeed())
 	files := func() (map[string]string, error) {
 		cm := &corev1.ConfigMap{}
-		err := admin.Get(w.ctx, w.key("demo-config"), cm)
+		err := admin.Get(fx.ctx, fx.key("demo-config"), cm)
 		return cm.Data, err
 	}
-	hash := w.snapshot("demo")
+	hash := fx.snapshot("demo")
 	before, err := files()
-	w.Expect(err).NotTo(HaveOccurred())
-	w.stop()
+	fx.Expect(err).NotTo(HaveOccurred())
+	fx.stop()
 
-	w.patch(cluster, `{"spec":{"paused":true,"replicas":5}}`)
-	w.Expect(admin.Get(w.ctx, w.key("demo"), cluster)).To(Succeed())
-	for _, object := range append(w.clusterObjects("demo"), cluster) {
+	fx.patch(cluster, `{"spec":{"paused":true,"replicas":5}}`)
+	fx.Expect(admin.Get(fx.ctx, fx.key("demo"), cluster)).To(Succeed())
+	for _, object := range append(fx.clusterObjects("demo"), cluster) {
 		if object.GetLabels()["velero.io/exclude-from-backup"] == "true" {
-			w.Expect(admin.Delete(w.ctx, object)).To(Succeed())
+			fx.Expect(admin.Delete(fx.ctx, object)).To(Succeed())
 		} else {
-			w.restore(object)
+			fx.restore(object)
 		}
 	}
-	w.Expect(files()).Error().To(HaveOccurred())
-	w.startOperator()
-	w.Eventually(files).Should(Equal(before))
+	fx.Expect(files()).Error().To(HaveOccurred())
+	fx.startOperator()
+	fx.Eventually(files).Should(Equal(before))
 
-	w.patch(cluster, `{"spec":{"drainTimeout":"7s"}}`)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("ObservedGeneration", cluster.Generation))
-	w.Expect(files()).To(Equal(before))
-	w.Expect(cluster.Status.SnapshotHash).To(Equal(hash), "the restored snapshot is up to date")
+	fx.patch(cluster, `{"spec":{"drainTimeout":"7s"}}`)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgressing)).Should(HaveField("ObservedGeneration", cluster.Generation))
+	fx.Expect(files()).To(Equal(before))
+	fx.Expect(cluster.Status.SnapshotHash).To(Equal(hash), "the restored snapshot is up to date")
 }

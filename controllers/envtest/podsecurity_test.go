@@ -42,13 +42,13 @@ func TestRestrictedPodSecurity(t *testing.T) {
 	operator.Namespace = namespace
 	g.Expect(admin.Create(t.Context(), operator, client.DryRunAll)).To(Succeed())
 
-	w := newWorld(t)
-	simple, everything := w.cluster("simple", 1), w.cluster("everything", 1)
+	fx := newFixture(t)
+	simple, everything := fx.cluster("simple", 1), fx.cluster("everything", 1)
 	everything.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "server", ClientCA: &v1alpha1.ClientCA{ConfigMapName: "authorities"}}
 	everything.Spec.Pod.Env = []corev1.EnvVar{{Name: "GOGC", Value: "200"}}
-	w.create(simple, everything)
+	fx.create(simple, everything)
 	for _, name := range []string{"simple", "everything"} {
-		w.Eventually(func() error { return admin.Get(w.ctx, w.key(name), &appsv1.StatefulSet{}) }).Should(Succeed())
-		w.Expect(admitted(t, namespace, w.template(name))).To(Succeed(), "the router pods of %s must be admitted", name)
+		fx.Eventually(func() error { return admin.Get(fx.ctx, fx.key(name), &appsv1.StatefulSet{}) }).Should(Succeed())
+		fx.Expect(admitted(t, namespace, fx.template(name))).To(Succeed(), "the router pods of %s must be admitted", name)
 	}
 }

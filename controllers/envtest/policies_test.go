@@ -11,12 +11,12 @@ import (
 )
 
 // withoutUpdateRights makes the next operator that the test starts run with the chart's role for rbac.updates=false.
-func (w *world) withoutUpdateRights() {
-	w.t.Helper()
-	w.user = "operator-of-" + w.namespace
+func (fx *fixture) withoutUpdateRights() {
+	fx.t.Helper()
+	fx.user = "operator-of-" + fx.namespace
 	full := &rbacv1.ClusterRole{}
-	w.Expect(admin.Get(w.ctx, client.ObjectKey{Name: "wamp-operator"}, full)).To(Succeed())
-	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: w.user}}
+	fx.Expect(admin.Get(fx.ctx, client.ObjectKey{Name: "wamp-operator"}, full)).To(Succeed())
+	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: fx.user}}
 	lacking := map[string]string{"pods": "create", "poddisruptionbudgets": "delete"}
 	for _, rule := range full.Rules {
 		for _, resource := range rule.Resources {
@@ -26,23 +26,23 @@ func (w *world) withoutUpdateRights() {
 			role.Rules = append(role.Rules, *single)
 		}
 	}
-	w.create(role, &rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: w.user},
-		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: w.user},
-		Subjects:   binding(w.user, "").Subjects,
+	fx.create(role, &rbacv1.ClusterRoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: fx.user},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: fx.user},
+		Subjects:   binding(fx.user, "").Subjects,
 	})
 }
 
 // defaultMemoryLimit creates a LimitRange with a default memory limit for containers, in MiB, and waits until it applies.
-func (w *world) defaultMemoryLimit(limit int) {
-	w.t.Helper()
-	w.create(&corev1.LimitRange{ObjectMeta: w.meta("defaults"), Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{
+func (fx *fixture) defaultMemoryLimit(limit int) {
+	fx.t.Helper()
+	fx.create(&corev1.LimitRange{ObjectMeta: fx.meta("defaults"), Spec: corev1.LimitRangeSpec{Limits: []corev1.LimitRangeItem{{
 		Type:    corev1.LimitTypeContainer,
 		Default: corev1.ResourceList{corev1.ResourceMemory: mebibytes(limit)},
 	}}}})
-	w.Eventually(func() (corev1.ResourceList, error) {
-		pod := w.calleePod("probe", "")
-		err := admin.Create(w.ctx, pod, client.DryRunAll)
+	fx.Eventually(func() (corev1.ResourceList, error) {
+		pod := fx.calleePod("probe", "")
+		err := admin.Create(fx.ctx, pod, client.DryRunAll)
 		return pod.Spec.Containers[0].Resources.Limits, err
 	}).Should(HaveKey(corev1.ResourceMemory))
 }

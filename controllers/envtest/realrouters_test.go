@@ -24,7 +24,7 @@ const mountRoot = "/etc/wamp/"
 
 // realRouters are the pods of a WampCluster, with routers that run in the test's process.
 type realRouters struct {
-	w   *world
+	fx  *fixture
 	pod corev1.PodSpec
 	// root is the temporary directory that serves as the pods' root directory.
 	root    string
@@ -33,19 +33,19 @@ type realRouters struct {
 
 // startRealRouters starts a router for each pod of the StatefulSet, with the files that the pod would mount. Only the
 // addresses differ from those in Kubernetes: the routers use free ports of the loopback interface.
-func (w *world) startRealRouters(cluster string) *realRouters {
-	w.t.Helper()
+func (fx *fixture) startRealRouters(cluster string) *realRouters {
+	fx.t.Helper()
 	set := &appsv1.StatefulSet{}
-	w.Eventually(func() error { return admin.Get(w.ctx, w.key(cluster), set) }).Should(Succeed())
-	pods := &realRouters{w: w, pod: set.Spec.Template.Spec, root: w.t.TempDir()}
-	w.Eventually(pods.mount).Should(Succeed())
+	fx.Eventually(func() error { return admin.Get(fx.ctx, fx.key(cluster), set) }).Should(Succeed())
+	pods := &realRouters{fx: fx, pod: set.Spec.Template.Spec, root: fx.t.TempDir()}
+	fx.Eventually(pods.mount).Should(Succeed())
 
 	const free = "127.0.0.1:0"
 	var join []string
 	for i := range *set.Spec.Replicas {
 		name := fmt.Sprintf("%s-%d", cluster, i)
 		cfg, err := routerconfig.LoadRouter(filepath.Join(pods.root, mountRoot, "router", resource.ConfigFile))
-		w.Expect(err).NotTo(HaveOccurred())
+		fx.Expect(err).NotTo(HaveOccurred())
 		cfg.Listen = free
 		cfg.Admin.Listen = free
 		cfg.Cluster.Replica = name
@@ -54,13 +54,13 @@ func (w *world) startRealRouters(cluster string) *realRouters {
 		cfg.Cluster.Advertise = "127.0.0.1"
 		cfg.Cluster.Join = slices.Clone(join)
 		r, err := router.Start(router.Config{Configuration: cfg, Version: "test", Logger: slog.New(slog.DiscardHandler)})
-		w.Expect(err).NotTo(HaveOccurred())
-		w.t.Cleanup(r.Close)
+		fx.Expect(err).NotTo(HaveOccurred())
+		fx.t.Cleanup(r.Close)
 		pods.routers = append(pods.routers, r)
 		join = append(join, r.GossipAddress())
-		w.routers.real.Store(name, r.AdminAddress())
+		fx.routers.real.Store(name, r.AdminAddress())
 	}
-	w.startPods(cluster, len(pods.routers))
+	fx.startPods(cluster, len(pods.routers))
 	return pods
 }
 
@@ -100,11 +100,11 @@ func projections(volume corev1.Volume) []corev1.VolumeProjection {
 func (p *realRouters) read(source corev1.VolumeProjection) (map[string][]byte, error) {
 	if source.Secret != nil {
 		var secret corev1.Secret
-		err := admin.Get(p.w.ctx, p.w.key(source.Secret.Name), &secret)
+		err := admin.Get(p.fx.ctx, p.fx.key(source.Secret.Name), &secret)
 		return secret.Data, err
 	}
 	var configMap corev1.ConfigMap
-	err := admin.Get(p.w.ctx, p.w.key(source.ConfigMap.Name), &configMap)
+	err := admin.Get(p.fx.ctx, p.fx.key(source.ConfigMap.Name), &configMap)
 	if ptr.Deref(source.ConfigMap.Optional, false) {
 		err = client.IgnoreNotFound(err)
 	}

@@ -22,33 +22,33 @@ import (
 func TestMissingReferenceIsProgressUntilTheTimeout(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	realm := w.realm("realm1", "realm1", "later")
-	procedure := w.procedure("add", "com.example.add", "later", v1alpha1.InvokeFirst)
-	cluster := w.cluster("secure", 1)
+	fx := newFixture(t)
+	realm := fx.realm("realm1", "realm1", "later")
+	procedure := fx.procedure("add", "com.example.add", "later", v1alpha1.InvokeFirst)
+	cluster := fx.cluster("secure", 1)
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{SecretName: "later"}
-	w.create(realm, procedure, cluster)
+	fx.create(realm, procedure, cluster)
 	reasons := map[client.Object]string{realm: "ClusterNotFound", procedure: "ClusterNotFound", cluster: "CertificateMissing"}
 	for object := range reasons {
-		w.expireReferenceTimeout(object)
+		fx.expireReferenceTimeout(object)
 	}
 	for object, reason := range reasons {
-		w.Eventually(w.condition(object, v1alpha1.ConditionStalled)).Should(be(metav1.ConditionTrue, reason))
+		fx.Eventually(fx.condition(object, v1alpha1.ConditionStalled)).Should(be(metav1.ConditionTrue, reason))
 	}
 }
 
 // expireReferenceTimeout waits until an object waits for a reference, and backdates its conditions so that the timeout
 // ends in one to two seconds.
-func (w *world) expireReferenceTimeout(object client.Object) {
-	w.t.Helper()
-	w.Eventually(w.condition(object, v1alpha1.ConditionStalled)).Should(be(metav1.ConditionFalse, conditions.ReasonWaitingForReference))
+func (fx *fixture) expireReferenceTimeout(object client.Object) {
+	fx.t.Helper()
+	fx.Eventually(fx.condition(object, v1alpha1.ConditionStalled)).Should(be(metav1.ConditionFalse, conditions.ReasonWaitingForReference))
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	list, _, err := unstructured.NestedSlice(content, "status", "conditions")
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	since := time.Now().Add(2*time.Second - conditions.ReferenceTimeout).UTC().Format(time.RFC3339)
 	for i := range list {
 		patch := fmt.Appendf(nil, `[{"op":"replace","path":"/status/conditions/%d/lastTransitionTime","value":%q}]`, i, since)
-		w.Expect(admin.Status().Patch(w.ctx, object, client.RawPatch(types.JSONPatchType, patch))).To(Succeed())
+		fx.Expect(admin.Status().Patch(fx.ctx, object, client.RawPatch(types.JSONPatchType, patch))).To(Succeed())
 	}
 }

@@ -16,9 +16,9 @@ import (
 func TestRefusedPodAnnotationBlocksNoUpdate(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
+	fx := newFixtureWithoutOperator(t)
 	var refused atomic.Bool
-	w.transport = func(next http.RoundTripper) http.RoundTripper {
+	fx.transport = func(next http.RoundTripper) http.RoundTripper {
 		return roundTrip(func(request *http.Request) (*http.Response, error) {
 			if request.Method != http.MethodPatch || !strings.HasSuffix(request.URL.Path, "/pods/demo-0") {
 				return next.RoundTrip(request)
@@ -28,14 +28,14 @@ func TestRefusedPodAnnotationBlocksNoUpdate(t *testing.T) {
 			return answer(request, apierrors.NewInvalid(schema.GroupKind{Kind: "Pod"}, "demo-0", nil)), nil
 		})
 	}
-	w.startOperator()
-	cluster := w.cluster("demo", 1)
-	w.create(cluster)
-	w.startPods("demo", 1) // the new router lacks the snapshot, so the operator annotates its pod
-	w.Eventually(refused.Load).Should(BeTrue())
+	fx.startOperator()
+	cluster := fx.cluster("demo", 1)
+	fx.create(cluster)
+	fx.startPods("demo", 1) // the new router lacks the snapshot, so the operator annotates its pod
+	fx.Eventually(refused.Load).Should(BeTrue())
 
-	w.patch(cluster, `{"spec":{"replicas":2,"pod":{"labels":{"team":"shop"}}}}`)
-	w.awaitPass(cluster)
-	w.Expect(w.template("demo").Labels).To(HaveKeyWithValue("team", "shop"))
-	w.Expect(w.set("demo")().Spec.Replicas).To(HaveValue(BeEquivalentTo(2)))
+	fx.patch(cluster, `{"spec":{"replicas":2,"pod":{"labels":{"team":"shop"}}}}`)
+	fx.awaitReconcile(cluster)
+	fx.Expect(fx.template("demo").Labels).To(HaveKeyWithValue("team", "shop"))
+	fx.Expect(fx.set("demo")().Spec.Replicas).To(HaveValue(BeEquivalentTo(2)))
 }

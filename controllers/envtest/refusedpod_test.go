@@ -17,23 +17,23 @@ import (
 func TestRefusedPod(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 2)
-	w.create(cluster, w.realm("realm1", "realm1", "demo"))
-	w.startPods("demo", 1)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 2)
+	fx.create(cluster, fx.realm("realm1", "realm1", "demo"))
+	fx.startPods("demo", 1)
 	set := &appsv1.StatefulSet{}
-	w.Expect(admin.Get(w.ctx, w.key("demo"), set)).To(Succeed())
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("Message", ContainSubstring("see kubectl describe statefulset demo.")))
-	w.create(&corev1.Event{
-		ObjectMeta:     w.meta("demo.1"),
-		InvolvedObject: corev1.ObjectReference{APIVersion: "apps/v1", Kind: "StatefulSet", Namespace: w.namespace, Name: "demo", UID: set.UID},
+	fx.Expect(admin.Get(fx.ctx, fx.key("demo"), set)).To(Succeed())
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(HaveField("Message", ContainSubstring("see kubectl describe statefulset demo.")))
+	fx.create(&corev1.Event{
+		ObjectMeta:     fx.meta("demo.1"),
+		InvolvedObject: corev1.ObjectReference{APIVersion: "apps/v1", Kind: "StatefulSet", Namespace: fx.namespace, Name: "demo", UID: set.UID},
 		Type:           corev1.EventTypeWarning, Reason: "FailedCreate", LastTimestamp: metav1.Now(),
 		Message: `create Pod demo-1 in StatefulSet demo failed error: pods "demo-1" is forbidden: no PriorityClass with name nonesuch was found`,
 	})
 	const says = "1 of 2 pods exist, and Kubernetes cannot create another: create Pod demo-1 in StatefulSet demo failed error: "
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(And(
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionStalled)).Should(And(
 		be(metav1.ConditionTrue, "PodRefused"), HaveField("Message", HavePrefix(says))))
-	w.Expect(w.condition(cluster, v1alpha1.ConditionReady)()).To(HaveField("Message", ContainSubstring("no PriorityClass with name nonesuch was found.")))
-	w.startPod("demo", "demo-1")
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionStalled)).Should(HaveField("Status", metav1.ConditionFalse))
+	fx.Expect(fx.condition(cluster, v1alpha1.ConditionReady)()).To(HaveField("Message", ContainSubstring("no PriorityClass with name nonesuch was found.")))
+	fx.startPod("demo", "demo-1")
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionStalled)).Should(HaveField("Status", metav1.ConditionFalse))
 }

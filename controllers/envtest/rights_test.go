@@ -29,27 +29,27 @@ func binding(user, namespace string) *rbacv1.RoleBinding {
 }
 
 // readNamespaces grants user the ClusterRole of an operator with watchNamespaces.
-func (w *world) readNamespaces(user string) {
-	w.t.Helper()
+func (fx *fixture) readNamespaces(user string) {
+	fx.t.Helper()
 	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: user},
 		Rules: []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"get", "list", "watch"}}}}
 	bound := &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: user},
 		RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: user}, Subjects: binding(user, "").Subjects}
-	w.create(role, bound)
-	w.t.Cleanup(func() {
+	fx.create(role, bound)
+	fx.t.Cleanup(func() {
 		for _, o := range []client.Object{role, bound} {
 			_ = admin.Delete(context.Background(), o)
 		}
 	})
 }
 
-func (w *world) watchRights(user string, namespaces ...string) *rights.Watch {
-	w.t.Helper()
+func (fx *fixture) watchRights(user string, namespaces ...string) *rights.Watch {
+	fx.t.Helper()
 	as := rest.CopyConfig(config)
 	as.Impersonate = rest.ImpersonationConfig{UserName: user}
 	c, err := client.New(as, client.Options{Scheme: controllers.NewScheme()})
-	w.Expect(err).NotTo(HaveOccurred())
-	return &rights.Watch{Client: c, Log: testLogger(w.t), Namespaces: namespaces, Every: 50 * time.Millisecond}
+	fx.Expect(err).NotTo(HaveOccurred())
+	return &rights.Watch{Client: c, Log: testLogger(fx.t), Namespaces: namespaces, Every: 50 * time.Millisecond}
 }
 
 // If one watched namespace was deleted along with the operator's role there, the operator works in the others. Once it has its
@@ -57,62 +57,62 @@ func (w *world) watchRights(user string, namespaces ...string) *rights.Watch {
 func TestOneWatchedNamespaceIsGone(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.user = "operator-of-some"
-	gone := w.namespace + "-gone"
-	w.readNamespaces(w.user)
-	w.create(binding(w.user, w.namespace))
-	may := w.watchRights(w.user, w.namespace, gone)
-	there, err := may.Begin(w.ctx)
-	w.Expect(err).NotTo(HaveOccurred())
-	w.Expect(there).To(Equal([]string{w.namespace}))
-	w.Expect(may.Ready(nil)).To(Succeed())
-	w.Expect(may.Lacking()).To(Equal([]string{gone}))
+	fx := newFixtureWithoutOperator(t)
+	fx.user = "operator-of-some"
+	gone := fx.namespace + "-gone"
+	fx.readNamespaces(fx.user)
+	fx.create(binding(fx.user, fx.namespace))
+	may := fx.watchRights(fx.user, fx.namespace, gone)
+	there, err := may.Begin(fx.ctx)
+	fx.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(there).To(Equal([]string{fx.namespace}))
+	fx.Expect(may.Ready(nil)).To(Succeed())
+	fx.Expect(may.Lacking()).To(Equal([]string{gone}))
 
-	w.startOperator()
-	cluster := w.cluster("demo", 0)
-	w.create(cluster)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	fx.startOperator()
+	cluster := fx.cluster("demo", 0)
+	fx.create(cluster)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 
 	ended := make(chan error, 1)
-	go func() { ended <- may.Start(w.ctx) }()
-	w.Consistently(ended, 300*time.Millisecond).ShouldNot(Receive())
-	w.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: gone}})
-	w.Consistently(ended, 300*time.Millisecond).ShouldNot(Receive(), "there is no role in the namespace yet")
-	w.create(binding(w.user, gone))
-	w.Eventually(ended).Should(Receive(MatchError(rights.ErrNamespaceBack)))
+	go func() { ended <- may.Start(fx.ctx) }()
+	fx.Consistently(ended, 300*time.Millisecond).ShouldNot(Receive())
+	fx.create(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: gone}})
+	fx.Consistently(ended, 300*time.Millisecond).ShouldNot(Receive(), "there is no role in the namespace yet")
+	fx.create(binding(fx.user, gone))
+	fx.Eventually(ended).Should(Receive(MatchError(rights.ErrNamespaceBack)))
 }
 
 // An operator without its ClusterRole is not ready, and names the missing permissions. It becomes ready when the role is bound.
 func TestWithoutRightsIsNotReady(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
+	fx := newFixtureWithoutOperator(t)
 	user := "operator-of-all"
-	may := w.watchRights(user)
-	_, err := may.Begin(w.ctx)
-	w.Expect(err).To(MatchError(ContainSubstring("missing permissions in all namespaces: list wampclusters.wamp-operator.io")))
-	w.Expect(may.Ready(nil)).To(MatchError(err.Error()))
+	may := fx.watchRights(user)
+	_, err := may.Begin(fx.ctx)
+	fx.Expect(err).To(MatchError(ContainSubstring("missing permissions in all namespaces: list wampclusters.wamp-operator.io")))
+	fx.Expect(may.Ready(nil)).To(MatchError(err.Error()))
 	all := &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: user}, RoleRef: binding(user, "").RoleRef, Subjects: binding(user, "").Subjects}
-	w.create(all)
-	go func() { _ = may.Start(w.ctx) }()
-	w.Eventually(func() error { return may.Ready(nil) }).Should(Succeed())
-	w.Expect(admin.Delete(w.ctx, all)).To(Succeed())
-	w.Eventually(func() error { return may.Ready(nil) }).ShouldNot(Succeed())
+	fx.create(all)
+	go func() { _ = may.Start(fx.ctx) }()
+	fx.Eventually(func() error { return may.Ready(nil) }).Should(Succeed())
+	fx.Expect(admin.Delete(fx.ctx, all)).To(Succeed())
+	fx.Eventually(func() error { return may.Ready(nil) }).ShouldNot(Succeed())
 }
 
 func TestReferenceToAnUnwatchedNamespaceIsNoError(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.log = func(line string) {
+	fx := newFixtureWithoutOperator(t)
+	fx.log = func(line string) {
 		if strings.Contains(line, "Reconciler error") && strings.Contains(line, "absent") {
 			t.Errorf("the operator logged an unexpected error: %s", line)
 		}
 	}
-	w.startOperator()
-	for _, namespace := range []string{"unwatched", w.namespace} {
-		realm := w.realm(namespace, "realm1", "absent")
+	fx.startOperator()
+	for _, namespace := range []string{"unwatched", fx.namespace} {
+		realm := fx.realm(namespace, "realm1", "absent")
 		realm.Spec.ClusterRef.Namespace = namespace
-		w.create(realm)
-		w.Eventually(w.condition(realm, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
+		fx.create(realm)
+		fx.Eventually(fx.condition(realm, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
 	}
 }

@@ -75,29 +75,29 @@ func (f *fakeRouter) serveLoad(w http.ResponseWriter, request *http.Request) {
 	}
 }
 
-// keda is a world with a gRPC client that calls the scaler as KEDA does.
-type keda struct {
-	*world
+// scalerFixture is a fixture with a gRPC client that calls the scaler as KEDA does.
+type scalerFixture struct {
+	*fixture
 	externalscaler.ExternalScalerClient
 }
 
 // newKEDA starts an operator that serves the scaler, and connects to it.
-func newKEDA(t *testing.T, namespaces ...string) *keda {
+func newKEDA(t *testing.T, namespaces ...string) *scalerFixture {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := newQuietWorld(t)
-	w.scaler = scaler.Options{Listener: ln}
-	w.startOperator(namespaces...)
+	fx := newFixtureWithoutOperator(t)
+	fx.scaler = scaler.Options{Listener: ln}
+	fx.startOperator(namespaces...)
 	connection, err := grpc.NewClient(ln.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	t.Cleanup(func() { _ = connection.Close() })
-	return &keda{world: w, ExternalScalerClient: externalscaler.NewExternalScalerClient(connection)}
+	return &scalerFixture{fixture: fx, ExternalScalerClient: externalscaler.NewExternalScalerClient(connection)}
 }
 
-func (k *keda) ref(namespace string, metadata ...string) *externalscaler.ScaledObjectRef {
+func (k *scalerFixture) ref(namespace string, metadata ...string) *externalscaler.ScaledObjectRef {
 	given := map[string]string{"scalerAddress": "wamp-operator-scaler.wamp-system:9443"}
 	for i := 0; i < len(metadata); i += 2 {
 		given[metadata[i]] = metadata[i+1]
@@ -106,7 +106,7 @@ func (k *keda) ref(namespace string, metadata ...string) *externalscaler.ScaledO
 }
 
 // calls polls the scaler's metric for a ScaledObject.
-func (k *keda) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error) {
+func (k *scalerFixture) calls(ref *externalscaler.ScaledObjectRef) func() (float64, error) {
 	return func() (float64, error) {
 		got, err := k.GetMetrics(k.ctx, &externalscaler.GetMetricsRequest{ScaledObjectRef: ref, MetricName: "wamp-calls-add"})
 		if err != nil {
@@ -257,44 +257,44 @@ func TestScalerService(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := newQuietWorld(t)
-	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "scaler"},
+	fx := newFixtureWithoutOperator(t)
+	service := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: fx.namespace, Name: "scaler"},
 		Spec: corev1.ServiceSpec{Ports: []corev1.ServicePort{{Name: "scaler", Port: 9443}}}}
-	w.create(service)
-	role := &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "scaler"}, Rules: scalerRules(t)}
-	w.create(role, &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "scaler"},
+	fx.create(service)
+	role := &rbacv1.Role{ObjectMeta: metav1.ObjectMeta{Namespace: fx.namespace, Name: "scaler"}, Rules: scalerRules(t)}
+	fx.create(role, &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: fx.namespace, Name: "scaler"},
 		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "Role", Name: "scaler"},
 		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: operatorUser}}})
-	w.scaler = scaler.Options{Listener: ln, Address: ":9443"}
-	w.scaler.Endpoint.Service.Name = "scaler"
-	w.Expect(w.scaler.Locate(w.namespace, "operator-0", "10.1.2.3")).To(Succeed())
-	w.startOperator()
+	fx.scaler = scaler.Options{Listener: ln, Address: ":9443"}
+	fx.scaler.Endpoint.Service.Name = "scaler"
+	fx.Expect(fx.scaler.Locate(fx.namespace, "operator-0", "10.1.2.3")).To(Succeed())
+	fx.startOperator()
 	slice := &discoveryv1.EndpointSlice{}
 	addresses := func() []discoveryv1.Endpoint {
-		if admin.Get(w.ctx, w.key("scaler"), slice) != nil {
+		if admin.Get(fx.ctx, fx.key("scaler"), slice) != nil {
 			return nil
 		}
 		return slice.Endpoints
 	}
-	w.Eventually(addresses).Should(HaveLen(1))
-	w.Expect(slice.Endpoints[0].Addresses).To(Equal([]string{"10.1.2.3"}))
-	w.Expect(slice.Labels).To(HaveKeyWithValue(discoveryv1.LabelServiceName, "scaler"))
-	w.Expect(slice.OwnerReferences).To(HaveLen(1))
-	w.Expect(*slice.Ports[0].Port).To(Equal(int32(9443)))
-	w.stop()
-	w.Eventually(addresses).Should(BeEmpty())
+	fx.Eventually(addresses).Should(HaveLen(1))
+	fx.Expect(slice.Endpoints[0].Addresses).To(Equal([]string{"10.1.2.3"}))
+	fx.Expect(slice.Labels).To(HaveKeyWithValue(discoveryv1.LabelServiceName, "scaler"))
+	fx.Expect(slice.OwnerReferences).To(HaveLen(1))
+	fx.Expect(*slice.Ports[0].Port).To(Equal(int32(9443)))
+	fx.stop()
+	fx.Eventually(addresses).Should(BeEmpty())
 
 	// A former leader that stops late does not remove its successor's address.
-	w.scaler.Listener, err = net.Listen("tcp", "127.0.0.1:0")
-	w.Expect(err).NotTo(HaveOccurred())
-	w.startOperator()
-	w.Eventually(addresses).Should(HaveLen(1))
+	fx.scaler.Listener, err = net.Listen("tcp", "127.0.0.1:0")
+	fx.Expect(err).NotTo(HaveOccurred())
+	fx.startOperator()
+	fx.Eventually(addresses).Should(HaveLen(1))
 	slice.Endpoints[0].Addresses, slice.Endpoints[0].TargetRef.Name = []string{"10.1.2.4"}, "operator-1"
-	w.Expect(admin.Update(w.ctx, slice)).To(Succeed())
-	w.stop()
-	w.Expect(addresses()).To(ConsistOf(HaveField("Addresses", ConsistOf("10.1.2.4"))))
+	fx.Expect(admin.Update(fx.ctx, slice)).To(Succeed())
+	fx.stop()
+	fx.Expect(addresses()).To(ConsistOf(HaveField("Addresses", ConsistOf("10.1.2.4"))))
 
-	w.Expect(w.scaler.Locate(w.namespace, "operator-0", "")).To(MatchError(ContainSubstring("POD_IP")))
+	fx.Expect(fx.scaler.Locate(fx.namespace, "operator-0", "")).To(MatchError(ContainSubstring("POD_IP")))
 }
 
 // scalerRules returns the rules of the Role that the chart gives the operator for the Service.

@@ -15,36 +15,36 @@ import (
 func TestScalingWaitsForTheNewRouter(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 3)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 3)
 	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
-	w.create(cluster)
-	w.startPods("demo", 3)
-	w.Eventually(w.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	snapshot := w.snapshot("demo")
-	size := func() int32 { return *w.set("demo")().Spec.Replicas }
+	fx.create(cluster)
+	fx.startPods("demo", 3)
+	fx.Eventually(fx.served("demo", 3, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	snapshot := fx.snapshot("demo")
+	size := func() int32 { return *fx.set("demo")().Spec.Replicas }
 
-	w.patch(cluster, `{"spec":{"replicas":6}}`)
-	progressing := w.condition(cluster, v1alpha1.ConditionProgressing)
-	w.Eventually(progressing).Should(HaveField("Message", MatchRegexp(`^Scaling to 6 routers.* among 3\. Router demo-3 counts when it has joined`)))
-	w.stop()
-	w.startOperator()
-	w.patch(cluster, `{"spec":{"replicas":5}}`)
-	w.Eventually(progressing).Should(HaveField("Message", HavePrefix("Scaling to 5 routers")))
-	w.Expect(size()).To(BeEquivalentTo(4))
-	w.Expect(w.snapshot("demo")).To(Equal(snapshot))
+	fx.patch(cluster, `{"spec":{"replicas":6}}`)
+	progressing := fx.condition(cluster, v1alpha1.ConditionProgressing)
+	fx.Eventually(progressing).Should(HaveField("Message", MatchRegexp(`^Scaling to 6 routers.* among 3\. Router demo-3 counts when it has joined`)))
+	fx.stop()
+	fx.startOperator()
+	fx.patch(cluster, `{"spec":{"replicas":5}}`)
+	fx.Eventually(progressing).Should(HaveField("Message", HavePrefix("Scaling to 5 routers")))
+	fx.Expect(size()).To(BeEquivalentTo(4))
+	fx.Expect(fx.snapshot("demo")).To(Equal(snapshot))
 
 	for _, name := range []string{"demo-0", "demo-1", "demo-2", "demo-3"} {
-		w.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
+		fx.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
 			s.Members = strings.Fields("demo-0 demo-1 demo-2 demo-3")
 			s.ListHash = "same"
 		})
 	}
-	w.startPod("demo", "demo-3")
-	w.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 4. Router demo-0 has yet to report")))
-	w.Expect(size()).To(BeEquivalentTo(4))
-	w.Eventually(w.served("demo", 4, cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Message", ContainSubstring("demo-4 counts when")))
-	w.Eventually(size).Should(BeEquivalentTo(5))
+	fx.startPod("demo", "demo-3")
+	fx.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 4. Router demo-0 has yet to report")))
+	fx.Expect(size()).To(BeEquivalentTo(4))
+	fx.Eventually(fx.served("demo", 4, cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Message", ContainSubstring("demo-4 counts when")))
+	fx.Eventually(size).Should(BeEquivalentTo(5))
 }
 
 // After scaling from two routers to one and then to three, the third router starts only when the first two report the latest snapshot.
@@ -53,26 +53,26 @@ func TestScalingWaitsForTheNewRouter(t *testing.T) {
 func TestCountThatWasTakenBackIsAwaitedAgain(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 2)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 2)
 	cluster.Spec.PartitionPolicy = v1alpha1.PartitionMajority
-	w.create(cluster)
-	w.startPods("demo", 2)
-	w.Eventually(w.served("demo", 2, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	first := w.snapshot("demo")
-	template := w.template("demo")
-	size := func() int32 { return *w.set("demo")().Spec.Replicas }
-	progressing := w.condition(cluster, v1alpha1.ConditionProgressing)
+	fx.create(cluster)
+	fx.startPods("demo", 2)
+	fx.Eventually(fx.served("demo", 2, cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	first := fx.snapshot("demo")
+	template := fx.template("demo")
+	size := func() int32 { return *fx.set("demo")().Spec.Replicas }
+	progressing := fx.condition(cluster, v1alpha1.ConditionProgressing)
 
-	w.patch(cluster, `{"spec":{"replicas":1}}`)
-	w.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 1. Router demo-0 has yet to report")))
-	w.stop()
-	w.startOperator()
-	w.patch(cluster, `{"spec":{"replicas":3}}`)
-	w.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 2. Router demo-0 has yet to report")))
-	w.Expect(w.snapshot("demo")).NotTo(Equal(first))
-	w.Expect(size()).To(BeEquivalentTo(2))
+	fx.patch(cluster, `{"spec":{"replicas":1}}`)
+	fx.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 1. Router demo-0 has yet to report")))
+	fx.stop()
+	fx.startOperator()
+	fx.patch(cluster, `{"spec":{"replicas":3}}`)
+	fx.Eventually(progressing).Should(HaveField("Message", ContainSubstring("among 2. Router demo-0 has yet to report")))
+	fx.Expect(fx.snapshot("demo")).NotTo(Equal(first))
+	fx.Expect(size()).To(BeEquivalentTo(2))
 
-	w.Eventually(w.served("demo", 2, cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Message", ContainSubstring("demo-2 counts when")))
-	w.Expect(w.template("demo")).To(Equal(template))
+	fx.Eventually(fx.served("demo", 2, cluster, v1alpha1.ConditionProgressing)).Should(HaveField("Message", ContainSubstring("demo-2 counts when")))
+	fx.Expect(fx.template("demo")).To(Equal(template))
 }

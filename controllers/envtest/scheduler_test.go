@@ -51,14 +51,14 @@ func startScheduler(t *testing.T) {
 
 // startKubelets fakes kubelets, which start scheduled pods and remove deleted pods. After each round it calls observe with the running
 // routers of the WampCluster demo.
-func (w *world) startKubelets(observe func(routers []corev1.Pod)) {
-	k := &kubernetes{world: w}
-	ctx, cancel := context.WithCancel(w.ctx)
+func (fx *fixture) startKubelets(observe func(routers []corev1.Pod)) {
+	k := &fakeKubernetes{fixture: fx}
+	ctx, cancel := context.WithCancel(fx.ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
 		for ctx.Err() == nil {
 			var pods corev1.PodList
-			err := admin.List(ctx, &pods, client.InNamespace(w.namespace))
+			err := admin.List(ctx, &pods, client.InNamespace(fx.namespace))
 			if err == nil {
 				routers := advancePods(ctx, pods.Items)
 				k.run(ctx, "demo", routers)
@@ -66,11 +66,11 @@ func (w *world) startKubelets(observe func(routers []corev1.Pod)) {
 			}
 			select {
 			case <-ctx.Done():
-			case <-time.After(2 * lookPause):
+			case <-time.After(2 * stepInterval):
 			}
 		}
 	})
-	w.t.Cleanup(func() {
+	fx.t.Cleanup(func() {
 		cancel()
 		running.Wait()
 	})
@@ -100,10 +100,10 @@ func advancePods(ctx context.Context, pods []corev1.Pod) (routers []corev1.Pod) 
 }
 
 // nodesOf polls the nodes of the scheduled pods that have these labels.
-func (w *world) nodesOf(labels map[string]string) func() []string {
+func (fx *fixture) nodesOf(labels map[string]string) func() []string {
 	return func() (nodes []string) {
 		var pods corev1.PodList
-		w.Expect(admin.List(w.ctx, &pods, client.InNamespace(w.namespace), client.MatchingLabels(labels))).To(Succeed())
+		fx.Expect(admin.List(fx.ctx, &pods, client.InNamespace(fx.namespace), client.MatchingLabels(labels))).To(Succeed())
 		for i := range pods.Items {
 			if pods.Items[i].Spec.NodeName != "" {
 				nodes = append(nodes, pods.Items[i].Spec.NodeName)

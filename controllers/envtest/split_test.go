@@ -22,54 +22,54 @@ import (
 func TestSplitSnapshot(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	cluster := w.cluster("demo", 1)
-	w.create(cluster, w.largeRealm("a", "demo"), w.largeRealm("b", "demo"))
-	w.startPods("demo", 1)
+	fx := newFixture(t)
+	cluster := fx.cluster("demo", 1)
+	fx.create(cluster, fx.largeRealm("a", "demo"), fx.largeRealm("b", "demo"))
+	fx.startPods("demo", 1)
 	programmed := func() metav1.Condition {
-		w.kubelet("demo", 1)
-		return w.condition(cluster, v1alpha1.ConditionProgrammed)()
+		fx.deliverSnapshot("demo", 1)
+		return fx.condition(cluster, v1alpha1.ConditionProgrammed)()
 	}
 	realms := func() int32 {
-		w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(cluster), cluster)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, client.ObjectKeyFromObject(cluster), cluster)).To(Succeed())
 		return cluster.Status.Realms
 	}
-	w.Eventually(realms).Should(BeEquivalentTo(2))
-	w.Eventually(programmed).Should(be(metav1.ConditionTrue, "Programmed"))
-	whole, template := w.parts("demo"), w.template("demo")
-	w.Expect(whole).To(HaveLen(1))
-	w.Expect(string(whole[0])).To(HavePrefix(v1alpha1.SnapshotHeader + "\n---\n"))
+	fx.Eventually(realms).Should(BeEquivalentTo(2))
+	fx.Eventually(programmed).Should(be(metav1.ConditionTrue, "Programmed"))
+	whole, template := fx.parts("demo"), fx.template("demo")
+	fx.Expect(whole).To(HaveLen(1))
+	fx.Expect(string(whole[0])).To(HavePrefix(v1alpha1.SnapshotHeader + "\n---\n"))
 
-	third := w.largeRealm("c", "demo")
-	w.create(third)
-	w.Eventually(func() int { return len(w.parts("demo")) }).Should(Equal(2))
-	w.Eventually(realms).Should(BeEquivalentTo(3))
-	w.Eventually(programmed).Should(be(metav1.ConditionTrue, "Programmed"))
-	w.Expect(w.template("demo")).To(Equal(template), "a snapshot that is split restarts no router")
+	third := fx.largeRealm("c", "demo")
+	fx.create(third)
+	fx.Eventually(func() int { return len(fx.parts("demo")) }).Should(Equal(2))
+	fx.Eventually(realms).Should(BeEquivalentTo(3))
+	fx.Eventually(programmed).Should(be(metav1.ConditionTrue, "Programmed"))
+	fx.Expect(fx.template("demo")).To(Equal(template), "a snapshot that is split restarts no router")
 
 	second := func() *corev1.ConfigMap {
 		cm := &corev1.ConfigMap{}
-		w.Expect(admin.Get(w.ctx, w.key(resource.SnapshotName("demo", 1)), cm)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, fx.key(resource.SnapshotName("demo", 1)), cm)).To(Succeed())
 		return cm
 	}
-	w.Expect(admin.Patch(w.ctx, second(), client.RawPatch(types.MergePatchType, []byte(`{"data":{"foreign.yaml":"kind: WampRealm"}}`)))).To(Succeed())
-	w.Eventually(func() map[string]string { return second().Data }).Should(And(HaveLen(1), HaveKey("snapshot-1.yaml")))
+	fx.Expect(admin.Patch(fx.ctx, second(), client.RawPatch(types.MergePatchType, []byte(`{"data":{"foreign.yaml":"kind: WampRealm"}}`)))).To(Succeed())
+	fx.Eventually(func() map[string]string { return second().Data }).Should(And(HaveLen(1), HaveKey("snapshot-1.yaml")))
 
-	w.stop()
-	before := w.ownedVersions("demo")
-	w.startOperator()
-	w.Eventually(w.shown("demo")).Should(And(HaveKeyWithValue("wamp_operator_snapshot_parts", 2.0), HaveKeyWithValue("wamp_operator_router_streams open", 1.0)))
-	w.Consistently(func() map[string]string { return w.ownedVersions("demo") }, "1s").Should(Equal(before), "a restarted operator must change nothing")
+	fx.stop()
+	before := fx.ownedVersions("demo")
+	fx.startOperator()
+	fx.Eventually(fx.clusterMetrics("demo")).Should(And(HaveKeyWithValue("wamp_operator_snapshot_parts", 2.0), HaveKeyWithValue("wamp_operator_router_streams open", 1.0)))
+	fx.Consistently(func() map[string]string { return fx.ownedVersions("demo") }, "1s").Should(Equal(before), "a restarted operator must change nothing")
 
-	w.Expect(admin.Delete(w.ctx, third)).To(Succeed())
-	w.Eventually(func() [][]byte { return w.parts("demo") }).Should(Equal(whole))
-	w.Eventually(func() map[string]string { return second().Data }).Should(BeEmpty())
-	w.Eventually(programmed).Should(be(metav1.ConditionTrue, "Programmed"))
+	fx.Expect(admin.Delete(fx.ctx, third)).To(Succeed())
+	fx.Eventually(func() [][]byte { return fx.parts("demo") }).Should(Equal(whole))
+	fx.Eventually(func() map[string]string { return second().Data }).Should(BeEmpty())
+	fx.Eventually(programmed).Should(be(metav1.ConditionTrue, "Programmed"))
 }
 
 // largeRealm returns a realm whose document has about 400 kB.
-func (w *world) largeRealm(name, cluster string) *v1alpha1.WampRealm {
-	realm := w.realm(name, name, cluster)
+func (fx *fixture) largeRealm(name, cluster string) *v1alpha1.WampRealm {
+	realm := fx.realm(name, name, cluster)
 	for role := range 10 {
 		r := v1alpha1.Role{Name: fmt.Sprintf("role%d", role)}
 		for i := range 128 {

@@ -21,23 +21,23 @@ import (
 // A standby operator syncs its caches and is ready. It takes over within seconds after the leader stops.
 func TestStandbyTakesOver(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
+	fx := newFixtureWithoutOperator(t)
 	operator := func() (mgr ctrl.Manager, ready func() error, stop func()) {
 		options := ctrl.Options{
-			Scheme: controllers.NewScheme(), Cache: controllers.CacheOptions([]string{w.namespace}), Client: controllers.ClientOptions(),
+			Scheme: controllers.NewScheme(), Cache: controllers.CacheOptions([]string{fx.namespace}), Client: controllers.ClientOptions(),
 			Metrics: metricsserver.Options{BindAddress: "0"}, Logger: testLogger(t),
 		}
-		controllers.ElectLeader(&options, w.namespace)
+		controllers.ElectLeader(&options, fx.namespace)
 		mgr, err := ctrl.NewManager(config, options)
-		w.Expect(err).NotTo(HaveOccurred())
+		fx.Expect(err).NotTo(HaveOccurred())
 		ctx, cancel := context.WithCancel(context.Background())
-		w.Expect(controllers.SetupWithManager(ctx, mgr, controllers.Options{
-			RouterImage: routerImage, Namespaces: []string{w.namespace}, SkipNameValidation: true,
+		fx.Expect(controllers.SetupWithManager(ctx, mgr, controllers.Options{
+			RouterImage: routerImage, Namespaces: []string{fx.namespace}, SkipNameValidation: true,
 			Metrics: prometheus.NewRegistry(),
 		})).To(Succeed())
 		check := controllers.Ready(mgr.GetCache())
-		ready = func() error { return check((&http.Request{}).WithContext(w.ctx)) }
-		w.Expect(ready()).NotTo(Succeed(), "an operator must not be ready before its caches have synced")
+		ready = func() error { return check((&http.Request{}).WithContext(fx.ctx)) }
+		fx.Expect(ready()).NotTo(Succeed(), "an operator must not be ready before its caches have synced")
 		done := make(chan error, 1)
 		go func() { done <- mgr.Start(ctx) }()
 		stopped := false
@@ -45,32 +45,32 @@ func TestStandbyTakesOver(t *testing.T) {
 			if !stopped {
 				stopped = true
 				cancel()
-				w.Expect(<-done).To(Succeed())
+				fx.Expect(<-done).To(Succeed())
 			}
 		}
 		t.Cleanup(stop)
 		return mgr, ready, stop
 	}
 	first, ready, stop := operator()
-	w.Eventually(first.Elected()).Should(BeClosed())
-	w.Eventually(ready).Should(Succeed())
+	fx.Eventually(first.Elected()).Should(BeClosed())
+	fx.Eventually(ready).Should(Succeed())
 	second, ready, _ := operator()
-	w.Eventually(ready).Should(Succeed())
-	w.Expect(second.Elected()).NotTo(BeClosed())
+	fx.Eventually(ready).Should(Succeed())
+	fx.Expect(second.Elected()).NotTo(BeClosed())
 
-	cluster := w.cluster("demo", 0)
-	w.create(cluster)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
+	cluster := fx.cluster("demo", 0)
+	fx.create(cluster)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "ScaledToZero"))
 	holder := func() string {
 		lease := &coordinationv1.Lease{}
-		w.Expect(admin.Get(w.ctx, w.key(controllers.LeaseName), lease)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, fx.key(controllers.LeaseName), lease)).To(Succeed())
 		return ptr.Deref(lease.Spec.HolderIdentity, "")
 	}
 	leader, begin := holder(), time.Now()
 	stop()
-	w.Expect(holder()).NotTo(Equal(leader), "the lease was not released, so the standby has to wait until it expires")
-	w.patch(cluster, `{"spec":{"replicas":1}}`)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "NoRouterReady"))
+	fx.Expect(holder()).NotTo(Equal(leader), "the lease was not released, so the standby has to wait until it expires")
+	fx.patch(cluster, `{"spec":{"replicas":1}}`)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "NoRouterReady"))
 	took := time.Since(begin)
 	t.Logf("the second operator acted %.1f s after the first one was told to stop", took.Seconds())
 }

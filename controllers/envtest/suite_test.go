@@ -37,8 +37,8 @@ import (
 const (
 	operatorUser = "wamp-operator-under-test"
 	routerImage  = "example.com/wamp-router:test"
-	// patient is the timeout for results that take a few reconciliations, even on a busy machine.
-	patient = 2 * time.Minute
+	// eventuallyTimeout is the timeout for results that take a few reconciliations, even on a busy machine.
+	eventuallyTimeout = 2 * time.Minute
 )
 
 var (
@@ -104,9 +104,9 @@ func newEnvironment(services string) *envtest.Environment {
 	environment := &envtest.Environment{
 		CRDDirectoryPaths:        []string{filepath.Join("..", "..", "config", "crd")},
 		ErrorIfCRDPathMissing:    true,
-		CRDInstallOptions:        envtest.CRDInstallOptions{MaxTime: patient},
-		ControlPlaneStartTimeout: patient,
-		ControlPlaneStopTimeout:  patient,
+		CRDInstallOptions:        envtest.CRDInstallOptions{MaxTime: eventuallyTimeout},
+		ControlPlaneStartTimeout: eventuallyTimeout,
+		ControlPlaneStopTimeout:  eventuallyTimeout,
 	}
 	environment.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", services).
 		// Disable fair queuing, which would throttle the operators of all tests as a single user.
@@ -135,8 +135,8 @@ func grant(ctx context.Context) error {
 	})
 }
 
-// world is the fixture of one test: its own namespace, an operator that watches that namespace, and fake routers.
-type world struct {
+// fixture is the fixture of one test: its own namespace, an operator that watches that namespace, and fake routers.
+type fixture struct {
 	*WithT
 	t         *testing.T
 	ctx       context.Context
@@ -145,8 +145,8 @@ type world struct {
 	stop      func()
 	// gone has the procedures, as "CLUSTER URI", for which the fake Kubernetes reports no callee.
 	gone sync.Map
-	// looks counts the steps of the fake Kubernetes.
-	looks atomic.Int64
+	// steps counts the steps of the fake Kubernetes.
+	steps atomic.Int64
 	// resync is the operator's resync period, and retry its maximum backoff after a failure. Both default to one second.
 	resync, retry time.Duration
 	// transport, if set, wraps the operator's requests to the API server.
@@ -185,37 +185,37 @@ func newNamespace(t *testing.T, labels map[string]string) string {
 	return name
 }
 
-// newWorld returns a world with a running operator, which also watches the namespaces in more.
-func newWorld(t *testing.T, more ...string) *world {
+// newFixture returns a fixture with a running operator, which also watches the namespaces in more.
+func newFixture(t *testing.T, more ...string) *fixture {
 	t.Helper()
-	w := newQuietWorld(t)
-	w.startOperator(more...)
-	return w
+	fx := newFixtureWithoutOperator(t)
+	fx.startOperator(more...)
+	return fx
 }
 
-// newQuietWorld returns a world whose operator has not been started.
-func newQuietWorld(t *testing.T) *world {
+// newFixtureWithoutOperator returns a fixture whose operator has not been started.
+func newFixtureWithoutOperator(t *testing.T) *fixture {
 	t.Helper()
-	w := &world{WithT: NewWithT(t), t: t, ctx: t.Context(), namespace: newNamespace(t, nil), routers: newRouters(t)}
-	w.SetDefaultEventuallyTimeout(patient)
-	w.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)
-	w.SetDefaultConsistentlyPollingInterval(100 * time.Millisecond)
-	return w
+	fx := &fixture{WithT: NewWithT(t), t: t, ctx: t.Context(), namespace: newNamespace(t, nil), routers: newRouters(t)}
+	fx.SetDefaultEventuallyTimeout(eventuallyTimeout)
+	fx.SetDefaultEventuallyPollingInterval(100 * time.Millisecond)
+	fx.SetDefaultConsistentlyPollingInterval(100 * time.Millisecond)
+	return fx
 }
 
-func (w *world) startOperator(more ...string) {
-	w.t.Helper()
+func (fx *fixture) startOperator(more ...string) {
+	fx.t.Helper()
 	as := rest.CopyConfig(config)
 	as.Impersonate = rest.ImpersonationConfig{
 		// Use the groups that a ServiceAccount has.
-		UserName: cmp.Or(w.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"},
+		UserName: cmp.Or(fx.user, operatorUser), Groups: []string{"system:serviceaccounts", "system:authenticated"},
 	}
-	as.WrapTransport, as.UserAgent = w.transport, w.userAgent
+	as.WrapTransport, as.UserAgent = fx.transport, fx.userAgent
 	as.Wrap(controllers.WrapTransport)
-	watched := append([]string{w.namespace}, more...)
-	logger := testLogger(w.t)
-	if w.log != nil {
-		logger = newWriterLogger(w.log)
+	watched := append([]string{fx.namespace}, more...)
+	logger := testLogger(fx.t)
+	if fx.log != nil {
+		logger = newWriterLogger(fx.log)
 	}
 	mgr, err := ctrl.NewManager(as, ctrl.Options{
 		Scheme:  controllers.NewScheme(),
@@ -224,29 +224,29 @@ func (w *world) startOperator(more ...string) {
 		Metrics: metricsserver.Options{BindAddress: "0"},
 		Logger:  logger,
 
-		LeaderElection:          w.standby,
+		LeaderElection:          fx.standby,
 		LeaderElectionID:        controllers.LeaseName,
-		LeaderElectionNamespace: w.namespace,
+		LeaderElectionNamespace: fx.namespace,
 		LeaderElectionConfig:    config,
 	})
-	w.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(err).NotTo(HaveOccurred())
 	ctx, cancel := context.WithCancel(context.Background())
-	w.metrics = prometheus.NewRegistry()
-	w.Expect(controllers.SetupWithManager(ctx, mgr, controllers.Options{
-		RouterImage:            cmp.Or(w.image, routerImage),
-		RouterImagePullSecrets: w.pullSecrets,
-		Metrics:                w.metrics,
+	fx.metrics = prometheus.NewRegistry()
+	fx.Expect(controllers.SetupWithManager(ctx, mgr, controllers.Options{
+		RouterImage:            cmp.Or(fx.image, routerImage),
+		RouterImagePullSecrets: fx.pullSecrets,
+		Metrics:                fx.metrics,
 		Namespaces:             watched,
-		Name:                   w.name,
-		Ownership:              w.ownership,
-		Scaler:                 w.scaler,
+		Name:                   fx.name,
+		Ownership:              fx.ownership,
+		Scaler:                 fx.scaler,
 		SkipNameValidation:     true,
-		Resync:                 cmp.Or(w.resync, time.Second),
-		Retry:                  cmp.Or(w.retry, time.Second),
+		Resync:                 cmp.Or(fx.resync, time.Second),
+		Retry:                  cmp.Or(fx.retry, time.Second),
 		LocalIssuers:           true,
-		ReadIssuers:            cmp.Or(w.readIssuers, 100*time.Millisecond),
+		ReadIssuers:            cmp.Or(fx.readIssuers, 100*time.Millisecond),
 		Routers: routerstate.Options{
-			URL:    w.routers.url,
+			URL:    fx.routers.url,
 			Client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},
 			Grace:  time.Second,
 			Retry:  20 * time.Millisecond,
@@ -255,18 +255,18 @@ func (w *world) startOperator(more ...string) {
 	done := make(chan error, 1)
 	go func() { done <- mgr.Start(ctx) }()
 	stopped := false
-	w.stop = func() {
+	fx.stop = func() {
 		if stopped {
 			return
 		}
 		stopped = true
 		cancel()
 		if err := <-done; err != nil {
-			w.t.Errorf("the manager returned %v, want nil", err)
+			fx.t.Errorf("the manager returned %v, want nil", err)
 		}
 	}
-	stop := w.stop
-	w.t.Cleanup(func() { stop() })
+	stop := fx.stop
+	fx.t.Cleanup(func() { stop() })
 }
 
 // testLogger shows the operator's log when OPERATOR_LOG is set.

@@ -57,82 +57,82 @@ func newLoginServer(t *testing.T) *loginServer {
 func TestIssuerKeysReachRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
+	fx := newFixture(t)
 	login := newLoginServer(t)
-	realm := w.realm("realm1", "realm1", "demo")
+	realm := fx.realm("realm1", "realm1", "demo")
 	realm.Spec.Roles = []v1alpha1.Role{{Name: "user"}}
 	realm.Spec.Tokens = []v1alpha1.TokenIssuer{{
 		Issuer: login.URL, Audience: "wamp", Role: "user",
 		CertificateAuthority: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: login.Certificate().Raw})),
 	}}
-	w.create(w.cluster("demo", 1), realm)
+	fx.create(fx.cluster("demo", 1), realm)
 	published := func() string {
-		return w.credentials("demo", v1alpha1.IssuerKeysName)()[realm.Spec.Tokens[0].KeysPlace().Key]
+		return fx.credentials("demo", v1alpha1.IssuerKeysName)()[realm.Spec.Tokens[0].KeysPlace().Key]
 	}
-	w.Eventually(published).WithTimeout(patient).Should(ContainSubstring(`"kid":"first"`))
-	w.Eventually(w.condition(realm, v1alpha1.ConditionResolvedRefs)).Should(be(metav1.ConditionTrue, "Resolved"))
+	fx.Eventually(published).WithTimeout(eventuallyTimeout).Should(ContainSubstring(`"kid":"first"`))
+	fx.Eventually(fx.condition(realm, v1alpha1.ConditionResolvedRefs)).Should(be(metav1.ConditionTrue, "Resolved"))
 
 	login.key.Store("second")
-	w.Eventually(published).WithTimeout(patient).Should(And(ContainSubstring(`"kid":"second"`), Not(ContainSubstring("first"))))
+	fx.Eventually(published).WithTimeout(eventuallyTimeout).Should(And(ContainSubstring(`"kid":"second"`), Not(ContainSubstring("first"))))
 
 	login.down.Store(true)
-	w.stop()
-	w.startOperator()
-	other := w.realm("realm2", "realm2", "demo")
+	fx.stop()
+	fx.startOperator()
+	other := fx.realm("realm2", "realm2", "demo")
 	other.Spec.Roles, other.Spec.Tokens = realm.Spec.Roles, []v1alpha1.TokenIssuer{{Issuer: login.URL + "/missing", Audience: "wamp", Role: "user"}}
-	w.create(other)
-	w.Eventually(w.condition(other, v1alpha1.ConditionResolvedRefs)).WithTimeout(patient).Should(be(metav1.ConditionFalse, "IssuerNotRead"))
-	w.Expect(published()).To(ContainSubstring(`"kid":"second"`))
-	w.Eventually(w.condition(realm, v1alpha1.ConditionResolvedRefs)).WithTimeout(patient).Should(be(metav1.ConditionTrue, "IssuerKeysStale"))
+	fx.create(other)
+	fx.Eventually(fx.condition(other, v1alpha1.ConditionResolvedRefs)).WithTimeout(eventuallyTimeout).Should(be(metav1.ConditionFalse, "IssuerNotRead"))
+	fx.Expect(published()).To(ContainSubstring(`"kid":"second"`))
+	fx.Eventually(fx.condition(realm, v1alpha1.ConditionResolvedRefs)).WithTimeout(eventuallyTimeout).Should(be(metav1.ConditionTrue, "IssuerKeysStale"))
 }
 
 func TestUnknownKeyMakesTheOperatorReadAgain(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	w.readIssuers = time.Hour
-	w.startOperator()
+	fx := newFixtureWithoutOperator(t)
+	fx.readIssuers = time.Hour
+	fx.startOperator()
 	login := newLoginServer(t)
-	realm := w.realm("realm1", "realm1", "demo")
+	realm := fx.realm("realm1", "realm1", "demo")
 	realm.Spec.Tokens = []v1alpha1.TokenIssuer{{
 		Issuer: login.URL, Audience: "wamp", RoleClaim: "groups",
 		CertificateAuthority: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: login.Certificate().Raw})),
 	}}
-	w.create(w.cluster("demo", 1), realm)
-	w.startPods("demo", 1)
-	published := w.credentials("demo", v1alpha1.IssuerKeysName)
-	w.Eventually(published).Should(ContainElement(ContainSubstring(`"kid":"first"`)))
+	fx.create(fx.cluster("demo", 1), realm)
+	fx.startPods("demo", 1)
+	published := fx.credentials("demo", v1alpha1.IssuerKeysName)
+	fx.Eventually(published).Should(ContainElement(ContainSubstring(`"kid":"first"`)))
 
 	login.key.Store("second")
-	w.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.UnknownTokenKeys = map[string]int64{login.URL: 1} })
-	w.Eventually(published).Should(ContainElement(ContainSubstring(`"kid":"second"`)))
+	fx.routers.of("demo-0").report(func(s *v1alpha1.RouterReplicaState) { s.UnknownTokenKeys = map[string]int64{login.URL: 1} })
+	fx.Eventually(published).Should(ContainElement(ContainSubstring(`"kid":"second"`)))
 }
 
 // The keys that are published to the routers verify a ServiceAccount token that the API server has signed.
 func TestServiceAccountKeysReachRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	realm := w.realm("realm1", "realm1", "demo")
+	fx := newFixture(t)
+	realm := fx.realm("realm1", "realm1", "demo")
 	realm.Spec.Roles = []v1alpha1.Role{{Name: "user"}}
 	realm.Spec.Principals = []v1alpha1.Principal{{AuthID: "billing", Role: "user", ServiceAccount: &v1alpha1.ServiceAccountCredential{Name: "billing"}}}
-	account := &corev1.ServiceAccount{ObjectMeta: w.meta("billing")}
-	w.create(w.cluster("demo", 1), realm, account)
+	account := &corev1.ServiceAccount{ObjectMeta: fx.meta("billing")}
+	fx.create(fx.cluster("demo", 1), realm, account)
 	var about v1alpha1.ServiceAccountIssuer
-	w.Eventually(func() error {
-		return json.Unmarshal([]byte(w.credentials("demo", v1alpha1.IssuerKeysName)()[v1alpha1.ServiceAccountKeys().Key]), &about)
-	}).WithTimeout(patient).Should(Succeed())
-	w.Expect(about.Audience).To(Equal("demo." + w.namespace + ".svc"))
+	fx.Eventually(func() error {
+		return json.Unmarshal([]byte(fx.credentials("demo", v1alpha1.IssuerKeysName)()[v1alpha1.ServiceAccountKeys().Key]), &about)
+	}).WithTimeout(eventuallyTimeout).Should(Succeed())
+	fx.Expect(about.Audience).To(Equal("demo." + fx.namespace + ".svc"))
 
 	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{Audiences: []string{about.Audience}}}
-	w.Expect(admin.SubResource("token").Create(w.ctx, account, request)).To(Succeed())
+	fx.Expect(admin.SubResource("token").Create(fx.ctx, account, request)).To(Succeed())
 	keys := &oidc.StaticKeySet{}
 	for _, raw := range about.Keys {
 		var key jose.JSONWebKey
-		w.Expect(json.Unmarshal(raw, &key)).To(Succeed())
+		fx.Expect(json.Unmarshal(raw, &key)).To(Succeed())
 		keys.PublicKeys = append(keys.PublicKeys, key.Key)
 	}
-	verified, err := oidc.NewVerifier(about.Issuer, keys, &oidc.Config{ClientID: about.Audience, SupportedSigningAlgs: []string{"RS256", "ES256"}}).Verify(w.ctx, request.Status.Token)
-	w.Expect(err).NotTo(HaveOccurred())
-	w.Expect(verified.Subject).To(Equal(strings.Join([]string{"system:serviceaccount", w.namespace, "billing"}, ":")))
+	verified, err := oidc.NewVerifier(about.Issuer, keys, &oidc.Config{ClientID: about.Audience, SupportedSigningAlgs: []string{"RS256", "ES256"}}).Verify(fx.ctx, request.Status.Token)
+	fx.Expect(err).NotTo(HaveOccurred())
+	fx.Expect(verified.Subject).To(Equal(strings.Join([]string{"system:serviceaccount", fx.namespace, "billing"}, ":")))
 }

@@ -15,70 +15,70 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// seen holds an object's health according to kstatus and Argo CD.
-type seen struct{ kstatus, argo string }
+// toolHealth holds an object's health according to kstatus and Argo CD.
+type toolHealth struct{ kstatus, argo string }
 
 // For all kinds, kstatus and Argo CD report a new object as in progress, a ready one as healthy, and one that needs a user's
 // correction as failed.
 func TestToolsReadTheConditions(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newQuietWorld(t)
-	inProgress, current, failed := seen{"InProgress", "Progressing"}, seen{"Current", "Healthy"}, seen{"Failed", "Degraded"}
-	cluster, realm := w.cluster("demo", 1), w.realm("realm1", "realm1", "demo")
-	p := w.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
-	refused := w.cluster("refused", 1)
+	fx := newFixtureWithoutOperator(t)
+	inProgress, current, failed := toolHealth{"InProgress", "Progressing"}, toolHealth{"Current", "Healthy"}, toolHealth{"Failed", "Degraded"}
+	cluster, realm := fx.cluster("demo", 1), fx.realm("realm1", "realm1", "demo")
+	p := fx.procedure("p", "com.example.add", "demo", v1alpha1.InvokeFirst)
+	refused := fx.cluster("refused", 1)
 	refused.Spec.Pod.Labels = map[string]string{"not a label": "x"}
-	homeless := w.realm("homeless", "realm2", "nobody")
-	realmless := w.procedure("realmless", "com.example.none", "demo", v1alpha1.InvokeFirst)
+	homeless := fx.realm("homeless", "realm2", "nobody")
+	realmless := fx.procedure("realmless", "com.example.none", "demo", v1alpha1.InvokeFirst)
 	realmless.Spec.Realm = "nowhere"
-	lonely := w.procedure("lonely", "com.example.lonely", "demo", v1alpha1.InvokeFirst)
+	lonely := fx.procedure("lonely", "com.example.lonely", "demo", v1alpha1.InvokeFirst)
 	kinds := map[client.Object]string{
 		cluster: "WampCluster", refused: "WampCluster", realm: "WampRealm", homeless: "WampRealm",
 		p: "WampProcedure", realmless: "WampProcedure", lonely: "WampProcedure",
 	}
 	for o := range kinds {
-		w.create(o)
+		fx.create(o)
 	}
 	for o, kind := range kinds {
-		w.Expect(w.seen(o, kind)()).To(Equal(inProgress), "%s %s before an operator has looked at it", kind, o.GetName())
+		fx.Expect(fx.toolHealth(o, kind)()).To(Equal(inProgress), "%s %s before an operator has looked at it", kind, o.GetName())
 	}
-	w.startKubernetes("com.example.add")
-	w.startOperator()
+	fx.startKubernetes("com.example.add")
+	fx.startOperator()
 	for _, o := range []client.Object{homeless, realmless} {
-		w.Eventually(w.condition(o, v1alpha1.ConditionStalled)).Should(HaveField("Reason", "WaitingForReference"))
-		w.Expect(w.seen(o, kinds[o])()).To(Equal(inProgress), "%s %s while its reference may still arrive", kinds[o], o.GetName())
-		w.expireReferenceTimeout(o)
+		fx.Eventually(fx.condition(o, v1alpha1.ConditionStalled)).Should(HaveField("Reason", "WaitingForReference"))
+		fx.Expect(fx.toolHealth(o, kinds[o])()).To(Equal(inProgress), "%s %s while its reference may still arrive", kinds[o], o.GetName())
+		fx.expireReferenceTimeout(o)
 	}
-	for o, want := range map[client.Object]seen{
+	for o, want := range map[client.Object]toolHealth{
 		cluster: current, realm: current, p: current, refused: failed, homeless: failed, realmless: failed, lonely: inProgress,
 	} {
-		w.Eventually(w.seen(o, kinds[o])).Should(Equal(want), "%s %s", kinds[o], o.GetName())
+		fx.Eventually(fx.toolHealth(o, kinds[o])).Should(Equal(want), "%s %s", kinds[o], o.GetName())
 	}
-	w.patch(cluster, `{"spec":{"image":"`+brokenImage+`"}}`)
-	w.Eventually(w.seen(cluster, "WampCluster")).Should(Equal(failed))
-	w.patch(cluster, `{"spec":{"image":null}}`)
-	w.Eventually(w.seen(cluster, "WampCluster")).Should(Equal(current))
+	fx.patch(cluster, `{"spec":{"image":"`+brokenImage+`"}}`)
+	fx.Eventually(fx.toolHealth(cluster, "WampCluster")).Should(Equal(failed))
+	fx.patch(cluster, `{"spec":{"image":null}}`)
+	fx.Eventually(fx.toolHealth(cluster, "WampCluster")).Should(Equal(current))
 }
 
-// seen polls an object's health according to kstatus and Argo CD.
-func (w *world) seen(o client.Object, kind string) func() seen {
+// toolHealth polls an object's health according to kstatus and Argo CD.
+func (fx *fixture) toolHealth(o client.Object, kind string) func() toolHealth {
 	code, err := os.ReadFile(filepath.Join("..", "..", "config", "argocd", "health.lua"))
-	w.Expect(err).NotTo(HaveOccurred())
-	return func() seen {
+	fx.Expect(err).NotTo(HaveOccurred())
+	return func() toolHealth {
 		u := &unstructured.Unstructured{}
 		u.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind))
-		w.Expect(admin.Get(w.ctx, client.ObjectKeyFromObject(o), u)).To(Succeed())
+		fx.Expect(admin.Get(fx.ctx, client.ObjectKeyFromObject(o), u)).To(Succeed())
 		result, err := status.Compute(u)
-		w.Expect(err).NotTo(HaveOccurred())
+		fx.Expect(err).NotTo(HaveOccurred())
 
 		state := lua.NewState()
 		defer state.Close()
 		state.SetGlobal("obj", toLua(state, u.Object))
-		w.Expect(state.DoString(string(code))).To(Succeed())
+		fx.Expect(state.DoString(string(code))).To(Succeed())
 		health := state.Get(-1).(*lua.LTable)
-		w.Expect(health.RawGetString("message").String()).NotTo(BeEmpty())
-		return seen{result.Status.String(), health.RawGetString("status").String()}
+		fx.Expect(health.RawGetString("message").String()).NotTo(BeEmpty())
+		return toolHealth{result.Status.String(), health.RawGetString("status").String()}
 	}
 }
 

@@ -14,10 +14,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// walker imitates users: it randomly creates, edits and deletes WampClusters, realms, procedures, Secrets and namespace labels.
+// randomEditor imitates users: it randomly creates, edits and deletes WampClusters, realms, procedures, Secrets and namespace labels.
 // It uses few names, so that the changes interact.
-type walker struct {
-	*world
+type randomEditor struct {
+	*fixture
 	*rand.Rand
 	other string // the name of a second namespace
 	did   []string
@@ -29,14 +29,14 @@ var (
 )
 
 // walk makes the given number of random changes, with a short random pause after each.
-func (k *walker) walk(steps int) {
+func (k *randomEditor) walk(steps int) {
 	for range steps {
 		k.step()
 		<-time.After(time.Duration(k.IntN(150)) * time.Millisecond)
 	}
 }
 
-func (k *walker) step() {
+func (k *randomEditor) step() {
 	cluster := walkClusters[k.IntN(len(walkClusters))]
 	realm, secret := fmt.Sprintf("realm%d", k.IntN(2)), fmt.Sprintf("secret%d", k.IntN(2))
 	procedure := fmt.Sprintf("procedure%d", k.IntN(6))
@@ -71,7 +71,7 @@ func (k *walker) step() {
 
 // touchAll edits or creates every object once, without pauses. Namespace labels and Secrets come last, because the operator
 // learns of their changes only through a watch.
-func (k *walker) touchAll() {
+func (k *randomEditor) touchAll() {
 	for _, cluster := range walkClusters {
 		k.makeOrEdit(&v1alpha1.WampCluster{ObjectMeta: k.meta(cluster)}, k.editCluster)
 	}
@@ -87,7 +87,7 @@ func (k *walker) touchAll() {
 	}
 }
 
-func (k *walker) makeOrEdit(o client.Object, edit func(o client.Object, fresh bool)) {
+func (k *randomEditor) makeOrEdit(o client.Object, edit func(o client.Object, fresh bool)) {
 	k.t.Helper()
 	kind := fmt.Sprintf("%T %s", o, client.ObjectKeyFromObject(o))
 	// Retry on conflicts, because the operator writes statuses concurrently.
@@ -112,13 +112,13 @@ func (k *walker) makeOrEdit(o client.Object, edit func(o client.Object, fresh bo
 	k.t.Fatalf("writing %s failed with a conflict 100 times", kind)
 }
 
-func (k *walker) delete(o client.Object) {
+func (k *randomEditor) delete(o client.Object) {
 	k.t.Helper()
 	k.did = append(k.did, fmt.Sprintf("delete %T %s", o, client.ObjectKeyFromObject(o)))
 	k.Expect(client.IgnoreNotFound(admin.Delete(k.ctx, o))).To(Succeed())
 }
 
-func (k *walker) label() {
+func (k *randomEditor) label() {
 	k.t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"labels":{"team":"%c"}}}`, 'a'+k.IntN(2))
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: k.other}}
@@ -126,9 +126,9 @@ func (k *walker) label() {
 	k.Expect(admin.Patch(k.ctx, namespace, client.RawPatch("application/merge-patch+json", []byte(patch)))).To(Succeed())
 }
 
-func pick[T any](dice *rand.Rand, from ...T) T { return from[dice.IntN(len(from))] }
+func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
 
-func (k *walker) editCluster(o client.Object, _ bool) {
+func (k *randomEditor) editCluster(o client.Object, _ bool) {
 	spec := &o.(*v1alpha1.WampCluster).Spec
 	replicas := int32(k.IntN(4))
 	switch k.IntN(9) {
@@ -154,7 +154,7 @@ func (k *walker) editCluster(o client.Object, _ bool) {
 	}
 }
 
-func (k *walker) editRealm(o client.Object, fresh bool) {
+func (k *randomEditor) editRealm(o client.Object, fresh bool) {
 	realm := o.(*v1alpha1.WampRealm)
 	if fresh {
 		realm.Spec.ClusterRef = v1alpha1.ClusterReference{Name: pick(k.Rand, walkClusters...), Namespace: k.namespace}
@@ -170,7 +170,7 @@ func (k *walker) editRealm(o client.Object, fresh bool) {
 	}
 }
 
-func (k *walker) editProcedure(o client.Object, fresh bool) {
+func (k *randomEditor) editProcedure(o client.Object, fresh bool) {
 	procedure := o.(*v1alpha1.WampProcedure)
 	if fresh {
 		procedure.Spec.ClusterRef = v1alpha1.ClusterReference{Name: pick(k.Rand, walkClusters...), Namespace: k.namespace}
@@ -185,7 +185,7 @@ func (k *walker) editProcedure(o client.Object, fresh bool) {
 	}
 }
 
-func (k *walker) editSecret(o client.Object, _ bool) {
+func (k *randomEditor) editSecret(o client.Object, _ bool) {
 	secret := o.(*corev1.Secret)
 	secret.Data = map[string][]byte{"x": fmt.Appendf(nil, "value%d", k.IntN(3))}
 	if k.IntN(2) == 0 {

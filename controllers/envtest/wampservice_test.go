@@ -22,8 +22,8 @@ import (
 )
 
 // wampService returns a service of the cluster demo with all procedures below a prefix.
-func (w *world) wampService(name, prefix string) *v1alpha1.WampService {
-	return &v1alpha1.WampService{ObjectMeta: w.meta(name), Spec: v1alpha1.WampServiceSpec{
+func (fx *fixture) wampService(name, prefix string) *v1alpha1.WampService {
+	return &v1alpha1.WampService{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampServiceSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: "demo"},
 		Realm:      "realm1",
 		Procedures: []v1alpha1.ServiceProcedure{{URI: prefix, Match: v1alpha1.MatchPrefix}},
@@ -31,9 +31,9 @@ func (w *world) wampService(name, prefix string) *v1alpha1.WampService {
 }
 
 // upgradeRouter makes a router report all features. A new fakeRouter has none, like a router before 0.4.0.
-func (w *world) upgradeRouter(names ...string) {
+func (fx *fixture) upgradeRouter(names ...string) {
 	for _, name := range names {
-		w.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
+		fx.routers.of(name).report(func(s *v1alpha1.RouterReplicaState) {
 			s.Features = []v1alpha1.RouterFeature{
 				v1alpha1.FeatureServices, v1alpha1.FeatureLeases, v1alpha1.FeaturePreferPatterns, v1alpha1.FeatureTraffic,
 				v1alpha1.FeatureOptionalProcedures, v1alpha1.FeatureDuringHandover, v1alpha1.FeaturePools,
@@ -44,17 +44,17 @@ func (w *world) upgradeRouter(names ...string) {
 }
 
 // startDemo starts the cluster demo with realm1 and two routers of this release.
-func (w *world) startDemo() {
-	w.t.Helper()
-	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"))
-	w.upgradeRouter("demo-0", "demo-1")
-	w.startPods("demo", 2)
+func (fx *fixture) startDemo() {
+	fx.t.Helper()
+	fx.create(fx.cluster("demo", 2), fx.realm("realm1", "realm1", "demo"))
+	fx.upgradeRouter("demo-0", "demo-1")
+	fx.startPods("demo", 2)
 }
 
 // reportService makes both routers of the cluster demo report a service.
-func (w *world) reportService(state v1alpha1.RouterServiceState) {
+func (fx *fixture) reportService(state v1alpha1.RouterServiceState) {
 	for _, name := range []string{"demo-0", "demo-1"} {
-		f := w.routers.of(name)
+		f := fx.routers.of(name)
 		f.mu.Lock()
 		f.services = []v1alpha1.RouterServiceState{*state.DeepCopy()}
 		f.send(v1alpha1.RouterState{Services: f.services})
@@ -84,10 +84,10 @@ func instancesOf(service *v1alpha1.WampService, names ...string) v1alpha1.Router
 }
 
 // serviceStatus polls the status of a service.
-func (w *world) serviceStatus(service *v1alpha1.WampService) func() (v1alpha1.WampServiceStatus, error) {
+func (fx *fixture) serviceStatus(service *v1alpha1.WampService) func() (v1alpha1.WampServiceStatus, error) {
 	return func() (v1alpha1.WampServiceStatus, error) {
 		var stored v1alpha1.WampService
-		err := admin.Get(w.ctx, client.ObjectKeyFromObject(service), &stored)
+		err := admin.Get(fx.ctx, client.ObjectKeyFromObject(service), &stored)
 		return stored.Status, err
 	}
 }
@@ -95,44 +95,44 @@ func (w *world) serviceStatus(service *v1alpha1.WampService) func() (v1alpha1.Wa
 // The API server and Default give a service the same defaults.
 func TestDefaultsOfAService(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
-	stored := w.wampService("billing", "com.billing.")
+	fx := newFixtureWithoutOperator(t)
+	stored := fx.wampService("billing", "com.billing.")
 	stored.Spec.Procedures = append(stored.Spec.Procedures, v1alpha1.ServiceProcedure{URI: "com.billing.balance"})
 	stored.Spec.OutlierDetection = &v1alpha1.OutlierDetection{}
 	fromFile := stored.DeepCopy()
 	fromFile.Default()
-	w.create(stored)
-	w.Expect(stored.Spec).To(Equal(fromFile.Spec))
+	fx.create(stored)
+	fx.Expect(stored.Spec).To(Equal(fromFile.Spec))
 
-	large := w.wampService("large", "com.large.")
+	large := fx.wampService("large", "com.large.")
 	for i := range 1999 {
 		large.Spec.Procedures = append(large.Spec.Procedures, v1alpha1.ServiceProcedure{
 			URI:     fmt.Sprintf("com.large.%s.p%d", strings.Repeat("x", 60), i),
 			Timeout: &metav1.Duration{Duration: time.Second},
 		})
 	}
-	w.create(large) // a large service must stay within the cost limit of the validation rules
+	fx.create(large) // a large service must stay within the cost limit of the validation rules
 }
 
 // Status, events and metrics follow a service from its creation through a take-over.
 func TestServiceStatus(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	billing := w.wampService("billing", "com.billing.")
-	w.create(billing)
-	w.Eventually(w.condition(billing, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
-	w.startDemo()
-	ready := w.served("demo", 2, billing, v1alpha1.ConditionReady)
-	w.Eventually(ready).Should(be(metav1.ConditionFalse, "NoCallee"))
-	w.Expect(billing.Status.ActiveInstance).To(Equal("none"))
+	fx := newFixture(t)
+	billing := fx.wampService("billing", "com.billing.")
+	fx.create(billing)
+	fx.Eventually(fx.condition(billing, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionFalse, "ClusterNotFound"))
+	fx.startDemo()
+	ready := fx.served("demo", 2, billing, v1alpha1.ConditionReady)
+	fx.Eventually(ready).Should(be(metav1.ConditionFalse, "NoCallee"))
+	fx.Expect(billing.Status.ActiveInstance).To(Equal("none"))
 
 	state := instancesOf(billing, "billing-a", "billing-b")
 	state.Lease = v1alpha1.LeaseHeld
 	state.ActiveChanges = []v1alpha1.RouterActiveChange{{At: time.Now().UnixMicro(), To: "billing-a", Term: 7, Cause: v1alpha1.CauseRegistered}}
-	w.reportService(state)
-	w.Eventually(w.condition(billing, v1alpha1.ConditionRedundant)).Should(be(metav1.ConditionTrue, "StandbysThere"))
-	w.Eventually(ready).Should(be(metav1.ConditionTrue, "Ready"))
-	w.Eventually(w.serviceStatus(billing)).Should(And(
+	fx.reportService(state)
+	fx.Eventually(fx.condition(billing, v1alpha1.ConditionRedundant)).Should(be(metav1.ConditionTrue, "StandbysThere"))
+	fx.Eventually(ready).Should(be(metav1.ConditionTrue, "Ready"))
+	fx.Eventually(fx.serviceStatus(billing)).Should(And(
 		HaveField("ActiveInstance", "billing-a"), HaveField("Term", int64(7)), HaveField("Lease", v1alpha1.LeaseHeld),
 		HaveField("Procedures", int32(50)), HaveField("Instances", int32(2)), HaveField("Standbys", int32(1)),
 		HaveField("InstanceList", HaveLen(2)),
@@ -144,29 +144,29 @@ func TestServiceStatus(t *testing.T) {
 	state.ActiveChanges = append(state.ActiveChanges, v1alpha1.RouterActiveChange{
 		At: time.Now().UnixMicro(), From: "billing-a", To: "billing-b", Term: 8, Cause: v1alpha1.CauseUnreachable,
 	})
-	w.reportService(state)
-	w.Eventually(w.serviceStatus(billing)).Should(And(HaveField("ActiveInstance", "billing-b"), HaveField("Term", int64(8)), HaveField("Standbys", int32(0))))
-	changes := func() []string { return w.notes(billing, "ActiveCalleeChanged") }
-	w.Eventually(changes).Should(ConsistOf("The active callee changed from billing-a to billing-b (Unreachable)."))
-	w.Eventually(w.shown("demo")).Should(And(
+	fx.reportService(state)
+	fx.Eventually(fx.serviceStatus(billing)).Should(And(HaveField("ActiveInstance", "billing-b"), HaveField("Term", int64(8)), HaveField("Standbys", int32(0))))
+	changes := func() []string { return fx.notes(billing, "ActiveCalleeChanged") }
+	fx.Eventually(changes).Should(ConsistOf("The active callee changed from billing-a to billing-b (Unreachable)."))
+	fx.Eventually(fx.clusterMetrics("demo")).Should(And(
 		HaveKeyWithValue("wamp_operator_services True", 1.0),
 		HaveKeyWithValue("wamp_operator_recent_takeovers WampService", 1.0),
 	))
 
 	state.Missing = []string{"com.billing.refund"}
 	state.MissingCount = 5
-	w.reportService(state)
-	w.Eventually(ready).Should(And(be(metav1.ConditionFalse, "ProceduresMissing"),
+	fx.reportService(state)
+	fx.Eventually(ready).Should(And(be(metav1.ConditionFalse, "ProceduresMissing"),
 		HaveField("Message", ContainSubstring("billing-b has not registered com.billing.refund and 4 more"))))
 
 	version := billing.ResourceVersion
-	w.stop()
-	w.startOperator()
-	w.Eventually(w.shown("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams open", 2.0))
-	w.Consistently(func() string { ready(); return billing.ResourceVersion }, time.Second).Should(Equal(version), "a restart of the operator changes nothing")
+	fx.stop()
+	fx.startOperator()
+	fx.Eventually(fx.clusterMetrics("demo")).Should(HaveKeyWithValue("wamp_operator_router_streams open", 2.0))
+	fx.Consistently(func() string { ready(); return billing.ResourceVersion }, time.Second).Should(Equal(version), "a restart of the operator changes nothing")
 
-	w.patch(billing, `{"spec":{"failover":{"exclusive":true}}}`)
-	w.Eventually(ready).Should(be(metav1.ConditionFalse, "MajorityRequired"))
+	fx.patch(billing, `{"spec":{"failover":{"exclusive":true}}}`)
+	fx.Eventually(ready).Should(be(metav1.ConditionFalse, "MajorityRequired"))
 }
 
 // A WampProcedure within a WampService's URIs refines the service. A conflict is reported on the younger object, and clears
@@ -174,54 +174,54 @@ func TestServiceStatus(t *testing.T) {
 func TestServiceAndProcedures(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	w.startDemo()
-	billing := w.wampService("billing", "com.billing.")
-	slow := w.procedure("slow", "com.billing.slow", "demo", "")
+	fx := newFixture(t)
+	fx.startDemo()
+	billing := fx.wampService("billing", "com.billing.")
+	slow := fx.procedure("slow", "com.billing.slow", "demo", "")
 	slow.Spec.Timeout = &metav1.Duration{Duration: time.Minute}
-	pool := w.procedure("pool", "com.billing.pool", "demo", v1alpha1.InvokeRoundRobin)
-	w.create(billing, slow, pool)
-	w.Eventually(w.condition(pool, v1alpha1.ConditionAccepted)).Should(And(be(metav1.ConditionFalse, "Conflict"),
+	pool := fx.procedure("pool", "com.billing.pool", "demo", v1alpha1.InvokeRoundRobin)
+	fx.create(billing, slow, pool)
+	fx.Eventually(fx.condition(pool, v1alpha1.ConditionAccepted)).Should(And(be(metav1.ConditionFalse, "Conflict"),
 		HaveField("Message", ContainSubstring("The older WampService "+billing.ID()))))
-	w.Eventually(w.served("demo", 2, billing, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+	fx.Eventually(fx.served("demo", 2, billing, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
 
-	w.routers.of("demo-0").register(callees("com.billing.slow", v1alpha1.InvokeFirst, "demo-0"))
-	w.Eventually(w.served("demo", 2, slow, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
-	w.Expect(slow.Status.Service).To(Equal("billing"))
+	fx.routers.of("demo-0").register(callees("com.billing.slow", v1alpha1.InvokeFirst, "demo-0"))
+	fx.Eventually(fx.served("demo", 2, slow, v1alpha1.ConditionReady)).Should(be(metav1.ConditionTrue, "Ready"))
+	fx.Expect(slow.Status.Service).To(Equal("billing"))
 
-	w.Expect(admin.Delete(w.ctx, billing)).To(Succeed())
-	w.Eventually(w.condition(pool, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
-	w.Eventually(w.served("demo", 2, slow, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "PolicyDiffers"))
+	fx.Expect(admin.Delete(fx.ctx, billing)).To(Succeed())
+	fx.Eventually(fx.condition(pool, v1alpha1.ConditionAccepted)).Should(be(metav1.ConditionTrue, "Accepted"))
+	fx.Eventually(fx.served("demo", 2, slow, v1alpha1.ConditionReady)).Should(be(metav1.ConditionFalse, "PolicyDiffers"))
 }
 
 // While a router of an earlier release runs, each declaration names the feature that this router ignores. Other objects stay ready.
 func TestServiceBesideOlderRouters(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	billing := w.wampService("billing", "com.billing.")
-	canary := w.procedure("canary", "com.example.canary", "demo", v1alpha1.InvokeRoundRobin)
+	fx := newFixture(t)
+	billing := fx.wampService("billing", "com.billing.")
+	canary := fx.procedure("canary", "com.example.canary", "demo", v1alpha1.InvokeRoundRobin)
 	canary.Spec.Traffic = &v1alpha1.Traffic{{Instances: "canary-*", Percent: 5}}
-	east := w.procedure("east", "com.example.east", "demo", v1alpha1.InvokeFirst)
+	east := fx.procedure("east", "com.example.east", "demo", v1alpha1.InvokeFirst)
 	east.Spec.Failover = &v1alpha1.Failover{Prefer: []string{"east-*"}}
-	plain := w.procedure("plain", "com.example.plain", "demo", v1alpha1.InvokeFirst)
+	plain := fx.procedure("plain", "com.example.plain", "demo", v1alpha1.InvokeFirst)
 	plain.Spec.Failover = &v1alpha1.Failover{Prefer: []string{"east-0"}}
-	pool := w.procedure("pool", "com.example.pool", "demo", v1alpha1.InvokeRoundRobin)
+	pool := fx.procedure("pool", "com.example.pool", "demo", v1alpha1.InvokeRoundRobin)
 	pool.Spec.Queue = &v1alpha1.CallQueue{}
-	w.create(w.cluster("demo", 2), w.realm("realm1", "realm1", "demo"), billing, canary, east, plain, pool)
-	w.upgradeRouter("demo-0")
-	w.startPods("demo", 2)
+	fx.create(fx.cluster("demo", 2), fx.realm("realm1", "realm1", "demo"), billing, canary, east, plain, pool)
+	fx.upgradeRouter("demo-0")
+	fx.startPods("demo", 2)
 
 	ignored := map[client.Object]string{billing: "WampServices", canary: "spec.traffic", east: "patterns in failover.prefer", pool: "queue"}
 	for object, what := range ignored {
-		w.Eventually(w.served("demo", 2, object, v1alpha1.ConditionReady)).Should(And(
+		fx.Eventually(fx.served("demo", 2, object, v1alpha1.ConditionReady)).Should(And(
 			be(metav1.ConditionFalse, "RoutersOutdated"), HaveField("Message", HavePrefix("A router ignores "+what))))
 	}
-	w.Eventually(w.served("demo", 2, plain, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+	fx.Eventually(fx.served("demo", 2, plain, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
 
-	w.upgradeRouter("demo-1")
+	fx.upgradeRouter("demo-1")
 	for object := range ignored {
-		w.Eventually(w.condition(object, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+		fx.Eventually(fx.condition(object, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
 	}
 }
 
@@ -265,19 +265,19 @@ func TestOperatorWithoutTheServiceKind(t *testing.T) {
 	for name, forbidden := range map[string]bool{"no CRD": false, "no permission": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newQuietWorld(t)
+			fx := newFixtureWithoutOperator(t)
 			var installed atomic.Bool
-			w.transport = func(next http.RoundTripper) http.RoundTripper { return withoutServices{next, &installed, forbidden} }
-			w.startOperator()
-			w.startDemo()
-			billing := w.wampService("billing", "com.billing.")
-			add := w.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst)
-			w.create(billing, add)
-			w.Eventually(w.served("demo", 2, add, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
-			w.Expect(w.condition(billing, v1alpha1.ConditionAccepted)()).To(BeZero())
+			fx.transport = func(next http.RoundTripper) http.RoundTripper { return withoutServices{next, &installed, forbidden} }
+			fx.startOperator()
+			fx.startDemo()
+			billing := fx.wampService("billing", "com.billing.")
+			add := fx.procedure("add", "com.example.add", "demo", v1alpha1.InvokeFirst)
+			fx.create(billing, add)
+			fx.Eventually(fx.served("demo", 2, add, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+			fx.Expect(fx.condition(billing, v1alpha1.ConditionAccepted)()).To(BeZero())
 
 			installed.Store(true)
-			w.Eventually(w.served("demo", 2, billing, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
+			fx.Eventually(fx.served("demo", 2, billing, v1alpha1.ConditionProgrammed)).Should(be(metav1.ConditionTrue, "Programmed"))
 		})
 	}
 }

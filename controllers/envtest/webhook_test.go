@@ -18,13 +18,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// silentWebhook installs a webhook for the world's new pods that never answers.
-func (w *world) silentWebhook(policy admissionv1.FailurePolicyType, timeoutSeconds int) *admissionv1.ValidatingWebhookConfiguration {
-	w.t.Helper()
-	listener, err := new(net.ListenConfig).Listen(w.ctx, "tcp", "127.0.0.1:0")
-	w.Expect(err).NotTo(HaveOccurred())
-	w.t.Cleanup(func() { _ = listener.Close() })
-	webhook := parsed[admissionv1.ValidatingWebhookConfiguration](w, fmt.Sprintf(`
+// silentWebhook installs a webhook for the fixture's new pods that never answers.
+func (fx *fixture) silentWebhook(policy admissionv1.FailurePolicyType, timeoutSeconds int) *admissionv1.ValidatingWebhookConfiguration {
+	fx.t.Helper()
+	listener, err := new(net.ListenConfig).Listen(fx.ctx, "tcp", "127.0.0.1:0")
+	fx.Expect(err).NotTo(HaveOccurred())
+	fx.t.Cleanup(func() { _ = listener.Close() })
+	webhook := parsed[admissionv1.ValidatingWebhookConfiguration](fx, fmt.Sprintf(`
 metadata: {name: %[1]s}
 webhooks:
 - name: policy.example.com
@@ -34,24 +34,24 @@ webhooks:
   sideEffects: None
   admissionReviewVersions: [v1]
   namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
-  rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]`, w.namespace, listener.Addr(), policy, timeoutSeconds))
-	w.create(&webhook)
+  rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]`, fx.namespace, listener.Addr(), policy, timeoutSeconds))
+	fx.create(&webhook)
 	return &webhook
 }
 
 func TestOnlyARequiredWebhookIsAnObstacle(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
-	router, set := w.routerAndSet("{}", "{}")
-	webhook := w.silentWebhook(admissionv1.Fail, 1)
-	api := w.operatorClient()
-	obstacle := func() (placement.Obstacle, error) { return placement.UpdateObstacle(w.ctx, api, set, router, nil) }
-	w.Eventually(obstacle).Should(And(HaveField("Transient", true), HaveField("Uncertain", true),
+	fx := newFixtureWithoutOperator(t)
+	router, set := fx.routerAndSet("{}", "{}")
+	webhook := fx.silentWebhook(admissionv1.Fail, 1)
+	api := fx.operatorClient()
+	obstacle := func() (placement.Obstacle, error) { return placement.UpdateObstacle(fx.ctx, api, set, router, nil) }
+	fx.Eventually(obstacle).Should(And(HaveField("Transient", true), HaveField("Uncertain", true),
 		HaveField("Message", And(ContainSubstring("policy.example.com"), Not(ContainSubstring("rbac.updates"))))))
 
 	webhook.Webhooks[0].FailurePolicy = new(admissionv1.Ignore)
-	w.Expect(admin.Update(w.ctx, webhook)).To(Succeed())
-	w.Eventually(obstacle).Should(BeZero())
+	fx.Expect(admin.Update(fx.ctx, webhook)).To(Succeed())
+	fx.Eventually(obstacle).Should(BeZero())
 }
 
 // An update waits while an admission webhook for pods does not answer. The webhook has Kubernetes' default timeout, so the dry
@@ -59,40 +59,40 @@ func TestOnlyARequiredWebhookIsAnObstacle(t *testing.T) {
 func TestUpdateWaitsForASilentWebhook(t *testing.T) {
 	testrun.Need(t, testrun.Gate)
 	t.Parallel()
-	w := newWorld(t)
-	w.startKubernetes()
-	cluster := w.cluster("demo", 1)
-	w.startClusters(cluster)
-	before := w.routerUIDs(cluster)
-	webhook := w.silentWebhook(admissionv1.Fail, 10)
-	w.upgradeTo(nextImage)
-	w.Eventually(w.condition(cluster, v1alpha1.ConditionProgressing)).WithTimeout(time.Minute).
+	fx := newFixture(t)
+	fx.startKubernetes()
+	cluster := fx.cluster("demo", 1)
+	fx.startClusters(cluster)
+	before := fx.routerUIDs(cluster)
+	webhook := fx.silentWebhook(admissionv1.Fail, 10)
+	fx.upgradeTo(nextImage)
+	fx.Eventually(fx.condition(cluster, v1alpha1.ConditionProgressing)).WithTimeout(time.Minute).
 		Should(And(be(metav1.ConditionTrue, "NoRoom"), HaveField("Message", ContainSubstring("admission webhook is down"))))
-	w.Expect(w.condition(cluster, v1alpha1.ConditionStalled)()).To(HaveField("Status", metav1.ConditionFalse))
-	w.Expect(w.routerUIDs(cluster)).To(Equal(before))
+	fx.Expect(fx.condition(cluster, v1alpha1.ConditionStalled)()).To(HaveField("Status", metav1.ConditionFalse))
+	fx.Expect(fx.routerUIDs(cluster)).To(Equal(before))
 
-	w.Expect(admin.Delete(w.ctx, webhook)).To(Succeed())
-	w.upgradeTo(nextImage) // restart the operator, so that it retries without its backoff
-	w.awaitImage(nextImage, cluster)
+	fx.Expect(admin.Delete(fx.ctx, webhook)).To(Succeed())
+	fx.upgradeTo(nextImage) // restart the operator, so that it retries without its backoff
+	fx.awaitImage(nextImage, cluster)
 }
 
 // A webhook denial with code 409 or 500 holds an update only if it is specific to the new template. A webhook that also denies
 // the running template may be denying only the operator.
 func TestDenialWithAnUnusualCodeCountsOnlyForTheNewTemplate(t *testing.T) {
 	t.Parallel()
-	w := newQuietWorld(t)
-	router, set := w.routerAndSet("{}", "{}")
+	fx := newFixtureWithoutOperator(t)
+	router, set := fx.routerAndSet("{}", "{}")
 	set.Spec.Template.Labels = map[string]string{"edit": "new-label"}
 	for _, code := range []int32{http.StatusConflict, http.StatusInternalServerError} {
 		for denied, holds := range map[string]bool{"new-label": true, routerImage: false} {
-			w.refuse(statusError(code, "", webhookDenial), func(request *http.Request) bool { return strings.Contains(bodyOf(request), denied) })
+			fx.refuse(statusError(code, "", webhookDenial), func(request *http.Request) bool { return strings.Contains(bodyOf(request), denied) })
 			denying := *config
-			denying.Wrap(w.transport)
+			denying.Wrap(fx.transport)
 			api, err := client.New(&denying, client.Options{Scheme: admin.Scheme(), Mapper: admin.RESTMapper()})
-			w.Expect(err).NotTo(HaveOccurred())
-			obstacle, err := placement.UpdateObstacle(w.ctx, api, set, router, nil)
-			w.Expect(err).NotTo(HaveOccurred())
-			w.Expect(obstacle.Message != "").To(Equal(holds), "code %d for pods with %s", code, denied)
+			fx.Expect(err).NotTo(HaveOccurred())
+			obstacle, err := placement.UpdateObstacle(fx.ctx, api, set, router, nil)
+			fx.Expect(err).NotTo(HaveOccurred())
+			fx.Expect(obstacle.Message != "").To(Equal(holds), "code %d for pods with %s", code, denied)
 		}
 	}
 }

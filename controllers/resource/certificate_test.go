@@ -25,7 +25,7 @@ type certificate struct {
 	}
 }
 
-func certified() *v1alpha1.WampCluster {
+func clusterWithCertificate() *v1alpha1.WampCluster {
 	cluster := demo()
 	cluster.Spec.Listener.TLS = &v1alpha1.ListenerTLS{Certificate: &v1alpha1.ListenerCertificate{
 		IssuerRef: v1alpha1.IssuerReference{Name: "ours"}}}
@@ -35,7 +35,7 @@ func certified() *v1alpha1.WampCluster {
 // The Certificate covers the names of the client Service and those in the spec, without duplicates. It is issued into the
 // Secret that the pods mount.
 func TestCertificate(t *testing.T) {
-	cluster := certified()
+	cluster := clusterWithCertificate()
 	cluster.Spec.Listener.TLS.Certificate.DNSNames = []string{"wamp.example.com", "demo"}
 	cluster.Spec.Listener.TLS.Certificate.Duration = &metav1.Duration{Duration: 48 * time.Hour}
 	c := as[certificate](t, Certificate(cluster))
@@ -58,7 +58,7 @@ func TestCertificate(t *testing.T) {
 
 // The Service's names can be omitted from the Certificate, because public CAs do not sign cluster-internal names.
 func TestCertificateForPublicNames(t *testing.T) {
-	cluster := certified()
+	cluster := clusterWithCertificate()
 	cluster.Spec.Listener.TLS.Certificate.ServiceNames = v1alpha1.ServiceNamesOmit
 	cluster.Spec.Listener.TLS.Certificate.DNSNames = []string{"wamp.example.com"}
 	if c := as[certificate](t, Certificate(cluster)); !slices.Equal(c.Spec.DNSNames, []string{"wamp.example.com"}) {
@@ -70,7 +70,7 @@ func TestTLSSecretName(t *testing.T) {
 	if name := TLSSecretName(demo()); name != "" || WantsCertificate(demo()) {
 		t.Errorf("without TLS: TLSSecretName = %q, want no name and no Certificate", name)
 	}
-	if name := TLSSecretName(certified()); name != "demo-tls" {
+	if name := TLSSecretName(clusterWithCertificate()); name != "demo-tls" {
 		t.Errorf("with cert-manager: TLSSecretName = %q, want demo-tls", name)
 	}
 	cluster := demo()

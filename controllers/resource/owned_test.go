@@ -27,7 +27,7 @@ func TestOwnerAndLabels(t *testing.T) {
 		"ServiceAccount":      ServiceAccount(cluster),
 		"NetworkPolicy":       NetworkPolicy(cluster),
 		"PodMonitor":          PodMonitor(cluster),
-		"Certificate":         Certificate(certified()),
+		"Certificate":         Certificate(clusterWithCertificate()),
 	} {
 		o := as[metav1.PartialObjectMetadata](t, desired)
 		if o.Namespace != "apps" || metav1.GetControllerOf(&o) == nil {

@@ -98,8 +98,8 @@ func TestLoad(t *testing.T) {
 
 		h.Watch(demo, []Target{target("0"), target("1")}, "secret")
 		synctest.Wait()
-		h.say(t, "10.0.0.0", complete("demo-0", "a"))
-		h.say(t, "10.0.0.1", complete("demo-1", "a"))
+		h.send(t, "10.0.0.0", complete("demo-0", "a"))
+		h.send(t, "10.0.0.1", complete("demo-1", "a"))
 		if n.open() != 0 {
 			t.Fatal("the load is read though nothing has requested it")
 		}
@@ -150,7 +150,7 @@ func TestLoad(t *testing.T) {
 		time.Sleep(2 * loadStreamSyncInterval)
 		synctest.Wait()
 		expect(2, 0, "")
-		h.say(t, "10.0.0.2", complete("demo-2", "a"))
+		h.send(t, "10.0.0.2", complete("demo-2", "a"))
 		expect(0, 0, "the router demo-2 is of a release")
 
 		time.Sleep(loadStreamIdleTimeout + 2*loadStreamSyncInterval)
@@ -171,7 +171,7 @@ func TestLoadOfAMinorityIsUnknown(t *testing.T) {
 		synctest.Wait()
 		alone := complete("demo-0", "a")
 		alone.Router.Minority = true
-		h.say(t, "10.0.0.0", alone)
+		h.send(t, "10.0.0.0", alone)
 		_, _, _ = loads.Load(demo, snapshot.ProcedureKey{}) // the first request opens the load streams
 		synctest.Wait()
 		n.report(t, "10.0.0.0", v1alpha1.RouterLoad{Complete: true})
@@ -210,7 +210,7 @@ func TestAnsweredCallsCountForAWhile(t *testing.T) {
 			{"the first call after a reset", time.Second, false, 1, true},
 		} {
 			time.Sleep(step.after)
-			h.say(t, "10.0.0.0", state)
+			h.send(t, "10.0.0.0", state)
 			n.report(t, "10.0.0.0", v1alpha1.RouterLoad{Complete: step.complete, Procedures: []v1alpha1.RouterProcedureLoad{
 				{Realm: key.Realm, URI: key.URI, Match: key.Match, Service: "pool", Answered: step.total},
 			}})

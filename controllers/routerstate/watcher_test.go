@@ -62,7 +62,7 @@ func (n *network) dialed(host string) int {
 	return n.dials[host]
 }
 
-func (n *network) away(host string) {
+func (n *network) disconnect(host string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.refuse[host] = true
@@ -74,7 +74,7 @@ func (n *network) pipe(host string) *io.PipeWriter {
 	return n.pipes[host]
 }
 
-func (n *network) say(t *testing.T, host string, line v1alpha1.RouterState) {
+func (n *network) send(t *testing.T, host string, line v1alpha1.RouterState) {
 	t.Helper()
 	data, err := json.Marshal(line)
 	if err != nil {
@@ -115,8 +115,8 @@ func run(t *testing.T, test func(t *testing.T, h *harness)) {
 	})
 }
 
-// told returns the changes that were reported since the last call, merged into one.
-func (h *harness) told() (all Change) {
+// takeChanges returns the changes that were reported since the last call, merged into one.
+func (h *harness) takeChanges() (all Change) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, c := range h.changes {
@@ -139,7 +139,7 @@ func complete(replica, hash string, procedures ...v1alpha1.RouterProcedureState)
 	}}
 }
 
-func (h *harness) expectHearing(t *testing.T, want Reachability) {
+func (h *harness) expectReachability(t *testing.T, want Reachability) {
 	t.Helper()
 	if got := h.View(demo).Reachability; got != want {
 		t.Errorf("reachability %d, want %d", got, want)
@@ -149,34 +149,34 @@ func (h *harness) expectHearing(t *testing.T, want Reachability) {
 // A cluster goes from Unknown to Reachable as its routers report, and a broken stream is reopened.
 func TestWatch(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
-		h.expectHearing(t, Unknown)
+		h.expectReachability(t, Unknown)
 		h.Watch(demo, []Target{target("0"), target("1")}, "secret")
 		synctest.Wait()
-		h.expectHearing(t, Unknown)
+		h.expectReachability(t, Unknown)
 
-		h.say(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10), callee("demo-1", 2, 20))))
-		h.expectHearing(t, Reachable)
-		if c := h.told(); !c.All || !slices.Contains(names(c.Procedures), "x") || !slices.Equal(c.Hashes, []string{"h1"}) {
+		h.send(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10), callee("demo-1", 2, 20))))
+		h.expectReachability(t, Reachable)
+		if c := h.takeChanges(); !c.All || !slices.Contains(names(c.Procedures), "x") || !slices.Equal(c.Hashes, []string{"h1"}) {
 			t.Errorf("change = %+v, want All, the procedure x and the hash h1", c)
 		}
 		if p, _ := h.Procedure(demo, keyNamed("x")); len(p.Callees) != 2 {
 			t.Errorf("callees = %v, want 2, including the callee of the router that has not reported yet", p.Callees)
 		}
-		h.say(t, "10.0.0.1", complete("demo-1", "h1"))
+		h.send(t, "10.0.0.1", complete("demo-1", "h1"))
 		if p, _ := h.Procedure(demo, keyNamed("x")); len(p.Callees) != 1 {
 			t.Errorf("callees = %v, want 1 after the second callee's router has reported it gone", p.Callees)
 		}
-		h.told()
+		h.takeChanges()
 
 		// A new session count is not reported as a change, because no status shows it.
 		busy := complete("demo-0", "h1")
 		busy.Router.Sessions = 17
-		h.say(t, "10.0.0.0", v1alpha1.RouterState{Router: busy.Router})
-		if c := h.told(); c.Replicas || c.All || len(c.Hashes)+len(c.Procedures) > 0 {
+		h.send(t, "10.0.0.0", v1alpha1.RouterState{Router: busy.Router})
+		if c := h.takeChanges(); c.Replicas || c.All || len(c.Hashes)+len(c.Procedures) > 0 {
 			t.Errorf("change after a new session count = %+v, want none", c)
 		}
-		h.say(t, "10.0.0.0", v1alpha1.RouterState{Router: complete("demo-0", "h2").Router})
-		if c := h.told(); !c.Replicas || c.All || len(c.Hashes) != 2 {
+		h.send(t, "10.0.0.0", v1alpha1.RouterState{Router: complete("demo-0", "h2").Router})
+		if c := h.takeChanges(); !c.Replicas || c.All || len(c.Hashes) != 2 {
 			t.Errorf("change = %+v after a new snapshot, want both hashes", c)
 		}
 
@@ -188,15 +188,15 @@ func TestWatch(t *testing.T) {
 		if r := h.View(demo).Replicas["demo-0"]; r.Connected || r.Serving() || r.Trouble != "the router closed the stream" {
 			t.Errorf("replica = %+v, want it disconnected because the router closed the stream", r)
 		}
-		if c := h.told(); !slices.Contains(names(c.Procedures), "x") || c.All {
+		if c := h.takeChanges(); !slices.Contains(names(c.Procedures), "x") || c.All {
 			t.Errorf("change = %+v, want the procedure x and not All", c)
 		}
 		time.Sleep(time.Second)
-		h.say(t, "10.0.0.0", complete("demo-0", "h2"))
+		h.send(t, "10.0.0.0", complete("demo-0", "h2"))
 		if r := h.View(demo).Replicas["demo-0"]; !r.Serving() || r.Trouble != "" {
 			t.Errorf("replica = %+v, want it serving without an error", r)
 		}
-		if c := h.told(); !slices.Contains(names(c.Procedures), "x") {
+		if c := h.takeChanges(); !slices.Contains(names(c.Procedures), "x") {
 			t.Errorf("change = %+v, want the procedure x, which was removed while the stream was broken", c)
 		}
 
@@ -206,11 +206,11 @@ func TestWatch(t *testing.T) {
 			t.Error("the view still contains the deleted pod demo-0")
 		}
 		h.Watch(demo, nil, "secret")
-		h.expectHearing(t, NoRouters)
+		h.expectReachability(t, NoRouters)
 		h.Watch(demo, []Target{target("1")}, "secret")
-		h.expectHearing(t, Unknown)
+		h.expectReachability(t, Unknown)
 		h.Forget(demo)
-		h.expectHearing(t, Unknown)
+		h.expectReachability(t, Unknown)
 	})
 }
 
@@ -219,15 +219,15 @@ func TestGrace(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.Watch(demo, []Target{target("0")}, "secret")
 		synctest.Wait()
-		h.say(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10))))
-		h.away("10.0.0.0")
-		h.told()
+		h.send(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10))))
+		h.disconnect("10.0.0.0")
+		h.takeChanges()
 		if err := h.pipe("10.0.0.0").Close(); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(4 * time.Second)
-		h.expectHearing(t, Reachable)
-		if c := h.told(); c.All || len(c.Hashes) > 0 {
+		h.expectReachability(t, Reachable)
+		if c := h.takeChanges(); c.All || len(c.Hashes) > 0 {
 			t.Errorf("change within the grace period = %+v, want neither All nor hashes", c)
 		}
 		if v := h.View(demo); v.ServingHashes()["demo-0"] != "h1" {
@@ -235,8 +235,8 @@ func TestGrace(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		h.expectHearing(t, Unreachable)
-		if c := h.told(); !c.All {
+		h.expectReachability(t, Unreachable)
+		if c := h.takeChanges(); !c.All {
 			t.Errorf("change after the grace period = %+v, want All", c)
 		}
 		if v := h.View(demo); len(v.ServingHashes()) != 0 || !strings.Contains(v.Replicas["demo-0"].Trouble, "connection refused") {
@@ -251,7 +251,7 @@ func TestNeverHeard(t *testing.T) {
 		h.Watch(demo, []Target{target("0")}, "wrong")
 		time.Sleep(6 * time.Second)
 		synctest.Wait()
-		h.expectHearing(t, Unreachable)
+		h.expectReachability(t, Unreachable)
 		if trouble := h.View(demo).Replicas["demo-0"].Trouble; !strings.Contains(trouble, "401") {
 			t.Errorf("Trouble = %q, want status 401", trouble)
 		}
@@ -263,8 +263,8 @@ func TestNeverHeard(t *testing.T) {
 		// With the right token, the cluster becomes Reachable.
 		h.Watch(demo, []Target{target("0")}, "secret")
 		synctest.Wait()
-		h.say(t, "10.0.0.0", complete("demo-0", "h1"))
-		h.expectHearing(t, Reachable)
+		h.send(t, "10.0.0.0", complete("demo-0", "h1"))
+		h.expectReachability(t, Reachable)
 	})
 }
 
@@ -273,7 +273,7 @@ func TestSilence(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.Watch(demo, []Target{target("0")}, "secret")
 		synctest.Wait()
-		h.say(t, "10.0.0.0", complete("demo-0", "h1"))
+		h.send(t, "10.0.0.0", complete("demo-0", "h1"))
 		for range 10 {
 			time.Sleep(5 * time.Second)
 			if _, err := h.pipe("10.0.0.0").Write([]byte("\n")); err != nil {
@@ -304,8 +304,8 @@ func TestGarbage(t *testing.T) {
 			t.Errorf("Trouble = %q, want a JSON syntax error", trouble)
 		}
 		time.Sleep(time.Second)
-		h.say(t, "10.0.0.0", complete("demo-0", "h1"))
-		h.expectHearing(t, Reachable)
+		h.send(t, "10.0.0.0", complete("demo-0", "h1"))
+		h.expectReachability(t, Reachable)
 	})
 }
 
@@ -314,8 +314,8 @@ func TestNewPodOfTheSameName(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.Watch(demo, []Target{target("0")}, "secret")
 		synctest.Wait()
-		h.say(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10))))
-		h.told()
+		h.send(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10))))
+		h.takeChanges()
 		again := target("0")
 		again.UID, again.IP = "new", "10.0.0.9"
 		h.Watch(demo, []Target{again}, "secret")
@@ -323,11 +323,11 @@ func TestNewPodOfTheSameName(t *testing.T) {
 		if _, found := h.Procedure(demo, keyNamed("x")); found {
 			t.Error("the callees of the old pod are still there")
 		}
-		if c := h.told(); !slices.Contains(names(c.Procedures), "x") || !c.All {
+		if c := h.takeChanges(); !slices.Contains(names(c.Procedures), "x") || !c.All {
 			t.Errorf("change = %+v, want All and the procedure x", c)
 		}
-		h.say(t, "10.0.0.9", complete("demo-0", "h1"))
-		h.expectHearing(t, Reachable)
+		h.send(t, "10.0.0.9", complete("demo-0", "h1"))
+		h.expectReachability(t, Reachable)
 	})
 }
 
@@ -335,7 +335,7 @@ func TestReportsOutlastANewToken(t *testing.T) {
 	run(t, func(t *testing.T, h *harness) {
 		h.Watch(demo, []Target{target("0")}, "secret")
 		synctest.Wait()
-		h.say(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10))))
+		h.send(t, "10.0.0.0", complete("demo-0", "h1", procedure("x", callee("demo-0", 1, 10))))
 		for _, token := range []string{"secret", "new"} {
 			h.Watch(demo, []Target{target("0")}, token)
 			synctest.Wait()
@@ -345,7 +345,7 @@ func TestReportsOutlastANewToken(t *testing.T) {
 			}
 		}
 		time.Sleep(6 * time.Second)
-		h.expectHearing(t, Unreachable)
+		h.expectReachability(t, Unreachable)
 	})
 }
 
@@ -354,13 +354,13 @@ func TestReadinessOfARouterChangesItsProcedures(t *testing.T) {
 		h.Watch(demo, []Target{target("0"), target("1")}, "secret")
 		synctest.Wait()
 		x := procedure("x", callee("demo-0", 1, 10), callee("demo-0", 2, 20))
-		h.say(t, "10.0.0.0", complete("demo-0", "h1", x))
+		h.send(t, "10.0.0.0", complete("demo-0", "h1", x))
 		line := complete("demo-1", "h1", x)
 		for step, ready := range []bool{true, false, true} {
-			h.told()
+			h.takeChanges()
 			line.Router.Ready = ready
-			h.say(t, "10.0.0.1", line)
-			if c := h.told(); !c.All && !slices.Contains(names(c.Procedures), "x") {
+			h.send(t, "10.0.0.1", line)
+			if c := h.takeChanges(); !c.All && !slices.Contains(names(c.Procedures), "x") {
 				t.Errorf("step %d: change %+v lacks the procedure", step, c)
 			}
 			line = v1alpha1.RouterState{Router: line.Router}

@@ -75,9 +75,9 @@ func object(name, version string) *metav1.PartialObjectMetadata {
 // harness runs a Watcher and collects its notifications.
 type harness struct {
 	*Watcher
-	server *server
-	mu     sync.Mutex
-	told   []string
+	server        *server
+	mu            sync.Mutex
+	notifications []string
 }
 
 func start(t *testing.T) *harness {
@@ -86,7 +86,7 @@ func start(t *testing.T) *harness {
 	h.Subscribe(func(cluster types.NamespacedName, change Change) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.told = append(h.told, strings.TrimSpace(cluster.Name+" "+change.Secret.Name+" "+change.Version))
+		h.notifications = append(h.notifications, strings.TrimSpace(cluster.Name+" "+change.Secret.Name+" "+change.Version))
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
@@ -106,12 +106,12 @@ func (h *harness) expect(t *testing.T, want ...string) {
 	synctest.Wait()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	slices.Sort(h.told)
+	slices.Sort(h.notifications)
 	slices.Sort(want)
-	if !slices.Equal(h.told, want) {
-		t.Errorf("notifications = %q, want %q", h.told, want)
+	if !slices.Equal(h.notifications, want) {
+		t.Errorf("notifications = %q, want %q", h.notifications, want)
 	}
-	h.told = nil
+	h.notifications = nil
 }
 
 var one, two = types.NamespacedName{Name: "one"}, types.NamespacedName{Name: "two"}
@@ -167,7 +167,7 @@ func TestBrokenWatch(t *testing.T) {
 		h.server.of("a").Stop()
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
-		if n := len(h.told); n < 10 || n > 60 {
+		if n := len(h.notifications); n < 10 || n > 60 {
 			t.Errorf("got %d notifications in ten minutes without a watch, want 10 to 60", n)
 		}
 	})

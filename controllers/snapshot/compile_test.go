@@ -282,8 +282,8 @@ func TestBook(t *testing.T) {
 	with := func(procedures ...v1alpha1.WampProcedure) *Snapshot { return compile(c, info(), realms, procedures) }
 
 	store := NewStore()
-	var told [][]ObjectKey
-	store.Subscribe(func(_ types.NamespacedName, changed []ObjectKey) { told = append(told, changed) })
+	var notifications [][]ObjectKey
+	store.Subscribe(func(_ types.NamespacedName, changed []ObjectKey) { notifications = append(notifications, changed) })
 	keyA, keyB := key("WampProcedure", "apps", "a"), key("WampProcedure", "apps", "b")
 
 	first := with(a)
@@ -291,18 +291,18 @@ func TestBook(t *testing.T) {
 		t.Error("Entry found an object before the first Decide, want none")
 	}
 	store.Decide(name, first)
-	if len(told) != 1 || len(told[0]) != 2 {
-		t.Errorf("notifications = %v, want the realm and a", told)
+	if len(notifications) != 1 || len(notifications[0]) != 2 {
+		t.Errorf("notifications = %v, want the realm and a", notifications)
 	}
 	store.Decide(name, with(a))
-	if len(told) != 1 {
-		t.Errorf("notifications for an unchanged snapshot = %v, want none", told[1:])
+	if len(notifications) != 1 {
+		t.Errorf("notifications for an unchanged snapshot = %v, want none", notifications[1:])
 	}
 	store.Publish(name, first)
 	second := with(a, b)
 	store.Decide(name, second)
-	if len(told) != 2 || !slices.Equal(told[1], []ObjectKey{keyB}) {
-		t.Errorf("notifications = %v, want b alone", told[1:])
+	if len(notifications) != 2 || !slices.Equal(notifications[1], []ObjectKey{keyB}) {
+		t.Errorf("notifications = %v, want b alone", notifications[1:])
 	}
 	store.Publish(name, second)
 
@@ -420,15 +420,15 @@ func TestTheClusterIsToldWhereItMatters(t *testing.T) {
 		t.Errorf("with partitionPolicy Available, want an unchanged snapshot without a WampCluster, got:\n%s", s.Content)
 	}
 	five := with(v1alpha1.PartitionMajority, 5)
-	var told []*v1alpha1.WampCluster
+	var clusters []*v1alpha1.WampCluster
 	for _, part := range strings.Split(string(five.Content), "---\n")[1:] {
 		c := &v1alpha1.WampCluster{}
 		if err := yaml.UnmarshalStrict([]byte(part), c); err == nil && c.Kind == v1alpha1.KindWampCluster {
-			told = append(told, c)
+			clusters = append(clusters, c)
 		}
 	}
-	if len(told) != 1 || told[0].Name != "demo" || told[0].Namespace != "apps" || *told[0].Spec.Replicas != 5 ||
-		told[0].Spec.PartitionPolicy != v1alpha1.PartitionMajority || strings.Count(string(five.Content), "drainTimeout") != 0 {
+	if len(clusters) != 1 || clusters[0].Name != "demo" || clusters[0].Namespace != "apps" || *clusters[0].Spec.Replicas != 5 ||
+		clusters[0].Spec.PartitionPolicy != v1alpha1.PartitionMajority || strings.Count(string(five.Content), "drainTimeout") != 0 {
 		t.Errorf("with partitionPolicy Majority, want the WampCluster apps/demo with only its policy and 5 replicas, got:\n%s", five.Content)
 	}
 	if s := with(v1alpha1.PartitionMajority, 3); s.Hash == five.Hash {

@@ -20,8 +20,8 @@ func ref(name, key string) v1alpha1.SecretKeyReference {
 	return v1alpha1.SecretKeyReference{Name: name, Key: key}
 }
 
-// people returns a realm with a principal for every method that needs a Secret, and one principal that needs none.
-func people() v1alpha1.WampRealm {
+// realmWithPrincipals returns a realm with a principal for every method that needs a Secret, and one principal that needs none.
+func realmWithPrincipals() v1alpha1.WampRealm {
 	r := realm("apps", "people", "realm1", 1)
 	r.Spec.Roles = []v1alpha1.Role{{Name: "user"}}
 	r.Spec.Principals = []v1alpha1.Principal{
@@ -40,8 +40,8 @@ var (
 	scramName  = types.NamespacedName{Namespace: "apps", Name: "scram"}
 )
 
-// vault returns all Secrets that the realm from people refers to.
-func vault() Secrets {
+// referencedSecrets returns all Secrets that the realm from realmWithPrincipals refers to.
+func referencedSecrets() Secrets {
 	key := []byte(base64.StdEncoding.EncodeToString(make([]byte, 32)))
 	return Secrets{
 		peopleName: {Values: map[string][]byte{"alice": []byte("open sesame\n"), "bob": []byte("1234")}},
@@ -50,7 +50,7 @@ func vault() Secrets {
 }
 
 func resolvedPeople(c *Compiler, secrets Secrets) *Snapshot {
-	s := c.Compile(info(), []v1alpha1.WampRealm{people()}, nil)
+	s := c.Compile(info(), []v1alpha1.WampRealm{realmWithPrincipals()}, nil)
 	s.Resolve("salt", secrets)
 	return s
 }
@@ -58,7 +58,7 @@ func resolvedPeople(c *Compiler, secrets Secrets) *Snapshot {
 // The credentials file has only the referenced keys, in Secret documents with the names that realms use. The snapshot file
 // reveals none of the values.
 func TestCredentials(t *testing.T) {
-	secrets := vault()
+	secrets := referencedSecrets()
 	secrets[peopleName].Values["unasked"] = []byte("hush-hush")
 	s := resolvedPeople(new(Compiler), secrets)
 	if got, want := s.References(), (map[types.NamespacedName][]string{peopleName: {"alice", "bob"}, scramName: {"server", "stored"}}); !reflect.DeepEqual(got, want) {
@@ -120,7 +120,7 @@ func TestMissingSecrets(t *testing.T) {
 			[]string{"carol cannot authenticate with scram: the operator may not."}},
 		{"all Secrets are missing", func(s Secrets) { clear(s) }, ReasonSecretNotFound, []string{"And 1 more are missing."}},
 	} {
-		secrets := vault()
+		secrets := referencedSecrets()
 		c.change(secrets)
 		s := resolvedPeople(new(Compiler), secrets)
 		entry := s.Entries[key("WampRealm", "apps", "people")]
@@ -146,11 +146,11 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 	other := realm("apps", "other", "realm2", 1)
 	c := new(Compiler)
 	compiled := func(secrets Secrets) *Snapshot {
-		s := c.Compile(info(), []v1alpha1.WampRealm{people(), other}, []v1alpha1.WampProcedure{procedure("apps", "p", "realm1", "com.example.a", 1)})
+		s := c.Compile(info(), []v1alpha1.WampRealm{realmWithPrincipals(), other}, []v1alpha1.WampProcedure{procedure("apps", "p", "realm1", "com.example.a", 1)})
 		s.Resolve("salt", secrets)
 		return s
 	}
-	before, secrets := compiled(vault()), vault()
+	before, secrets := compiled(referencedSecrets()), referencedSecrets()
 	secrets[peopleName].Values["alice"] = []byte("open barley")
 	after := compiled(secrets)
 	if before.Hash == after.Hash || !bytes.Equal(before.Content, after.Content) {
@@ -167,7 +167,7 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 	name := types.NamespacedName{Namespace: "apps", Name: "demo"}
 	store := NewStore()
 	store.Recall(name, before.Parts, before.Credentials)
-	realms := []v1alpha1.WampRealm{people(), other, realm("apps", "third", "realm3", 1)}
+	realms := []v1alpha1.WampRealm{realmWithPrincipals(), other, realm("apps", "third", "realm3", 1)}
 	third := c.Compile(info(), realms, nil)
 	third.Resolve("salt", secrets)
 	store.Publish(name, third)
@@ -197,8 +197,8 @@ func TestChangedSecretIsAnotherDocument(t *testing.T) {
 
 // parseCredentials reads back published credentials, and tolerates any garbage in the Secret that an earlier operator left.
 func TestParseCredentials(t *testing.T) {
-	s := resolvedPeople(new(Compiler), vault())
-	if got, want := parseCredentials(s.Credentials), vault(); !reflect.DeepEqual(got, want) {
+	s := resolvedPeople(new(Compiler), referencedSecrets())
+	if got, want := parseCredentials(s.Credentials), referencedSecrets(); !reflect.DeepEqual(got, want) {
 		t.Errorf("read %d Secrets, want %d", len(got), len(want))
 	}
 	for _, garbage := range []string{"", "---\n", "{}", "{\"metadata\":{}}", "null\n[1]\n"} {

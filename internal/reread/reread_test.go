@@ -21,8 +21,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// renew writes a new certificate with its key to a file.
-func renew(t *testing.T, file string) *x509.Certificate {
+// writeCertificate writes a new certificate with its key to a file.
+func writeCertificate(t *testing.T, file string) *x509.Certificate {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(nil)
 	must(t, err)
@@ -40,8 +40,8 @@ func renew(t *testing.T, file string) *x509.Certificate {
 
 func TestAuthoritiesFollowTheirFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "tls.pem")
-	own := renew(t, file)
-	first := renew(t, file)
+	own := writeCertificate(t, file)
+	first := writeCertificate(t, file)
 	pool, err := Authorities(file)
 	must(t, err)
 	cfg := &tls.Config{RootCAs: pool}
@@ -56,7 +56,7 @@ func TestAuthoritiesFollowTheirFile(t *testing.T) {
 		}
 	}
 	trusts("at first", first)
-	second := renew(t, file)
+	second := writeCertificate(t, file)
 	trusts("after a renewal", second)
 	pool.AddCert(own)
 	trusts("when the program has added one", first, own, second)
@@ -72,11 +72,11 @@ func TestLastValidFileStaysInUse(t *testing.T) {
 	if _, err := Certificate(file, file); err == nil {
 		t.Error("a missing file is accepted at the start")
 	}
-	renew(t, file)
+	writeCertificate(t, file)
 	current, err := Certificate(file, file)
 	must(t, err)
 	for outage := 1; outage <= 2; outage++ {
-		want := renew(t, file)
+		want := writeCertificate(t, file)
 		for range 3 {
 			if !current().Leaf.Equal(want) {
 				t.Error("the certificate is not the last valid one")

@@ -18,35 +18,35 @@ async function begin(t) {
     return setTimer(action, timers[delay] ? 600_000 : delay).unref();
   });
   const calls = [];
-  const world = { service, join, calls, timers, moved: false, details: {} };
+  const fixture = { service, join, calls, timers, moved: false, details: {} };
   /** Starts a call whose argument is its index in calls. */
-  world.call = (uri, options) => calls.push(service.call(uri, [calls.length], { timeout: null, ...options }));
-  world.addSlowStep = () => service.onSession(() => world.moved && new Promise((resolve) => (world.endStep = resolve)));
+  fixture.call = (uri, options) => calls.push(service.call(uri, [calls.length], { timeout: null, ...options }));
+  fixture.addSlowStep = () => service.onSession(() => fixture.moved && new Promise((resolve) => (fixture.endStep = resolve)));
 
   /** Hands back all open calls, and returns the new session. The last step of the move calls the URIs in during. */
-  world.move = async (old, ...during) => {
+  fixture.move = async (old, ...during) => {
     const requests = [];
     while (requests.length < calls.length) requests.push((await old.expect(CALL))[1]);
     old.send(EVENT, 2 ** 53, 1, { topic: 'wamp.session.on_stop' });
     const next = await welcome();
     await old.answer('wamp.session.prepare_move');
     const move = await old.expect(CALL, 'wamp.session.move');
-    world.moved = true;
-    for (const uri of during) world.call(uri);
+    fixture.moved = true;
+    for (const uri of during) fixture.call(uri);
     for (const request of requests) {
-      old.send(ERROR, CALL, request, world.details, 'wamp.error.unavailable', [], { refused_by_router: true });
+      old.send(ERROR, CALL, request, fixture.details, 'wamp.error.unavailable', [], { refused_by_router: true });
     }
     old.send(RESULT, move[1], {});
     return next;
   };
 
   /** Checks that the service has sent nothing, by publishing an event that must be the next message. */
-  world.expectSilence = async (peer) => {
+  fixture.expectSilence = async (peer) => {
     const published = service.publish('com.t');
     peer.send(PUBLISHED, (await peer.expect(PUBLISH))[1], 1);
     await published;
   };
-  return world;
+  return fixture;
 }
 
 /** Answers the next messages, which must be calls with these arguments. */
@@ -72,9 +72,9 @@ test('repeated calls are sent after subscriptions and registrations are restored
 });
 
 test('only later calls of the same URIs wait behind the repeats', async (t) => {
-  const world = await begin(t);
-  const { join, call, calls, move, expectSilence } = world;
-  world.addSlowStep();
+  const fixture = await begin(t);
+  const { join, call, calls, move, expectSilence } = fixture;
+  fixture.addSlowStep();
   const old = await join();
   const controller = new AbortController();
   call('com.a');
@@ -87,7 +87,7 @@ test('only later calls of the same URIs wait behind the repeats', async (t) => {
   await assert.rejects(calls[2], { name: 'AbortError' });
   call('com.a');
   await expectSilence(next);
-  world.endStep();
+  fixture.endStep();
   // Start a new call in each microtask: before, while and after the held calls are released.
   while (calls.length < 40) {
     call('com.a');
@@ -98,25 +98,25 @@ test('only later calls of the same URIs wait behind the repeats', async (t) => {
 });
 
 test('later calls of the same pattern wait behind the repeats', async (t) => {
-  const world = await begin(t);
-  const { join, call, calls, move, expectSilence } = world;
-  world.addSlowStep();
-  world.details = { x_handed_back: true, x_prefix: 'com.item.' };
+  const fixture = await begin(t);
+  const { join, call, calls, move, expectSilence } = fixture;
+  fixture.addSlowStep();
+  fixture.details = { x_handed_back: true, x_prefix: 'com.item.' };
   const old = await join();
   call('com.item.a');
   const next = await move(old, 'com.item.b', 'com.other');
   await answer(next, 2);
   call('com.item.c');
   await expectSilence(next);
-  world.endStep();
+  fixture.endStep();
   await answer(next, 0, 1, 3);
   await Promise.all(calls);
 });
 
 test('a call of another URI releases the repeats of an older router, which names no pattern', async (t) => {
-  const world = await begin(t);
-  const { join, call, calls, move, expectSilence } = world;
-  world.addSlowStep();
+  const fixture = await begin(t);
+  const { join, call, calls, move, expectSilence } = fixture;
+  fixture.addSlowStep();
   const old = await join({});
   call('com.item.a');
   call('com.item.b');
@@ -124,15 +124,15 @@ test('a call of another URI releases the repeats of an older router, which names
   await expectSilence(next);
   call('com.item.c');
   await answer(next, 0, 1, 2, 3);
-  world.endStep();
+  fixture.endStep();
   await Promise.all(calls);
 });
 
 test('calls from a setup step of the new session are not held', async (t) => {
-  const world = await begin(t);
-  const { service, join, call, calls, move } = world;
+  const fixture = await begin(t);
+  const { service, join, call, calls, move } = fixture;
   service.onSession(async () => {
-    if (!world.moved) return;
+    if (!fixture.moved) return;
     await service.call('com.p', ['first']);
     await service.call('com.p', ['second']);
   });
@@ -143,11 +143,11 @@ test('calls from a setup step of the new session are not held', async (t) => {
 });
 
 test('a move leaves no AsyncLocalStorage enabled, which would slow all promises down', async (t) => {
-  const world = await begin(t);
-  const { join, call, calls, move, timers, expectSilence } = world;
+  const fixture = await begin(t);
+  const { join, call, calls, move, timers, expectSilence } = fixture;
   const run = t.mock.method(AsyncLocalStorage.prototype, 'run');
   const disable = t.mock.method(AsyncLocalStorage.prototype, 'disable');
-  world.addSlowStep();
+  fixture.addSlowStep();
   const old = await join();
   call('com.p');
   const next = await move(old);
@@ -155,7 +155,7 @@ test('a move leaves no AsyncLocalStorage enabled, which would slow all promises 
   for (const fire of timers[1000]) fire();
   await answer(next, 0);
   await calls[0];
-  t.after(world.endStep);
+  t.after(fixture.endStep);
   const enabled = new Set(run.mock.calls.map((each) => each.this));
   assert.equal(enabled.size, 1);
   for (const each of disable.mock.calls) enabled.delete(each.this);
@@ -163,9 +163,9 @@ test('a move leaves no AsyncLocalStorage enabled, which would slow all promises 
 });
 
 test('a call is held for a quarter of its timeout or a second, and then releases the earlier calls', async (t) => {
-  const world = await begin(t);
-  const { join, call, calls, move, timers, expectSilence } = world;
-  world.addSlowStep();
+  const fixture = await begin(t);
+  const { join, call, calls, move, timers, expectSilence } = fixture;
+  fixture.addSlowStep();
   const old = await join();
   for (const timeout of [null, 800, null]) call('com.p', { timeout });
   const next = await move(old);

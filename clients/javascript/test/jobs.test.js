@@ -12,20 +12,20 @@ async function grant(peer, term = 1, release = false) {
 
 /** Starts a service with jobs, grants the lease, and waits for the first job. leases has an entry for each start. */
 async function hold(t, ...jobs) {
-  const world = await setUp(t);
+  const fixture = await setUp(t);
   const leases = [];
-  world.service.procedure('com.p', () => 1);
+  fixture.service.procedure('com.p', () => 1);
   for (const job of jobs) {
-    world.service.job((lease) => {
+    fixture.service.job((lease) => {
       leases.push(lease);
       return job(lease);
     });
   }
-  const peer = await world.join();
+  const peer = await fixture.join();
   await peer.acceptRegistration();
   await grant(peer);
   await until(() => leases.length > 0);
-  return { ...world, peer, leases };
+  return { ...fixture, peer, leases };
 }
 
 const steady = (lease) => lease.sleep();

@@ -7,8 +7,8 @@ const GRANT = { held: true, term: 1, release: false, duration: 600_000 };
 
 /** Starts a job that reads com.t. Returns the peers of the service and of the reader, and the items read. */
 async function read(t, resume, step = () => {}) {
-  const world = await setUp(t, { instance: 'one' });
-  const { service } = world;
+  const fixture = await setUp(t, { instance: 'one' });
+  const { service } = fixture;
   const got = [];
   service.procedure('com.p', () => {});
   service.job(async () => {
@@ -19,12 +19,12 @@ async function read(t, resume, step = () => {}) {
     }
     got.push('ended');
   });
-  const peer = await world.join();
+  const peer = await fixture.join();
   await peer.acceptRegistration();
   await peer.answer('wamp.service.lease', GRANT);
-  const reader = await world.welcome();
+  const reader = await fixture.welcome();
   assert.equal(reader.hello.authextra.instance, 'one-events');
-  return { ...world, peer, reader, got };
+  return { ...fixture, peer, reader, got };
 }
 
 test('a job reads from its position, through a reconnect, and is told of gaps and positions', async (t) => {

@@ -9,14 +9,14 @@ const REFUSED = { refused_by_router: true };
 
 /** Starts 20 calls, each with its index as the argument. */
 async function begin(t) {
-  const world = await setUp(t);
-  const old = await world.join();
+  const fixture = await setUp(t);
+  const old = await fixture.join();
   assert.equal(old.hello.roles.caller.features.x_ordered_repeats, true);
   const calls = [];
   const controllers = [];
   function call() {
     controllers.push(new AbortController());
-    calls.push(world.service.call('com.p', [calls.length], { timeout, signal: controllers.at(-1).signal }));
+    calls.push(fixture.service.call('com.p', [calls.length], { timeout, signal: controllers.at(-1).signal }));
   }
   while (calls.length < 20) call();
   const requests = [];
@@ -25,7 +25,7 @@ async function begin(t) {
     for (let n = first; n < calls.length; n++) assert.deepEqual(await next.answer('com.p'), [n]);
     await Promise.all(calls.slice(first));
   }
-  return { ...world, old, calls, controllers, call, requests, answerInOrder };
+  return { ...fixture, old, calls, controllers, call, requests, answerInOrder };
 }
 
 test('a move repeats calls in order, before new ones and without the canceled ones', async (t) => {

@@ -16,10 +16,10 @@ const MOVE = 'wamp.session.move';
 
 /** Returns a subscribed service with an open call, whose router has invited it to move. */
 async function invite(t) {
-  const world = await setUp(t);
-  const { service } = world;
+  const fixture = await setUp(t);
+  const { service } = fixture;
   service.subscribe('com.t', () => {}, { resume: true });
-  const old = await world.join();
+  const old = await fixture.join();
   assert.equal(old.hello.authextra.moves, true);
   assert.equal(old.hello.roles.callee.features.x_overlapping_moves, true);
   await old.acceptSubscription(5, [{ _position: 'a' }]);
@@ -30,7 +30,7 @@ async function invite(t) {
   open.catch(() => {});
   const [, request] = await old.expect(CALL);
   old.send(EVENT, 2 ** 53, 1, { topic: 'wamp.session.on_stop' });
-  return { ...world, old, open, request, states };
+  return { ...fixture, old, open, request, states };
 }
 
 test('a session moves, its open call finishes, and new requests wait for the move', async (t) => {

@@ -9,8 +9,8 @@ import (
 
 const ms = time.Millisecond
 
-// scene builds a history with one caller, and passes it to a Judge. Each event takes a millisecond.
-type scene struct {
+// scenario builds a history with one caller, and passes it to a Judge. Each event takes a millisecond.
+type scenario struct {
 	Judge
 	now    time.Duration
 	caller Session
@@ -19,46 +19,46 @@ type scene struct {
 	broken []string
 }
 
-func (s *scene) tick() time.Duration {
+func (s *scenario) tick() time.Duration {
 	s.now += ms
 	return s.now
 }
 
-func (s *scene) wait(d time.Duration) { s.now += d }
+func (s *scenario) wait(d time.Duration) { s.now += d }
 
-func (s *scene) register(p *Procedure, callee *Session) *Registration {
+func (s *scenario) register(p *Procedure, callee *Session) *Registration {
 	r := &Registration{Callee: callee, Procedure: p, Position: uint64(len(p.Registrations)), Life: Since(s.tick())}
 	p.Registrations = append(p.Registrations, r)
 	s.CheckSingle(r)
 	return r
 }
 
-func (s *scene) callee() *Registration { return s.register(s.p, &Session{}) }
+func (s *scenario) callee() *Registration { return s.register(s.p, &Session{}) }
 
-func (s *scene) call() *Call {
+func (s *scenario) call() *Call {
 	c := &Call{Number: len(s.calls), Caller: &s.caller, Procedure: s.p, Life: Since(s.tick())}
 	s.calls = append(s.calls, c)
 	return c
 }
 
-func (s *scene) keyed(key string) *Call {
+func (s *scenario) keyed(key string) *Call {
 	c := s.call()
 	c.Key = key
 	return c
 }
 
-func (s *scene) invoke(c *Call, r *Registration) *Invocation { return s.Invoked(c, r, s.tick()) }
+func (s *scenario) invoke(c *Call, r *Registration) *Invocation { return s.Invoked(c, r, s.tick()) }
 
-func (s *scene) answer(c *Call, outcome string) { s.Answered(c, outcome, s.tick()) }
+func (s *scenario) answer(c *Call, outcome string) { s.Answered(c, outcome, s.tick()) }
 
-func (s *scene) complete(inv *Invocation) {
+func (s *scenario) complete(inv *Invocation) {
 	inv.End(s.tick(), Succeeded)
 	s.answer(inv.Call, Succeeded)
 }
 
-func (s *scene) serve(c *Call, r *Registration) { s.complete(s.invoke(c, r)) }
+func (s *scenario) serve(c *Call, r *Registration) { s.complete(s.invoke(c, r)) }
 
-func (s *scene) cancel(c *Call, mode string) {
+func (s *scenario) cancel(c *Call, mode string) {
 	c.CancelMode = mode
 	c.CanceledAt = s.tick()
 }
@@ -67,11 +67,11 @@ func always[A any](A) bool { return true }
 
 func alwaysFor[A, B any](A, B) bool { return true }
 
-func unreachable(s *scene) { s.Unreachable = func(*Call, *Registration, Span) bool { return true } }
+func unreachable(s *scenario) { s.Unreachable = func(*Call, *Registration, Span) bool { return true } }
 
-func delayed(s *scene) { s.Delayed = func(Span, ...*Session) bool { return true } }
+func delayed(s *scenario) { s.Delayed = func(Span, ...*Session) bool { return true } }
 
-func swapped(s *scene) {
+func swapped(s *scenario) {
 	r := s.callee()
 	first := s.call()
 	s.serve(s.call(), r)
@@ -82,19 +82,19 @@ func swapped(s *scene) {
 var brokenHistories = []struct {
 	name   string
 	want   string
-	play   func(*scene)
-	excuse func(*scene)
+	build  func(*scenario)
+	excuse func(*scenario)
 }{
-	{"a call after UNREGISTERED", "P1 unregistered", func(s *scene) {
+	{"a call after UNREGISTERED", "P1 unregistered", func(s *scenario) {
 		r := s.callee()
 		r.Unregistered = true
 		s.serve(s.call(), r)
 	}, nil},
-	{"a registered callee is not found", "P1 " + NoSuchProcedure, func(s *scene) {
+	{"a registered callee is not found", "P1 " + NoSuchProcedure, func(s *scenario) {
 		s.callee()
 		s.answer(s.call(), NoSuchProcedure)
 	}, unreachable},
-	{"no callee is found although one replaced the other", "P1 " + NoSuchProcedure, func(s *scene) {
+	{"no callee is found although one replaced the other", "P1 " + NoSuchProcedure, func(s *scenario) {
 		old := s.callee()
 		s.wait(time.Second)
 		c := s.call()
@@ -103,25 +103,25 @@ var brokenHistories = []struct {
 		old.Life.To = s.tick()
 		s.answer(c, NoSuchProcedure)
 	}, unreachable},
-	{"a call is not held", "P1 " + NoSuchProcedure, func(s *scene) {
+	{"a call is not held", "P1 " + NoSuchProcedure, func(s *scenario) {
 		s.p.Hold = time.Second
 		c := s.call()
 		s.wait(950 * ms)
 		s.answer(c, NoSuchProcedure)
-	}, func(s *scene) { s.Drift = 0.1 }},
-	{"the first callee is passed over", "P3 policy", func(s *scene) {
+	}, func(s *scenario) { s.Drift = 0.1 }},
+	{"the first callee is passed over", "P3 policy", func(s *scenario) {
 		s.p.Invoke = "first"
 		s.callee()
 		second := s.callee()
 		s.serve(s.call(), second)
-	}, func(s *scene) { s.Avoided = alwaysFor }},
-	{"the last callee is passed over", "P3 policy", func(s *scene) {
+	}, func(s *scenario) { s.Avoided = alwaysFor }},
+	{"the last callee is passed over", "P3 policy", func(s *scenario) {
 		s.p.Invoke = "last"
 		first := s.callee()
 		s.callee()
 		s.serve(s.call(), first)
 	}, unreachable},
-	{"a call that was declined and then lost passes over the first callee", "P3 policy", func(s *scene) {
+	{"a call that was declined and then lost passes over the first callee", "P3 policy", func(s *scenario) {
 		s.p.Invoke = "first"
 		s.p.Idempotent = true
 		s.InvocationLost = always
@@ -132,114 +132,114 @@ var brokenHistories = []struct {
 		s.invoke(c, second).End(s.tick(), "")
 		s.serve(c, second)
 	}, unreachable},
-	{"two callees register with the policy single", "P3 single", func(s *scene) {
+	{"two callees register with the policy single", "P3 single", func(s *scenario) {
 		s.p.Invoke = "single"
 		s.callee()
 		s.callee()
-	}, func(s *scene) { s.Apart = alwaysFor }},
-	{"calls with one key go to different callees", "P3 key", func(s *scene) {
+	}, func(s *scenario) { s.Apart = alwaysFor }},
+	{"calls with one key go to different callees", "P3 key", func(s *scenario) {
 		s.p.ByKey = true
 		s.serve(s.keyed("alice"), s.callee())
 		s.serve(s.keyed("alice"), s.callee())
-	}, func(s *scene) { s.CalleesChanged = alwaysFor }},
-	{"a call after the session has closed", "P4 closed", func(s *scene) {
+	}, func(s *scenario) { s.CalleesChanged = alwaysFor }},
+	{"a call after the session has closed", "P4 closed", func(s *scenario) {
 		r := s.callee()
 		r.Callee.Ended = s.tick()
 		s.serve(s.call(), r)
 	}, nil},
-	{"a standby does not take over", "P4 " + NoAvailableCallee, func(s *scene) {
+	{"a standby does not take over", "P4 " + NoAvailableCallee, func(s *scenario) {
 		s.callee()
 		s.answer(s.call(), NoAvailableCallee)
-	}, func(s *scene) { s.NoRoute = always }},
-	{"a declined call is not offered to the other callee", "P4 " + NoAvailableCallee, func(s *scene) {
+	}, func(s *scenario) { s.NoRoute = always }},
+	{"a declined call is not offered to the other callee", "P4 " + NoAvailableCallee, func(s *scenario) {
 		s.callee()
 		s.wait(time.Second)
 		c := s.call()
 		s.invoke(c, s.callee()).End(s.tick(), Declined)
 		s.answer(c, NoAvailableCallee)
 	}, unreachable},
-	{"no answer", "P5 unanswered", func(s *scene) { s.call() }, func(s *scene) { s.CallerLost = always }},
-	{"two answers", "P5 answers", func(s *scene) {
+	{"no answer", "P5 unanswered", func(s *scenario) { s.call() }, func(s *scenario) { s.CallerLost = always }},
+	{"two answers", "P5 answers", func(s *scenario) {
 		c := s.call()
 		s.serve(c, s.callee())
 		s.answer(c, Canceled)
 	}, nil},
-	{"a result after the answer", "P5 answers", func(s *scene) {
+	{"a result after the answer", "P5 answers", func(s *scenario) {
 		c := s.call()
 		s.serve(c, s.callee())
 		s.Result(c, 0, true)
 	}, nil},
-	{"a result that no callee gave", "P5 ok", func(s *scene) { s.answer(s.call(), Succeeded) }, nil},
-	{"a call is lost without a fault", "P5 " + Canceled, func(s *scene) { s.answer(s.call(), Canceled) }, func(s *scene) { s.CallLost = always }},
-	{"a lost idempotent call is not sent again", "P5 " + Canceled, func(s *scene) {
+	{"a result that no callee gave", "P5 ok", func(s *scenario) { s.answer(s.call(), Succeeded) }, nil},
+	{"a call is lost without a fault", "P5 " + Canceled, func(s *scenario) { s.answer(s.call(), Canceled) }, func(s *scenario) { s.CallLost = always }},
+	{"a lost idempotent call is not sent again", "P5 " + Canceled, func(s *scenario) {
 		s.p.Idempotent = true
 		s.CallLost = always
 		s.callee()
 		s.answer(s.call(), Canceled)
-	}, func(s *scene) { s.GivenUp = always }},
-	{"an early timeout", "P5 " + TimedOut, func(s *scene) {
+	}, func(s *scenario) { s.GivenUp = always }},
+	{"an early timeout", "P5 " + TimedOut, func(s *scenario) {
 		c := s.call()
 		c.Timeout = time.Second
 		s.answer(c, TimedOut)
 	}, nil},
-	{"a late timeout", "P5 slow timeout", func(s *scene) {
+	{"a late timeout", "P5 slow timeout", func(s *scenario) {
 		c := s.call()
 		c.Timeout = time.Second
 		s.wait(2 * time.Second)
 		s.answer(c, TimedOut)
-	}, func(s *scene) { s.Throttled = always }},
-	{"a late cancellation", "P5 slow cancel", func(s *scene) {
+	}, func(s *scenario) { s.Throttled = always }},
+	{"a late cancellation", "P5 slow cancel", func(s *scenario) {
 		c := s.call()
 		s.cancel(c, "kill")
 		s.wait(time.Second)
 		s.answer(c, Canceled)
 	}, delayed},
-	{"a late answer", "P5 slow answer", func(s *scene) {
+	{"a late answer", "P5 slow answer", func(s *scenario) {
 		c := s.call()
 		s.invoke(c, s.callee()).End(s.tick(), Succeeded)
 		s.wait(time.Second)
 		s.answer(c, Succeeded)
 	}, delayed},
-	{"no INTERRUPT", "P5 no interrupt", func(s *scene) {
+	{"no INTERRUPT", "P5 no interrupt", func(s *scenario) {
 		c := s.call()
 		s.invoke(c, s.callee())
 		s.cancel(c, "killnowait")
 		s.answer(c, Canceled)
 		s.wait(time.Second)
 	}, delayed},
-	{"two deliveries", "P5 twice", func(s *scene) {
+	{"two deliveries", "P5 twice", func(s *scenario) {
 		s.InvocationLost = always
 		c := s.call()
 		s.invoke(c, s.callee()).End(s.tick(), "")
 		s.serve(c, s.callee())
-	}, func(s *scene) { s.p.Idempotent = true }},
-	{"two deliveries of an idempotent call without a loss", "P5 twice", func(s *scene) {
+	}, func(s *scenario) { s.p.Idempotent = true }},
+	{"two deliveries of an idempotent call without a loss", "P5 twice", func(s *scenario) {
 		s.p.Idempotent = true
 		c := s.call()
 		s.invoke(c, s.callee()).End(s.tick(), "")
 		s.serve(c, s.callee())
-	}, func(s *scene) { s.InvocationLost = always }},
-	{"more invocations than the concurrency", "P5 concurrency", func(s *scene) {
+	}, func(s *scenario) { s.InvocationLost = always }},
+	{"more invocations than the concurrency", "P5 concurrency", func(s *scenario) {
 		r := s.callee()
 		r.Concurrency = 1
 		first := s.invoke(s.call(), r)
 		s.serve(s.call(), r)
 		s.complete(first)
 	}, nil},
-	{"a refusal outside of a minority", "P6 " + Unavailable, func(s *scene) { s.answer(s.call(), Unavailable) }, func(s *scene) { s.Refused = always }},
-	{"calls are swapped", "P7 order", swapped, func(s *scene) { s.Redirected = alwaysFor }},
-	{"calls that waited in one queue are swapped", "P7 order", func(s *scene) {
+	{"a refusal outside of a minority", "P6 " + Unavailable, func(s *scenario) { s.answer(s.call(), Unavailable) }, func(s *scenario) { s.Refused = always }},
+	{"calls are swapped", "P7 order", swapped, func(s *scenario) { s.Redirected = alwaysFor }},
+	{"calls that waited in one queue are swapped", "P7 order", func(s *scenario) {
 		s.Waited = alwaysFor
 		swapped(s)
-	}, func(s *scene) { s.OrderGivenUp = always }},
-	{"calls of two procedures of a callee are swapped", "P7 order", func(s *scene) {
+	}, func(s *scenario) { s.OrderGivenUp = always }},
+	{"calls of two procedures of a callee are swapped", "P7 order", func(s *scenario) {
 		r := s.callee()
 		first := s.call()
 		s.p = &Procedure{URI: "other"}
 		s.serve(s.call(), s.register(s.p, r.Callee))
 		s.serve(first, r)
-	}, func(s *scene) { s.Waited = alwaysFor }},
-	{"a piece is missing", "P7 pieces", func(s *scene) {
+	}, func(s *scenario) { s.Waited = alwaysFor }},
+	{"a piece is missing", "P7 pieces", func(s *scenario) {
 		c := s.call()
 		c.Pieces = 2
 		inv := s.invoke(c, s.callee())
@@ -247,7 +247,7 @@ var brokenHistories = []struct {
 		s.Piece(inv, 2, false)
 		s.complete(inv)
 	}, nil},
-	{"a progressive result is missing", "P7 result", func(s *scene) {
+	{"a progressive result is missing", "P7 result", func(s *scenario) {
 		c := s.call()
 		inv := s.invoke(c, s.callee())
 		s.Result(c, 0, true)
@@ -257,12 +257,12 @@ var brokenHistories = []struct {
 }
 
 // brokenRules builds a history from parts, and returns the rules that it breaks.
-func brokenRules(parts ...func(*scene)) []string {
-	s := &scene{p: &Procedure{URI: "com.example.add", Invoke: "roundrobin"}}
+func brokenRules(parts ...func(*scenario)) []string {
+	s := &scenario{p: &Procedure{URI: "com.example.add", Invoke: "roundrobin"}}
 	s.Slack = 100 * ms
 	s.Report = func(v Violation) { s.broken = append(s.broken, v.Promise+" "+v.Rule) }
-	for _, play := range parts {
-		play(s)
+	for _, build := range parts {
+		build(s)
 	}
 	for _, c := range s.calls {
 		s.CheckCall(c, s.now)
@@ -273,13 +273,13 @@ func brokenRules(parts ...func(*scene)) []string {
 func TestBrokenHistories(t *testing.T) {
 	for _, test := range brokenHistories {
 		t.Run(test.name, func(t *testing.T) {
-			if got := brokenRules(test.play); !slices.Equal(got, []string{test.want}) {
+			if got := brokenRules(test.build); !slices.Equal(got, []string{test.want}) {
 				t.Errorf("broken rules = %q, want %q", got, test.want)
 			}
 			if test.excuse == nil {
 				return
 			}
-			if got := brokenRules(test.excuse, test.play); len(got) > 0 {
+			if got := brokenRules(test.excuse, test.build); len(got) > 0 {
 				t.Errorf("with its exception: got %q, want no violation", got)
 			}
 		})
@@ -287,7 +287,7 @@ func TestBrokenHistories(t *testing.T) {
 }
 
 func TestRightHistory(t *testing.T) {
-	got := brokenRules(func(s *scene) {
+	got := brokenRules(func(s *scenario) {
 		s.answer(s.call(), NoSuchProcedure)
 		s.p.Invoke = "first"
 		first := s.callee()

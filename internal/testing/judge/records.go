@@ -67,8 +67,8 @@ type Procedure struct {
 	// Registrations has the confirmed registrations. A test may remove those that have ended.
 	Registrations []*Registration
 
-	// homes holds, for each key, the first invocation of the latest call with that key.
-	homes map[string]*Invocation
+	// latestByKey holds, for each key, the first invocation of the latest call with that key.
+	latestByKey map[string]*Invocation
 }
 
 // Registration is the registration of a procedure by a callee.

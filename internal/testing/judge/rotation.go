@@ -36,14 +36,14 @@ type Rotation struct {
 	order list.List
 	// arrived is a linked list of the newly registered callees that are not yet in order.
 	arrived *callee
-	trouble map[string][]span
+	outages map[string][]span
 	changes int     // number of changes of the callee list
 	calls   int64   // number of ended calls
 	last    *callee // the callee of the last call; nil if that call failed
 	errors  credits
 	// suspected holds the skips that have not been counted yet. They are counted in the order of calls, so that failed calls excuse as many
 	// as possible.
-	suspected []*suspicion
+	suspected []*suspectedSkip
 	// repeated is the number of the last call that is suspected of skipping a callee by repeating the previous one.
 	repeated int64
 	faults   Faults
@@ -103,11 +103,11 @@ type callee struct {
 	// follower caches the callee that correctly got the call after this one. It is valid while agreed equals Rotation.changes.
 	follower  *callee
 	agreed    int
-	suspected []*suspicion
+	suspected []*suspectedSkip
 }
 
-// suspicion is a skip, which counts as a fault if the callee turns out to have been registered.
-type suspicion struct {
+// suspectedSkip is a skip, which counts as a fault if the callee turns out to have been registered.
+type suspectedSkip struct {
 	Fault
 	callee *callee
 	// repeated is set for the first skip of a call that went to the same callee as the previous call.
@@ -115,15 +115,15 @@ type suspicion struct {
 	// owedSince is the number of the last call up to which the skipped callee had missed no turn.
 	owedSince   int64
 	windowStart int64
-	verdict     verdict
+	skipState   skipState
 }
 
-type verdict uint8
+type skipState uint8
 
 const (
-	open    verdict = iota
-	there           // the callee was registered when it was skipped
-	leaving         // the callee may already have been leaving when it was skipped
+	open       skipState = iota
+	registered           // the callee was registered when it was skipped
+	leaving              // the callee may already have been leaving when it was skipped
 )
 
 // Add takes the next operation. Register and Unregister count from their answer; a Register that
@@ -138,7 +138,7 @@ func (r *Rotation) Add(op history.Op) {
 	case history.Call:
 		r.call(op)
 	case history.Trouble:
-		r.troubled(op)
+		r.addOutage(op)
 	}
 }
 
@@ -182,18 +182,18 @@ func (r *Rotation) unregister(op history.Op) {
 	r.changes++
 }
 
-func (r *Rotation) troubled(op history.Op) {
-	if r.trouble == nil {
-		r.trouble = map[string][]span{}
+func (r *Rotation) addOutage(op history.Op) {
+	if r.outages == nil {
+		r.outages = map[string][]span{}
 	}
-	spans := r.trouble[op.Replica]
+	spans := r.outages[op.Replica]
 	for i := range spans {
 		if spans[i].start == op.Start {
 			spans[i].end = op.End
 			return
 		}
 	}
-	r.trouble[op.Replica] = append(spans, span{op.Start, op.End})
+	r.outages[op.Replica] = append(spans, span{op.Start, op.End})
 }
 
 func (r *Rotation) call(op history.Op) {
@@ -271,7 +271,7 @@ func (r *Rotation) sink(c *callee) {
 
 // suspect notes that a callee was passed over when another one answered call n.
 func (r *Rotation) suspect(c, by *callee, windowStart, n int64, op history.Op) {
-	s := &suspicion{
+	s := &suspectedSkip{
 		Fault:     Fault{Callee: c.id, For: by.id, Call: n, At: op.End},
 		callee:    c,
 		repeated:  by.turn == n-1 && r.repeated != n,
@@ -282,8 +282,8 @@ func (r *Rotation) suspect(c, by *callee, windowStart, n int64, op history.Op) {
 	}
 	c.suspected = append(c.suspected, s)
 	r.suspected = append(r.suspected, s)
-	if len(r.suspected) > maxSuspected && r.suspected[0].verdict == open {
-		r.suspected[0].verdict = there
+	if len(r.suspected) > maxSuspected && r.suspected[0].skipState == open {
+		r.suspected[0].skipState = registered
 		r.judge()
 	}
 	r.mark(c, n)
@@ -324,10 +324,10 @@ func (r *Rotation) prove(c *callee, until int64) {
 		return
 	}
 	for _, s := range c.suspected {
-		if s.verdict == open {
-			s.verdict = there
+		if s.skipState == open {
+			s.skipState = registered
 			if s.At > until {
-				s.verdict = leaving
+				s.skipState = leaving
 			}
 		}
 	}
@@ -337,12 +337,12 @@ func (r *Rotation) prove(c *callee, until int64) {
 
 // judge counts each suspected skip that has been decided as a fault or as excused, in the order of calls.
 func (r *Rotation) judge() {
-	for len(r.suspected) > 0 && r.suspected[0].verdict != open {
+	for len(r.suspected) > 0 && r.suspected[0].skipState != open {
 		s := r.suspected[0]
 		r.suspected[0], r.suspected = nil, r.suspected[1:]
 		switch {
-		case s.verdict == leaving:
-		case r.inTrouble(s.callee, s.windowStart, s.At), r.errors.use(s.owedSince, s.Call):
+		case s.skipState == leaving:
+		case r.hadOutage(s.callee, s.windowStart, s.At), r.errors.use(s.owedSince, s.Call):
 			r.faults.Excused++
 		default:
 			r.faults.PassedOver++
@@ -356,8 +356,8 @@ func (r *Rotation) judge() {
 	}
 }
 
-func (r *Rotation) inTrouble(c *callee, from, to int64) bool {
-	spans := r.trouble[c.replica]
+func (r *Rotation) hadOutage(c *callee, from, to int64) bool {
+	spans := r.outages[c.replica]
 	for i := len(spans) - 1; i >= 0; i-- {
 		if spans[i].start <= to && from <= spans[i].end {
 			return true

@@ -9,33 +9,33 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// tape builds a history of sequential operations, each of which takes one unit of time.
-type tape struct {
+// historyBuilder builds a history of sequential operations, each of which takes one unit of time.
+type historyBuilder struct {
 	now int64
 	ops []history.Op
 }
 
-func (t *tape) add(op history.Op) *history.Op {
+func (t *historyBuilder) add(op history.Op) *history.Op {
 	op.Procedure, op.Start, op.End = "p", t.now+1, t.now+2
 	t.now += 2
 	t.ops = append(t.ops, op)
 	return &t.ops[len(t.ops)-1]
 }
 
-func (t *tape) registers(ids ...int64) {
+func (t *historyBuilder) registers(ids ...int64) {
 	for _, id := range ids {
 		t.add(history.Op{Kind: history.Register, Policy: "roundrobin", Callee: id, Replica: replicaOf(id)})
 	}
 }
 
-func (t *tape) ends(ids ...int64) {
+func (t *historyBuilder) ends(ids ...int64) {
 	for _, id := range ids {
 		t.add(history.Op{Kind: history.Unregister, Callee: id, Replica: replicaOf(id)})
 	}
 }
 
 // calls adds one call for each id, answered by that registration. The id 0 adds a failed call.
-func (t *tape) calls(ids ...int64) {
+func (t *historyBuilder) calls(ids ...int64) {
 	for _, id := range ids {
 		op := history.Op{Kind: history.Call, Callee: id}
 		if id == 0 {
@@ -50,20 +50,20 @@ func replicaOf(id int64) string { return string(rune('a' + id%3)) }
 func TestRotationFinds(t *testing.T) {
 	tests := []struct {
 		name     string
-		play     func(*tape)
+		build    func(*historyBuilder)
 		passed   int64
 		repeated int64
 		excused  int64
 	}{
-		{name: "no fault in a correct rotation", play: func(h *tape) {
+		{name: "no fault in a correct rotation", build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 2, 3, 1)
 		}},
-		{name: "no fault if the rotation starts in the middle", play: func(h *tape) {
+		{name: "no fault if the rotation starts in the middle", build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(2, 3, 1, 2, 3)
 		}},
-		{name: "no fault if callees register and leave", play: func(h *tape) {
+		{name: "no fault if callees register and leave", build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2)
 			h.registers(4)
@@ -75,61 +75,61 @@ func TestRotationFinds(t *testing.T) {
 			h.registers(5)
 			h.calls(5, 1, 5)
 		}},
-		{name: "a callee that is passed over", passed: 1, play: func(h *tape) {
+		{name: "a callee that is passed over", passed: 1, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 3, 1, 2, 3)
 		}},
-		{name: "a callee that is never called", passed: 2, play: func(h *tape) {
+		{name: "a callee that is never called", passed: 2, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 3, 1, 3, 1)
 		}},
-		{name: "a callee that is repeated", passed: 1, repeated: 1, play: func(h *tape) {
+		{name: "a callee that is repeated", passed: 1, repeated: 1, build: func(h *historyBuilder) {
 			h.registers(1, 2)
 			h.calls(1, 2, 2, 1, 2)
 		}},
-		{name: "callees that change places", passed: 3, play: func(h *tape) {
+		{name: "callees that change places", passed: 3, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
 			// Callees 1, 3 and 2 are each skipped once. The last two calls are in order again.
 			h.calls(2, 1, 3, 1)
 		}},
-		{name: "a new callee that is not placed last", passed: 4, play: func(h *tape) {
+		{name: "a new callee that is not placed last", passed: 4, build: func(h *historyBuilder) {
 			h.registers(1, 2)
 			h.calls(1, 2)
 			h.registers(3)
 			h.calls(1, 3, 2, 1) // each of these calls skips one callee
 		}},
-		{name: "a rotation that starts anew when the list changes", passed: 3, play: func(h *tape) {
+		{name: "a rotation that starts anew when the list changes", passed: 3, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1)
 			h.registers(4)
 			h.calls(1, 2, 3, 4, 1) // the rotation restarts at callee 1, although callee 2 was next
 		}, repeated: 1},
-		{name: "no fault if a failed call explains a missing turn", excused: 1, play: func(h *tape) {
+		{name: "no fault if a failed call explains a missing turn", excused: 1, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 0, 3, 1, 2, 3)
 		}},
-		{name: "no fault if a failed call used no turn", play: func(h *tape) {
+		{name: "no fault if a failed call used no turn", build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 0, 1, 0, 2, 3)
 		}},
-		{name: "two missing turns for one failed call", passed: 1, excused: 1, play: func(h *tape) {
+		{name: "two missing turns for one failed call", passed: 1, excused: 1, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 0, 1, 2, 3)
 		}},
-		{name: "no fault if the skipped callee was leaving", play: func(h *tape) {
+		{name: "no fault if the skipped callee was leaving", build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
 			h.add(history.Op{Kind: history.Unregister, Callee: 2}).End = 1000
 			h.calls(1, 3, 1, 3, 1)
 		}},
-		{name: "a callee that was passed over before it left", passed: 1, play: func(h *tape) {
+		{name: "a callee that was passed over before it left", passed: 1, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 3, 1)
 			h.ends(2)
 			h.calls(3, 1)
 		}},
-		{name: "no fault if the skipped callee's session was already lost", play: func(h *tape) {
+		{name: "no fault if the skipped callee's session was already lost", build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
 			lost := h.now
@@ -137,7 +137,7 @@ func TestRotationFinds(t *testing.T) {
 			op := h.add(history.Op{Kind: history.Unregister, Callee: 2})
 			op.Start, op.End = lost, history.Never
 		}},
-		{name: "no fault if the skipped callee's replica was unreachable", excused: 2, play: func(h *tape) {
+		{name: "no fault if the skipped callee's replica was unreachable", excused: 2, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3)
 			from := h.now
@@ -145,20 +145,20 @@ func TestRotationFinds(t *testing.T) {
 			h.ops = append(h.ops, history.Op{Kind: history.Trouble, Replica: replicaOf(2), Start: from, End: h.now})
 			h.calls(1, 2, 3)
 		}},
-		{name: "a callee that is skipped while another replica is unreachable", passed: 1, play: func(h *tape) {
+		{name: "a callee that is skipped while another replica is unreachable", passed: 1, build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			h.calls(1, 2, 3, 1, 3)
 			h.ops = append(h.ops, history.Op{Kind: history.Trouble, Replica: replicaOf(3), Start: 0, End: h.now})
 			h.calls(1, 2, 3)
 		}},
-		{name: "no fault before REGISTERED was read", play: func(h *tape) {
+		{name: "no fault before REGISTERED was read", build: func(h *historyBuilder) {
 			h.registers(1, 2)
 			h.calls(1, 2)
 			h.add(history.Op{Kind: history.Register, Callee: 3}).End = h.now + 13
 			// Callee 3 is called once and then skipped, both before its REGISTERED is read.
 			h.calls(1, 2, 3, 1, 2, 1, 2, 3, 1)
 		}},
-		{name: "no fault if the order of registration is unknown", play: func(h *tape) {
+		{name: "no fault if the order of registration is unknown", build: func(h *historyBuilder) {
 			h.registers(1, 2, 3)
 			for i := range h.ops {
 				h.ops[i].Start, h.ops[i].End = 1, h.now
@@ -168,8 +168,8 @@ func TestRotationFinds(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			var h tape
-			test.play(&h)
+			var h historyBuilder
+			test.build(&h)
 			got := RotationOf(h.ops)
 			if got.PassedOver != test.passed || got.Repeated != test.repeated || got.Excused != test.excused {
 				t.Errorf("passed over %d, repeated %d, excused %d; want %d, %d, %d\n%v", got.PassedOver, got.Repeated, got.Excused, test.passed, test.repeated, test.excused, got.First)
@@ -179,7 +179,7 @@ func TestRotationFinds(t *testing.T) {
 }
 
 func TestFaultSaysWhatHappened(t *testing.T) {
-	var h tape
+	var h historyBuilder
 	h.registers(1, 2, 3)
 	h.calls(1, 2, 3, 1, 3, 2)
 	got := RotationOf(h.ops).First
@@ -216,7 +216,7 @@ func TestRotationOfRandomRuns(t *testing.T) {
 	for seed := range uint64(400) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		var r rotation
-		var h tape
+		var h historyBuilder
 		var id int64
 		errs, failed := 0, seed%4 == 1
 		wrongAt := -1
@@ -275,7 +275,7 @@ func judgeRotation(t testing.TB, calls int64) {
 }
 
 func TestTroublesThatOverlappedExcuseNothingAfterTheirEnd(t *testing.T) {
-	h := &tape{}
+	h := &historyBuilder{}
 	h.registers(1, 2, 3)
 	h.calls(1, 2, 3)
 	for _, end := range []int64{history.Never, h.now} {

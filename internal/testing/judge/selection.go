@@ -24,11 +24,11 @@ func (inv *Invocation) noteKey() {
 	if !p.ByKey || c.Key == "" || c.Addressee != nil || len(inv.earlier) > 0 {
 		return
 	}
-	if p.homes == nil {
-		p.homes = map[string]*Invocation{}
+	if p.latestByKey == nil {
+		p.latestByKey = map[string]*Invocation{}
 	}
-	inv.previousOfKey = p.homes[c.Key]
-	p.homes[c.Key] = inv
+	inv.previousOfKey = p.latestByKey[c.Key]
+	p.latestByKey[c.Key] = inv
 }
 
 // CheckKey checks that calls with the same key go to the same callee while the callees stay the same.

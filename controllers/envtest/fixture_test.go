@@ -17,94 +17,94 @@ import (
 	"github.com/wamp-operator/wamp-operator/controllers/resource"
 )
 
-func (w *world) meta(name string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Name: name, Namespace: w.namespace}
+func (fx *fixture) meta(name string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Name: name, Namespace: fx.namespace}
 }
 
-func (w *world) create(objects ...client.Object) {
-	w.t.Helper()
+func (fx *fixture) create(objects ...client.Object) {
+	fx.t.Helper()
 	for _, o := range objects {
-		w.Expect(admin.Create(w.ctx, o)).To(Succeed())
+		fx.Expect(admin.Create(fx.ctx, o)).To(Succeed())
 	}
 }
 
-func (w *world) cluster(name string, replicas int32) *v1alpha1.WampCluster {
-	return &v1alpha1.WampCluster{ObjectMeta: w.meta(name), Spec: v1alpha1.WampClusterSpec{Replicas: ptr.To(replicas)}}
+func (fx *fixture) cluster(name string, replicas int32) *v1alpha1.WampCluster {
+	return &v1alpha1.WampCluster{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampClusterSpec{Replicas: ptr.To(replicas)}}
 }
 
-func (w *world) realm(name, realm, cluster string) *v1alpha1.WampRealm {
-	return &v1alpha1.WampRealm{ObjectMeta: w.meta(name), Spec: v1alpha1.WampRealmSpec{
+func (fx *fixture) realm(name, realm, cluster string) *v1alpha1.WampRealm {
+	return &v1alpha1.WampRealm{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampRealmSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: cluster}, Realm: realm,
 	}}
 }
 
-func (w *world) procedure(name, uri, cluster string, invoke v1alpha1.InvocationPolicy) *v1alpha1.WampProcedure {
-	return &v1alpha1.WampProcedure{ObjectMeta: w.meta(name), Spec: v1alpha1.WampProcedureSpec{
+func (fx *fixture) procedure(name, uri, cluster string, invoke v1alpha1.InvocationPolicy) *v1alpha1.WampProcedure {
+	return &v1alpha1.WampProcedure{ObjectMeta: fx.meta(name), Spec: v1alpha1.WampProcedureSpec{
 		ClusterRef: v1alpha1.ClusterReference{Name: cluster}, Realm: "realm1", URI: uri, Invoke: invoke,
 	}}
 }
 
 // startPods creates running and ready router pods, as the StatefulSet controller would. Their routers report each other as members.
-func (w *world) startPods(cluster string, n int) {
-	w.t.Helper()
+func (fx *fixture) startPods(cluster string, n int) {
+	fx.t.Helper()
 	var members []string
 	for i := range n {
 		members = append(members, fmt.Sprintf("%s-%d", cluster, i))
 	}
 	token := &corev1.Secret{}
-	w.Eventually(func() error {
-		return admin.Get(w.ctx, w.key(resource.AdminSecretName(cluster)), token)
+	fx.Eventually(func() error {
+		return admin.Get(fx.ctx, fx.key(resource.AdminSecretName(cluster)), token)
 	}).Should(Succeed())
 	// There is no controller manager, so mark all present and future generations of the StatefulSet as observed.
 	set := &appsv1.StatefulSet{}
-	w.Eventually(func() error { return admin.Get(w.ctx, w.key(cluster), set) }).Should(Succeed())
+	fx.Eventually(func() error { return admin.Get(fx.ctx, fx.key(cluster), set) }).Should(Succeed())
 	set.Status.ObservedGeneration = 1_000_000
-	w.Expect(admin.Status().Update(w.ctx, set)).To(Succeed())
+	fx.Expect(admin.Status().Update(fx.ctx, set)).To(Succeed())
 	for _, name := range members {
-		f := w.routers.of(name)
+		f := fx.routers.of(name)
 		f.mu.Lock()
 		f.token = string(token.Data[resource.AdminToken])
 		f.state.Members = members
 		f.state.ListHash = "same"
 		f.mu.Unlock()
-		w.startPod(cluster, name)
+		fx.startPod(cluster, name)
 	}
 }
 
-func (w *world) startPod(cluster, name string) {
-	w.t.Helper()
+func (fx *fixture) startPod(cluster, name string) {
+	fx.t.Helper()
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: w.namespace, Labels: resource.Labels(cluster)},
+		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: fx.namespace, Labels: resource.Labels(cluster)},
 		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: resource.ContainerName, Image: routerImage}}},
 	}
-	if w.nodeOf != nil {
-		pod.Spec.NodeName = w.nodeOf(name)
+	if fx.nodeOf != nil {
+		pod.Spec.NodeName = fx.nodeOf(name)
 	}
-	w.create(pod)
+	fx.create(pod)
 	pod.Status = corev1.PodStatus{
 		Phase:      corev1.PodRunning,
 		PodIP:      "127.0.0.1",
 		PodIPs:     []corev1.PodIP{{IP: "127.0.0.1"}},
 		Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}, {Type: corev1.ContainersReady, Status: corev1.ConditionTrue}},
 	}
-	w.Expect(admin.Status().Update(w.ctx, pod)).To(Succeed())
+	fx.Expect(admin.Status().Update(fx.ctx, pod)).To(Succeed())
 }
 
-func (w *world) deletePod(name string) {
-	w.t.Helper()
-	pod := &corev1.Pod{ObjectMeta: w.meta(name)}
-	w.Expect(admin.Delete(w.ctx, pod, client.GracePeriodSeconds(0))).To(Succeed())
+func (fx *fixture) deletePod(name string) {
+	fx.t.Helper()
+	pod := &corev1.Pod{ObjectMeta: fx.meta(name)}
+	fx.Expect(admin.Delete(fx.ctx, pod, client.GracePeriodSeconds(0))).To(Succeed())
 }
 
-func (w *world) key(name string) types.NamespacedName {
-	return types.NamespacedName{Namespace: w.namespace, Name: name}
+func (fx *fixture) key(name string) types.NamespacedName {
+	return types.NamespacedName{Namespace: fx.namespace, Name: name}
 }
 
 // snapshot returns the hash of the snapshot that is published.
-func (w *world) snapshot(cluster string) string {
+func (fx *fixture) snapshot(cluster string) string {
 	secret := &corev1.Secret{}
-	parts := w.parts(cluster)
-	if len(parts) == 0 || admin.Get(w.ctx, w.key(resource.CredentialsName(cluster)), secret) != nil {
+	parts := fx.parts(cluster)
+	if len(parts) == 0 || admin.Get(fx.ctx, fx.key(resource.CredentialsName(cluster)), secret) != nil {
 		return ""
 	}
 	files := map[string][]byte{resource.CredentialsFile: secret.Data[resource.CredentialsFile]}
@@ -115,11 +115,11 @@ func (w *world) snapshot(cluster string) string {
 }
 
 // parts returns the parts of the published snapshot, or nil if they do not all belong to the same snapshot.
-func (w *world) parts(cluster string) (parts [][]byte) {
+func (fx *fixture) parts(cluster string) (parts [][]byte) {
 	n := 1
 	for i := 0; i < n; i++ {
 		cm := &corev1.ConfigMap{}
-		if admin.Get(w.ctx, w.key(resource.SnapshotName(cluster, i)), cm) != nil {
+		if admin.Get(fx.ctx, fx.key(resource.SnapshotName(cluster, i)), cm) != nil {
 			return nil
 		}
 		parts = append(parts, []byte(cm.Data[v1alpha1.SnapshotFileName(i)]))
@@ -133,32 +133,32 @@ func (w *world) parts(cluster string) (parts [][]byte) {
 	return parts
 }
 
-// kubelet makes the first n routers of a cluster report that they serve the currently published snapshot.
-func (w *world) kubelet(cluster string, n int) {
-	w.t.Helper()
-	hash := w.snapshot(cluster)
+// deliverSnapshot makes the first n routers of a cluster report that they serve the currently published snapshot.
+func (fx *fixture) deliverSnapshot(cluster string, n int) {
+	fx.t.Helper()
+	hash := fx.snapshot(cluster)
 	if hash == "" {
 		return // the snapshot is being written, so the routers keep their current one
 	}
 	for i := range n {
-		w.routers.of(fmt.Sprintf("%s-%d", cluster, i)).report(func(s *v1alpha1.RouterReplicaState) { s.Documents.Hash = hash })
+		fx.routers.of(fmt.Sprintf("%s-%d", cluster, i)).report(func(s *v1alpha1.RouterReplicaState) { s.Documents.Hash = hash })
 	}
 }
 
 // served polls a condition, and makes the routers serve the latest snapshot before each poll. Use it if the test does not
 // depend on when the last snapshot is written.
-func (w *world) served(cluster string, n int, o client.Object, kind string) func() metav1.Condition {
-	condition := w.condition(o, kind)
+func (fx *fixture) served(cluster string, n int, o client.Object, kind string) func() metav1.Condition {
+	condition := fx.condition(o, kind)
 	return func() metav1.Condition {
-		w.kubelet(cluster, n)
+		fx.deliverSnapshot(cluster, n)
 		return condition()
 	}
 }
 
 // condition polls a condition of an object. The result is the zero value if the object lacks that condition.
-func (w *world) condition(o client.Object, kind string) func() metav1.Condition {
+func (fx *fixture) condition(o client.Object, kind string) func() metav1.Condition {
 	return func() metav1.Condition {
-		if err := admin.Get(w.ctx, client.ObjectKeyFromObject(o), o); err != nil {
+		if err := admin.Get(fx.ctx, client.ObjectKeyFromObject(o), o); err != nil {
 			return metav1.Condition{Message: err.Error()}
 		}
 		var conditions []metav1.Condition
@@ -180,9 +180,9 @@ func (w *world) condition(o client.Object, kind string) func() metav1.Condition 
 }
 
 // active polls the active callee of a procedure.
-func (w *world) active(p *v1alpha1.WampProcedure) func() string {
+func (fx *fixture) active(p *v1alpha1.WampProcedure) func() string {
 	return func() string {
-		if err := admin.Get(w.ctx, client.ObjectKeyFromObject(p), p); err != nil {
+		if err := admin.Get(fx.ctx, client.ObjectKeyFromObject(p), p); err != nil {
 			return err.Error()
 		}
 		return p.Status.ActiveCallee

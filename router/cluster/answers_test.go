@@ -30,7 +30,7 @@ func TestCallbacksDoNotWaitForTheWritesOfManyAnswers(t *testing.T) {
 			written++
 		})
 		answer := func() { n.replyBatch.Promise(connection) }
-		n.runCallbacks(slices.Repeat([]func(){answer}, maxInlineFlushes+1)) // the bubble deadlocks if this waits
+		n.runCallbacks(slices.Repeat([]func(){answer}, maxInlineFlushes+1)) // If runCallbacks waits for the writes, synctest reports a deadlock.
 		close(slow)
 		n.wg.Wait()
 		if written != maxInlineFlushes+1 {
@@ -55,6 +55,6 @@ func TestAnswersAreWrittenBeforeARevocation(t *testing.T) {
 	(&driver{n}).Output(control.Output{Callbacks: []func(){answer}, Revoked: []registry.RecordKey{{}}})
 	n.runCallbacks(n.callbacks.waiting)
 	if !slices.Equal(order, []string{"written", "revoked"}) {
-		t.Errorf("the order is %v", order)
+		t.Errorf("order = %v, want [written revoked]", order)
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// The pause grows while the goroutine wakes up late, stays below maxPause, and shrinks to the minimum when wake-ups are on time again.
+// The pause of a backoff grows, up to maxPause, while the goroutine wakes up late. It shrinks to the minimum when
+// wake-ups are on time again.
 func TestBackoffFollowsTheProcessors(t *testing.T) {
 	t.Parallel()
 	var p backoff
@@ -15,7 +16,7 @@ func TestBackoffFollowsTheProcessors(t *testing.T) {
 		p.adapt(3 * time.Millisecond)
 	}
 	if p.next != 24*time.Millisecond {
-		t.Errorf("after four late ends the pause is %v", p.next)
+		t.Errorf("pause after four late wake-ups = %v, want 24ms", p.next)
 	}
 	for range 4 {
 		p.adapt(time.Second)
@@ -27,7 +28,7 @@ func TestBackoffFollowsTheProcessors(t *testing.T) {
 		p.adapt(overloadedSchedulingDelay)
 	}
 	if p.next >= minPause {
-		t.Errorf("the pause is still %v", p.next)
+		t.Errorf("pause after 40 timely wake-ups = %v, want less than %v", p.next, minPause)
 	}
 }
 
@@ -41,7 +42,7 @@ func TestBackoffOfAnIdleReplica(t *testing.T) {
 			p.pause(t.Context())
 		}
 		if took := time.Since(began); took != 10*minPause {
-			t.Errorf("ten pauses took %v", took)
+			t.Errorf("ten pauses took %v, want %v", took, 10*minPause)
 		}
 		ended, end := context.WithCancel(t.Context())
 		end()
@@ -49,7 +50,7 @@ func TestBackoffOfAnIdleReplica(t *testing.T) {
 		began = time.Now()
 		p.pause(ended)
 		if took := time.Since(began); took != 0 {
-			t.Errorf("the pause went on for %v after the end", took)
+			t.Errorf("a pause with a canceled context took %v, want 0", took)
 		}
 	})
 }

@@ -62,7 +62,7 @@ func TestBubbleDeath(t *testing.T) {
 			gone := b.settled(test.death)
 			standby := <-found
 			if standby > test.standby {
-				b.failf("new calls went to the lost replica for %v", standby)
+				b.failf("new calls went to the lost replica for %v, want at most %v", standby, test.standby)
 			}
 			t.Logf("calls go to the standby after %v, the replica is gone after %v", standby, gone)
 			b.load.calm()
@@ -158,14 +158,14 @@ func TestBubbleOneWayCut(t *testing.T) {
 			if both {
 				b.net.Cut(to.ip, from.ip)
 			}
-			time.Sleep(time.Second) // the replicas detect the cut
+			time.Sleep(time.Second) // Give the replicas time to detect the cut.
 			took := b.settled(3 * time.Second)
 			t.Logf("%s does not reach %s: one cluster again after %v", from.self.Replica, to.self.Replica, time.Second+took)
 			b.load.calm()
 			time.Sleep(10 * time.Second)
 			b.load.trouble(from, to)
 			b.net.Heal()
-			time.Sleep(6 * time.Second) // direct links replace the relayed ones
+			time.Sleep(6 * time.Second) // Give the replicas time to replace the relayed links with direct ones.
 			b.settled(time.Second)
 			b.load.calm()
 			time.Sleep(3 * time.Second)

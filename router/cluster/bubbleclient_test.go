@@ -96,7 +96,7 @@ func (r *bubbleRouter) Pending(f func(Callee, Caller)) {
 	}
 }
 
-// bubbleCallee answers every call with the number of its session, after a moment.
+// bubbleCallee is a callee that answers every call with its session ID, after a short delay.
 type bubbleCallee struct {
 	plainCallee
 	router  *bubbleRouter
@@ -121,8 +121,8 @@ func (c *bubbleCallee) Deliver(d *Delivery) error {
 	c.router.mu.Lock()
 	c.router.pending[open] = struct{}{}
 	c.router.mu.Unlock()
-	// The delay is never zero: in a bubble, a timer without a delay runs on the runtime's stack, where Go 1.26's race detector may
-	// crash.
+	// The delay is never zero: in a synctest bubble, a timer without a delay runs on the runtime's stack, where Go
+	// 1.26's race detector may crash.
 	time.AfterFunc(time.Duration(1+c.session%8)*500*time.Microsecond, func() {
 		if c.router.ended() {
 			return
@@ -168,7 +168,7 @@ func (l *bubbleLoad) call(n *bubbleNode, uri string) *bubbleCall {
 			return c
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), calls.RouteWait)
-		go func() { // a client stops waiting when its replica ends
+		go func() { // Stop the wait when the caller's replica ends, as a real client would.
 			select {
 			case <-n.router.over:
 				cancel()

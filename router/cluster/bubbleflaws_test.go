@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// The checks of the bubble detect a disabled mechanism: each scenario passes with the mechanism and fails without it.
+// The checks of the in-memory cluster detect a disabled mechanism: each scenario passes with the mechanism and fails
+// without it.
 func TestBubbleNoticesFlaws(t *testing.T) {
 	needFlaws(t)
 	t.Parallel()
@@ -16,7 +17,7 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 			b.load.begin()
 			for range 3 {
 				time.Sleep(time.Second)
-				b.restart(b.nodes[2], false, moves, 20*time.Millisecond) // the other replicas dial this one
+				b.restart(b.nodes[2], false, moves, 20*time.Millisecond) // Restart the last replica, because the other replicas dial it.
 				b.settled(8 * time.Second)
 				b.load.calm()
 				if b.failedAlready() {
@@ -33,17 +34,17 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 	}{
 		// Gossip stops contacting members that have been dead for 30 seconds, so the sides of a longer split never find each other
 		// without rejoining.
-		{"no rejoin", registry.FlawNoRejoin, func(b *bubble) {
+		{"replicas do not rejoin after a long split", registry.FlawNoRejoin, func(b *bubble) {
 			b.splitAndHeal(2, 40*time.Second)
 			b.load.calm()
 			time.Sleep(time.Second)
 		}},
-		// The other replicas mistake the restarted replica for its previous run.
-		{"a name used again at the same address", registry.FlawReusedName, restart(false)},
-		// The other replicas see a name conflict with the previous run.
-		{"a name used again at another address", registry.FlawReusedName, restart(true)},
-		// All members are replaced, including the owner of the rotation.
-		{"a new owner begins the rotation anew", registry.FlawRotationReset, func(b *bubble) {
+		// With a reused member name, the other replicas mistake the restarted replica for its previous process.
+		{"a member name is reused at the same address", registry.FlawReusedName, restart(false)},
+		// With a reused member name, the other replicas see a name conflict with the replica's previous process.
+		{"a member name is reused at another address", registry.FlawReusedName, restart(true)},
+		// The scenario replaces every member, so that the rotation is certain to get a new owner.
+		{"a new owner restarts the rotation", registry.FlawRotationReset, func(b *bubble) {
 			b.load.begin()
 			for _, old := range b.live() {
 				b.add()
@@ -62,15 +63,15 @@ func TestBubbleNoticesFlaws(t *testing.T) {
 			if t.Failed() {
 				return
 			}
-			const worlds = 10 // a seed does not expose the flaw in every run
+			const worlds = 10 // Goroutine scheduling varies, so a single run may not expose the flaw.
 			for i, noticed := 1, ""; noticed == ""; i++ {
 				if i > worlds {
-					t.Fatalf("nobody noticed in %d worlds", worlds)
+					t.Fatalf("no check detected the flaw in %d runs", worlds)
 				}
 				inFlawedBubble(t, 3, test.flaw, test.play, func(b *bubble) {
 					if len(b.failed) > 0 {
 						noticed = b.failed[0]
-						t.Logf("noticed in world %d: %s", i, noticed)
+						t.Logf("detected in run %d: %s", i, noticed)
 					}
 				})
 			}

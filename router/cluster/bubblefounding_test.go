@@ -15,7 +15,7 @@ func TestFounding(t *testing.T) {
 	t.Parallel()
 	for _, seed := range testrun.Seeds(t, 0, 10, 100) {
 		if k := playFounding(t, seed, registry.FlawNone); len(k.failed) > 0 {
-			t.Errorf("%v\n%s", k, testrun.Replay(t, seed))
+			t.Errorf("the cluster did not start correctly: %v\n%s", k, testrun.Replay(t, seed))
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestFoundingNoticesFlaw(t *testing.T) {
 			return
 		}
 	}
-	t.Error("nobody noticed in 20 worlds")
+	t.Error("no check detected the flaw with 20 seeds")
 }
 
 func playFounding(t *testing.T, seed uint64, f registry.Flaw) (k *bubbleKube) {
@@ -54,7 +54,9 @@ func playFounding(t *testing.T, seed uint64, f registry.Flaw) (k *bubbleKube) {
 
 // scale starts the missing pods and waits until all are ready. The pods start at about the same time, but one may start much later.
 func (k *bubbleKube) scale(size int) {
-	late := k.rng.IntN(2 * size) // the pod whose image pull is slow, if below size
+	// late is the number of a pod that starts late, as after a slow image pull. In half of the runs, no pod has that
+	// number.
+	late := k.rng.IntN(2 * size)
 	for i := range size {
 		if k.pods[i] == nil && i != late {
 			k.create(i)

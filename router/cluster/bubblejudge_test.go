@@ -34,7 +34,7 @@ func (l *bubbleLoad) callSomething(n *bubbleNode) {
 	l.mu.Unlock()
 	uneasy := call.uneasy(l)
 	if call.failed && (unharmed || !uneasy && len(before) > 0) {
-		l.b.failf("%s called %s, which has %d callees: %s", n.self.Replica, uri, len(before), got)
+		l.b.failf("%s called %s, which has %d callees, and got %s, want a result", n.self.Replica, uri, len(before), got)
 	}
 	if call.failed || uneasy || uri == "com.random" {
 		return
@@ -42,7 +42,7 @@ func (l *bubbleLoad) callSomething(n *bubbleNode) {
 	// If the callee list changed during the call, either version of it may have been used.
 	after := n.list(uri)
 	if slices.Equal(before, after) && chosen(uri, before) != got {
-		l.b.failf("%s called %s: session %s answered, its list is %v", n.self.Replica, uri, got, before)
+		l.b.failf("%s called %s: session %s answered, want the callee that the policy selects from %v", n.self.Replica, uri, got, before)
 	}
 }
 
@@ -81,7 +81,7 @@ func (l *bubbleLoad) turn() {
 	} else {
 		l.done.Failed++
 		if ok && callees > 0 && (!uneasy || l.unharmed && callees > 1) {
-			l.b.failf("%s called %s, which has %d callees: %s", n.self.Replica, bubbleRotated, callees, got)
+			l.b.failf("%s called %s, which has %d callees, and got %s, want a result", n.self.Replica, bubbleRotated, callees, got)
 		}
 	}
 	op.End = l.now()
@@ -124,14 +124,14 @@ func (l *bubbleLoad) judge() {
 	for _, c := range l.calls {
 		c.mu.Lock()
 		if c.answers != 1 && (c.answers != 0 || !c.at.router.ended()) {
-			l.b.failf("%s called %s and got %d answers", c.at.self.Replica, c.uri, c.answers)
+			l.b.failf("%s called %s and got %d answers, want 1", c.at.self.Replica, c.uri, c.answers)
 		}
 		c.mu.Unlock()
 	}
 	l.rotation.Finish()
 	faults := l.rotation.Faults()
 	for _, fault := range faults.First {
-		l.b.failf("the rotation jumped: %v", fault)
+		l.b.failf("the round-robin order was violated: %v", fault)
 	}
 	l.done.Turns = int(faults.Answered)
 	l.b.t.Logf("%d nodes, seed %d, %v: %+v", len(l.b.nodes), l.b.seed, time.Since(l.b.start).Round(time.Millisecond), l.done)

@@ -27,12 +27,12 @@ const (
 type dnsMode int
 
 const (
-	dnsFresh  dnsMode = iota // the current addresses
-	dnsCached                // a cached answer, even an empty one, until it expires
-	dnsPartly                // a random subset of the addresses
-	dnsNew                   // only pods that were created since the last change
-	dnsEmpty                 // no such host
-	dnsDown                  // no answer at all
+	dnsFresh  dnsMode = iota // returns the current addresses
+	dnsCached                // returns a cached answer, even an empty one, until it expires
+	dnsPartly                // returns a random subset of the addresses
+	dnsNew                   // returns only the pods that were created since the last change
+	dnsEmpty                 // fails with "no such host"
+	dnsDown                  // lets each lookup time out
 	dnsModes
 )
 
@@ -56,8 +56,8 @@ type bubbleKube struct {
 	cachedAt  time.Time
 	endpoints []kubeChange[[]string]         // history of the published addresses
 	lag       map[*memnet.Host]time.Duration // lag of kube-proxy on each pod's node
-	noHairpin bool                           // a pod cannot reach itself through the Service
-	prompt    bool                           // new pods always get the current ConfigMap
+	noHairpin bool                           // if true, a pod cannot reach itself through the Service
+	prompt    bool                           // if true, new pods always get the current ConfigMap
 	config    []kubeChange[founding.Peers]
 	failed    []string
 }
@@ -147,7 +147,7 @@ func (k *bubbleKube) balance(from *memnet.Host, address string) (string, error) 
 	}
 	ip := ips[k.net.IntN(len(ips))]
 	if ip == from.IP() && k.noHairpin {
-		return "10.255.255.255:1", nil // an address of the in-memory network without a host
+		return "10.255.255.255:1", nil // No host of the in-memory network has this address, so the dial fails.
 	}
 	return net.JoinHostPort(ip, fmt.Sprint(memnet.GossipPort)), nil
 }
@@ -186,7 +186,7 @@ func (h kubeHost) Resolve(ctx context.Context, name string) ([]string, error) {
 	return ips, nil
 }
 
-// tell writes the ConfigMap.
+// tell writes the replica count and the founder to the simulated ConfigMap.
 func (k *bubbleKube) tell(replicas int, founder member.ID) {
 	k.logf("the ConfigMap says %d replicas, founder %q", replicas, founder)
 	k.config = append(k.config, kubeChange[founding.Peers]{time.Now(), founding.Peers{
@@ -275,7 +275,7 @@ func (k *bubbleKube) judge() {
 	for _, a := range ready {
 		for _, b := range ready {
 			if seen := a.Members(); !slices.Contains(seen, fmt.Sprintf("demo-%d", b.number)) && len(k.failed) < 5 {
-				k.failed = append(k.failed, fmt.Sprintf("%.2fs: demo-%d and demo-%d are ready in separate dealers: the one sees %v, the other %v",
+				k.failed = append(k.failed, fmt.Sprintf("%.2fs: demo-%d and demo-%d are ready in separate dealers: the first has the members %v, the second %v",
 					time.Since(k.start).Seconds(), a.number, b.number, seen, b.Members()))
 			}
 		}
@@ -297,7 +297,7 @@ func (k *bubbleKube) settled(most time.Duration) time.Duration {
 			return time.Since(began)
 		}
 		if time.Since(began) > most {
-			k.failed = append(k.failed, fmt.Sprintf("%.2fs: not after %v: %s", time.Since(k.start).Seconds(), most, waiting))
+			k.failed = append(k.failed, fmt.Sprintf("%.2fs: timed out after %v: %s", time.Since(k.start).Seconds(), most, waiting))
 			return most
 		}
 		k.pass(50 * time.Millisecond)

@@ -37,8 +37,8 @@ type bubbleLoad struct {
 	rotation judge.Rotation
 	// excuses are the ongoing faults that have been reported to the rotation check.
 	excuses []history.Op
-	// uneasy is true during a fault of the replicas in troubled, or of the network between groups. eras counts the changes of that
-	// state.
+	// uneasy is true while a replica in troubled has a fault or the network is split. eras counts the changes of that
+	// state, so that a call can detect a fault that began or ended while it was open.
 	uneasy   bool
 	eras     int
 	troubled map[int]bool
@@ -119,7 +119,7 @@ func (l *bubbleLoad) calm() {
 	clear(l.group)
 }
 
-// demand makes every later call of a procedure with several callees count as a failure if it fails, even during faults.
+// demand requires all later calls of procedures with several callees to succeed, even during faults.
 func (l *bubbleLoad) demand() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -199,7 +199,7 @@ func (l *bubbleLoad) leave(n *bubbleNode) {
 	for n.router.busy() {
 		time.Sleep(time.Millisecond)
 	}
-	time.Sleep(20 * time.Millisecond) // time to send the last answers
+	time.Sleep(20 * time.Millisecond) // Give the replica time to send the last answers.
 }
 
 // keepRegistered registers a callee, and retries after each refusal.
@@ -212,7 +212,7 @@ func (l *bubbleLoad) keepRegistered(n *bubbleNode, uri string, invoke registry.P
 	}
 }
 
-// register registers a new session; the error is the cluster's refusal.
+// register registers a procedure for a new session. It returns an error if the cluster refuses or does not answer.
 func (l *bubbleLoad) register(n *bubbleNode, uri string, invoke registry.Policy) (*bubbleCallee, error) {
 	l.mu.Lock()
 	l.sessions++
@@ -281,7 +281,7 @@ func (l *bubbleLoad) newProcedure() {
 			switch {
 			case !ok || !before || !l.fine(m, n) || got == strconv.Itoa(int(c.session)):
 			case invoke == registry.RoundRobin && got == wamp.ErrCanceled && call.uneasy(l):
-				// The owner of the procedure was affected by the fault.
+				// This error is allowed, because the fault may have hit the replica that owns the rotation.
 			default:
 				l.b.failf("%s (%s) was confirmed at %s; a call from %s was answered with %s; its list there is %v, here %v",
 					uri, invoke, n.self.Replica, m.self.Replica, got, m.list(uri), n.list(uri))
@@ -325,7 +325,7 @@ func (l *bubbleLoad) contest() {
 	l.done.Singles++
 	l.mu.Unlock()
 	if easy && len(won) != 1 {
-		l.b.failf("%s was granted %d times", uri, len(won))
+		l.b.failf("%s was granted %d times, want once", uri, len(won))
 	}
 	for i := range at {
 		for j := range i {

@@ -17,7 +17,7 @@ import (
 type orderly struct {
 	plainCallee
 	mu    sync.Mutex
-	last  map[uint64]uint64 // by caller
+	last  map[uint64]uint64 // number of the last call that arrived from each caller
 	early map[Caller]*Delivery
 	wrong []string
 	calls int
@@ -72,9 +72,9 @@ func TestBubbleCallsInOrder(t *testing.T) {
 	for _, n := range []int{3, 5} {
 		inBubble(t, n, func(b *bubble) {
 			if wrong, kept := b.callInOrder(n); len(wrong) > 0 {
-				b.failf("%d calls came too late, the first: %s", len(wrong), wrong[0])
+				b.failf("%d calls arrived out of order, want none; the first: %s", len(wrong), wrong[0])
 			} else if kept == 0 {
-				b.failf("no call had to be kept back: the test shows nothing")
+				b.failf("no call was held back, so the test did not exercise the ordering")
 			}
 		})
 	}
@@ -85,7 +85,7 @@ func TestOrderNoticesFlaw(t *testing.T) {
 	t.Parallel()
 	inFlawedBubble(t, 3, registry.FlawNoMarks, func(b *bubble) {
 		if wrong, _ := b.callInOrder(3); len(wrong) == 0 {
-			t.Error("without marks all calls are in order as well")
+			t.Error("all calls arrived in order without order markers, want some out of order")
 		}
 	}, func(*bubble) {})
 }

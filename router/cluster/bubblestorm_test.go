@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-var bubbleStorm = flag.Duration("bubble.storm", 16*time.Second, "how long the storm over five whole nodes lasts; over nine half as long")
+var bubbleStorm = flag.Duration("bubble.storm", 16*time.Second, "duration of the random faults with five nodes; with nine nodes, half of it")
 
 // The cluster recovers from each fault of a random series.
 func TestBubbleStorm(t *testing.T) {
@@ -25,7 +25,7 @@ func TestBubbleStorm(t *testing.T) {
 				what := b.misfortune()
 				took := b.settled(6 * time.Second)
 				if b.failedAlready() {
-					b.failf("after: %s, settled in %v", what, took)
+					b.failf("the last fault was: %s; the cluster settled in %v", what, took)
 					return
 				}
 				b.load.calm()

@@ -24,7 +24,7 @@ type bubble struct {
 	net   *memnet.Net
 	rng   *rand.Rand
 	flaw  registry.Flaw
-	keys  [][]byte // encrypt gossip and links; set for every third seed
+	keys  [][]byte // encryption keys for gossip and links; set for every third seed
 	start time.Time
 	load  *bubbleLoad
 	moved int // number of restarts at a new address
@@ -34,7 +34,7 @@ type bubble struct {
 	failed []string
 }
 
-// bubbleNode is one run of a replica.
+// bubbleNode is one replica of the in-memory cluster, from its start until it stops. A restart creates a new value.
 type bubbleNode struct {
 	*Node
 	number int
@@ -49,19 +49,19 @@ func inBubble(t *testing.T, n int, play func(b *bubble)) {
 	t.Helper()
 	inFlawedBubble(t, n, registry.FlawNone, play, func(b *bubble) {
 		if len(b.failed) > 0 {
-			t.Errorf("%d nodes (what the scheduler decides does not repeat):\n%s", n, strings.Join(b.failed, "\n"))
+			t.Errorf("checks failed with %d nodes (the seed does not reproduce goroutine scheduling):\n%s", n, strings.Join(b.failed, "\n"))
 		}
 	})
 }
 
-// inFlawedBubble is like inBubble, but disables the mechanism f in all nodes, and leaves the verdict on each run to judge.
+// inFlawedBubble is like inBubble, but disables the mechanism f in all nodes, and calls judge to evaluate each run.
 func inFlawedBubble(t *testing.T, n int, f registry.Flaw, play, judge func(b *bubble)) {
 	t.Helper()
 	for _, given := range testrun.Seeds(t, 1, 1, 1) {
 		if t.Failed() {
 			return
 		}
-		seed := given + uint64(n) - 1 // clusters of different sizes get different worlds
+		seed := given + uint64(n) - 1 // Give each cluster size a different seed.
 		synctest.Test(t, func(t *testing.T) {
 			testrun.ReplayOnFailure(t, given)
 			b := newBubble(t, seed)
@@ -143,7 +143,7 @@ func (b *bubble) live() []*bubbleNode {
 	return slices.DeleteFunc(slices.Clone(b.nodes), func(n *bubbleNode) bool { return n.dead })
 }
 
-// kill stops a replica abruptly. If dark, peers get no reset.
+// kill stops a replica abruptly. If dark is true, its connections are not reset, as after a power failure.
 func (b *bubble) kill(n *bubbleNode, dark bool) {
 	b.load.over(n)
 	n.host.Kill(dark)
@@ -181,7 +181,7 @@ func (b *bubble) within(most time.Duration, what string, check func() error) tim
 			return time.Since(start)
 		}
 		if time.Since(start) >= most {
-			b.failf("%s: not after %v: %v", what, most, err)
+			b.failf("waiting for %s: timed out after %v: %v", what, most, err)
 			return most
 		}
 		time.Sleep(10 * time.Millisecond)
@@ -206,7 +206,7 @@ func (b *bubble) together() error {
 			return fmt.Errorf("%s has not joined", n.self.Replica)
 		}
 		if seen := n.Members(); !slices.Equal(seen, names) {
-			return fmt.Errorf("%s counts %v, there are %v", n.self.Replica, seen, names)
+			return fmt.Errorf("%s has the members %v, want %v", n.self.Replica, seen, names)
 		}
 		if avoided := n.avoided(); len(avoided) > 0 {
 			return fmt.Errorf("%s sends no new calls to %v", n.self.Replica, avoided)
@@ -240,7 +240,7 @@ func (b *bubble) end() {
 	for end := time.Now().Add(calls.RouteWait + 5*time.Second); b.load.unanswered() > 0 && time.Now().Before(end); {
 		time.Sleep(100 * time.Millisecond)
 	}
-	time.Sleep(100 * time.Millisecond) // a duplicate answer would arrive now
+	time.Sleep(100 * time.Millisecond) // Give duplicate answers time to arrive.
 	b.load.judge()
 }
 

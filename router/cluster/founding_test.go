@@ -20,7 +20,7 @@ func inKube(t *testing.T, play func(k *bubbleKube)) {
 		play(k)
 		k.stop()
 		if len(k.failed) > 0 {
-			t.Error(k)
+			t.Errorf("the scenario failed: %v", k)
 		}
 	})
 }
@@ -38,7 +38,7 @@ func TestStartWithCachedDNS(t *testing.T) {
 		for range 2 {
 			k.launch(0, 1, 2)
 			if took := k.settled(10 * time.Second); took > 5*time.Second {
-				t.Errorf("all are ready after %v", took)
+				t.Errorf("all replicas were ready after %v, want at most 5s", took)
 			}
 			k.pass(time.Second)
 			k.remove(false, 0, 1, 2)
@@ -60,7 +60,7 @@ func TestReplacedIsReadyAtOnce(t *testing.T) {
 			k.pass(2 * time.Second)
 			k.launch(1)
 			if took := k.settled(10 * time.Second); took > time.Second {
-				t.Errorf("DNS %d: ready after %v", mode, took)
+				t.Errorf("DNS mode %d: the replica was ready after %v, want at most 1s", mode, took)
 			}
 		})
 	}
@@ -80,13 +80,13 @@ func TestReplacedIsReadyAtOnceUnguided(t *testing.T) {
 		k.remove(false, 1)
 		k.launch(1)
 		if took := k.settled(10 * time.Second); took > 3*time.Second {
-			t.Errorf("ready after %v", took)
+			t.Errorf("the replica was ready after %v, want at most 3s", took)
 		}
 	})
 }
 
-// When a majority is replaced at once, the new replicas join the remaining one and found no second dealer, even if DNS lists only new
-// pods.
+// When a majority is replaced at once, the new replicas join the remaining one instead of forming a second cluster,
+// even if DNS lists only new pods.
 func TestMinorityThatServesIsFound(t *testing.T) {
 	t.Parallel()
 	inKube(t, func(k *bubbleKube) {
@@ -112,15 +112,15 @@ func TestFounderBegins(t *testing.T) {
 		k.pass(2 * time.Minute)
 		alone := k.pods[2]
 		if why := alone.Waiting(); alone.Joined() || !strings.Contains(why, "1 of 3") || !strings.Contains(why, "DNS does not answer for "+kubeName) {
-			t.Errorf("joined %v, waiting: %s", alone.Joined(), why)
+			t.Errorf("Joined = %v, Waiting = %s; want false, and a reason that names 1 of 3 replicas and the DNS failure", alone.Joined(), why)
 		}
 		if l := alone.Lookup(); l.Error != "DNS does not answer for "+kubeName {
-			t.Errorf("lookup: %+v", l)
+			t.Errorf("Lookup = %+v, want the error that DNS does not answer", l)
 		}
 		k.tell(3, alone.self.ID)
 		k.settled(90 * time.Second)
 		if alone.Waiting() != "" {
-			t.Errorf("it serves and waits: %s", alone.Waiting())
+			t.Errorf("Waiting of a serving replica = %s, want none", alone.Waiting())
 		}
 		k.launch(0)
 		k.settled(5 * time.Second)

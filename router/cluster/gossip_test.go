@@ -25,7 +25,7 @@ func TestProbeFindsLostChange(t *testing.T) {
 		for range 20 {
 			a.step(func(m *control.Machine) {
 				p := m.Peer(b.self.ID)
-				p.Linked = false // the change is not sent to this peer
+				p.Linked = false // Mark the peer as unlinked, so that the change is not sent to it.
 				m.InsertOwn(registry.Record{Key: registry.RecordKey{Kind: registry.TestamentRecord, Realm: "realm1", URI: fmt.Sprint(m.Own.Version), Session: 1}}, nil)
 				m.FlushOwn()
 				p.Linked = true
@@ -39,7 +39,7 @@ func TestProbeFindsLostChange(t *testing.T) {
 					break
 				}
 				if time.Since(start) > time.Second {
-					t.Fatal("a copy is behind for a second")
+					t.Fatal("the peer's copy of the list is still outdated after a second")
 				}
 				time.Sleep(time.Millisecond)
 			}
@@ -58,7 +58,7 @@ func TestProbeFindsLostChange(t *testing.T) {
 func TestGossipRepairsARegistrationList(t *testing.T) {
 	t.Parallel()
 	inBubble(t, 3, func(b *bubble) {
-		time.Sleep(5 * time.Second) // the bubble's own callees register
+		time.Sleep(5 * time.Second) // Wait until the callees of the background load have registered.
 		source := b.nodes[0]
 		missed := b.nodes[1]
 		record := registry.Record{Key: registry.RecordKey{Realm: bubbleRealm, URI: "com.lost", Session: 1 << 40}, Stamp: 1, Invoke: registry.RoundRobin}
@@ -78,7 +78,7 @@ func TestGossipRepairsARegistrationList(t *testing.T) {
 			})
 			time.Sleep(100 * time.Millisecond)
 			if len(missed.list(record.Key.URI)) == change.callees {
-				b.failf("the %s was not lost", change.name)
+				b.failf("the %s arrived, although the test dropped its message", change.name)
 			}
 			b.settled(3 * time.Second)
 			if got := len(missed.list(record.Key.URI)); got != change.callees {

@@ -68,13 +68,13 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 			callers = append(callers, c)
 			payload := wamp.MustPayload(wamp.MessagePack, []any{fmt.Sprint(i)}, nil)
 			if w := realm.Call(&Call{URI: "x.held", Caller: c, Payload: payload}); w != nil {
-				t.Fatal("the call holds up its caller")
+				t.Fatal("Call returned a Waiter, want a held call not to block its caller")
 			}
-			clear(payload.Args) // a session reuses its read buffer
+			clear(payload.Args) // Overwrite the payload, as a session does when it reuses its read buffer.
 			time.Sleep(10 * time.Millisecond)
 		}
 		if calls, queues := n.parked(); calls != 100 || queues != 1 {
-			t.Errorf("%d calls are parked under %d URIs", calls, queues)
+			t.Errorf("%d calls wait in %d queues, want 100 in 1", calls, queues)
 		}
 		callee := &lister{}
 		if err := register(t, realm, "x.held", registry.Single, 1, callee); err != nil {
@@ -82,15 +82,15 @@ func TestHeldCallsGoOnInOrder(t *testing.T) {
 		}
 		synctest.Wait()
 		if took := time.Since(began); took > 1100*time.Millisecond {
-			t.Errorf("that took %v", took)
+			t.Errorf("making and delivering the calls took %v, want at most 1.1s", took)
 		}
 		for i, c := range callers {
 			if got := c.wait(t); got != fmt.Sprint(i) || callee.got[i] != got {
-				t.Fatalf("call %d got the answer %q, the callee got %v", i, got, callee.got)
+				t.Fatalf("call %d got the answer %q, the callee got %v; want the call numbers in order", i, got, callee.got)
 			}
 		}
 		if calls, queues := n.parked(); calls+queues != 0 || n.calls.QueueCount() != 0 {
-			t.Errorf("%d calls are left under %d URIs", calls, queues)
+			t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 		}
 	})
 }
@@ -106,19 +106,19 @@ func TestHoldRunsOut(t *testing.T) {
 			got := <-a
 			args, _, _ := got.Payload.Decode()
 			if said := args[0].(string); got.Error != wamp.ErrNoSuchProcedure || !strings.Contains(said, "within 5s, the hold") {
-				t.Errorf("%s %q", got.Error, said)
+				t.Errorf("error = %s %q, want no_such_procedure with a text that names the hold of 5s", got.Error, said)
 			}
 			if took := time.Since(began); took != 5*time.Second {
-				t.Errorf("that took %v", took)
+				t.Errorf("the call failed after %v, want 5s", took)
 			}
 		}
 		other := make(answered, 1)
 		realm.Call(&Call{URI: "x.other", Caller: other})
 		if got := other.wait(t); got != wamp.ErrNoSuchProcedure {
-			t.Errorf("a call that is not to be held: %s", got)
+			t.Errorf("a call of a procedure without a hold got %s, want no_such_procedure", got)
 		}
 		if calls, queues := n.parked(); calls+queues != 0 {
-			t.Errorf("%d calls are left under %d URIs", calls, queues)
+			t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 		}
 	})
 }
@@ -140,16 +140,16 @@ func TestHeldCallIsTakenBack(t *testing.T) {
 			realm.Cancel(c.number, i)
 			if i.Mode == Kill {
 				if got := c.wait(t); got != wamp.ErrCanceled {
-					t.Fatalf("killed: %s", got)
+					t.Fatalf("a call canceled with mode Kill got %s, want %s", got, wamp.ErrCanceled)
 				}
 			}
 		}
 		if calls, _ := n.parked(); calls != 1 {
-			t.Errorf("%d calls are left", calls)
+			t.Errorf("%d calls are left, want 1", calls)
 		}
 		realm.Cancel(callers[999].number, &Interruption{Caller: callers[999]})
 		if calls, queues := n.parked(); calls+queues != 0 || n.calls.QueueCount() != 0 {
-			t.Errorf("%d calls are left under %d URIs", calls, queues)
+			t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 		}
 	})
 }
@@ -182,7 +182,7 @@ func TestPatternsHoldWhatTheyMatch(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := a.wait(t); got != test.want {
-				t.Errorf("%v %s, then %v %s: %s, want %s", test.declared, test.pattern, test.comes, test.by, got, test.want)
+				t.Errorf("declared %v %s, registered %v %s: the call got %s, want %s", test.declared, test.pattern, test.comes, test.by, got, test.want)
 			}
 		})
 	}
@@ -203,14 +203,14 @@ func TestHeldCallsAreNotOvertaken(t *testing.T) {
 		realm.Call(&Call{URI: "x.held", Caller: second})
 		time.Sleep(100 * time.Millisecond)
 		if len(first)+len(second) != 0 {
-			t.Fatal("answered by a callee without room")
+			t.Fatal("a call was answered while the callee was busy, want it to wait")
 		}
 		callee.mu.Lock()
 		callee.fail = nil
 		callee.mu.Unlock()
 		for _, a := range []answered{first, second} {
 			if got := a.wait(t); got != "callee" {
-				t.Errorf("the call ended with %s", got)
+				t.Errorf("the call ended with %s, want the callee's result", got)
 			}
 		}
 	})

@@ -30,7 +30,7 @@ func TestCalleeCountsAllocateNothingForAProcedure(t *testing.T) {
 		}
 	})
 	if counted != procedures || callees != 2*procedures || allocations > procedures/3 {
-		t.Errorf("%d procedures with %d callees were counted in %.0f allocations", counted, callees, allocations)
+		t.Errorf("counted %d procedures and %d callees in %.0f allocations, want %d and %d in at most %d", counted, callees, allocations, procedures, 2*procedures, procedures/3)
 	}
 }
 

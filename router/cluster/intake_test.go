@@ -52,7 +52,7 @@ func TestRegistrationsWaitForRoom(t *testing.T) {
 			t.Errorf("%d of %d registrations were granted, %d refused", granted.Load(), sessions*each, refused.Load())
 		}
 		if most.Load() > core.MaxPending {
-			t.Errorf("the machine worked on %d requests at once", most.Load())
+			t.Errorf("the state machine had %d pending requests, want at most %d", most.Load(), core.MaxPending)
 		}
 		for s := range sessions {
 			if s > 0 {

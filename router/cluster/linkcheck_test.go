@@ -17,7 +17,7 @@ func TestLinkIsCheckedWhileItLacksAConfirmation(t *testing.T) {
 			t.Helper()
 			got := needsLinkCheck(m, registry.MonotonicNanos(time.Now()))
 			if got != want {
-				t.Errorf("%s: needsLinkCheck is %t", state, got)
+				t.Errorf("%s: needsLinkCheck = %t, want %t", state, got, want)
 			}
 		}
 		expect(false, "no link")

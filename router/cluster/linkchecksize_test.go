@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/memnet"
 )
 
-// The answer to a link check must not overtake the announcement of a larger size.
+// The answer to a link check must not overtake the announcement of a larger cluster size.
 func TestGrownRouterAnswersLinkChecksAfterAConfirmedHeartbeat(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

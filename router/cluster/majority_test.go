@@ -25,7 +25,7 @@ func TestMinorityRefuses(t *testing.T) {
 		{URI: "com.example.rotate", Invoke: registry.RoundRobin}, {URI: "com.example.first", Invoke: registry.First},
 	} {
 		if err := register(t, here, r.URI, r.Invoke, wamp.ID(i+1), callee); err != nil {
-			t.Fatalf("with all replicas there: %v", err)
+			t.Fatalf("registering while all replicas run: %v", err)
 		}
 	}
 	nodes[1].shutdown()
@@ -43,15 +43,15 @@ func TestMinorityRefuses(t *testing.T) {
 		t.Error("the refused registration is on the list")
 	}
 	if got := call(t, here, "com.example.first"); got != "here" {
-		t.Errorf("first in the minority gives %q, want the callee that is there", got)
+		t.Errorf("a call with the policy first got %q in the minority, want the local callee's result", got)
 	}
 	if nodes[0].table.HasLease(time.Now()) {
-		t.Error("the minority may still deal turns")
+		t.Error("HasLease = true in the minority, want false")
 	}
 	nodes[0].SetQuorum(1)
 	eventually(t, func() error { return unless(nodes[0].Joined(), "one of one is a majority") })
 	if got := call(t, here, "com.example.rotate"); got != "here" {
-		t.Errorf("the rotation gives %q when the majority is back", got)
+		t.Errorf("a round-robin call got %q after the majority returned, want the local callee's result", got)
 	}
 }
 
@@ -60,7 +60,7 @@ func unless(is bool, expected string) error {
 	if is {
 		return nil
 	}
-	return errors.New("not so: " + expected)
+	return errors.New("condition not met: " + expected)
 }
 
 // A REGISTER that was granted just before the loss of the majority is refused, and so is a second one that the client sent behind it.
@@ -73,7 +73,7 @@ func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
 	}
 	n := nodes[0]
 	eventually(t, func() error {
-		return unless(n.Joined() && n.table.HasLease(time.Now()) && !n.table.OwnershipUnsure.Load(), "it reaches the majority")
+		return unless(n.Joined() && n.table.HasLease(time.Now()) && !n.table.OwnershipUnsure.Load(), "the replica reaches a majority")
 	})
 	uri := ""
 	for i := 0; uri == ""; i++ {
@@ -84,7 +84,8 @@ func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
 	}
 	answers := make(chan error, 4)
 	k := registry.RecordKey{Realm: "realm1", URI: uri, Session: 7}
-	n.step(func(m *control.Machine) { // during a step, the node cannot notice that the others end
+	// Stop the other nodes inside a step, so that this node grants the registration before it notices their loss.
+	n.step(func(m *control.Machine) {
 		nodes[1].shutdown()
 		nodes[2].shutdown()
 		for range 2 {
@@ -92,7 +93,7 @@ func TestRegistrationsWithoutMajorityAreTakenBack(t *testing.T) {
 		}
 		m.EndStep()
 		if _, ok := m.OwnRecord(k); !ok {
-			t.Error("the place was not granted: this test does not show what it should")
+			t.Error("setup failed: the registration was not granted before the majority was lost")
 		}
 	})
 	for range 2 {

@@ -31,10 +31,10 @@ func TestActivationsDoNotWaitBehindABacklogOfMetaEvents(t *testing.T) {
 		})
 		if at["shop unregistered"] > each || at["shop active"] <= at["shop unregistered"] || at["after shop"] <= at["shop active"] ||
 			at["after shop"] > 10*each || at["fleet active"] > maxActivationDelay+2*each {
-			t.Errorf("published at %v", at)
+			t.Errorf("publication times = %v, want the events of shop in order and at once, and fleet active within maxActivationDelay", at)
 		}
 		if took := time.Since(began); took != (backlog+3)*each {
-			t.Errorf("all were published after %v", took)
+			t.Errorf("publishing all events took %v, want %v", took, (backlog+3)*each)
 		}
 	})
 }

@@ -56,14 +56,14 @@ func (h *newsHost) Keep(_ string, e *Event) {
 	h.taken = append(h.taken, e.Topic)
 }
 
-// wait waits until *heard equals want.
+// wait waits until the given list of the host's records equals want.
 func (h *newsHost) wait(t *testing.T, heard *[]string, want ...string) {
 	t.Helper()
 	eventually(t, func() error {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		if !slices.Equal(*heard, want) {
-			return fmt.Errorf("told %q, want %q", *heard, want)
+			return fmt.Errorf("the host recorded %q, want %q", *heard, want)
 		}
 		return nil
 	})
@@ -91,14 +91,14 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 		h.wait(t, &h.news, want...)
 	}
 	if ids := nodes[2].Realm("realm1").MatchSubscriptions("com.topic"); !slices.Equal(ids, []wamp.ID{registry.SubscriptionID("realm1", registry.Prefix, "com.t")}) {
-		t.Errorf("an event on com.topic goes to %v", ids)
+		t.Errorf("MatchSubscriptions(com.topic) = %v, want only the prefix subscription com.t", ids)
 	}
 	info, ok := nodes[2].Realm("realm1").Session(1)
 	if !ok || info.AuthID != "ann" || info.Replica != "r0" {
-		t.Errorf("session 1 is known elsewhere as %+v, %v", info, ok)
+		t.Errorf("Session(1) at another replica = %+v, %v; want ann at r0", info, ok)
 	}
 	if !nodes[2].Realm("realm1").SendToSession(1, []byte("leave")) || nodes[2].Realm("realm1").SendToSession(77, nil) {
-		t.Error("a message to a session was sent wrongly")
+		t.Error("SendToSession must return true for session 1 and false for the unknown session 77")
 	}
 	hosts[0].wait(t, &hosts[0].messages, "1 leave")
 
@@ -110,7 +110,7 @@ func TestEveryReplicaIsToldOfChangesInOrder(t *testing.T) {
 	for _, h := range hosts {
 		h.wait(t, &h.news, want...)
 	}
-	nodes[0].shutdown() // as a crash would
+	nodes[0].shutdown() // Simulate a crash: the peers are not notified.
 	want = append(want, "unregister 1 com.a", "delete 1 com.a", "unsubscribe 1 com.t", "topic delete 1 com.t", "testament 1 bye", "left 1")
 	for _, h := range hosts[1:] {
 		h.wait(t, &h.news, want...)

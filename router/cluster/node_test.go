@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) {
 	testrun.Parallel(4)
-	debug.SetGCPercent(400) // simulated worlds are small, and gone soon
+	debug.SetGCPercent(400) // The simulated clusters are small and short-lived, so collect garbage less often.
 	// memberlist does not wait for a running probe at shutdown. The probe ends by itself within the connection timeout.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/memberlist.(*Memberlist).probeNode"))
 }
@@ -216,19 +216,19 @@ func TestThreeReplicasActAsOne(t *testing.T) {
 			}
 			for i := range 300 {
 				if got, want := call(t, realms[i*7%3], "com.example.rotate"), fmt.Sprint(i%3); got != want {
-					t.Fatalf("call %d went to %s, the rotation is at %s", i, got, want)
+					t.Fatalf("call %d went to callee %s, want %s", i, got, want)
 				}
 			}
 			err := register(t, realms[2], "com.example.rotate", registry.First, 9, &echo{})
 			var refused *registry.Error
 			if !errors.As(err, &refused) || refused.URI != wamp.ErrInvocationPolicyMismatch {
-				t.Fatalf("another policy: %v", err)
+				t.Fatalf("registering with another policy: got %v, want %s", err, wamp.ErrInvocationPolicyMismatch)
 			}
 			if got := call(t, realms[1], "com.example.nothing"); got != wamp.ErrNoSuchProcedure {
-				t.Fatalf("unregistered: %s", got)
+				t.Fatalf("a call of an unregistered procedure got %s, want %s", got, wamp.ErrNoSuchProcedure)
 			}
 			if a, b, c := nodes[0].ListHash(), nodes[1].ListHash(), nodes[2].ListHash(); a != b || b != c {
-				t.Fatalf("lists differ: %s %s %s", a, b, c)
+				t.Fatalf("list hashes = %s, %s, %s; want all equal", a, b, c)
 			}
 		})
 	}
@@ -247,13 +247,13 @@ func TestReplicaLost(t *testing.T) {
 		}
 	}
 	if got := call(t, nodes[2].Realm("realm1"), "com.example.p1"); got != "0" {
-		t.Fatalf("the first callee is 0, called %s", got)
+		t.Fatalf("the call went to callee %s, want 0", got)
 	}
-	nodes[0].shutdown() // like a crash: the peers are not notified
+	nodes[0].shutdown() // Simulate a crash: the peers are not notified.
 	eventually(t, func() error {
 		for j := range 20 {
 			if got := call(t, nodes[2].Realm("realm1"), fmt.Sprintf("com.example.p%d", j)); got != "1" {
-				return fmt.Errorf("after the loss of 0 the call went to %s", got)
+				return fmt.Errorf("after the loss of replica 0 the call went to callee %s, want 1", got)
 			}
 		}
 		return nil
@@ -265,7 +265,8 @@ func TestReplicaLost(t *testing.T) {
 	}
 }
 
-// A replica that restarts at the same address does not wait for its previous run, which gossip considers alive for more than a second.
+// A replica that restarts at the same address does not wait for its previous process, which gossip considers alive for
+// more than a second.
 func TestReplicaIsBackAtOnce(t *testing.T) {
 	t.Parallel()
 	nodes := startNodes(t, 2)
@@ -282,7 +283,7 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 	defer func() { _ = again.Close() }()
 	eventually(t, func() error {
 		if !again.Joined() || len(again.Members()) != 2 {
-			return fmt.Errorf("it sees %v, joined %v", again.Members(), again.Joined())
+			return fmt.Errorf("the restarted replica has the members %v and Joined = %v, want 2 members and true", again.Members(), again.Joined())
 		}
 		return nil
 	})
@@ -290,7 +291,7 @@ func TestReplicaIsBackAtOnce(t *testing.T) {
 	defer again.core.Unlock()
 	for _, p := range again.m.Peers {
 		if p.Replica == "r1" {
-			t.Errorf("it counts its earlier run %s as a member", p.ID)
+			t.Errorf("the restarted replica counts its previous process %s as a member", p.ID)
 		}
 	}
 	t.Logf("ready after %v", time.Since(start))
@@ -315,7 +316,7 @@ func TestBurstOfRegistrations(t *testing.T) {
 	}
 	t.Logf("%d registrations in %v", count, time.Since(start))
 	if a, b := nodes[1].ListHash(), nodes[2].ListHash(); a != b {
-		t.Fatalf("lists differ: %s %s", a, b)
+		t.Fatalf("list hashes = %s, %s; want them equal", a, b)
 	}
 	nodes[0].CloseSession(1)
 	eventually(t, func() error {
@@ -358,13 +359,13 @@ func TestSameSessionRegistersAgain(t *testing.T) {
 				func(_ wamp.ID, err error) { answers <- err })
 		}
 		if first, second := <-answers, <-answers; first != nil || uri(second) != test.want {
-			t.Errorf("%s: %v, then %v; want %s", test.procedure, first, second, test.want)
+			t.Errorf("registering %s twice: got %v, then %v; want nil, then %s", test.procedure, first, second, test.want)
 		}
 		if err := register(t, r, test.procedure, test.second, 1, &echo{}); uri(err) != test.want {
-			t.Errorf("%s again: %v; want %s", test.procedure, err, test.want)
+			t.Errorf("registering %s a third time: got %v, want %s", test.procedure, err, test.want)
 		}
 		if p, _ := n.Procedure(registry.ProcedureKey{Realm: "realm1", URI: test.procedure}); len(p.Callees) != 1 {
-			t.Errorf("%s has the session %d times on its list", test.procedure, len(p.Callees))
+			t.Errorf("%s lists the session %d times, want once", test.procedure, len(p.Callees))
 		}
 	}
 }

@@ -64,29 +64,29 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 			t.Fatalf("the first replica is not ready: %s", old.Waiting())
 		}
 		var young []*Node
-		for number := range 2 { // the two new replicas are compatible with each other
+		for number := range 2 { // Start two new replicas, which are compatible only with each other.
 			n, log := startSpeaking(t, net, 2+number, member.Versions{Least: protocol.Oldest, Most: protocol.Current})
 			young = append(young, n)
 			time.Sleep(3 * founding.JoinWait)
 			for _, n := range young {
 				if why := n.Waiting(); n.Joined() || !strings.Contains(why, "speaks version 5") || !strings.Contains(why, "must go to 0.4.0 first") {
-					t.Errorf("%s: joined %v, waiting: %s", n.Member(), n.Joined(), why)
+					t.Errorf("%s: Joined = %v, Waiting = %s; want false, and a reason that names version 5 and release 0.4.0", n.Member(), n.Joined(), why)
 				}
 			}
-			for who, log := range map[string]*logged{"the old one": oldLog, "the new one": log} {
+			for who, log := range map[string]*logged{"the old replica": oldLog, "the new replica": log} {
 				names := []string{old.Member(), n.Member()}
 				if log != oldLog {
 					names[0] = "speaks version 5" // memberlist does not report the name of the older member
 				}
 				for _, name := range names {
 					if got := strings.Count(log.String(), "refused a router"); got == 0 || got > len(young) || !strings.Contains(log.String(), name) {
-						t.Errorf("%s logged %d lines of it and %s:\n%s", who, got, name, log)
+						t.Errorf("%s logged %d refusals, want at least one, at most one for each new replica, and the text %s:\n%s", who, got, name, log)
 					}
 				}
 			}
 		}
 		if !old.Joined() || len(old.Members()) != 1 {
-			t.Errorf("the first replica: joined %v, sees %v", old.Joined(), old.Members())
+			t.Errorf("the first replica: Joined = %v, Members = %v; want true and only itself", old.Joined(), old.Members())
 		}
 		if err := old.Close(); err != nil {
 			t.Error(err)
@@ -95,7 +95,7 @@ func TestReplicaOfAnotherRelease(t *testing.T) {
 		time.Sleep(founding.JoinWait)
 		for _, n := range young {
 			if !n.Joined() || len(n.Members()) != 2 {
-				t.Errorf("%s: joined %v, sees %v, waiting: %s", n.Member(), n.Joined(), n.Members(), n.Waiting())
+				t.Errorf("%s: Joined = %v, Members = %v, Waiting = %s; want true and 2 members", n.Member(), n.Joined(), n.Members(), n.Waiting())
 			}
 			if err := n.Close(); err != nil {
 				t.Error(err)
@@ -119,12 +119,12 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 		time.Sleep(founding.JoinWait)
 		for i, n := range nodes {
 			if !n.Joined() || len(n.Members()) != len(nodes) {
-				t.Errorf("%s: joined %v, sees %v, waiting: %s", n.Member(), n.Joined(), n.Members(), n.Waiting())
+				t.Errorf("%s: Joined = %v, Members = %v, Waiting = %s; want true and all replicas", n.Member(), n.Joined(), n.Members(), n.Waiting())
 			}
 			for j, other := range nodes {
 				want, _ := speaks[i].Common(speaks[j])
 				if l := n.links.LinkTo(other.self.ID); l != nil && (l.Version() != want) {
-					t.Errorf("%s and %s speak version %d", n.Member(), other.Member(), l.Version())
+					t.Errorf("%s and %s use protocol version %d, want %d", n.Member(), other.Member(), l.Version(), want)
 				}
 			}
 		}
@@ -137,7 +137,8 @@ func TestReplicasOfReleasesThatOverlap(t *testing.T) {
 	})
 }
 
-// Gossip refuses a member whose current version is below the minimum of another one, even if their versions overlap.
+// This release can join a later one that has dropped the oldest protocol. Overlapping ranges are not enough for that:
+// gossip refuses a member whose current version is below another member's minimum.
 func TestNextReleaseMayDropTheOldestProtocol(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -148,7 +149,7 @@ func TestNextReleaseMayDropTheOldestProtocol(t *testing.T) {
 		nodes := []*Node{current, next}
 		for _, n := range nodes {
 			if !n.Joined() || len(n.Members()) != len(nodes) {
-				t.Errorf("%s: joined %v, sees %v, waiting: %s", n.Member(), n.Joined(), n.Members(), n.Waiting())
+				t.Errorf("%s: Joined = %v, Members = %v, Waiting = %s; want true and all replicas", n.Member(), n.Joined(), n.Members(), n.Waiting())
 			}
 		}
 		for _, n := range nodes {

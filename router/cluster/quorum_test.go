@@ -44,7 +44,7 @@ func keepsMandate(t *testing.T, pod *bubblePod, d time.Duration) {
 	t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		if !pod.table.HasLease(time.Now()) {
-			t.Fatalf("demo-%d has lost its mandate", pod.number)
+			t.Fatalf("demo-%d has lost its lease", pod.number)
 		}
 	}
 }
@@ -67,7 +67,7 @@ func TestUncountedReplicaMakesNoSecondMajority(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 				for number := half; number <= size; number++ {
 					if k.pods[number].table.HasLease(time.Now()) {
-						t.Fatalf("size %d: demo-%d has a mandate on the side of the uncounted replica", size, number)
+						t.Fatalf("size %d: demo-%d has a lease on the side of the uncounted replica", size, number)
 					}
 				}
 			}
@@ -89,8 +89,9 @@ func TestUncountedReplicaMayVanish(t *testing.T) {
 	}
 }
 
-// A replica with an outdated cluster size creates no second majority. The cluster grows from three to five while demo-2 is lost. Then
-// demo-2 returns with the size three, and reaches only demo-0. These two must not decide beside the three others.
+// A replica with an outdated cluster size creates no second majority. The cluster grows from three to five while demo-2
+// is lost. Then demo-2 returns with the size three, and reaches only demo-0. These two must not get a lease, because
+// the other three are the majority.
 func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 	t.Parallel()
 	withSize(t, 3, func(t *testing.T, k *bubbleKube) {
@@ -125,7 +126,7 @@ func TestReplicaWithAnOldSizeMakesNoSecondMajority(t *testing.T) {
 		for range 3000 {
 			time.Sleep(10 * time.Millisecond)
 			if k.pods[2].table.HasLease(time.Now()) {
-				t.Fatal("demo-2 has a mandate from two of five replicas")
+				t.Fatal("demo-2 has a lease from two of five replicas")
 			}
 		}
 		if members := k.pods[2].Members(); len(members) != 2 {

@@ -39,7 +39,7 @@ type dialedConn struct {
 	conn       net.Conn
 }
 
-// wallFabric is the network as one node sees it.
+// wallFabric is the network of one node. Its dials go through the test firewall.
 type wallFabric struct {
 	fabric.Sockets
 	name string
@@ -59,14 +59,14 @@ func (f wallFabric) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	f.w.mu.Lock()
 	f.w.dialed = append(f.w.dialed, dialedConn{f.name, addr, conn})
 	f.w.mu.Unlock()
-	if f.w.between(f.name, addr) { // the wall was built during the dial
+	if f.w.between(f.name, addr) { // The test may have blocked the path during the dial.
 		_ = conn.Close()
 		return nil, errWall
 	}
 	return conn, nil
 }
 
-// between reports whether a wall is between a node and an address.
+// between reports whether the firewall blocks connections from a node to an address.
 func (w *walls) between(from, addr string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -94,7 +94,7 @@ func (w *walls) tearDown() {
 	clear(w.shut)
 }
 
-// startWalled starts nodes r0, r1, … whose links go through walls.
+// startWalled starts nodes r0, r1, … whose links go through a test firewall.
 func startWalled(t *testing.T, n int, keys ...[]byte) ([]*Node, *walls) {
 	t.Helper()
 	w := &walls{of: map[string]string{}, shut: map[[2]string]bool{}}
@@ -152,7 +152,7 @@ func asOne(t *testing.T, uri string, nodes ...*Node) {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took >= control.AckTimeout {
-			t.Errorf("a registration on %s took %v: somebody did not acknowledge it", n.Member(), took)
+			t.Errorf("a registration on %s took %v, want less than AckTimeout: a replica did not acknowledge it", n.Member(), took)
 		}
 	}
 	if err := inTurn(t, uri, nodes); err != nil {
@@ -164,7 +164,7 @@ func inTurn(t *testing.T, uri string, nodes []*Node) error {
 	t.Helper()
 	for i := range 30 * len(nodes) {
 		if got, want := call(t, nodes[i*7%len(nodes)].Realm("realm1"), uri), fmt.Sprint(i%len(nodes)); got != want {
-			return fmt.Errorf("call %d went to %s, the rotation is at %s", i, got, want)
+			return fmt.Errorf("call %d went to callee %s, want %s", i, got, want)
 		}
 	}
 	return nil
@@ -231,10 +231,10 @@ func TestRelay(t *testing.T) {
 			eventually(t, func() error {
 				for range 20 {
 					if got := call(t, nodes[0].Realm("realm1"), "com.example.there"); got != "there" {
-						t.Fatalf("a call during the move was answered %s", got)
+						t.Fatalf("a call from r0 during the move got %s, want the callee's result", got)
 					}
 					if got := call(t, nodes[1].Realm("realm1"), "com.example.here"); got != "here" {
-						t.Fatalf("a call during the move was answered %s", got)
+						t.Fatalf("a call from r1 during the move got %s, want the callee's result", got)
 					}
 				}
 				if through, _ := via(nodes[0], nodes[1]); through != "" {
@@ -280,7 +280,7 @@ func relayOf(t *testing.T, from, to *Node, lost string) (replica string) {
 // direct again when the path works.
 func TestRelayRoundOneWayCut(t *testing.T) {
 	t.Parallel()
-	for name, way := range map[string][2]int{"to the one that dials": {2, 1}, "from the one that dials": {1, 2}} {
+	for name, way := range map[string][2]int{"cut toward the dialing replica": {2, 1}, "cut from the dialing replica": {1, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				net := memnet.New(4)
@@ -295,19 +295,19 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 				net.Cut(fmt.Sprintf("10.0.0.%d", way[0]), fmt.Sprintf("10.0.0.%d", way[1]))
 				<-broke
 				if took := time.Since(cut); took > time.Second {
-					t.Errorf("the link broke after %v", took)
+					t.Errorf("the link broke after %v, want at most 1s", took)
 				}
 				if relay := relayOf(t, nodes[0], nodes[1], ""); relay != "r3" {
-					t.Errorf("the relay is %s", relay)
+					t.Errorf("the relay is %s, want r3", relay)
 				}
 				if took := time.Since(cut); took > 2*time.Second+member.BreakAfter {
-					t.Errorf("the link was relayed %v after the cut", took)
+					t.Errorf("the link was relayed %v after the cut, want at most %v", took, 2*time.Second+member.BreakAfter)
 				}
 				time.Sleep(time.Second)
 				asOne(t, "com.example.relayed", nodes...)
 				time.Sleep(time.Minute)
 				if through, linked := via(nodes[0], nodes[1]); through != "r3" || !linked {
-					t.Errorf("a minute later: linked %v through %q", linked, through)
+					t.Errorf("a minute later: linked = %v through %q, want true through r3", linked, through)
 				}
 				net.Heal()
 				healed := time.Now()
@@ -318,7 +318,7 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 					return nil
 				})
 				if took := time.Since(healed); took > link.DirectRetryMax+2*link.DialWait {
-					t.Errorf("the link is direct after %v", took)
+					t.Errorf("the link became direct after %v, want at most %v", took, link.DirectRetryMax+2*link.DialWait)
 				}
 				asOne(t, "com.example.direct", nodes...)
 				for _, n := range nodes {
@@ -332,8 +332,9 @@ func TestRelayRoundOneWayCut(t *testing.T) {
 	}
 }
 
-// A dial that began during a split fails after the split has ended, when a relay is available again. The link must not stay
-// with that relay, or the loss of one router would cut the other two off from each other.
+// A link that is relayed just after a split becomes direct at once. Such a link arises when a dial that began during
+// the split fails after its end. If the link stayed relayed, the loss of the relay would disconnect the other two
+// routers.
 func TestRelayEndsAtOnceAfterASplit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -30,8 +30,8 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 		want  string
 		after time.Duration
 	}{
-		"in time": {3 * time.Second, "next", 3 * time.Second},
-		"never":   {0, wamp.ErrCanceled, calls.RouteWait},
+		"the next callee registers in time": {3 * time.Second, "next", 3 * time.Second},
+		"no callee registers":               {0, wamp.ErrCanceled, calls.RouteWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestLostCallWaitsForTheNextCallee(t *testing.T) {
 					t.Errorf("the call ended with %q, want %q", got, test.want)
 				}
 				if took := time.Since(began); took < test.after || took > test.after+time.Second {
-					t.Errorf("that took %v, want %v", took, test.after)
+					t.Errorf("the call ended after %v, want %v", took, test.after)
 				}
 			})
 		})

@@ -30,13 +30,13 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := call(t, realm, uri); got != uri {
-				t.Errorf("%s: %s", uri, got)
+				t.Errorf("a call of %s got %s, want the callee's result", uri, got)
 			}
 		}
 		n.SetQuorum(3)
 		time.Sleep(2 * control.MinorityAfter)
 		if !n.Minority() {
-			t.Fatal("one of three is not in the minority")
+			t.Fatal("Minority = false for one of three replicas, want true")
 		}
 		began := time.Now()
 		for uri, want := range map[string]string{"x.cluster": wamp.ErrUnavailable, "x.own": "x.own", "x.first": "x.first"} {
@@ -47,14 +47,14 @@ func TestMinorityRefusesTheRotationOfTheCluster(t *testing.T) {
 		lost := make(answered, 1)
 		realm.Retry(&Call{URI: "x.cluster", Caller: lost, Lost: 1})
 		if got := lost.wait(t); got != wamp.ErrCanceled {
-			t.Errorf("a call that was lost before: %s", got)
+			t.Errorf("the retry of a lost call got %s, want %s", got, wamp.ErrCanceled)
 		}
 		if took := time.Since(began); took > 0 {
-			t.Errorf("that took %v", took)
+			t.Errorf("the calls in the minority took %v, want no wait", took)
 		}
 		n.SetQuorum(1)
 		if got := call(t, realm, "x.cluster"); got != "x.cluster" {
-			t.Errorf("with a majority again: %s", got)
+			t.Errorf("a call after the majority returned got %s, want the callee's result", got)
 		}
 	})
 }
@@ -78,19 +78,19 @@ func TestHeldCallOfACalleeOutOfReach(t *testing.T) {
 				}
 				a, began := make(answered, 1), time.Now()
 				if w := realm.Call(&Call{URI: "x.away", Caller: a}); w != nil {
-					t.Error("the call holds up its caller")
+					t.Error("Call returned a Waiter, want a held call not to block its caller")
 				}
 				for len(a) == 0 {
 					time.Sleep(10 * time.Millisecond)
 				}
 				if got := a.wait(t); got != wamp.ErrNoAvailableCallee {
-					t.Errorf("the call ended with %s", got)
+					t.Errorf("the call ended with %s, want %s", got, wamp.ErrNoAvailableCallee)
 				}
 				if took := time.Since(began); took < test.want || took > test.want+time.Second {
-					t.Errorf("that took %v, want %v", took, test.want)
+					t.Errorf("the call ended after %v, want %v", took, test.want)
 				}
 				if calls, queues := n.parked(); calls+queues != 0 {
-					t.Errorf("%d calls are left under %d URIs", calls, queues)
+					t.Errorf("%d calls are left in %d queues, want none", calls, queues)
 				}
 			})
 		})

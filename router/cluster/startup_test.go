@@ -28,7 +28,7 @@ func TestReplicaOwnsNothingBeforeItHasDeclarations(t *testing.T) {
 	})
 	for i := range first.table.Slots {
 		if first.table.Slots[i].Owner.Load() != first.self {
-			t.Fatalf("slot %d has another owner", i)
+			t.Fatalf("slot %d is not owned by the first replica, although the second has no documents", i)
 		}
 	}
 

@@ -20,15 +20,16 @@ func TestSurplus(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		size int64
-		// linked and unlinked are the peers of r0. Only names that begin with r have a number.
+		// linked and unlinked list the peers of r0 with and without a link. Only names that begin with r have an
+		// ordinal.
 		linked, unlinked string
 		want             string
 	}{
-		{name: "as many as the size", size: 3, linked: "a b"},
-		{name: "one more without a number", size: 3, linked: "r1 r2 a", want: unsafe},
-		{name: "one more with a number", size: 3, linked: "r1 r2 r3"},
-		{name: "two more with numbers", size: 3, linked: "r1 r2 r3 r4", want: leftOut},
-		{name: "a number is skipped", size: 3, linked: "r1 r3", want: skipped},
+		{name: "as many routers as the size", size: 3, linked: "a b"},
+		{name: "one surplus router without an ordinal", size: 3, linked: "r1 r2 a", want: unsafe},
+		{name: "one surplus router with an ordinal", size: 3, linked: "r1 r2 r3"},
+		{name: "two surplus routers with ordinals", size: 3, linked: "r1 r2 r3 r4", want: leftOut},
+		{name: "an ordinal is skipped", size: 3, linked: "r1 r3", want: skipped},
 		{name: "a router has been replaced", size: 3, linked: "a c", unlinked: "b"},
 		{name: "a router has restarted", size: 3, linked: "a b b"},
 		{name: "the policy is Available", linked: "a b c"},
@@ -45,7 +46,7 @@ func TestSurplus(t *testing.T) {
 		}
 		got := n.Surplus()
 		if got != test.want {
-			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+			t.Errorf("%s: Surplus = %q, want %q", test.name, got, test.want)
 		}
 	}
 }

@@ -19,11 +19,11 @@ func TestTimeoutIsThatOfTheProcedureThatGetsTheCall(t *testing.T) {
 		expect := func(when string, want map[string]time.Duration) {
 			t.Helper()
 			if timed := when != "nothing declared" && when != "nothing declared any more"; realm.HasTimeouts() != timed {
-				t.Errorf("%s: the realm is timed: %v", when, realm.HasTimeouts())
+				t.Errorf("%s: HasTimeouts = %v, want %v", when, realm.HasTimeouts(), timed)
 			}
 			for uri, most := range want {
 				if got := realm.Timeout(uri); got != most {
-					t.Errorf("%s: %s has %v, want %v", when, uri, got, most)
+					t.Errorf("%s: Timeout(%s) = %v, want %v", when, uri, got, most)
 				}
 			}
 		}
@@ -38,14 +38,14 @@ func TestTimeoutIsThatOfTheProcedureThatGetsTheCall(t *testing.T) {
 			"a.b": time.Second, "a.free": 0, "a.x": 2 * time.Second, "b.x.c": 3 * time.Second, "c": 0,
 		})
 		if got := n.Realm("other").Timeout("a.b"); got != 0 {
-			t.Errorf("in another realm: %v", got)
+			t.Errorf("Timeout in another realm = %v, want 0", got)
 		}
 		for i, key := range []registry.ProcedureKey{{Match: registry.Prefix, URI: "a."}, {Match: registry.Wildcard, URI: "b..c"}, {URI: "a.own"}} {
 			done := make(chan error, 1)
 			realm.Register(Registration{URI: key.URI, Match: key.Match, Session: 1, Callee: &echo{name: key.URI}},
 				func(_ wamp.ID, err error) { done <- err })
 			if err := <-done; err != nil {
-				t.Fatalf("%d: %v", i, err)
+				t.Fatalf("registration %d failed: %v", i, err)
 			}
 		}
 		expect("patterns registered", map[string]time.Duration{

@@ -6,8 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A rival is revoked only after the survivor's router has answered a probe. The survivor may have left during the split, and revoking
-// its rival before that is known would leave no callee.
+// When two callees conflict after a split, the loser is revoked only after the survivor's router has answered a probe.
+// The survivor may have left during the split, and revoking the other callee would then leave none.
 func TestRivalIsRevokedOnlyAfterTheSurvivorsRouterHasAnswered(t *testing.T) {
 	t.Parallel()
 	m := aloneWith(nil)
@@ -32,7 +32,7 @@ func TestRivalIsRevokedOnlyAfterTheSurvivorsRouterHasAnswered(t *testing.T) {
 	}
 
 	first := attempt(ofSurvivor).(*probe)
-	m.onProbeReply(ofSurvivor, &probeReply{Probe: first.Probe + 1}) // answers another probe
+	m.onProbeReply(ofSurvivor, &probeReply{Probe: first.Probe + 1}) // A reply with the wrong probe number must be ignored.
 	m.Now = m.Now.Add(RivalRetry)
 	second := attempt(ofSurvivor).(*probe)
 	m.onProbeReply(ofSurvivor, &probeReply{Probe: second.Probe})

@@ -18,11 +18,11 @@ func TestDeepAndLongMessages(t *testing.T) {
 		deep := bytes.Repeat([]byte(open), levels)
 		for kind := kindGreet; kind <= kindOwnerReplaced; kind++ {
 			if m, err := Parse(append([]byte{byte(kind)}, deep...)); err == nil {
-				t.Errorf("%q nested is read as %+v", open, m)
+				t.Errorf("Parse accepted deeply nested %q as %+v, want an error", open, m)
 			}
 		}
 		if _, err := Parse(deep); err == nil {
-			t.Errorf("%q nested is a message", open)
+			t.Errorf("Parse accepted deeply nested %q without a kind, want an error", open)
 		}
 	}
 	pattern := strings.Repeat(".", levels)
@@ -33,6 +33,6 @@ func TestDeepAndLongMessages(t *testing.T) {
 	}
 	m, err := Parse(sent)
 	if d, ok := m.(*RecordsChange); err != nil || !ok || len(d.Add) != 1 || d.Add[0].Key != key || d.Remove[0] != key {
-		t.Errorf("a pattern of %d components is not read as it was: %v", levels, err)
+		t.Errorf("a pattern of %d components did not survive encoding and parsing; error: %v", levels, err)
 	}
 }

@@ -19,6 +19,6 @@ func TestEjectionsOnLinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := m.(*RecordsChange); got.To != 2 || !slices.Equal(got.Add, records) {
-		t.Errorf("%+v arrived as %+v", records, got)
+		t.Errorf("the records %+v were parsed as %+v, want them unchanged and To = 2", records, got)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A lost router's lease must be honored if a surplus router may have backed it. Two of three routers are a majority, so with a fourth
-// router that has not stopped yet, the lost one may have had a majority too.
+// A lost router's lease must be honored if more routers run than the configured size. With a size of three, the lost
+// router and a fourth router that has not stopped yet may form a second majority.
 func TestLostRouterKeepsItsLeaseThroughASurplusRouter(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
@@ -31,12 +31,12 @@ func TestLostRouterKeepsItsLeaseThroughASurplusRouter(t *testing.T) {
 
 	m.Peers = []*Peer{witness, lost}
 	if !m.hasLostMajority(lost) {
-		t.Error("with three routers, the lost one may still act")
+		t.Error("hasLostMajority = false with three routers, want true")
 	}
 	surplus := peer("surplus")
 	lost.unlinkedAt[surplus.ID] = now
 	m.Peers = append(m.Peers, surplus)
 	if m.hasLostMajority(lost) {
-		t.Error("with four routers, the lost one is replaced while its lease may last")
+		t.Error("hasLostMajority = true with four routers, want false while the lease may last")
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// A candidacy in a service is never granted with the policy of a pool. The list of candidates outlives the declaration. With such a
-// policy it would then have no election, and calls would lose their term. An owner that an edit has not reached yet may declare any
-// policy.
+// A candidacy in a service is never granted with the policy roundrobin or random, even if an owner with outdated
+// documents declares that policy. The list of candidates outlives the declaration. With such a policy, the list would
+// then have no election, and its calls would carry no term.
 func TestCandidacyIsNeverGrantedWithThePolicyOfAPool(t *testing.T) {
 	t.Parallel()
 	service := registry.ServiceKey("r", "s")

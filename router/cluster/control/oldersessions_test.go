@@ -27,7 +27,8 @@ func (c *silentCallee) Probe(func()) bool { return !c.closed }
 
 func (c *silentCallee) Drop(string) {}
 
-// returningInstance is a machine with two sessions of one instance. The old one has its procedures.
+// returningInstance is a state machine with an old and a new session of the same instance. The old session has
+// registered the instance's procedures.
 type returningInstance struct {
 	*Machine
 	old              silentCallee
@@ -92,23 +93,23 @@ func TestRegistersThatWaitForANamesake(t *testing.T) {
 			then             func(*returningInstance)
 			granted, refused int
 		}{
-			{"is removed", func(r *returningInstance) { r.closeOld(0) }, instanceProcedures, 0},
-			{"is removed slowly", func(r *returningInstance) { r.closeOld(time.Second) }, instanceProcedures, 0},
-			{"answers", func(r *returningInstance) { r.onPong(oldSession, true) }, 0, instanceProcedures},
-			{"stays", func(r *returningInstance) { r.pass(minOlderSessionWait) }, 0, instanceProcedures},
-			{"outlasts the new session", func(r *returningInstance) { r.CloseSession(newSession) }, 0, 0},
+			{"the old session is removed", func(r *returningInstance) { r.closeOld(0) }, instanceProcedures, 0},
+			{"the old session is removed slowly", func(r *returningInstance) { r.closeOld(time.Second) }, instanceProcedures, 0},
+			{"the old session answers the ping", func(r *returningInstance) { r.onPong(oldSession, true) }, 0, instanceProcedures},
+			{"the old session stays until the wait ends", func(r *returningInstance) { r.pass(minOlderSessionWait) }, 0, instanceProcedures},
+			{"the new session closes first", func(r *returningInstance) { r.CloseSession(newSession) }, 0, 0},
 		} {
 			t.Run(kind+"/"+c.name, func(t *testing.T) {
 				r := newReturningInstance(declared)
 				r.registerAll(newSession, idleCallee{})
 				r.pass(liveness.BlockingCalleeTimeout)
 				if r.Pending() != 0 || len(r.unsentRegisterRequests) != 0 || r.granted+r.refused != 0 {
-					t.Errorf("%d requests take room, %d are retried, %d are answered", r.Pending(), len(r.unsentRegisterRequests), r.granted+r.refused)
+					t.Errorf("%d requests are pending, %d are retried and %d are answered, want 0 of each", r.Pending(), len(r.unsentRegisterRequests), r.granted+r.refused)
 				}
 				c.then(r)
 				r.pass(time.Second)
 				if r.granted != c.granted || r.refused != c.refused || r.Pending() != 0 || len(r.pendingRegistrations) != 0 {
-					t.Errorf("%d are granted, %d refused and %d pending; %d asks remain", r.granted, r.refused, r.Pending(), len(r.pendingRegistrations))
+					t.Errorf("%d granted, %d refused, %d pending, %d pending registrations; want %d, %d, 0, 0", r.granted, r.refused, r.Pending(), len(r.pendingRegistrations), c.granted, c.refused)
 				}
 			})
 		}
@@ -124,6 +125,6 @@ func TestRegisterWaitsForANamesakeThatIsBeingRemoved(t *testing.T) {
 	r.closeOld(40 * time.Millisecond)
 	r.pass(time.Second)
 	if r.granted != instanceProcedures {
-		t.Errorf("%d are granted and %d refused", r.granted, r.refused)
+		t.Errorf("%d registrations were granted and %d refused, want %d granted", r.granted, r.refused, instanceProcedures)
 	}
 }

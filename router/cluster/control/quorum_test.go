@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// newFirstOfThree returns the machine of r0, with the size three and links to r1 and r2.
+// newFirstOfThree returns the state machine of replica r0 in a cluster of size three, with links to r1 and r2.
 func newFirstOfThree() *Machine {
 	m := New(registry.NewMember("r0.1", "r0"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
 	m.Now = time.Now()
@@ -31,7 +31,7 @@ func expectMandate(t *testing.T, m *Machine, when string, want bool) {
 	t.Helper()
 	got := m.Table.HasLease(m.Now)
 	if got != want {
-		t.Errorf("%s, HasLease is %t", when, got)
+		t.Errorf("%s: HasLease = %t, want %t", when, got, want)
 	}
 }
 

@@ -15,11 +15,11 @@ func TestPartingsExpire(t *testing.T) {
 	m.Now = m.Now.Add(disconnectionTTL)
 	m.expireDisconnections()
 	if len(m.disconnections) != 1 {
-		t.Error("the member is forgotten early")
+		t.Error("the disconnection was forgotten within disconnectionTTL")
 	}
 	m.Now = m.Now.Add(time.Second)
 	m.expireDisconnections()
 	if len(m.disconnections) != 0 {
-		t.Error("the member is still remembered")
+		t.Error("the disconnection is still recorded after disconnectionTTL")
 	}
 }

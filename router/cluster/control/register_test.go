@@ -47,10 +47,10 @@ func TestEachWaitingRegisterEndsWhenItsSessionIsSentAway(t *testing.T) {
 		rival string // the procedure that another session has just registered
 		uris  []string
 	}{
-		{name: "for its grant", uris: []string{"a.b"}},
-		{name: "behind a REGISTER of the same procedure", uris: []string{"a.b", "a.b"}},
-		{name: "for the candidacy in a service", uris: []string{"s.one", "s.two"}},
-		{name: "for a rival to stop registering", rival: "s.one", uris: []string{"s.two"}},
+		{name: "REGISTER waits for its grant", uris: []string{"a.b"}},
+		{name: "REGISTER waits behind another of the same procedure", uris: []string{"a.b", "a.b"}},
+		{name: "REGISTER waits for the candidacy in a service", uris: []string{"s.one", "s.two"}},
+		{name: "REGISTER waits for another session to stop registering", rival: "s.one", uris: []string{"s.two"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -100,11 +100,11 @@ func TestRefusalWaitsOnceForAMemberThatAnswersLate(t *testing.T) {
 	m.advanceRefresh()
 	m.decidePostponedRequests()
 	if len(m.postponedRegisterRequests) != 1 {
-		t.Fatal("the ask does not wait for the answer of the member that has the grant")
+		t.Fatal("the register request does not wait for the answer of the member that has the grant")
 	}
 	m.onRefreshProbeReply(busy, m.lastRefreshProbe)
 	m.decidePostponedRequests()
 	if len(m.postponedRegisterRequests)+len(m.nextRefreshCallbacks) > 0 {
-		t.Error("the ask still waits after the member has answered")
+		t.Error("the register request still waits after the member has answered")
 	}
 }

@@ -18,7 +18,7 @@ type idleCallee struct{}
 
 func (idleCallee) WaitRoom(context.Context) error { return nil }
 
-// aloneWith returns the machine of a cluster of one.
+// aloneWith returns the state machine of a single-replica cluster with the given declarations.
 func aloneWith(declared map[registry.ProcedureKey]registry.Declaration) *Machine {
 	m := New(registry.NewMember("r0.1", "r0"), registry.New(), slog.New(slog.DiscardHandler), rand.Int64N)
 	m.SetTime(time.Now())
@@ -56,17 +56,17 @@ func TestWorkOfAnInputDoesNotGrowWithTheStandbys(t *testing.T) {
 	})
 	for session := wamp.ID(1); session <= standbys; session++ {
 		if work := workOf(m, func() { addCallee(m, session, key.URI) }); work > most {
-			t.Fatalf("callee %d took %d units of work to register", session, work)
+			t.Fatalf("callee %d took %d units of work to register, want at most %d", session, work, most)
 		}
 	}
 	if work := workOf(m, m.Tick); work > most {
-		t.Errorf("a tick took %d units of work", work)
+		t.Errorf("a tick took %d units of work, want at most %d", work, most)
 	}
 	for session := wamp.ID(1); session < standbys; session++ {
 		work := workOf(m, func() { m.CloseSession(session) })
 		p, _ := m.Table.Find(key)
 		if holder := p.Callees().Holder(); work > most || holder == nil || holder.Session != session+1 {
-			t.Fatalf("callee %d took %d units of work to leave, and the holder is %+v", session, work, holder)
+			t.Fatalf("callee %d took %d units of work to leave, and the holder is %+v; want at most %d units and the next session", session, work, holder, most)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func TestWorkOfATakeOverDoesNotGrowWithTheProcedures(t *testing.T) {
 		return work
 	}
 	if one, thousand := takeOver(1), takeOver(1000); thousand > one {
-		t.Errorf("a take-over took %d units of work with one procedure, and %d with 1000", one, thousand)
+		t.Errorf("a take-over took %d units of work with one procedure, and %d with 1000, want no growth", one, thousand)
 	}
 }
 
@@ -110,6 +110,6 @@ func TestIdleMachineDerivesNothing(t *testing.T) {
 	addCallee(m, 1, key.URI)
 	work := workOf(m, m.Tick)
 	if work != 0 {
-		t.Errorf("a tick took %d units of work", work)
+		t.Errorf("an idle tick took %d units of work, want 0", work)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/backlog"
 )
 
-// Heartbeats tell a replica up to which time its peer has heard it. That time does not advance while the replica's own messages are
-// lost. An owner in Majority mode relies on this.
+// Each heartbeat confirms the send time of the last heartbeat that the peer received. That time does not advance while
+// the replica's own messages are lost. An owner in Majority mode relies on this.
 func TestBeatsTellWhatWasHeard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var deaf atomic.Bool
@@ -26,21 +26,21 @@ func TestBeatsTellWhatWasHeard(t *testing.T) {
 		for range 20 {
 			time.Sleep(3 * HeartbeatInterval)
 			if age := time.Now().UnixNano() - heard.Load(); age < 0 || age > int64(2*HeartbeatInterval) {
-				t.Fatalf("what came back was sent %v ago", time.Duration(age))
+				t.Fatalf("the last confirmed heartbeat was sent %v ago, want at most two intervals", time.Duration(age))
 			}
 		}
 		deaf.Store(true)
 		cut := time.Now().UnixNano()
 		time.Sleep(member.BreakAfter - HeartbeatInterval)
 		if late := heard.Load() - cut; late > 0 {
-			t.Errorf("what was sent %v after the cut counts as heard", time.Duration(late))
+			t.Errorf("a heartbeat that was sent %v after the cut was confirmed", time.Duration(late))
 		}
 		if here.isClosed() {
-			t.Error("the side that hears gave up first")
+			t.Error("the side that still receives heartbeats closed the link first")
 		}
 		time.Sleep(2 * HeartbeatInterval)
 		if !there.isClosed() {
-			t.Error("the side that hears nothing keeps the link")
+			t.Error("the side that receives nothing did not close the link")
 		}
 		wg.Wait()
 	})
@@ -49,15 +49,15 @@ func TestBeatsTellWhatWasHeard(t *testing.T) {
 // A malformed heartbeat ends the link, because the peer does not follow the protocol.
 func TestBeatRefused(t *testing.T) {
 	for name, b := range map[string][]byte{
-		"short":          appendBeat(nil, beat{sent: 1})[:beatSize-1],
-		"long":           append(appendBeat(nil, beat{sent: 1}), 0),
-		"of the future":  appendBeat(nil, beat{sent: 1, echo: 1 << 62}),
-		"another kind":   append([]byte{1}, make([]byte, beatSize-1)...),
-		"nothing at all": {},
+		"one byte too short":          appendBeat(nil, beat{sent: 1})[:beatSize-1],
+		"one byte too long":           append(appendBeat(nil, beat{sent: 1}), 0),
+		"echoes a time in the future": appendBeat(nil, beat{sent: 1, echo: 1 << 62}),
+		"wrong message kind":          append([]byte{1}, make([]byte, beatSize-1)...),
+		"empty message":               {},
 	} {
 		l := &Link{UpSince: time.Now()}
-		if l.onBeat(b, func(time.Time) { t.Errorf("%s: it was taken", name) }) == nil {
-			t.Errorf("%s: not refused", name)
+		if l.onBeat(b, func(time.Time) { t.Errorf("%s: the malformed heartbeat counted as a confirmation", name) }) == nil {
+			t.Errorf("%s: onBeat returned nil, want an error", name)
 		}
 	}
 }
@@ -68,12 +68,13 @@ func FuzzBeat(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		x, err := parseBeat(b)
 		if err == nil && !bytes.Equal(appendBeat(nil, x), b) {
-			t.Fatalf("%x was read as %+v", b, x)
+			t.Fatalf("%x was parsed as %+v, which encodes to different bytes", b, x)
 		}
 	})
 }
 
-// linkPair returns both ends of a link. wrap is applied to the connections of there, for example to drop their input.
+// linkPair returns both ends of a link. wrap is applied to the connections of the second end, for example to drop their
+// input.
 func linkPair(wrap func(net.Conn) net.Conn) (here, there *Link) {
 	a, b := net.Pipe()
 	c, d := net.Pipe()

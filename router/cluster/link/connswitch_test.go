@@ -27,11 +27,11 @@ func TestMoveKeepsOrder(t *testing.T) {
 					}
 				}
 				if err != nil {
-					t.Errorf("after frame %d: %v", next, err)
+					t.Errorf("reading frame %d: %v", next, err)
 					return
 				}
 				if got := binary.BigEndian.Uint64(f); got != next {
-					t.Errorf("frame %d came when %d was next", got, next)
+					t.Errorf("received frame %d, want %d", got, next)
 					return
 				}
 				next++
@@ -54,7 +54,8 @@ func TestMoveKeepsOrder(t *testing.T) {
 	if err := b.switchTo(y); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(2 * time.Millisecond) // one side's switch marker may arrive before the other side knows of the move
+	// Give the switch marker of b time to arrive before a knows of the new connection.
+	time.Sleep(2 * time.Millisecond)
 	if err := a.switchTo(x); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func TestMoveKeepsOrder(t *testing.T) {
 	b.close()
 	ended.Wait()
 	if err := a.switchTo(x); err == nil {
-		t.Error("a closed stream moved")
+		t.Error("switchTo on a closed stream succeeded, want an error")
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 type stateConn struct {
 	net.Conn
 	state socket.TCPState
-	// acknowledged makes each state show further acknowledged bytes.
+	// If acknowledged is true, each call of TCPState reports one more acknowledged byte.
 	acknowledged bool
 }
 
@@ -50,7 +50,7 @@ func TestDeadConnectionIsToldFromASlowOne(t *testing.T) {
 		kernel                      *stateConn
 		timeout, want               time.Duration
 	}{
-		"no kernel":                 {want: deadAfter},
+		"no TCP state":              {want: deadAfter},
 		"behind a sidecar":          {kernel: &stateConn{state: idle, acknowledged: true}, want: deadAfter},
 		"relayed":                   {relayed: true, want: deadAfter},
 		"throttled peer":            {throttled: true, want: deadAfter + slowGracePeriod},
@@ -61,7 +61,7 @@ func TestDeadConnectionIsToldFromASlowOne(t *testing.T) {
 		"old peer, narrow path":     {oldPeer: true, kernel: &stateConn{state: backlogged, acknowledged: true}, want: never},
 		"old peer, full window":     {oldPeer: true, kernel: &stateConn{state: socket.TCPState{SinceData: never}}, want: never},
 		"old peer, relayed":         {oldPeer: true, relayed: true, kernel: &stateConn{state: idle}, want: never},
-		"old peer, no kernel":       {oldPeer: true, want: never},
+		"old peer, no TCP state":    {oldPeer: true, want: never},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -115,7 +115,7 @@ func TestBusyReaderBreaksNoLink(t *testing.T) {
 
 		time.Sleep(2 * writeWait)
 		if busy.isClosed() || handled.Load() < 2 {
-			t.Errorf("link closed: %t, frames handled: %d", busy.isClosed(), handled.Load())
+			t.Errorf("link closed: %t, frames handled: %d; want an open link and at least 2 frames", busy.isClosed(), handled.Load())
 		}
 	})
 }
@@ -138,7 +138,7 @@ func TestPingsDoNotWaitForABlockedSender(t *testing.T) {
 		busy.SendFrame(&neverFlushed, 1, func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
 		time.Sleep(2 * deadAfter)
 		if peer.isClosed() {
-			t.Errorf("the link ended with %q", peer.Reason())
+			t.Errorf("the link ended with %q, want it to stay open", peer.Reason())
 		}
 	})
 }

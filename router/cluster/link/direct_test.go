@@ -44,10 +44,10 @@ func TestFlushOfAnEncryptedLinkNeedsNoWriter(t *testing.T) {
 		}
 		from.Flush(true)
 		if len(from.wake) > 0 {
-			t.Fatal("the writer was woken")
+			t.Fatal("Flush woke the writer goroutine, want a direct write")
 		}
 		if frame, err := to.in.next(); string(frame) != "call" {
-			t.Errorf("received %q, %v", frame, err)
+			t.Errorf("received %q, %v; want the frame \"call\"", frame, err)
 		}
 	}
 }

@@ -42,6 +42,6 @@ func TestFramesOfAllSizes(t *testing.T) {
 		}
 	}
 	if _, err := in.next(); err != io.EOF {
-		t.Errorf("after the last frame: %v", err)
+		t.Errorf("error after the last frame = %v, want EOF", err)
 	}
 }

@@ -30,7 +30,7 @@ func FuzzLinkHello(f *testing.F) {
 		}
 		ours := member.Versions{Least: leastTested, Most: mostTested}
 		if version, ok := ours.Common(h.versions()); ok && (version < h.Least || version > max(h.Least, h.Most)) {
-			t.Fatalf("version %d was chosen for %+v", version, h)
+			t.Fatalf("version %d was chosen for %+v, want a version that the hello offers", version, h)
 		}
 	})
 }

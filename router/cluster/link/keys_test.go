@@ -46,10 +46,10 @@ func TestKeysAStepApartLink(t *testing.T) {
 			}
 			want := hasKey(a, b[0]) && hasKey(b, a[0])
 			if err := shake(t, one, other); (err == nil) != want {
-				t.Errorf("a replica at step %d and one at step %d: %v", i, j, err)
+				t.Errorf("handshake between rotation steps %d and %d: error = %v, want success = %t", i, j, err, want)
 			}
 			if near := i-j <= 1 && j-i <= 1; near && !want {
-				t.Errorf("steps %d and %d do not go together", i, j)
+				t.Errorf("the keys of the adjacent rotation steps %d and %d are incompatible", i, j)
 			}
 		}
 	}
@@ -64,7 +64,7 @@ func TestRingFollowsKeys(t *testing.T) {
 	}
 	stop := make(chan struct{})
 	var readers sync.WaitGroup
-	readers.Go(func() { // as memberlist reads it for each packet
+	readers.Go(func() { // Read the keyring concurrently, as memberlist does for each packet.
 		for {
 			select {
 			case <-stop:
@@ -73,7 +73,7 @@ func TestRingFollowsKeys(t *testing.T) {
 			}
 			for _, key := range k.Gossip.GetKeys() {
 				if memberlist.ValidateKey(key) != nil {
-					t.Error("a reader sees what is no key")
+					t.Error("a concurrent reader got an invalid key")
 				}
 			}
 		}
@@ -89,7 +89,7 @@ func TestRingFollowsKeys(t *testing.T) {
 			}
 			ring := k.Gossip.GetKeys()
 			if len(ring) != len(keys) || !slices.Equal(ring[0], keys[0]) || slices.ContainsFunc(keys, func(key []byte) bool { return !hasKey(ring, key) }) {
-				t.Fatalf("%q became the ring %q", keys, ring)
+				t.Fatalf("after setting the keys %q, the keyring has %q; want the same keys and the same primary key", keys, ring)
 			}
 		}
 	}

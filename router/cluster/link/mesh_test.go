@@ -20,15 +20,15 @@ func TestLinkRefused(t *testing.T) {
 		key    string
 		want   string
 	}{
-		"another cluster": {func(h *Hello) { h.Cluster = "other" }, key, `cluster "other"`},
-		"later versions":  {func(h *Hello) { h.Least, h.Most = 98, 99 }, key, "version 98 to 99"},
-		"earlier version": {func(h *Hello) { h.Least, h.Most = 2, 0 }, key, "version 2 "},
-		"another member":  {func(h *Hello) { h.To = "b.2" }, key, `looks for router "b.2"`},
-		"wrong side":      {func(h *Hello) { h.From = "c.1" }, key, "the first dials"},
-		"a relay":         {func(h *Hello) { h.Relay = "c.1" }, key, "no direct link with"},
-		"a move":          {func(h *Hello) { h.Move = true }, key, "does not exist"},
-		"calls first":     {func(h *Hello) { h.Calls = true }, key, "control connection"},
-		"another key":     {func(*Hello) {}, "fedcba9876543210", "key"},
+		"another cluster":                               {func(h *Hello) { h.Cluster = "other" }, key, `cluster "other"`},
+		"later versions":                                {func(h *Hello) { h.Least, h.Most = 98, 99 }, key, "version 98 to 99"},
+		"earlier version":                               {func(h *Hello) { h.Least, h.Most = 2, 0 }, key, "version 2 "},
+		"another member":                                {func(h *Hello) { h.To = "b.2" }, key, `looks for router "b.2"`},
+		"the wrong side dials":                          {func(h *Hello) { h.From = "c.1" }, key, "the first dials"},
+		"relay request for an unlinked member":          {func(h *Hello) { h.Relay = "c.1" }, key, "no direct link with"},
+		"move of a link that does not exist":            {func(h *Hello) { h.Move = true }, key, "does not exist"},
+		"call connection before the control connection": {func(h *Hello) { h.Calls = true }, key, "control connection"},
+		"another key":                                   {func(*Hello) {}, "fedcba9876543210", "key"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server, err := NewKeyring([][]byte{[]byte(key)}, "test")
@@ -51,10 +51,10 @@ func TestLinkRefused(t *testing.T) {
 			s, err := dialStream(t.Context(), tcp{}, ln.Addr().String(), client.TLS(), paddedHello{Hello: h})
 			if err == nil {
 				s.close()
-				t.Fatal("it was welcomed")
+				t.Fatal("the hello was accepted, want an error")
 			}
 			if !strings.Contains(err.Error(), test.want) {
-				t.Errorf("%v does not say %q", err, test.want)
+				t.Errorf("error = %v, want it to contain %q", err, test.want)
 			}
 		})
 	}
@@ -81,11 +81,11 @@ func TestLinkIntroducedTwice(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := streams[0].in.next(); !errors.Is(err, io.EOF) {
-		t.Errorf("the first connection gives %v, and is to be closed", err)
+		t.Errorf("reading the first connection: got %v, want EOF", err)
 	}
 }
 
-// The range of protocol versions in these tests.
+// leastTested and mostTested are the range of protocol versions in these tests.
 const leastTested, mostTested = 3, 4
 
 // tcp dials real TCP connections.

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/base/socket"
 )
 
-// kernelConn is a connection with a TCP state, on which nothing arrives any more after stop.
+// kernelConn is a connection with a simulated TCP state. Its reader gets no data while deaf is set.
 type kernelConn struct {
 	deafConn
 	stopped time.Time
@@ -33,7 +33,8 @@ func (c *kernelConn) TCPState() (state socket.TCPState) {
 	return state
 }
 
-// A replica that has announced a lack of CPU gets more time, but only while its host answers.
+// A silent replica that has announced CPU starvation gets a grace period, but only while its host acknowledges TCP
+// data.
 func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 	const never = time.Minute
 	for name, test := range map[string]struct {
@@ -41,11 +42,11 @@ func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 		acknowledges, receives bool
 		patience               time.Duration
 	}{
-		"paused":                     {acknowledges: true},
-		"throttled":                  {throttled: true, acknowledges: true, patience: slowGracePeriod},
-		"throttled, and host lost":   {throttled: true},
-		"throttled, behind a relay":  {throttled: true, acknowledges: true, relayed: true},
-		"this side's reader is late": {acknowledges: true, receives: true, patience: never},
+		"the peer is paused":                         {acknowledges: true},
+		"the peer is throttled":                      {throttled: true, acknowledges: true, patience: slowGracePeriod},
+		"the peer is throttled and its host is lost": {throttled: true},
+		"the peer is throttled behind a relay":       {throttled: true, acknowledges: true, relayed: true},
+		"this side's reader is late":                 {acknowledges: true, receives: true, patience: never},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -72,7 +73,7 @@ func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 				deaf.Store(true)
 				time.Sleep(test.patience + SilentAfter - HeartbeatInterval)
 				if silent.Load() || observer.isClosed() {
-					t.Fatal("the replica was given up early")
+					t.Fatal("the peer was reported silent or its link was closed too early")
 				}
 				if test.patience == never {
 					return
@@ -90,7 +91,7 @@ func TestSlowReplicaIsToldFromALostOne(t *testing.T) {
 	}
 }
 
-// Heartbeats continue while the report of a silence waits, as it does for the lock of a long control step.
+// Heartbeats continue while the Silent handler blocks, as it does when a long control step holds the lock.
 func TestHeartbeatsDoNotWaitForTheHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var deaf atomic.Bool
@@ -109,7 +110,7 @@ func TestHeartbeatsDoNotWaitForTheHandler(t *testing.T) {
 		deaf.Store(false)
 		time.Sleep(5 * time.Second)
 		if !reported.Load() || observer.isClosed() {
-			t.Errorf("silence reported: %v, link closed: %v", reported.Load(), observer.isClosed())
+			t.Errorf("silence reported: %v, link closed: %v; want true and false", reported.Load(), observer.isClosed())
 		}
 		observer.Close(ErrClosed)
 		wg.Wait()
@@ -136,7 +137,7 @@ func TestOnePauseIsNoStarvation(t *testing.T) {
 		}
 		for link := range 2 {
 			if got := s.observe(previous, now); got != step.starved {
-				t.Errorf("at %v, link %d: starved is %v", step.at, link, got)
+				t.Errorf("at %v, link %d: starved = %v, want %v", step.at, link, got, step.starved)
 			}
 		}
 	}
@@ -178,14 +179,14 @@ func TestStarvedReplicaGivesUpOnlyASilentOne(t *testing.T) {
 			}
 			time.Sleep(2 * time.Second)
 			if starved.isClosed() == receives {
-				t.Errorf("data reaches the kernel: %t, link closed: %t", receives, starved.isClosed())
+				t.Errorf("data reaches the kernel: %t, link closed: %t; want the link closed exactly if no data arrives", receives, starved.isClosed())
 			}
 		})
 	}
 }
 
-// A new link announces a starvation that the router has already detected. Each pause breaks a link without that announcement, so no
-// single link would see two pauses.
+// A new link announces the CPU starvation that the router detected on earlier links. Detection takes two pauses, but
+// without the announcement each pause breaks the link, so no single link would detect it.
 func TestNewLinkAnnouncesAKnownStarvation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mesh := &Mesh{ctx: t.Context(), relays: newRelays(), active: map[*Link]struct{}{}}

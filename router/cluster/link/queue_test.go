@@ -26,7 +26,7 @@ func TestHeartbeatsDoNotWaitForAFlush(t *testing.T) {
 		sender.QueueControl(func(dst []byte) ([]byte, error) { return append(dst, 1), nil })
 		time.Sleep(2 * SilentAfter)
 		if silent.Load() {
-			t.Error("the link was silent")
+			t.Error("the link was reported silent, want heartbeats despite the unflushed message")
 		}
 		sender.Close(ErrClosed)
 		wg.Wait()
@@ -62,7 +62,7 @@ func testFlushToFullSocket(t *testing.T, streams func(*testing.T) (a, b *stream)
 			t.Fatal(err)
 		}
 		if got := binary.BigEndian.Uint32(b); got != i || !bytes.Equal(b[4:], padding) {
-			t.Fatalf("message %d has the number %d and %d bytes", i, got, len(b))
+			t.Fatalf("message %d has the number %d and %d bytes, want the messages in order and unchanged", i, got, len(b))
 		}
 	}
 }

@@ -26,12 +26,12 @@ func TestRelaysAreBounded(t *testing.T) {
 		others = append(others, there)
 	}
 	if rs.add(&relayedConn{}) {
-		t.Error("one more than the most was taken")
+		t.Error("a relay beyond maxRelays was accepted")
 	}
 	rs.closeForMember("0")
 	rs.closeForMember("3")
 	if len(rs.open) != 0 {
-		t.Errorf("%d are still open", len(rs.open))
+		t.Errorf("%d relays are still open, want 0", len(rs.open))
 	}
 	for _, conn := range others {
 		if _, err := conn.Read(make([]byte, 1)); err == nil {
@@ -44,6 +44,6 @@ func TestRelaysAreBounded(t *testing.T) {
 	}
 	rs.close()
 	if rs.add(late) {
-		t.Error("one was taken after the end")
+		t.Error("a relay was accepted after close")
 	}
 }

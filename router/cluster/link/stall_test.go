@@ -30,21 +30,21 @@ func TestStallOfAWrite(t *testing.T) {
 		if err := s.append(nil, len(frame), func(dst []byte) ([]byte, error) { return append(dst, frame...), nil }); err != nil {
 			t.Fatal(err)
 		}
-		for range 2 { // a chunk every 8 s
+		for range 2 { // Act as a slow peer that reads one chunk every 8 seconds.
 			if watch(8 * time.Second) {
-				t.Fatal("a slow reader was taken for one that stopped")
+				t.Fatal("a slow reader was reported as stalled")
 			}
 			if _, err := there.Read(make([]byte, writeChunk)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if !watch(writeWait + 3*HeartbeatInterval) {
-			t.Error("a reader that stopped was not noticed")
+			t.Error("a reader that stopped was not reported as stalled")
 		}
 		s.close()
 		<-gone
 		if ended == nil {
-			t.Error("the writer ended without a reason")
+			t.Error("write returned nil after close, want an error")
 		}
 		_ = there.Close()
 	})

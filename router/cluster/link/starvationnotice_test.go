@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// runSlowPair runs a link with TCP states. The observer hears nothing from the slow side while deaf is set.
+// runSlowPair runs both ends of a link with simulated TCP states. The observer receives nothing from the slow side
+// while deaf is set.
 func runSlowPair(t *testing.T, throttled, deaf *atomic.Bool, prepare func(slow *Link)) (slow, observer *Link) {
 	stopped := time.Now().Add(time.Second)
 	slow, observer = linkPair(func(c net.Conn) net.Conn {
@@ -39,11 +40,11 @@ func TestLinkStandsWhileTheOtherSideIsPatient(t *testing.T) {
 		time.Sleep(slowGracePeriod - 2*HeartbeatInterval)
 		left := time.Until(slow.PatientUntil())
 		if left <= 0 {
-			t.Fatal("the patience has ended early")
+			t.Fatal("PatientUntil is in the past, want the grace period to continue")
 		}
 		time.Sleep(left)
 		if observer.isClosed() || slow.PatientUntil().After(time.Now()) {
-			t.Errorf("link closed: %t, patience left: %v", observer.isClosed(), time.Until(slow.PatientUntil()))
+			t.Errorf("link closed: %t, grace period left: %v; want an open link and no time left", observer.isClosed(), time.Until(slow.PatientUntil()))
 		}
 	})
 }
@@ -71,7 +72,7 @@ func TestPatienceNeedsAnAnnouncementThatIsHeeded(t *testing.T) {
 					slow.Close(ErrClosed)
 				}
 				if patient := slow.PatientUntil().After(time.Now()); patient != (name == "heeded") {
-					t.Errorf("the other side counts as patient: %t", patient)
+					t.Errorf("the peer's grace period applies = %t, want %t", patient, !patient)
 				}
 			})
 		})

@@ -30,11 +30,11 @@ func TestOwnAddress(t *testing.T) {
 			of = append(of, &net.IPNet{IP: ip, Mask: network.Mask})
 		}
 		if got := ownAddress(of, nil); got != c.want {
-			t.Errorf("of %v: %q, want %q", c.of, got, c.want)
+			t.Errorf("ownAddress(%v) = %q, want %q", c.of, got, c.want)
 		}
 	}
 	if got := ownAddress(nil, errors.New("no")); got != "" {
-		t.Errorf("without a list: %q", got)
+		t.Errorf("ownAddress after an error = %q, want an empty string", got)
 	}
 }
 
@@ -54,7 +54,7 @@ func TestAddressesOfOneFamily(t *testing.T) {
 		{"fd00::9", nil, nil},
 	} {
 		if got := sameFamily(net.ParseIP(c.own), c.hosts); !slices.Equal(got, c.want) {
-			t.Errorf("%s of %v: %v, want %v", c.own, c.hosts, got, c.want)
+			t.Errorf("sameFamily(%s, %v) = %v, want %v", c.own, c.hosts, got, c.want)
 		}
 	}
 }

@@ -16,14 +16,14 @@ func TestLongestHoldCounts(t *testing.T) {
 	h := NewCallLimits(declared)
 	for uri, want := range map[string]time.Duration{"a.b": 3 * time.Second, "a.b.c": 3 * time.Second, "b.a": 0} {
 		if got := h.Hold("r", uri); got != want {
-			t.Errorf("%s: %v, want %v", uri, got, want)
+			t.Errorf("Hold(%s) = %v, want %v", uri, got, want)
 		}
 	}
 	if got := h.Hold("other", "a.b"); got != 0 {
-		t.Errorf("in another realm: %v", got)
+		t.Errorf("Hold in another realm = %v, want 0", got)
 	}
 	var none *CallLimits
 	if none.Hold("r", "a.b") != 0 {
-		t.Error("nothing is declared, and holds")
+		t.Error("Hold without declarations is not 0")
 	}
 }

@@ -32,7 +32,7 @@ func TestLoadOrderChoosesAsAComparisonOfAllCallees(t *testing.T) {
 			switch event := random.IntN(100); {
 			case event == 0:
 				join()
-			case event < 10: // a call that has waited, and was not dealt
+			case event < 10: // A queued call starts, which raises the load without a call of Choose.
 				load.Open++
 				loads[other] = load
 			case event < 70 && load.Open > 0:

@@ -86,7 +86,7 @@ func TestListThatSharesMemoryEqualsACopy(t *testing.T) {
 				copied.SetDeclared(declared)
 			}
 			e := randomEntry(random, 1000+10*step, members)
-			if random.IntN(20) == 0 { // its record was overtaken
+			if random.IntN(20) == 0 { // Sometimes a callee's record arrives after those of younger callees.
 				e.Stamp -= 25
 			}
 			var drop func(*Entry) bool
@@ -99,10 +99,10 @@ func TestListThatSharesMemoryEqualsACopy(t *testing.T) {
 			copied.UpdateCallees(model, e, func(other *Entry) bool { return drop != nil && drop(other) })
 			got := observable(p.Callees())
 			if want := observable(model.Callees()); !reflect.DeepEqual(got, want) {
-				t.Fatalf("seed %d, step %d:\n got %v\nwant %v", seed, step, got, want)
+				t.Fatalf("seed %d, step %d: the shared list differs from the copy:\n got %v\nwant %v", seed, step, got, want)
 			}
 			if step > 0 && lists[step-1].SameSession(e) != nil {
-				t.Fatalf("seed %d, step %d: the list before has the new callee", seed, step)
+				t.Fatalf("seed %d, step %d: the previous version of the list contains the new callee", seed, step)
 			}
 			lists = append(lists, p.Callees())
 			seen = append(seen, got)
@@ -122,7 +122,7 @@ func TestListMayHaveTwoSuccessors(t *testing.T) {
 		first := v.withChanges(&Entry{Stamp: stamp, Session: wamp.ID(100 + stamp)}, nil, nil)
 		v.withChanges(&Entry{Stamp: stamp, Session: 1}, nil, nil)
 		if first.FindSession(nil, wamp.ID(100+stamp)) == nil || first.FindSession(nil, 1) != nil {
-			t.Fatalf("the second successor of %d callees has changed the first", stamp)
+			t.Fatalf("deriving a second list from one of %d callees changed the first derived list", stamp)
 		}
 		v = first
 	}
@@ -138,7 +138,7 @@ func TestListIsReadWhileItsSuccessorsAreMade(t *testing.T) {
 		v := p.Callees()
 		readers.Go(func() {
 			if v.FindSession(nil, wamp.ID(stamp)) == nil || v.FindSession(nil, wamp.ID(stamp+1)) != nil {
-				t.Errorf("the list of %d callees has other ones", stamp+1)
+				t.Errorf("the list of %d callees lacks its newest callee or contains a later one", stamp+1)
 			}
 		})
 	}
@@ -163,7 +163,7 @@ func TestMemoryForAPoolGrowsLinearly(t *testing.T) {
 		small := perCallee(d, 200)
 		large := perCallee(d, 2000)
 		if 2*large > 3*small {
-			t.Errorf("traffic %v: a callee costs %d bytes in a pool of 200, and %d in one of 2,000", traffic, small, large)
+			t.Errorf("traffic %v: a callee costs %d bytes in a pool of 200, and %d in one of 2,000; want at most 1.5 times as many", traffic, small, large)
 		}
 	}
 }

@@ -33,21 +33,21 @@ func TestChoose(t *testing.T) {
 		skip   Skip
 		want   uint64 // stamp of the chosen callee; 0 for none
 	}{
-		"first":                        {testView(First, up, up, up), 0, Skip{}, 10},
-		"first, unreachable":           {testView(First, down, up, up), 0, Skip{}, 20},
-		"first, leaving":               {testView(First, leaving, up), 0, Skip{}, 20},
-		"first, all leaving":           {testView(First, leaving, leaving), 0, Skip{}, 10},
-		"last":                         {testView(Last, up, up, up), 0, Skip{}, 30},
-		"last, gone":                   {testView(Last, up, up, up), 0, Skip{Gone: []uint64{30}}, 20},
-		"single":                       {testView(Single, up), 0, Skip{}, 10},
-		"roundrobin begins":            {testView(RoundRobin, up, up, up), 0, Skip{}, 10},
-		"roundrobin goes on":           {testView(RoundRobin, up, up, up), 10, Skip{}, 20},
-		"roundrobin begins again":      {testView(RoundRobin, up, up, up), 30, Skip{}, 10},
-		"roundrobin, last callee left": {testView(RoundRobin, up, up, up), 15, Skip{}, 20},
-		"roundrobin, busy":             {testView(RoundRobin, up, up, up), 10, Skip{Busy: []uint64{20}}, 30},
-		"random among one":             {testView(Random, down, up, down), 0, Skip{}, 20},
-		"nobody":                       {testView(RoundRobin, down, down), 0, Skip{}, 0},
-		"empty":                        {NoCallees, 0, Skip{}, 0},
+		"first chooses the oldest callee":             {testView(First, up, up, up), 0, Skip{}, 10},
+		"first skips an unreachable callee":           {testView(First, down, up, up), 0, Skip{}, 20},
+		"first skips a leaving replica":               {testView(First, leaving, up), 0, Skip{}, 20},
+		"first uses a leaving replica if all leave":   {testView(First, leaving, leaving), 0, Skip{}, 10},
+		"last chooses the newest callee":              {testView(Last, up, up, up), 0, Skip{}, 30},
+		"last skips a callee that is gone":            {testView(Last, up, up, up), 0, Skip{Gone: []uint64{30}}, 20},
+		"single chooses its only callee":              {testView(Single, up), 0, Skip{}, 10},
+		"roundrobin starts with the oldest callee":    {testView(RoundRobin, up, up, up), 0, Skip{}, 10},
+		"roundrobin chooses the next callee":          {testView(RoundRobin, up, up, up), 10, Skip{}, 20},
+		"roundrobin wraps around":                     {testView(RoundRobin, up, up, up), 30, Skip{}, 10},
+		"roundrobin continues after a removed callee": {testView(RoundRobin, up, up, up), 15, Skip{}, 20},
+		"roundrobin skips a busy callee":              {testView(RoundRobin, up, up, up), 10, Skip{Busy: []uint64{20}}, 30},
+		"random chooses the only reachable callee":    {testView(Random, down, up, down), 0, Skip{}, 20},
+		"no callee is reachable":                      {testView(RoundRobin, down, down), 0, Skip{}, 0},
+		"the list is empty":                           {NoCallees, 0, Skip{}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			test.skip.Random = func(n int) int { return n - 1 }
@@ -111,7 +111,7 @@ func TestRotationUnderChange(t *testing.T) {
 					continue
 				}
 				if e == nil || e.Stamp != want {
-					t.Fatalf("after %d came %v, want %d", cursor, e, want)
+					t.Fatalf("Choose after stamp %d = %v, want stamp %d", cursor, e, want)
 				}
 				cursor = e.Stamp
 			}
@@ -132,7 +132,7 @@ func TestDeclaredPolicy(t *testing.T) {
 		{&Declaration{Invoke: Last, Override: true}, Last},
 	} {
 		if got := v.withChanges(nil, nil, test.declared).Invoke; got != test.want {
-			t.Errorf("%+v: %v, want %v", test.declared, got, test.want)
+			t.Errorf("policy with the declaration %+v = %v, want %v", test.declared, got, test.want)
 		}
 	}
 }
@@ -153,10 +153,10 @@ func TestDeclaredRotation(t *testing.T) {
 	} {
 		v := testView(test.invoke, up).withChanges(nil, nil, test.declared)
 		if (v.Chooser == LocalRotation) != test.want {
-			t.Errorf("%v under %+v: rotation of the replica %v, want %v", test.invoke, test.declared, v.Chooser == LocalRotation, test.want)
+			t.Errorf("%v with the declaration %+v: local rotation = %v, want %v", test.invoke, test.declared, v.Chooser == LocalRotation, test.want)
 		}
 		if v = v.withChanges(nil, nil, nil); v.Chooser == LocalRotation {
-			t.Errorf("%v: the rotation stays the replica's when nothing declares it", test.invoke)
+			t.Errorf("%v: the rotation is still local after the declaration was removed", test.invoke)
 		}
 	}
 }

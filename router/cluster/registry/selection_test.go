@@ -17,7 +17,8 @@ func TestKeysMoveWithTheirCallee(t *testing.T) {
 	up := testMember(true, false)
 	v := NoCallees
 	for i := range callees {
-		// Stamps are microseconds since 1970, and callees of one Deployment register almost at once.
+		// Use realistic stamps, which differ very little: they are microseconds since 1970, and the callees of one
+		// Deployment register almost at once.
 		v = v.withChanges(&Entry{Stamp: 1_797_000_000_000_000 + uint64(i), Session: wamp.ID(i + 1), Invoke: Random, Member: up}, nil, declared)
 	}
 	choose := func(v *CalleeList, key uint64, s Skip) uint64 {
@@ -39,7 +40,7 @@ func TestKeysMoveWithTheirCallee(t *testing.T) {
 	}
 	for stamp, n := range share {
 		if math.Abs(float64(n)*callees/keys-1) > 0.1 {
-			t.Errorf("callee %d has %d of %d keys", stamp, n, keys)
+			t.Errorf("callee %d has %d of %d keys, want an even share within 10%%", stamp, n, keys)
 		}
 	}
 }
@@ -71,7 +72,7 @@ func TestRandomDrawsEvenly(t *testing.T) {
 			}
 			for stamp, n := range calls {
 				if stamp <= uint64(size.skipped) || math.Abs(n/drawsEach-1) > 0.15 {
-					t.Errorf("%s, %+v: callee %d got %v calls", reason, size, stamp, n)
+					t.Errorf("%s, %+v: callee %d got %v calls, want 0 if it is skipped and about %d otherwise", reason, size, stamp, n, drawsEach)
 				}
 			}
 		}
@@ -98,14 +99,14 @@ func TestLocalFirst(t *testing.T) {
 			own      *Member
 			cursor   uint64
 			skip     Skip
-			next     uint64 // in a rotation
+			next     uint64 // stamp of the callee that roundrobin must choose
 			eligible []uint64
 		}{
-			"first turn":  {here, 0, Skip{}, 20, []uint64{20, 40}},
-			"next turn":   {here, 20, Skip{}, 40, []uint64{20, 40}},
-			"one is full": {here, 20, Skip{Busy: []uint64{40}}, 20, []uint64{20}},
-			"both full":   {here, 20, Skip{Busy: []uint64{20}, Limited: []uint64{40}}, 30, []uint64{10, 30}},
-			"leaving":     {leaving, 10, Skip{}, 30, []uint64{10, 30}},
+			"first call of the rotation":   {here, 0, Skip{}, 20, []uint64{20, 40}},
+			"second call of the rotation":  {here, 20, Skip{}, 40, []uint64{20, 40}},
+			"one local callee is full":     {here, 20, Skip{Busy: []uint64{40}}, 20, []uint64{20}},
+			"both local callees are full":  {here, 20, Skip{Busy: []uint64{20}, Limited: []uint64{40}}, 30, []uint64{10, 30}},
+			"the local replica is leaving": {leaving, 10, Skip{}, 30, []uint64{10, 30}},
 		} {
 			test.skip.Random = rand.New(rand.NewPCG(1, 2)).IntN
 			chosen := map[uint64]bool{}

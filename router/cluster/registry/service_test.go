@@ -12,16 +12,16 @@ type idleCallee struct{}
 
 func (idleCallee) WaitRoom(context.Context) error { return nil }
 
-// A callee of an exclusive procedure gets calls only in a term of its own service. Records at other routers name a renamed service for
-// a while after the callee's router has left it.
+// A callee of an exclusive procedure gets calls only during a term of its own service. After a service is renamed,
+// records at other routers keep the old name for a while, and must not admit calls.
 func TestExclusiveProcedureNeedsATermOfItsService(t *testing.T) {
 	active := standing.Tenure{Phase: standing.Active, Term: 5}
 	for _, test := range []struct {
 		name      string
 		candidacy standing.Standing
-		// names is the service that the callee's own record names.
+		// names is the name of the service in the callee's own record.
 		names string
-		// declaredElsewhere reports that the router of a standby still declares the service.
+		// declaredElsewhere is true if the router of a standby still declares the service.
 		declaredElsewhere bool
 		admitted          bool
 	}{
@@ -53,7 +53,7 @@ func TestExclusiveProcedureNeedsATermOfItsService(t *testing.T) {
 		p := add(procedure, standby, standing.Standing{Declared: true, Exclusive: true, Service: "billing"})
 		term, admitted := table.Admits(p, 1, time.Now)
 		if admitted != test.admitted {
-			t.Errorf("%s: admitted is %t, in term %d", test.name, admitted, term)
+			t.Errorf("%s: admitted = %t in term %d, want %t", test.name, admitted, term, test.admitted)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestAudienceFollowsSubscribers(t *testing.T) {
 	endPattern()
 	expect("without subscribers")
 	if remote, patterns := all.remoteSubscribers.Load(), all.patternCount.Load(); remote != 0 || patterns != 0 {
-		t.Errorf("%d remote subscribers and %d patterns are still counted", remote, patterns)
+		t.Errorf("%d remote subscribers and %d patterns are still counted, want 0", remote, patterns)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestTopicListsOnlyPresentSubscribers(t *testing.T) {
 			t.Fatalf("sessions %v, %d counted, first or last is right: %v; want %v", info.Sessions, all.remoteSubscribers.Load(), endsRight, present)
 		}
 		if len(present) > 0 && !info.Created.Equal(StampTime(uint64(present[0]))) || len(topic.subscribers) > 2*len(present) {
-			t.Fatalf("created at %v with %d places for %v", info.Created, len(topic.subscribers), present)
+			t.Fatalf("the topic was created at %v and has %d entries for the sessions %v; want the oldest session's time and at most two entries a session", info.Created, len(topic.subscribers), present)
 		}
 	}
 }

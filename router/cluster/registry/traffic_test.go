@@ -13,7 +13,7 @@ func TestFirstTrafficRuleApplies(t *testing.T) {
 	for name, want := range map[string]bool{"canary-1@app": true, "canary-2@app": false, "stable-1@app": false, "@old": true} {
 		instance, authID, _ := strings.Cut(name, "@")
 		if got := traffic.Drains(instance, authID); got != want {
-			t.Errorf("%s is drained: got %v", name, got)
+			t.Errorf("Drains(%s) = %v, want %v", name, got, want)
 		}
 	}
 }
@@ -44,15 +44,15 @@ func TestGroupsGetTheirShares(t *testing.T) {
 	for name, c := range map[string]struct {
 		rules     []TrafficRule
 		instances []string
-		want      map[int]float64 // percent by group
+		want      map[int]float64 // expected percentage of the calls, by group
 	}{
-		"all present":               {rules, []string{"a", "b", "drained", "other"}, map[int]float64{1: 10, 2: 30, 4: 60}},
-		"the rest is absent":        {rules, []string{"a", "b", "drained"}, map[int]float64{1: 25, 2: 75}},
-		"one is left":               {rules, []string{"a", "drained"}, map[int]float64{1: 100}},
-		"all are drained":           {rules, []string{"drained"}, map[int]float64{NoGroup: 100}},
-		"the rest has no share":     {[]TrafficRule{{"a", 100}}, []string{"a", "other"}, map[int]float64{1: 100}},
-		"only the rest is left":     {[]TrafficRule{{"a", 100}}, []string{"other"}, map[int]float64{2: 100}},
-		"a rule matches no callees": {rules, []string{"b", "other"}, map[int]float64{2: 33.3, 4: 66.7}},
+		"every group has a callee":                 {rules, []string{"a", "b", "drained", "other"}, map[int]float64{1: 10, 2: 30, 4: 60}},
+		"the default group has no callee":          {rules, []string{"a", "b", "drained"}, map[int]float64{1: 25, 2: 75}},
+		"only one group with a share has a callee": {rules, []string{"a", "drained"}, map[int]float64{1: 100}},
+		"all callees are drained":                  {rules, []string{"drained"}, map[int]float64{NoGroup: 100}},
+		"the default group has no share":           {[]TrafficRule{{"a", 100}}, []string{"a", "other"}, map[int]float64{1: 100}},
+		"only the default group has a callee":      {[]TrafficRule{{"a", 100}}, []string{"other"}, map[int]float64{2: 100}},
+		"a rule matches no callees":                {rules, []string{"b", "other"}, map[int]float64{2: 33.3, 4: 66.7}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			list := dividedList(c.rules, c.instances...)
@@ -62,7 +62,7 @@ func TestGroupsGetTheirShares(t *testing.T) {
 			}
 			for g, share := range got {
 				if math.Abs(share-c.want[g]) > 0.5 || c.want[g] == 0 {
-					t.Errorf("got %v, want %v", got, c.want)
+					t.Errorf("percentages by group = %v, want %v", got, c.want)
 				}
 			}
 		})

@@ -24,11 +24,11 @@ func TestAllocationsOfACallThatDoesNotWait(t *testing.T) {
 		call.Order = &Order{}
 		caller.results = 0
 		if got := testing.AllocsPerRun(runs, makeCall); got > want || caller.results != runs+1 {
-			t.Errorf("%s: %v allocations, want %v; %d results", name, got, want, caller.results)
+			t.Errorf("%s: %v allocations, want %v; %d results, want %d", name, got, want, caller.results, runs+1)
 		}
 	}
 	check("callee at the same router", 0, func() { b.Call(key.Realm, call) })
-	check("callee at another router", 1, func() { // the remoteCaller
+	check("callee at another router", 1, func() { // The one allocation is the remoteCaller.
 		a.Call(key.Realm, call)
 		toB.flush(t, aAtB, b)
 		toA.flush(t, bAtA, a)

@@ -41,7 +41,7 @@ func TestOlderRouterGetsAttributesOnlyIfEveryCalleeMay(t *testing.T) {
 		sent := link.parsed.Call().Details
 		_, hasCaller := sent.Get("caller")
 		if _, got := sent.Get(contract.CallerAttributes); got != c.want || !hasCaller {
-			t.Errorf("%+v: the details are %s", c, sent.Raw)
+			t.Errorf("case %+v: details = %s, want the caller, and its attributes only if the case wants them", c, sent.Raw)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// calleeWithOnePlace has one free place of instanceConcurrency, and no other limit.
+// calleeWithOnePlace is a callee whose instanceConcurrency allows one more call. It has no other limit.
 type calleeWithOnePlace struct{ contract.Callee }
 
 func (calleeWithOnePlace) SharedRoom(wamp.ID) (own, shared int, ok bool) {
@@ -19,15 +19,16 @@ func (calleeWithOnePlace) SharedRoom(wamp.ID) (own, shared int, ok bool) {
 
 func TestProcedureThatTakesNoCallKeepsNoSharedPlace(t *testing.T) {
 	for name, test := range map[string]struct {
-		// why and resting describe the procedure that is first in line, and left is the room of the second one.
+		// why and resting are the state of the first procedure in line. left is the expected capacity of the second
+		// procedure.
 		why     waiting.Reason
 		resting bool
 		left    int
 	}{
-		"ready":        {},
-		"at the limit": {why: waiting.Limit},
-		"paused":       {why: waiting.Paused, left: 1},
-		"resting":      {resting: true, left: 1},
+		"the first procedure is ready":        {},
+		"the first procedure is at its limit": {why: waiting.Limit},
+		"the first procedure is paused":       {why: waiting.Paused, left: 1},
+		"the first procedure is resting":      {resting: true, left: 1},
 	} {
 		in := &instanceLimit{callee: calleeWithOnePlace{}}
 		first := &arbiter{backingOff: test.resting}

@@ -7,7 +7,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// A key has one hash in all serializations, and different keys have different ones.
+// A routing key has the same hash in all serializations, and different keys have different hashes.
 func TestKeyHash(t *testing.T) {
 	t.Parallel()
 	seen := map[uint64]any{}
@@ -19,7 +19,7 @@ func TestKeyHash(t *testing.T) {
 			p := wamp.MustPayload(f, []any{nil, key}, map[string]any{"other": 1, "who": key})
 			hash := KeyHash(keyIn(p, registry.KeySource{Argument: 2}))
 			if byName := KeyHash(keyIn(p, registry.KeySource{Keyword: "who"})); hash == 0 || byName != hash {
-				t.Errorf("%#v in %v: %x by place, %x by name", key, f, hash, byName)
+				t.Errorf("hash of %#v in %v: %x by position, %x by keyword; want equal and nonzero", key, f, hash, byName)
 			}
 			if first == 0 {
 				first = hash
@@ -29,18 +29,18 @@ func TestKeyHash(t *testing.T) {
 			}
 		}
 		if other, ok := seen[first]; ok {
-			t.Errorf("%#v and %#v have one hash", key, other)
+			t.Errorf("%#v and %#v have the same hash, want different hashes", key, other)
 		}
 		seen[first] = key
 	}
 	whole := wamp.MustPayload(wamp.CBOR, []any{7.0}, nil)
 	if KeyHash(keyIn(whole, registry.KeySource{Argument: 1})) != KeyHash(keyIn(wamp.MustPayload(wamp.JSON, []any{7}, nil), registry.KeySource{Argument: 1})) {
-		t.Error("7.0 and 7 are two keys")
+		t.Error("7.0 and 7 have different hashes, want the same")
 	}
 	none := wamp.MustPayload(wamp.JSON, []any{nil, []any{1}, map[string]any{"a": 1}}, nil)
 	for at := range 5 {
 		if hash := KeyHash(keyIn(none, registry.KeySource{Argument: at})); hash != 0 {
-			t.Errorf("argument %d of %s is a key", at, none.Args)
+			t.Errorf("argument %d of %s has a key hash, want 0", at, none.Args)
 		}
 	}
 }

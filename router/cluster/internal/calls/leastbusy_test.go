@@ -23,7 +23,7 @@ func TestLeastBusyForgetsCalleesAndProceduresThatHaveGone(t *testing.T) {
 	procedures := 0
 	l.x.leastBusyProcedures.Each(func(wamp.ID, *registry.Procedure) { procedures++ })
 	if len(b.loads) > 100 || procedures > 100 {
-		t.Errorf("the router keeps %d loads and %d procedures", len(b.loads), procedures)
+		t.Errorf("the router keeps %d loads and %d procedures, want at most 100 of each", len(b.loads), procedures)
 	}
 	if _, ok := l.x.leastBusyProcedures.Get(l.p.ID); !ok {
 		t.Error("the router has forgotten a procedure with callees")

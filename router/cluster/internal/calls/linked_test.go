@@ -63,7 +63,7 @@ func (c *counting) Answer(a *Answer) {
 	}
 }
 
-// linkedRouter returns a router, and the member and the link that it has for another one.
+// linkedRouter returns a router, its member entry for the router named other, and its link to that router.
 func linkedRouter(name, other string) (*Router, *registry.Member, *pipe) {
 	self := registry.NewMember(member.ID(name), name)
 	self.Up.Store(true)

@@ -32,12 +32,12 @@ func TestEjectionTimes(t *testing.T) {
 	fail(0)
 	before := h.Period()
 	fail(10 * time.Second)
-	fail(0) // a call that the callee got before the ejection
+	fail(0) // The failure of a call from before the ejection must not eject the callee again.
 	back(10 * time.Second)
 	if got := h.recordFailure(before, d, now); got != 0 {
-		t.Errorf("ejected for %v because of a call from before", got)
+		t.Errorf("a call from before the last ejection ejected the callee for %v, want 0", got)
 	}
-	h.Answered(before) // nor does this answer count
+	h.Answered(before) // A result of a call from before the ejection must not count either.
 	for _, want := range []time.Duration{20, 40, 60, 60} {
 		fail(want * time.Second)
 		back(want * time.Second)
@@ -46,7 +46,8 @@ func TestEjectionTimes(t *testing.T) {
 	now = now.Add(35 * time.Second)
 	fail(0)
 	fail(0)
-	fail(40 * time.Second) // 5 ejections, of which the healthy time has canceled 3
+	// The healthy time has canceled three of the five ejections, so the base time is doubled only twice.
+	fail(40 * time.Second)
 	back(time.Minute)
 	h.Answered(h.Period())
 	now = now.Add(time.Hour)
@@ -78,6 +79,6 @@ func TestEjectionEndsAfterItHasBegun(t *testing.T) {
 		}
 	}
 	if !slices.Equal(ejected, []bool{true, false}) {
-		t.Errorf("the callee was ejected: %v", ejected)
+		t.Errorf("sequence of ejection states = %v, want [true false]", ejected)
 	}
 }

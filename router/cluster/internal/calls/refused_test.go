@@ -24,7 +24,7 @@ type refusing struct {
 	now    time.Time
 	queue  []wire.Frame
 	sent   int
-	timers map[int64][]func() // by millisecond
+	timers map[int64][]func() // pending timers, by due time in Unix milliseconds
 }
 
 func newRefusing(why waiting.Reason) *refusing {
@@ -91,7 +91,8 @@ func (o *outcome) Answer(a *Answer) {
 	o.lost = a.Lost
 }
 
-// A call fails instead of looping forever if its callees are still listed here but gone at their own router.
+// A call fails instead of looping forever if its callees are still listed at the caller's router but gone at their own
+// router.
 func TestCallAmongGoneCalleesEnds(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(waiting.Gone)
@@ -104,7 +105,7 @@ func TestCallAmongGoneCalleesEnds(t *testing.T) {
 	r.calls.enqueue(routing{procedure: p.ID, uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}, skip: registry.Skip{Random: r.calls.Random}})
 	r.run()
 	if got.uri != wamp.ErrNoAvailableCallee {
-		t.Errorf("after %d attempts the answer is %q", r.sent, got.uri)
+		t.Errorf("after %d attempts the answer is %q, want %q", r.sent, got.uri, wamp.ErrNoAvailableCallee)
 	}
 }
 
@@ -117,22 +118,22 @@ func TestUnknownProcedureIsNamed(t *testing.T) {
 	r.calls.enqueue(routing{procedure: registry.RegistrationID(key.Realm, key.Match, key.URI), uri: key.URI, callRecord: callRecord{realm: key.Realm, caller: &got}})
 	r.run()
 	if got.uri != wamp.ErrNoSuchProcedure || !strings.Contains(got.text, key.URI) {
-		t.Errorf("%q: %s", got.uri, got.text)
+		t.Errorf("error = %q: %s; want no_such_procedure with a text that names the procedure", got.uri, got.text)
 	}
 }
 
-// A repeated attempt that the owner forwards to an unknown router fails only after a delay. While a split heals, the owner forwards
-// every attempt to a router that is not known here yet.
+// If the owner forwards a retried call to a router that the caller's router does not know, the call fails only after a
+// delay. While a split heals, every immediate retry would fail in the same way.
 func TestAttemptsBeyondTheLinksAreDelayed(t *testing.T) {
 	for losses := range 3 {
 		r, caller := newRefusing(0), &outcome{}
 		r.calls.open.set(1, openCall{callRecord: callRecord{caller: caller, lostAttempts: int32(losses)}, currentRouter: r.member})
 		r.calls.onRouted(r.member, wire.Routed{Number: 1, To: 99})
 		if atOnce := caller.uri != ""; atOnce != (losses == 0) {
-			t.Errorf("after %d losses: answered at once is %t", losses, atOnce)
+			t.Errorf("after %d losses: answered at once = %t, want %t", losses, atOnce, losses == 0)
 		}
 		if r.run(); caller.uri != wamp.ErrCanceled {
-			t.Errorf("after %d losses: got %q", losses, caller.uri)
+			t.Errorf("after %d losses: got %q, want %q", losses, caller.uri, wamp.ErrCanceled)
 		}
 	}
 }
@@ -145,7 +146,7 @@ func TestLostCallSaysSo(t *testing.T) {
 		r := routing{callRecord: callRecord{caller: a, lostAttempts: int32(lost)}}
 		r.fail(wamp.ErrNoAvailableCallee, "all are full")
 		if a.uri != want || !strings.HasSuffix(a.text, "all are full") || a.lost {
-			t.Errorf("lost %d times: %+v", lost, a)
+			t.Errorf("lost %d times: answer = %+v, want %s with the original text and lost = false", lost, a, want)
 		}
 	}
 }
@@ -161,7 +162,7 @@ func TestResultsForALostRouterKeepNoMemory(t *testing.T) {
 		r.run()
 	}
 	if used := r.calls.Memory.Used(); used != 0 {
-		t.Errorf("%d bytes are still taken", used)
+		t.Errorf("%d bytes of the budget are still in use, want 0", used)
 	}
 }
 
@@ -196,7 +197,7 @@ func TestCallThatIsReturnedAsATurnKeepsItsKey(t *testing.T) {
 	r.settle()
 	last := r.queue[len(r.queue)-1]
 	if last.Kind != wire.KindCall || last.Call().Key != 7 {
-		t.Errorf("the call was sent again as %v with the key %d", last.Kind, last.Call().Key)
+		t.Errorf("the call was sent again as %v with the key %d, want a call with the key 7", last.Kind, last.Call().Key)
 	}
 }
 
@@ -214,12 +215,12 @@ func TestWaitOverheadCoversItsStructs(t *testing.T) {
 	t.Parallel()
 	size := unsafe.Sizeof(routing{}) + unsafe.Sizeof(waitState{})
 	if size > waitOverhead {
-		t.Errorf("a waiting call has %d bytes of structs, and counts %d", size, waitOverhead)
+		t.Errorf("the structs of a waiting call take %d bytes, want at most waitOverhead (%d)", size, waitOverhead)
 	}
 }
 
-// The mark of a router's refusal is removed from a callee's error that arrives from another router. A router of another release leaves
-// the mark in place when its callee passes a refusal on.
+// A callee's error that arrives from another router must not look like a router's own refusal, so the refusal mark is
+// removed. A router of another release leaves the mark in place when its callee forwards a refusal.
 func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
 	t.Parallel()
 	r := newRefusing(0)
@@ -228,6 +229,6 @@ func TestMarkFromAnotherRouterIsRemoved(t *testing.T) {
 	passedOn := refusals.Payload(wamp.ErrNoSuchProcedure, "text")
 	r.calls.onAnswer(nil, r.member, wire.Answer{Number: 1, Error: wamp.ErrNoSuchProcedure, Payload: passedOn})
 	if caller.uri != wamp.ErrRuntime || caller.text != "text" {
-		t.Errorf("the caller got %s: %s", caller.uri, caller.text)
+		t.Errorf("the caller got %s: %s, want %s: text", caller.uri, caller.text, wamp.ErrRuntime)
 	}
 }

@@ -14,10 +14,10 @@ type pool struct {
 	t       *testing.T
 	x       *Router
 	other   *registry.Member
-	link    *pipe // to other
+	link    *pipe // the link to the other router
 	p       *registry.Procedure
 	workers []*poolWorker
-	// invoked has the stamp of the callee of each call.
+	// invoked lists the stamps of the callees that got the calls, in order.
 	invoked []uint64
 }
 
@@ -26,7 +26,8 @@ type poolWorker struct {
 	Callee
 	basicCallee
 	pool *pool
-	// refusal is returned before the call is accepted, and failure after that. during runs once, between the two.
+	// Deliver returns refusal before it accepts the call, and failure after it has accepted the call. It runs during
+	// once, between these two points.
 	refusal, failure error
 	during           func()
 }
@@ -100,11 +101,11 @@ func TestRotationGoesOnWhileACallIsWritten(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		name string
-		// first runs after the call that the first callee gets, and before three further calls.
+		// first sets up the case. It runs after one call has gone to the first callee, and before three more calls.
 		first func(l *pool)
 		want  []uint64
 	}{
-		{"another call comes", func(l *pool) { l.workers[1].during = l.attempt }, []uint64{1, 2, 3, 1, 2}},
+		{"another call arrives during a write", func(l *pool) { l.workers[1].during = l.attempt }, []uint64{1, 2, 3, 1, 2}},
 		{"a callee is full", func(l *pool) { l.workers[1].refusal = ErrLimit }, []uint64{1, 3, 1, 3}},
 		{"a write fails", func(l *pool) { l.workers[1].failure = ErrGone }, []uint64{1, 3, 1, 3}},
 		{"a write fails after another call has come", func(l *pool) {
@@ -135,8 +136,8 @@ func TestRotationGoesOnWhileACallIsWritten(t *testing.T) {
 	}
 }
 
-// A call that all callees refuse leaves the rotation where it was. The first callee has had its turn and is not listed when the two
-// others refuse the call. So the last turn that this call tries differs from the rotation's earlier position.
+// A call that all callees refuse leaves the rotation where it was. The test removes the first callee after its turn,
+// and the other two refuse the next call. The last callee tried thus differs from the position to be restored.
 func TestRefusedTurnIsTakenBack(t *testing.T) {
 	t.Parallel()
 	canary := &registry.Traffic{Rules: []registry.TrafficRule{{Instances: "canary-*", Percent: 100}}}
@@ -169,8 +170,8 @@ func TestRefusedTurnIsTakenBack(t *testing.T) {
 	}
 }
 
-// A turn is sent before the rotation is unlocked. An owner that hands its slot over takes that lock before it sends its fence, and the
-// fence must follow all turns.
+// A round-robin call is sent before the rotation is unlocked. An owner that hands its slot over takes that lock before
+// it sends its fence frame, and the fence must follow all calls that it has dispatched.
 func TestTurnIsOnItsLinkBeforeTheRotationIsUnlocked(t *testing.T) {
 	t.Parallel()
 	l := newPool(t, false)
@@ -179,11 +180,12 @@ func TestTurnIsOnItsLinkBeforeTheRotationIsUnlocked(t *testing.T) {
 	l.link.onSend = func() { unlocked = append(unlocked, l.unlocked()) }
 	l.attempt()
 	if !slices.Equal(unlocked, []bool{false}) {
-		t.Errorf("for each frame, the rotation was unlocked: %v", unlocked)
+		t.Errorf("rotation unlocked during each send = %v, want [false]", unlocked)
 	}
 }
 
-// A new owner continues the rotation from the last turn that was delivered anywhere.
+// The callee's router records a turn before it writes the invocation, because a new owner continues the rotation from
+// the last turn that any router has delivered.
 func TestTurnOfAnotherOwnerIsRecordedBeforeItIsWritten(t *testing.T) {
 	t.Parallel()
 	l := newPool(t, false)

@@ -20,7 +20,7 @@ type idleCallee struct{}
 
 func (idleCallee) WaitRoom(context.Context) error { return nil }
 
-// fleet makes requests at the first router of a roundNet.
+// fleet simulates devices that submit requests at the first router of a roundNet.
 type fleet struct {
 	*roundNet
 	home  *roundRouter
@@ -53,14 +53,15 @@ func (f *fleet) register(session wamp.ID, owner int) *ticket {
 	return f.registerName(session, f.nameOwnedBy(owner))
 }
 
-// registerName submits a REGISTER. Its answer checks P1.
+// registerName submits a REGISTER, and checks that all routers know the registration when it is confirmed (guarantee
+// P1).
 func (f *fleet) registerName(session wamp.ID, name registry.ProcedureKey) *ticket {
 	r := &ticket{key: registry.RecordKey{Realm: name.Realm, URI: name.URI, Session: session}, rounds: -1}
 	submitted := f.rounds
 	done := func(_ wamp.ID, err error) {
 		r.rounds = f.rounds - submitted
 		if known := f.knownAt(r); err != nil || known != len(f.routers) {
-			f.t.Errorf("%s was answered with the error %v while %d routers knew it", name.URI, err, known)
+			f.t.Errorf("%s was answered with the error %v while %d routers knew it, want no error and all routers", name.URI, err, known)
 		}
 	}
 	f.home.Submit(f.t.Context(), nil, "r", session, func(m *control.Machine) { m.Register(r.key, registry.First, 0, idleCallee{}, done) })
@@ -76,7 +77,8 @@ func (f *fleet) knownAt(r *ticket) (routers int) {
 	return routers
 }
 
-// subscribe submits a SUBSCRIBE to a new topic. Its answer checks P7.
+// subscribe submits a SUBSCRIBE to a new topic, and checks that all routers know the topic when it is confirmed
+// (guarantee P7).
 func (f *fleet) subscribe(session wamp.ID) *ticket {
 	f.names++
 	r := &ticket{key: registry.RecordKey{Kind: registry.SubscriptionRecord, Realm: "r", URI: fmt.Sprint("t", f.names), Session: session}, rounds: -1}
@@ -103,13 +105,14 @@ func (f *fleet) device(session wamp.ID) (requests []*ticket) {
 	return append(requests, f.subscribe(session))
 }
 
-// stallBatch leaves a batch open, because one owner does not answer. Some of its records are held back.
+// stallBatch stalls one owner and submits a batch of requests. The batch stays open, with some of its records not yet
+// sent to the other routers.
 func (f *fleet) stallBatch() []*ticket {
 	f.routers[2].stalled = true
 	requests := f.device(100)
 	f.run(loneRounds)
 	if own := &f.home.Machine.Own; !f.home.batching || own.Flushed == own.Version {
-		f.t.Fatal("no batch holds records back")
+		f.t.Fatal("setup failed: want an open batch with unsent records")
 	}
 	return requests
 }
@@ -170,7 +173,7 @@ func TestRequestsGatherBehindABatch(t *testing.T) {
 func TestFewRequestsAtATimeDoNotWaitForEachOther(t *testing.T) {
 	for atOnce := 1; atOnce < minBatch; atOnce++ {
 		f := newFleet(t)
-		f.device(100) // a batch that is over delays nothing
+		f.device(100) // A batch that has completed must not delay later requests.
 		f.run(loneRounds)
 		var remote, local []*ticket
 		for round := range 8 {
@@ -192,7 +195,7 @@ func TestBatchThatIsNotAnsweredEndsWithItsTime(t *testing.T) {
 	waiting := f.register(1, 0)
 	f.run(1)
 	if f.knownAt(waiting) != 0 {
-		t.Fatal("a request has passed the open batch")
+		t.Fatal("a request overtook the open batch, want it to wait")
 	}
 	f.tick()
 	f.run(1)
@@ -214,14 +217,14 @@ func TestRequestsThatFillAStepPassABatch(t *testing.T) {
 	}
 	f.run(1)
 	if f.knownAt(last) != 2 {
-		t.Error("a full step of requests waits for a batch")
+		t.Error("enough requests to fill a step still wait for the open batch, want them admitted")
 	}
 }
 
 func TestStepOfASessionRunsBehindItsRequestsThatWaitForABatch(t *testing.T) {
 	for name, step := range map[string]func(*Core, func(*control.Machine)){
-		"in order": func(c *Core, do func(*control.Machine)) { c.StepInOrder("r", 1, do) },
-		"lease": func(c *Core, do func(*control.Machine)) {
+		"StepInOrder": func(c *Core, do func(*control.Machine)) { c.StepInOrder("r", 1, do) },
+		"QueueLease": func(c *Core, do func(*control.Machine)) {
 			c.QueueLease(1, do)
 			c.ProcessLeasesSoon()
 		},
@@ -234,7 +237,7 @@ func TestStepOfASessionRunsBehindItsRequestsThatWaitForABatch(t *testing.T) {
 			step(f.home.Core, func(*control.Machine) { order = append(order, "step") })
 			f.home.admitDue()
 			if !slices.Equal(order, []string{"request", "step"}) {
-				t.Errorf("the order is %v", order)
+				t.Errorf("order = %v, want [request step]", order)
 			}
 		})
 	}
@@ -245,7 +248,7 @@ func TestOtherChangesDoNotWaitForABatch(t *testing.T) {
 		"a callee is unreachable": func(m *control.Machine, k registry.RecordKey) { m.SetUnreachable(k.Session, true) },
 		"a callee unregisters":    func(m *control.Machine, k registry.RecordKey) { m.Unregister(k, func() {}) },
 		"a session ends":          func(m *control.Machine, k registry.RecordKey) { m.CloseSession(k.Session) },
-		"a testament": func(m *control.Machine, k registry.RecordKey) {
+		"a session sets a testament": func(m *control.Machine, k registry.RecordKey) {
 			k.Kind = registry.TestamentRecord
 			m.InsertOwn(registry.Record{Key: k}, nil)
 		},
@@ -280,7 +283,7 @@ func TestCalleeWithAnElectionIsNotHeldBack(t *testing.T) {
 	f.device(3)
 	f.home.admitDue()
 	if own := &f.home.Machine.Own; own.Flushed != own.Version || !f.home.batching {
-		t.Errorf("version %d of %d was sent; a batch is open: %v", own.Flushed, own.Version, f.home.batching)
+		t.Errorf("version %d of %d was sent; a batch is open: %v; want all versions sent and an open batch", own.Flushed, own.Version, f.home.batching)
 	}
 }
 
@@ -290,7 +293,7 @@ func TestRecordWithAMetaEventIsNotHeldBack(t *testing.T) {
 	subscription := f.device(1)[9]
 	f.run(1)
 	if _, known := f.routers[1].Table.Topics.Find(subscription.key.Procedure()); !known || len(f.home.events) != 1 {
-		t.Errorf("after %d events here, another router knows the subscription: %v", len(f.home.events), known)
+		t.Errorf("%d local meta events, subscription known at another router = %v; want 1 and true", len(f.home.events), known)
 	}
 }
 
@@ -316,17 +319,17 @@ func heldSession(t *testing.T) *fleet {
 	f.join(1)
 	f.run(loneRounds)
 	if f.listedElsewhere(1) {
-		t.Fatal("the record of a session in a burst has left on its own")
+		t.Fatal("the record of a session that joined in a burst was sent at once, want it held back")
 	}
 	return f
 }
 
 func TestHeldSessionIsSentWhenItIsNeeded(t *testing.T) {
 	for name, need := range map[string]func(*fleet){
-		"a tick":                 (*fleet).tick,
-		"the owner gets its ask": func(f *fleet) { f.register(1, 1) },
-		"a confirmation":         func(f *fleet) { f.stepFor(1, func(m *control.Machine) { m.Confirm(func() {}) }) },
-		"a subscriber of on_join elsewhere": func(f *fleet) {
+		"the routers tick":                         (*fleet).tick,
+		"the session registers with another owner": func(f *fleet) { f.register(1, 1) },
+		"the session requests a confirmation":      func(f *fleet) { f.stepFor(1, func(m *control.Machine) { m.Confirm(func() {}) }) },
+		"another router gets a subscriber of on_join": func(f *fleet) {
 			f.routers[1].Step(func(m *control.Machine) {
 				key := registry.RecordKey{Kind: registry.SubscriptionRecord, Realm: "r", URI: "wamp.session.on_join", Session: 2}
 				m.InsertOwn(registry.Record{Key: key, Stamp: 1}, nil)
@@ -334,7 +337,7 @@ func TestHeldSessionIsSentWhenItIsNeeded(t *testing.T) {
 			})
 			f.run(1)
 		},
-		"a meta call elsewhere": func(f *fleet) {
+		"another router handles a meta call": func(f *fleet) {
 			f.routers[1].Step(func(m *control.Machine) {
 				m.Refresh(func() {})
 				m.EndStep()

@@ -21,7 +21,7 @@ func (quietDriver) Go(f func())                         { go f() }
 func (quietDriver) Output(control.Output)               {}
 func (quietDriver) AfterStep(control.Output)            {}
 
-// recorder is a core without other routers, and the order in which its inputs ran.
+// recorder is a standalone Core that records the order in which its inputs run.
 type recorder struct {
 	*Core
 	order []string
@@ -43,7 +43,8 @@ func (r *recorder) input(name string) func(*control.Machine) {
 func TestLeaseRequestsWaitForOneStepAndBlockNoSession(t *testing.T) {
 	r := newRecorder()
 	var want []string
-	r.Step(func(*control.Machine) { // a request that waited for this step would deadlock
+	// Queue the requests from inside a step. A request that blocked until the end of the step would deadlock.
+	r.Step(func(*control.Machine) {
 		for session := range wamp.ID(1000) {
 			want = append(want, fmt.Sprint(session))
 			r.QueueLease(session+1, r.input(fmt.Sprint(session)))

@@ -24,7 +24,7 @@ func TestARealmWithAFullIntakeDelaysNoOther(t *testing.T) {
 			}
 		}()
 		synctest.Wait()
-		submit("quiet", 2) // the bubble deadlocks if this waits for room
+		submit("quiet", 2) // If submit waits for room in the queue, synctest reports a deadlock.
 		go c.SubmitAfterAllQueued(t.Context(), func(*control.Machine) { order = append(order, "last") })
 		synctest.Wait()
 		for c.requests.hasDue() {
@@ -36,8 +36,10 @@ func TestARealmWithAFullIntakeDelaysNoOther(t *testing.T) {
 		if got := slices.Index(order, "quiet"); got != 1 {
 			t.Errorf("the request of the quiet realm has the position %d, want 1", got)
 		}
-		if got := slices.Index(order, "last"); got <= MaxWaiting { // the request that waited for room may be later
-			t.Errorf("the request behind all has the position %d of %d", got, len(order))
+		// The last request must follow all queued requests. The request that was still waiting for room may come after
+		// it.
+		if got := slices.Index(order, "last"); got <= MaxWaiting {
+			t.Errorf("the request of SubmitAfterAllQueued has the position %d of %d, want above %d", got, len(order), MaxWaiting)
 		}
 	})
 }
@@ -55,11 +57,11 @@ func TestEventLoopSignalsItsRequestsTogether(t *testing.T) {
 		c.Submit(t.Context(), &via, "realm", 1, nil)
 	}
 	if len(c.Submitted()) != 0 {
-		t.Error("the intake has signaled before the end of the turn")
+		t.Error("the request queue signaled before the event loop flushed")
 	}
 	via.Flush()
 	if len(c.Submitted()) != 1 {
-		t.Error("the intake has not signaled at the end of the turn")
+		t.Error("the request queue did not signal when the event loop flushed")
 	}
 }
 
@@ -78,6 +80,6 @@ func TestEventLoopIsHandedOverOnlyIfTheIntakeIsFull(t *testing.T) {
 	cancel()
 	c.Submit(ended, &via, "realm", 1, nil)
 	if loop.handOvers != 1 {
-		t.Error("the loop waits for room")
+		t.Errorf("the loop was handed over %d times with a full queue, want 1", loop.handOvers)
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/cluster/registry"
 )
 
-// roundNet is three routers whose messages take one round each. Its clock moves only when a test moves it.
+// roundNet is a simulated network of three routers, in which each message takes one round. Only the test advances its
+// clock.
 type roundNet struct {
 	t       *testing.T
 	now     time.Time
@@ -26,14 +27,14 @@ type roundNet struct {
 	later   []func() // background work and frames, for the next round
 }
 
-// roundRouter is a core with its driver.
+// roundRouter is one router of a roundNet: a Core and the Driver that runs it.
 type roundRouter struct {
 	*Core
 	net       *roundNet
 	callbacks []func()
-	// events are the meta events of the kinds in wanted.
+	// wanted lists the kinds of meta events to record, and events lists the events that were recorded.
 	wanted, events []control.MetaKind
-	// stalled reports that it reads no messages.
+	// stalled is true while the router reads no messages.
 	stalled bool
 }
 
@@ -43,7 +44,7 @@ type roundLink struct {
 	// flushed is the number of leading messages that have been flushed.
 	messages []control.Message
 	flushed  int
-	// changes counts the changes of the list that were sent.
+	// changes counts the messages with list changes that were sent on the link.
 	changes int
 }
 
@@ -83,7 +84,7 @@ func newRoundNet(t *testing.T) *roundNet {
 	return net
 }
 
-// tick lets the time between two ticks pass.
+// tick advances the clock by TickInterval, and runs a tick on every router.
 func (net *roundNet) tick() {
 	net.now = net.now.Add(TickInterval)
 	for _, r := range net.routers {
@@ -91,7 +92,8 @@ func (net *roundNet) tick() {
 	}
 }
 
-// run plays some rounds. In each, the routers admit the due requests, and then receive the messages in flight.
+// run simulates the given number of rounds. In each, the routers admit the due requests, and then receive the messages
+// in flight.
 func (net *roundNet) run(rounds int) {
 	for range rounds {
 		for _, r := range net.routers {

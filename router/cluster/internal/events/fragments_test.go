@@ -61,7 +61,7 @@ func (e *end) passTo(t *testing.T, to *end) (size int) {
 			t.Fatal(err)
 		}
 		to.router.Receive(to.other, to.link, &f)
-		clear(b) // as a reader reuses its buffer
+		clear(b) // Overwrite the bytes, as a link's reader does when it reuses its buffer.
 	}
 	return size
 }
@@ -95,14 +95,14 @@ func TestLargeEventsLeaveRoomForOtherFrames(t *testing.T) {
 		for size := 1; size > 0; receiver.passTo(t, sender) {
 			size = sender.passTo(t, receiver)
 			if size > largePayload {
-				t.Fatalf("%d bytes were on the link at once", size)
+				t.Fatalf("%d bytes were on the link at once, want at most %d", size, largePayload)
 			}
 		}
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%d of %d events arrived, or a payload differs", len(got), len(want))
 		}
 		if memory.Used() != 0 {
-			t.Errorf("%d bytes are still counted", memory.Used())
+			t.Errorf("%d bytes of the budget are still in use, want 0", memory.Used())
 		}
 	})
 }
@@ -116,12 +116,12 @@ func TestABrokenLinkDropsFragments(t *testing.T) {
 		sender.passTo(t, receiver)
 		synctest.Wait()
 		if memory.Used() != 5<<20 {
-			t.Errorf("%d bytes are counted for an event of 5 MiB", memory.Used())
+			t.Errorf("%d bytes of the budget are in use, want the event's 5 MiB", memory.Used())
 		}
-		sender.link.Close() // the bubble deadlocks unless the publisher ends
+		sender.link.Close() // If this does not unblock the publisher, synctest reports a deadlock.
 		receiver.link.Close()
 		if memory.Used() != 0 {
-			t.Errorf("%d bytes are counted after the link broke", memory.Used())
+			t.Errorf("%d bytes of the budget are in use after the link broke, want 0", memory.Used())
 		}
 	})
 }

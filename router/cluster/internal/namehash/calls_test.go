@@ -23,7 +23,7 @@ func TestCallsReachOnlyTheirOwnProcedure(t *testing.T) {
 						answerWith(t, callees[i%3], uri(i)+".", map[string]any{"invoke": invoke, "match": "prefix"}, realm+uri(i)+".*")
 					}
 				}
-				// A replica that starts later learns the names in another order, so its ids differ.
+				// Restart one replica, so that it learns the names in another order and assigns different IDs to them.
 				if c.Size() > 1 {
 					c.Restart(2)
 					for _, realm := range realms {
@@ -98,7 +98,7 @@ func TestQueuedCallsKeepTheirProcedureAndOrder(t *testing.T) {
 			expect(t, "queued call", outcome(caller.Await(reply)), fmt.Sprint(uri(n%names), "/", n/names))
 		}
 		if took := time.Since(began); took > 900*time.Millisecond {
-			t.Errorf("the calls took %v: a credit or a recall was lost", took)
+			t.Errorf("the calls took %v, want at most 900ms: a credit or a path probe was lost", took)
 		}
 	})
 }
@@ -173,7 +173,7 @@ spec:
 			guest := join(t, c, 1, realm)
 			for i := range names {
 				_, err := guest.Register(uri(i), nil, func(m *wamptest.Message) {
-					t.Errorf("%s of %s got a log-in: %v", uri(i), realm, m.Args)
+					t.Errorf("%s of %s is not the authenticator, but was called with %v", uri(i), realm, m.Args)
 					guest.Yield(m, "teller")
 				})
 				if err != nil {

@@ -13,7 +13,7 @@ import (
 // member is a session that has registered and subscribed to uri(0).
 type member struct {
 	*wamptest.Client
-	ids    map[string]wamp.ID // by the part of the meta API
+	ids    map[string]wamp.ID // keyed by "registration" or "subscription"
 	events chan *wamptest.Message
 }
 
@@ -39,7 +39,7 @@ func TestSharedIDsAreNewAfterTheLastSessionHasLeft(t *testing.T) {
 		time.Sleep(time.Second)
 		for kind, id := range newMember(t, c, 0).ids {
 			if id == first.ids[kind] {
-				t.Errorf("the %s has its old id", kind)
+				t.Errorf("the %s has its old ID, want a new one", kind)
 			}
 		}
 	})
@@ -61,7 +61,7 @@ func TestIDsPerSession(t *testing.T) {
 				expect(t, "call", outcome(admin.Call(uri(0))), "ok")
 				for kind, id := range m.ids {
 					if seen[id] {
-						t.Errorf("two sessions have the %s %d", kind, id)
+						t.Errorf("two sessions have the %s ID %d, want distinct IDs", kind, id)
 					}
 					seen[id] = true
 					expect(t, "lookup", outcome(m.Call("wamp."+kind+".lookup", uri(0))), id)

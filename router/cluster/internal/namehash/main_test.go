@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 // names is how many URIs a test uses in each realm: several for each value of the hash.
 const names = 12
 
-// realms are served by twoRealms.
+// realms lists the names of the realms that the documents in twoRealms declare.
 var realms = []string{routertest.Realm, "other"}
 
 var twoRealms = routertest.OpenRealm + "---" + strings.ReplaceAll(routertest.OpenRealm, routertest.Realm, "other")
@@ -60,7 +60,8 @@ func outcome(result *wamptest.Message, err error) any {
 	return result.Args[0]
 }
 
-// expect fails the test unless got and want look the same. Numbers have different types after decoding.
+// expect fails the test unless got and want print the same. It compares texts because decoding changes the types of
+// numbers.
 func expect(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {

@@ -48,14 +48,16 @@ func TestMarkWakesOnlyTheCallsThatLackIt(t *testing.T) {
 		released = nil
 		k.OnMarker(k.table.Member(through), wire.OrderMarker{Number: number, Origin: here})
 		if !slices.Equal(released, want) {
-			t.Errorf("mark %d releases %v, want %v", number, released, want)
+			t.Errorf("order marker %d releases %v, want %v", number, released, want)
 		}
 	}
 	through := func(owner, number uint64) wire.OrderMarkerID {
 		return wire.OrderMarkerID{To: owner, Forwarded: true, Number: number}
 	}
 	deliver(14, through(paused, 9))
-	k.delayed[route{here, paused}][0].awaitedMarkers = "" // so it is released as soon as it is looked at
+	// Clear the markers that this call awaits. If the sequencer checks the call too early, it then releases the call
+	// and the test fails.
+	k.delayed[route{here, paused}][0].awaitedMarkers = ""
 	deliver(13, through(paused, 5))
 	deliver(12, through(other, 4), through(paused, 5))
 	deliver(11, through(other, 4))
@@ -78,8 +80,8 @@ func (l *countingLink) Send(*wire.Frame) bool {
 	return true
 }
 
-// An order marker that was sent ahead of its call is sent again behind it. A queue can send a call of a session while the session's
-// reader is between BeginSend and its frame.
+// If an order marker overtakes its call, the marker is sent again after the call. That happens when a queue sends
+// another call of the session after the session's reader has called BeginSend, but before it has sent its frame.
 func TestMarkAheadOfItsCallIsRepeated(t *testing.T) {
 	k := NewSequencer(&registry.Member{Hash: 1}, &registry.Table{}, stoppedClock{}, new(atomic.Uint64))
 	marks := &countingLink{}
@@ -93,6 +95,6 @@ func TestMarkAheadOfItsCallIsRepeated(t *testing.T) {
 	k.RecordLocalCall(&s)
 	k.RecordLocalCall(&s)
 	if marks.frames != 2 {
-		t.Errorf("%d marks were sent, want one ahead of the call and one behind it", marks.frames)
+		t.Errorf("%d order markers were sent, want one ahead of the call and one behind it", marks.frames)
 	}
 }

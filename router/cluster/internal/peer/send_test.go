@@ -38,17 +38,17 @@ func TestCallsAndAnswersAreSentAndReceivedWithoutAllocation(t *testing.T) {
 	f := &l.received
 	for name, roundTrip := range map[string]func() bool{
 		"call": func() bool { return Send(to, nil, wire.Call{Request: request}) && f.Call().Number == 7 },
-		"deal": func() bool {
+		"dispatch request": func() bool {
 			return Send(to, nil, wire.DispatchRequest{Request: request}) && f.DispatchRequest().Number == 7
 		},
-		"turn": func() bool {
+		"dispatched call": func() bool {
 			return Send(to, nil, wire.DispatchedCall{Request: request}) && f.DispatchedCall().Number == 7
 		},
 		"routed": func() bool { return Send(to, nil, wire.Routed{Number: 7}) && f.Routed().Number == 7 },
 		"answer": func() bool {
 			return Send(to, nil, wire.Answer{Number: 7, Payload: request.Payload}) && f.Answer().Number == 7
 		},
-		// Parse copies the realm and the topic, so these are empty.
+		// The event has no realm and no topic, because Parse would allocate copies of them.
 		"event": func() bool {
 			return Send(to, nil, wire.Event{Timestamp: 7, Payload: request.Payload}) && f.Event().Timestamp == 7
 		},
@@ -59,7 +59,7 @@ func TestCallsAndAnswersAreSentAndReceivedWithoutAllocation(t *testing.T) {
 			}
 		})
 		if allocations != 0 {
-			t.Errorf("%s: %v allocations", name, allocations)
+			t.Errorf("%s: %v allocations, want 0", name, allocations)
 		}
 	}
 }

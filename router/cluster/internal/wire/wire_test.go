@@ -21,11 +21,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// example is a message, and the name of its bytes in testdata.
+// example is a message and the name of its golden encoding in testdata.
 type example struct {
 	name    string
 	message Message
-	since   int // the first protocol that has it; 0 for all
+	since   int // the first protocol version with this message; 0 if all versions have it
 }
 
 // examples returns messages of every kind, as they are sent on a link with a protocol version.
@@ -164,8 +164,8 @@ func TestGoldenBytes(t *testing.T) {
 	}
 }
 
-// Credit requests and credits carry the fields of a queue. These use parts of the frame that older routers ignore, so they need no new
-// protocol version.
+// Credit requests and credits carry the queue fields Flows and Occupancy. These use parts of the frame that older
+// routers ignore, so they need no new protocol version.
 func TestTicketsAndCreditsCarryTheFieldsOfAQueue(t *testing.T) {
 	for _, message := range []Message{
 		CreditRequest{Callee: 1, Request: waiting.CreditRequest{Calls: 7, Flows: 5, Occupancy: waiting.Unconfirmed}},
@@ -227,7 +227,7 @@ func TestSkipsKeepTheirReasons(t *testing.T) {
 	var got registry.Skip
 	EncodeSkippedCallees(&sent).AddTo(&got)
 	if !reflect.DeepEqual(got, sent) {
-		t.Errorf("got %+v, want %+v", got, sent)
+		t.Errorf("decoded Skip = %+v, want %+v", got, sent)
 	}
 }
 

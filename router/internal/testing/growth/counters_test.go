@@ -23,7 +23,7 @@ import (
 func TestMain(m *testing.M) {
 	if testing.CoverMode() == "atomic" {
 		unlockCounters(m)
-		debug.SetGCPercent(400) // the routers are small and short-lived
+		debug.SetGCPercent(400) // The routers are small and short-lived, so collect garbage less often.
 	}
 	m.Run()
 }
@@ -42,7 +42,7 @@ func unlockCounters(m *testing.M) {
 	stdout := os.Stdout
 	stderr := os.Stderr
 	defer func() {
-		_ = selection.Set(selected) // a string flag takes any value
+		_ = selection.Set(selected) // Set cannot fail for a string flag.
 		os.Stdout = stdout
 		os.Stderr = stderr
 	}()
@@ -106,8 +106,8 @@ func (w *work) keepLeast(other work) {
 	}
 }
 
-// counterHeader is the start of a counter file with one segment. The format is defined in Go's package
-// internal/coverage. Starting go tool covdata for each measurement would take longer than all of them.
+// counterHeader is the start of a counter file with one segment, as defined in Go's package internal/coverage. The
+// tests parse the file themselves, because running go tool covdata would take longer than the measurements.
 type counterHeader struct {
 	Magic    [4]byte
 	Version  uint32
@@ -164,7 +164,7 @@ type location struct {
 	position string
 }
 
-// locations has the blocks of all functions that locate has seen.
+// locations caches the source locations that locate has read.
 var locations = map[block]location{}
 
 // locate returns the location of a block that ran.
@@ -225,7 +225,7 @@ func dump(t *testing.T, file []byte) string {
 		t.Fatal(err)
 	}
 	covdata := exec.CommandContext(t.Context(), "go", "tool", "covdata", "debugdump", "-live", "-i", ".")
-	covdata.Dir = dir // -i would split a path at its commas
+	covdata.Dir = dir // The directory is not passed with -i, which would split the path at its commas.
 	text, err := covdata.CombinedOutput()
 	if err != nil {
 		t.Fatalf("go tool covdata: %v\n%s", err, text)

@@ -19,7 +19,8 @@ import (
 const (
 	// logFactor is the factor by which n log n may exceed linear growth.
 	logFactor = 2
-	// blockMargin and byteMargin cover products of small limits, and buffers that only the larger run needs.
+	// blockMargin and byteMargin are added to the bounds. They allow for nested loops over short lists, and for buffers
+	// that only the larger run needs.
 	blockMargin = 20_000
 	byteMargin  = 4 << 20
 	// manyObjects is the number of objects in the larger run. someObjects is that number for objects with a filled list.
@@ -33,7 +34,8 @@ type input struct {
 	elements  int
 }
 
-// inputs returns the input at a tenth of the limits for the factor 1, and at the limits for the factor scale.
+// inputs generates the input of one run. With factor 1, lists are filled to a tenth of their limits. With factor equal
+// to scale, they are full.
 type inputs func(factor int) input
 
 func TestGrowthOfDeclarations(t *testing.T) {
@@ -69,7 +71,7 @@ func declarationCases(t *testing.T) (cases []declarationCase) {
 				add(name+" in many objects", func(factor int) input { return objects(f, manyObjects/scale*factor, 1) })
 			}
 			for _, other := range fillings[i+1:] {
-				// A list without a limit fills its object by itself, so it is not paired.
+				// An unlimited list reaches the maximum object size alone, so it cannot be combined with a second list.
 				if other.field.String() == f.field.String() || limitOf(f.field.Schema()) == 0 || limitOf(other.field.Schema()) == 0 {
 					continue
 				}
@@ -83,7 +85,7 @@ func declarationCases(t *testing.T) (cases []declarationCase) {
 	return cases
 }
 
-// objects returns distinct objects that each have some elements.
+// objects returns count distinct objects, each with the given number of elements in the filled field.
 func objects(f *filling, count, elements int) input {
 	in := input{elements: count * elements}
 	for i := range count {
@@ -124,13 +126,13 @@ type cost struct {
 
 func checkGrowth(t *testing.T, small, large input) {
 	if small.elements == 0 || large.elements == 0 {
-		t.Skip("no valid document has both")
+		t.Skip("no valid document has both fields filled")
 	}
 	factor := uint64(logFactor * large.elements / small.elements)
 	before := costsOf(t, small.file())
 	for i, after := range costsOf(t, large.file()) {
 		if after.bytes > factor*before[i].bytes+byteMargin {
-			t.Errorf("%s allocates %d bytes for %d elements, and %d for %d", after.phase, before[i].bytes, small.elements, after.bytes, large.elements)
+			t.Errorf("%s allocates %d bytes for %d elements, and %d for %d; want growth of at most n log n", after.phase, before[i].bytes, small.elements, after.bytes, large.elements)
 		}
 		reported := map[string]bool{}
 		for b, runs := range after.work.blocks {
@@ -141,7 +143,7 @@ func checkGrowth(t *testing.T, small, large input) {
 			at := after.work.locate(t, b)
 			if !reported[at.function] {
 				reported[at.function] = true
-				t.Errorf("%s: %s at %s ran %d times for %d elements, and %d times for %d",
+				t.Errorf("%s: %s at %s ran %d times for %d elements, and %d times for %d; want growth of at most n log n",
 					after.phase, at.function, at.position, before[i].work.blocks[b], small.elements, runs, large.elements)
 			}
 		}
@@ -178,7 +180,7 @@ func costsOf(t *testing.T, file []byte) (costs []cost) {
 			c.Admin(0, "/v1/problems")
 			c.Admin(0, "/v1/state")
 		})
-		time.Sleep(2 * time.Second) // a scrape finds the problems anew
+		time.Sleep(2 * time.Second) // Wait long enough that the scrape recomputes the problems.
 		measure(t, "one scrape", func() { c.Admin(0, "/metrics") })
 	})
 	return costs

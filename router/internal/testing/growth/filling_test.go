@@ -35,14 +35,15 @@ type variation func(text string, i int) string
 var variations = []variation{
 	func(text string, i int) string { return fmt.Sprint("n", i, "-", text) },
 	func(text string, i int) string { return fmt.Sprint(text, i) },
-	func(text string, i int) string { return fmt.Sprintf("%s%04x", text[:max(0, len(text)-4)], i) }, // keys of a fixed length
+	func(text string, i int) string { return fmt.Sprintf("%s%04x", text[:max(0, len(text)-4)], i) }, // keeps the length, as keys require
 	func(text string, _ int) string { return text },
 }
 
 // uriVariants maps each match policy to a URI prefix, for elements with the fields uri and match. nth appends a distinct suffix.
 var uriVariants = map[string]string{"exact": "com.example.p", "prefix": "com.example.p", "wildcard": "com..p"}
 
-// nth returns an element with its identifying texts varied: its keys, or else its required fields.
+// nth returns the i-th distinct element. It varies the element's list map keys or, if there are none, its required
+// fields.
 func (f *filling) nth(owner string, i int) any {
 	s := f.field.Schema()
 	switch element := schematest.Clone(f.element).(type) {

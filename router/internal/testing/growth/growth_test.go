@@ -8,10 +8,11 @@ import (
 	"testing"
 )
 
-// The counters belong to the process, so situations can only run in parallel in several processes.
+// The coverage counters are global to the process. These flags divide the situations among several processes, so that
+// they can run in parallel.
 var (
 	parts = flag.Int("growth.parts", 1, "among how many processes the situations are divided")
-	part  = flag.Int("growth.part", 0, "which of these this process is, from 0")
+	part  = flag.Int("growth.part", 0, "index of this process among growth.parts, from 0")
 )
 
 var near = flag.Float64("growth.near", 0, "log the blocks that use more than this share of their allowance, such as 0.5")
@@ -36,16 +37,17 @@ type bound struct {
 }
 
 var (
-	// constant allows log n. A search that visits half of the elements exceeds it.
+	// constant is the bound for a single event. It allows growth of log n, but not a search that visits half of the
+	// elements.
 	constant = bound{"constant work", 2, func(size uint64) uint64 { return size / 5 }}
-	// linear allows n log n. A linear search for each element exceeds it.
+	// linear is the bound for n events. It allows growth of n log n, but not a linear search for each element.
 	linear = bound{"n log n", 2 * scale, func(size uint64) uint64 { return size * max(50, size/10) }}
 )
 
 // result is the work of an operation at both sizes.
 type result struct {
 	operation
-	// exception is empty if the situation has none for the operation.
+	// exception is the situation's exemption of this operation from the constant bound, or the zero value.
 	exception    exception
 	size         int
 	small, large work

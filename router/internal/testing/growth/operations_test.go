@@ -8,10 +8,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// operation is an event in a world whose work is measured.
+// operation is an event, such as a call or the loss of a callee, for which the test measures the routers' work.
 type operation struct {
 	name string
-	// needs reports whether the operation is possible in a world. Nil means always.
+	// needs reports whether the operation is possible under a given load. If needs is nil, it always is.
 	needs func(*world) bool
 	// bulk is true if the operation concerns all n elements, so its work may grow as n log n.
 	bulk bool
@@ -21,7 +21,7 @@ type operation struct {
 	prepare func(*world) (event func())
 }
 
-// The operations that situations refer to.
+// These constants name the operations for which situations declare exceptions.
 const (
 	calls              = "call"
 	calleeJoins        = "callee joins"
@@ -60,11 +60,11 @@ var operations = []operation{
 	{name: "all services are renamed", needs: hasFleet, bulk: true, prepare: prepareRenameAll},
 	{name: "all services are created", needs: hasFleet, bulk: true, prepare: prepareCreateAll},
 	{name: "router of the active instances is replaced", needs: hasFleetAndPeers, bulk: true, once: true, prepare: prepareRouterReplaced},
-	// This operation must come last, because it leaves the world unusable.
+	// This operation must come last, because it leaves the cluster unusable.
 	{name: "router of the callees is lost", needs: hasPeers, bulk: true, once: true, prepare: prepareRouterLost},
 }
 
-// prepareCall makes a call and answers the oldest one, so that the load stays the same.
+// prepareCall makes a call and answers the oldest open call, so that the load stays the same.
 // The first calls after a change of the callees are not measured, since they build the indexes of the new list.
 func prepareCall(w *world) func() {
 	const firstCalls = 40
@@ -191,7 +191,7 @@ func prepareRouterLost(w *world) func() {
 		w.cluster.Split(w.calleeRouter % w.cluster.Size())
 		time.Sleep(2 * time.Second)
 		if members := w.cluster.Router(w.callerRouter).State().Members; len(members) != 2 {
-			w.t.Fatalf("the router of the callers still has the members %v", members)
+			w.t.Fatalf("the router of the callers still has the members %v, want 2", members)
 		}
 	}
 }

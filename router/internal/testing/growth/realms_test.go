@@ -12,10 +12,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// realmLoad is an event on one router whose WampRealms grow with a size.
+// realmLoad is a test case that measures one event on a single router, whose WampRealms grow with the size of the run.
 type realmLoad struct {
 	name string
-	// n is the smaller size.
+	// n is the size of the smaller of the two runs.
 	n     int
 	limit bound
 	// documents returns the WampRealms for a size.
@@ -125,13 +125,13 @@ func prepareReload(fields string) func(*testing.T, *routertest.Cluster, int) fun
 		documents := manyRealms(fields)(size + 1)
 		return func() {
 			c.Declare(documents)
-			time.Sleep(time.Second) // the authorizers' answers are checked in the background
+			time.Sleep(time.Second) // Include the background check of the authorizers' answers in the measurement.
 		}
 	}
 }
 
-// manyWildcards returns a realm whose role has the given fields, and size wildcard permissions that begin with the component
-// first. Another one, the least specific, allows the URIs of prepareMessages.
+// manyWildcards returns a generator of a realm whose role has the given fields and size wildcard permissions. Their
+// first URI component is first. One more permission, the least specific, allows the URIs of prepareMessages.
 func manyWildcards(first, fields string) func(size int) string {
 	return func(size int) string {
 		var permissions strings.Builder
@@ -143,8 +143,8 @@ func manyWildcards(first, fields string) func(size int) string {
 	}
 }
 
-// prepareMessages returns an event in which ann calls and publishes. The URIs alternate, so that a cache of the last URI cannot
-// hide the cost of matching.
+// prepareMessages returns an event in which the user ann calls and publishes. The URIs alternate, so that a cache of
+// the last URI cannot hide the cost of matching.
 func prepareMessages(t *testing.T, c *routertest.Cluster, _ int) func() {
 	must := func(_ any, err error) {
 		t.Helper()

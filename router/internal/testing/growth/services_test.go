@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// proceduresOfService is the number of procedures that each of many services has.
+// proceduresOfService is the number of procedures of each service in a fleet.
 const proceduresOfService = 2
 
 // fleet is a set of many WampServices in addition to the load. Each has a standby, and an active instance that holds its lease.
@@ -20,12 +20,12 @@ type fleet struct {
 	size int
 	// perSession is the number of services that one session serves.
 	perSession int
-	// generation is part of the names of the services.
+	// generation is part of each service's name, so incrementing it renames all services.
 	generation int
 	// activeRouter is the router of the active instances. It has no session of the load.
 	activeRouter int
 	active       []*wamptest.Client
-	// leases counts the services whose job runs.
+	// leases counts the services whose active instance holds its lease.
 	leases atomic.Int64
 }
 
@@ -62,7 +62,8 @@ func (f *fleet) declare(count int) {
 	f.w.cluster.Declare(documents.String())
 }
 
-// start connects one instance of each service to a router. URIs have the same length at each size.
+// start connects one instance of each service to a router. The numbers in the URIs are padded, so that both runs use
+// URIs of the same length.
 func (f *fleet) start(router int, name string) (sessions []*wamptest.Client) {
 	uri := func(service, procedure int) string { return fmt.Sprintf("fleet.s%04d.p%d", service, procedure) }
 	var answers []<-chan *wamptest.Message
@@ -83,7 +84,8 @@ func (f *fleet) start(router int, name string) (sessions []*wamptest.Client) {
 	return sessions
 }
 
-// keepLease renews a lease until the session ends. Its job finishes at once.
+// keepLease renews a service's lease until the session ends. If the router asks for the lease back, it releases the
+// lease at once.
 func (f *fleet) keepLease(session *wamptest.Client, uri string) {
 	running := false
 	for {
@@ -113,8 +115,8 @@ func (f *fleet) keepLease(session *wamptest.Client, uri string) {
 	}
 }
 
-// handoverTime is enough for all services to change their terms. It is the same at each size, so that periodic work
-// grows in line with the size.
+// handoverTime is long enough for all services to begin a new term. Both runs wait equally long, so that their periodic
+// work is comparable.
 const handoverTime = 2 * time.Second
 
 func (f *fleet) awaitLeases(want int) {

@@ -10,20 +10,22 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/wamptest"
 )
 
-// situation is a load that depends on a size.
+// situation is a test case: a load that can be generated at any size.
 type situation struct {
 	name string
-	// n is the smaller size.
+	// n is the size of the smaller of the two runs.
 	n  int
 	at func(size int) load
 	// grows lists the single events whose work may grow with the size, each with the reason.
 	grows exceptions
 }
 
-// These are the smaller sizes of the situations. A session takes longer to set up than a call or a registration.
+// These constants are the sizes of the situations' smaller runs. There are fewer sessions than entries, because a
+// session takes longer to set up than a call or a registration.
 const (
 	sessions = 30
-	// entries is well above the 64 groups of failed calls that a router keeps, so that both sizes displace groups.
+	// entries is the number of calls, registrations or subscriptions. It is well above the 64 groups of failed calls
+	// that a router keeps, so that both runs evict groups.
 	entries = 150
 	// Held calls beyond waiting.CreditBytes are sent only for credits, which triples the work for each. Sizes on different
 	// sides of that limit would show this step as growth, so both sizes of fewHeld are below it, and both of manyHeld above.
@@ -45,7 +47,7 @@ const (
 // exception lets the work of one event grow as n log n.
 type exception struct {
 	reason string
-	// packages are the only ones in which the work may grow. Nil means all.
+	// packages lists the packages in which the work may grow. If it is nil, the work may grow in all packages.
 	packages []string
 	// butNot lists functions in these packages whose work must still be constant.
 	butNot []string
@@ -79,18 +81,18 @@ var (
 			"registry.CalleeList.Holder", "registry.CalleeList.bySession",
 		},
 	}
-	roomIsChecked = exception{reason: "after a change of the list, the ticket and the room of each callee are checked once"}
+	roomIsChecked = exception{reason: "after a change of the list, the credit request and the capacity of each callee are checked once"}
 	keyIsWeighed  = exception{
 		reason:   "rendezvous hashing weighs a key for each callee, and routers of all releases must agree on the result",
 		packages: []string{"registry"},
 	}
 	barsAreRead = exception{
-		reason:   "a key is weighed for each callee, and the recall after a returned call reads the bar of each full one",
+		reason:   "a key is weighed for each callee, and the path probe after a returned call reads the state of each full callee",
 		packages: []string{"registry", "waiting"},
 	}
 )
 
-// forEach returns the exception for an event that concerns a share of all calls or subscribers.
+// forEach returns exceptions for operations that must do work for each of many calls or subscribers.
 func forEach(reason string, operations ...string) exceptions {
 	return exceptions{}.and(exception{reason: reason}, operations...)
 }
@@ -216,7 +218,7 @@ func subscribers(size int) load {
 	return load{fields: roundRobin, callees: fewCallees, subscribers: size}
 }
 
-// beside keeps the load small, and scales only the background.
+// beside returns a load with a few callees, in which only the objects that background creates grow with the size.
 func beside(background func(w *world, size int)) func(int) load {
 	return func(size int) load {
 		return load{fields: roundRobin, callees: fewCallees, background: func(w *world) { background(w, size) }}

@@ -9,9 +9,9 @@ import (
 // sizedRequest is a request whose length the client chooses.
 type sizedRequest struct {
 	name string
-	// n is the smaller size. The larger one is within the default limits.
+	// n is the request size in the smaller of the two runs. The larger run stays within the router's default limits.
 	n int
-	// send sends the request with a number, which makes its URI unique.
+	// send sends one request of the given size. number makes its URI unique.
 	send func(w *world, number, size int)
 }
 
@@ -33,7 +33,7 @@ var sizedRequests = []sizedRequest{
 // requestsOfASize is the number of measured requests. It is large enough to outweigh the one-time work of the first request.
 const requestsOfASize = 50
 
-// proportional allows work in proportion to the size of a request. Quadratic work exceeds it.
+// proportional is the bound that allows work in proportion to the size of a request. Quadratic work exceeds it.
 var proportional = bound{"proportional work", 2 * scale, func(uint64) uint64 { return 10 * requestsOfASize }}
 
 func TestGrowthWithSize(t *testing.T) {

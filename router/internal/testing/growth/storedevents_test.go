@@ -14,11 +14,12 @@ type storedEventsRow struct {
 	name string
 	// store publishes the events of a fleet of the given size. It returns the URI and the options of one device's subscription.
 	store func(w *world, size int) (uri string, options map[string]any)
-	// events is how many events that subscription gets, including notices.
+	// events is the expected number of events for the subscription, including notices.
 	events int64
 }
 
-// devices is the smaller size of a fleet. With two events each, they fill more than one page of the history.
+// devices is the number of devices in the smaller run. With two events each, they fill more than one page of the
+// history.
 const devices = 200
 
 var storedEventsRows = []storedEventsRow{
@@ -44,7 +45,8 @@ func retainedByDevice(uri, match string) func(*world, int) (string, map[string]a
 	}
 }
 
-// retainedForOthers retains one event for all subscribers, and size events with the same prefix that option addresses to others.
+// retainedForOthers retains one event for all subscribers, and size events that the given publish option restricts to
+// other subscribers. All topics have the same prefix.
 func retainedForOthers(option string) func(*world, int) (string, map[string]any) {
 	return func(w *world, size int) (string, map[string]any) {
 		w.publishWith("state.all", map[string]any{"retain": true})

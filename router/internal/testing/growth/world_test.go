@@ -30,13 +30,14 @@ const (
 
 // load describes the callees, calls and subscribers that the routers have while an operation runs.
 type load struct {
-	// fields are those of the WampProcedure, and match is its match policy if that is not exact.
+	// fields holds the spec fields of the WampProcedure, in YAML. match is its match policy, or empty for an exact
+	// match.
 	fields, match string
 	// callees is the number of callees of the procedure. They answer only when an operation tells them to.
 	callees int
 	// calls is the number of running or waiting calls of the procedure. One session makes all of them.
 	calls int
-	// keys gives each call its own key, and uris gives it its own URI.
+	// If keys is true, each call has its own routing key. If uris is true, each call has its own URI.
 	keys, uris bool
 	// failover is true if only one callee is active.
 	failover bool
@@ -44,11 +45,11 @@ type load struct {
 	named bool
 	// service is true if fields belong to a WampService, which selects the procedure.
 	service bool
-	// subscribers is the number of subscribers of the topic, in addition to the permanent one.
+	// subscribers is the number of subscribers of the topic, in addition to the one subscriber that every load has.
 	subscribers int
-	// documents are further declarations.
+	// documents holds more YAML documents for the routers to load.
 	documents string
-	// background adds whatever else the situation has. It may be nil.
+	// background creates the situation's other sessions, registrations and calls. It may be nil.
 	background func(*world)
 }
 
@@ -58,7 +59,7 @@ type world struct {
 	load
 	t       *testing.T
 	cluster *routertest.Cluster
-	// declared are the documents of the load.
+	// declared holds the YAML documents that the routers were started with.
 	declared string
 	// fleet is nil unless the situation has many services.
 	fleet *fleet
@@ -73,7 +74,7 @@ type world struct {
 	events                  atomic.Int64
 
 	mu sync.Mutex
-	// invocations are in the order of their arrival. Those that have ended are not in running.
+	// invocations lists the invocations in the order of their arrival. running holds those that have not ended.
 	invocations []invocation
 	running     map[invocation]bool
 }
@@ -138,7 +139,9 @@ func (w *world) owner() int {
 
 // measure returns the work of an operation, including its immediate consequences.
 func (w *world) measure(op operation) work {
-	if op.once { // without a second attempt, both sizes must begin just after the routers' periodic scan of all procedures
+	// An operation that cannot be repeated must not coincide with the routers' periodic scan of all procedures, so
+	// begin just after a scan.
+	if op.once {
 		time.Sleep(time.Until(time.Now().Truncate(view.SeriesStep).Add(view.SeriesStep)))
 	}
 	w.restore()

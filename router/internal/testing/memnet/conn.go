@@ -20,19 +20,19 @@ type flow struct {
 	net      *Net
 	from, to *Host
 	segments []segment
-	last     time.Time // when the last segment arrives
-	unread   int       // bytes sent that were not read
-	unacked  int       // bytes read whose acknowledgement does not get through
+	last     time.Time // arrival time of the last segment
+	unread   int       // bytes that were sent but not yet read
+	unacked  int       // bytes that were read, but whose acknowledgment the network blocks
 	broken   *reset
 	stopped  bool // the network drops this direction permanently
 	aborted  bool // the network has reset both ends
-	// sourcePort and dialedPort are set in the direction from the side that dialed.
+	// sourcePort and dialedPort are set only in the flow that starts at the dialing side.
 	sourcePort, dialedPort int
 
-	readEnd, writeEnd        bool // closed at that end
+	readEnd, writeEnd        bool // whether the reader or the writer has closed its end
 	readDeadline, writeUntil time.Time
-	readable, room           chan struct{} // wakes the reader, the writer
-	back                     *flow         // the other direction
+	readable, room           chan struct{} // readable wakes the reader, and room wakes the writer
+	back                     *flow         // the opposite direction of the same connection
 }
 
 // reset is a TCP reset. A host sends one if it does not know the connection or has closed its end.
@@ -44,7 +44,7 @@ type reset struct {
 type segment struct {
 	at      time.Time
 	bytes   []byte // empty at the end of the stream
-	dropped bool   // too large for the path
+	dropped bool   // the segment exceeds the path's MTU and does not arrive
 }
 
 // newFlows creates the two directions of a connection.
@@ -85,7 +85,7 @@ func (f *flow) credit() {
 	wake(f.room)
 }
 
-// reset sends a TCP reset from the host by to the host to. It breaks both directions for the receiver.
+// reset sends a TCP reset from one host to another. It breaks both directions for the receiver.
 func (f *flow) reset(by, to *Host) {
 	for _, f := range []*flow{f, f.back} {
 		if f.broken == nil {
@@ -96,7 +96,8 @@ func (f *flow) reset(by, to *Host) {
 	}
 }
 
-// failed reports whether a reset has reached the host end. If a reset is in transit, failed also returns its arrival time.
+// failed reports whether a reset has reached the given end of the connection. If a reset is in transit, failed also
+// returns its arrival time.
 func (f *flow) failed(end *Host) (bool, time.Time) {
 	if f.aborted {
 		return true, time.Time{}
@@ -274,7 +275,7 @@ func (c *endpoint) Close() error {
 		wake(c.in.readable)
 		wake(c.out.room)
 		if len(c.in.segments) > 0 && c.net.passes(c.out.from, c.out.to) {
-			c.out.reset(c.out.from, c.out.to) // closed with bytes unread
+			c.out.reset(c.out.from, c.out.to)
 		} else {
 			c.out.push(nil)
 		}

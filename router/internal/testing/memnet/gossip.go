@@ -73,7 +73,7 @@ func (t *transport) arrive(to *Host, b []byte) {
 	p := &memberlist.Packet{Buf: b, From: t.host.address(t.streams.port), Timestamp: time.Now()}
 	select {
 	case to.udp.packets <- p:
-	default: // the machine's buffer is full
+	default: // Drop the packet, as a host does when its receive buffer is full.
 	}
 }
 

@@ -66,7 +66,7 @@ type Host struct {
 	gone, dark, paused bool
 	ports              map[int]*listener
 	udp                *transport
-	parked             []func() // packets that came during a pause
+	parked             []func() // deliveries of the packets that arrived during a pause
 	nextPort           int
 }
 

@@ -9,8 +9,8 @@ import (
 // maxCopies limits how many calls of a plan are copied as addressed calls.
 const maxCopies = 40
 
-// addAddressed adds calls that name their callee. Some are copies of calls of the plan. Others go to a procedure of their
-// own, between ordinary calls whose rotation has to stay exact.
+// addAddressed adds calls that name their callee. Some are copies of the plan's calls. The rest go to a new procedure
+// and are mixed with ordinary calls, whose round-robin order they must not disturb.
 func (p *plan) addAddressed() {
 	g := &generator{plan: p, rng: rand.New(rand.NewPCG(p.seed, 3))}
 	copies := 0
@@ -49,7 +49,8 @@ func (s *session) addresseeOf(j *job) *session {
 	return nil
 }
 
-// addresseeLeaves reports whether the callee of an addressed call may have taken no calls although it was registered.
+// addresseeLeaves reports whether a drain or another fault may have made the addressed callee unavailable during the
+// call.
 func (r *run) addresseeLeaves(c *call) bool {
 	return c.named != nil && (r.draining(c.named, c.life) || r.broken(c.life))
 }
@@ -70,6 +71,6 @@ func (r *run) checkIdleAddressee(c *call, lately span) {
 		}
 	}
 	if left < lately.from && !c.named.unconfirmed[c.procedure] {
-		r.failf("idle", "at %v a call waits for %v, which is no callee: %v", r.now(), c.named, c)
+		r.failf("idle", "at %v a call waits for %v, which is no longer registered: %v", r.now(), c.named, c)
 	}
 }

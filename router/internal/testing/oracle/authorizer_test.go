@@ -16,7 +16,8 @@ const (
 	authorizerURI   = "auth.decide"
 )
 
-// authorizerDocuments declares an authorizer that survives each fault, if every router has a callee of it.
+// authorizerDocuments declares the authorizer's realm and procedure. With a callee at every router, the authorizer
+// stays available during any fault.
 var authorizerDocuments = strings.ReplaceAll(
 	"---"+routertest.OpenRealm+
 		routertest.Procedure(authorizerURI, "invoke: random, enforcement: Override, selection: {by: LocalFirst}, idempotent: true, hold: 5s"),
@@ -31,7 +32,9 @@ func (r *run) startAuthorizers(ctx context.Context) {
 		go func() {
 			for ctx.Err() == nil {
 				r.authorize(ctx, replica, registered)
-				registered() // a failure shows in the requests of the application
+				// Unblock startAuthorizers even if the session failed. The application's requests then fail and report
+				// the problem.
+				registered()
 				time.Sleep(100 * ms)
 			}
 		}()

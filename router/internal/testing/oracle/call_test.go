@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// These are the outcomes of a call other than the router's errors.
+	// succeeded and failed are the outcomes of a call that its callee has answered.
 	succeeded = judge.Succeeded
 	failed    = "app.error"
 
@@ -26,7 +26,7 @@ type call struct {
 	id          int
 	from        *session
 	named       *session // the addressed callee, or nil
-	life        span     // from CALL to its answer
+	life        span     // the time from CALL to its answer
 	canceled    time.Duration
 	outcome     string
 	message     string
@@ -79,7 +79,7 @@ func (c *call) String() string {
 	return text
 }
 
-// newCall returns the next call of the run.
+// newCall returns the record of a new call of job j from this session.
 func (s *session) newCall(j *job) *call {
 	r := s.run
 	c := &call{job: j, id: len(r.calls), from: s, life: span{r.now(), forever}, canceled: forever}
@@ -93,7 +93,7 @@ func (s *session) newCall(j *job) *call {
 	return c
 }
 
-// call sends a CALL. then, which may be nil, runs after its answer.
+// call sends the CALL of a job. If the function then is not nil, it runs after the answer.
 func (s *session) call(j *job, then func()) {
 	r := s.run
 	c := s.newCall(j)
@@ -127,8 +127,8 @@ func (s *session) call(j *job, then func()) {
 	}
 }
 
-// sendPieces sends a piece of a call and those after it. Each one starts the timer of the next, because timers that
-// expire during a stall run in any order.
+// sendPieces sends the remaining pieces of a progressive call, starting at the given piece. Each piece starts the timer
+// of the next, because timers that expire during a stall run in any order.
 func (s *session) sendPieces(c *call, request wamp.ID, piece int) {
 	if piece > c.pieces {
 		return
@@ -195,7 +195,7 @@ func (s *session) invoked(m *wamp.Message, args []any) {
 			return
 		}
 		if int(m.Request) != len(s.invocations)+1 {
-			r.failf("protocol", "%v got the id %d after %d invocations", s, m.Request, len(s.invocations))
+			r.failf("protocol", "%v got the id %d after %d invocations, want consecutive ids", s, m.Request, len(s.invocations))
 		}
 		inv = &invocation{registration: reg, call: c, request: m.Request, life: span{r.now(), forever}}
 		inv.checkDetails(m.Dict)
@@ -214,11 +214,11 @@ func (s *session) invoked(m *wamp.Message, args []any) {
 func (inv *invocation) checkDetails(details wamp.Dict) {
 	c, r := inv.call, inv.callee.run
 	if uri, _ := details.Str("procedure"); c.procedure.match() != "" && uri != c.uri() {
-		r.failf("details", "the procedure is %q: %v", uri, c)
+		r.failf("details", "Details.procedure = %q, want the called URI: %v", uri, c)
 	}
 	caller, _ := details.Uint("caller")
 	if c.procedure.discloses && !c.overHTTP && wamp.ID(caller) != c.from.id {
-		r.failf("details", "the caller is %d: %v", caller, c)
+		r.failf("details", "Details.caller = %d, want the caller's session: %v", caller, c)
 	}
 }
 
@@ -226,12 +226,13 @@ func (inv *invocation) begin() {
 	s, r := inv.callee, inv.callee.run
 	s.invocations[inv.request], r.lastEvent = inv, r.now()
 	inv.call.invocations, r.invocations = append(inv.call.invocations, inv), append(r.invocations, inv)
-	if !inv.call.overHTTP { // a request has no meta events
+	if !inv.call.overHTTP { // An HTTP caller causes no on_join or on_leave event.
 		s.checkRoster(inv.call.from, "a call")
 	}
 	inv.seen = r.rules.Invoked(inv.call.record, inv.record, r.now())
 	inv.open++
-	if inv.procedure.concurrency > 0 { // answers in transit may still occupy the callee's remaining room
+	// Restart the callee's idle time: the router may still count calls whose answers are in transit against the limit.
+	if inv.procedure.concurrency > 0 {
 		inv.roomSince = r.now()
 	}
 	if inv.open == inv.procedure.concurrency {

@@ -9,7 +9,8 @@ import (
 // documents returns the documents that the routers load at the start.
 func (p *plan) documents() string { return p.documentsWith(p.othersFirst) }
 
-// documentsWith returns the documents of the plan. If others is true, they include the settings' declarations for other URIs.
+// documentsWith returns the documents of the plan. If others is true, they include declarations for URIs that the
+// application does not use.
 func (p *plan) documentsWith(others bool) string {
 	documents := p.realm(others)
 	for _, procedure := range p.procedures {

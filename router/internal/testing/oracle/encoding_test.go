@@ -18,8 +18,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// addEncodingWork makes some programs use compression, and some messages so large that a link's reader leaves their encoding to
-// the receivers. These messages are too few to fill a connection, which would change the outcomes of the workloads.
+// addEncodingWork turns on compression for some programs, and enlarges some messages beyond the size that a link's
+// reader encodes itself. There are too few large messages to fill a connection, because that would change the outcomes
+// of calls.
 func (p *plan) addEncodingWork() {
 	const size = backlog.MaxLinkEncodeBytes + 1000
 	g := &generator{rng: rand.New(rand.NewPCG(p.seed, 7))}
@@ -47,7 +48,7 @@ func (p *program) openSocket(conn net.Conn) (*socket, error) {
 	dialer := ws.Dialer{
 		Protocols:  []string{protocols[p.format]},
 		Extensions: []httphead.Option{wsflate.DefaultParameters.Option()},
-		Header:     ws.HandshakeHeaderString("User-Agent: oracle\r\n"), // a client without one gets no GOODBYE
+		Header:     ws.HandshakeHeaderString("User-Agent: oracle\r\n"), // The router sends no GOODBYE to a client without a User-Agent.
 	}
 	in, handshake, err := dialer.Upgrade(conn, &url.URL{Scheme: "ws", Host: "router", Path: "/ws"})
 	if err != nil {

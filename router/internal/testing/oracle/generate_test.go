@@ -8,15 +8,16 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// generator builds an application from workloads that share a few programs. A workload fixes only what
-// defines it. All other fields of its procedures are random.
+// generator builds a random application from workloads that share a few client programs. Each workload sets only the
+// procedure fields that it depends on, and leaves the rest random.
 type generator struct {
 	*plan
 	rng      *rand.Rand
 	services []*program
 }
 
-// Light workloads are combined freely. An application has at most one heavy workload.
+// light and heavy list the workloads. An application may combine several light workloads, but has at most one heavy
+// workload.
 var (
 	light = []func(*generator){
 		(*generator).mixed, (*generator).nested, (*generator).busyService, (*generator).longJob,
@@ -116,11 +117,11 @@ func (g *generator) job(caller *program, p *procedure, at, work time.Duration) *
 	return j
 }
 
-// vary adds the options that no workload depends on.
+// vary randomizes the options that no workload depends on.
 func (g *generator) vary() {
 	declining := map[*procedure]bool{}
 	for _, p := range g.procedures {
-		p.uri += "x" // no URI is a prefix of another
+		p.uri += "x" // The suffix ensures that no URI is a prefix of another.
 		p.prefix, p.discloses = g.oneIn(4), g.oneIn(3)
 		p.failover = (p.invoke == "first" || p.invoke == "single") && g.oneIn(2)
 		declining[p] = !p.outliers && g.oneIn(4)
@@ -173,7 +174,7 @@ func (g *generator) mixed() {
 	}
 }
 
-// nested adds calls whose callees call further procedures, often their own.
+// nested adds calls whose callees call further procedures, often procedures that they serve themselves.
 func (g *generator) nested() {
 	chain := []*procedure{g.procedure("outer")}
 	if g.oneIn(2) {

@@ -122,7 +122,8 @@ func (s *session) read(details wamp.Dict, args []any) {
 	}
 }
 
-// missedEvents returns the acknowledged events that a reader lacks, except those whose loss in a crash was reported to it.
+// missedEvents returns the acknowledged events that a reader has not received. It omits events that a crash may have
+// lost, if the reader got a gap notice.
 func (r *run) missedEvents(seen *reading) []int {
 	var missed []int
 	for n, p := range r.publications {

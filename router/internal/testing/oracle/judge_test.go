@@ -10,7 +10,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// judge checks the history of a run.
+// judge checks the recorded history of a run against the guarantees.
 func (r *run) judge() {
 	for _, c := range r.calls {
 		r.rules.CheckCall(c.record, r.now())
@@ -18,7 +18,7 @@ func (r *run) judge() {
 	for _, s := range r.sessions {
 		for _, ping := range s.pings {
 			if !s.floods && r.late(ping.from, min(ping.to, s.life.to), s) {
-				r.failf("ping", "the ping of %v at %v is answered at %v", s, ping.from, ping.to)
+				r.failf("ping", "the ping of %v at %v was answered too late, at %v", s, ping.from, ping.to)
 			}
 		}
 	}
@@ -57,7 +57,8 @@ func (r *run) newJudge() *judge.Judge {
 		OrderGivenUp: func(inv *judge.Invocation) bool {
 			return r.during(span{inv.Call.Life.From, inv.Life.From}, pause, split)
 		},
-		// Clients cannot see whether a call has waited. The simulation can, so it checks the order across procedures.
+		// Assume that every call may have waited in a queue, because clients cannot observe that. Package simulation
+		// can, and checks the order across procedures.
 		Waited: func(*judge.Invocation, *judge.Call) bool { return true },
 	}
 	return &judge.Judge{
@@ -101,7 +102,7 @@ func (r *run) callerLost(c *call) bool {
 func (r *run) unreachable(c *call, reg *registration, when span) bool {
 	s := reg.callee
 	unaware := s.stalls.overlaps(when) && s.life.to < s.stalls.to+slack
-	// The end of a process reaches the other routers and the callee in any order.
+	// The other routers may notice that the callee's router was killed before the callee does.
 	killed := slices.ContainsFunc(r.outages, func(o *outage) bool {
 		return o.kind == kill && o.replica == s.at && s.life.from <= o.from && o.from <= when.to
 	})
@@ -126,9 +127,9 @@ func (r *run) checkRotation(p *procedure) {
 	}
 	for _, c := range r.calls {
 		switch {
-		case c.procedure != p, c.named != nil: // an addressed call takes no turn
+		case c.procedure != p, c.named != nil: // These calls do not advance the rotation of p.
 		case len(c.invocations) == 0 || c.size > 20_000 || c.declines > 0:
-			return // the call may have used a turn, or skipped a full connection
+			return // The rotation cannot be checked: this call may have advanced it unobserved, or skipped a callee with a full connection.
 		case c.key == "":
 			inv := c.invocations[0]
 			callee := slices.Index(callees, inv.registration) + 1
@@ -230,8 +231,8 @@ func (r *run) mayBeSent(c *call, when span) bool {
 		}))
 }
 
-// crossed reports whether a later call was sent to one callee while an earlier call may have been on its way back from another.
-// A call comes back if that callee is at its concurrency limit, has left, or does not read.
+// crossed reports whether a later call may overtake an earlier one, because the earlier call was being returned from
+// another callee's router. A call is returned if its callee is at its concurrency limit, has left, or does not read.
 func (r *run) crossed(earlier, later *call) bool {
 	p := earlier.procedure
 	if !p.shared() || len(p.callees) <= 1 {
@@ -265,8 +266,9 @@ func (r *run) otherCalleeStalled(c *call) bool {
 	return slices.ContainsFunc(c.procedure.callees, func(o *program) bool { return o != receiver && o.stalls.overlaps(sent) })
 }
 
-// followedAtOnce reports whether the caller made another call of the procedure before c could have been returned. A call that a
-// full connection returns then waits a second for that callee, and does not delay calls to the other callees.
+// followedAtOnce reports whether the caller made another call of the procedure before the callee's router could have
+// returned c. In that case, a call that is returned because of a full connection waits a second for its callee, and
+// later calls to other callees may overtake it.
 func (r *run) followedAtOnce(c *call) bool {
 	return slices.ContainsFunc(r.calls[c.id+1:], func(next *call) bool {
 		return next.from == c.from && next.procedure == c.procedure && next.life.from-c.life.from < transit
@@ -278,6 +280,6 @@ func (r *run) followedAtOnce(c *call) bool {
 func (r *run) checkTraffic() {
 	const idlePerSecond = 30_000
 	if sent, most := r.cluster.LinkBytes(), (4+len(r.outages))*r.payloadBytes+int(r.now().Seconds()+2)*idlePerSecond; sent > most {
-		r.failf("traffic", "the replicas exchanged %d bytes for %d bytes of messages in %v", sent, r.payloadBytes, r.now())
+		r.failf("traffic", "the replicas exchanged %d bytes for %d bytes of messages in %v, want at most %d", sent, r.payloadBytes, r.now(), most)
 	}
 }

@@ -67,9 +67,11 @@ func TestMixedReleases(t *testing.T) {
 	needReleases(t)
 	slack = 500 * ms
 	transit = 100 * ms
-	// First attempts run in parallel. A repetition runs alone, since the other seeds may have caused the stall.
+	// The first attempts of all seeds share this lock and run in parallel. A seed that is repeated after a stall runs
+	// alone, because the other seeds may have caused the stall.
 	var machine sync.RWMutex
-	// 13 seeds have each kind of load once, and 156 have it on each mixture, with and without faults.
+	// It takes 13 seeds to cover each kind of load once, and 156 to cover it on each mixture of releases, with and
+	// without faults.
 	for _, seed := range testrun.Seeds(t, 0, 13, 26) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
@@ -89,15 +91,16 @@ func holding(lock sync.Locker, f func()) {
 	f()
 }
 
-// mixedAttempts is how often a seed runs at most.
+// mixedAttempts is the maximum number of runs of one seed.
 const mixedAttempts = 3
 
 // untimedRules lists the rules that depend only on the messages of one connection, so no delay can break them.
 var untimedRules = []string{"addressed", "answers", "closed", "concurrency", "details", "pieces", "result", "unregistered"}
 
-// runMixed runs one seed, and reports whether it has to run again. Most rules rely on time bounds: the judge allows transit for
-// a few network trips, and routers give up on a peer that is silent for half a second. Violations of those rules prove nothing
-// if a process stalled for a large part of transit. They still fail the test if mayRepeat is false.
+// runMixed runs one seed, and reports whether it has to run again. Most rules rely on time bounds: a few network trips
+// must fit into the duration transit, and routers disconnect a peer that is silent for half a second. A violation of
+// those rules proves nothing if a process stalled for much of that duration. It still fails the test if mayRepeat is
+// false.
 func runMixed(t *testing.T, seed uint64, mayRepeat bool) (repeat bool) {
 	p := generate(seed)
 	p.addAddressed()

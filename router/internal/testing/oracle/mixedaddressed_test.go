@@ -37,22 +37,22 @@ func TestMixedReleasesCallAll(t *testing.T) {
 	}
 	outcomes, err := clients[0].CallAll(t.Context(), uri)
 	if err != nil || len(outcomes) != len(clients) {
-		t.Fatalf("%+v, %v", outcomes, err)
+		t.Fatalf("CallAll = %+v, %v; want %d outcomes", outcomes, err, len(clients))
 	}
 	for _, o := range outcomes {
 		if o.Err != nil || o.Result.Args()[0] != o.Instance {
-			t.Errorf("%+v", o)
+			t.Errorf("outcome = %+v, want the instance's name as its result", o)
 		}
 	}
 	for _, o := range outcomes {
 		for _, address := range []any{client.Instance(o.Instance), client.Options{"x_callee": o.Session}} {
 			result, err := clients[1].Call(t.Context(), uri, address)
 			if err != nil || result.Args()[0] != o.Instance {
-				t.Errorf("%v through the previous release: %v, %v", address, result, err)
+				t.Errorf("calling %v through the previous release: got %v, %v; want %s", address, result, err, o.Instance)
 			}
 		}
 	}
 	if int(executed.Load()) != 3*len(clients) {
-		t.Errorf("the workers have executed %d calls", executed.Load())
+		t.Errorf("the workers have executed %d calls, want %d", executed.Load(), 3*len(clients))
 	}
 }

@@ -171,15 +171,16 @@ func (r *run) checkGauges(names ...string) {
 			return
 		}
 		if wait > recovery {
-			r.do(func() { r.failf("gauges", "%s stays at %v", names[at], metrics.Sum(names[at])) })
+			r.do(func() { r.failf("gauges", "%s stays at %v, want 0", names[at], metrics.Sum(names[at])) })
 			return
 		}
 	}
 }
 
-// A router keeps the rotation of a procedure for a minute after its last callee has left, and counts it.
+// A router keeps the rotation of a procedure for a minute after its last callee has left, and counts that memory in
+// client_memory_bytes.
 const (
-	savedRotationSize = 200 // besides the URI
+	savedRotationSize = 200 // bytes, not counting the URI
 	savedRotationFor  = time.Minute + 2*time.Second
 )
 

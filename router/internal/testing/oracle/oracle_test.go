@@ -12,7 +12,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // each cluster is small, and gone soon
+	debug.SetGCPercent(400) // The clusters are small and short-lived, so collect garbage less often.
 	m.Run()
 }
 
@@ -27,7 +27,7 @@ func TestOneReplicaIsTheOracle(t *testing.T) {
 			one, three := execute(t, p, 1, nil), execute(t, p, 3, nil)
 			three.compare(one)
 			if found := one.report("one") + three.report("three") + execute(t, p, 3, p.faults).report("faults"); found != "" {
-				t.Errorf("%s\n%s%v", testrun.Replay(t, seed), found, p)
+				t.Errorf("guarantees were violated; %s\n%s%v", testrun.Replay(t, seed), found, p)
 			}
 		})
 	}

@@ -19,7 +19,7 @@ func TestHeldCallsToTheirOwnSessionKeepTheirOrder(t *testing.T) {
 		}
 		found := execute(t, p, 1, nil).report("one")
 		if found != "" {
-			t.Fatalf("%s%v", found, p)
+			t.Fatalf("guarantees were violated:\n%s%v", found, p)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func (s span) has(t time.Duration) bool    { return s.overlaps(span{t, t}) }
 func (s span) widen(by time.Duration) span { return span{s.from - by, s.to + by} }
 func around(t, margin time.Duration) span  { return span{t, t}.widen(margin) }
 
-// plan describes a generated application, and the faults of its third run.
+// plan describes a generated application, and the faults to inject in the run that has faults.
 type plan struct {
 	seed       uint64
 	programs   []*program
@@ -31,78 +31,78 @@ type plan struct {
 	jobs       []*job
 	faults     []fault
 	memory     int64 // limits.memory; 0 is the default
-	eventSize  int   // the padding of every eighth publication
-	roster     bool  // programs subscribe to on_join, on_leave and lastWords
+	eventSize  int   // bytes of padding in every eighth publication
+	roster     bool  // if true, programs subscribe to on_join, on_leave and lastWords
 
 	// Only generateWithSettings sets the following fields.
 	settings         []setting
 	authorizerDelay  time.Duration
 	authorizerCaches bool
 	publisher        *program
-	otherHistory     string        // uri and match of the history of otherTopic
-	othersFirst      bool          // the declarations and histories for other URIs exist at the start
-	editAt           time.Duration // when they are added or removed; 0 is never
+	otherHistory     string        // the fields uri and match of the eventHistory rule for otherTopic
+	othersFirst      bool          // if true, the declarations and histories for unused URIs exist at the start
+	editAt           time.Duration // when the declarations for unused URIs are added or removed; 0 means never
 }
 
-// program is a client. It connects again when the router ends its session.
+// program is a simulated client application. It reconnects when the router ends its session.
 type program struct {
 	number, replica int
 	format          wamp.Format
 	compresses      bool          // uses WebSocket with compression instead of RawSocket
-	joins, leaves   time.Duration // 0 means that it joins before the start, or never leaves
+	joins, leaves   time.Duration // when the program joins (0: before the start) and leaves (0: never)
 	crashes         bool          // leaves without GOODBYE
 	floods          bool          // keeps calling when memory is used up, so the router may stop reading from it
 	reconnect       time.Duration
-	stalls          span // the time in which it does not read
+	stalls          span // the interval in which the program does not read its connection
 	offers          []offer
-	reader          *reader // nil unless it reads stored events
+	reader          *reader // nil unless the program reads stored events
 }
 
-// offer is a registration of a program.
+// offer describes when a program registers a procedure.
 type offer struct {
 	procedure   *procedure
-	from, until time.Duration // 0 means on joining for from, and never for until
+	from, until time.Duration // when the program registers (0: on joining) and unregisters (0: never)
 }
 
 type procedure struct {
 	uri, invoke, selection string
 	concurrency            int
-	calleeLimits           bool // concurrency is an option of REGISTER, and is not declared
+	calleeLimits           bool // if true, concurrency is set in REGISTER instead of the WampProcedure
 	hold, timeout          time.Duration
 	idempotent, outliers   bool
 	localRotation          bool
 	keyWaits               bool
 	prefix                 bool // registered as a prefix, and called with several URIs
-	discloses              bool // its callees ask for the caller
+	discloses              bool // if true, the callees request caller disclosure
 	failover               bool
 	callees                []*program
-	fairBy                 string        // empty without spec.queue
-	share                  string        // queue.share
-	queueTimeout           time.Duration // 0 is unset
+	fairBy                 string        // spec.queue.fairness.by; empty without spec.queue
+	share                  string        // spec.queue.share
+	queueTimeout           time.Duration // spec.queue.timeout; 0 if unset
 }
 
 // job is a call that a program makes, and what its callee does with it.
 type job struct {
 	number    int
 	procedure *procedure
-	caller    *program // nil if it is nested
+	caller    *program // nil for a nested job, which its parent's callee calls
 	at        time.Duration
 	size      int
 	key       string
-	pieces    int // further pieces of the call
+	pieces    int // number of pieces of a progressive call after the first
 	timeout   time.Duration
-	cancel    time.Duration // after the CALL; 0 is never
+	cancel    time.Duration // delay from CALL to CANCEL; 0 means no CANCEL
 	mode      string
 	addressee *program // nil unless the call names its callee
 	overHTTP  bool
 
 	work   time.Duration
 	stream int  // size of the progressive results during the work; 0 is none
-	nested *job // called after the work, and awaited
+	nested *job // a call that the callee makes after its work, and awaits before it answers
 	fails  bool
 	// answerSize is the padding of the final result or error.
 	answerSize int
-	// declines is how many callees answer wamp.error.unavailable before one accepts it.
+	// declines is how many callees answer wamp.error.unavailable before one accepts the call.
 	declines int
 }
 
@@ -118,11 +118,11 @@ const (
 type fault struct {
 	kind    faultKind
 	replica int
-	after   time.Duration // since the start, or since the end of the previous fault
+	after   time.Duration // delay since the start of the run or the end of the previous fault
 	lasts   time.Duration
 }
 
-// shared reports whether any callee may get a call.
+// shared reports whether the procedure's policy spreads calls over all callees.
 func (p *procedure) shared() bool { return p.invoke == "roundrobin" || p.invoke == "random" }
 
 // match returns the matching policy of a pattern, or "".

@@ -53,7 +53,7 @@ type poolRun struct {
 
 	mu    sync.Mutex
 	start time.Time
-	// calls has the history of each arrival.
+	// calls records what happened to each planned call. It has the same indexes as arrivals.
 	calls []poolCall
 }
 
@@ -62,7 +62,7 @@ type poolCall struct {
 	worker   *workerPlan
 	ran      span
 	declined bool
-	// outcome is empty without an answer.
+	// outcome is how the call ended, or empty if it has no answer yet.
 	outcome  string
 	answered time.Duration
 }
@@ -84,7 +84,7 @@ func (r *poolRun) play() {
 		}
 		after = append(after, caller)
 	}
-	time.Sleep(2 * time.Second) // leaves time to elect the active instance of a service that has one
+	time.Sleep(2 * time.Second) // Give the routers time to elect the active instance, if the policy needs one.
 	r.mu.Lock()
 	r.start = time.Now()
 	r.mu.Unlock()
@@ -136,7 +136,7 @@ func (r *poolRun) noteAnswer(c *poolCall, m *wamptest.Message) {
 	}
 }
 
-// startWorker connects a worker. Like a thread, its handler cannot be interrupted.
+// startWorker connects a worker. The worker ignores INTERRUPT, like a callee that runs each call in a thread.
 func (r *poolRun) startWorker(w *workerPlan) *wamptest.Client {
 	client := r.cluster.Join(w.replica)
 	running := 0
@@ -164,7 +164,7 @@ func (r *poolRun) startWorker(w *workerPlan) *wamptest.Client {
 		}
 		running++
 		if running > r.limit {
-			r.t.Errorf("a worker runs %d calls at %v", running, r.now())
+			r.t.Errorf("a worker runs %d calls at %v, want at most %d", running, r.now(), r.limit)
 		}
 		time.AfterFunc(work, func() {
 			r.mu.Lock()
@@ -196,7 +196,7 @@ func (r *poolRun) checkCalls() {
 		case c.outcome == refusedByQueue && (took < r.wait-10*ms || took > r.wait+100*ms && !disturbed):
 			r.t.Fatalf("call %d at %v was refused after %v, want %v", number, a.at, took, r.wait)
 		case c.outcome != refusedByQueue && c.outcome != succeeded && !disturbed:
-			r.t.Fatalf("call %d at %v ended in %s after %v; it ran %v", number, a.at, c.outcome, took, c.ran.from)
+			r.t.Fatalf("call %d at %v ended in %s after %v, want success or a refusal; it began to run at %v", number, a.at, c.outcome, took, c.ran.from)
 		}
 	}
 }
@@ -241,7 +241,7 @@ func (r *poolRun) atLeast(want, got float64, what string) {
 	if got >= want {
 		r.t.Logf("%s: %.1f %%", what, 100*got)
 	} else {
-		r.t.Errorf("%s: %.1f %%, want %.0f %%", what, 100*got, 100*want)
+		r.t.Errorf("%s: %.1f %%, want at least %.0f %%", what, 100*got, 100*want)
 	}
 }
 
@@ -265,13 +265,14 @@ func (r *poolRun) usedCapacity(selects func(arrival) bool) float64 {
 	return float64(used) / float64(available)
 }
 
-// excusedTransit returns the time on the network that counts as work of a call. It is 0 for long calls on a fast network.
+// excusedTransit returns the network delay of a call that counts as used capacity, because a worker cannot avoid it. It
+// is 0 for long calls on a fast network.
 func (r *poolRun) excusedTransit(number int) time.Duration {
 	switch {
 	case !r.uneven && r.roundTrip < ms:
 		return 0
 	case r.callers[r.arrivals[number].caller] == r.calls[number].worker.replica:
-		return r.overhead() - r.roundTrip // its credit has not crossed the network
+		return r.overhead() - r.roundTrip // Caller and worker share a router, so the credit needs no round trip.
 	}
 	return r.overhead()
 }

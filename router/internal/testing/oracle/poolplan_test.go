@@ -20,20 +20,21 @@ const (
 	declines defect = "declines"
 
 	brokenURI = "pool.error.broken"
-	// workerCrash is a fault that only pools have.
+	// workerCrash is a kind of fault that only the pool tests inject.
 	workerCrash faultKind = "crash of a worker"
-	// settlingTime is the time after a fault that does not count as steady.
+	// settlingTime is how long after a fault the pool is not expected to meet its targets.
 	settlingTime = 3 * time.Second
 )
 
-// poolPlan describes a pool of workers with spec.queue, and an open-loop load of calls. It meets the preconditions of the
-// capacity and fairness targets: a call takes at most a quarter of its timeout, and the allowed wait has room for ten calls and
-// for five rounds of turns.
+// poolPlan describes a pool of workers with spec.queue, and an open-loop load of calls. It meets the preconditions of
+// the capacity and fairness targets: a call takes at most a quarter of its timeout, and within the allowed wait the
+// pool can finish ten calls, and five calls of each caller.
 type poolPlan struct {
 	// policy holds the fields invoke and selection. judged is true if the capacity and fairness targets apply to that policy.
 	policy string
 	judged bool
-	// procedures is more than 1 if the limit is an instanceConcurrency.
+	// procedures is the number of procedures, and limit the number of concurrent calls of a worker. With several
+	// procedures, the limit is declared as instanceConcurrency.
 	procedures, limit int
 	workers           []workerPlan
 	defect            defect
@@ -46,7 +47,8 @@ type poolPlan struct {
 	load, capacity float64
 	burst          bool
 
-	// callers holds the router of each caller. With fairness, modest is the number of leading callers that ask for half of their share.
+	// callers holds the router of each caller. The first modest of these callers use only half of their fair share.
+	// Without fairness, modest is 0.
 	callers []int
 	modest  int
 	// sharesTime is true for queue.share: Time. uneven is true for a plan from generateUnevenPool.
@@ -55,7 +57,7 @@ type poolPlan struct {
 	roundTrip time.Duration
 
 	fault fault
-	// steady is the time in which the full load has lasted long enough to fill the queues.
+	// steady is the measured interval. It begins when the full load has filled the queues.
 	steady   span
 	arrivals []arrival
 }
@@ -111,7 +113,8 @@ func roundTripOf(seed uint64) time.Duration {
 	return 200 * time.Microsecond
 }
 
-// overhead returns the longest time that a call holds a place beyond its work: for its credit, and for its way to the worker.
+// overhead returns the longest time for which a call occupies a worker's concurrency slot without running: one round
+// trip for its credit, and one to reach the worker.
 func (p *poolPlan) overhead() time.Duration { return 2 * p.roundTrip }
 
 func (p *poolPlan) addWorkers(g *generator, workers int) {
@@ -125,7 +128,7 @@ func (p *poolPlan) addWorkers(g *generator, workers int) {
 	if workers >= 4 && p.judged {
 		p.defect = pick(g, "", "", "", hangs, raises, declines)
 	}
-	// The first worker is at router 0, and stays healthy.
+	// The fault never hits router 0, so that the first worker, which is connected there, stays healthy.
 	p.fault = fault{kind: pick(g, "", "", "", workerCrash, drain, kill), replica: 1 + g.rng.IntN(2)}
 	slowness := pick[time.Duration](g, 1, 1, 2)
 	p.longest = slowness * p.mean * 11 / 10
@@ -155,8 +158,8 @@ func (p *poolPlan) timeFor(calls int) time.Duration {
 }
 
 // reliableTimeFor returns a time in which the pool nearly always finishes a number of calls; timeFor is only the mean.
-// Places become free independently of each other, so in a large pool their number in a short time has a Poisson
-// distribution. The margin is three standard deviations, and less for a pool with few places, which is more regular.
+// Calls end independently of each other, so in a large pool the number that end in a short time has a Poisson
+// distribution. The margin is three standard deviations, and less for a small pool, which is more regular.
 func (p *poolPlan) reliableTimeFor(calls int) time.Duration {
 	variance := min(calls, len(p.workers)*p.limit-1)
 	return p.timeFor(calls + int(math.Ceil(3*math.Sqrt(float64(variance)))))
@@ -191,8 +194,8 @@ func (p *poolPlan) addArrivals(g *generator) {
 	for caller := range p.modest {
 		p.offer(g, span{0, p.steady.to}, modestLoad, func() int { return caller })
 	}
-	// The load starts at no more than the capacity. Workers that began at the same moment would also finish together, with no place
-	// becoming free in between.
+	// The load starts at no more than the capacity. Workers that began at the same moment would also finish together,
+	// and no waiting call could start in between.
 	p.offer(g, span{0, p.mean}, min(p.load, 1)-float64(p.modest)*modestLoad, anyOther)
 	p.offer(g, span{p.mean, p.steady.to}, p.load-float64(p.modest)*modestLoad, anyOther)
 	if p.burst {
@@ -239,7 +242,8 @@ func (p *poolPlan) fields() string {
 	}
 	remedy := map[defect]string{raises: ", outlierDetection: {errors: [" + brokenURI + "]}", declines: ", reroute: true"}[p.defect]
 	if p.defect == declines && len(p.workers) > 40 {
-		remedy += ", outlierDetection: {}" // otherwise each waiting call visits each of these workers, and a run takes minutes
+		// Eject the declining workers. Otherwise each waiting call tries each of them, and a run takes minutes.
+		remedy += ", outlierDetection: {}"
 	}
 	return fmt.Sprintf("invoke: %s, %s: %d, timeout: %v, queue: {%s}%s", p.policy, limit, p.limit, p.timeout, queue, remedy)
 }

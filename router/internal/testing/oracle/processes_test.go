@@ -112,7 +112,7 @@ func (r *routerProcess) signal(s syscall.Signal) <-chan struct{} {
 		close(never)
 		return never
 	}
-	_ = r.process.Signal(s) // it may have exited
+	_ = r.process.Signal(s) // The only expected error is that the process has already exited.
 	return r.process.Exited
 }
 
@@ -153,7 +153,7 @@ func (c *processCluster) state(i int) v1alpha1.RouterState {
 		return state
 	}
 	if err := json.Unmarshal(body, &state); err != nil {
-		c.t.Errorf("the state of r%d: %v", i, err)
+		c.t.Errorf("decoding the state of r%d: %v", i, err)
 	}
 	return state
 }
@@ -165,7 +165,7 @@ func (c *processCluster) NetDial(ctx context.Context, network, address string) (
 	return (&net.Dialer{}).DialContext(ctx, network, address)
 }
 
-// Running leaves out routers that are paused, since they answer no request.
+// Running returns the running routers. It omits paused routers, because they answer no request.
 func (c *processCluster) Running() []int {
 	var running []int
 	for i, r := range c.routers {
@@ -221,7 +221,7 @@ func (c *processCluster) Metrics(replicas ...int) routertest.Metrics {
 			err = sums.Add(string(text))
 		}
 		if err != nil {
-			c.t.Errorf("the metrics of r%d: %v", i, err)
+			c.t.Errorf("reading the metrics of r%d: %v", i, err)
 		}
 	}
 	return sums

@@ -17,11 +17,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/internal/testing/routertest"
 )
 
-// A run on processes raises these bounds, since it shares real CPUs with other programs.
+// These time bounds are variables because tests with router processes, which compete for real CPUs, raise them.
 var (
 	// slack is the time allowed for a step that waits only for the network.
 	slack = 150 * ms
-	// transit bounds a few trips between replicas.
+	// transit is the time allowed for a few network trips between replicas.
 	transit = 30 * ms
 )
 
@@ -49,9 +49,9 @@ type run struct {
 	edit func()
 
 	mu            sync.Mutex
-	joining       map[*program]chan struct{} // see join
+	joining       map[*program]chan struct{} // each channel is closed when its program has joined
 	current       map[*program]*session
-	unsent        map[*program][]*job // until the program has a session
+	unsent        map[*program][]*job // jobs that are due while their program has no session
 	sessions      []*session
 	registrations map[*procedure][]*registration
 	calls         []*call       // in the order of sending
@@ -62,10 +62,11 @@ type run struct {
 	payloadBytes  int
 	rules         *judge.Judge
 	records       map[*procedure]*judge.Procedure
-	findings      map[string][]string // by rule
+	findings      map[string][]string // descriptions of the violations, by rule
 	publications  []*publication
 	readings      map[*program]*reading
-	// scraped has the latest metrics of each replica. It is nil on processes, since counters of earlier releases can fall.
+	// scraped has the latest metrics of each replica. It is nil if the routers are separate processes, because counters
+	// of earlier releases can fall.
 	scraped map[int]routertest.Metrics
 }
 
@@ -129,7 +130,7 @@ func (r *run) executeOn(t *testing.T, cluster routers, faults []fault) {
 	}
 	r.setUp()
 	r.play(faults)
-	r.checkEjections() // the judge must know of ejections since the last observation
+	r.checkEjections() // Record the ejections since the last observation, because the final checks depend on them.
 	r.do(r.judge)
 	r.checkGauges(callGauges...)
 	r.over.Store(true)
@@ -266,7 +267,7 @@ func (r *run) after(d time.Duration, f func()) {
 	})
 }
 
-// at calls f with the lock at a time of the plan.
+// at calls f, with r.mu held, at the given time after the start of the plan.
 func (r *run) at(when time.Duration, f func()) {
 	go func() {
 		<-r.started

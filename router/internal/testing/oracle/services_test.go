@@ -38,14 +38,14 @@ func TestEditedServices(t *testing.T) {
 	}
 }
 
-// serviceRun is the servicetest.Driver of whole routers in virtual time.
+// serviceRun implements servicetest.Driver with complete routers that run in virtual time.
 type serviceRun struct {
 	scenario *servicetest.Scenario
 	cluster  *routertest.Cluster
-	// ctx ends with the run.
+	// ctx is canceled when the run ends.
 	ctx   context.Context
 	began time.Time
-	// clients are the goroutines of the connections.
+	// clients tracks the goroutines that read the clients' connections.
 	clients sync.WaitGroup
 
 	// declaring serializes the edits and the starts of routers. It is a channel because a goroutine that waits for a
@@ -54,7 +54,7 @@ type serviceRun struct {
 	// loaded holds the number of the last edit that each router has loaded. It is guarded by declaring.
 	loaded []int
 
-	// mu guards the world and the fields below.
+	// mu guards the servicetest.World and the fields below.
 	mu     sync.Mutex
 	random *rand.Rand
 	// edits has the documents after each edit, and at index 0 those of the start.
@@ -114,7 +114,7 @@ func (r *serviceRun) do(f func()) {
 	}
 }
 
-// callersReplica is the callers' router in planned scenarios, which never restart it.
+// callersReplica is the router of the callers in scenarios of kind Planned. Those scenarios never restart this router.
 const callersReplica = 2
 
 func (r *serviceRun) someFault() fault {
@@ -171,7 +171,7 @@ func (r *serviceRun) start(replica int) {
 	r.loaded[replica] = len(r.edits) - 1
 	documents := r.edits[r.loaded[replica]]
 	r.mu.Unlock()
-	r.cluster.Declare(documents, []int{}...) // running routers do not get the documents
+	r.cluster.Declare(documents, []int{}...) // With an empty list of replicas, only routers that start later get the documents.
 	r.cluster.Start(replica)
 }
 
@@ -236,7 +236,7 @@ func (r *serviceRun) Declare(documents string, lag time.Duration, loaded func())
 	}
 }
 
-// load gives the documents of an edit to a router, unless it has later ones or does not run.
+// load applies the documents of an edit to a router, unless the router is stopped or has loaded a later edit.
 func (r *serviceRun) load(replica, edit int, documents string) {
 	r.declaring <- struct{}{}
 	defer func() { <-r.declaring }()
@@ -307,7 +307,7 @@ type serviceConn struct {
 	conn transport.Conn
 }
 
-// Send implements servicetest.Conn. The reader notices a connection that has failed.
+// Send implements servicetest.Conn. It ignores errors, because the reading goroutine reports a failed connection.
 func (c *serviceConn) Send(m *wamp.Message) { _ = c.conn.Send(m) }
 
 // Close implements servicetest.Conn.

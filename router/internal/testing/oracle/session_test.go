@@ -24,25 +24,25 @@ type session struct {
 	run     *run
 	record  judge.Session
 	socket  *socket
-	at      int // the replica
+	at      int // the replica that the session is connected to
 	id      wamp.ID
 	life    span
-	left    bool // the program ended it
-	expired bool // a drain ran out of time and ended it
+	left    bool // the program ended the session itself
+	expired bool // a drain timed out and ended the session
 
 	request       wamp.ID
 	replies       map[wamp.ID]func(*wamp.Message, []any)
 	registrations map[wamp.ID]*registration
 	invocations   map[wamp.ID]*invocation
-	unconfirmed   map[*procedure]bool // REGISTER is sent, and its answer is not read yet
+	unconfirmed   map[*procedure]bool // procedures whose REGISTER awaits its answer
 	topics        map[wamp.ID]string
 	roster        map[wamp.ID]string // the last meta event about each session
-	rosterSince   time.Duration      // when its subscription to on_join was confirmed, or forever
+	rosterSince   time.Duration      // when the subscription to on_join was confirmed, or forever
 	pings         []span
 	pongs         int
 }
 
-// registration lasts from REGISTERED until UNREGISTER or the end of the session.
+// registration records a callee's registration, from REGISTERED until UNREGISTER or the end of the session.
 type registration struct {
 	record    *judge.Registration
 	callee    *session
@@ -50,7 +50,7 @@ type registration struct {
 	requested time.Duration // when REGISTER was sent
 	life      span
 	open      int
-	roomSince time.Duration // forever while the callee is at its concurrency limit
+	roomSince time.Duration // since when the callee has had spare capacity; forever while it is at its limit
 }
 
 func (s *session) String() string { return fmt.Sprintf("p%d@r%d", s.number, s.at) }
@@ -98,7 +98,7 @@ func (s *session) receive(kind uint32, frame []byte) bool {
 		s.socket.send(framePong, append(make([]byte, 4), frame...))
 		return true
 	case framePong:
-		if len(frame) == 0 { // a heartbeat of the router; the answer to a ping has its payload
+		if len(frame) == 0 { // An empty pong is the router's heartbeat. The answer to a ping would echo the ping's payload.
 			return true
 		}
 		s.pings[s.pongs].to = s.run.now()
@@ -170,7 +170,7 @@ func (s *session) dict(options map[string]any) wamp.Dict { return wamp.MustDict(
 
 // payload encodes the number of a call or session, the number of a piece, and padding.
 func (s *session) payload(of uint64, piece, size int) wamp.Payload {
-	s.run.payloadBytes += size + 200 // with the headers of a frame and a TLS record
+	s.run.payloadBytes += size + 200 // The 200 bytes allow for the headers of a frame and a TLS record.
 	return wamp.MustPayload(s.format, []any{of, piece, strings.Repeat("x", size)}, nil)
 }
 
@@ -337,5 +337,5 @@ func (s *session) end() {
 			return
 		}
 	}
-	r.failf("dropped", "the router ended the session of %v", s)
+	r.failf("dropped", "the router ended the session of %v without a fault", s)
 }

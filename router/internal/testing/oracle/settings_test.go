@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// setting is a choice that must not affect any guarantee.
+// setting is a configuration option that must not affect any guarantee.
 type setting string
 
 const (
@@ -66,7 +66,7 @@ func TestSeedsCoverEachPairOfSettings(t *testing.T) {
 				seen[[2]bool{p.has(a), p.has(b)}] = true
 			}
 			if len(seen) != 4 {
-				t.Errorf("%s and %s occur only as %v", a, b, seen)
+				t.Errorf("the settings %s and %s occur only in the combinations %v, want all four", a, b, seen)
 			}
 		}
 	}
@@ -120,10 +120,10 @@ func generateWithSettings(seed uint64) *plan {
 	return g.plan
 }
 
-// adapt fits a job to the settings.
+// adapt changes the timeout and the transport of a job as the plan's settings require.
 func (g *generator) adapt(j *job) {
 	if j.timeout == 0 && g.oneIn(3) {
-		j.timeout = 10 * time.Second // the client packages send a long timeout by default
+		j.timeout = 10 * time.Second // Imitate the project's client packages, which send a long timeout by default.
 	}
 	if g.has(crossbarDialect) {
 		j.timeout = (j.timeout + time.Second - 1).Truncate(time.Second)

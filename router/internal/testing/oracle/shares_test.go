@@ -18,7 +18,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// Two routers of each release are enough for every mixed path of caller, owner and callee on three routers.
+// twoOfEach lists two routers of each release. That covers every mixed placement of caller, owner and callee on three
+// different routers.
 var twoOfEach = []release{previous, previous, current, current}
 
 var sharedPolicies = map[string]string{
@@ -41,13 +42,14 @@ const (
 type contest struct {
 	uri     string
 	owner   int
-	callees []int // their routers
+	callees []int // the router of each callee
 	total   atomic.Int32
-	results []atomic.Int32 // by router
+	results []atomic.Int32 // number of results that the caller at each router got
 }
 
-// TestMixedReleasesStarveNoCaller checks the shares of callers at both releases, with the callees and the owner
-// at either. It compares numbers of results, so it does not depend on the speed of the machine.
+// TestMixedReleasesStarveNoCaller checks that callers at routers of both releases get a fair share of a saturated
+// procedure, whichever release has the callees and the owner. It compares numbers of results, so it does not depend on
+// the speed of the machine.
 func TestMixedReleasesStarveNoCaller(t *testing.T) {
 	needReleases(t)
 	documents := routertest.OpenRealm

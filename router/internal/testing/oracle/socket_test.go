@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// The kinds of RawSocket frames.
+// These constants are the RawSocket frame types.
 const (
 	frameMessage = iota
 	framePing
@@ -26,7 +26,7 @@ type socket struct {
 	conn   net.Conn
 	in     *bufio.Reader
 	frame  []byte
-	opcode ws.OpCode // of messages; 0 on RawSocket
+	opcode ws.OpCode // WebSocket opcode for messages; 0 on RawSocket
 
 	mu      sync.Mutex
 	out     [][]byte

@@ -22,7 +22,7 @@ func (c *processCluster) longestStall(f func()) time.Duration {
 		probes.Go(func() { stalls[i] = r.probe(done) })
 	}
 	func() {
-		defer close(done) // f may end the test
+		defer close(done) // Stop the probes even if f calls t.Fatal.
 		f()
 	}()
 	probes.Wait()
@@ -44,7 +44,8 @@ func (r *routerProcess) probe(done <-chan struct{}) time.Duration {
 			last = true
 		}
 		response, err := client.Head("http://" + r.Admin + "/healthz")
-		if err == nil { // a router that has stopped refuses the connection at once
+		// Ignore errors: a stopped router refuses the connection at once, which does not count as a stall.
+		if err == nil {
 			_ = response.Body.Close()
 		}
 		if pauses%2 == 0 && r.pauses.Load() == pauses {

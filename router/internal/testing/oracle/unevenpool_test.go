@@ -12,9 +12,9 @@ const (
 	slowCall  = 100 * quickCall
 )
 
-// generateUnevenPool returns a plan with queue.share: Time, in which call durations differ a hundredfold. Each caller is a
-// separate flow, or has its own procedure. The modest callers make quick calls that use half of their share of the time. The
-// others overload the pool, most of them with slow calls.
+// generateUnevenPool returns a plan with queue.share: Time, in which call durations differ a hundredfold. The queue
+// tells the callers apart by session or by procedure. The modest callers make quick calls that use half of their share
+// of the time. The others overload the pool, most of them with slow calls.
 func generateUnevenPool(seed uint64, maxWorkers int) *poolPlan {
 	g := &generator{rng: rand.New(rand.NewPCG(seed, 3))}
 	p := &poolPlan{
@@ -35,7 +35,7 @@ func generateUnevenPool(seed uint64, maxWorkers int) *poolPlan {
 	if g.oneIn(3) {
 		p.procedures = len(p.callers)
 	}
-	// Within the wait, one slow call ends for each caller.
+	// Make the queue timeout long enough for the pool to finish one slow call for each caller.
 	p.wait = max(p.longest, p.reliableTimeFor(len(p.callers)))
 	p.timeout = 4 * p.wait
 	p.steady.from = 2 * p.wait
@@ -55,7 +55,8 @@ func generateUnevenPool(seed uint64, maxWorkers int) *poolPlan {
 	return p
 }
 
-// offerTime adds calls of about one duration, which would hold a number of places on average.
+// offerTime adds calls that each take about the duration work. Their rate keeps the given number of concurrency slots
+// busy on average.
 func (p *poolPlan) offerTime(g *generator, caller int, work time.Duration, places float64) {
 	period := time.Duration(float64(work+p.overhead()) / places)
 	for from := time.Duration(0); from < p.steady.to+p.wait; from += period {
@@ -73,6 +74,6 @@ func (r *poolRun) checkShares() {
 			continue
 		}
 		used := r.usedCapacity(func(a arrival) bool { return a.caller == caller })
-		r.atLeast(0.8, used*float64(len(r.callers)), "time of a greedy caller, of an equal share")
+		r.atLeast(0.8, used*float64(len(r.callers)), "time used by a greedy caller, relative to an equal share")
 	}
 }

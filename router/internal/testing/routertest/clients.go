@@ -84,7 +84,7 @@ func (c *Cluster) Admin(i int, path string) string {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		c.t.Fatalf("GET %s: %s, %s, %v", path, response.Status, body, err)
+		c.t.Fatalf("GET %s: status %s, body %s, error %v; want status 200", path, response.Status, body, err)
 	}
 	return string(body)
 }

@@ -28,11 +28,11 @@ type Config struct {
 	Documents string
 	// Configure changes the configuration of a replica before each start.
 	Configure func(replica int, c *v1alpha1.RouterConfiguration)
-	// PeersFile is read by each replica at its start. Default none.
+	// PeersFile is the path of a peers file that each replica reads when it starts. Default none.
 	PeersFile string
 	// Seed decides the delays of the network.
 	Seed uint64
-	// Logger defaults to none, or to stderr if ROUTER_TEST_LOG is set.
+	// Logger receives the routers' logs. By default they are discarded, or written to stderr if ROUTER_TEST_LOG is set.
 	Logger *slog.Logger
 }
 
@@ -49,7 +49,7 @@ type Cluster struct {
 
 	mu        sync.Mutex
 	documents string
-	replicas  []*replica // the most recent run of each replica
+	replicas  []*replica // the most recently started router of each replica
 }
 
 // beginning is the virtual time at which a test starts. Routers measure time from the real start of the process, so the virtual
@@ -100,7 +100,8 @@ func (c *Cluster) stop() {
 	}
 	c.clients.Kill(false)
 	c.running.Wait()
-	time.Sleep(2 * time.Minute) // lets memberlist's probes and the transports' watchers end; shutdown does not wait for them
+	// Let memberlist's probes and the transports' watchers end, because shutdown does not wait for them.
+	time.Sleep(2 * time.Minute)
 }
 
 // Size returns the number of replicas, including those that have stopped.

@@ -31,17 +31,17 @@ func TestFaultsReachTheRouters(t *testing.T) {
 				serve(t, c.Join(1), "standby")
 				caller := c.Join(2)
 				if got, err := caller.Call("a.p", make([]byte, 1<<20)); err != nil || got.Args[0] != "active" {
-					t.Fatalf("before the fault: %v, %v", got, err)
+					t.Fatalf("call before the fault = %v, %v; want the result active", got, err)
 				}
 				fault.begin(c, 0)
 				time.Sleep(3 * time.Second)
 				if got, err := caller.Call("a.p"); err != nil || got.Args[0] != "standby" {
-					t.Fatalf("during the fault: %v, %v", got, err)
+					t.Fatalf("call during the fault = %v, %v; want the result standby", got, err)
 				}
 				fault.end(c, 0)
 				c.Settle()
 				if ready := c.Metrics().Sum("ready"); ready != 3 {
-					t.Errorf("%v replicas are ready", ready)
+					t.Errorf("%v replicas are ready, want 3", ready)
 				}
 			})
 		})
@@ -55,7 +55,7 @@ func TestDeclare(t *testing.T) {
 		began := time.Now()
 		_, err := c.Join(2).Call("a.p")
 		if took := time.Since(began).Round(time.Second); wamptest.URI(err) != wamp.ErrNoSuchProcedure || took != 30*time.Second {
-			t.Errorf("%v after %v", err, took)
+			t.Errorf("the held call ended with %v after %v, want no_such_procedure after 30s", err, took)
 		}
 	})
 }

@@ -17,7 +17,7 @@ const (
 	adminPort  = ":9090"
 )
 
-// replica is one run of a router.
+// replica is a router from its start until it stops. A restart creates a new value.
 type replica struct {
 	*router.Router
 	host          *host
@@ -31,7 +31,7 @@ type host struct {
 	apply func(*config.Documents, error)
 }
 
-// WatchDocuments is called by router.Start.
+// WatchDocuments applies the initial documents, and keeps apply for Declare. router.Start calls it.
 func (h *host) WatchDocuments(apply func(*config.Documents, error)) {
 	h.apply = apply
 	apply(h.first, nil)
@@ -89,7 +89,7 @@ func (c *Cluster) Drain(i int) <-chan struct{} {
 	c.running.Go(func() {
 		defer close(exited)
 		if err := r.Run(signal); err != nil {
-			c.t.Errorf("replica %d: %v", i, err)
+			c.t.Errorf("draining replica %d: %v", i, err)
 		}
 		r.ended.Store(true)
 	})

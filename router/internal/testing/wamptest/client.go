@@ -33,11 +33,11 @@ type Client struct {
 	mu       sync.Mutex
 	next     wamp.ID
 	replies  map[wamp.ID]func(*Message)
-	handlers map[wamp.ID]func(*Message) // by registration
-	events   map[wamp.ID]func(*Message) // by subscription
-	progress map[wamp.ID]func(*Message) // by request
+	handlers map[wamp.ID]func(*Message) // INVOCATION handlers, by registration ID
+	events   map[wamp.ID]func(*Message) // EVENT handlers, by subscription ID
+	progress map[wamp.ID]func(*Message) // handlers of progressive results, by request ID
 	aside    map[wamp.MessageType]func(*Message)
-	end      *Message // ABORT or GOODBYE
+	end      *Message // the router's ABORT or GOODBYE, once it has arrived
 	done     chan struct{}
 }
 
@@ -195,7 +195,7 @@ func (c *Client) dispatch(m *Message) {
 	c.mu.Lock()
 	if c.end != nil && !c.finishes {
 		c.mu.Unlock()
-		c.t.Errorf("%v %s after the router's %v", m.Type, m.URI, c.end.Type)
+		c.t.Errorf("received %v %s after the router's %v, want no more messages", m.Type, m.URI, c.end.Type)
 		return
 	}
 	var handle func(*Message)
@@ -229,7 +229,7 @@ func (c *Client) dispatch(m *Message) {
 		delete(c.replies, m.Request)
 		delete(c.progress, m.Request)
 		if reply == nil {
-			c.t.Errorf("%v for request %d, which is not open", m.Type, m.Request)
+			c.t.Errorf("received %v for request %d, which is not open", m.Type, m.Request)
 		} else {
 			reply(m)
 		}
@@ -238,7 +238,7 @@ func (c *Client) dispatch(m *Message) {
 	}
 	c.mu.Unlock()
 	if handle == nil {
-		c.t.Errorf("%v for %d, which this client does not have", m.Type, m.ID)
+		c.t.Errorf("received %v for the ID %d, for which this client has no handler", m.Type, m.ID)
 		return
 	}
 	handle(m)
@@ -247,7 +247,8 @@ func (c *Client) dispatch(m *Message) {
 // Start sends a request and returns a channel that receives the answer.
 func (c *Client) Start(m *wamp.Message) <-chan *Message { return c.start(m, nil) }
 
-// start is like Start but also calls then with a successful answer, before the client handles the next message.
+// start is like Start, but also passes a successful answer to the callback then, before the client handles the next
+// message.
 func (c *Client) start(m *wamp.Message, then func(*Message)) <-chan *Message {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -311,7 +312,7 @@ func (c *Client) Await(reply <-chan *Message) (*Message, error) {
 	case m, ok := <-reply:
 		return answer(m, ok)
 	case <-c.done:
-		select { // the answer may have been the last message
+		select { // The answer may have arrived just before the session ended.
 		case m, ok := <-reply:
 			return answer(m, ok)
 		default:
@@ -415,7 +416,7 @@ func (c *Client) Yield(invocation *Message, args ...any) {
 	_ = c.conn.Send(&wamp.Message{Type: wamp.Yield, Request: invocation.Request, Payload: c.Payload(args...)})
 }
 
-// YieldOptions answers an invocation, finally or with progress.
+// YieldOptions answers an invocation with the given YIELD options, such as progress.
 func (c *Client) YieldOptions(invocation *Message, options map[string]any, args ...any) {
 	_ = c.conn.Send(&wamp.Message{Type: wamp.Yield, Request: invocation.Request, Dict: c.dict(options), Payload: c.Payload(args...)})
 }
@@ -440,7 +441,7 @@ func (c *Client) End() *Message {
 	select {
 	case <-c.done:
 	case <-time.After(Timeout):
-		c.t.Fatal("the session goes on")
+		c.t.Fatalf("the session did not end within %v", Timeout)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -462,7 +463,7 @@ func Receive(t testing.TB, from <-chan *Message) *Message {
 	case m := <-from:
 		return m
 	case <-time.After(Timeout):
-		t.Fatalf("nothing came within %v", Timeout)
+		t.Fatalf("no message arrived within %v", Timeout)
 		return nil
 	}
 }

@@ -23,7 +23,7 @@ type Conn struct {
 	sent   []*Message
 	closed bool
 	code   transport.CloseCode
-	room   chan struct{} // not nil while full; closed when there is room
+	room   chan struct{} // non-nil while the send buffer is full; closed when it has room again
 }
 
 // NewConn returns a Conn that reports RawSocket as its transport.
@@ -98,7 +98,7 @@ func (c *Conn) Wake() {
 	}
 }
 
-// Joined implements session.Conn: messages may have any size.
+// Joined implements session.Conn. It does nothing, because this connection has no size limit to raise.
 func (c *Conn) Joined() {}
 
 // Left implements session.Conn.

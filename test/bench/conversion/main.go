@@ -130,7 +130,7 @@ func verify(c converter, p payload, d direction) error {
 // measure repeats a conversion until the process has used the given CPU time, and returns the time for one. That includes
 // the garbage collections meanwhile.
 func measure(c converter, args []byte, duration time.Duration) (time.Duration, error) {
-	runtime.GC() // the previous converter's garbage must not count
+	runtime.GC() // Collect the previous converter's garbage, so that it does not count here.
 	start, err := cpuTime()
 	if err != nil {
 		return 0, err

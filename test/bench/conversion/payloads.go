@@ -29,7 +29,7 @@ func newPayloads(size int) ([]payload, error) {
 		smallest := []int{10, 100, 1000, 10_000, 100_000, 1_000_000}[r.IntN(6)]
 		return strconv.Itoa(smallest + r.IntN(9*smallest))
 	}
-	// A line of English has twelve words on average, and every 24th word is quoted.
+	// With this word list, a line has twelve words on average, and every 24th word is quoted.
 	english := strings.Fields(`the pump in hall seven was stopped after its temperature rose and nobody could say why ` +
 		`it had happened again \"urgent\" today.\n checked.\n`)
 	foreign := strings.Fields("Größe Straße température насос остановлен 温度 ポンプ 停止しました αντλία 😀")

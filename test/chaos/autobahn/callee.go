@@ -27,12 +27,12 @@ type Config struct {
 	// Python selects Autobahn|Python, which neither reconnects nor uses Token. The interpreter is $PYTHON, or
 	// that of the distribution.
 	Python bool `json:"-"`
-	// URLs get a session each: ws://, or for Python also tcp://.
+	// URLs lists the routers to connect to, with one session for each. The scheme is ws://, or for Python also tcp://.
 	URLs  []string `json:"urls"`
 	Realm string   `json:"realm"`
-	// Number is the result of its calls. Its instance is Instance(Number).
+	// Number is what the callee returns from each call. The callee's instance name is Instance(Number).
 	Number int `json:"number"`
-	// Procedures are invocation policies by URI.
+	// Procedures maps the URIs to register to their invocation policies.
 	Procedures map[string]string `json:"procedures"`
 	Token      *Token            `json:"token,omitempty"`
 }
@@ -57,7 +57,7 @@ type Call struct {
 	Start, End int64
 }
 
-// Callee is a running process.
+// Callee is a running Autobahn callee process.
 type Callee struct {
 	cmd    *exec.Cmd
 	stderr bytes.Buffer
@@ -106,7 +106,7 @@ func (c *Callee) read(out io.Reader, number int) {
 			Call   *Call
 		}
 		if json.Unmarshal(lines.Bytes(), &line) != nil {
-			continue // the library's log
+			continue // Lines that are not JSON are Autobahn's own log output.
 		}
 		c.mu.Lock()
 		if line.Joined {

@@ -18,6 +18,6 @@ func TestTerms(t *testing.T) {
 		{Callee: 1, Term: 5}, {Callee: 1, Term: 7}, {Callee: 2},
 	}
 	if terms, wrong := Terms(calls); terms != 3 || !slices.Equal(wrong, calls[4:]) {
-		t.Errorf("%d terms, wrong are %v; want 3, and the last three calls", terms, wrong)
+		t.Errorf("Terms = %d, %v; want 3 and the last three calls", terms, wrong)
 	}
 }

@@ -22,7 +22,7 @@ type Answer struct {
 // Receiver gets the outcome of a request exactly once. It is called on the goroutine that reads the connection, so it must not block.
 type Receiver interface{ Answered(a *Answer) }
 
-// ReceiverFunc is a function as a Receiver.
+// ReceiverFunc adapts a function to the Receiver interface.
 type ReceiverFunc func(a *Answer)
 
 // Answered implements Receiver.
@@ -38,7 +38,7 @@ var (
 
 // AppendNumbers appends an argument list of at most 15 numbers in MessagePack.
 func AppendNumbers(dst []byte, numbers ...uint64) []byte {
-	const array, integer = 0x90, 0xcf // of up to 15 elements; of 64 bits, without a sign
+	const array, integer = 0x90, 0xcf // MessagePack type bytes of fixarray and uint 64
 	dst = append(dst, array|byte(len(numbers)))
 	for _, n := range numbers {
 		dst = binary.BigEndian.AppendUint64(append(dst, integer), n)

@@ -66,13 +66,13 @@ func done(t *testing.T, request func(client.Receiver) bool) (answer client.Answe
 	t.Helper()
 	answered := make(chan client.Answer, 1)
 	if !request(client.ReceiverFunc(func(a *client.Answer) { answered <- *a })) {
-		t.Fatal("the session is over")
+		t.Fatal("the request was not sent, because the session has ended")
 	}
 	select {
 	case a := <-answered:
 		return a
 	case <-time.After(patience):
-		t.Fatal("no answer came")
+		t.Fatalf("the request got no answer within %v", patience)
 		return client.Answer{}
 	}
 }
@@ -81,7 +81,7 @@ func register(t *testing.T, s *client.Session, procedure string) wamp.ID {
 	t.Helper()
 	a := done(t, func(r client.Receiver) bool { return s.Register(procedure, "roundrobin", r) })
 	if a.Error != "" || a.Lost != nil {
-		t.Fatalf("REGISTER: %+v", a)
+		t.Fatalf("answer to REGISTER = %+v, want success", a)
 	}
 	return a.ID
 }
@@ -105,14 +105,14 @@ func TestCallsInFlightGetTheirAnswers(t *testing.T) {
 	}
 	all.Wait()
 	if n := wrong.Load(); n > 0 {
-		t.Errorf("%d answers are wrong", n)
+		t.Errorf("%d calls got a wrong answer, want 0", n)
 	}
 	if a := done(t, func(r client.Receiver) bool { return callee.Unregister(registration, r) }); a.Error != "" {
-		t.Errorf("UNREGISTER: %s", a.Error)
+		t.Errorf("UNREGISTER failed with %s", a.Error)
 	}
 	a := done(t, func(r client.Receiver) bool { return caller.Call("double", nil, r) })
 	if a.Error != wamp.ErrNoSuchProcedure {
-		t.Errorf("after UNREGISTER: %+v", a)
+		t.Errorf("answer to a call after UNREGISTER = %+v, want no_such_procedure", a)
 	}
 }
 
@@ -133,14 +133,14 @@ func TestEachCallOfABrokenConnectionEndsOnce(t *testing.T) {
 	caller.Break()
 	<-caller.Ended()
 	if n := lost.Load(); n != 100 {
-		t.Errorf("%d of 100 calls ended as lost", n)
+		t.Errorf("%d of 100 calls ended with ErrLost, want all", n)
 	}
 	if caller.Call("mute", nil, client.ReceiverFunc(func(*client.Answer) {})) {
-		t.Error("a call could be made after the end")
+		t.Error("Call returned true after the session ended, want false")
 	}
 }
 
-// mute answers no call.
+// mute is a Handler that never answers a call.
 type mute struct{ client.Silent }
 
 func (mute) Invoked(*client.Session, wamp.ID, []byte) {}
@@ -168,9 +168,9 @@ func TestClientMovesOnWhenItsReplicaStops(t *testing.T) {
 	all.Routers[0].Drain(stopping)
 	second := <-joined
 	if first.Replica != routers[0].Name || second.Replica != routers[1].Name {
-		t.Errorf("joined %s, then %s", first.Replica, second.Replica)
+		t.Errorf("the client joined %s, then %s; want %s, then %s", first.Replica, second.Replica, routers[0].Name, routers[1].Name)
 	}
 	if dismissed := <-ended; !dismissed {
-		t.Error("the end of the first session must be told as a dismissal")
+		t.Error("Ended got dismissed = false for the drained session, want true")
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// RawSocket (WAMP advanced profile, "RawSocket Transport").
+// These constants are defined in the WAMP advanced profile, section "RawSocket Transport".
 const (
 	magic       = 0x7f
-	maxSize     = 0xf0 // 16 MiB
+	maxSize     = 0xf0 // announces a maximum message size of 16 MiB
 	messagePack = 0x02
 
 	headerSize   = 4

@@ -28,7 +28,7 @@ func (s *Session) write() {
 			continue
 		}
 		if _, err := s.nc.Write(b); err != nil {
-			_ = s.nc.Close() // read notices the closed connection
+			_ = s.nc.Close() // The reading goroutine then fails and ends the session.
 		}
 		spare = b
 	}
@@ -118,7 +118,7 @@ func (s *Session) message(m *wamp.Message) error {
 	return nil
 }
 
-// answered ends a request.
+// answered passes an answer to the Receiver of its request, and removes the request.
 func (s *Session) answered(m *wamp.Message, a *Answer) error {
 	s.mu.Lock()
 	r, ok := s.open[m.Request]

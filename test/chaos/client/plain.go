@@ -28,7 +28,7 @@ func Open(nc net.Conn) (*Plain, error) { return open(nc, nc, 512) }
 func open(nc net.Conn, r io.Reader, buffer int) (*Plain, error) {
 	p := &Plain{Conn: nc, in: input{r: r, b: make([]byte, buffer)}}
 	p.pong = func(frame []byte) {
-		go func() { // a writer that is held up must not hold up the reader
+		go func() { // Send the pong from a goroutine, so that a blocked write does not block the reader.
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			_, _ = p.Write(frame)
@@ -40,7 +40,7 @@ func open(nc net.Conn, r io.Reader, buffer int) (*Plain, error) {
 	return p, p.in.handshake()
 }
 
-// Send writes messages at once.
+// Send writes the messages with a single write.
 func (p *Plain) Send(messages ...*wamp.Message) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// joinPatience is how long a router may take to WELCOME.
+	// joinPatience is how long the client waits for WELCOME.
 	joinPatience = 2 * time.Second
 	// lingering is how long a client waits for answers after GOODBYE; a router closes the
 	// connection sooner.
@@ -33,13 +33,13 @@ type Handler interface {
 // Session is one joined connection. Its methods may be called by any goroutine.
 type Session struct {
 	ID wamp.ID
-	// Replica is the name of the router that it is connected to.
+	// Replica is the name of the router that the session is connected to.
 	Replica string
 	Handler Handler
 	nc      net.Conn
 	wake    chan struct{}
-	// dismissed is closed when the router said GOODBYE, ended when the connection is closed and
-	// all requests have ended.
+	// dismissed is closed when the router has sent GOODBYE. ended is closed when the connection is closed and all
+	// requests have ended.
 	dismissed, ended chan struct{}
 	heard            atomic.Int64
 
@@ -47,12 +47,12 @@ type Session struct {
 	out     []byte
 	last    wamp.ID
 	open    map[wamp.ID]Receiver
-	leaving bool // GOODBYE came, or was said
+	leaving bool // either side has sent GOODBYE
 	over    bool
 	why     error
 }
 
-// Join says HELLO on a new connection, and returns when the router said WELCOME.
+// Join sends HELLO on a new connection, and waits for WELCOME.
 func Join(ctx context.Context, nc net.Conn, replica, realm string, h Handler) (*Session, error) {
 	s := &Session{
 		Replica: replica, Handler: h, nc: nc, wake: make(chan struct{}, 1),
@@ -78,10 +78,10 @@ func Join(ctx context.Context, nc net.Conn, replica, realm string, h Handler) (*
 	return s, nil
 }
 
-// Dismissed is closed when the router has said GOODBYE.
+// Dismissed returns a channel that is closed when the router has sent GOODBYE.
 func (s *Session) Dismissed() <-chan struct{} { return s.dismissed }
 
-// Ended is closed when the connection is closed and each request has had its Answer.
+// Ended returns a channel that is closed when the connection is closed and each request has had its Answer.
 func (s *Session) Ended() <-chan struct{} { return s.ended }
 
 // Heard returns the time of the last read, at which the session was certainly alive.

@@ -17,7 +17,7 @@ import (
 
 const (
 	realm = load.Realm
-	// settling bounds how long replicas may take to agree before something is measured.
+	// settling is the timeout for the replicas to agree before a measurement.
 	settling = 30 * time.Second
 	// answering is a timeout far longer than any answer should take.
 	answering = 15 * time.Second
@@ -31,7 +31,7 @@ type cluster struct {
 	parties []*party
 }
 
-// prepare makes the network of a cluster; nothing runs yet.
+// prepare creates the network of a cluster, without starting the routers.
 func (b *Bench) prepare(ctx context.Context, replicas int, procedures ...*v1alpha1.WampProcedure) (*cluster, error) {
 	documents := []any{openRealm()}
 	for _, p := range procedures {
@@ -59,7 +59,7 @@ func (b *Bench) cluster(ctx context.Context, replicas int, procedures ...*v1alph
 	return started(b.prepare(ctx, replicas, procedures...))
 }
 
-// started starts a cluster that was prepared.
+// started starts the cluster that prepare has returned, or passes on its error.
 func started(c *cluster, err error) (*cluster, error) {
 	if err != nil {
 		return nil, err
@@ -121,15 +121,15 @@ func (c *cluster) agree(among ...*lab.Replica) error {
 	return c.AwaitAgreement(ctx, among...)
 }
 
-// again restarts a replica whose process has ended, and waits until it reports a member name other than before. Until then, its state is
-// that of the old process.
+// again restarts a replica whose process has ended. It waits until the member name differs from the previous name,
+// before, because until then State still describes the old process.
 func (c *cluster) again(r *lab.Replica, before string) error {
 	if err := r.Start(); err != nil {
 		return err
 	}
 	for begun := time.Now(); member(r) == "" || member(r) == before; {
 		if time.Since(begun) > settling {
-			return fmt.Errorf("%s does not speak %v after it was started", r.Name, settling)
+			return fmt.Errorf("%s reports no new state %v after it was started", r.Name, settling)
 		}
 		if err := c.pause(time.Millisecond); err != nil {
 			return err

@@ -20,7 +20,7 @@ const (
 	deviceRealm  = "figures.devices"
 	device       = "device"
 	deviceSecret = "a secret of many devices"
-	// dialers is how many clients connect at the same time: each of them holds a thread, see lab.Dial.
+	// dialers limits how many clients connect at the same time, because each call of lab.Dial occupies a thread.
 	dialers = 200
 	// A client that finds no router waits between comebackLeast and comebackMost. The wait doubles each time, and half of it is random.
 	comebackLeast, comebackMost = 50 * time.Millisecond, time.Second
@@ -31,7 +31,8 @@ const (
 	presenceSettles = 3 * time.Second
 )
 
-// deviceFleet is devices that log in through an authenticator, register procedures of their own, and leave a testament.
+// deviceFleet is a set of devices that log in through an authenticator, register procedures of their own, and leave a
+// testament.
 type deviceFleet struct {
 	*cluster
 	count   int
@@ -43,11 +44,12 @@ type deviceFleet struct {
 	at []atomic.Int64
 
 	mu      sync.Mutex
-	refused map[string]int    // log-ins and requests, by their error
-	state   map[string]string // the last event of each status topic at the watcher
+	refused map[string]int    // number of refused logins and requests, by error
+	state   map[string]string // the last event that the watching subscriber got on each status topic
 }
 
-// devicesReturn takes a fleet through a rollout and a killed router, beside a service in another realm.
+// devicesReturn measures how a fleet of devices reconnects after a rollout and after a router is killed. It also checks
+// that a service in another realm is not affected.
 func devicesReturn(ctx context.Context, b *Bench) ([]Row, error) {
 	count, err := descriptors(b.Devices)
 	if err != nil {
@@ -104,7 +106,7 @@ func devicesReturn(ctx context.Context, b *Bench) ([]Row, error) {
 	}, nil
 }
 
-// deviceDocuments are the realm of the devices, and the service of the bystander in the open realm.
+// deviceDocuments returns the realm of the devices, the open realm, and the bystander's WampService.
 func deviceDocuments() []any {
 	r := openRealm()
 	r.Name, r.Spec.Realm = "devices", deviceRealm
@@ -136,7 +138,7 @@ func (f *deviceFleet) startAuthenticator() {
 	f.running.Go(func() { _ = service.Run(f.ctx) })
 }
 
-// run keeps a device connected until the figure ends.
+// run keeps a device connected until the measurement ends.
 func (f *deviceFleet) run(i int) {
 	for wait := comebackLeast; f.ctx.Err() == nil; wait = min(2*wait, comebackMost) {
 		if f.session(i, rand.IntN(len(f.Replicas))) {
@@ -161,7 +163,8 @@ func (f *deviceFleet) session(i, replica int) bool {
 		return false
 	}
 	if err := p.Join(deviceRealm, fmt.Sprint("d", i), deviceSecret); err != nil {
-		if strings.Contains(err.Error(), "wamp.error.") { // not a router that stops or is killed
+		// Count only WAMP errors. Other errors come from a router that is stopping or was killed.
+		if strings.Contains(err.Error(), "wamp.error.") {
 			f.noteRefusal(err.Error())
 		}
 		return false
@@ -294,7 +297,7 @@ func (f *deviceFleet) killLast() (took time.Duration, wrong int, err error) {
 	return took, wrong + f.notOnline(), err
 }
 
-// watch subscribes to the status of each device, and fills state anew.
+// watch subscribes to the status of each device, and rebuilds f.state from the events.
 func (f *deviceFleet) watch() (*client.Plain, error) {
 	nc, err := f.Dial(f.ctx, "tcp", f.Replicas[0].Address)
 	if err != nil {

@@ -18,10 +18,10 @@ const (
 
 // watch is a caller that calls at a high rate, and records when the standby first answers.
 type watch struct {
-	replica  string // that the caller is connected to
+	replica  string // the replica that the caller is connected to
 	mu       sync.Mutex
-	heard    time.Time // first RESULT of the standby
-	lastElse time.Time // last answer that was not a RESULT of the standby
+	heard    time.Time // time of the standby's first RESULT
+	lastElse time.Time // time of the last answer that was not a RESULT of the standby
 	longest  time.Duration
 	sent     int
 	answered int
@@ -166,7 +166,7 @@ func (f failover) measure(ctx context.Context, b *Bench) ([]Row, error) {
 		if err := f.mend(c, victim, before); err != nil {
 			return nil, err
 		}
-		first.vanish() // their registrations would stay
+		first.vanish() // Disconnect both callees, so that their registrations do not accumulate over the rounds.
 		second.vanish()
 		if err := c.pause(f.calm); err != nil {
 			return nil, err

@@ -14,32 +14,32 @@ import (
 
 // Figure is a measurement that produces one or more rows of the table.
 type Figure struct {
-	// Name of the figure, for guarantees -only.
+	// Name selects the figure in the flag -only of the command guarantees.
 	Name string
 	// Limit is the time limit of the whole measurement, including its setup.
 	Limit   time.Duration
 	Measure func(ctx context.Context, b *Bench) ([]Row, error)
 }
 
-// Row is a line of the table.
+// Row is one line of the result table: what was measured, its target, and the result.
 type Row struct {
 	What, Aim, Measured string
 	Verdict             Verdict
 }
 
-// Verdict compares a row with its aim. A larger one is worse.
+// Verdict classifies a measurement against its target. Larger values are worse.
 type Verdict int
 
 const (
-	// Met means that the row is within its aim, or has none.
+	// Met means that the measurement meets its target, or has no target.
 	Met Verdict = iota
-	// Missed means that a time or a size is beyond its aim. These depend on the machine, so the run does not fail.
+	// Missed means that a time or a size misses its target. These depend on the machine, so the run does not fail.
 	Missed
 	// Broken means that something happened that must never happen, such as a lost call. The run fails.
 	Broken
 )
 
-// aim returns the verdict on a time or a size.
+// aim returns Met or Missed, for a time or a size that has a target.
 func aim(met bool) Verdict {
 	if met {
 		return Met
@@ -47,7 +47,7 @@ func aim(met bool) Verdict {
 	return Missed
 }
 
-// promise returns the verdict on a count that must be exact, usually 0.
+// promise returns Met or Broken, for a count that is guaranteed to have an exact value, usually 0.
 func promise(kept bool) Verdict {
 	if kept {
 		return Met
@@ -73,15 +73,15 @@ type Bench struct {
 	Calls int64
 	// Registrations is how many concurrent registrations the figure "storm" makes, after a first run with a tenth as many.
 	Registrations int
-	// Devices is how many the figure "devices" has.
+	// Devices is the number of devices in the figure "devices".
 	Devices int
 	// Repo is the root of the repository, which has the callees of Autobahn.
 	Repo string
-	// Rounds replaces the number of faults, or of minutes, in the figures of docs/failover.md.
+	// Rounds, if not 0, overrides the number of faults or minutes in the measurements for docs/failover.md.
 	Rounds int
 	// Noises limits the figure "neighbours" to the rows that contain this text.
 	Noises string
-	// Loaded reports that other programs keep the processors busy, so the figure "lossy" need not.
+	// Loaded is true if other programs keep the processors busy. The figure "lossy" then adds no CPU load of its own.
 	Loaded bool
 	// Progress receives progress messages.
 	Progress io.Writer

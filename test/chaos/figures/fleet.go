@@ -19,12 +19,13 @@ const (
 	// untouchedURI is the procedure of the service that no edit changes.
 	untouchedURI = "figures.untouched.work"
 
-	// The aims of the figure.
+	// idleShare is the target for the CPU use of an idle router. untouchedDelay is the target for the longest call of
+	// the service that no edit changes.
 	idleShare      = 0.15
 	untouchedDelay = 250 * time.Millisecond
 )
 
-// fleet is many WampServices with default settings, each with two instances and a background job.
+// fleet is a set of many WampServices with default settings, each with two instances and a background job.
 type fleet struct {
 	*cluster
 	bench *Bench
@@ -34,7 +35,8 @@ type fleet struct {
 	lost atomic.Int64
 }
 
-// manyServices measures a fleet whose instances have a session each, and one that two sessions serve.
+// manyServices measures a fleet of services twice: with one session for each instance, and with two sessions that serve
+// all services.
 func manyServices(ctx context.Context, b *Bench) ([]Row, error) {
 	var rows []Row
 	for _, shape := range []struct {
@@ -51,7 +53,8 @@ func manyServices(ctx context.Context, b *Bench) ([]Row, error) {
 	return rows, nil
 }
 
-// fleetDocuments returns the untouched service and the first services of the fleet, whose names have a prefix.
+// fleetDocuments returns documents with count services whose names begin with prefix, and the one service that no edit
+// changes.
 func fleetDocuments(prefix string, count int) []any {
 	document := func(kind, name string, spec fields) fields {
 		return fields{"apiVersion": v1alpha1.GroupVersion.String(), "kind": kind, "metadata": fields{"name": name}, "spec": spec}
@@ -140,7 +143,8 @@ func (f *fleet) startInstances(perSession int) (stop func(), err error) {
 					return stop, fmt.Errorf("registering %s: %w", uri, err)
 				}
 			}
-			jobs.Go(func() { _ = registration.WhileActive(ctx, f.job) }) // awaitJobs notices a job that does not run
+			// The error can be ignored, because awaitJobs reports a job that does not run.
+			jobs.Go(func() { _ = registration.WhileActive(ctx, f.job) })
 		}
 	}
 	return stop, nil
@@ -209,7 +213,7 @@ func (f *fleet) awaitJobs(begun int64) error {
 // idleShare returns the largest share of a processor that a router uses while leases are renewed and no calls are made.
 func (f *fleet) idleShare() (most float64, err error) {
 	const counted = 20 * time.Second
-	err = f.pause(5 * time.Second) // the standbys settle after the jobs have begun
+	err = f.pause(5 * time.Second) // Let the standbys finish their setup, so that the routers are idle.
 	if err != nil {
 		return 0, err
 	}

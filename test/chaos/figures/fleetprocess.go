@@ -14,10 +14,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// The untouched service and its caller run in their own process, as they would in a cluster. The measuring process has 2,000 other
-// clients, which would add delays that the routers have not caused.
+// The untouched service is the one WampService that the measured edits do not change. It runs in a separate process
+// with its caller, because the 2,000 other clients of the measuring process would add delays that the routers have not
+// caused.
 
-// UntouchedFlag is the flag with which the measuring program starts itself. It must pass the value to RunUntouched.
+// UntouchedFlag is the flag with which the measuring program starts a copy of itself to run the untouched service. The
+// program must pass the flag's value to RunUntouched.
 const UntouchedFlag = "untouched"
 
 // untouchedOrder is the value of UntouchedFlag: the addresses of the routers of the two clients.
@@ -27,7 +29,7 @@ type untouchedOrder struct{ Callee, Caller string }
 type disturbance struct {
 	Calls, Failed, Unanswered int64
 	Longest                   time.Duration
-	// StoppedJobs is how often its job had to stop.
+	// StoppedJobs is how often the service's background job had to stop.
 	StoppedJobs int64
 }
 
@@ -72,7 +74,8 @@ func RunUntouched(ctx context.Context, order string) error {
 	active := make(chan struct{})
 	noteActive := sync.OnceFunc(func() { close(active) })
 	running.Go(func() {
-		_ = registration.WhileActive(ctx, func(job context.Context, _ *client.Lease) { // an error shows as a stopped job
+		// The error can be ignored, because it also shows as a stopped job in the report.
+		_ = registration.WhileActive(ctx, func(job context.Context, _ *client.Lease) {
 			noteActive()
 			<-job.Done()
 			if ctx.Err() == nil {
@@ -93,7 +96,7 @@ func RunUntouched(ctx context.Context, order string) error {
 		return err
 	}
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin) // an error ends the input too
+		_, _ = io.Copy(io.Discard, os.Stdin) // Treat a read error like the end of the input.
 		cancel()
 	}()
 	running.Wait()

@@ -43,11 +43,12 @@ type ledger struct {
 // ledgerLoad configures the instances of a ledger.
 type ledgerLoad struct {
 	procedures int
-	// noJob makes them take no lease. At SIGTERM they close their session without unregistering.
+	// If noJob is true, the instances run no background job and take no lease. At SIGTERM they close their session
+	// without unregistering.
 	noJob bool
 }
 
-// firstProcedure is the one that the callers of the examples call.
+// firstProcedure is the ledger's first procedure. It has the URI that the example callers use.
 const firstProcedure = "com.example.greet"
 
 func ledgerProcedure(number int) string {
@@ -57,15 +58,15 @@ func ledgerProcedure(number int) string {
 	return fmt.Sprint("com.example.book", number)
 }
 
-// languages are the names of the instances. The index is the number of the host.
+// languages lists the names of the instances, one for each client language. Instance i runs on host i.
 var languages = []string{"python", "javascript", "go"}
 
 // pauseSpan covers a pause of an instance, and the time afterward in which the instance processes the messages queued in its socket.
 type pauseSpan struct {
 	until time.Time
-	// term is that of the instance's last write before the pause.
+	// term is the term of the instance's last write before the pause.
 	term uint64
-	// refusedSteps counts the writes of its job that were refused since.
+	// refusedSteps counts the writes of the instance's job that the database has refused since the pause.
 	refusedSteps int
 }
 
@@ -106,18 +107,18 @@ func (l *ledger) delayedByPause(w ledgerWrite) bool {
 	return span.refusedSteps <= maxLateSteps
 }
 
-// ledgerWrite is an attempt to write, in the order in which the database got it.
+// ledgerWrite records one write that the database accepted or refused.
 type ledgerWrite struct {
 	instance, kind string
 	term           uint64
 	accepted       bool
-	afterPause     bool // see delayedByPause
+	afterPause     bool // the write was refused because its instance was paused; see delayedByPause
 	at             time.Time
 }
 
 const (
 	proxyHost, callersHost = 3, 4
-	// The proxy's port 8080 leads to any ready router, and firstRouterPort to router 0 for as long as that is ready.
+	// The proxy forwards anyRouterPort to any ready router, and firstRouterPort to router 0 while that router is ready.
 	anyRouterPort, firstRouterPort = 8080, 8081
 )
 
@@ -157,7 +158,7 @@ func (b *Bench) ledger(ctx context.Context, load ledgerLoad) (*ledger, error) {
 	return l, nil
 }
 
-// begin starts the database, the proxy, and three callers that take turns at all procedures.
+// begin starts the database, the proxy, and three callers that call all procedures in turn.
 func (l *ledger) begin() error {
 	var ctx context.Context
 	ctx, l.stop = context.WithCancel(l.ctx)
@@ -316,7 +317,8 @@ func (l *ledger) exampleCalls() (answered, failed int, err error) {
 	return answered, failed, nil
 }
 
-// startInstances starts all three, waits until they have registered, and returns the active one.
+// startInstances starts all three instances, waits until they have registered, and returns a write of the active
+// instance.
 func (l *ledger) startInstances(port int) (ledgerWrite, error) {
 	for number := range languages {
 		if err := l.startInstance(number, port); err != nil {
@@ -336,7 +338,7 @@ func (l *ledger) awaitInstances() (ledgerWrite, error) {
 				_ = result.Decode(&registered)
 			}
 		}
-		if err := l.pause(time.Second); err != nil { // also for the other procedures
+		if err := l.pause(time.Second); err != nil { // Pause even after the last check, so that the other procedures are registered too.
 			return ledgerWrite{}, fmt.Errorf("%d instances have registered: %w", registered, err)
 		}
 	}

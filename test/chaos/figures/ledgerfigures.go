@@ -95,7 +95,8 @@ func (l *ledger) faults(name string, r *lab.Replica, lasts time.Duration) map[st
 	}
 }
 
-// ledgerVerdict counts the writes that break a promise, and those of paused processes that the fence stopped.
+// ledgerVerdict counts the writes that violate a guarantee, and the writes of paused processes that the database
+// correctly refused.
 type ledgerVerdict struct{ split, twoJobs, rightfulRefused, fenced int }
 
 // judgeLedger counts the violations in a history of writes. A write in a term that another instance has used means a split service.
@@ -124,7 +125,7 @@ func judgeLedger(writes []ledgerWrite, report func(what string, w ledgerWrite)) 
 	return v
 }
 
-// serviceFaults hits a service of 50 procedures with random faults, mostly at its active instance.
+// serviceFaults injects random faults into a service with 50 procedures. Most of them affect the active instance.
 func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 	l, err := b.ledger(ctx, ledgerLoad{procedures: 50})
 	if err != nil {
@@ -139,7 +140,7 @@ func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 		return nil, err
 	}
 	count := b.rounds(200)
-	var order []string // each kind once, in random order
+	var order []string // the fault kinds that remain in the current cycle, shuffled
 	for i := range count {
 		name := active.instance
 		if rand.N(4) == 0 {
@@ -155,7 +156,8 @@ func serviceFaults(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 		kind := order[0]
 		order = order[1:]
-		if kind == "pause an instance" && rand.N(3) > 0 { // beyond its lease, so that the fence has to stop its next write
+		// Make most pauses outlast the lease, so that the database has to refuse the instance's next write.
+		if kind == "pause an instance" && rand.N(3) > 0 {
 			lasts = defaultLease + time.Second + rand.N(time.Second)
 		}
 		b.say("%s fault %d: %s (%s, %s, %s); %s is active", time.Now().Format(time.StampMilli), i+1, kind, name, router.Name, short(lasts), active.instance)

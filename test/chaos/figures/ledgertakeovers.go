@@ -12,10 +12,10 @@ import (
 // takeOver is a way in which the active instance of a ledger is replaced.
 type takeOver struct {
 	load ledgerLoad
-	// port is the one of the proxy to which the instances connect.
+	// port is the proxy port to which the instances connect.
 	port  int
 	fault func(l *ledger, active string) error
-	// ends reports that the fault ends the process of the instance.
+	// ends is true if the fault ends the process of the instance.
 	ends bool
 }
 
@@ -93,7 +93,8 @@ func leaseHolderCut(ctx context.Context, b *Bench) ([]Row, error) {
 	return []Row{{"the holder of a lease of 5 s is cut off behind HAProxy: until the standby serves", "≤ 6.5 s", all.String(), aim(all.at(1) <= limit)}}, nil
 }
 
-// minorityInstances starts a new cluster for each round, so that all instances are at the router that is split off.
+// minorityInstances measures the recovery of a service whose instances are all at a router that is split off. Each
+// round needs a new cluster, so that all instances start at that router.
 func minorityInstances(ctx context.Context, b *Bench) ([]Row, error) {
 	var all samples
 	for range b.rounds(5) {
@@ -106,7 +107,8 @@ func minorityInstances(ctx context.Context, b *Bench) ([]Row, error) {
 	return []Row{{"all instances are at the router of the minority: until the majority serves", "≤ 10 s", all.String(), aim(all.at(1) <= 10*time.Second)}}, nil
 }
 
-// splitInstancesOff returns the time from the split until a call is served in a later term. That can be by the same instance.
+// splitInstancesOff returns the time from the split until a call is served in a later term. The same instance may serve
+// it, after reconnecting.
 func (b *Bench) splitInstancesOff(ctx context.Context) (time.Duration, error) {
 	l, err := b.ledger(ctx, ledgerLoad{procedures: 50})
 	if err != nil {
@@ -123,7 +125,8 @@ func (b *Bench) splitInstancesOff(ctx context.Context) (time.Duration, error) {
 	return served.at.Sub(began), err
 }
 
-// largeService compares take-overs with 1,000 procedures and with one. Only the first kind waits for a lease to run out.
+// largeService compares the takeover times of a service with 1,000 procedures and a service with one. Of the measured
+// faults, only the network cut has to wait for a lease to expire.
 func largeService(ctx context.Context, b *Bench) ([]Row, error) {
 	switchOver := func(l *ledger, _ string) error {
 		_, err := l.admin.Call(ctx, switchoverURI, firstProcedure)

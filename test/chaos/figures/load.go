@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
-// under is a cluster under the load of package load.
+// under is a cluster together with the clients that package load runs on it.
 type under struct {
 	*cluster
 	world *load.World
@@ -68,7 +68,7 @@ func (u *under) restart(r *lab.Replica, end func() error) error {
 }
 
 // rotation makes millions of calls while replicas are killed, stopped, cut off and restarted, and
-// judges every one.
+// checks the round-robin order of all calls.
 func rotation(ctx context.Context, b *Bench) ([]Row, error) {
 	const lanes = 240
 	u, err := b.under(ctx, 3, load.LanesConfig{Lanes: lanes, Callees: 4, CalleeClients: 6})
@@ -77,7 +77,7 @@ func rotation(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	defer u.close()
 	deadline, _ := ctx.Deadline()
-	deadline = deadline.Add(-40 * time.Second) // to end in time
+	deadline = deadline.Add(-40 * time.Second) // Leave time to stop the load and report before the time limit.
 	random := rand.New(rand.NewPCG(1, 1))
 	faults := map[string]int{}
 	var times []string

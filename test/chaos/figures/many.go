@@ -46,7 +46,7 @@ func many(ctx context.Context, b *Bench) ([]Row, error) {
 	if err := c.agree(old...); err != nil {
 		return nil, err
 	}
-	if err := c.pause(10 * time.Second); err != nil { // until what the burst left has been collected
+	if err := c.pause(10 * time.Second); err != nil { // Let the routers collect the burst's garbage before their memory is measured.
 		return nil, err
 	}
 	var heap, resident int64
@@ -85,7 +85,8 @@ func many(ctx context.Context, b *Bench) ([]Row, error) {
 
 func megabytes(n int64) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }
 
-// memory is in bytes. heap counts whole spans, and objects only what is allocated in them.
+// memory is the memory use of a router, in bytes. heap counts the heap spans in use, and objects only the objects
+// allocated in them.
 type memory struct{ resident, heap, objects int64 }
 
 // memory returns the memory use of a replica.

@@ -19,20 +19,21 @@ import (
 // The clients of the noisy realm run in their own process. The measuring process runs the quiet clients and forwards the packets between
 // the routers. Thousands of goroutines there would add delays that the routers have not caused.
 
-// NoiseFlag is the flag with which the measuring program starts itself. It must pass the value to MakeNoise.
+// NoiseFlag is the flag with which the measuring program starts a copy of itself to generate the noisy realm's load.
+// The program must pass the flag's value to MakeNoise.
 const NoiseFlag = "noise"
 
-// noiseDone is the line that the process prints when the noise has ended without an error.
+// noiseDone is the line that the process prints when its load has ended without an error.
 const noiseDone = "done"
 
 // noiseOrder is the value of NoiseFlag.
 type noiseOrder struct {
-	Noise   int // an index of noises
+	Noise   int // index of the load in noises
 	Size    int
 	Routers []string
 }
 
-// neighbour is the noisy realm. Its connections stay open until its process ends.
+// neighbour generates the load of the noisy realm. Its connections stay open until its process ends.
 type neighbour struct {
 	ctx     context.Context
 	routers []string
@@ -45,7 +46,7 @@ func (n *neighbour) open(router int) (*client.Plain, error) {
 	if err != nil {
 		return nil, err
 	}
-	context.AfterFunc(n.ctx, func() { _ = conn.Close() }) // this also keeps the connection from being collected
+	context.AfterFunc(n.ctx, func() { _ = conn.Close() }) // The reference also keeps the garbage collector from closing the connection.
 	return client.Open(conn)
 }
 
@@ -58,7 +59,7 @@ func (n *neighbour) pause(d time.Duration) error {
 	}
 }
 
-// MakeNoise makes the noise that order names, and prints one line with its outcome. It returns when ctx or the
+// MakeNoise generates the load that order selects, and prints one line with its outcome. It returns when ctx or the
 // standard input ends.
 func MakeNoise(ctx context.Context, order string) error {
 	var o noiseOrder
@@ -85,11 +86,11 @@ func MakeNoise(ctx context.Context, order string) error {
 // noiseProcess is a running process of the noisy realm.
 type noiseProcess struct {
 	cmd *exec.Cmd
-	// outcome gets one value, when the noise has ended.
+	// outcome receives the result when the load has ended.
 	outcome chan error
 }
 
-// startNoise starts the process of a noise beside the other clients.
+// startNoise starts a process that generates one of the noisy realm's loads, in the clients' network namespace.
 func (c *cluster) startNoise(noise, size int) (*noiseProcess, error) {
 	order := noiseOrder{Noise: noise, Size: size}
 	for _, r := range c.Replicas {
@@ -105,7 +106,7 @@ func (c *cluster) startNoise(noise, size int) (*noiseProcess, error) {
 	}
 	p := &noiseProcess{cmd: exec.CommandContext(c.ctx, self, "-"+NoiseFlag, string(encoded)), outcome: make(chan error, 1)}
 	p.cmd.Stderr = os.Stderr
-	if _, err := p.cmd.StdinPipe(); err != nil { // the process ends with this one
+	if _, err := p.cmd.StdinPipe(); err != nil { // The child exits when this pipe closes, so it cannot outlive this process.
 		return nil, err
 	}
 	output, err := p.cmd.StdoutPipe()
@@ -133,5 +134,5 @@ func readOutcome(output io.Reader) error {
 // kill ends the process, and so all its connections at once.
 func (p *noiseProcess) kill() {
 	_ = p.cmd.Process.Kill()
-	_ = p.cmd.Wait() // the error names the signal
+	_ = p.cmd.Wait() // Wait only reports that the process was killed.
 }

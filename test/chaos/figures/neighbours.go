@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// neighbourDelay is the aim for the p99 of the quiet realm's calls.
+	// neighbourDelay is the target for the p99 latency of the quiet realm's calls.
 	neighbourDelay = 50 * time.Millisecond
-	// noiseTime is the time limit of a noise, after which unfinished work is cut off.
+	// noiseTime is the time limit for each load of the noisy realm. Unfinished work is then cut off.
 	noiseTime = 30 * time.Second
 )
 
-// neighbours measures a quiet realm while another realm makes each noise, at its normal size and at ten times that size. Each
-// measurement has a new cluster.
+// neighbours measures a quiet realm while another realm generates each load in noises, at its normal size and at ten
+// times that size. Each measurement has a new cluster.
 func neighbours(ctx context.Context, b *Bench) (rows []Row, err error) {
 	for i, n := range noises {
 		for _, size := range []int{n.size, 10 * n.size} {
@@ -59,7 +59,7 @@ func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
 	}
 	stopVisits := c.visit()
 	cutOff, noiseErr := c.makeNoise(noise, size)
-	if err := c.pause(3 * time.Second); err != nil { // their departure must cost nothing either
+	if err := c.pause(3 * time.Second); err != nil { // Keep measuring while the routers remove the noisy clients.
 		return row, err
 	}
 	visits, visitErr := stopVisits()
@@ -72,7 +72,7 @@ func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
 	if noises[noise].throttled {
 		row.Measured += "; calls between the other two routers " + calls.apart.String()
 		row.Aim += " between the other two routers"
-		waits = calls.apart // the kernel stops the limited router
+		waits = calls.apart // Exclude the throttled router, whose calls the kernel delays.
 	}
 	if cutOff {
 		row.Measured += fmt.Sprintf("; the noise was cut off after %v", noiseTime)
@@ -81,7 +81,7 @@ func measureNoise(ctx context.Context, b *Bench, noise, size int) (Row, error) {
 	return row, nil
 }
 
-// makeNoise runs a noise until it is done or noiseTime is over, and then ends its clients together.
+// makeNoise runs one load of the noisy realm until it is done or noiseTime is over, and then ends its clients together.
 func (c *cluster) makeNoise(noise, size int) (cutOff bool, err error) {
 	if noises[noise].throttled {
 		lift, limitErr := limitCPU(c.Replicas[0].PID())
@@ -97,13 +97,13 @@ func (c *cluster) makeNoise(noise, size int) (cutOff bool, err error) {
 	defer process.kill()
 	select {
 	case err := <-process.outcome:
-		return false, errors.Join(err, c.pause(time.Second)) // the clients are still connected
+		return false, errors.Join(err, c.pause(time.Second)) // Measure for another second with the noisy clients still connected.
 	case <-time.After(noiseTime):
 		return true, nil
 	}
 }
 
-// neighbourDocuments declares the quiet realm, which is that of the other figures, and the noisy one.
+// neighbourDocuments returns the documents of the quiet realm, which is the usual open realm, and of the noisy realm.
 func neighbourDocuments() []any {
 	noisy := openRealm()
 	noisy.Name = noisyRealm
@@ -119,7 +119,8 @@ func neighbourDocuments() []any {
 	held.Spec.Match = v1alpha1.MatchPolicy(v1alpha1.PatternPrefix)
 	held.Spec.Hold = &metav1.Duration{Duration: time.Minute}
 
-	// The copies of the quiet realm's calls need memory.
+	// Declare the quiet realm's procedures idempotent. The routers then keep copies of their calls, which compete with
+	// the noisy realm for memory.
 	documents := []any{openRealm(), noisy, standbys, held}
 	for i := range 3 {
 		quiet := declared(fmt.Sprintf("quiet-%d", i), fmt.Sprintf("figures.others.p%d", i))
@@ -130,8 +131,8 @@ func neighbourDocuments() []any {
 	return documents
 }
 
-// visit lets a new client of the quiet realm log in, register and subscribe every 50 ms, at each replica in turn.
-// stop returns how long they took, and the first error.
+// visit connects a new client of the quiet realm every 50 ms, at each replica in turn. Each client logs in, registers
+// and subscribes. stop returns how long each client took, and the first error.
 func (c *cluster) visit() (stop func() (samples, error)) {
 	var (
 		took   samples
@@ -169,7 +170,7 @@ func (c *cluster) visitOnce(i int) error {
 	return errors.Join(requestURI(p, wamp.Register, uri, nil), requestURI(p, wamp.Subscribe, uri, nil))
 }
 
-// errRefused is an ERROR in answer to a request.
+// errRefused means that the router answered a request with ERROR.
 var errRefused = errors.New("refused")
 
 // requestURI sends a REGISTER or SUBSCRIBE and waits for its answer.

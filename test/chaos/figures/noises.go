@@ -35,7 +35,7 @@ type noise struct {
 	size   int
 	make   func(n *neighbour, size int) error
 	limits v1alpha1.RouterLimits
-	// throttled gives the first router a CPU limit of 100m while the noise lasts.
+	// throttled gives the first router a CPU limit of 100m while the load runs.
 	throttled bool
 }
 
@@ -101,7 +101,7 @@ func (n *neighbour) fanOut(subscribers int) error {
 	for i := range burst {
 		burst[i] = &wamp.Message{Type: wamp.Publish, Request: wamp.ID(i + 1), URI: noisyTopic, Payload: wamp.MustPayload(wamp.MessagePack, []any{1}, nil)}
 	}
-	go func() { _ = publishers[0].Send(burst...) }() // the subscriber notices a failure
+	go func() { _ = publishers[0].Send(burst...) }() // If Send fails, the subscriber below misses its events.
 	var m wamp.Message
 	for range events {
 		if err := readers[0].Next(&m); err != nil {
@@ -138,7 +138,7 @@ func (n *neighbour) endStandbys(count int) error {
 	return n.pause(2 * time.Second)
 }
 
-// subscriptions returns a noise of subscriptions whose URIs have some padding. A client ends at its first refusal.
+// subscriptions returns a load that creates subscriptions with padded URIs. Each client stops at its first refusal.
 func subscriptions(padding int) func(*neighbour, int) error {
 	const perClient = 1000
 	return func(n *neighbour, count int) error {
@@ -167,7 +167,7 @@ func (n *neighbour) holdCalls(count int) error {
 		for k := range calls {
 			calls[k] = &wamp.Message{Type: wamp.Call, Request: wamp.ID(k + 1), URI: fmt.Sprintf("%sd%d_%d", heldPrefix, i, k)}
 		}
-		go func() { _ = p.Send(calls...) }() // the router may stop reading
+		go func() { _ = p.Send(calls...) }() // Send may block, because the router may stop reading.
 		return nil
 	})
 	return errors.Join(err, n.pause(5*time.Second))
@@ -181,7 +181,7 @@ func (n *neighbour) convertEvents(count int) error {
 	if err != nil {
 		return err
 	}
-	context.AfterFunc(n.ctx, subscriber.Abort) // this also keeps the connection from being collected
+	context.AfterFunc(n.ctx, subscriber.Abort) // The reference also keeps the garbage collector from closing the connection.
 	for _, request := range []string{`[1,"noisy",{"roles":{"subscriber":{}}}]`, `[32,1,{},"` + noisyTopic + `"]`} {
 		if err := subscriber.SendEncoded([]byte(request)); err != nil {
 			return err
@@ -218,7 +218,7 @@ func limitCPU(pid int) (lift func() error, err error) {
 	root := "/sys/fs/cgroup/cpu"
 	file := "cpu.cfs_quota_us"
 	limit := "10000"
-	if _, err := os.Stat(root); err != nil { // version 2
+	if _, err := os.Stat(root); err != nil { // Without this directory, the host uses cgroup v2.
 		root = "/sys/fs/cgroup"
 		file = "cpu.max"
 		limit = "10000 100000"

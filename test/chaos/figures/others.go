@@ -13,7 +13,7 @@ import (
 type others struct {
 	mu             sync.Mutex
 	waits          samples
-	apart          samples // the waits of calls whose caller and callee are not at the first router
+	apart          samples // latencies of the calls whose caller and callee are not at the first router
 	sent, answered int
 	failed         map[string]int
 	stop           chan struct{}

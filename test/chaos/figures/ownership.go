@@ -16,11 +16,12 @@ type change struct {
 	// settle is how long calls are observed after the replica has left.
 	settle time.Duration
 	back   func(c *cluster, victim int, before string) error
-	// both says that the return of the replica is measured as well.
+	// If both is true, the return of the replica is measured as well as its departure.
 	both bool
 }
 
-const changing = 24 // procedures
+// changing is the number of procedures that are called while their owners change.
+const changing = 24
 
 func (o change) measure(ctx context.Context, b *Bench) ([]Row, error) {
 	c, err := b.cluster(ctx, 3)
@@ -109,7 +110,8 @@ func silent(ctx context.Context, b *Bench) ([]Row, error) {
 		settle: 3 * time.Second,
 		back:   func(c *cluster, i int, _ string) error { return c.Replicas[i].Resume() },
 	}.measure(ctx, b)
-	if len(rows) > 1 { // a call that was at the owner may end in canceled
+	// Drop the row that demands no errors: a call that the paused owner held may fail with wamp.error.canceled.
+	if len(rows) > 1 {
 		rows = rows[:1]
 	}
 	return rows, err

@@ -15,11 +15,11 @@ import (
 type party struct {
 	*client.Client
 	replica string
-	handler client.Handler // of what it registers
+	handler client.Handler // handles all procedures that the client registers
 	conn    atomic.Pointer[net.Conn]
 }
 
-// join connects a client to a replica. One that only calls needs no handler.
+// join connects a client to replica i. handler may be nil if the client only calls.
 func (c *cluster) join(i int, handler client.Handler) (*party, error) {
 	r := c.Replicas[i]
 	p := &party{replica: r.Name, handler: handler}
@@ -71,7 +71,7 @@ func (c *cluster) register(p *party, uri, policy string) error {
 
 // reply is how a call ended.
 type reply struct {
-	callee int // number of the callee that gave a RESULT; 0: none did
+	callee int // number of the callee that returned a RESULT, or 0 after an error
 	err    error
 	at     time.Time
 }
@@ -84,7 +84,7 @@ func replied(result *client.Result, err error) reply {
 	return r
 }
 
-// errorURI returns the URI of an ERROR, "" when err is none.
+// errorURI returns the URI of a WAMP error, or "" for any other error.
 func errorURI(err error) string {
 	var e *client.Error
 	if errors.As(err, &e) {

@@ -6,7 +6,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// plain opens an unqueued connection to a replica, and joins the realm. The connection is closed when the figure's time limit expires.
+// plain opens a client.Plain connection to a replica, and joins the realm. The connection is closed when the figure's
+// time limit expires.
 func (c *cluster) plain(i int) (*client.Plain, error) {
 	p, err := c.opened(i)
 	if err != nil {

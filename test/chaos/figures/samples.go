@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// samples are durations of one kind.
+// samples holds repeated measurements of one duration.
 type samples []time.Duration
 
 // at returns the given quantile of the samples. With fewer than 100 samples, the 0.99 quantile is the maximum.

@@ -14,10 +14,10 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 )
 
-// fields is a part of a manifest.
+// fields is a JSON object in a manifest.
 type fields = map[string]any
 
-// specs are those of WampProcedures, by URI.
+// specs maps URIs to the specs of their WampProcedures.
 type specs map[string]fields
 
 // service is a cluster whose procedures are served by callees of Autobahn.
@@ -71,7 +71,8 @@ func (s *service) close() {
 
 func webSocket(address string) []string { return []string{"ws://" + address + "/ws"} }
 
-// start starts a callee, by default of all procedures and at the balancer.
+// start starts a callee. Unless cfg specifies otherwise, the callee connects through the load balancer and registers
+// all procedures.
 func (s *service) start(run func(*exec.Cmd) error, cfg autobahn.Config) (*autobahn.Callee, error) {
 	if cfg.Realm = realm; cfg.Procedures == nil {
 		cfg.Procedures = s.policies
@@ -86,7 +87,7 @@ func (s *service) start(run func(*exec.Cmd) error, cfg autobahn.Config) (*autoba
 	return c, err
 }
 
-// streamKeys is the number of keys that the calls of a stream have in turn.
+// streamKeys is the number of routing keys that the calls of a stream cycle through.
 const streamKeys = 50
 
 // stream calls a procedure at a fixed rate, whether or not earlier calls were answered.
@@ -107,7 +108,8 @@ type keyedReply struct {
 	sent time.Time
 }
 
-// stream starts calls through the balancer. A callee takes the time work for each.
+// stream starts calling a procedure through the load balancer at a fixed interval. work is how long the callee takes
+// for each call.
 func (s *service) stream(uri string, every, work time.Duration) error {
 	caller, err := client.Dial(s.ctx, client.Config{Addresses: webSocket(s.balancer), Realm: realm, NetDial: s.Dial})
 	if err != nil {
@@ -147,7 +149,8 @@ func (t *stream) call(key int, work time.Duration) {
 	t.replies = append(t.replies, r)
 }
 
-// await returns how long after since a callee first answered a call that was sent after since.
+// await waits until the given callee answers a call that was sent after the time since. It returns the delay from since
+// to that answer.
 func (t *stream) await(callee int, since time.Time) (time.Duration, error) {
 	for time.Since(since) < time.Minute {
 		t.mu.Lock()
@@ -163,7 +166,7 @@ func (t *stream) await(callee int, since time.Time) (time.Duration, error) {
 	return 0, fmt.Errorf("callee %d has answered no call of %s within a minute", callee, t.uri)
 }
 
-// awaitAll is await for all streams.
+// awaitAll calls await for each stream, and returns the delays.
 func (s *service) awaitAll(callee int, since time.Time) (all samples, err error) {
 	for _, t := range s.streams {
 		took, err := t.await(callee, since)
@@ -175,7 +178,7 @@ func (s *service) awaitAll(callee int, since time.Time) (all samples, err error)
 	return all, nil
 }
 
-// outcome is the sum of the calls of streams.
+// outcome summarizes the calls of one or more streams.
 type outcome struct {
 	calls, failed int64
 	// moved counts the calls that were answered by a different callee than the first call with the same key.

@@ -18,7 +18,8 @@ import (
 // primary is the number of the callee that is active at first.
 const primary = 1
 
-// libraries returns a procedure of policy first for each library and transport, with further fields.
+// libraries returns one procedure with the policy first for each client library and transport. Each spec also has the
+// given field.
 func libraries(key string, value any) specs {
 	all := specs{}
 	for _, uri := range []string{"js.websocket", "python.websocket", "python.rawsocket"} {
@@ -27,7 +28,8 @@ func libraries(key string, value any) specs {
 	return all
 }
 
-// startLibraries starts a primary on the host for each procedure of libraries, and a standby of all elsewhere.
+// startLibraries starts a primary callee for each procedure on the first host, and one standby for all procedures
+// outside that host.
 func (s *service) startLibraries() error {
 	host := s.Hosts[0]
 	for uri := range s.policies {
@@ -102,7 +104,7 @@ func freed(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 	}
 	cut := func(i int, silent bool) error { s.Hosts[i].SetLine(lab.Rule{Drop: silent}); return nil }
-	// Without calls only keep-alive probes can find the silence.
+	// First cut off an idle callee. Without calls, only keep-alive probes can detect the loss.
 	_ = cut(0, true)
 	idle := time.Now()
 	for dropped := ""; !strings.Contains(dropped, `dropped_total{reason="silence"} 1`); time.Sleep(50 * time.Millisecond) {
@@ -124,7 +126,8 @@ func freed(ctx context.Context, b *Bench) ([]Row, error) {
 	}, err
 }
 
-// alternate silences the active one of two callees until the other answers, and waits for its next session.
+// alternate measures failovers between two callees. In each round, it silences the active callee until the other
+// answers, and then waits for the silenced callee to reconnect.
 func (s *service) alternate(active, rounds int, silence func(callee int, silent bool) error) (all samples, err error) {
 	if err := s.streamAll(20*time.Millisecond, 0); err != nil {
 		return nil, err
@@ -198,7 +201,7 @@ func computing(ctx context.Context, b *Bench) ([]Row, error) {
 	replies := make(chan reply, len(s.policies)*(1+large))
 	done := func(r *client.Result, err error) { replies <- replied(r, err) }
 	for uri := range s.policies {
-		if _, err := s.call(caller, uri); err != nil { // limits.keepAlive counts from its answer
+		if _, err := s.call(caller, uri); err != nil { // Make one call first, because its answer restarts the limits.keepAlive timer.
 			return nil, err
 		}
 		caller.Go(ctx, done, uri, 0, 0, block.Milliseconds())
@@ -223,8 +226,8 @@ func computing(ctx context.Context, b *Bench) ([]Row, error) {
 		"0, 0", fmt.Sprintf("%d, %d of %d", lost, wrong, cap(replies)), promise(lost+wrong == 0)}}, nil
 }
 
-// lossy counts needless take-overs on a network with packet loss. It uses several call rates, because TCP retransmits a lone segment
-// least often.
+// lossy counts needless take-overs on a network with packet loss. It uses several call rates, because TCP takes longest
+// to recover a lost segment when no other segments follow.
 func lossy(ctx context.Context, b *Bench) ([]Row, error) {
 	s, err := b.service(ctx, lab.Config{Hosts: 1}, libraries("idempotent", true))
 	if err != nil {
@@ -253,7 +256,8 @@ func lossy(ctx context.Context, b *Bench) ([]Row, error) {
 		}
 	}
 	<-busy.Done()
-	for _, r := range s.Replicas { // the other cause of a take-over is a router that stood still
+	// Log which routers marked a callee as unreachable. If none did, a takeover was caused by a stalled router.
+	for _, r := range s.Replicas {
 		metrics, _ := s.admin(ctx, r, "/metrics")
 		if !strings.Contains(metrics, "callees_unreachable_total 0\n") {
 			b.say("%s has marked a callee as unreachable", r.Name)

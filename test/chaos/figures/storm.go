@@ -22,19 +22,19 @@ const (
 	settled = 10 * time.Second
 )
 
-// gale holds the results of one storm of registrations.
+// gale holds the measurements of one burst of registrations.
 type gale struct {
 	count     int
 	took      time.Duration
 	refused   int
 	waits     samples
 	disturbed error   // describes the background calls that got no result
-	resident  float64 // bytes of a replica for each registration
+	resident  float64 // growth of a replica's resident memory per registration, in bytes
 }
 
 func (g *gale) each() time.Duration { return g.took / time.Duration(g.count) }
 
-// storm registers many procedures at once, and ten times as many at another cluster.
+// storm measures a burst of registrations, and then a burst ten times as large on a new cluster.
 func storm(ctx context.Context, b *Bench) (rows []Row, err error) {
 	var few *gale
 	for _, count := range []int{b.Registrations / 10, b.Registrations} {

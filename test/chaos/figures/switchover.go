@@ -84,7 +84,7 @@ func sites(ctx context.Context, b *Bench) ([]Row, error) {
 	}
 	east.Balance(ingress)
 	urls := slices.Concat(webSocket(ingress.Addr().String()), webSocket(west.balancer))
-	for _, number := range []int{standby, primary} { // prefer has to correct this order
+	for _, number := range []int{standby, primary} { // Start the standby first, so that only failover.prefer can make the primary active.
 		if _, err := west.start(west.Run, autobahn.Config{Number: number, URLs: urls}); err != nil {
 			return nil, err
 		}

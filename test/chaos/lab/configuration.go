@@ -27,14 +27,14 @@ func (l *Lab) writeDocuments() error {
 		all.Write(content)
 		all.WriteByte('\n')
 	}
-	next := documentsFile + ".next" // a router must never read half of the file
+	next := documentsFile + ".next" // Write a temporary file and rename it, so that no router reads a partial file.
 	if err := l.write(next, all.Bytes()); err != nil {
 		return err
 	}
 	return os.Rename(filepath.Join(l.cfg.Dir, next), filepath.Join(l.cfg.Dir, documentsFile))
 }
 
-// Declare replaces the documents. Each router notices that by itself, a moment later.
+// Declare replaces the documents file. It does not wait for the routers to reload the file.
 func (l *Lab) Declare(documents ...any) error {
 	l.cfg.Documents = documents
 	return l.writeDocuments()

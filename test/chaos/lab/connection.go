@@ -46,7 +46,7 @@ func (c Connection) carries(packet []byte) bool { return c != 0 && c == connecti
 func asReset(packet []byte) []byte {
 	reset := bytes.Clone(packet)
 	reset[flagsAt] |= flagReset
-	// The checksum is the complement of a sum with end-around carry.
+	// Update the TCP checksum for the changed flags. It is the complement of a one's complement sum.
 	sum := uint32(^binary.BigEndian.Uint16(packet[checksumAt:])) + uint32(reset[flagsAt]-packet[flagsAt])
 	binary.BigEndian.PutUint16(reset[checksumAt:], ^uint16(sum+sum>>16))
 	return reset

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 )
 
-// Host is a machine for clients. It is connected to the switch, so its line can fail while all replicas
+// Host is a machine for clients. It is connected to the switch, so its network connection can fail while all replicas
 // stay healthy.
 type Host struct {
 	lab   *Lab
@@ -16,7 +16,7 @@ type Host struct {
 	space *namespace
 }
 
-// addHost makes the namespace of the next host, and returns its port.
+// addHost creates the network namespace of a new host, and returns the host's switch port.
 func (l *Lab) addHost() (Port, error) {
 	space, err := newNamespace()
 	if err != nil {
@@ -56,10 +56,10 @@ func (h *Host) SetLine(r Rule) {
 	}
 }
 
-// Run starts a program beside the clients of Dial, which no fault of the switch affects.
+// Run starts a program in the clients' network namespace, which no fault of the switch affects.
 func (l *Lab) Run(cmd *exec.Cmd) error { return l.clients.do(cmd.Start) }
 
-// Listen opens a port for the clients of Dial and Run.
+// Listen opens a loopback port in the clients' network namespace.
 func (l *Lab) Listen() (ln net.Listener, err error) {
 	err = l.clients.do(func() (err error) {
 		ln, err = net.Listen("tcp", "127.0.0.1:0")

@@ -24,12 +24,12 @@ type Config struct {
 	Hosts int
 	// Dir is an existing directory for the configurations and the logs.
 	Dir string
-	// Direct has the kernel carry the packets between replicas. There is no Switch then, and Hosts must be 0. Use it when
-	// clients keep this process so busy that it would delay the packets.
+	// If Direct is true, the kernel forwards the packets between replicas. There is no Switch then, and Hosts must be
+	// 0. Use it when clients keep this process so busy that it would delay the packets.
 	Direct bool
 	// MTU is the size of the largest packet at the Switch. The default is far above that of a real network, which saves work.
 	MTU int
-	// LinkTimeouts has the linkTimeout of each replica that does not have the default, by its number.
+	// LinkTimeouts overrides the linkTimeout of some replicas, by replica number.
 	LinkTimeouts map[int]time.Duration
 	// Seed decides which packets are lost.
 	Seed uint64
@@ -54,15 +54,15 @@ type Lab struct {
 	cfg      Config
 	clients  *namespace
 	spaces   []*namespace
-	open     context.Context // until Close
+	open     context.Context // canceled by Close
 	close    context.CancelFunc
 }
 
 const (
 	// clusterNet is the network of the switch, a /24; replica i has the address i+1.
 	clusterNet = "198.18.0"
-	// clientNets are the networks between clients and replica i: clientNets.(i+1).0/24, where the
-	// replica is 2 and the clients are 1. Both are addresses for tests of networks (RFC 2544).
+	// clientNets is the prefix of the networks between clients and replicas. Replica i uses clientNets.(i+1).0/24, in
+	// which the clients have the address 1 and the replica 2. RFC 2544 reserves both prefixes for network tests.
 	clientNets = "198.19"
 	maxLab     = 200
 
@@ -189,7 +189,7 @@ func (l *Lab) write(name string, content []byte) error {
 	return os.WriteFile(filepath.Join(l.cfg.Dir, name), content, 0o600)
 }
 
-// Dial connects as a client of the routers does.
+// Dial connects from the clients' network namespace.
 func (l *Lab) Dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -89,21 +89,21 @@ func TestReplicasMeetOnlyOverTheSwitch(t *testing.T) {
 	}
 	defer client.Close()
 	if err := says(between, 8<<20, 10*time.Second); err != nil {
-		t.Fatal("through the switch:", err)
+		t.Fatal("echo through the switch failed:", err)
 	}
 	l.Switch.Split([]int{0}, []int{1, 2})
 	if err := says(between, 1, 300*time.Millisecond); !errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("across the split: %v", err)
+		t.Errorf("echo across the split: got %v, want a timeout", err)
 	}
 	if _, err := dialFrom(t, l.spaces[0], "198.19.2.2:7000"); err == nil {
 		t.Error("a replica reaches another over the network of the clients")
 	}
 	if err := says(client, 1<<20, 5*time.Second); err != nil {
-		t.Error("a client during the split:", err)
+		t.Error("a client's echo failed during the split:", err)
 	}
 	l.Heal()
-	if err := says(between, 1, 10*time.Second); err != nil { // TCP sends again what was lost
-		t.Error("after the split:", err)
+	if err := says(between, 1, 10*time.Second); err != nil { // The old connection works again, because TCP retransmits the lost data.
+		t.Error("echo after the split healed failed:", err)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestNothingIsVisibleOutside(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(before) != len(after) {
-		t.Errorf("interfaces before: %v, with a lab: %v", before, after)
+		t.Errorf("host interfaces before the lab: %v, with the lab: %v; want no change", before, after)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()

@@ -20,12 +20,12 @@ type line struct {
 	rule    Rule
 	random  *rand.Rand
 	waiting packets
-	held    int       // bytes that wait
-	last    time.Time // when the packet is due that was sent last
-	sent    uint64    // packets so far; their numbers order those that are due at once
+	held    int       // total size of the queued packets
+	last    time.Time // delivery time of the most recently queued packet
+	sent    uint64    // packet counter; orders the packets that have the same delivery time
 	timer   *time.Timer
 	closed  bool
-	// busyUntil is when the packets so far have passed at the rule's Rate.
+	// busyUntil is when the line will have transmitted all earlier packets at the rule's Rate.
 	busyUntil time.Time
 	// carried is nil unless Switch.Connections counts the bytes of each connection.
 	carried map[Connection]int
@@ -139,7 +139,7 @@ type packet struct {
 	content []byte
 }
 
-// packets is a heap: the one that is due first comes first.
+// packets is a min-heap of packets, ordered by delivery time.
 type packets []packet
 
 func (p packets) Len() int      { return len(p) }

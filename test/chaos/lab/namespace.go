@@ -50,7 +50,7 @@ func (n *namespace) do(f func() error) error {
 	return onThread(func() error { return unix.Setns(int(n.file.Fd()), unix.CLONE_NEWNET) }, f)
 }
 
-// path leads to the namespace while it is open, for programs such as ip and nsenter.
+// path returns a file path by which programs such as ip and nsenter can refer to the open namespace.
 func (n *namespace) path() string { return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), n.file.Fd()) }
 
 // close waits for running calls of do, and then closes the namespace's file.
@@ -78,8 +78,8 @@ func (n *namespace) ip(lines ...string) error {
 	return nil
 }
 
-// onThread calls f in a thread that enter has moved to another namespace, and moves it back. A
-// thread that cannot go back ends, so that nothing else ever runs in it.
+// onThread locks a thread, moves it to another namespace with enter, calls f, and moves the thread back. If moving back
+// fails, the thread exits, so that no other goroutine runs in the wrong namespace.
 func onThread(enter, f func() error) error {
 	ended := make(chan error, 1)
 	go func() {

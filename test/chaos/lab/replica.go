@@ -23,7 +23,7 @@ type Replica struct {
 
 	mu      sync.Mutex
 	program string
-	process *routerproc.Process // the latest run
+	process *routerproc.Process // the most recently started process
 }
 
 func newReplica(l *Lab, i int, space *namespace) *Replica {
@@ -81,7 +81,7 @@ func (r *Replica) Pause() error {
 	return r.withProcess("pausing", func(p *routerproc.Process) error { return p.Signal(syscall.SIGSTOP) })
 }
 
-// Resume lets a process that was paused go on.
+// Resume continues a paused process with SIGCONT.
 func (r *Replica) Resume() error {
 	return r.withProcess("resuming", func(p *routerproc.Process) error { return p.Signal(syscall.SIGCONT) })
 }
@@ -101,7 +101,7 @@ func (r *Replica) PID() int {
 	return r.process.Pid
 }
 
-// withProcess calls f with the latest run. doing describes f in an error.
+// withProcess calls f with the most recently started process. The text doing names the action in errors.
 func (r *Replica) withProcess(doing string, f func(*routerproc.Process) error) error {
 	r.mu.Lock()
 	p := r.process
@@ -117,5 +117,5 @@ func (r *Replica) withProcess(doing string, f func(*routerproc.Process) error) e
 
 func (r *Replica) close() {
 	r.watch.close()
-	_ = r.Kill() // it may have ended
+	_ = r.Kill() // The only expected error is that the process is not running.
 }

@@ -15,7 +15,7 @@ type Rule struct {
 	Delay, Jitter time.Duration
 	// Reorder lets a packet with less jitter overtake others.
 	Reorder bool
-	// MaxSize, unless it is 0, loses each packet of more bytes without telling its sender, as a wrong MTU does.
+	// MaxSize, if not 0, silently drops all packets above this size in bytes, as a wrong MTU does.
 	MaxSize int
 	// Rate, unless it is 0, is how many bytes pass in a second. A packet that would wait longer than maxBacklog is lost.
 	Rate int
@@ -23,7 +23,7 @@ type Rule struct {
 	Forget, Reset Connection
 }
 
-// maxBacklog is the buffer of a line with a Rate.
+// maxBacklog is the longest time that a packet may queue on a line with a Rate.
 const maxBacklog = 50 * time.Millisecond
 
 // filters reports whether a packet is lost because of its size or its connection.

@@ -9,7 +9,7 @@ import (
 )
 
 // Balance passes each connection of ln to a random replica that is ready, as a Service does. It returns
-// at once. Close closes ln.
+// at once. Lab.Close closes ln.
 func (l *Lab) Balance(ln net.Listener) {
 	context.AfterFunc(l.open, func() { _ = ln.Close() })
 	go func() {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// rewatchAfter is how long a watcher waits until it asks for the stream again.
+	// rewatchAfter is how long a watcher waits before it reconnects to the state stream.
 	rewatchAfter = 25 * time.Millisecond
 	// lookEvery is the polling interval of AwaitAgreement.
 	lookEvery = 2 * time.Millisecond

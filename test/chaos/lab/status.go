@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
-// Status runs the command status of a wamp program beside the clients, with the addresses of all replicas.
+// Status runs `wamp status` against all replicas, from the clients' network namespace. program is the path of the wamp
+// executable.
 func (l *Lab) Status(ctx context.Context, program string) (diagnosis.Status, error) {
 	var admins []string
 	names := map[string]string{}

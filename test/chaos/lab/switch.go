@@ -10,7 +10,7 @@ import (
 // Switch forwards IPv4 packets between replicas by their destination. A replica is identified by the index of its port in NewSwitch.
 type Switch struct {
 	ports   []Port
-	lines   [][]*line // from, to
+	lines   [][]*line // indexed by sender, then by receiver
 	readers sync.WaitGroup
 }
 
@@ -20,7 +20,7 @@ type Port struct {
 	Address netip.Addr
 }
 
-// NewSwitch begins to forward. The seed decides which packets are lost or come twice.
+// NewSwitch returns a running switch between the ports. The seed decides which packets are lost or duplicated.
 func NewSwitch(seed uint64, ports ...Port) *Switch {
 	s := &Switch{ports: ports}
 	for from := range ports {
@@ -36,7 +36,7 @@ func NewSwitch(seed uint64, ports ...Port) *Switch {
 	return s
 }
 
-// forward reads until the port is closed.
+// forward passes the packets from one port to their receivers, until that port is closed.
 func (s *Switch) forward(from int) {
 	buffer := make([]byte, 1<<16)
 	for {

@@ -13,9 +13,9 @@ import (
 
 // wire is a fake switch port. The test sends packets into it, and it records the packets that the switch delivers.
 type wire struct {
-	out  chan []byte // sent by the replica
+	out  chan []byte // packets that the replica sends to the switch
 	mu   sync.Mutex
-	got  []uint32 // numbers of the packets that were delivered to it
+	got  []uint32 // sequence numbers of the packets that the switch has delivered
 	when []time.Time
 	done chan struct{}
 }
@@ -91,14 +91,14 @@ func TestOrderIsKeptWithJitterAndWhenTheDelayEnds(t *testing.T) {
 		w[0].send(1, 0, 500)
 		synctest.Wait()
 		s.SetAll(Rule{})
-		w[0].send(1, 500, 500) // may not overtake those that wait
+		w[0].send(1, 500, 500) // These packets have no delay, but must not overtake the delayed ones.
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if !slices.Equal(w[1].got, numbers(1000)) {
-			t.Errorf("%d packets came, or in another order", len(w[1].got))
+			t.Errorf("%d packets arrived, want 1000 in their original order", len(w[1].got))
 		}
 		if d := w[1].when[0].Sub(began); d < 10*time.Millisecond || d > 30*time.Millisecond {
-			t.Errorf("the first took %v", d)
+			t.Errorf("the first packet took %v, want 10ms to 30ms", d)
 		}
 	})
 }
@@ -110,7 +110,7 @@ func TestReorderLetsPacketsOvertake(t *testing.T) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if len(w[1].got) != 100 || slices.IsSorted(w[1].got) {
-			t.Errorf("%d packets, sorted %v", len(w[1].got), slices.IsSorted(w[1].got))
+			t.Errorf("%d packets arrived, in order = %v; want 100 out of order", len(w[1].got), slices.IsSorted(w[1].got))
 		}
 	})
 }
@@ -135,10 +135,10 @@ func TestLossAndDuplicatesFollowTheSeed(t *testing.T) {
 		}
 	}
 	if lost < 400 || lost > 600 || twice < 800 || twice > 1100 {
-		t.Errorf("of 10000 packets %d were lost and %d came twice", lost, twice)
+		t.Errorf("of 10000 packets %d were lost and %d duplicated, want 400 to 600 and 800 to 1100", lost, twice)
 	}
 	if !slices.Equal(runs[0], runs[1]) || slices.Equal(runs[0], runs[2]) {
-		t.Error("what is lost must depend on the seed and on nothing else")
+		t.Error("want the same deliveries with the same seed, and different deliveries with another seed")
 	}
 }
 
@@ -150,7 +150,7 @@ func TestDropIsOneWay(t *testing.T) {
 		w[0].send(2, 0, 10)
 		synctest.Wait()
 		if len(w[1].got) != 0 || len(w[0].got) != 10 || len(w[2].got) != 10 {
-			t.Errorf("delivered: %d, %d, %d", len(w[1].got), len(w[0].got), len(w[2].got))
+			t.Errorf("replicas 1, 0 and 2 got %d, %d and %d packets, want 0, 10 and 10", len(w[1].got), len(w[0].got), len(w[2].got))
 		}
 	})
 }
@@ -168,7 +168,7 @@ func TestCutLosesWhatIsUnderWay(t *testing.T) {
 		w[0].send(1, 10, 1)
 		synctest.Wait()
 		if !slices.Equal(w[1].got, []uint32{10}) {
-			t.Errorf("delivered: %v", w[1].got)
+			t.Errorf("delivered packets = %v, want [10]", w[1].got)
 		}
 	})
 }
@@ -185,20 +185,20 @@ func TestSplitSeparatesGroups(t *testing.T) {
 		}
 		synctest.Wait()
 		if !slices.Equal(w[0].got, []uint32{20}) || len(w[1].got) != 0 || !slices.Equal(w[2].got, []uint32{0}) {
-			t.Errorf("delivered: %v %v %v", w[0].got, w[1].got, w[2].got)
+			t.Errorf("the replicas got the packets %v %v %v, want [20] [] [0]", w[0].got, w[1].got, w[2].got)
 		}
 	})
 }
 
 func TestNarrowLineKeepsItsRateAndLosesTheExcess(t *testing.T) {
 	between(t, 1, func(s *Switch, w []*wire) {
-		s.SetAll(Rule{Rate: 2400}) // 10 ms a packet
+		s.SetAll(Rule{Rate: 2400}) // At this rate, each packet of 24 bytes takes 10 ms.
 		began := time.Now()
 		w[0].send(1, 0, 100)
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if !slices.Equal(w[1].got, numbers(6)) || w[1].when[5].Sub(began) != 60*time.Millisecond {
-			t.Errorf("the packets %v arrived at %v", w[1].got, w[1].when)
+			t.Errorf("the packets %v arrived at %v, want the first six, the last of them after 60ms", w[1].got, w[1].when)
 		}
 	})
 }

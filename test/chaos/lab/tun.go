@@ -30,8 +30,8 @@ func (n *namespace) openTUN(address string, mtu int) (*os.File, error) {
 			err = unix.IoctlIfreq(fd, unix.TUNSETIFF, request)
 		}
 		if err == nil {
-			// Set this only now. os.NewFile adds a non-blocking descriptor to the poller, and the device can be polled only once it has
-			// a name.
+			// Make the descriptor non-blocking only after TUNSETIFF. os.NewFile adds a non-blocking descriptor to the
+			// poller, and the device can be polled only once it has a name.
 			err = unix.SetNonblock(fd, true)
 		}
 		if err != nil {

@@ -17,7 +17,7 @@ server.bind(sys.argv[1])
 server.listen(4096)
 while True:
     client, _ = server.accept()
-    client.settimeout(0.5)  # a client can be paused before it has sent its line
+    client.settimeout(0.5)  # A client that is paused before it sends its line must not block the others.
     try:
         instance, kind, term = client.recv(256).decode().split()
         with database:

@@ -13,7 +13,8 @@ function write(kind, term) {
   });
 }
 
-// job writes at the end of each step, and ignores the clock. So a process that is paused in a step writes when it goes on.
+// job writes at the end of each step without checking the clock, so a process that is paused during a step writes when
+// it resumes.
 async function job(lease) {
   while (!lease.finishing) {
     await sleep(50);

@@ -19,7 +19,7 @@ def write(kind: str, term: int) -> None:
 
 
 async def job(lease: Lease) -> None:
-    """Writes at the end of each step. So a process that is paused in a step writes when it goes on."""
+    """Writes at the end of each step, so a process that is paused during a step writes when it resumes."""
     while not lease.finishing:
         await asyncio.sleep(0.05)
         write("job", lease.term)

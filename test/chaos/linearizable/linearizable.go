@@ -15,7 +15,8 @@ import (
 
 // Options configures Check.
 type Options struct {
-	// Timeout is for each procedure; 0 is 10 s. A procedure that takes longer counts as Undecided.
+	// Timeout limits the check of each procedure. The default is 10 s. A procedure that takes longer counts as
+	// Undecided.
 	Timeout time.Duration
 	// Sides maps each replica to its side of a split in which both sides serve. Each side is then checked separately, and the history's
 	// procedures must exist only during the split. If Sides is nil, the whole cluster is checked as one dealer, which is correct without
@@ -49,21 +50,22 @@ func (w Wrong) String() string {
 	return text
 }
 
-// Check decides for each procedure whether its history is linearizable: whether a single dealer could have produced it, with each
-// operation taking effect at one moment between its Start and its End.
+// Check decides for each procedure whether its history is linearizable: whether a single dealer could have produced it,
+// with each operation taking effect at one moment between its Start and its End.
 //
-// The model dealer has a list of registrations in the order in which they were granted, one policy for all of them, and a position in
-// the rotation. A Register is granted, or is refused because of `single` or a different policy. A Call is answered by the registration
-// that the policy selects: a fixed one for first, last and single, the next one for roundrobin, and any for random. If the list is
-// empty, a Call gets ERROR no_such_procedure.
+// The model dealer has a list of registrations in the order in which they were granted, one policy for all of them, and
+// a position in the rotation. A Register is granted, or is refused because of `single` or a different policy. A Call is
+// answered by the registration that the policy selects: a fixed one for first, last and single, the next one for
+// roundrobin, and any for random. If the list is empty, a Call gets ERROR no_such_procedure.
 //
-// The guarantees cover only confirmed registrations. A call may therefore skip a registration whose REGISTERED had not been read when
-// the call was sent, whose end began before the call was answered, or whose replica was in trouble (history.Trouble) meanwhile. A
-// registration may be granted beside one whose replica was in trouble. An operation with no answer or with any other error took effect
-// at some time after its Start, or not at all. Such a roundrobin call may have used any callee's turn.
+// The guarantees cover only confirmed registrations. A call may therefore skip a registration whose REGISTERED had not
+// been read when the call was sent, whose end began before the call was answered, or whose replica had a fault
+// (history.Trouble) meanwhile. A registration may be granted beside one whose replica had a fault. An operation with
+// no answer or with any other error took effect at some time after its Start, or not at all. Such a roundrobin call may
+// have used any callee's turn.
 //
-// Time and memory grow fast with the length of a history and the number of concurrent operations. Use many procedures, each with a few
-// dozen operations. A procedure may have up to 64 registrations.
+// Time and memory grow fast with the length of a history and the number of concurrent operations. Use many procedures,
+// each with a few dozen operations. A procedure may have up to 64 registrations.
 func Check(ops []history.Op, o Options) (Verdict, error) {
 	o.Timeout = cmp.Or(o.Timeout, 10*time.Second)
 	var v Verdict
@@ -94,7 +96,7 @@ func Check(ops []history.Op, o Options) (Verdict, error) {
 	return v, nil
 }
 
-// part is the history of one procedure, on one side.
+// part is the history of one procedure. During a split, each side has its own part.
 type part struct {
 	name string
 	ops  []history.Op

@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// script writes a history as lines of "START END REPLICA WHAT", where END is - when no answer came.
+// script parses a history from lines of "START END REPLICA WHAT", where END is - when no answer came.
 // WHAT is one of
 //
 //	register NUMBER POLICY [ERROR]
@@ -51,7 +51,7 @@ func script(t *testing.T, lines string) (ops []history.Op) {
 		case "trouble":
 			op.Kind = history.Trouble
 		default:
-			t.Fatalf("what is %q", line)
+			t.Fatalf("unknown operation in the script line %q", line)
 		}
 		ops = append(ops, op)
 	}
@@ -110,32 +110,32 @@ func TestLinearizable(t *testing.T) {
 		{"another policy is granted", true, `
 			1 5 a register 1 first
 			6 7 b register 2 last`},
-		{"another policy is refused where there is none", true, `
+		{"a policy mismatch is reported without a registration", true, `
 			6 7 b register 2 last mismatch`},
-		{"first is answered by the first", false, `
+		{"policy first selects the oldest callee", false, `
 			1 5 a register 1 first
 			6 7 b register 2 first
 			8 9 b call 1
 			8 9 c call 1
 			10 11 a end 1
 			12 13 b call 2`},
-		{"first is answered by the second", true, `
+		{"policy first selects the second callee", true, `
 			1 5 a register 1 first
 			6 7 b register 2 first
 			8 9 b call 2`},
-		{"first is answered by the second while the first leaves", false, `
+		{"policy first skips a callee that is leaving", false, `
 			1 5 a register 1 first
 			6 7 b register 2 first
 			8 12 a end 1
 			9 10 b call 2
 			10 11 c call 1`},
-		{"first is answered by the second while the first cannot be reached", false, `
+		{"policy first skips an unreachable callee", false, `
 			1 5 a register 1 first
 			6 7 b register 2 first
 			8 20 a trouble
 			9 10 b call 2
 			30 31 c call 1`},
-		{"last is answered by the last", false, `
+		{"policy last selects the newest callee", false, `
 			1 5 a register 1 last
 			6 7 b register 2 last
 			8 9 b call 2
@@ -143,16 +143,16 @@ func TestLinearizable(t *testing.T) {
 			11 12 b call 3
 			13 14 c call 2
 			16 17 b call 3`},
-		{"last is answered by the one before", true, `
+		{"policy last selects an older callee", true, `
 			1 5 a register 1 last
 			6 7 b register 2 last
 			8 9 b call 1`},
-		{"which of two is first is not known, but the same everywhere", true, `
+		{"replicas disagree on the order of concurrent registrations", true, `
 			1 5 a register 1 first
 			1 5 b register 2 first
 			8 9 b call 1
 			8 9 c call 2`},
-		{"rotation", false, `
+		{"rotation continues while callees join and leave", false, `
 			1 2 a register 1 roundrobin
 			3 4 b register 2 roundrobin
 			5 6 c register 3 roundrobin
@@ -184,34 +184,34 @@ func TestLinearizable(t *testing.T) {
 			7 8 a call 1
 			8 30 b trouble
 			9 10 b call 3`},
-		{"rotation may skip one for a call that failed", false, `
+		{"rotation may skip a callee after a failed call", false, `
 			1 2 a register 1 roundrobin
 			3 4 b register 2 roundrobin
 			5 6 c register 3 roundrobin
 			7 8 a call 1
 			9 10 a call canceled
 			11 12 b call 3`},
-		{"rotation need not skip one for a call that failed", false, `
+		{"rotation need not skip a callee after an unanswered call", false, `
 			1 2 a register 1 roundrobin
 			3 4 b register 2 roundrobin
 			5 6 c register 3 roundrobin
 			7 8 a call 1
 			9 - a call ?
 			11 12 b call 2`},
-		{"rotation skips two for one call that failed", true, `
+		{"rotation skips two callees after one failed call", true, `
 			1 2 a register 1 roundrobin
 			3 4 b register 2 roundrobin
 			5 6 c register 3 roundrobin
 			7 8 a call 1
 			9 10 a call canceled
 			11 12 b call 1`},
-		{"random is anybody on the list", false, `
+		{"policy random selects any registered callee", false, `
 			1 2 a register 1 random
 			3 4 b register 2 random
 			7 8 a call 2
 			9 10 b call 2
 			11 12 b call 1`},
-		{"random is somebody who has left", true, `
+		{"policy random selects a callee that has left", true, `
 			1 2 a register 1 random
 			3 4 b register 2 random
 			5 6 a end 1
@@ -219,7 +219,7 @@ func TestLinearizable(t *testing.T) {
 		{"a registration is lost", true, `
 			1 2 a register 1 random
 			3 4 b call none`},
-		{"nobody is there", false, `
+		{"no_such_procedure without a confirmed callee", false, `
 			1 2 b call none
 			3 6 a register 1 random
 			4 5 b call none
@@ -234,16 +234,16 @@ func TestLinearizable(t *testing.T) {
 				t.Fatal(err)
 			}
 			if wrong := len(v.Wrong) > 0; wrong != test.wrong {
-				t.Errorf("found %v", v.Wrong)
+				t.Errorf("violations = %v, want a violation = %t", v.Wrong, test.wrong)
 			}
 			for _, w := range v.Wrong {
 				drawing, err := os.ReadFile(w.Drawing)
 				if err != nil || !strings.Contains(string(drawing), "<html") || !strings.Contains(w.String(), "fits nowhere") {
-					t.Errorf("%v: %v", w, err)
+					t.Errorf("violation %v: want the blocked operation and an HTML drawing; error reading the drawing: %v", w, err)
 				}
 			}
 			if v.Procedures != 1 || len(v.Undecided) > 0 {
-				t.Errorf("%+v", v)
+				t.Errorf("Check = %+v, want one procedure and none undecided", v)
 			}
 		})
 	}
@@ -258,10 +258,10 @@ func TestLinearizablePerSide(t *testing.T) {
 		3 4 b call 2`)
 	v, err := Check(ops, Options{Sides: map[string]string{"a": "left", "b": "right"}})
 	if err != nil || len(v.Wrong) > 0 || v.Procedures != 2 {
-		t.Errorf("%+v, %v", v, err)
+		t.Errorf("Check with sides = %+v, %v; want 2 procedures and no violation", v, err)
 	}
 	if v, err = Check(ops, Options{}); err != nil || len(v.Wrong) != 1 {
-		t.Errorf("as a whole: %+v, %v", v, err)
+		t.Errorf("Check without sides = %+v, %v; want one violation", v, err)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestLinearizableOfRandomRuns(t *testing.T) {
 	begun := time.Now()
 	v, err := Check(ops, Options{Timeout: 5 * time.Second})
 	if err != nil || len(v.Wrong) > 0 || len(v.Undecided) > 5 {
-		t.Errorf("%v, undecided %v, %v", v.Wrong, v.Undecided, err)
+		t.Errorf("violations %v, undecided %v, error %v; want no violation and at most 5 undecided", v.Wrong, v.Undecided, err)
 	}
 	t.Logf("%d operations of %d procedures in %v", v.Operations, v.Procedures, time.Since(begun))
 }
@@ -288,7 +288,7 @@ func randomRun(seed uint64) (ops []history.Op) {
 	var (
 		r    rotation
 		id   int64
-		busy [12]int64 // when each client is free
+		busy [12]int64 // the end time of each client's last operation
 	)
 	for i := range int64(60) {
 		at := 100 * (i + 1)
@@ -333,7 +333,7 @@ func randomRun(seed uint64) (ops []history.Op) {
 	return ops
 }
 
-// rotation is a reference dealer for one procedure. It behaves correctly unless the test asks for a mistake.
+// rotation is a reference implementation of the round-robin order of one procedure.
 type rotation struct {
 	callees []int64
 	next    int

@@ -22,7 +22,7 @@ const (
 type request struct {
 	kind    history.Kind
 	policy  string
-	callee  uint8 // of Register and Unregister
+	callee  uint8 // index of the registration; set for Register and Unregister
 	number  int64 // the registration's number in the history
 	client  int
 	replica string
@@ -32,25 +32,27 @@ type request struct {
 // answer is the output of an operation in the model.
 type answer struct {
 	outcome outcome
-	callee  uint8 // of a Call that was answered
+	callee  uint8 // index of the registration that answered a Call
 	number  int64
 }
 
 type outcome uint8
 
 const (
-	unknown  outcome = iota // may or may not have taken effect
-	done                    // granted, ended, answered
-	exists                  // refused: single
-	mismatch                // refused: another policy
+	unknown  outcome = iota // the operation may or may not have taken effect
+	done                    // the operation succeeded
+	exists                  // refused because a single registration exists
+	mismatch                // refused because the procedure has another policy
 	noSuch
 )
 
 // state is the model dealer of one procedure. It is comparable with ==.
 type state struct {
-	list   string // registrations in the order of the list, a byte each
+	list   string // the indexes of the registrations in order, one byte each
 	policy string
-	next   int // place in the list of the callee whose turn it is; len(list): the first, or who comes next
+	// next is the position in list of the next round-robin callee. At len(list), the rotation wraps around unless a
+	// callee registers first.
+	next int
 }
 
 var model = porcupine.NondeterministicModel{
@@ -62,7 +64,8 @@ var model = porcupine.NondeterministicModel{
 	DescribeState: func(s any) string { return s.(state).String() },
 }
 
-// step returns the states that a dealer can be in after it has answered in with out. It returns none if that answer is impossible.
+// step returns the possible states of the dealer after the given request and answer. It returns none if that answer is
+// impossible.
 func (s state) step(in request, out answer) []any {
 	switch in.kind {
 	case history.Register:

@@ -10,14 +10,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// span is an interval in the nanoseconds of a history.
+// span is a time interval on a history's clock, in nanoseconds.
 type span struct{ start, end int64 }
 
 // registration holds the facts about a registration that are collected before its history is checked.
 type registration struct {
 	replica    string
-	start, end int64 // of the Register
-	leaving    int64 // Start of the Unregister; history.Never: it stays
+	start, end int64 // when the Register began and ended
+	leaving    int64 // when the Unregister began, or history.Never
 	place      uint8
 	unknown    bool // the outcome of the Register is unknown
 }
@@ -145,7 +145,7 @@ func registered(op history.Op) answer {
 	}
 }
 
-// shaken reports whether an operation overlaps one of the spans in which a replica was in trouble.
+// shaken reports whether an operation overlaps one of the spans in which a replica had a fault.
 func shaken(spans []span, op history.Op) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.start <= op.End && op.Start <= s.end })
 }

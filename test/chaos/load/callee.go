@@ -14,7 +14,8 @@ import (
 // registerAgain is how long a callee waits before it retries a refused registration.
 const registerAgain = 50 * time.Millisecond
 
-// callee is a client that answers the calls of many lanes, each with the number of its registration.
+// callee is a client that serves the procedures of many lanes. It answers each call with the number of its
+// registration.
 type callee struct {
 	w      *World
 	number int
@@ -23,7 +24,7 @@ type callee struct {
 	once   sync.Once
 
 	service   bool
-	dismissed atomic.Int64 // errands to repeat
+	dismissed atomic.Int64 // background calls that were not executed and must be repeated
 }
 
 // start connects the callee to replica i. ready is closed once the callee has registered for the first time.
@@ -44,10 +45,10 @@ type desk struct {
 	places map[int]int // maps a lane's id to its index in numbers and listed
 	// numbers holds the number of each requested registration, or 0 before the request.
 	numbers []atomic.Int64
-	waiting atomic.Int64 // registrations
+	waiting atomic.Int64 // number of registrations that are not confirmed yet
 
 	mu     sync.Mutex
-	listed map[int]int64 // lane and number of its registration, when REGISTERED came
+	listed map[int]int64 // the number of each confirmed registration, by lane index
 	closed bool
 }
 

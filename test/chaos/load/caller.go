@@ -16,7 +16,7 @@ type caller struct {
 	*client.Client
 	w       *World
 	lanes   []*lane
-	latest  atomic.Pointer[string] // replica
+	latest  atomic.Pointer[string] // name of the replica that the caller was last connected to
 	stopped atomic.Bool
 }
 
@@ -48,7 +48,7 @@ func (c *caller) replica() string {
 	return ""
 }
 
-// LanesConfig says what lanes to run.
+// LanesConfig configures StartLanes. A lane is one roundrobin procedure whose only caller makes one call at a time.
 type LanesConfig struct {
 	// Lanes is the number of lanes. Callees is the number of callees of each lane, each at a different client.
 	Lanes, Callees int
@@ -58,11 +58,11 @@ type LanesConfig struct {
 	Rate int
 	// Idempotent is true if the procedures are declared as idempotent.
 	Idempotent bool
-	// Services makes the callees callers too, of BackendURI.
+	// If Services is true, the callees also act as callers, and call BackendURI.
 	Services bool
 }
 
-// Lanes are the lanes of a world, while they run.
+// Lanes holds the running callers and callees that StartLanes has connected.
 type Lanes struct {
 	w       *World
 	callers []*caller
@@ -138,7 +138,7 @@ func (ls *Lanes) check(ctx context.Context) {
 	}
 }
 
-// Stop makes no further calls, and returns when those in flight have ended, or were given up.
+// Stop stops making calls, and waits until the calls in flight have ended or timed out.
 func (ls *Lanes) Stop() {
 	for _, c := range ls.callers {
 		c.stopped.Store(true)

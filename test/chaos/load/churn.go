@@ -28,7 +28,7 @@ const (
 	churnPatience = 3 * time.Second
 )
 
-// Churn is clients that register, call and unregister a few procedures of every policy, at random.
+// Churn is a set of clients that randomly register, call and unregister a few procedures of every policy.
 type Churn struct {
 	w       *World
 	leave   context.CancelFunc
@@ -41,9 +41,9 @@ type Churn struct {
 	done  chan struct{}
 
 	mu        sync.Mutex
-	end       context.CancelFunc // of the generation that runs
+	end       context.CancelFunc // ends the running generation
 	histories []History
-	made      int // generations
+	made      int // number of generations so far
 }
 
 // History holds the operations on the procedures of one generation.
@@ -53,7 +53,7 @@ type History struct {
 	Sides map[string]string
 }
 
-// StartChurn connects the clients and begins.
+// StartChurn connects the clients of a new Churn and starts their random operations.
 func (w *World) StartChurn() *Churn {
 	running, leave := context.WithCancel(context.Background())
 	c := &Churn{w: w, leave: leave, turn: make(chan struct{}, 1), done: make(chan struct{}), end: func() {}}
@@ -86,7 +86,7 @@ func (c *Churn) run(ctx context.Context) {
 			c.generation(ctx, nil)
 		}
 		<-c.turn
-		if c.quiet.Load() { // let Pause take the turn
+		if c.quiet.Load() { // Give Pause time to acquire the lock c.turn.
 			time.Sleep(time.Millisecond)
 		}
 	}
@@ -151,7 +151,7 @@ func (c *Churn) generation(ctx context.Context, sides map[string]string) {
 	c.histories = append(c.histories, History{Ops: g.close(), Sides: sides})
 }
 
-// brood is the procedures of one generation, and their history.
+// brood holds the procedures of one generation, and the history of their operations.
 type brood struct {
 	w          *World
 	procedures []string

@@ -16,16 +16,16 @@ import (
 type stand struct {
 	client.Silent
 	mu     sync.Mutex
-	places map[uint64]*place // by the number that calls carry, of the procedure
+	places map[uint64]*place // the registrations, by the procedure key that calls carry as their argument
 	closed bool
 }
 
-// place is a registration.
+// place is one registration of a Churn's client.
 type place struct {
 	brood     *brood
 	procedure string
 	number    int64
-	id        atomic.Uint64 // 0 until REGISTERED came
+	id        atomic.Uint64 // the registration ID; 0 until REGISTERED arrives
 }
 
 // Invoked implements client.Handler.

@@ -19,15 +19,17 @@ const (
 	afterError = 5 * time.Millisecond
 )
 
-// lane is one procedure, its only caller, and the judge of its rotation.
+// lane is one roundrobin procedure whose only caller makes one call at a time, so that the order of its callees can be
+// checked.
 type lane struct {
 	w          *World
 	id         int
 	uri        string
 	caller     *caller
 	idempotent bool
-	pace       time.Duration // from one call to the next
-	// replica is where the caller was at the last answer. Only the goroutine that ends a call uses it.
+	pace       time.Duration // interval between two calls
+	// replica is the caller's replica at the time of the last answer. Only the goroutine that ends a call uses this
+	// field.
 	replica string
 
 	mu       sync.Mutex
@@ -36,15 +38,15 @@ type lane struct {
 	records  laneRecords
 	latest   [96]history.Op // ring buffer of the last operations passed to the judge
 	told     int
-	evidence []history.Op // that led to the first fault
-	number   uint64       // of the call in flight, or of the last one
-	start    int64        // of that call
-	open     bool         // it has not ended
-	late     bool         // it has not ended within the bound
+	evidence []history.Op // the operations that led to the first violation
+	number   uint64       // number of the most recent call
+	start    int64        // start time of the most recent call
+	open     bool         // the most recent call has not ended
+	late     bool         // the most recent call was counted as unanswered
 	timer    *time.Timer
 }
 
-// LaneURI is the procedure of a lane.
+// LaneURI returns the URI of the procedure of lane i.
 func LaneURI(i int) string { return fmt.Sprintf("chaos.lane.n%d", i) }
 
 func (l *lane) add(op history.Op) {
@@ -86,7 +88,7 @@ func (l *lane) next() {
 	l.caller.Go(context.Background(), l.answered, l.uri, l.id, l.prepare())
 }
 
-// prepare returns the number of the call.
+// prepare begins a new call unless one is still open, and returns the number of the open call.
 func (l *lane) prepare() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -132,7 +134,7 @@ func (l *lane) end(callee int64, err error) {
 	defer l.mu.Unlock()
 	op := history.Op{Kind: history.Call, Start: l.start, End: l.w.now()}
 	l.open = false
-	if l.late { // counted already
+	if l.late { // check has already counted this call as unanswered.
 		l.late = false
 		return
 	}
@@ -153,7 +155,7 @@ func (l *lane) end(callee int64, err error) {
 		if l.records.denied(op) {
 			t.deny(failed)
 		}
-	default: // lost with the connection
+	default: // The call was lost with the caller's connection.
 		t.lost.Add(1)
 		op.End = history.Never
 	}
@@ -207,7 +209,7 @@ func (l *lane) deliver(number uint64) {
 	switch {
 	case wrong:
 		l.w.Tally.twice.Add(1)
-	case again: // the first delivery also used a turn, but the judge sees no answer for it
+	case again: // The first delivery also advanced the rotation, so record it as an unanswered call.
 		l.w.Tally.redelivered.Add(1)
 		l.add(history.Op{Kind: history.Call, Start: l.w.now(), End: history.Never})
 	}

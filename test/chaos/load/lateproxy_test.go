@@ -32,7 +32,7 @@ const (
 type lateProxy struct {
 	listener net.Listener
 	running  sync.WaitGroup
-	refused  atomic.Int64 // connections that no router took
+	refused  atomic.Int64 // number of connections that no router accepted
 
 	mu      sync.Mutex
 	targets []string
@@ -199,7 +199,7 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 			t.Error(err)
 		}
 		if learned.Stop() {
-			t.Errorf("replica %d was gone before the proxy heard of it", i)
+			t.Errorf("replica %d exited before the proxy removed it, want it to wait for drainDelay", i)
 			proxy.change(old.Address(), "")
 		}
 		others := append(append([]*replica{}, replicas[:i]...), replicas[i+1:]...)
@@ -215,10 +215,10 @@ func TestRollingUpdateBehindALateProxy(t *testing.T) {
 	t.Logf("%d calls: %d results, errors %v, lost %d, unanswered %d, the longest took %s; %d newcomers joined, %d were refused; %d connections refused",
 		r.Calls, r.Results, r.Errors, r.Lost, r.Unanswered, r.Longest, joined, len(refusals), proxy.refused.Load())
 	if failed := r.Failed() + r.Lost + r.Unanswered; failed > 0 || r.Twice > 0 {
-		t.Errorf("%d of %d calls failed, %d were delivered twice", failed, r.Calls, r.Twice)
+		t.Errorf("%d of %d calls failed and %d were delivered twice, want none", failed, r.Calls, r.Twice)
 	}
 	if proxy.refused.Load() > 0 || len(refusals) > 0 || joined < 100 {
-		t.Errorf("%d connections were refused; of %d newcomers %d: %s", proxy.refused.Load(), joined+len(refusals), len(refusals), errors.Join(refusals...))
+		t.Errorf("%d connections were refused, and of %d new clients %d could not join; want no refusal and at least 100 clients: %s", proxy.refused.Load(), joined+len(refusals), len(refusals), errors.Join(refusals...))
 	}
 }
 

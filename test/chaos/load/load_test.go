@@ -83,16 +83,16 @@ func TestLoadFindsNothingWhereNothingBreaks(t *testing.T) {
 	lanes.Leave()
 	w.Wait()
 	if r.Calls != r.Results || r.Calls < 3000 || r.Rotation.Answered != r.Calls || r.Rotation.PassedOver != 0 || r.Twice != 0 {
-		t.Errorf("%+v", r)
+		t.Errorf("Report = %+v, want at least 3000 calls, all successful, in rotation and delivered once", r)
 	}
 	histories := churn.Histories()
 	if len(histories) == 0 || len(histories[0].Ops) == 0 {
-		t.Fatalf("histories: %+v", histories)
+		t.Fatalf("Histories = %+v, want at least one with operations", histories)
 	}
 	for _, h := range histories {
 		v, err := linearizable.Check(h.Ops, linearizable.Options{})
 		if err != nil || len(v.Wrong) > 0 {
-			t.Errorf("%v, %v", v, err)
+			t.Errorf("linearizable.Check = %v, %v; want no violation", v, err)
 		}
 	}
 }
@@ -128,7 +128,7 @@ func TestLoadGoesOnWhenAReplicaIsLost(t *testing.T) {
 	dev.Routers[victim].Close()
 	took, err := standby.TakeOver(ctx, since, active, others...)
 	if err != nil || took <= 0 {
-		t.Errorf("take-over: %v, %v", took, err)
+		t.Errorf("TakeOver = %v, %v; want a positive duration", took, err)
 	}
 	awaitCalls(t, w, w.Calls()+1000)
 	w.Well()
@@ -144,7 +144,7 @@ func TestLoadGoesOnWhenAReplicaIsLost(t *testing.T) {
 	lanes.Leave()
 	w.Wait()
 	if r.Unanswered != 0 || r.Twice != 0 || r.Results+r.Failed()+r.Lost != r.Calls || len(w.Troubles()) != 1 {
-		t.Errorf("%+v, troubles %v", r, w.Troubles())
+		t.Errorf("Report = %+v, faults = %v; want every call accounted for, none unanswered or duplicated, and one fault", r, w.Troubles())
 	}
 }
 
@@ -155,7 +155,7 @@ func TestCallsThatAreDeliveredTwiceAreFound(t *testing.T) {
 		l.deliver(call)
 	}
 	if n := l.w.Tally.twice.Load(); n != 2 {
-		t.Errorf("%d calls were found to be delivered twice, not 3 and 70", n)
+		t.Errorf("%d duplicate deliveries were detected, want 2 (calls 3 and 70)", n)
 	}
 }
 
@@ -179,7 +179,7 @@ func TestEvidenceOfTheFirstFaultIsKept(t *testing.T) {
 		call(1)
 		call(2)
 	}
-	call(2) // passes over 1
+	call(2) // This call violates the rotation, because it skips callee 1.
 	broken := at
 	for range 1000 {
 		call(1)
@@ -188,7 +188,7 @@ func TestEvidenceOfTheFirstFaultIsKept(t *testing.T) {
 	l.finish()
 	found := w.Evidence()["lane"]
 	if !slices.ContainsFunc(found, func(op history.Op) bool { return op.End == broken && op.Callee == 2 }) {
-		t.Errorf("the evidence ends at %d, the fault was at %d", found[len(found)-1].End, broken)
+		t.Errorf("the evidence ends at %d, want it to include the violation at %d", found[len(found)-1].End, broken)
 	}
 }
 
@@ -199,19 +199,19 @@ func TestWhoIsKnownToBeThere(t *testing.T) {
 		return k.denied(history.Op{Kind: history.Call, Start: start, End: start + 1, Error: judge.NoSuchProcedure})
 	}
 	if certain(1) {
-		t.Error("nobody has registered")
+		t.Error("denied = true before any registration, want false")
 	}
 	k.add(history.Op{Kind: history.Register, Replica: "a", Start: 5, End: 10, Callee: 1})
 	k.add(history.Op{Kind: history.Trouble, Replica: "a", Start: 20, End: history.Never})
 	if certain(9) || certain(25) {
-		t.Error("REGISTERED was not read yet, or the replica is in trouble")
+		t.Error("denied = true before REGISTERED or during the replica's fault, want false")
 	}
 	k.add(history.Op{Kind: history.Trouble, Replica: "a", Start: 20, End: 30})
 	if certain(29) || !certain(31) {
-		t.Error("the trouble is over at 30")
+		t.Error("want denied = false at 29 and true at 31, because the fault ends at 30")
 	}
 	k.add(history.Op{Kind: history.Unregister, Replica: "a", Start: 40, Callee: 1})
 	if certain(35) {
-		t.Error("it may have left")
+		t.Error("denied = true although the callee may have left, want false")
 	}
 }

@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// pathSize is the payload of a call, which needs several packets.
+	// pathSize is the payload size of a call in bytes. It is large enough to need several packets.
 	pathSize = 3000
-	// A call takes longer than the time until the next one, so each break of a link hits one.
+	// The calls overlap, because each lasts longer than the interval between them. So a call is open whenever a link
+	// breaks.
 	pathDuration = 500 * time.Millisecond
 	pathInterval = 200 * time.Millisecond
 )
@@ -21,7 +22,8 @@ const (
 // ErrUnanswered is the error of a call that got neither a RESULT nor an ERROR.
 var ErrUnanswered = errors.New("no answer")
 
-// Paths keeps calls open from each replica to each other one. Unlike those of lanes, its clients never change their replica.
+// Paths keeps calls open between every pair of replicas. Unlike the clients of Lanes, its clients never move to another
+// replica.
 type Paths struct {
 	w       *World
 	clients []*client.Client
@@ -29,7 +31,7 @@ type Paths struct {
 	calling sync.WaitGroup
 
 	mu sync.Mutex
-	// due has when each open call should end, by its number.
+	// due holds the expected end time of each open call, by call number.
 	due         map[int]time.Time
 	calls       int
 	failures    []error
@@ -79,7 +81,7 @@ func answerLate(ctx context.Context, call *client.Invocation) (any, error) {
 
 func (p *Paths) keepCalling(ctx context.Context, from, to int) {
 	for {
-		p.calling.Go(func() { _ = p.Call(from, to, pathSize, pathDuration) }) // Stop returns the failures
+		p.calling.Go(func() { _ = p.Call(from, to, pathSize, pathDuration) }) // Call also records its error, and Stop returns it.
 		select {
 		case <-ctx.Done():
 			return
@@ -90,7 +92,8 @@ func (p *Paths) keepCalling(ctx context.Context, from, to int) {
 
 // Call makes a call of a size and a duration from one replica to another. It returns [ErrUnanswered] if no answer comes.
 func (p *Paths) Call(from, to, size int, duration time.Duration) error {
-	// The context has no deadline, which the router would get as a timeout.
+	// Cancel with a timer instead of a deadline, because the client would send a deadline to the router as the call's
+	// timeout.
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	defer time.AfterFunc(duration+bound, cancel).Stop()

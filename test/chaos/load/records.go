@@ -8,20 +8,21 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge/history"
 )
 
-// laneRecords keeps the judge's records of a lane. The zero value is ready for use. The lane's lock guards it.
+// laneRecords holds the registrations and deliveries of a lane, in the form that package judge checks. The zero value
+// is ready for use. The lane's lock guards it.
 type laneRecords struct {
 	procedure judge.Procedure
 	caller    judge.Session
-	// callees and receiver represent all callees and their registrations in the records of deliveries.
+	// callees and receiver are placeholders: every delivery is recorded with this one session and registration.
 	callees  judge.Session
 	receiver judge.Registration
-	// calls has the latest calls that were delivered, by their number modulo its length.
+	// calls is a ring buffer of the most recently delivered calls, indexed by call number.
 	calls [64]*judge.Call
-	// troubledUntil is when the trouble of each replica ended, or history.Never while it lasts.
+	// troubledUntil is when the last fault of each replica ended, or history.Never while it lasts.
 	troubledUntil map[string]int64
 }
 
-// add records a registration, its end, or trouble.
+// add records a registration, an unregistration, or a fault of a replica.
 func (l *laneRecords) add(op history.Op) {
 	p := &l.procedure
 	switch op.Kind {
@@ -45,7 +46,7 @@ func (l *laneRecords) breaks(check func(*judge.Judge)) bool {
 		until, troubled := l.troubledUntil[r.Of.(history.Op).Replica]
 		return troubled && until >= int64(during.From)
 	}
-	// The caller repeats an idempotent call itself when its connection breaks.
+	// Allow any idempotent call to be delivered again, because the caller itself repeats it when its connection breaks.
 	j.InvocationLost = func(*judge.Invocation) bool { return true }
 	check(&j)
 	return broken
@@ -60,7 +61,8 @@ func (l *laneRecords) denied(op history.Op) bool {
 	})
 }
 
-// deliver records that a callee got a call. again is true if the call was delivered before, and wrong is true if that breaks P5.
+// deliver records that a callee got a call. again is true if the call was delivered before, and wrong is true if that
+// violates guarantee P5.
 func (l *laneRecords) deliver(number uint64, idempotent bool) (again, wrong bool) {
 	l.procedure.Idempotent = idempotent
 	l.receiver.Callee = &l.callees

@@ -10,14 +10,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/client"
 )
 
-// With LanesConfig.Services the callees are callers too. Each calls BackendURI before it answers a call
-// of a lane. It also runs errands: calls that overlap, so that one is always open.
+// With LanesConfig.Services, the callees also act as callers. Each calls BackendURI before it answers an invocation. It
+// also makes overlapping background calls, so that it always has a call open.
 
 // BackendURI is a roundrobin procedure that all services register and call.
 const BackendURI = "chaos.backend"
 
 const (
-	// backendLane is the first argument of its calls. The second one is the work in nanoseconds.
+	// backendLane is the first argument of each call of BackendURI, in place of a lane ID. The second argument is the
+	// call's duration in nanoseconds.
 	backendLane = 1 << 30
 	errandEvery = 50 * time.Millisecond
 	errandWork  = 200 * time.Millisecond
@@ -27,7 +28,7 @@ func callBackend(s *client.Session, work time.Duration, then client.ReceiverFunc
 	return s.Call(BackendURI, client.AppendNumbers(nil, backendLane, uint64(work)), then)
 }
 
-// openService registers the backend, and then begins with the lanes and the errands.
+// openService registers BackendURI. It then registers the lanes' procedures and starts the background calls.
 func (d *desk) openService(s *client.Session) {
 	s.Register(BackendURI, "roundrobin", client.ReceiverFunc(func(a *client.Answer) {
 		switch {
@@ -41,7 +42,8 @@ func (d *desk) openService(s *client.Session) {
 	}))
 }
 
-// yieldAfterBackend answers an invocation with the result, or with the error of the nested call.
+// yieldAfterBackend calls BackendURI, and then answers the invocation with result, or with the error of that nested
+// call.
 func yieldAfterBackend(s *client.Session, invocation wamp.ID, result uint64) {
 	callBackend(s, 0, func(a *client.Answer) {
 		if a.Lost != nil || a.Error != "" {
@@ -66,7 +68,7 @@ func (c *callee) runErrands(s *client.Session) {
 func (c *callee) errandEnded(a *client.Answer) {
 	t := &c.w.Tally
 	switch {
-	case errors.Is(a.Lost, client.ErrDismissed), a.Error == wamp.ErrUnavailable: // not executed
+	case errors.Is(a.Lost, client.ErrDismissed), a.Error == wamp.ErrUnavailable: // The call was not executed, so repeat it.
 		c.dismissed.Add(1)
 		t.repeated.Add(1)
 		return
@@ -80,7 +82,7 @@ func (c *callee) errandEnded(a *client.Answer) {
 	t.calls.Add(1)
 }
 
-// serveBackend answers a call of the backend after its work.
+// serveBackend answers a call of BackendURI after the given duration.
 func serveBackend(s *client.Session, invocation wamp.ID, work time.Duration) {
 	time.AfterFunc(work, func() { s.Yield(invocation, client.AppendNumbers(nil)) })
 }

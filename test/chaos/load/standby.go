@@ -26,7 +26,7 @@ type Standby struct {
 	callees, callers []*atomic.Pointer[client.Session]
 
 	mu       sync.Mutex
-	replicas map[uint64]string // of registrations
+	replicas map[uint64]string // the replica of each registration, by registration number
 }
 
 // StartStandby connects a callee and a caller at each replica, and returns when all have joined.
@@ -82,7 +82,7 @@ func (s *Standby) GoHome() {
 	}
 }
 
-// Leave disconnects its clients.
+// Leave disconnects the callees and callers.
 func (s *Standby) Leave() { s.leave() }
 
 type standbyCallee struct {
@@ -149,8 +149,8 @@ func (s *Standby) Active(ctx context.Context) (string, error) {
 	}
 }
 
-// TakeOver measures the time from since until each caller at the replicas in at has an answer from a callee outside the replica lost. It
-// returns the longest of these times.
+// TakeOver waits until the caller at each of the given replicas gets an answer from a callee that is not at the lost
+// replica. It returns the longest delay, measured from the time since.
 func (s *Standby) TakeOver(ctx context.Context, since time.Time, lost string, at ...string) (longest time.Duration, err error) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
@@ -174,7 +174,8 @@ func (s *Standby) TakeOver(ctx context.Context, since time.Time, lost string, at
 	return longest, err
 }
 
-// asked calls every askEvery without waiting for answers, and returns the time until a callee outside the replica lost answers.
+// asked makes a call every askEvery without waiting for answers. It returns the time until a callee answers that is not
+// at the lost replica.
 func (s *Standby) asked(ctx context.Context, session *client.Session, since time.Time, lost string) (time.Duration, error) {
 	taken := make(chan time.Duration, 1)
 	again := time.NewTicker(askEvery)

@@ -15,12 +15,12 @@ import (
 type Tally struct {
 	calls, results, lost, resent, late, twice, redelivered atomic.Int64
 	longest, longestCut, repeated                          atomic.Int64
-	// lastFailure is when the latest call ended without a result, by the clock of the world.
+	// lastFailure is when the latest call ended without a result, in nanoseconds since the run began.
 	lastFailure atomic.Int64
 
 	mu     sync.Mutex
 	errors map[string]int64
-	failed []history.Op // the first of each error
+	failed []history.Op // the first maxFailures calls that ended in each error
 	denied []history.Op
 }
 
@@ -30,8 +30,7 @@ type Report struct {
 	// connection broke before an answer.
 	Calls, Results, Lost, Unanswered int64
 	Errors                           map[string]int64
-	// Resent is how many were lost with the connection, and sent again by the caller under their number because
-	// the procedure is idempotent.
+	// Resent counts the idempotent calls that the caller sent again after losing its connection.
 	Resent int64
 	// Repeated is how many calls of services were open at GOODBYE, and were made again in the next session.
 	Repeated int64
@@ -40,7 +39,7 @@ type Report struct {
 	Twice, Redelivered int64
 	// Rotation holds the rotation violations of all lanes.
 	Rotation judge.Faults
-	// Longest is the longest wait for an answer. LongestCut is the same for callers whose own replica was in trouble.
+	// Longest is the longest wait for an answer. LongestCut is the same for callers whose own replica had a fault.
 	Longest, LongestCut time.Duration
 }
 

@@ -19,8 +19,8 @@ const Realm = "chaos"
 // Router is one replica to connect to.
 type Router = client.Router
 
-// World holds the shared state of a run: the routers, the clock, the numbers of registrations and clients, and which replicas are in
-// trouble.
+// World holds the shared state of a run: the routers, the clock, the numbers of registrations and clients, and which
+// replicas have a fault.
 type World struct {
 	Routers []Router
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)
@@ -34,8 +34,8 @@ type World struct {
 	mu       sync.Mutex
 	lanes    []*lane
 	troubles []trouble
-	over     []history.Op // troubles that have ended
-	// troubled holds when each replica's last trouble ended, or history.Never while it lasts.
+	over     []history.Op // the faults that have ended
+	// troubled holds when each replica's last fault ended, or history.Never while it lasts.
 	troubled map[string]*atomic.Int64
 	running  sync.WaitGroup
 }
@@ -44,10 +44,10 @@ type World struct {
 type trouble struct {
 	about Trouble
 	op    history.Op
-	lanes []*lane // that are told
+	lanes []*lane // the lanes that the fault was reported to
 }
 
-// tell reports the trouble to a lane whose caller is at a replica, unless that replica is not affected.
+// tell reports the fault to a lane whose caller is at the given replica, unless that replica is not affected.
 func (t *trouble) tell(l *lane, replica string) {
 	if !slices.Contains(t.about.Except, replica) && !slices.Contains(t.lanes, l) {
 		l.add(t.op)
@@ -55,7 +55,7 @@ func (t *trouble) tell(l *lane, replica string) {
 	}
 }
 
-// NewWorld starts the clock.
+// NewWorld returns the shared state of a new run, whose clock starts now.
 func NewWorld(routers []Router, dial func(ctx context.Context, network, address string) (net.Conn, error), seed uint64) *World {
 	w := &World{Routers: routers, Dial: dial, Seed: seed, began: time.Now(), troubled: map[string]*atomic.Int64{}}
 	for _, r := range routers {
@@ -75,7 +75,7 @@ func (w *World) At(t time.Time) time.Duration { return t.Sub(w.began) }
 // Now is the time since the run began.
 func (w *World) Now() time.Duration { return time.Since(w.began) }
 
-// Wait returns when all clients have left, after the contexts that they were started with ended.
+// Wait waits until all clients have disconnected. Their contexts must be canceled first.
 func (w *World) Wait() { w.running.Wait() }
 
 // from returns the routers in the order in which a client with the home router i tries them. The other routers are shuffled, so that the
@@ -88,7 +88,7 @@ func (w *World) from(i int, seed uint64) []Router {
 	return order
 }
 
-// run keeps a client connected until ctx ends. Its number is unique in the run.
+// run keeps a client connected in the background until ctx ends.
 func (w *World) run(ctx context.Context, cfg client.Config) {
 	cfg.Dial, cfg.Realm = w.Dial, Realm
 	w.running.Go(func() { client.Run(ctx, cfg) })
@@ -101,12 +101,12 @@ type Trouble struct {
 	Replica string
 	// Except lists the replicas that can still reach Replica.
 	Except []string
-	// Well is true if Replica itself is healthy, and the fault is with the replicas that cannot reach it. The trouble then applies to
-	// other replicas' lanes, but not to histories or to the calls of Replica's own clients.
+	// Well is true if Replica itself is healthy, and the fault is with the replicas that cannot reach it. The fault
+	// then applies to other replicas' lanes, but not to histories or to the calls of Replica's own clients.
 	Well bool
 }
 
-// Begin records that replicas are in trouble from now until World.Well is called.
+// Begin records that replicas may be unreachable from now until World.Well is called.
 func (w *World) Begin(all ...Trouble) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -122,8 +122,8 @@ func (w *World) Begin(all ...Trouble) {
 	}
 }
 
-// noteMove reports the troubles of another replica to a lane whose caller has moved there. A minority sends its callers to
-// the other side of a split.
+// noteMove reports the ongoing faults to a lane whose caller has moved to another replica. That happens during a split,
+// when the minority sends its clients to the other side.
 func (w *World) noteMove(l *lane, replica string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -132,7 +132,7 @@ func (w *World) noteMove(l *lane, replica string) {
 	}
 }
 
-// Well ends all trouble.
+// Well records that all faults have ended.
 func (w *World) Well() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -150,14 +150,14 @@ func (w *World) Well() {
 	w.troubles = nil
 }
 
-// Troubles are the troubles that have ended, for histories.
+// Troubles returns the faults that have ended, as operations for a history.
 func (w *World) Troubles() []history.Op {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.over)
 }
 
-// wasTroubled reports whether a replica was in trouble at some time since start.
+// wasTroubled reports whether a replica had a fault at some time since start.
 func (w *World) wasTroubled(replica string, start int64) bool {
 	until := w.troubled[replica]
 	return until != nil && until.Load() >= start && until.Load() > 0

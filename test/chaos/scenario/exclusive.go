@@ -13,11 +13,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/load"
 )
 
-// exclusivePolicies are the procedures with failover.exclusive.
+// exclusivePolicies maps the procedures that have failover.exclusive to their invocation policies.
 var exclusivePolicies = map[string]string{"exclusive.first": "first", "exclusive.single": "single"}
 
-// holders are a callee of Autobahn|JS and a caller at each replica. They stay there, so that both sides of a
-// split have calls and a callee. The number of a callee is that of its replica.
+// holders runs an Autobahn|JS callee and a caller at each replica. These clients never move to another replica, so both
+// sides of a split have calls and a callee. Each callee has the number of its replica.
 type holders struct {
 	*Run
 	callees []*autobahn.Callee
@@ -70,7 +70,7 @@ func exclusive(ctx context.Context, r *Run) error {
 	return err
 }
 
-// holderFault breaks a replica, and returns how to repair it.
+// holderFault injects a fault into a replica, and returns a function that ends the fault.
 type holderFault func(victim *lab.Replica) (repair func() error, err error)
 
 func (h *holders) split(victim *lab.Replica) (func() error, error) {

@@ -24,7 +24,7 @@ const (
 
 func calmly(ctx context.Context, r *Run) error { return sleep(ctx, time.Until(r.until)) }
 
-// kill kills the replica whose callee is the active one, restarts it, and so on.
+// kill repeatedly kills and restarts the replica that has the active callee.
 func kill(ctx context.Context, r *Run) error {
 	for !r.over() {
 		victim, err := r.active(ctx)
@@ -97,13 +97,15 @@ func stop(ctx context.Context, r *Run) error {
 			return err
 		}
 		quiet := make(chan struct{})
-		go func() { // the paused replica's clients get answers only after it resumes
+		// Pause the churn in the background: Pause waits for answers, which the stopped replica sends only after it
+		// resumes.
+		go func() {
 			defer close(quiet)
 			r.churn.Pause()
 		}()
 		since = time.Now()
 		r.meet()
-		r.note("go on %s", victim.Name)
+		r.note("resume %s", victim.Name)
 		if err := victim.Resume(); err != nil {
 			return err
 		}
@@ -167,7 +169,7 @@ func oneWay(ctx context.Context, r *Run) error {
 		r.world.Begin(load.Trouble{Replica: from.Name}, load.Trouble{Replica: to.Name})
 		r.churn.Pause()
 		r.faults.add(from, to)
-		r.note("lose what %s sends to %s", from.Name, to.Name)
+		r.note("drop the packets from %s to %s", from.Name, to.Name)
 		r.lab.Switch.Set(from.Number(), to.Number(), lab.Rule{Drop: true})
 		if err := sleep(ctx, detour); err != nil {
 			return err
@@ -236,8 +238,8 @@ func (r *Run) heal() {
 	r.lab.Heal()
 }
 
-// meet marks all replicas as possibly unreachable while they reconnect. Until they agree, only some reach each other, so a check from
-// outside cannot know which callees may be skipped.
+// meet marks all replicas as possibly unreachable while they reconnect after a fault. Links return one by one, so the
+// checks cannot know which callees may be skipped until the replicas agree.
 func (r *Run) meet() {
 	var all []load.Trouble
 	for _, replica := range r.lab.Replicas {
@@ -246,7 +248,7 @@ func (r *Run) meet() {
 	r.world.Begin(all...)
 }
 
-// sides puts n replicas on one side, and the others on the other side.
+// sides divides the replicas for a split: large has n of them, starting at index first, and small has the rest.
 func (r *Run) sides(first, n int) (large, small []*lab.Replica) {
 	for i := range r.lab.Replicas {
 		replica := r.lab.Replicas[(first+i)%len(r.lab.Replicas)]
@@ -267,7 +269,7 @@ func (r *Run) cut(large, small []*lab.Replica) time.Time {
 	return time.Now()
 }
 
-// apart tells the judges that the replicas of each side may now be unreachable from the other side.
+// apart records for the checks that the replicas of each side may now be unreachable from the other side.
 func (r *Run) apart(large, small []*lab.Replica) {
 	var all []load.Trouble
 	for _, replica := range large {
@@ -351,7 +353,7 @@ func (r *Run) healed(ctx context.Context, since time.Time) error {
 	return sleep(ctx, between)
 }
 
-// others are all replicas but one.
+// others returns all replicas except the given one.
 func (r *Run) others(not *lab.Replica) (all []*lab.Replica) {
 	for _, replica := range r.lab.Replicas {
 		if replica != not {

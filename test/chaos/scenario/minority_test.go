@@ -22,11 +22,11 @@ func TestOnlyWhatAMinorityMayDoIsLeftOut(t *testing.T) {
 	}
 	got := withoutMinority(ops)
 	if len(got) != len(ops)-1 {
-		t.Fatalf("%d of %d operations are left", len(got), len(ops))
+		t.Fatalf("%d of %d operations are left, want exactly one removed", len(got), len(ops))
 	}
 	for _, op := range got {
 		if op == ops[4] {
-			t.Error("a call to first on the smaller side, during the split, is judged")
+			t.Error("the minority's call with the policy first was kept, want it removed")
 		}
 	}
 }

@@ -15,15 +15,16 @@ import (
 // The faults in this file degrade the network without cutting it cleanly. Their scenarios need Scenario.Paths.
 
 const (
-	// longEnough is the duration of a fault after which the status must name it, if calls were affected throughout.
+	// longEnough is how long a fault must affect calls before `wamp status` is required to report it.
 	longEnough = diagnosis.HangsAfter + diagnosis.Within + 3*time.Second
-	// recoverWithin is the 8 s in which a link is replaced or relayed, with time for the calls and for a busy machine.
+	// recoverWithin is the time within which calls must succeed again. It allows 8 s to replace or relay a link, plus a
+	// margin for open calls and a busy machine.
 	recoverWithin = 12 * time.Second
 	// recurEvery is the time between two resets, outages or crashes.
 	recurEvery = 2500 * time.Millisecond
 	outage     = 1500 * time.Millisecond
 	wrongMTU   = 1400
-	// The narrow link has 2 Mbit/s, and needs four seconds for a bulky call.
+	// narrowRate limits a link to 2 Mbit/s. At that rate, a call of bulkySize bytes takes four seconds.
 	narrowRate = 250_000
 	bulkySize  = 4 * narrowRate
 )
@@ -33,11 +34,12 @@ type networkFault func(ctx context.Context, r *Run, a, b *lab.Replica, until tim
 
 // expectation holds a scenario's requirements for a networkFault beyond the guarantees.
 type expectation struct {
-	// recovers requires that no call is affected after recoverWithin. named requires that the status names the fault at its end.
+	// recovers requires that no call is affected after recoverWithin. named requires that `wamp status` reports the
+	// fault before it is repaired.
 	recovers, named bool
 }
 
-// lasting applies each fault in turn, to replicas that the seed selects.
+// lasting returns a scenario that injects each of the faults in turn, at replicas that the seed selects.
 func lasting(expect expectation, faults ...networkFault) func(context.Context, *Run) error {
 	return func(ctx context.Context, r *Run) error {
 		random := rand.New(rand.NewPCG(r.cfg.Seed, 0))
@@ -59,7 +61,7 @@ func lasting(expect expectation, faults ...networkFault) func(context.Context, *
 	}
 }
 
-// beginTrouble tells the judges that any replica may be out of reach, and returns the replicas in a random order.
+// beginTrouble records for the checks that any replica may be unreachable, and returns the replicas in a random order.
 func (r *Run) beginTrouble(random *rand.Rand) (order []*lab.Replica) {
 	r.churn.Pause()
 	for _, i := range random.Perm(len(r.lab.Replicas)) {
@@ -73,7 +75,7 @@ func (r *Run) beginTrouble(random *rand.Rand) (order []*lab.Replica) {
 func (r *Run) endTrouble(ctx context.Context) error {
 	since := time.Now()
 	r.heal()
-	// TCP repeats lost data only after a pause, in which a link can still break.
+	// Check the paths twice: TCP retransmits lost data only after a backoff, during which a link can still break.
 	if err := errors.Join(r.awaitPaths(ctx), sleep(ctx, detour), r.awaitPaths(ctx)); err != nil {
 		return err
 	}
@@ -86,7 +88,7 @@ func (r *Run) awaitPaths(ctx context.Context) error {
 	return r.paths.Await(ctx)
 }
 
-// combined kills, stops or cuts off any replica during a fault of the network. The seed selects both.
+// combined kills, pauses or cuts off a replica during a network fault. The seed selects the replicas and the faults.
 func combined(ctx context.Context, r *Run) error {
 	const minRounds = 3
 	random := rand.New(rand.NewPCG(r.cfg.Seed, 0))
@@ -141,7 +143,7 @@ func onAllPaths(rule lab.Rule) networkFault {
 	}
 }
 
-// The connections of a link, the busiest first.
+// These constants index a link's connections in the result of Switch.Connections, which lists the busiest first.
 const (
 	callsConnection = iota
 	controlConnection
@@ -152,7 +154,8 @@ const (
 	bothDirections = true
 )
 
-// connection returns a connection of the link between two replicas. It waits for a link that is still relayed.
+// connection returns a connection of the link between two replicas. If the link is relayed, it waits until the link is
+// direct.
 func (r *Run) connection(a, b *lab.Replica, which int) (lab.Connection, error) {
 	const watchFor = 500 * time.Millisecond
 	for range agreePatience / watchFor {
@@ -163,7 +166,8 @@ func (r *Run) connection(a, b *lab.Replica, which int) (lab.Connection, error) {
 	return 0, fmt.Errorf("%s and %s have no direct link with two connections", a.Name, b.Name)
 }
 
-// forget stops one connection, as a firewall does that has lost its state.
+// forget returns a fault that drops all packets of one connection, like a firewall that has lost the connection's
+// state.
 func forget(which int, both bool) networkFault {
 	return func(ctx context.Context, r *Run, a, b *lab.Replica, until time.Time) error {
 		connection, err := r.connection(a, b, which)
@@ -217,7 +221,7 @@ func crashes(ctx context.Context, r *Run, a, _ *lab.Replica, until time.Time) er
 	})
 }
 
-// narrow keeps a narrow link full, so that other calls wait behind the bulky ones.
+// narrow limits the bandwidth of a link and saturates it with large calls, so that other calls wait behind them.
 func narrow(ctx context.Context, r *Run, a, b *lab.Replica, until time.Time) error {
 	r.faults.add(a, b)
 	r.setPath(a, b, lab.Rule{Rate: narrowRate})

@@ -27,7 +27,7 @@ type Scenario struct {
 	Paths bool
 	// Healthy requires that `wamp status` blames neither a router nor a link at the end.
 	Healthy bool
-	// LinkTimeouts is that of lab.Config.
+	// LinkTimeouts overrides the linkTimeout of some replicas; see lab.Config.
 	LinkTimeouts map[int]time.Duration
 	// run injects faults until the time for faults has ended.
 	run func(ctx context.Context, r *Run) error
@@ -49,7 +49,7 @@ type Config struct {
 	Seed     uint64
 	// Rate is the target number of calls per second. 0 means unlimited.
 	Rate int
-	// Lanes is how many procedures with a caller each are called.
+	// Lanes is the number of roundrobin procedures under load. Each has one caller.
 	Lanes    int
 	LogLevel string
 }

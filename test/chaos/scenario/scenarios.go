@@ -6,14 +6,14 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/chaos/lab"
 )
 
-// All are the scenarios, in the order in which they are run.
+// All returns the scenarios in the order in which they run.
 func All() []*Scenario {
 	named := expectation{named: true}
 	survived := expectation{named: true, recovers: true}
 	return []*Scenario{
 		{Name: "calm", About: "nothing breaks", NoFailures: true, Healthy: true, run: calmly},
 		{Name: "kill", About: "kill -9 of the replica with the active callee, and a restart", run: kill},
-		{Name: "idempotent", About: "the same with idempotent: true and hold: 5s", Idempotent: true, Hold: 5 * time.Second, NoFailures: true, run: kill},
+		{Name: "idempotent", About: "kill -9 of the replica with the active callee, with idempotent: true and hold: 5s", Idempotent: true, Hold: 5 * time.Second, NoFailures: true, run: kill},
 		{Name: "rolling", About: "SIGTERM and restart of one replica after the other, hold: 5s", Hold: 5 * time.Second, NoFailures: true, Healthy: true, run: rolling},
 		{Name: "stop", About: "SIGSTOP for 1, 3 and 10 seconds", run: stop},
 		{Name: "split-2-1", About: "3 replicas split 2|1, and heal", Replicas: 3, run: split(2)},
@@ -31,7 +31,7 @@ func All() []*Scenario {
 			run: lasting(survived, forget(callsConnection, oneDirection), forget(callsConnection, bothDirections)),
 		},
 		{
-			Name: "no-control", About: "the same with its control connection", Paths: true,
+			Name: "no-control", About: "a link's control connection stops in one direction, then in both", Paths: true,
 			run: lasting(survived, forget(controlConnection, oneDirection), forget(controlConnection, bothDirections)),
 		},
 		{Name: "mtu", About: "large packets between two replicas are lost", Replicas: 3, Paths: true, run: lasting(survived, onPath(lab.Rule{MaxSize: wrongMTU}))},
@@ -40,7 +40,7 @@ func All() []*Scenario {
 		{Name: "crashes", About: "a replica is killed and restarted again and again", Paths: true, run: lasting(named, crashes)},
 		{Name: "outages", About: "a replica is cut off for 1.5 s, every 4 s", Paths: true, run: lasting(named, outages)},
 		{
-			Name: "bridged", About: "the same with linkTimeout: 4s", Replicas: 3, Paths: true, NoFailures: true,
+			Name: "bridged", About: "a replica is cut off for 1.5 s, every 4 s, with linkTimeout: 4s", Replicas: 3, Paths: true, NoFailures: true,
 			LinkTimeouts: map[int]time.Duration{0: 4 * time.Second, 1: 4 * time.Second, 2: 4 * time.Second}, run: lasting(expectation{}, outages),
 		},
 		{

@@ -53,8 +53,8 @@ func during(all []stall, at int64) bool {
 	return slices.ContainsFunc(all, func(s stall) bool { return int64(s.from) <= at && at <= int64(s.to) })
 }
 
-// excuse removes the rotation violations that happened during a stall. A router without CPU time behaves like a paused one, but the
-// judge was not told of that fault.
+// excuse removes the rotation violations that happened during a stall. A router without CPU time behaves like a paused
+// one, but the rotation check knows only the injected faults.
 func (r *Run) excuse(stalls []stall) {
 	kept := r.line.Rotation.First[:0]
 	for _, fault := range r.line.Rotation.First {

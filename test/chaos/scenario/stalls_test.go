@@ -34,6 +34,6 @@ func TestOnlyWhatHappensInAStallIsExcusedByIt(t *testing.T) {
 	}
 	r.excuse(stalls)
 	if got := r.line.Rotation; got.PassedOver != 2 || r.line.Stalled != 2 || len(got.First) != 2 || got.First[1] != at(2*time.Second) {
-		t.Errorf("%d excused, left: %+v", r.line.Stalled, got)
+		t.Errorf("%d violations were excused and %+v remain, want 2 excused and 2 remaining", r.line.Stalled, got)
 	}
 }

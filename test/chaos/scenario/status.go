@@ -38,7 +38,8 @@ func (l *faultList) get() []diagnosis.Fault {
 	return l.all
 }
 
-// runWatched runs the scenario under the rule of package diagnosis.
+// runWatched runs the scenario while package diagnosis checks that `wamp status` reports each fault that keeps
+// affecting calls.
 func (r *Run) runWatched(ctx context.Context) error {
 	stop := diagnosis.Watch(ctx, diagnosis.Harness{
 		Harmed: r.harmed,
@@ -65,7 +66,8 @@ func (r *Run) expectHealthy(ctx context.Context) {
 	r.expectStatus(ctx, func(s diagnosis.Status) error { return s.CheckHealthySince(time.Time{}) })
 }
 
-// expectNamed expects that the status points to a fault that began at a time, even if no call suffers from it at present.
+// expectNamed checks that `wamp status` reports the fault that began at the given time, even if no call is affected at
+// present.
 func (r *Run) expectNamed(ctx context.Context, began time.Time) {
 	r.expectStatus(ctx, func(s diagnosis.Status) error { return s.Since(began).CheckNames(r.faults.get()...) })
 }

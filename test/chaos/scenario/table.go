@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// columns of the table, with their width.
+// columns lists the names and widths of the result table's columns.
 var columns = []struct {
 	name  string
 	width int

@@ -76,13 +76,13 @@ func (r *Run) judgeHistories(stalls []stall) error {
 	var err error
 	troubles := r.world.Troubles()
 	for _, s := range stalls {
-		for _, replica := range r.lab.Replicas { // any replica may have considered any other lost
+		for _, replica := range r.lab.Replicas { // During a stall, any replica may have considered any other replica lost.
 			troubles = append(troubles, history.Op{Kind: history.Trouble, Replica: replica.Name, Start: int64(s.from), End: int64(s.to)})
 		}
 	}
 	for i, h := range r.churn.Histories() {
 		ops := slices.Concat(h.Ops, troubles)
-		if h.Sides != nil { // each side is whole
+		if h.Sides != nil { // Each side of a split is checked separately, and has no faults of its own.
 			ops = h.Ops
 		}
 		if r.scenario.Majority {

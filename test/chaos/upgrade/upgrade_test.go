@@ -25,7 +25,7 @@ import (
 // registration lists stay equal, the rotation stays exact, and no call fails.
 func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	testrun.Need(t, testrun.Long)
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute) // most of it to build two routers, where nothing is cached
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute) // Most of this time is for building two routers with an empty cache.
 	defer cancel()
 	repo, err := filepath.Abs("../../..")
 	if err != nil {
@@ -55,7 +55,7 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	}
 	defer l.Close()
 	if err := l.Start(ctx); err != nil {
-		t.Fatalf("three routers of the previous version: %v", err)
+		t.Fatalf("starting three routers of the previous version: %v", err)
 	}
 	var routers []load.Router
 	for _, r := range l.Replicas {
@@ -91,9 +91,9 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 			expectResumableStream(ctx, t, l, r.Address)
 		}
 		before := world.Calls()
-		for world.Calls() < before+1000 { // each mixture serves for a while
+		for world.Calls() < before+1000 { // Let each mixture of versions serve 1,000 calls.
 			if ctx.Err() != nil {
-				t.Fatalf("after stage %d there are only %d further calls", stage, world.Calls()-before)
+				t.Fatalf("after stage %d only %d more calls ended, want 1000", stage, world.Calls()-before)
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -101,14 +101,14 @@ func TestOldAndNewRoutersAreOneDealer(t *testing.T) {
 	calls.Stop()
 	report := world.Report()
 	if report.Failed() != 0 || report.Lost != 0 || report.Unanswered != 0 || report.Twice != 0 || report.Rotation.PassedOver != 0 {
-		t.Errorf("%d calls, errors %v, lost %d, unanswered %d, delivered twice %d, callees passed over %d: %v", report.Calls, report.Errors,
+		t.Errorf("want only successful calls in rotation, got %d calls, errors %v, lost %d, unanswered %d, delivered twice %d, callees passed over %d: %v", report.Calls, report.Errors,
 			report.Lost, report.Unanswered, report.Twice, report.Rotation.PassedOver, report.Rotation.First)
 	}
 	t.Logf("%d calls through six restarts", report.Calls)
 }
 
-// expectResumableStream checks that an event stream has an id before its first event. A stream that breaks without one
-// misses events.
+// expectResumableStream checks that an event stream has an id before its first event. Without an id, a client could not
+// resume a broken stream and would miss events.
 func expectResumableStream(ctx context.Context, t *testing.T, l *lab.Lab, address string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)

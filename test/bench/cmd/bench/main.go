@@ -1,5 +1,5 @@
-// Command bench compares wamp-router with nexus's router and with nats-server: the same calls, in
-// turn, by the same load generator. See `make bench`.
+// Command bench compares wamp-router with the nexus router and with nats-server. One load generator makes the same
+// calls to each server in turn. See `make bench`.
 package main
 
 import (
@@ -50,7 +50,7 @@ func run(args []string, out io.Writer) error {
 	return compete(args, out)
 }
 
-// report runs a specification in JSON, and writes the measurements in JSON.
+// report decodes a JSON specification, passes it to do, and writes the resulting measurements as JSON.
 func report[S, R any](text string, out io.Writer, do func(S) (R, error)) error {
 	var spec S
 	if err := json.Unmarshal([]byte(text), &spec); err != nil {

@@ -1,5 +1,5 @@
-// Command nexus-router serves nexus's router on RawSocket and WebSocket, as its documentation
-// shows it, to be measured beside others.
+// Command nexus-router runs the nexus router on RawSocket and WebSocket for the benchmark. It is set up as in the nexus
+// documentation.
 package main
 
 import (

@@ -22,7 +22,7 @@ var (
 // baselineAim is the highest allowed ratio of a figure to the baseline's.
 const baselineAim = 1.05
 
-// printAims prints whether the measurements meet each aim.
+// printAims prints whether the measurements meet each performance target.
 func printAims(out io.Writer, results Results) {
 	fmt.Fprintln(out, "\nAims (ratios are medians of those of each round):")
 	aim := func(met bool, format string, args ...any) {

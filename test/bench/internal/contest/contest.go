@@ -19,23 +19,23 @@ import (
 
 // Config holds the settings of a benchmark run.
 type Config struct {
-	Bin              string // folder of the programs
+	Bin              string // directory with the server executables
 	Rounds           int
 	Warmup, Duration time.Duration
-	Only             *regexp.Regexp // of the works
+	Only             *regexp.Regexp // selects the workloads by name
 	Entries          *regexp.Regexp
 	Policy           string
 	Profile          string        // folder for CPU profiles of wamp-router, if any
-	Baseline         string        // folder with another build of wamp-router that takes part, if any
-	Summary          bool          // only the works and entries of the summary
+	Baseline         string        // directory with another build of wamp-router to compare with, if any
+	Summary          bool          // measure only the workloads and servers that the summary table shows
 	Chart            string        // file for the chart of the summary, if any
-	Idle             int           // sessions of the work idle
-	Devices          int           // of the work fleet
-	LinkTimeout      time.Duration // of wamp-router
+	Idle             int           // number of sessions in the idle workload
+	Devices          int           // number of devices in the fleet workload
+	LinkTimeout      time.Duration // the linkTimeout setting of wamp-router
 	Out              io.Writer
 
-	current  Work   // the work that runs
-	busyLoad string // the load of the table neighbors that runs, or ""
+	current  Work   // the workload that is being measured
+	busyLoad string // the background load while the neighbors workload runs, or ""
 }
 
 // Results are the reports of all rounds; Idle, Fleet and Clients are nil when they were not
@@ -44,10 +44,10 @@ type Results struct {
 	Works   map[Work]map[Entry][]*load.Report
 	Idle    map[idler]*load.IdleReport
 	Fleet   fleetResults
-	Clients map[Work]map[string][]*load.Report // by library
+	Clients map[Work]map[string][]*load.Report // reports by workload and client library
 }
 
-// Run runs the selected workloads, prints a table for each, and reports whether the aims are met.
+// Run runs the selected workloads, prints a table for each, and reports whether the performance targets are met.
 func Run(ctx context.Context, cfg Config) error {
 	results := Results{Works: map[Work]map[Entry][]*load.Report{}}
 	for _, listed := range Works {
@@ -84,7 +84,8 @@ func Run(ctx context.Context, cfg Config) error {
 			return fmt.Errorf("fleet: %w", err)
 		}
 	}
-	if cfg.Only.String() != "" && cfg.Only.MatchString("million") { // only by name, since it needs 5 GiB of memory
+	// The million workload runs only if it is selected explicitly, because it needs 5 GiB of memory.
+	if cfg.Only.String() != "" && cfg.Only.MatchString("million") {
 		if err := cfg.million(ctx); err != nil {
 			return fmt.Errorf("million: %w", err)
 		}
@@ -203,7 +204,7 @@ func (cfg Config) round(ctx context.Context, w Work, e Entry, s *set, profile st
 	return report, nil
 }
 
-// generate runs a load generator, a process of its own, and reads its report.
+// generate runs the load generator in a separate process, and reads its report.
 func generate(ctx context.Context, spec, report any, kind string) error {
 	self, err := os.Executable()
 	if err != nil {

@@ -15,12 +15,12 @@ import (
 // fleetResults are the reports of each round, by server.
 type fleetResults map[string][]*load.FleetReport
 
-// fleetFigure is a row of the table.
+// fleetFigure is a row of the fleet workload's result table.
 type fleetFigure struct {
 	name, format string
 	of           func(*load.FleetReport) float64
 	perDevice    bool
-	aim          float64 // the highest allowed ratio to nats-server; 0 without an aim
+	aim          float64 // the highest allowed ratio to nats-server; 0 if there is no target
 }
 
 var fleetFigures = []fleetFigure{
@@ -102,7 +102,8 @@ func (cfg Config) fleet(ctx context.Context) (fleetResults, error) {
 	return results, nil
 }
 
-// fleetProfileSeconds covers the time in which the devices connect, and ends before a server is killed.
+// fleetProfileSeconds is the duration of the CPU profile. It covers the time in which the devices connect, and ends
+// before a server is killed.
 const fleetProfileSeconds = 12
 
 func (cfg Config) fleetRound(ctx context.Context, server string, profile bool) (_ *load.FleetReport, err error) {

@@ -27,7 +27,7 @@ const (
 	httpBody        = `["0123456789abc"]`
 )
 
-// nginxPath returns where nginx is, in the folder of the programs or in PATH. It is empty without one.
+// nginxPath returns the path of nginx in cfg.Bin or in PATH, or "" if nginx is not installed.
 func (cfg Config) nginxPath() string {
 	for _, name := range []string{filepath.Join(cfg.Bin, "nginx"), "nginx"} {
 		if path, err := exec.LookPath(name); err == nil {

@@ -14,14 +14,14 @@ import (
 
 const (
 	idleHold = 20 * time.Second
-	idleBusy = 0.02 // of one processor
+	idleBusy = 0.02 // target for the CPU use with idle sessions, as a fraction of one processor
 )
 
-// idler is a router that holds idle sessions.
+// idler is a router configuration that is measured with idle sessions.
 type idler struct {
 	server string
 	tls    bool
-	limit  float64 // KiB of a session; 0 without an aim
+	limit  float64 // target for the memory of a session, in KiB; 0 if there is none
 }
 
 var idlers = []idler{{Ours, false, 6}, {Ours, true, 15}, {NoLoop, false, 0}, {NoLoop, true, 0}}

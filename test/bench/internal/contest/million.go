@@ -19,17 +19,18 @@ import (
 )
 
 const (
-	// millionDevices have a million registrations. With devicesPerSession, a round needs 17,000 file descriptors.
+	// millionDevices is the number of devices that make a million registrations. Devices share sessions, so that a
+	// round needs only 17,000 file descriptors.
 	millionDevices    = 100_000
 	devicesPerSession = 8
 	// millionRest is the time in which routers collect garbage and return free memory.
 	millionRest = 12 * time.Second
-	// millionPatience bounds a take-over and a restart.
+	// millionPatience is the timeout for a takeover or a restart.
 	millionPatience = 5 * time.Minute
 	scrapes         = 10
 )
 
-// millionReport has the figures of one round. Memory is that of the router that has the most.
+// millionReport holds the measurements of one round. The memory figures are the maximum over the routers.
 type millionReport struct {
 	memory, peak            int64
 	scrape, takeOver, ready time.Duration
@@ -37,7 +38,8 @@ type millionReport struct {
 	brokenLinks int
 }
 
-// million is the fleet with a million registrations. It prints one row for each round, and fails if a router exits.
+// million runs the fleet workload with a million registrations. It prints one row for each round, and fails if a router
+// exits.
 func (cfg Config) million(ctx context.Context) error {
 	fmt.Fprintf(cfg.Out, "\nmillion: %d devices with 10 procedures and 3 topics each, %d in a session; linkTimeout: %v\n\n",
 		millionDevices, devicesPerSession, cfg.LinkTimeout)
@@ -74,7 +76,7 @@ func (cfg Config) millionRound(ctx context.Context, server string) (r millionRep
 	addresses := s.address[wire.RawJSON]
 	devices := load.NewSharedSessions(millionDevices/devicesPerSession, devicesPerSession)
 	defer devices.Close()
-	defer s.kill() // a drain of this fleet would only prolong the run
+	defer s.kill() // Kill the routers, because draining so many devices would only prolong the run.
 	if err := devices.Connect(0, 1, addresses); err != nil {
 		return r, err
 	}

@@ -23,7 +23,8 @@ const (
 	quietTimeout   = 10 * time.Second
 )
 
-// neighborRealms returns the documents of the busy realm and the quiet one. Only replays have a history.
+// neighborRealms returns the documents of the busy realm and the quiet one. The busy realm has an event history only
+// for the load Replays.
 func neighborRealms(busyLoad string) string {
 	const realm = `---
 apiVersion: wamp-operator.io/v1alpha1
@@ -42,9 +43,9 @@ spec:
 	return documents
 }
 
-// neighborRounds has a figure for each round, in milliseconds.
+// neighborRounds holds the measurements of the neighbors workload in milliseconds, one for each round.
 type neighborRounds struct {
-	during, before []float64 // the slowest quiet call
+	during, before []float64 // latency of the quiet realm's slowest call, during and before the load
 	burst          []float64 // the duration of the load
 }
 
@@ -73,7 +74,7 @@ func (cfg Config) neighbors(ctx context.Context) error {
 	return nil
 }
 
-// neighborRound starts two servers, and makes quiet calls while another process runs the busy load.
+// neighborRound starts two servers, and makes calls in the quiet realm while another process runs the busy load.
 func (cfg Config) neighborRound(ctx context.Context, server string, rounds *neighborRounds) error {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
@@ -156,7 +157,8 @@ func connectQuietWAMP(ctx context.Context, s *set) (func() error, error) {
 	}, err
 }
 
-// connectQuietNATS is connectQuietWAMP for nats-server. The clients use the account of the load, and so its route.
+// connectQuietNATS is like connectQuietWAMP, for nats-server. Its clients use the same NATS account as the busy load,
+// so they share its route between the servers.
 func connectQuietNATS(ctx context.Context, s *set) (func() error, error) {
 	var clients []*natsclient.Conn
 	for _, address := range s.address[wire.NATS] {
@@ -167,7 +169,8 @@ func connectQuietNATS(ctx context.Context, s *set) (func() error, error) {
 		context.AfterFunc(ctx, c.Close)
 		clients = append(clients, c)
 	}
-	_, err := clients[1].Subscribe(quietProcedure, func(m *natsclient.Msg) { _ = m.Respond(nil) }) // the caller notices a failure
+	// If Respond fails, the caller's request times out and reports that.
+	_, err := clients[1].Subscribe(quietProcedure, func(m *natsclient.Msg) { _ = m.Respond(nil) })
 	return func() error {
 		_, err := clients[0].Request(quietProcedure, nil, quietTimeout)
 		return err

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// overloadWarmup lets a backlog grow to the calls' timeout, also at the smallest overload.
+	// overloadWarmup is long enough for the waiting time to reach the calls' timeout, even at the smallest overload.
 	overloadWarmup = 6 * poolTimeout
 	// overloadWindow is how long the successful calls are counted.
 	overloadWindow = 5 * time.Second
@@ -24,7 +24,7 @@ const (
 // overloads are the offered loads, as multiples of the pool's capacity.
 var overloads = []float64{0.5, 1.2, 1.5, 2, 5, 10}
 
-// balancer is a column of the table, and a line of the chart.
+// balancer is one of the compared load balancers, with its results.
 type balancer struct {
 	name  string
 	style string // attributes of the line in SVG
@@ -69,7 +69,8 @@ func (cfg Config) overload(ctx context.Context) error {
 	return os.WriteFile(filepath.Join(filepath.Dir(cfg.Chart), "overload.svg"), []byte(overloadChart(balancers)), 0o644)
 }
 
-// measureOverloads fills in the shares. The workers only sleep, so all balancers are measured at the same time.
+// measureOverloads measures the share of successful calls for each balancer and load. The workers only sleep, so all
+// balancers are measured at the same time.
 func measureOverloads(ctx context.Context, balancers []*balancer) (err error) {
 	root, err := os.MkdirTemp("", "bench")
 	if err != nil {
@@ -116,7 +117,7 @@ func (p *pool) offer(load float64) float64 {
 	return 100 * float64(g.Latencies().Count-before) / (capacity * time.Since(began).Seconds())
 }
 
-// overloadChart returns a line for each balancer in SVG.
+// overloadChart returns an SVG chart with one line for each balancer.
 func overloadChart(balancers []*balancer) string {
 	const left, bottom, step, perPercent = 70, 260, 90, 2
 	right := left + step*(len(overloads)-1)

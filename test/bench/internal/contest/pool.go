@@ -21,7 +21,7 @@ const (
 	poolCallers = 9
 	poolWork    = 100 * time.Millisecond // the duration of a call
 	poolWait    = 500 * time.Millisecond // the longest wait for a worker
-	poolTimeout = time.Second            // of a call
+	poolTimeout = time.Second            // the timeout of a call
 )
 
 // worker does one call at a time. Like most handlers, it finishes a call whose caller has given up.
@@ -42,7 +42,7 @@ func (w *worker) work(ctx context.Context) {
 	}
 }
 
-// dropBacklog lets a measurement begin with an idle worker.
+// dropBacklog resets the worker to idle, so that a measurement is not affected by the previous one.
 func (w *worker) dropBacklog() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -65,7 +65,7 @@ func (p *pool) stop() {
 }
 
 // behindRouters returns a function that spreads the workers and callers of a pool over three routers.
-// more has further fields of the WampProcedure.
+// The parameter more holds additional YAML fields of the WampProcedure.
 func (cfg Config) behindRouters(policy, more string) func(context.Context, string, *pool) error {
 	cfg.Policy = policy
 	cfg.current = Work{Setting: fmt.Sprintf("%s, timeout: %v%s", oneAtATime, poolTimeout, more)}

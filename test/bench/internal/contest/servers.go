@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// The names of the compared servers, as they appear in the tables.
+// These constants name the compared servers in the tables.
 const (
 	Ours        = "wamp-router"
 	NoLoop      = "no event loop"     // wamp-router with eventLoop: Disabled
@@ -31,18 +31,18 @@ const (
 	Relay       = "bare relay"
 )
 
-// set is the processes of one server or cluster under test.
+// set holds the processes of one server or cluster under test.
 type set struct {
 	servers     []*process.Server
 	pids        []int
-	policy      string // of the procedure that is called
+	policy      string // invocation policy of the called procedure
 	work        Work
-	busyLoad    string // see Config
+	busyLoad    string // see Config.busyLoad
 	unencrypted bool   // the routers have no cluster key
 	linkTimeout time.Duration
 	// address holds each replica's address, by protocol.
 	address map[wire.Protocol][]string
-	admin   []string // of wamp-router
+	admin   []string // admin addresses; set only for wamp-router
 }
 
 func (s *set) add(p *process.Server, err error) error {
@@ -58,7 +58,8 @@ func (s *set) stop() {
 	}
 }
 
-// starter starts replicas of one kind of server. dir is for files, bin has the programs.
+// starter starts the replicas of one kind of server. bin is the directory of the executables, and dir receives
+// configurations and logs.
 type starter func(ctx context.Context, bin, dir string, replicas int, s *set) error
 
 var starters = map[string]starter{
@@ -124,7 +125,7 @@ func startNoLoop(ctx context.Context, bin, dir string, replicas int, s *set) err
 	return startRouters(ctx, bin, dir, replicas, noLoop, s)
 }
 
-// startRouters is like startOurs, but adds more to the routers' configuration.
+// startRouters is like startOurs, but appends the YAML text in more to the routers' configuration.
 func startRouters(ctx context.Context, bin, dir string, replicas int, more string, s *set) error {
 	ports, err := process.FreePorts(4 * replicas)
 	if err != nil {
@@ -147,7 +148,8 @@ func startRouters(ctx context.Context, bin, dir string, replicas int, more strin
 			return err
 		}
 	}
-	if s.work.Bulk > 0 { // as in a pod without a CPU limit, also when GOMAXPROCS imitates a large node
+	// Force the event loop on, as in a pod without a CPU limit, even if GOMAXPROCS is raised to imitate a large node.
+	if s.work.Bulk > 0 {
 		more += "eventLoop: Enabled\n"
 	}
 	if s.work.secure() {
@@ -192,7 +194,7 @@ drainTimeout: 1s
 
 func loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 
-// get fetches a URL and writes the body to to.
+// get fetches a URL, and copies the body to the writer if that is not nil.
 func get(url string, to io.Writer) (err error) {
 	client := http.Client{Timeout: time.Minute}
 	answer, err := client.Get(url)
@@ -266,7 +268,8 @@ func startNATS(ctx context.Context, bin, dir string, replicas int, s *set) error
 			return err
 		}
 	}
-	// Without routes, each server would pass its calls to its own callee, and nothing would fail.
+	// Wait for the routes. Without them, each server would pass calls to its own callee, and the measurement would be
+	// wrong without any error.
 	for _, server := range s.servers {
 		routed := func() bool { return replicas == 1 || bytes.Contains(server.Log(), []byte("Route connection created")) }
 		if err := server.Await(ctx, "connect its routes", routed); err != nil {

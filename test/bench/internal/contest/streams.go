@@ -33,7 +33,7 @@ const (
 type streamLoad struct {
 	name           string
 	streams, items int
-	pause          time.Duration // after each item
+	pause          time.Duration // delay after each item
 }
 
 var streamLoads = []streamLoad{
@@ -117,7 +117,7 @@ func generateItems(ctx context.Context, call *client.Invocation) (any, error) {
 	return nil, ctx.Err()
 }
 
-// itemCost returns the router's CPU time for an item in microseconds, with its share of the stream's beginning.
+// itemCost returns the router's CPU time per item in microseconds. That includes the cost of opening the streams.
 func (l streamLoad) itemCost(ctx context.Context, s *set, open streamOpener) (float64, error) {
 	before := process.CPU(s.pids...)
 	failures := make([]error, l.streams)

@@ -21,8 +21,8 @@ func inSummary(w Work, e Entry) bool {
 // bar is a row of the chart.
 type bar struct {
 	label string
-	share float64 // of nats-server's CPU time
-	value string  // the share as the table has it
+	share float64 // CPU time as a fraction of nats-server's
+	value string  // share, formatted as in the table
 }
 
 // summarize prints the tables of docs/performance.md, and draws its chart.
@@ -55,7 +55,7 @@ func (cfg Config) summarize(results Results) error {
 	return os.WriteFile(cfg.Chart, []byte(chart(bars)), 0o644)
 }
 
-// rowName returns the name of a work in the summary.
+// rowName returns the name of a workload in the summary.
 func (cfg Config) rowName(w Work, e Entry) string {
 	name := fmt.Sprintf("calls, %s, %dx%d", cmp.Or(w.Policy, cfg.Policy), w.Callers, w.InFlight)
 	if w.Events {
@@ -86,7 +86,7 @@ func printLatencies(out io.Writer, reports map[Entry][]*load.Report) {
 	}
 }
 
-// chart returns the bars in SVG. Those beyond the scale end in an arrowhead.
+// chart returns an SVG bar chart. A bar that exceeds the scale ends in an arrowhead.
 func chart(bars []bar) string {
 	const left, top, row, unit, scale = 470, 56, 24, 160, 2.0
 	bottom := top + row*len(bars)

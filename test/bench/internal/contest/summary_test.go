@@ -11,7 +11,7 @@ import (
 )
 
 func TestSummaryComparesLikeWithLike(t *testing.T) {
-	// Each server has a time of its own, so a ratio shows which one was compared.
+	// Give each server a different CPU time, so that each ratio shows which servers were compared.
 	perCall := map[string]time.Duration{Ours: 10 * time.Microsecond, NATS: 20 * time.Microsecond, Queue: 40 * time.Microsecond, Nexus: 100 * time.Microsecond}
 	results := Results{Works: map[Work]map[Entry][]*load.Report{}}
 	for _, w := range []Work{one, saturatedPool(10)} {
@@ -61,7 +61,7 @@ func TestFleetTable(t *testing.T) {
 	}
 }
 
-// A server that refuses calls under load must not seem to have a short tail.
+// The latency table shows failed calls, so that a server cannot get a low tail latency unnoticed by refusing calls.
 func TestSteadyRowsShowFailedCalls(t *testing.T) {
 	w := steadyWorks[0]
 	const ms = time.Millisecond

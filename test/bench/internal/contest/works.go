@@ -11,14 +11,14 @@ type Work struct {
 	Callers, InFlight, Callees int
 	wire.Payload
 	Events bool
-	Policy string // empty for that of the Config
+	Policy string // invocation policy; if empty, Config.Policy applies
 	// Setting, if set, is a further field of the WampProcedure, in YAML.
 	Setting string
 	// Service declares the procedure in a WampService.
 	Service bool
-	// Rate and Bulk are set in the works of steady.go.
+	// Rate and Bulk are set only in steadyWorks; see load.Spec.
 	Rate, Bulk int
-	// Only, if set, is the one entry of wamp-router that does the work.
+	// Only, if set, is the only configuration of wamp-router that runs this workload.
 	Only Entry
 }
 
@@ -55,8 +55,8 @@ func (w Work) String() string {
 // secure reports whether clients connect with TLS.
 func (w Work) secure() bool { return w.Only.Protocol == wire.SecureWeb }
 
-// activeCallees returns how many callees get calls under a policy. A queue group has no standby, so nats-server gets only these.
-// With more, it would spread the calls, and could join fewer of them in one write.
+// activeCallees returns how many callees get calls under a policy. nats-server is measured with only that many, because
+// a queue group has no standby. It would spread the calls over all callees, and so batch fewer in each write.
 func (w Work) activeCallees(policy string) int {
 	if !w.Events && (policy == "first" || policy == "last") {
 		return 1
@@ -75,7 +75,7 @@ func rotation(callers, inFlight, records int, p wire.Protocol, replicas int) Wor
 	}
 }
 
-// service returns a work for a WampService with an instance at each of three routers.
+// service returns a workload for a WampService with an instance at each of three routers.
 func service(callers, inFlight int, policy string, p wire.Protocol) Work {
 	return Work{
 		Callers: callers, InFlight: inFlight, Callees: 3, Payload: wire.Payload{Records: 2},
@@ -86,7 +86,7 @@ func service(callers, inFlight int, policy string, p wire.Protocol) Work {
 // oneAtATime is the setting with which a callee gets its next call when it has answered the last one.
 const oneAtATime = "concurrency: 1"
 
-// saturatedPool returns a work in which every worker is busy and calls wait.
+// saturatedPool returns a workload in which every worker is busy and calls wait.
 func saturatedPool(workers int) Work {
 	return Work{
 		Callers: 8, InFlight: 256, Callees: workers, Payload: wire.Payload{Records: 1},
@@ -115,7 +115,7 @@ var (
 var Works = []struct {
 	Work
 	aim     float64
-	summary bool // it is a row of the summary
+	summary bool // whether the summary table shows this workload
 }{
 	{one, 0.7, true}, {calls(1, 1, 1, 1<<10), 0, false}, {calls(1, 1, 1, 64<<10), 0, false},
 	{many, 0.36, true}, {calls(8, 16, 4, 1<<10), 0, false}, {large, 0, true},
@@ -160,8 +160,8 @@ func (e Entry) String() string {
 	return name
 }
 
-// counterpart returns the nats-server that does the same work as e, and reports whether there is one. A queue group
-// has no limit for a member, and nats-server converts no payload.
+// counterpart returns the nats-server configuration to compare with e, and reports whether there is one. A concurrency
+// limit needs JetStream, because queue groups have none. Payload conversion has no counterpart.
 func (w Work) counterpart(e Entry) (other Entry, exists bool) {
 	switch {
 	case w.Only.Protocol == wire.Converted:

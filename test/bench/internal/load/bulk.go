@@ -10,11 +10,11 @@ import (
 // bulkBurst is the number of events in one write.
 const bulkBurst = 2000
 
-// bulk has the clients of Spec.Bulk. They write prepared bytes from goroutines of their own, so they do not delay the
-// generator's loop, and cost little beside the server.
+// bulk holds the publishers that Spec.Bulk asks for. Each writes prepared bytes from its own goroutine, so it does not
+// delay the generator's event loop and uses little CPU.
 type bulk struct {
 	sockets []*os.File
-	ended   chan error // one for each socket
+	ended   chan error // receives one result for each socket
 	events  atomic.Uint64
 }
 
@@ -54,7 +54,7 @@ func (b *bulk) publish(socket *os.File, burst []byte) error {
 	}
 }
 
-// stop ends the clients. It fails if the server has dropped one.
+// stop closes the publishers. It returns an error if the server has disconnected any of them.
 func (b *bulk) stop() (err error) {
 	for _, socket := range b.sockets {
 		err = errors.Join(err, socket.Close(), <-b.ended)

@@ -35,7 +35,7 @@ type caller struct {
 	g     *generator
 	codec wire.Codec
 	conn  *loop.Conn
-	last  uint64 // id
+	last  uint64 // request ID of the last call
 	open  int    // calls without an answer
 	// sent holds the start time of each open call, indexed by its id modulo the length. 0 means that no call is open there.
 	sent []int64

@@ -8,13 +8,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// publisher sends the next burst of events when every subscriber has the last one.
+// publisher sends the next burst of events when every subscriber has received the previous burst.
 type publisher struct {
 	g       *generator
 	codec   wire.Codec
 	conn    *loop.Conn
-	last    uint64 // id
-	missing int    // deliveries of the burst
+	last    uint64 // request ID of the last publication
+	missing int    // deliveries of the current burst that have not arrived
 	sent    int64
 }
 

@@ -17,17 +17,18 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// FleetSpec asks for devices with ten procedures and three topics each, at three servers of which the last is killed.
+// FleetSpec describes a load of devices, each with ten procedures and three topics. They connect to three servers, and
+// then the last server is killed.
 type FleetSpec struct {
 	Protocol  wire.Protocol // RawJSON or NATS
 	Addresses []string
-	Servers   []int // processes
+	Servers   []int // process IDs
 	Devices   int
 }
 
 // FleetReport holds the fleet's total cost on all servers. CPU times include deferred work, such as garbage collection.
 type FleetReport struct {
-	Connect time.Duration // CPU time
+	Connect time.Duration // the servers' CPU time until all devices are connected
 	Memory  int64
 	// Lost is the CPU time of the remaining servers, until the devices of the killed one are back.
 	Lost time.Duration
@@ -40,7 +41,7 @@ const (
 	deviceTopics     = 3
 	// connecting is how many devices connect at a time.
 	connecting = 60
-	// afterKill is the time in which servers notice a loss.
+	// afterKill is the time that the servers get to notice the loss of a peer.
 	afterKill = 2 * time.Second
 	// restSeconds is the time after the last answer in which servers collect garbage and return free memory.
 	restSeconds = 12
@@ -105,8 +106,8 @@ func (s *SharedSessions) Close() {
 	}
 }
 
-// cpuThroughRest waits for the servers to finish deferred work, and returns their CPU time minus their idle consumption during that
-// wait.
+// cpuThroughRest waits for the servers to finish deferred work. It returns their total CPU time, minus what idle
+// servers would have used during that wait.
 func cpuThroughRest(servers []int) time.Duration {
 	cpu := process.CPU(servers...)
 	seconds := make([]time.Duration, restSeconds)
@@ -119,8 +120,8 @@ func cpuThroughRest(servers []int) time.Duration {
 	return cpu - idleTime(seconds)
 }
 
-// idleTime estimates the idle consumption within the CPU times of equal intervals. Deferred work fills less than half of the intervals,
-// so the median interval is an idle one.
+// idleTime takes the CPU times of equally long intervals, and estimates how much of their sum an idle server would have
+// used. Deferred work affects less than half of the intervals, so the median interval is an idle one.
 func idleTime(intervals []time.Duration) time.Duration {
 	sorted := slices.Sorted(slices.Values(intervals))
 	return sorted[(len(sorted)-1)/2] * time.Duration(len(sorted))
@@ -174,7 +175,7 @@ func (f *fleet) device(i int, address string) (net.Conn, error) {
 	return conn, setUpWAMP(conn, names)
 }
 
-// setUpWAMP registers the procedures among the names, and subscribes to the others.
+// setUpWAMP registers the names that are procedures, and subscribes to the names that are topics.
 func setUpWAMP(conn net.Conn, names []string) error {
 	in := bufio.NewReader(conn)
 	frame := func(out []byte, format string, args ...any) []byte {

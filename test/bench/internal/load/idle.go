@@ -20,8 +20,8 @@ type IdleSpec struct {
 	Address  string
 	Sessions int
 	Hold     time.Duration
-	Server   int // process
-	// Certificate is that of a server with TLS, in PEM.
+	Server   int // process ID
+	// Certificate is the server's certificate in PEM, or nil without TLS.
 	Certificate []byte
 }
 
@@ -29,9 +29,9 @@ type IdleSpec struct {
 type IdleReport struct {
 	Sessions int
 	Joining  time.Duration
-	Before   int64 // bytes of the server in memory
+	Before   int64 // the server's resident memory before the sessions join, in bytes
 	After    int64
-	Busy     float64 // the part of one processor that the server took while they were held
+	Busy     float64 // the server's CPU use with the idle sessions, as a fraction of one processor
 }
 
 // settle is how long the server may take to clear up after the sessions joined.
@@ -74,7 +74,7 @@ func Idle(spec IdleSpec) (*IdleReport, error) {
 }
 
 // joinIdle opens a session that lasts as long as the process. The generator's loop has no TLS, so
-// router/client holds those sessions.
+// router/client holds the sessions that use TLS.
 func (g *generator) joinIdle(i int, spec IdleSpec) error {
 	if spec.Certificate != nil {
 		roots := x509.NewCertPool()

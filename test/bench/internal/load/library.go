@@ -19,7 +19,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// The client libraries that are compared.
+// These constants name the compared client libraries.
 const (
 	// Call is router/client with a goroutine for each call in flight. Go is the same client without those goroutines.
 	Call  = "router/client, Call"
@@ -37,7 +37,7 @@ type LibrarySpec struct {
 // libraryConn is a connection of a library.
 type libraryConn interface {
 	serve(policy string) error
-	// lane adds a lane to g that calls with text and expects it back.
+	// lane adds one sequence of calls to g. Each call sends text and expects it as the result.
 	lane(g *loadgen.Generator, text string)
 	close()
 }
@@ -176,7 +176,7 @@ func RunLibrary(spec LibrarySpec) (*Report, error) {
 	return Measure(&g, spec.Warmup, spec.Duration, spec.Servers), nil
 }
 
-// Measure measures a running generator after a warm-up, and stops it. All its failures count.
+// Measure measures a running generator after a warm-up, and stops it. The report includes the failures during the warm-up.
 func Measure(g *loadgen.Generator, warmup, duration time.Duration, servers []int) *Report {
 	time.Sleep(warmup)
 	before, own, since, warm := process.CPU(servers...), process.Own(), time.Now(), g.Latencies()

@@ -18,17 +18,17 @@ import (
 type Spec struct {
 	Protocol wire.Protocol
 	Policy   string
-	// CallerAddress and CalleeAddress are those of two replicas, or the same.
+	// CallerAddress and CalleeAddress are the servers to which callers and callees connect. They may be equal.
 	CallerAddress, CalleeAddress string
 	Callers, InFlight, Callees   int
 	Size                         int // bytes of a payload
-	Records                      int // of a payload, in place of Size
-	// Spread, if set, are the addresses that callers and callees take in turn.
+	Records                      int // number of records in a payload; replaces Size if set
+	// Spread, if set, lists server addresses over which callers and callees are spread evenly.
 	Spread []string
 	// Events makes the callees subscribers. One publisher sends bursts of InFlight events, and each delivery
 	// counts as a call.
 	Events bool
-	// Rate is how many calls a second each caller makes, whether they are answered or not; 0: each
+	// Rate is how many calls a second each caller makes, whether they are answered or not. If it is 0, each caller
 	// keeps InFlight calls in flight.
 	Rate int
 	// Bulk is the number of further clients that publish as fast as the server reads, to a topic without subscribers.
@@ -46,9 +46,9 @@ type Report struct {
 	P50, P99      time.Duration
 	P999          time.Duration
 	ServerCPU     time.Duration
-	ServerWrites  uint64 // system calls
+	ServerWrites  uint64 // number of write system calls
 	GeneratorCPU  time.Duration
-	GeneratorBusy float64 // the part of the time for which the generator's thread ran
+	GeneratorBusy float64 // the generator's CPU use, as a fraction of one processor
 	// ActiveCallees is the number of callees that got a call.
 	ActiveCallees int
 	// BulkEvents is the number of events that the clients of Spec.Bulk have sent.
@@ -210,8 +210,8 @@ func (g *generator) connect() error {
 	return nil
 }
 
-// spreadAddress returns the address of client n, where the callees are numbered first. Callers begin again at the first
-// address, so that a server without standbys has as many callers beside its active callee.
+// spreadAddress returns the server address of client n. Callees are numbered before callers. The callers start again at
+// the first address, so that their placement does not depend on the number of standbys.
 func (s *Spec) spreadAddress(n int) string {
 	if n >= s.Callees {
 		n -= s.Callees

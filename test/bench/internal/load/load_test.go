@@ -19,9 +19,9 @@ func TestStandbysDoNotMoveCallers(t *testing.T) {
 
 func TestLateWorkIsNotIdleTime(t *testing.T) {
 	for name, intervals := range map[string][]time.Duration{
-		"no work":           {10, 10, 10, 10, 10, 10},
-		"work at first":     {900, 400, 10, 10, 10, 10},
-		"a late collection": {900, 10, 10, 10, 10, 700},
+		"no deferred work":                        {10, 10, 10, 10, 10, 10},
+		"deferred work in the first intervals":    {900, 400, 10, 10, 10, 10},
+		"garbage collection in the last interval": {900, 10, 10, 10, 10, 700},
 	} {
 		if got := idleTime(intervals); got != 60 {
 			t.Errorf("%s: the idle time is %d, want 60", name, got)

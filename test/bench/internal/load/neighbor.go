@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// The loads of a busy realm, as the table names them.
+// These constants name the loads of the busy realm in the table.
 const (
 	Replays          = "100 subscribers resume 3,000 events"
 	LargeResults     = "8 JSON callers fetch 1 MB each from a MessagePack callee"
@@ -22,9 +22,9 @@ const (
 const (
 	// MissedEvents is how many events each subscriber of Replays has missed.
 	MissedEvents = 3000
-	// ReceiversTag marks the nats-server that stores them.
+	// ReceiversTag is the placement tag of the nats-server that stores the missed events.
 	ReceiversTag = "receivers"
-	// Lull is for how long the servers have no load before a burst.
+	// Lull is how long the servers are idle before a burst.
 	Lull = 300 * time.Millisecond
 )
 
@@ -51,7 +51,7 @@ func Neighbor(spec NeighborSpec) (*NeighborReport, error) {
 	if err != nil {
 		return nil, err
 	}
-	time.Sleep(2 * Lull) // the servers finish the preparation in the first half
+	time.Sleep(2 * Lull) // Allow one Lull for the servers to finish the setup, and one for them to be idle.
 	began := time.Now()
 	failures := make([]error, len(tasks))
 	var clients sync.WaitGroup
@@ -62,10 +62,10 @@ func Neighbor(spec NeighborSpec) (*NeighborReport, error) {
 	return &NeighborReport{Began: began, Ended: time.Now()}, errors.Join(failures...)
 }
 
-// task is the part of one client in a burst.
+// task is the work of one client during a burst.
 type task func() error
 
-// connect returns one sender and a number of receivers. With nats-server, they use the counterparts of the protocols.
+// connect returns one sender and a number of receivers. With nats-server, they use the equivalent NATS protocols.
 func (s NeighborSpec) connect(from, to wire.Protocol, receivers int, payload wire.Payload) (*wire.Conn, []*wire.Conn, error) {
 	var all []*wire.Conn
 	for n := range 1 + receivers {
@@ -171,7 +171,7 @@ func answerWith(callee *wire.Conn, result []byte, calls int) error {
 	return nil
 }
 
-// replays has a publisher go on with 50 events a second while the subscribers resume.
+// replays prepares the load Replays: subscribers catch up on missed events while a publisher sends 50 more each second.
 func (s NeighborSpec) replays() ([]task, error) {
 	publisher, subscribers, err := s.connect(wire.RawJSON, wire.RawJSON, 100, wire.Payload{Records: 1})
 	if err != nil {
@@ -212,7 +212,7 @@ type resumer func(subscriber *wire.Conn, index int) error
 
 var positionDetail = regexp.MustCompile(`"_position":"([^"]+)"`)
 
-// follow subscribes from a position, and returns that of the start notice.
+// follow subscribes from a position in the event history, and returns the position in the router's start notice.
 func follow(subscriber *wire.Conn, position string) (string, error) {
 	if err := subscriber.Ask(wire.Resume(position)); err != nil {
 		return "", err
@@ -256,7 +256,8 @@ func (s NeighborSpec) createConsumers(count int) (resumer, error) {
 		Name: "history", Subjects: []string{wire.Topic}, Storage: nats.MemoryStorage, Placement: &nats.Placement{Tags: []string{ReceiversTag}},
 	}
 	_, err = js.AddStream(stream)
-	for end := time.Now().Add(20 * time.Second); err != nil && time.Now().Before(end); { // the servers elect a leader first
+	// Retry, because AddStream fails until the servers have elected a leader.
+	for end := time.Now().Add(20 * time.Second); err != nil && time.Now().Before(end); {
 		time.Sleep(100 * time.Millisecond)
 		_, err = js.AddStream(stream)
 	}

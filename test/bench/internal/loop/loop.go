@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-const chunk = 256 << 10 // bytes of a read at most
+const chunk = 256 << 10 // the maximum size of one read, in bytes
 
 // Handler processes received bytes, and returns how many of them were complete messages. b is valid only during the call.
 type Handler func(c *Conn, b []byte) (used int, err error)
@@ -32,14 +32,14 @@ type Conn struct {
 	loop    *Loop
 	fd      int
 	handle  Handler
-	rest    []byte // the beginning of a message
-	sealed  []byte // what the Tunnel made of Out, until it is written
+	rest    []byte // an incomplete message, kept for the next read
+	sealed  []byte // encrypted output that has not been written yet
 	dirty   bool
-	blocked bool // the socket took no more
+	blocked bool // the socket's send buffer was full at the last write
 	armed   bool // the loop waits for the socket to become writable
 }
 
-// Loop is the one thread's set of connections.
+// Loop is an epoll event loop that serves a set of connections from one thread.
 type Loop struct {
 	epoll  int
 	conns  map[int32]*Conn
@@ -138,7 +138,7 @@ func (c *Conn) read() error {
 	return c.handleRest()
 }
 
-// readSealed is read for a connection with a Tunnel.
+// readSealed is like read, for a connection with a Tunnel.
 func (c *Conn) readSealed() error {
 	n, err := c.receive(c.loop.shared)
 	if n == 0 || err != nil {
@@ -213,7 +213,7 @@ func (c *Conn) write() error {
 	return c.send(&c.sealed)
 }
 
-// send writes once, and leaves the rest in out.
+// send makes one write system call, and leaves the unwritten bytes in out.
 func (c *Conn) send(out *[]byte) error {
 	if c.blocked || len(*out) == 0 {
 		return nil

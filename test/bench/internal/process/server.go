@@ -65,12 +65,13 @@ func listening(address string) bool {
 	return true
 }
 
-// Await polls until does returns true. what describes the condition in the error.
+// Await polls a condition until it holds or startTimeout has passed. The text what describes the condition in the
+// error.
 func (s *Server) Await(ctx context.Context, what string, does func() bool) error {
 	return s.AwaitWithin(ctx, startTimeout, what, does)
 }
 
-// AwaitWithin is Await with another limit.
+// AwaitWithin is like Await, with the given timeout.
 func (s *Server) AwaitWithin(ctx context.Context, limit time.Duration, what string, does func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

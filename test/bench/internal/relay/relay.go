@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/bench/internal/wire"
 )
 
-// The messages, with their RawSocket headers, that are always the same.
+// These are the relay's constant replies, including their RawSocket headers.
 var (
 	greeting   = []byte{0x7f, 0xf2, 0, 0}
 	welcome    = []byte{0, 0, 0, 4, 0x93, 2, 1, 0x80}
@@ -30,7 +30,7 @@ type relay struct {
 	codec   wire.Codec
 	callees []*loop.Conn
 	last    uint64
-	open    []origin // of invocations, at their number modulo the length
+	open    []origin // callers of the open invocations, indexed by invocation ID modulo the length
 }
 
 // Serve serves at address until something fails.
@@ -57,7 +57,7 @@ func Serve(address string) error {
 		return err
 	}
 	for {
-		_ = l.Step(time.Second) // clients come and go
+		_ = l.Step(time.Second) // An error only means that one client has disconnected.
 	}
 }
 
@@ -102,11 +102,11 @@ func (r *relay) handle(c *loop.Conn, m *wire.Message) {
 		r.last++
 		r.open[r.last%uint64(len(r.open))] = origin{c, m.ID}
 		to := r.callees[r.last%uint64(len(r.callees))]
-		// INVOCATION, number, registration 1, no details
+		// Send [INVOCATION, r.last, 1, {}, arguments...].
 		forward(to, 4, 68, r.last, []byte{1, 0x80}, m)
 	case wire.Yield:
 		o := r.open[m.ID%uint64(len(r.open))]
-		forward(o.caller, 3, 50, o.id, []byte{0x80}, m) // RESULT, id, no details
+		forward(o.caller, 3, 50, o.id, []byte{0x80}, m) // Send [RESULT, o.id, {}, arguments...].
 	}
 }
 

@@ -15,14 +15,14 @@ import (
 type Conn struct {
 	Codec
 	nc       *net.TCPConn
-	stream   io.ReadWriter // nc, or the layers above it
+	stream   io.ReadWriter // nc itself, or the TLS and WebSocket layers on top of it
 	belowTLS *detachable   // nil without TLS
-	early    []byte        // arrived and not yet parsed
+	early    []byte        // bytes that were read but not yet parsed
 }
 
 const patience = 10 * time.Second
 
-// Dial connects, and joins.
+// Dial connects to a server and opens a session.
 func Dial(address string, p Protocol, c Codec) (*Conn, error) {
 	nc, err := net.DialTimeout("tcp", address, patience)
 	if err != nil {
@@ -31,7 +31,8 @@ func Dial(address string, p Protocol, c Codec) (*Conn, error) {
 	conn := &Conn{Codec: c, nc: nc.(*net.TCPConn), stream: nc}
 	if p == SecureWeb || p == SecureNATS {
 		conn.belowTLS = &detachable{Conn: nc}
-		conn.stream = tls.Client(conn.belowTLS, &tls.Config{InsecureSkipVerify: true}) // the benchmark's own server, on loopback
+		// The certificate is not verified, because the benchmark itself has started the server on loopback.
+		conn.stream = tls.Client(conn.belowTLS, &tls.Config{InsecureSkipVerify: true})
 	}
 	_ = nc.SetDeadline(time.Now().Add(patience))
 	if err = conn.greet(address, p); err == nil {
@@ -96,7 +97,7 @@ func (c *Conn) Tunnel() *Tunnel {
 	return &Tunnel{top: c.stream, bottom: c.belowTLS}
 }
 
-// Ask sends a request and waits until it is done.
+// Ask sends a request and waits for its confirmation. Any other answer is an error.
 func (c *Conn) Ask(request []byte) error {
 	m, err := c.Exchange(request)
 	if err == nil && m.Kind != Done {

@@ -70,7 +70,7 @@ var (
 	errUnwanted = errors.New("the server sent a frame that no client of this benchmark asked for")
 )
 
-// parse finds the frame at the start of b; used is zero when not all of it is there.
+// parse returns the frame at the start of b. used is 0 if the frame is incomplete.
 func (f *framing) parse(b []byte) (kind Kind, body []byte, used int, err error) {
 	if f.ws {
 		return f.parseWebSocket(b)

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// The names of the work queue, and of the pull consumer that all callees share.
+// Stream and Consumer name the JetStream work queue and the pull consumer that all callees share.
 const (
 	Stream   = "calls"
 	Consumer = "callees"
@@ -13,11 +13,11 @@ const (
 
 // jetStreamCodec makes calls through a work queue, from which each callee pulls one message at a time.
 //
-// It takes the way that costs the server least. A caller asks for no acknowledgement of its message, which begins with
-// the subject for the result. A callee acknowledges a message and pulls the next one in a single request (+NXT).
+// It uses JetStream in the way that costs the server least. A caller requests no acknowledgment, and puts the reply
+// subject at the start of its message. A callee acknowledges a message and pulls the next in one request (+NXT).
 type jetStreamCodec struct{ *natsCodec }
 
-// pullToken completes the inbox to the subject at which a callee gets its messages.
+// pullToken is appended to a callee's inbox prefix to form the subject on which the callee receives pulled messages.
 const pullToken = "pull"
 
 func (c jetStreamCodec) Serve(dst []byte) []byte {

@@ -12,7 +12,7 @@ var errJSON = errors.New("not a WAMP message in JSON")
 
 func (jsonText) parse(b []byte) (m Message, err error) {
 	defer func() {
-		if recover() != nil { // the message ends before it should
+		if recover() != nil { // A truncated message causes an index panic.
 			err = errJSON
 		}
 	}()
@@ -24,13 +24,13 @@ func (jsonText) parse(b []byte) (m Message, err error) {
 		return m, err
 	}
 	switch m.Kind {
-	case Failure: // ERROR, CALL, id, details, uri
+	case Failure: // The message is [ERROR, CALL, id, details, uri].
 		_, at = digits(b, at)
 		m.ID, at = digits(b, at)
 		at = skipObject(b, at)
 		at += bytes.IndexByte(b[at:], '"') + 1
 		m.Reason = string(b[at : at+bytes.IndexByte(b[at:], '"')])
-	case Invocation: // id, registration, details
+	case Invocation: // The message is [INVOCATION, id, registration, details, ...].
 		m.ID, at = digits(b, at)
 		_, at = digits(b, at)
 		m.Rest = b[skipObject(b, at):]

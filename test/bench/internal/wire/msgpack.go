@@ -9,10 +9,11 @@ type msgpack struct{}
 
 var errMsgpack = errors.New("not a WAMP message in MessagePack")
 
-// parse reads the messages that clients of this benchmark get, and those they send (for Relay).
+// parse decodes the messages that the benchmark's clients receive. For package relay, it also decodes those that they
+// send.
 func (msgpack) parse(b []byte) (m Message, err error) {
 	defer func() {
-		if recover() != nil { // the message ends before it should
+		if recover() != nil { // A truncated or malformed message causes a panic.
 			err = errMsgpack
 		}
 	}()
@@ -25,18 +26,18 @@ func (msgpack) parse(b []byte) (m Message, err error) {
 		return m, err
 	}
 	switch m.Kind {
-	case Failure: // ERROR, CALL, id, details, uri
+	case Failure: // The message is [ERROR, CALL, id, details, uri].
 		_, at = number(b, at)
 		m.ID, at = number(b, at)
 		m.Reason, _ = text(b, skip(b, at))
-	case Invocation: // id, registration, details
+	case Invocation: // The message is [INVOCATION, id, registration, details, ...].
 		m.ID, at = number(b, at)
 		_, at = number(b, at)
 		m.Count, m.Rest = elements-4, b[skip(b, at):]
-	case Call: // id, options, uri
+	case Call: // The message is [CALL, id, options, uri, ...].
 		m.ID, at = number(b, at)
 		m.Count, m.Rest = elements-4, b[skip(b, skip(b, at)):]
-	case Yield: // id, options
+	case Yield: // The message is [YIELD, id, options, ...].
 		m.ID, at = number(b, at)
 		m.Count, m.Rest = elements-3, b[skip(b, at):]
 	case Result, Register:
@@ -78,7 +79,7 @@ func text(b []byte, at int) (string, int) {
 	return string(b[at : at+n]), at + n
 }
 
-// skip returns where the value at b[at:] ends. Options and details hold small values only.
+// skip returns where the value at b[at:] ends. It supports only the small values that occur in options and details.
 func skip(b []byte, at int) int {
 	values := 1
 	for ; values > 0; values-- {

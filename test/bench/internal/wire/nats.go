@@ -10,9 +10,9 @@ import (
 // natsCodec makes requests as common NATS clients do: each connection has one subscription for all replies, and each request has its own
 // reply subject.
 type natsCodec struct {
-	inbox  []byte // with the dot before the token
+	inbox  []byte // prefix of the reply subjects, including the final dot
 	text   []byte
-	before []byte // PUB up to the token of the reply subject
+	before []byte // the start of each PUB line, up to the last token of the reply subject
 	after  []byte
 }
 
@@ -96,7 +96,8 @@ func (c *natsCodec) parseMessage(b []byte, line int) (m Message, used int, err e
 	if n < 4 {
 		return m, line, errNATS
 	}
-	size, _ := digits(append(words[n-1], '\r'), 0) // the \r that follows anyway ends the number
+	// digits needs a terminator. The buffer already has \r at this position, so append changes nothing.
+	size, _ := digits(append(words[n-1], '\r'), 0)
 	if used = line + int(size) + 2; len(b) < used {
 		return m, 0, nil
 	}

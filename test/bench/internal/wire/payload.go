@@ -58,7 +58,7 @@ func (p Payload) arguments(f wamp.Format) []byte {
 	}
 	converted, err := wamp.Payload{Format: wamp.JSON, Args: []byte(list)}.In(f)
 	if err != nil {
-		panic(err) // the list is well-formed
+		panic(err) // This cannot happen, because the list is valid JSON.
 	}
 	return converted.Args
 }

@@ -16,7 +16,8 @@ type Tunnel struct {
 	bottom *detachable
 }
 
-// Open appends the messages' bytes that have arrived in sealed to dst. It keeps an incomplete record for the next call.
+// Open decrypts the received bytes in sealed, and appends the plaintext to dst. It keeps an incomplete TLS record for
+// the next call.
 func (t *Tunnel) Open(dst, sealed []byte) ([]byte, error) {
 	t.bottom.in = sealed
 	for {
@@ -32,7 +33,7 @@ func (t *Tunnel) Open(dst, sealed []byte) ([]byte, error) {
 	}
 }
 
-// Seal appends the bytes that carry messages to dst.
+// Seal encrypts messages, and appends the result to dst.
 func (t *Tunnel) Seal(dst, messages []byte) ([]byte, error) {
 	t.bottom.out = dst
 	_, err := t.top.Write(messages)

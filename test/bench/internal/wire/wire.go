@@ -45,14 +45,14 @@ func (p Protocol) Sides() (senders, receivers Protocol) {
 type Kind uint8
 
 const (
-	Other      Kind = iota // nothing that needs an answer
-	Done                   // WELCOME, REGISTERED, PONG of NATS: what was asked for is done
+	Other      Kind = iota // a message that the client ignores
+	Done                   // a confirmation, such as WELCOME, REGISTERED or the PONG of NATS
 	Invocation             // a call, at the callee
-	Result                 // the answer that a call wants
-	Failure                // any other answer
+	Result                 // the expected result of a call
+	Failure                // an error, or a result with unexpected content
 	Ping                   // to be answered with a pong
 	Event
-	Call // the rest only reach a server
+	Call // Only a server receives Call and the kinds below.
 	Yield
 	Hello
 	Register
@@ -65,11 +65,11 @@ type Message struct {
 	Reply  []byte // NATS: the subject that the answer goes to
 	Count  int    // WAMP, MessagePack: how many elements are in Rest
 	Rest   []byte // the arguments as they arrived, or the whole WAMP message if they are not the expected ones
-	Reason string // of a Failure
+	Reason string // describes the error if Kind is Failure
 }
 
-// Codec is one connection's protocol. Parse returns zero when b holds no whole message yet; the
-// other methods append to dst.
+// Codec encodes and decodes the messages of one connection. Parse returns used = 0 if b holds no complete message yet.
+// The other methods append a message to dst.
 type Codec interface {
 	Parse(b []byte) (m Message, used int, err error)
 	Join(dst []byte) []byte

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// work is the procedure of a program with POOL=1. It has the arguments of charge.
+// work is the procedure that a test program registers when POOL=1. It takes the same arguments as the procedure charge.
 const work = "com.pool.work"
 
 // poolDocument enables each setting that would send an ordinary call to another worker, or make the call wait for one.
@@ -40,7 +40,7 @@ func (c command) at(instance string) command {
 	return c
 }
 
-// outcome is an entry in the result of the command all.
+// outcome is one worker's entry in the result of the caller command "all", which calls every worker.
 type outcome struct {
 	Instance    string
 	Result      receipt
@@ -60,7 +60,7 @@ func outcomesOf(t *testing.T, answer event) (outcomes []outcome) {
 func expectRefusal(t *testing.T, answer event, uri string) {
 	t.Helper()
 	if answer.Error != uri || !answer.NotExecuted {
-		t.Errorf("got %+v, want %s and not executed", answer, uri)
+		t.Errorf("answer = %+v, want the error %s with NotExecuted set", answer, uri)
 	}
 }
 
@@ -74,7 +74,7 @@ func oneWorker(t *testing.T, w *world) {
 		id := fmt.Sprint("named-", i)
 		caller.begin(callOf(id, work, id, 0).at("two"))
 		if got := caller.receipt(id).Instance; got != "two" {
-			t.Errorf("%s has answered", got)
+			t.Errorf("the call was answered by %s, want instance two", got)
 		}
 	}
 	caller.begin(callOf("stream", work, "stream", 0).at("two").as("stream"))
@@ -85,12 +85,12 @@ func oneWorker(t *testing.T, w *world) {
 	two.first("executed", "lost")
 	two.kill()
 	if answer := caller.first("answer", "lost"); answer.Error == "" || answer.NotExecuted {
-		t.Errorf("the lost call has the answer %+v", answer)
+		t.Errorf("the call to a killed worker ended with %+v, want an error without NotExecuted", answer)
 	}
 	twin := w.worker("one")
 	expectRefusal(t, caller.do(callOf("twice", work, "twice", 0).at("one")), wamp.ErrInvalidArgument)
 	if executed := slices.Concat(one.all("executed", ""), twin.all("executed", "")); len(executed) > 0 {
-		t.Errorf("other workers have executed %+v", executed)
+		t.Errorf("workers that were not addressed executed %+v, want no calls", executed)
 	}
 
 	w.service("active")
@@ -110,16 +110,16 @@ func allWorkers(t *testing.T, w *world) {
 	got := outcomesOf(t, caller.do(callOf("all", work, "all", 0).as("all")))
 	want := []outcome{{Instance: "one", Result: receipt{Instance: "one"}}, {Instance: "two", Result: receipt{Instance: "two"}}, drained}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+		t.Errorf("outcomes of the call to all workers = %+v, want %+v", got, want)
 	}
 	if hash := one.first("executed", "all").Hash; hash == "" || hash == two.first("executed", "all").Hash {
-		t.Errorf("both workers have the transaction hash %q", hash)
+		t.Errorf("transaction hash of worker one = %q, want a non-empty hash that differs from worker two's", hash)
 	}
 
 	two.signal(syscall.SIGSTOP)
 	got = callBesideFrozen(t, caller)
 	if len(got) != 3 || got[0] != want[0] || !fitsFrozen(got[1]) || got[2] != drained {
-		t.Errorf("with a frozen worker: %+v", got)
+		t.Errorf("outcomes = %+v, want a result from one, an error from the frozen two, and a refusal from drained", got)
 	}
 	two.signal(syscall.SIGCONT)
 
@@ -131,7 +131,7 @@ func allWorkers(t *testing.T, w *world) {
 	got = outcomesOf(t, caller.first("answer", "lost"))
 	want = []outcome{{Instance: "one", Error: wamp.ErrCanceled}, {Instance: "two", Error: wamp.ErrCanceled}, drained}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
+		t.Errorf("outcomes of the call to all workers = %+v, want %+v", got, want)
 	}
 }
 
@@ -147,7 +147,7 @@ func callBesideFrozen(t *testing.T, caller *process) []outcome {
 			return outcomesOf(t, answer)
 		}
 	}
-	t.Fatalf("the list or the worker that runs has timed out %d times", attempts)
+	t.Fatalf("listing the workers or calling the healthy one timed out in all %d attempts", attempts)
 	return nil
 }
 
@@ -161,7 +161,7 @@ func fitsFrozen(o outcome) bool {
 	}, o)
 }
 
-// Through a rollout of the routers and one of the workers, each entry agrees with what its worker has executed.
+// While first the routers and then the workers are replaced, each outcome of a call to all workers matches what that worker executed.
 func allWorkersInRollouts(t *testing.T, w *world) {
 	w.start(setup{routers: 3, documents: poolDocument})
 	var workers []*process
@@ -186,11 +186,11 @@ func allWorkersInRollouts(t *testing.T, w *world) {
 	l.caller.nth(l.begun, "answer", "")
 	verifyOutcomes(t, l.caller, workers)
 	if last := outcomesOf(t, l.caller.do(callOf("last", work, "last", 0).as("all"))); len(last) != 3 {
-		t.Errorf("after the rollouts: %+v", last)
+		t.Errorf("outcomes after the rollouts = %+v, want 3", last)
 	}
 }
 
-// verifyOutcomes checks that each result was executed once, and that each execution has a result or an error that allows it.
+// verifyOutcomes checks that each successful call was executed exactly once, and that no executed call was reported as not executed.
 func verifyOutcomes(t *testing.T, caller *process, workers []*process) {
 	type part struct{ id, instance string }
 	type counts struct{ executed, answered, unknown int }
@@ -208,7 +208,8 @@ func verifyOutcomes(t *testing.T, caller *process, workers []*process) {
 	}
 	summary := map[string]int{}
 	for _, answer := range caller.all("answer", "") {
-		if answer.Error == wamp.ErrNoSuchProcedure && answer.NotExecuted { // all workers were between two sessions
+		// This refusal is valid if all workers were reconnecting at that moment.
+		if answer.Error == wamp.ErrNoSuchProcedure && answer.NotExecuted {
 			summary["no worker"]++
 			continue
 		}
@@ -226,7 +227,7 @@ func verifyOutcomes(t *testing.T, caller *process, workers []*process) {
 	}
 	for p, c := range parts {
 		if c.executed > 1 || c.executed < c.answered || c.executed > c.answered+c.unknown {
-			t.Errorf("call %s at %s: %+v", p.id, p.instance, *c)
+			t.Errorf("call %s at %s has the counts %+v, want at most one execution, consistent with its outcome", p.id, p.instance, *c)
 		}
 	}
 	t.Log(summary)

@@ -20,7 +20,7 @@ metadata: {name: commands}
 spec: {clusterRef: {name: test}, realm: realm1, uri: com.other.command, invoke: roundrobin, concurrency: 1, queue: {timeout: 5m}}
 `
 
-// A caller's backlog moves to another router while its first call still runs. All calls arrive once, and in their order.
+// A caller's queued calls move to another router while its first call is still running. Each call arrives once, in order.
 func backlog(t *testing.T, w *world) {
 	w.start(setup{routers: 3, documents: queuedProcedure})
 	const uri = "com.other.command"
@@ -44,7 +44,8 @@ func backlog(t *testing.T, w *world) {
 	eventually(t, "the first call to arrive", func() bool { return len(arrived) > 0 })
 	for n := 1; n < last; n++ {
 		caller.begin(callOf(fmt.Sprint("call-", n), uri, n))
-		w.awaitWaitingCalls(old, n) // a caller runs its commands concurrently
+		// Wait until this call is queued, because the caller runs its commands concurrently and could reorder them.
+		w.awaitWaitingCalls(old, n)
 	}
 	stopped := make(chan error, 1)
 	go func() { stopped <- w.routers[old].Terminate(patience) }()

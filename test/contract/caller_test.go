@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The procedures of the service.
+// These are the URIs that the test program registers in the role "service".
 const (
 	charge = "com.billing.charge"
 	block  = "com.billing.block"
@@ -14,8 +14,8 @@ const (
 	echo   = "com.billing.echo"
 	fail   = "com.billing.fail"
 	nested = "com.billing.nested"
-	relay  = "com.billing.relay" // calls the URI in its argument
-	stall  = "com.billing.stall" // opens the stream in its argument, and stops reading after the first item
+	relay  = "com.billing.relay" // relay calls the URI in its argument.
+	stall  = "com.billing.stall" // stall opens the stream in its argument, and stops reading after the first item.
 	whoami = "com.billing.whoami"
 	send   = "com.mail.send"
 )
@@ -23,7 +23,7 @@ const (
 // forever is a number of milliseconds that outlasts each test.
 const forever = 3_600_000
 
-// command is a line that the caller reads.
+// command is an instruction that the caller program reads from standard input, as a line of JSON.
 type command struct {
 	Do         string            `json:"do"`
 	ID         string            `json:"id"`
@@ -31,12 +31,12 @@ type command struct {
 	Args       []any             `json:"args"`
 	Kwargs     map[string]any    `json:"kwargs"`
 	Idempotent bool              `json:"idempotent"`
-	Timeout    float64           `json:"timeout"` // seconds
+	Timeout    float64           `json:"timeout"` // in seconds
 	Instance   string            `json:"instance,omitempty"`
-	Custom     map[string]string `json:"custom,omitempty"` // of a publication
+	Custom     map[string]string `json:"custom,omitempty"` // custom options for the command "publish"
 }
 
-// callOf returns a call command whose timeout is longer than patience.
+// callOf returns a call command. Its timeout is longer than the test's own waits, so that it never expires first.
 func callOf(id, uri string, args ...any) command {
 	return command{Do: "call", ID: id, URI: uri, Args: append([]any{}, args...), Kwargs: map[string]any{}, Timeout: 2 * patience.Seconds()}
 }
@@ -69,7 +69,7 @@ func (p *process) do(c command) event {
 	return p.first("answer", c.ID)
 }
 
-// receipt is the result of charge, block and send.
+// receipt names the instance and the lease term that served a call. The procedures charge, block and send return it.
 type receipt struct {
 	Instance string
 	Term     uint64
@@ -87,7 +87,7 @@ func (p *process) receipt(id string) receipt {
 	return r
 }
 
-// probe makes an idempotent call that returns at once.
+// probe makes a short idempotent call, and returns which instance answered it.
 func (p *process) probe(uri string) receipt {
 	p.t.Helper()
 	id := fmt.Sprint("probe-", time.Now().UnixNano())
@@ -99,7 +99,7 @@ func (p *process) probe(uri string) receipt {
 type load struct {
 	caller *process
 	begun  int
-	// next, if set, returns another command in place of a call.
+	// next, if set, returns the command to send instead of the default call to charge.
 	next func(id string, number int) command
 }
 
@@ -111,7 +111,8 @@ func (l *load) until(what string, holds func() bool) {
 	eventually(l.caller.t, what, func() bool {
 		for open := l.begun - l.answered(); open < openCalls; open++ {
 			id := fmt.Sprint("load-", l.begun)
-			c := callOf(id, charge, id, l.begun%30) // of different lengths, so that some call is always open
+			// Vary the duration of the calls, so that some call is always open.
+			c := callOf(id, charge, id, l.begun%30)
 			if l.next != nil {
 				c = l.next(id, l.begun)
 			}
@@ -133,7 +134,7 @@ func (l *load) during(what string, step func() error) {
 
 func (l *load) answered() int { return len(l.caller.all("answer", "")) }
 
-// flows waits until calls that begin from now on are answered.
+// flows keeps up the load until a full batch of new calls has been answered.
 func (l *load) flows() {
 	l.caller.t.Helper()
 	goal := l.begun + openCalls
@@ -153,7 +154,7 @@ func (l *load) verify(instances ...*process) {
 	}
 	for _, answer := range l.caller.all("answer", "") {
 		if answer.Error != "" || executions[answer.ID] != 1 {
-			t.Errorf("call %s: error %q, executed %d times", answer.ID, answer.Error, executions[answer.ID])
+			t.Errorf("call %s: error %q, executed %d times, want no error and 1 execution", answer.ID, answer.Error, executions[answer.ID])
 		}
 	}
 	t.Logf("%d calls", l.begun)

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Arguments arrive as they were sent, also under names that libraries use themselves, and partial results in order.
+// Arguments arrive unchanged, even under keyword names that the libraries use themselves. Progressive results arrive in order.
 func values(t *testing.T, w *world) {
 	w.start(setup{})
 	w.service("one")
@@ -26,7 +26,7 @@ func values(t *testing.T, w *world) {
 	var got any
 	must(t, json.Unmarshal(caller.do(c).Result, &got))
 	if want := map[string]any{"args": c.Args, "kwargs": c.Kwargs}; !reflect.DeepEqual(got, want) {
-		t.Errorf("echo returned %.300v", got)
+		t.Errorf("echo returned %.300v, want its arguments unchanged", got)
 	}
 
 	const many = 1000
@@ -39,7 +39,7 @@ func values(t *testing.T, w *world) {
 	}
 	for i, e := range progress {
 		if string(e.Result) != fmt.Sprint(i+1) {
-			t.Fatalf("partial result %d is %s", i+1, e.Result)
+			t.Fatalf("partial result %d is %s, want its own number", i+1, e.Result)
 		}
 	}
 
@@ -65,7 +65,7 @@ func passedOnError(t *testing.T, w *world) {
 			t.Errorf("%s: got %+v, want the error of an executed call", c.URI, answer)
 		}
 		if n := len(one.all("executed", c.ID)); n != 1 {
-			t.Errorf("%s was executed %d times", c.URI, n)
+			t.Errorf("%s was executed %d times, want 1", c.URI, n)
 		}
 	}
 }
@@ -77,18 +77,19 @@ func refusedCall(t *testing.T, w *world) {
 	caller.begin(callOf("early", charge, "early", 0))
 	eventually(t, "a refusal", func() bool {
 		answer := caller.do(callOf(fmt.Sprint(time.Now().UnixNano()), "com.nobody.home").within(time.Second))
-		if answer.Error == "wamp.error.timeout" { // the machine is too busy for the last attempt
+		// On a busy machine the call can time out before its last attempt is refused, so try again.
+		if answer.Error == "wamp.error.timeout" {
 			return false
 		}
 		if answer.Error != "wamp.error.no_such_procedure" || !answer.NotExecuted {
-			t.Fatalf("got %+v, want a refusal", answer)
+			t.Fatalf("answer = %+v, want wamp.error.no_such_procedure with NotExecuted set", answer)
 		}
 		return true
 	})
 	one := w.service("one")
 	caller.receipt("early")
 	if n := len(one.all("executed", "early")); n != 1 {
-		t.Errorf("the call was executed %d times", n)
+		t.Errorf("the call was executed %d times, want 1", n)
 	}
 }
 
@@ -99,7 +100,7 @@ func handlerErrors(t *testing.T, w *world) {
 	caller := w.caller()
 	before := caller.probe(charge)
 	if answer := caller.do(callOf("own", fail, "own")); answer.Error != "com.billing.declined" {
-		t.Errorf("got %+v, want the handler's URI", answer)
+		t.Errorf("answer = %+v, want the handler's error com.billing.declined", answer)
 	}
 	for _, kind := range []string{"crash", "result"} {
 		if answer := caller.do(callOf(kind, fail, kind).idempotent()); !strings.HasPrefix(answer.Error, "wamp.error.") || answer.NotExecuted {
@@ -123,14 +124,14 @@ func timeout(t *testing.T, w *world) {
 	one.first("executed", "other")
 	answer := caller.do(callOf("hangs", charge, "hangs", forever).idempotent().within(500 * time.Millisecond))
 	if answer.Error != "wamp.error.timeout" || answer.NotExecuted {
-		t.Errorf("got %+v, want a timeout", answer)
+		t.Errorf("answer = %+v, want wamp.error.timeout without NotExecuted", answer)
 	}
 	caller.probe(charge)
 	if answers := caller.all("answer", "other"); len(answers) > 0 {
-		t.Errorf("another call has ended too: %+v", answers)
+		t.Errorf("an unrelated call ended with %+v, want it to stay open", answers)
 	}
 	if n := len(one.all("executed", "hangs")); n > 1 {
-		t.Errorf("the call was executed %d times", n)
+		t.Errorf("the call was executed %d times, want at most 1", n)
 	}
 }
 
@@ -145,7 +146,7 @@ func blockingHandler(t *testing.T, w *world) {
 	}
 	term := one.first("job_started", "").Term
 	if e := one.nth(blocked, "executed", ""); e.Term != term {
-		t.Errorf("the handler has term %d, and the job %d", e.Term, term)
+		t.Errorf("the handler's term = %d, want the job's term %d", e.Term, term)
 	}
 	caller.probe(charge)
 }
@@ -160,10 +161,10 @@ func sizeLimit(t *testing.T, w *world) {
 	caller.begin(callOf("other", charge, "other", forever))
 	one.first("executed", "other")
 	if answer := caller.do(callOf("large", fail, "large")); answer.Error != "wamp.error.payload_size_exceeded" {
-		t.Errorf("got the error %q", answer.Error)
+		t.Errorf("an oversized result caused the error %q, want wamp.error.payload_size_exceeded", answer.Error)
 	}
 	caller.probe(charge)
 	if answers := caller.all("answer", "other"); len(answers) > 0 {
-		t.Errorf("another call has ended too: %+v", answers)
+		t.Errorf("an unrelated call ended with %+v, want it to stay open", answers)
 	}
 }

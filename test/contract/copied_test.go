@@ -19,7 +19,8 @@ func TestCopiedHelpers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			w.start(setup{lease: "20s"}) // at SIGTERM the helpers wait for a fifth of it
+			// Use a short lease, because the copied helpers wait for a fifth of its duration at SIGTERM.
+			w.start(setup{lease: "20s"})
 			start := func(program, instance string) *process {
 				return startProcess(t, instance, command(program), append(w.settings(instance), "NODE_PATH="+newestModules)...)
 			}
@@ -36,7 +37,7 @@ func TestCopiedHelpers(t *testing.T) {
 			pay := start("pay", "pay")
 			pay.prints("call failed:")
 			if n := strings.Count(pay.output(), "booked"); n != 1 {
-				t.Errorf("the payment was booked %d times", n)
+				t.Errorf("the payment was booked %d times, want 1", n)
 			}
 
 			one.stop()

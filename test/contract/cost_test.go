@@ -14,8 +14,9 @@ var cost = flag.Bool("cost", false, "measure the CPU time of a call beside bare 
 // maxCost is the highest allowed ratio of a small call's CPU time with the client package to that with bare Autobahn.
 const maxCost = 1.3
 
-// TestCost is a benchmark: make bench-clients. Both sides use JSON. They run at the same time, because the load of the
-// machine changes CPU times by half, and the round with the median ratio counts.
+// TestCost compares the CPU time of a call with each client package and with bare Autobahn, both using JSON. The two run
+// concurrently, because the machine's load strongly affects CPU times. The test checks the median ratio of its rounds. Run
+// it with make bench-clients.
 func TestCost(t *testing.T) {
 	if !*cost {
 		t.Skip("make bench-clients runs this")
@@ -50,12 +51,12 @@ func TestCost(t *testing.T) {
 	}
 }
 
-// round has the microseconds of a call with the package and with bare Autobahn.
+// round holds one measurement of a call's CPU time in microseconds, with the client package and with bare Autobahn.
 type round struct{ ours, bare float64 }
 
 func (r round) ratio() float64 { return r.ours / r.bare }
 
-// microseconds waits for the figure that a program prints.
+// microseconds waits for a benchmark program to exit, and returns the CPU time that it printed.
 func microseconds(p *process) float64 {
 	p.t.Helper()
 	p.exitCode()

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A subscriber at another router finds a publisher's custom options in the details of that event only. Options above the
-// routers' limit of 4 KiB are dropped, and their event still arrives.
+// A publisher's custom options reach a subscriber at another router, and do not leak into later events. Options above the
+// routers' limit of 4 KiB are dropped, but their event still arrives.
 func customEventOptions(t *testing.T, w *world) {
 	w.start(setup{routers: 2})
 	subscriber := w.caller(at(w.address(1)), "FOLLOW=com.news")

@@ -24,7 +24,8 @@ func newPostgres(t *testing.T) *postgres {
 	return p
 }
 
-// command returns a command of the newest Python's environment. PostgreSQL does not run with the user id 0.
+// command returns the command line for a PostgreSQL program, which is installed beside the newest Python. Under root it uses
+// unshare, because PostgreSQL refuses to run as root.
 func (p *postgres) command(name string, arguments ...string) []string {
 	command := append([]string{filepath.Join(filepath.Dir(*pythonNewest), name), "-D", p.dir}, arguments...)
 	if os.Geteuid() == 0 {
@@ -49,7 +50,7 @@ func (p *process) awaitLog(pattern string) string {
 	wanted := regexp.MustCompile(pattern)
 	eventually(p.t, p.name+" to log "+pattern, func() bool { return !p.running() || wanted.MatchString(p.log()) })
 	if !p.running() {
-		p.t.Fatalf("%s has exited", p.name)
+		p.t.Fatalf("%s exited while the test waited for its log", p.name)
 	}
 	return wanted.FindString(p.log())
 }
@@ -69,7 +70,7 @@ func expectBody(t *testing.T, url, want string) {
 	}
 }
 
-// With the manual's hooks, a Django service outlasts a restart of its database. The same service without them does not.
+// A Django service survives a restart of its database with the hooks from the manual, and fails without them.
 func TestDjangoDatabase(t *testing.T) {
 	t.Parallel()
 	project, interpreter := pythonProject(t, "database")
@@ -100,7 +101,7 @@ func TestDjangoDatabase(t *testing.T) {
 	database.while(func() {
 		expectAnswers(10, 10, 0, 0)
 
-		// Django has no lifespan, so the first request of an async view starts the Service.
+		// Django does not support ASGI lifespan events, so the first request to an async view starts the Service.
 		command := []string{interpreter, "-m", "uvicorn", "--app-dir", project, "--host", w.ip, "--port=0", "app:application"}
 		site := startProcess(t, "uvicorn", command, w.settings("site")...)
 		expectBody(t, site.awaitLog(`http://[\d.]+:\d+`), "42")

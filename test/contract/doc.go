@@ -1,14 +1,14 @@
-// Package contract tests that the clients for Python, JavaScript and Go keep their half of each failover promise.
-// Each scenario is written once, and runs the program of each language in programs/ against router processes.
+// Package contract tests that the clients for Python, JavaScript and Go do their part in each failover guarantee. Each
+// scenario is written once, and runs the program of each language in programs/ against router processes.
 //
-// A program is started as "service" or as "caller", with its settings in the environment. It prints each event as one
-// line of JSON, and its log to standard error. programs/program.py is the reference.
+// A program is started as "service" or as "caller", with its settings in the environment. It prints each event as one line
+// of JSON, and its log to standard error. programs/program.py is the reference.
 //
 // The service registers the procedures of the WampService billing, runs the jobs that JOBS names, and with MAIL=1 also
-// serves the WampService mail. With UNLISTED=1 its first procedure belongs to no WampService, and with POOL=1 it is a worker of
-// the WampService pool. With LISTEN=1 it has event handlers. The caller reads one command a line and runs all concurrently.
-// With FOLLOW it follows a topic, and AUTHEXTRA has its authextra as JSON.
+// serves the WampService mail. With UNLISTED=1 its first procedure belongs to no WampService, and with POOL=1 it is a worker
+// of the WampService pool. With LISTEN=1 it has event handlers. The caller reads one command a line and runs all
+// concurrently. With FOLLOW it follows a topic, and AUTHEXTRA has its authextra as JSON.
 //
-// No verdict depends on the speed of the machine. Leases and timeouts last minutes, unless a scenario needs one to run
+// No assertion depends on the speed of the machine. Leases and timeouts last minutes, unless a scenario needs one to run
 // out. Such a scenario asserts only what holds after any number of further failovers.
 package contract

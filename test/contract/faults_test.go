@@ -26,7 +26,8 @@ func rollout(t *testing.T, w *world) {
 	}
 	l.flows()
 	l.verify(one, two)
-	if !testrun.AtLeast(testrun.Long) { // routers that are starved of CPU take each other for dead, which ends leases
+	// Check the leases only at LEVEL=long. On a busy machine, routers can mistake each other for dead, which ends leases.
+	if !testrun.AtLeast(testrun.Long) {
 		return
 	}
 	for _, e := range slices.Concat(one.all("job_ended", ""), two.all("job_ended", "")) {
@@ -78,14 +79,14 @@ func killedInstance(t *testing.T, w *world) {
 	one.kill()
 
 	if answer := caller.first("answer", "once"); answer.Error != "wamp.error.canceled" || answer.NotExecuted {
-		t.Errorf("got %+v, want wamp.error.canceled", answer)
+		t.Errorf("the killed instance's call ended with %+v, want wamp.error.canceled without NotExecuted", answer)
 	}
 	second := two.first("executed", "again")
 	if first.Hash == "" || first.Hash == once.Hash || second.Hash != first.Hash {
-		t.Errorf("the hash is %q, then %q, and %q in another call", first.Hash, second.Hash, once.Hash)
+		t.Errorf("transaction hashes: first attempt %q, retry %q, other call %q; want only the first two to be equal", first.Hash, second.Hash, once.Hash)
 	}
 	if second.Term <= first.Term {
-		t.Errorf("term %d follows term %d", second.Term, first.Term)
+		t.Errorf("the retry's term = %d, want more than the first attempt's %d", second.Term, first.Term)
 	}
 	if len(two.all("executed", "once")) > 0 {
 		t.Error("the call that is not idempotent was executed twice")
@@ -120,7 +121,7 @@ func frozenInstance(t *testing.T, w *world) {
 	one.signal(syscall.SIGSTOP)
 	takenOver(t, one, two)
 	if got := caller.probe(charge); got.Instance != "two" {
-		t.Errorf("%s answers", got.Instance)
+		t.Errorf("the call was answered by %s, want instance two", got.Instance)
 	}
 	one.signal(syscall.SIGCONT)
 	one.first("job_ended", "")
@@ -150,7 +151,8 @@ func lostRouter(t *testing.T, w *world, signal syscall.Signal) {
 	t.Helper()
 	w.start(setup{routers: 3, lease: "2s"})
 	other := w.line(1)
-	other.cut() // until the programs have chosen router 0
+	// Block the path to router 1 until the programs have connected to router 0.
+	other.cut()
 	env := append(slices.Clone(defaultTimeouts), at(w.address(0), other.address))
 	one := w.active("one", "steady", env...)
 	caller := w.caller(env...)
@@ -162,13 +164,13 @@ func lostRouter(t *testing.T, w *world, signal syscall.Signal) {
 	must(t, w.routers[0].Signal(signal))
 	other.mend()
 	if answer := caller.first("answer", "once"); answer.Error == "" || answer.NotExecuted {
-		t.Errorf("got %+v, want an error that leaves the execution open", answer)
+		t.Errorf("the open call ended with %+v, want an error without NotExecuted", answer)
 	}
 	one.nth(2, "executed", "again")
 	one.nth(2, "job_started", "")
 	caller.probe(charge)
 	if n := len(one.all("executed", "once")); n > 1 {
-		t.Errorf("the call that is not idempotent was executed %d times", n)
+		t.Errorf("the call that is not idempotent was executed %d times, want at most 1", n)
 	}
 }
 
@@ -209,7 +211,7 @@ func resume(t *testing.T, w *world) {
 	publish(5)
 	l.mend()
 	if got := fmt.Sprint(received()); got != "[0 1 2 3 4 5]" || len(follower.all("gap", "")) > 0 {
-		t.Errorf("got the events %s and %d gap notices", got, len(follower.all("gap", "")))
+		t.Errorf("got the events %s and %d gap notices, want [0 1 2 3 4 5] and none", got, len(follower.all("gap", "")))
 	}
 
 	l.cut()
@@ -230,5 +232,5 @@ func spread(t *testing.T, w *world) {
 			return
 		}
 	}
-	t.Error("20 programs have used the same address")
+	t.Error("all 20 programs connected to the same address, want at least two addresses in use")
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// pythonProject copies a folder of testdata out of the checkout, and installs the wheel with its extra there. The
-// frameworks come from the environment of the newest Python. It returns the folder and its interpreter.
+// pythonProject copies a directory of testdata to a temporary project, and installs the wheel with its pydantic extra there.
+// The web frameworks come from the newest Python's environment. It returns the project's directory and interpreter.
 func pythonProject(t *testing.T, name string) (project, interpreter string) {
 	t.Helper()
 	if *pythonNewest == "" {
@@ -42,12 +42,12 @@ func TestFastAPI(t *testing.T) {
 	w.start(setup{})
 	pytest := startProcess(t, "pytest", []string{interpreter, "-m", "pytest", "--quiet", project}, w.settings("app")...)
 	if code := pytest.exitCode(); code != 0 || !strings.Contains(pytest.output(), "3 passed") {
-		t.Errorf("pytest exited with %d", code)
+		t.Errorf("pytest exited with %d, want status 0 and 3 passed tests", code)
 	}
 
 	beside := startProcess(t, "daphne", []string{interpreter, "-c", "import daphne.server, wamp_service"})
 	if beside.exitCode() == 0 || !strings.Contains(beside.log(), "Serve the application with uvicorn or gunicorn") {
-		t.Error("the import beside daphne should fail with the remedy")
+		t.Error("importing wamp_service after daphne did not fail with the advice to use uvicorn or gunicorn")
 	}
 }
 
@@ -82,7 +82,7 @@ func TestFlask(t *testing.T) {
 		return body
 	}
 	if body := fetch("/count"); string(body) != "1\n2\n3\n" {
-		t.Errorf("the stream is %q", body)
+		t.Errorf("GET /count returned %q, want the lines 1, 2 and 3", body)
 	}
 	get := func() (worker int) {
 		body := fetch("/")
@@ -91,7 +91,7 @@ func TestFlask(t *testing.T) {
 			Args []string
 		}
 		if json.Unmarshal(body, &got) != nil || !slices.Equal(got.Args, []string{"preloaded", "worker"}) {
-			t.Fatalf("got %s", body)
+			t.Fatalf("response = %s, want JSON with the arguments [preloaded worker]", body)
 		}
 		return got.PID
 	}
@@ -102,6 +102,6 @@ func TestFlask(t *testing.T) {
 		t.Error("the first worker still answers")
 	}
 	if log := gunicorn.log(); strings.Contains(log, "Traceback") || strings.Contains(log, "not connected") {
-		t.Error("the log has an error")
+		t.Error("gunicorn logged a traceback or a lost connection")
 	}
 }

@@ -41,7 +41,7 @@ func TestFrameworksGuide(t *testing.T) {
 			defer app.exitCode()
 			defer app.signal(syscall.SIGTERM)
 			if got := firstAnswerOfApp(t, app, "http://"+address+"/prices/lamp"); got != `{"cents":2500}` {
-				t.Errorf("got %s", got)
+				t.Errorf("GET /prices/lamp returned %s, want 2500 cents", got)
 			}
 		})
 	}

@@ -31,7 +31,7 @@ func TestTypesGuide(t *testing.T) {
 
 	_, err = w.peer(0).Call(t.Context(), "com.rooms.book", map[string]any{"room": "lab", "people": 0})
 	if want := find(`\$ wamp call.*\n.*(wamp\.error\..+)`); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("a wrong argument gives %v, want %s", err, want)
+		t.Errorf("a call with an invalid argument returned %v, want %s", err, want)
 	}
 
 	packages, err := filepath.Abs("../../clients/python")

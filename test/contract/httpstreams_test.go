@@ -75,7 +75,8 @@ func TestHTTPStreams(t *testing.T) {
 		t.Parallel()
 		w, p := openStreamingPage(t, 3)
 		workers := []*process{w.startGenerator("old-0"), w.startGenerator("old-1")}
-		const readers = 3 // of each tenant; Chromium opens six connections to a host
+		// Each of the two tenants gets three readers, because Chromium opens at most six connections to a host.
+		const readers = 3
 		p.execute(strings.Repeat("keepReading('acme'); keepReading('globex');", readers))
 		bothAreServed := func() {
 			p.awaitStreams(len(p.texts(".acme"))+1, len(p.texts(".globex"))+1)
@@ -101,7 +102,8 @@ func TestHTTPStreams(t *testing.T) {
 		t.Parallel()
 		w, p := openStreamingPage(t, 1)
 		w.startGenerator("slow")
-		p.execute("read('acme', [65, 0]); read('globex', [0, 65])") // nginx waits for 60 s
+		// A pause of 65 s exceeds nginx's default read timeout of 60 s.
+		p.execute("read('acme', [65, 0]); read('globex', [0, 65])")
 		p.awaitStreams(1, 1)
 	})
 	t.Run("QuietBehindHAProxy", quietBehindHAProxy)
@@ -150,7 +152,8 @@ func (p *page) execute(statements string) {
 func (p *page) awaitStreams(acme, globex int) {
 	p.t.Helper()
 	eventually(p.t, "streams of both tenants", func() bool {
-		time.Sleep(250 * time.Millisecond) // asking Chromium is costly
+		// Poll slowly, because each query costs Chromium much CPU time.
+		time.Sleep(250 * time.Millisecond)
 		if broken := p.texts(".broken"); len(broken) > 0 {
 			p.t.Fatalf("broken streams:\n%s", strings.Join(broken, "\n"))
 		}

@@ -40,10 +40,11 @@ func (w *world) startWithTokens(lease string) func(subject string, lifetime time
 	}
 }
 
-// The routers deny each renewal, since it names another subject. Service and caller log in again with the rotated file, and
-// calls and job go on.
+// The routers deny each token renewal, because every new token names another subject. The service and the caller then log in
+// again with the new token, and their calls and job continue.
 func expiredToken(t *testing.T, w *world) {
-	write := w.startWithTokens("2s") // on a busy machine, a token can expire before the lease is released
+	// Use a short lease, because on a busy machine a token can expire before the instance releases its lease.
+	write := w.startWithTokens("2s")
 	issue := func(lifetime time.Duration) string { return write(rand.Text(), lifetime) }
 	const lifetime = 4 * time.Second
 	rotateUntil := func(what string, holds func() bool) {
@@ -67,8 +68,8 @@ func expiredToken(t *testing.T, w *world) {
 	})
 }
 
-// An instance outlives its first token in one session, and its job runs on. A busy machine can be too slow for a
-// short token, so longer ones are tried then.
+// An instance renews its token without losing its session or interrupting its job. A busy machine can miss the renewal of a
+// short-lived token, so the test retries with longer lifetimes.
 func renewedToken(t *testing.T, w *world) {
 	issue := w.startWithTokens("2s")
 	for lifetime := 4 * time.Second; lifetime < patience/2; lifetime *= 3 {
@@ -86,7 +87,7 @@ func renewedToken(t *testing.T, w *world) {
 			return
 		}
 	}
-	t.Error("the session or the job has ended with each first token")
+	t.Error("the session or the job ended at every token lifetime, want both to survive a renewal")
 }
 
 // A callee receives the caller's attributes, or none if the caller has none.
@@ -113,12 +114,13 @@ func attributes(t *testing.T, w *world) {
 		}
 		must(t, result.Decode(&got))
 		if got.AuthID != name || !maps.Equal(got.Attributes, want) {
-			t.Errorf("the callee took %s for %+v", name, got)
+			t.Errorf("the callee identified the caller %s as %+v, want the attributes %v", name, got, want)
 		}
 	}
 }
 
-// An authenticator gets the program's authextra, which cannot replace the client's own entries. The program reads the answer.
+// An authenticator receives the program's authextra, which cannot override the client library's own entries. The program can
+// read the identity that the authenticator returns.
 func authExtra(t *testing.T, w *world) {
 	w.start(setup{realm: "authenticators: [{methods: [ticket], procedure: com.login.check}]"})
 	_, err := w.peer(0).Register(t.Context(), "com.login.check", func(_ context.Context, call *client.Invocation) (any, error) {
@@ -136,10 +138,11 @@ func authExtra(t *testing.T, w *world) {
 	}
 	must(t, json.Unmarshal(caller.do(callOf("identity", "").as("identity")).Result, &got))
 	if got.AuthID != "device-7" || got.AuthRole != "all" {
-		t.Errorf("the program has read %+v", got)
+		t.Errorf("the program's identity = %+v, want the authid device-7 and the role all", got)
 	}
 	sent := got.AuthExtra.Sent
-	if repeats, _ := sent["repeats_calls"].(bool); repeats { // only the packages send it
+	// Ignore repeats_calls, which only the Python and JavaScript packages send.
+	if repeats, _ := sent["repeats_calls"].(bool); repeats {
 		delete(sent, "repeats_calls")
 	}
 	if want := map[string]any{"org": "acme", "instance": "caller"}; !maps.Equal(sent, want) {

@@ -29,12 +29,12 @@ func run(t *testing.T, dir string, command ...string) string {
 	cmd.Env = slices.DeleteFunc(os.Environ(), isSetting)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", command, err, out)
+		t.Fatalf("running %s: %v\n%s", command, err, out)
 	}
 	return string(out)
 }
 
-// serveExample copies the example's service and caller into a project, and expects an answer there.
+// serveExample copies the example's service and caller into a project, runs them, and waits for the caller's first result.
 func serveExample(t *testing.T, project, interpreter, example string) {
 	t.Helper()
 	w := newWorld(t)
@@ -130,6 +130,6 @@ func TestInstallJavaScript(t *testing.T) {
 	w.start(setup{})
 	shop := startProcess(t, "shop", []string{"node", filepath.Join(project, "shop.mjs")}, w.settings("shop")...)
 	if shop.exitCode() != 0 || !strings.HasPrefix(shop.output(), "200 6 wamp.error.invalid_argument: args.0.quantity: ") {
-		t.Error("the typed program has failed")
+		t.Error("the TypeScript program failed, or did not print its two results and the validation error")
 	}
 }

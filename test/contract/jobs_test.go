@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// Two jobs keep the lease until both have returned. The standby's jobs begin afterwards, in a higher term.
+// In a switchover, an instance keeps its lease until both of its jobs have returned. The standby's jobs start afterwards, in
+// a higher term.
 func switchover(t *testing.T, w *world) {
 	w.start(setup{})
 	one := w.active("one", "steady,slow")
@@ -22,17 +23,17 @@ func switchover(t *testing.T, w *world) {
 	for _, job := range []string{"steady", "slow"} {
 		ended := one.all("job_ended", job)
 		if len(ended) != 1 || ended[0].Lost || ended[0].Term >= next.Term {
-			t.Errorf("when the standby began in term %d, job %s had ended as %+v", next.Term, job, ended)
+			t.Errorf("when the standby began in term %d, job %s had ended as %+v, want one graceful end in an earlier term", next.Term, job, ended)
 		}
 	}
 	l.flows()
 	l.verify(one, two)
 	if got := l.caller.probe(charge); got != (receipt{"two", next.Term}) {
-		t.Errorf("%+v answers, want two in term %d", got, next.Term)
+		t.Errorf("the call was answered by %+v, want instance two in term %d", got, next.Term)
 	}
 }
 
-// At SIGTERM an instance finishes its job and its calls, and waits for no lease, which lasts five minutes here.
+// At SIGTERM an instance finishes its job and its calls. Neither it nor its standby waits for the five-minute lease to expire.
 func sigterm(t *testing.T, w *world) {
 	w.start(setup{})
 	one := w.active("one", "slow")
@@ -40,7 +41,7 @@ func sigterm(t *testing.T, w *world) {
 	began := time.Now()
 	standby.stop()
 	if took := time.Since(began); testrun.AtLeast(testrun.Long) && took > 30*time.Second {
-		t.Errorf("the standby stopped after %v: it has waited for the answer to its request for the lease", took)
+		t.Errorf("the standby took %v to stop, want at most 30s: it must not wait for its pending lease request", took)
 	}
 	two := w.service("two", "JOBS=steady")
 	caller := w.caller()
@@ -50,22 +51,23 @@ func sigterm(t *testing.T, w *world) {
 	one.signal(syscall.SIGTERM)
 	two.first("job_started", "")
 	if ended := one.all("job_ended", "slow"); len(ended) != 1 || ended[0].Lost {
-		t.Errorf("when the standby began, the job had ended as %+v", ended)
+		t.Errorf("when the standby began, the job had ended as %+v, want one graceful end", ended)
 	}
 	if got := caller.receipt("open"); got.Instance != "one" {
-		t.Errorf("%s answered the open call", got.Instance)
+		t.Errorf("%s answered the open call, want instance one", got.Instance)
 	}
 	if code := one.exitCode(); code != 0 {
-		t.Errorf("exit code %d", code)
+		t.Errorf("exit code after SIGTERM = %d, want 0", code)
 	}
 	if got := caller.probe(charge); got.Instance != "two" {
-		t.Errorf("%s answers", got.Instance)
+		t.Errorf("the call was answered by %s, want instance two", got.Instance)
 	}
 	caller.stop()
 
 	must(t, w.routers[0].Kill())
 	two.first("job_ended", "")
-	two.stop() // while it is not connected
+	// An instance must also stop cleanly while it is disconnected.
+	two.stop()
 }
 
 // Two services in one process have their own leases and terms.
@@ -81,11 +83,11 @@ func twoServices(t *testing.T, w *world) {
 
 	for uri, job := range map[string]event{charge: one.first("job_started", "steady"), send: one.nth(2, "job_started", "mail")} {
 		if got := caller.probe(uri); got != (receipt{"one", job.Term}) {
-			t.Errorf("%s is answered by %+v, but its job runs in one with term %d", uri, got, job.Term)
+			t.Errorf("%s was answered by %+v, want instance one in its job's term %d", uri, got, job.Term)
 		}
 	}
 	if ended := one.all("job_ended", "steady"); len(ended) > 0 {
-		t.Errorf("the job of billing has ended: %+v", ended)
+		t.Errorf("the switchovers of mail ended the job of billing: %+v", ended)
 	}
 }
 
@@ -113,19 +115,21 @@ func restartedJob(t *testing.T, w *world, job string) *process {
 	l.verify(one)
 	starts := len(one.all("job_started", job))
 	if took := time.Since(began); starts > 1+int(took/(100*time.Millisecond)) {
-		t.Errorf("the job was started %d times in %v", starts, took)
+		t.Errorf("the job was started %d times in %v, want at most one start per 100ms", starts, took)
 	}
 	return one
 }
 
-// The job runs although the first procedure belongs to no WampService, also in the instance that cannot register it.
+// A job runs even if its program's first procedure belongs to no WampService. It also runs in a second instance, whose
+// registration of that procedure is refused.
 func unlistedProcedure(t *testing.T, w *world) {
 	w.start(setup{})
 	w.active("one", "steady", "UNLISTED=1")
 	two := w.launch("service", "two", "JOBS=steady", "UNLISTED=1")
 	eventually(t, "the refusal", func() bool { return strings.Contains(two.log(), "procedure_already_exists") })
 	peer := w.peer(0)
-	eventually(t, "a switchover", func() bool { // the other registrations may still be under way
+	// Retry the switchover, because instance two may still be registering its other procedures.
+	eventually(t, "a switchover", func() bool {
 		_, err := peer.Call(t.Context(), "wamp.registration.switchover", client.Kwargs{"service": "billing", "to": "two"})
 		return err == nil
 	})
@@ -153,7 +157,8 @@ func refusedProcedure(t *testing.T, w *world) {
 	caller := w.caller()
 	eventually(t, "the second instance to serve the pool", func() bool { return caller.probe("com.search.find").Instance == "two" })
 	two.awaitLog(`no job runs until .*com\.ledger\.`)
-	time.Sleep(2 * time.Second) // time in which the instance could request the wrong lease
+	// Give the instance time to request the wrong lease.
+	time.Sleep(2 * time.Second)
 	if len(two.all("job_started", "")) > 0 {
 		t.Error("the job runs in both instances")
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// make test-contract sets the variables.
+// These flags default to environment variables that make test-contract sets.
 var (
 	routerFlag   = flag.String("router", os.Getenv("TEST_ROUTER"), "the program wamp-router; by default it is built")
 	pythonOldest = flag.String("python-oldest", cmp.Or(os.Getenv("TEST_OLDEST_PYTHON"), "/usr/bin/python3"), "a Python with the oldest supported Autobahn, pip and venv")
@@ -24,7 +24,8 @@ var (
 var scratch string
 
 func TestMain(m *testing.M) {
-	testrun.Parallel(10) // the scenarios wait for leases, restarts and back-offs
+	// Run many scenarios in parallel, since they mostly wait for leases, restarts and back-offs.
+	testrun.Parallel(10)
 	dir, err := os.MkdirTemp("", "contract-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -41,7 +42,7 @@ type language struct {
 	name string
 	// variant reports that another entry runs the same program with another version of its library.
 	variant bool
-	// prepare returns the command without the role, and its environment.
+	// prepare returns the test program's command line and environment. The caller appends the role, "service" or "caller".
 	prepare func(t *testing.T) (command, env []string)
 }
 
@@ -54,7 +55,7 @@ var languages = []language{
 	{name: "javascript-node20", variant: true, prepare: func(t *testing.T) ([]string, []string) { return javascript(t, node20Modules) }},
 }
 
-// make test-contract installs these.
+// These directories hold the tested versions of the npm dependencies. make test-contract installs them.
 const (
 	newestModules = "../../clients/node_modules"
 	oldestModules = "oldest/node_modules"

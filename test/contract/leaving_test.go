@@ -61,7 +61,7 @@ func busyCaller(t *testing.T, w *world) {
 	}
 }
 
-// A stop waits for a running event handler, which can still make a call.
+// At SIGTERM a service waits for its running event handler, which can still make calls.
 func eventHandlerAtSIGTERM(t *testing.T, w *world) {
 	w.start(setup{})
 	peer := w.peer(0)

@@ -12,9 +12,9 @@ import (
 type line struct {
 	address  string
 	accepted atomic.Int64
-	// down is true while new connections are cut too.
+	// down is true while the proxy drops the traffic of all connections, including new ones.
 	down atomic.Bool
-	// cutUpTo is the number of the last connection that is cut.
+	// cutUpTo is the sequence number of the last connection that stays cut once new connections work again.
 	cutUpTo atomic.Int64
 }
 
@@ -47,10 +47,10 @@ func (w *world) line(router int) *line {
 	return l
 }
 
-// cut cuts all connections, until mend is called.
+// cut silently drops the traffic of all existing and new connections.
 func (l *line) cut() { l.down.Store(true) }
 
-// mend lets new connections through.
+// mend makes new connections work again. Connections that were cut stay cut.
 func (l *line) mend() {
 	l.cutUpTo.Store(l.accepted.Load())
 	l.down.Store(false)

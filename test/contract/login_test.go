@@ -27,8 +27,8 @@ metadata: {name: secret}
 stringData: {value: %q}
 `
 
-// Each method logs in over TLS, with a name in the certificate that is not the host of the address. A secret is read
-// again for each attempt, and a key may begin with a byte order mark.
+// Each authentication method works over TLS, with a server name that differs from the address's host. The client rereads its
+// secret for each attempt, and accepts a key file that begins with a byte order mark.
 func logIn(t *testing.T, w *world) {
 	certificate, key := selfSigned(t, w)
 	public, private, err := ed25519.GenerateKey(nil)
@@ -55,7 +55,8 @@ func logIn(t *testing.T, w *world) {
 		{"WAMP_AUTHMETHOD=cryptosign", "WAMP_SECRET_FILE=" + w.write("seed", "\ufeff"+hex.EncodeToString(private.Seed()))},
 		{"WAMP_AUTHMETHOD=tls", "WAMP_CERT_FILE=" + certificate, "WAMP_KEY_FILE=" + key},
 	}
-	if !strings.HasSuffix(w.command[len(w.command)-1], ".js") { // Autobahn|JS has no SCRAM
+	// Skip SCRAM for JavaScript, because Autobahn|JS does not support it.
+	if !strings.HasSuffix(w.command[len(w.command)-1], ".js") {
 		logins = append(logins, []string{"WAMP_AUTHMETHOD=scram", "WAMP_AUTHID=bob", "WAMP_SECRET_FILE=" + w.write("password", password)})
 	}
 	for _, env := range logins {
@@ -66,7 +67,7 @@ func logIn(t *testing.T, w *world) {
 		p := w.launch("caller", "refused", slices.Concat(common, env)...)
 		eventually(t, "the log to name "+cause, func() bool { return strings.Contains(p.log(), cause) })
 		if len(p.all("ready", "")) > 0 {
-			t.Errorf("connected with %s", env)
+			t.Errorf("the caller connected with %s, want a refusal", env)
 		}
 		return p
 	}
@@ -112,13 +113,13 @@ func selfSigned(t *testing.T, w *world) (certificateFile, keyFile string) {
 	return certificateFile, keyFile
 }
 
-// A bad setting ends the program at its start, with the name of the variable.
+// An invalid setting makes the program exit at startup, with an error that names the environment variable.
 func badSettings(t *testing.T, w *world) {
 	for _, setting := range []string{"WAMP_ADDRESS=ftp://" + w.ip, "WAMP_SILENCE_TIMEOUT=soon", "WAMP_AUTHMETHOD=magic", "WAMP_CA_FILE=" + w.dir + "/none"} {
 		p := w.launch("service", "one", at("ws://"+w.ip), setting)
 		name, _, _ := strings.Cut(setting, "=")
 		if code := p.exitCode(); code == 0 || !strings.Contains(p.log(), name) {
-			t.Errorf("%s: exit code %d, and the log should name the variable", setting, code)
+			t.Errorf("with %s the exit code is %d, want a failure whose log names the variable", setting, code)
 		}
 	}
 }

@@ -52,7 +52,7 @@ func TestShopMailsEachOrderOnce(t *testing.T) {
 			return slices.Contains(mails, placed[len(placed)-1])
 		})
 		if !slices.Equal(mails, placed) {
-			t.Fatalf("after the signal %q, the mails for %d orders are %v", signal, len(placed), mails)
+			t.Fatalf("after the signal %q, the mails for %d orders are %v, want one for each order, in order", signal, len(placed), mails)
 		}
 		active = standby
 	}

@@ -76,12 +76,12 @@ func slowReader(t *testing.T, w *world) {
 			if err := call.Progress(ctx, part); err != nil {
 				return nil, err
 			}
-			// A call after each part keeps the router's own buffer for the instance small.
+			// Make a round trip to the instance after each part, so that parts pile up in the instance rather than in the router.
 			if _, err := other.Call(ctx, echo); err != nil {
 				return nil, err
 			}
 		}
-		t.Error("the instance has buffered 200 MiB")
+		t.Error("the instance buffered 200 MiB, want it to cancel the unread stream")
 		return nil, nil
 	})
 	caller := w.caller()
@@ -89,7 +89,7 @@ func slowReader(t *testing.T, w *world) {
 	eventually(t, "the stream to end", ended.Load)
 	caller.probe(charge)
 	if jobs := one.all("job_ended", ""); len(jobs) > 0 {
-		t.Errorf("the job has ended: %+v", jobs)
+		t.Errorf("the unread stream ended the instance's job: %+v", jobs)
 	}
 }
 
@@ -123,7 +123,7 @@ func callBackAtSIGTERM(t *testing.T, w *world) {
 	close(signaled)
 	caller.receipt("outer")
 	if code := one.exitCode(); code != 0 {
-		t.Errorf("exit code %d", code)
+		t.Errorf("exit code after SIGTERM = %d, want 0", code)
 	}
 	two.first("job_started", "")
 }

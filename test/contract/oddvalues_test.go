@@ -15,11 +15,11 @@ type oddities struct {
 	// keys are map keys, which are also used as values.
 	keys, values []string
 	bytes        string
-	// pair returns a list of two values, and entry a map with one.
+	// pair encodes the list [a, b], and entry encodes the map {a: b}.
 	pair, entry func(a, b string) string
 }
 
-// oddDepth leaves room for the levels that draw adds.
+// oddDepth is the nesting depth of the deepest test values. It leaves room below wamp.MaxDepth for further random nesting.
 const oddDepth = wamp.MaxDepth - 8
 
 var allOddities = []oddities{
@@ -37,15 +37,15 @@ var allOddities = []oddities{
 	},
 	{
 		format: wamp.MessagePack,
-		keys:   []string{"\xa0", "\xa9__proto__", "\xa1\x00", "\x01", "\xc3"}, // three strings, 1 and true
+		keys:   []string{"\xa0", "\xa9__proto__", "\xa1\x00", "\x01", "\xc3"}, // three strings, the integer 1, and true
 		values: []string{
-			"\xcf\xff\xff\xff\xff\xff\xff\xff\xff",      // the largest integer
-			"\xd3\x80\x00\x00\x00\x00\x00\x00\x00",      // the smallest
+			"\xcf\xff\xff\xff\xff\xff\xff\xff\xff",      // the largest uint64
+			"\xd3\x80\x00\x00\x00\x00\x00\x00\x00",      // the smallest int64
 			"\xca\x7f\xc0\x00\x00",                      // NaN
 			"\xa3\xed\xa0\xbd",                          // half a surrogate pair
-			"\xd4\x07\x00",                              // an unknown extension
+			"\xd4\x07\x00",                              // an unknown MessagePack extension type
 			"\xd6\xff\xff\xff\xff\xff",                  // a timestamp
-			"\xc7\x0c\xff" + strings.Repeat("\x7f", 12), // one that is out of range
+			"\xc7\x0c\xff" + strings.Repeat("\x7f", 12), // a timestamp that is out of range
 			strings.Repeat("\x91", oddDepth) + "\xc4\x00",
 		},
 		bytes: "\xc4\x02\x01\x02",
@@ -60,7 +60,7 @@ var allOddities = []oddities{
 			"\xc2\x59\x08\x00" + strings.Repeat("\xff", 2048), // an integer of 4,933 digits
 			"\xc4\x82\x19\x27\x10\x01",                        // the decimal 1e10000
 			"\xf9\x7c\x00",                                    // infinity
-			"\xf7",                                            // undefined
+			"\xf7",                                            // the CBOR value undefined
 			"\xc1\x1b\x7f\xff\xff\xff\xff\xff\xff\xff",        // a date that is out of range
 			"\xd9\x01\x02\x9f\x01\xff",                        // a set of indefinite length
 			strings.Repeat("\xa1\x60", oddDepth) + "\x40",
@@ -87,7 +87,7 @@ func (o oddities) draw(r *rand.Rand, depth int) string {
 	}
 }
 
-// Any value that a router delivers leaves the session alive. At worst, its one call or event fails.
+// No value that a router can deliver ends the client's session. At worst, the call or event that carries the value fails.
 func oddValues(t *testing.T, w *world) {
 	w.start(setup{})
 	l := w.line(0)
@@ -118,8 +118,8 @@ func oddValues(t *testing.T, w *world) {
 	one.stop()
 }
 
-// deliver gives the service a payload as an event, as the arguments of a call, and as the result and the error of the
-// peer's procedure. It returns when the service has answered a plain call after those.
+// deliver sends a payload to the service in four ways: as an event, as call arguments, as a result and as an error. It
+// returns once the service has answered an ordinary call afterwards.
 func (p *rawPeer) deliver(procedure string, options wamp.Dict, payload wamp.Payload) {
 	p.t.Helper()
 	p.request(wamp.Message{Type: wamp.Publish, URI: "com.odd", Dict: options, Payload: payload})

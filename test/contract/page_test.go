@@ -22,7 +22,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/testrun"
 )
 
-// bundlers build the shop's page in a project into the folder dist.
+// bundlers maps each bundler's name to a function that builds the shop's page into the project's dist directory.
 var bundlers = map[string]func(t *testing.T, project string){
 	"vite": func(t *testing.T, project string) {
 		t.Helper()
@@ -48,7 +48,7 @@ func TestBundlers(t *testing.T) {
 	}
 }
 
-// page is a page in Chromium.
+// page is a web page that is open in Chromium.
 type page struct {
 	t   *testing.T
 	ctx context.Context
@@ -145,13 +145,14 @@ func (p *page) answers(clicks int) []string {
 	answers := p.texts("#answers li")
 	for _, answer := range answers {
 		if strings.HasPrefix(answer, "failed") {
-			p.t.Error(answer)
+			p.t.Errorf("the page shows %q, want a successful call", answer)
 		}
 	}
 	return answers
 }
 
-// The page has the package's default timeouts, which a starved machine can exceed. So these tests need LEVEL=long.
+// The shop's page works in Chromium. These tests need LEVEL=long, because the page uses the client's default timeouts, which
+// a busy machine can exceed.
 func TestShopPage(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	// The services stay at router 2, so that only the page's own connection is under test.
@@ -193,7 +194,7 @@ func TestShopPage(t *testing.T) {
 // pageThroughRollout restarts the page's router three times. No call fails, and each order's event arrives once.
 func pageThroughRollout(t *testing.T, w *world, p *page) {
 	t.Helper()
-	// The page shows 1,000 lines, and each order makes three events.
+	// Limit the rate of clicks, because the page keeps only 1,000 lines and each order adds three events.
 	const pause = 400 * time.Millisecond
 	clicks := 0
 	during := func(step func() error) {

@@ -136,7 +136,8 @@ func (p *goProbe) limited(ctx context.Context, _ *client.Invocation, name string
 	return p.await(ctx, "release "+name), nil
 }
 
-// fill makes calls of com.limited, and waits until two run. The returned function lets them end, and waits for that.
+// fill starts count calls of com.limited, and waits until two are running. The returned function releases the handlers and
+// waits for all calls to end.
 func (p *goProbe) fill(ctx context.Context, name string, count int) (release func()) {
 	var calls sync.WaitGroup
 	for range count {

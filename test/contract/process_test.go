@@ -17,7 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/routerproc"
 )
 
-// patience bounds each wait. It only ends a test that would otherwise hang, and is shorter than the default lease.
+// patience is the timeout of every wait. It is shorter than the scenarios' default lease, so that waiting for a lease to
+// expire fails the test.
 const patience = 4 * time.Minute
 
 // eventually waits until a condition holds.
@@ -41,7 +42,7 @@ type process struct {
 	exited chan struct{}
 
 	parsed []event
-	offset int64 // the end of parsed in the file stdout
+	offset int64 // the number of bytes of stdout that have been parsed
 }
 
 func startProcess(t *testing.T, name string, command []string, env ...string) *process {
@@ -112,7 +113,7 @@ func (p *process) running() bool {
 	}
 }
 
-// exitCode waits for the end of the process.
+// exitCode waits for the process to exit, and returns its exit code.
 func (p *process) exitCode() int {
 	p.t.Helper()
 	eventually(p.t, p.name+" to exit", func() bool { return !p.running() })
@@ -124,7 +125,7 @@ func (p *process) stop() {
 	p.t.Helper()
 	p.signal(syscall.SIGTERM)
 	if code := p.exitCode(); code != 0 {
-		p.t.Errorf("%s exited with %d after SIGTERM", p.name, code)
+		p.t.Errorf("%s exited with %d after SIGTERM, want status 0", p.name, code)
 	}
 }
 
@@ -134,7 +135,7 @@ func (p *process) kill() {
 	p.exitCode()
 }
 
-// event is a line that a program prints.
+// event is a line of JSON in which a test program reports something that it did or observed.
 type event struct {
 	Event       string
 	ID          string
@@ -149,7 +150,7 @@ type event struct {
 	NotExecuted bool `json:"not_executed"`
 }
 
-// events returns all events so far.
+// events returns all events that the process has printed so far.
 func (p *process) events() []event {
 	p.t.Helper()
 	file, err := os.Open(filepath.Join(p.dir, "stdout"))

@@ -54,7 +54,7 @@ func tunnel(answer http.ResponseWriter, address string) {
 	_, _ = io.Copy(far, near)
 }
 
-// keepsPassword fails the test if the process has printed a password. Each one in these scenarios has the word sesame.
+// keepsPassword fails the test if the process has printed a password. Every password in these scenarios contains "sesame".
 func (p *process) keepsPassword() {
 	p.t.Helper()
 	if strings.Contains(p.output()+p.log(), "sesame") {
@@ -69,7 +69,7 @@ func proxied(t *testing.T, w *world) {
 	router := at("ws://contract.invalid/ws")
 	one := w.service("one", router, "WAMP_PROXY=http://"+proxyUser+proxy)
 	if got := w.caller("HTTP_PROXY=http://"+proxy, "http_proxy=http://"+proxy, "NO_PROXY=", "no_proxy=").probe(charge); got.Instance != "one" {
-		t.Errorf("got %+v", got)
+		t.Errorf("the call was answered by %+v, want instance one", got)
 	}
 	one.stop()
 	one.keepsPassword()
@@ -80,7 +80,7 @@ func proxied(t *testing.T, w *world) {
 	refused.keepsPassword()
 }
 
-// Inside the tunnel, the router's certificate has to match the address or WAMP_SERVER_NAME.
+// Through a forward proxy, the router's certificate must still match the address or WAMP_SERVER_NAME.
 func proxiedTLS(t *testing.T, w *world) {
 	certificate, key := selfSigned(t, w)
 	w.start(setup{tls: &v1alpha1.RouterTLS{CertFile: certificate, KeyFile: key}})
@@ -110,7 +110,7 @@ func passwords(t *testing.T, w *world) {
 		name, _, _ := strings.Cut(setting, "=")
 		p := w.launch("caller", name, setting)
 		if code := p.exitCode(); code == 0 || !strings.Contains(p.log(), name) {
-			t.Errorf("%s: exit code %d, and the log should name the variable", setting, code)
+			t.Errorf("with %s the exit code is %d, want a failure whose log names the variable", setting, code)
 		}
 		p.keepsPassword()
 	}

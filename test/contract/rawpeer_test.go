@@ -62,7 +62,7 @@ func (p *rawPeer) expect(types ...wamp.MessageType) wamp.Message {
 		var m wamp.Message
 		must(p.t, wamp.Decode(p.format, body, &m))
 		if !slices.Contains(types, m.Type) {
-			p.t.Fatalf("got %.300q, want one of %v", body, types)
+			p.t.Fatalf("received the message %.300q, want one of the types %v", body, types)
 		}
 		return m
 	}

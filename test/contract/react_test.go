@@ -19,8 +19,8 @@ metadata: {name: customers}
 stringData: {ann: sesame}
 `
 
-// A React page in StrictMode, built from the archive, logs in, and opens and closes views through a rollout of routers.
-// It has the package's default timeouts, so the test needs LEVEL=long.
+// A React page in StrictMode logs in, and opens and closes views while the routers restart. The test needs LEVEL=long,
+// because a busy machine can exceed the client's default timeouts.
 func TestReactPage(t *testing.T) {
 	testrun.Need(t, testrun.Long)
 	w := newWorld(t)

@@ -92,7 +92,7 @@ func streamTexts(end <-chan struct{}) client.Handler {
 	}
 }
 
-// quietBehindHAProxy reads two streams that are silent for longer than HAProxy waits, before and after their first item.
+// quietBehindHAProxy checks that streams survive a silence longer than HAProxy's timeout, both before and after their first item.
 func quietBehindHAProxy(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -160,7 +160,7 @@ func (p *process) awaitListening(address string) {
 	p.t.Helper()
 	eventually(p.t, p.name+" to listen", func() bool {
 		if !p.running() {
-			p.t.Fatalf("%s has exited", p.name)
+			p.t.Fatalf("%s exited before it listened", p.name)
 		}
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil

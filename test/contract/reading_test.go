@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// Only the job of the active instance gets an event. Its successor goes on from the saved position, and is told of a gap.
+// Only the active instance's job receives events. Its successor resumes from the saved position, and gets a gap notice if
+// events were lost.
 func readingJob(t *testing.T, w *world) {
 	w.start(setup{})
 	file := filepath.Join(w.dir, "position")
@@ -40,17 +41,18 @@ func readingJob(t *testing.T, w *world) {
 	eventually(t, "the last event", func() bool { return slices.Contains(received(), published) })
 	two.stop()
 	if got := received(); !slices.Equal(got, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}) || len(two.all("gap", "")) > 0 {
-		t.Errorf("the jobs got %v, and %d gaps", got, len(two.all("gap", "")))
+		t.Errorf("the jobs received the events %v and %d gap notices, want 1 to 10 and none", got, len(two.all("gap", "")))
 	}
 
-	publish(25) // the history keeps 20
+	// Publish more events than the 20 that the history keeps, so that the next job finds a gap.
+	publish(25)
 	three := w.active("three", "reading", "POSITION_FILE="+file)
 	if first := three.first("received", ""); first.Args[0] != 16 || len(three.all("gap", "")) == 0 {
-		t.Errorf("the job went on with event %d, after %d gaps", first.Args[0], len(three.all("gap", "")))
+		t.Errorf("the job resumed at event %d after %d gap notices, want event 16 after a notice", first.Args[0], len(three.all("gap", "")))
 	}
 }
 
-// A job reports its backlog to its router, and its successor the loss of that backlog.
+// A stuck job reports its backlog of events to its router. If those events are lost, the job's successor reports the loss.
 func readingBacklog(t *testing.T, w *world) {
 	w.start(setup{lease: "5s"})
 	file := "POSITION_FILE=" + filepath.Join(w.dir, "position")

@@ -9,10 +9,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
-// typedReleases each have a program in testdata/released, which never changes. They begin with 0.5.0.
+// typedReleases lists the releases from 0.5.0 on. Each has a frozen TypeScript program in testdata/released.
 var typedReleases = previous.Releases[1:]
 
-// The TypeScript programs of each release compile with today's types. As a control, they compile with those of their release.
+// Each release's TypeScript programs compile with the current type declarations. As a control, they also compile with their
+// own release's.
 func TestReleasedTypeScriptPrograms(t *testing.T) {
 	t.Parallel()
 	project := t.TempDir()
@@ -41,10 +42,11 @@ func TestReleasedTypeScriptPrograms(t *testing.T) {
 			programs = append(programs, copyAs(release.Tag+"-"+filepath.Base(file), file))
 		}
 	}
-	// With the types of 0.6.0, only TypeScript 7 accepts a Service in place of one with fewer procedures.
+	// Compile the controls only with TypeScript 7. With the types of 0.6.0, TypeScript 5 rejects a Service where one with
+	// fewer procedures is expected.
 	for modules, files := range map[string][]string{compilers[0]: programs, compilers[1]: slices.Concat(programs, controls)} {
 		if mistakes := compile(t, modules, project, append([]string{"--skipLibCheck"}, files...)...); mistakes != "" {
-			t.Errorf("%s reports:\n%s", modules, mistakes)
+			t.Errorf("the compiler in %s reported errors, want none:\n%s", modules, mistakes)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// wampProgram is the command wamp: the one beside -router, or else a new build.
+// wampProgram returns the path of the wamp binary next to the one that -router names. Without that flag, it builds the binary.
 var wampProgram = sync.OnceValues(func() (string, error) {
 	if *routerFlag != "" {
 		return filepath.Join(filepath.Dir(*routerFlag), "wamp"), nil
@@ -20,7 +20,7 @@ var wampProgram = sync.OnceValues(func() (string, error) {
 	return goBuild("wamp", "../..", "./cmd/wamp")
 })
 
-// All clients and wamp register trust a renewed certificate, and present one.
+// After a certificate is renewed, all clients and wamp register trust the new certificate and log in with it.
 func TestRenewedCertificates(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -55,7 +55,7 @@ func (w *world) secureAddress(router int) string {
 	return "wss://" + w.replicas[router].Address + "/ws"
 }
 
-// trusting returns the environment of a program that connects to some routers with the certificate of selfSigned.
+// trusting returns the environment for a program that connects to the given routers over TLS, and trusts certificate.
 func (w *world) trusting(certificate string, routers ...int) []string {
 	var addresses []string
 	for _, i := range routers {
@@ -84,7 +84,7 @@ func (w *world) securePeer(router int, realm, instance string) (c *client.Client
 
 var goSoakProgram = sync.OnceValues(func() (string, error) { return goBuild("soak", ".", "./programs/soak") })
 
-// startSoakClients starts the program soak of each language, and returns the processes by language.
+// startSoakClients starts the soak test's client program in each language, and returns the processes by language.
 func (w *world) startSoakClients(env []string) map[string]*process {
 	t := w.t
 	t.Helper()
@@ -92,8 +92,9 @@ func (w *world) startSoakClients(env []string) map[string]*process {
 	_, javascriptEnv := javascript(t, newestModules)
 	programs := map[string]*process{}
 	for name, command := range map[string][]string{
-		"python":     {*pythonOldest, "-B", "programs/soak.py"},
-		"javascript": {"node", "--expose-gc", "--no-opt", "--no-sparkplug", "programs/soak.js"}, // compiled code would look like a leak
+		"python": {*pythonOldest, "-B", "programs/soak.py"},
+		// Disable the JIT compilers, because the code that they generate would look like a memory leak.
+		"javascript": {"node", "--expose-gc", "--no-opt", "--no-sparkplug", "programs/soak.js"},
 		"go":         {built(t, goSoakProgram)},
 	} {
 		programs[name] = startProcess(t, name, command, slices.Concat(pythonEnv, javascriptEnv, w.settings(name), env)...)

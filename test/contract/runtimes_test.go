@@ -28,7 +28,7 @@ func nightlyModule(t *testing.T, pattern string) string {
 	return found[0]
 }
 
-// Under Bun, a service from the archive keeps a quiet connection, and still notices a dead router.
+// Under Bun, a service keeps an idle connection open, and still detects a dead router.
 func TestBun(t *testing.T) {
 	bun := nightlyModule(t, "@oven/bun-*/bin/bun")
 	program := filepath.Join(javascriptProject(t, "programs"), "program.js")
@@ -52,7 +52,7 @@ func quietConnection(t *testing.T, w *world) {
 	one := w.service("one", "WAMP_SILENCE_TIMEOUT=4")
 	answer := w.caller().do(callOf("slow", charge, "slow", 12_000))
 	if connections := strings.Count(one.log(), "connected to"); answer.Error != "" || connections != 1 {
-		t.Errorf("got %+v, after %d connections", answer, connections)
+		t.Errorf("answer = %+v after %d connections, want a result on the first connection", answer, connections)
 	}
 }
 
@@ -68,16 +68,17 @@ func TestWebpack(t *testing.T) {
 	w.start(setup{})
 	startProcess(t, "bundle", []string{"node", filepath.Join(project, "dist", "main.js")}, w.settings("bundle")...).awaitLog(`ready \(`)
 	if got := probeOutcome(w.peer(0).Call(t.Context(), "com.example.greet", "world")); got != "Hello world, from bundle" {
-		t.Errorf("got %q", got)
+		t.Errorf("com.example.greet returned %q, want \"Hello world, from bundle\"", got)
 	}
 }
 
-// A Next.js site with the manual's code builds from the archive. Its server calls, and its page subscribes in Chromium.
+// A Next.js site with the manual's code builds with the packaged client. Its server makes a call, and its page subscribes in Chromium.
 func TestNextJS(t *testing.T) {
 	modules := nightlyModule(t, ".")
 	project := javascriptProject(t, "testdata/next")
 	must(t, os.CopyFS(filepath.Join(project, "app"), os.DirFS("testdata/next/app")))
-	run(t, project, "cp", "-R", modules, ".") // Turbopack follows no link out of a project
+	// Copy the modules, because Turbopack does not follow symlinks that lead out of the project.
+	run(t, project, "cp", "-R", modules, ".")
 	w := newWorld(t)
 	w.start(setup{})
 	env := append(w.settings("site"), "NEXT_TELEMETRY_DISABLED=1", "NEXT_IGNORE_INCORRECT_LOCKFILE=1", "NEXT_PUBLIC_ROUTER="+w.address(0))

@@ -22,8 +22,8 @@ const shopSource = "../../examples/shop"
 
 var stockProgram = sync.OnceValues(func() (string, error) { return goBuild("stock", "../..", "./examples/shop/stock") })
 
-// openShop starts one instance of each service of examples/shop at a router, and waits until both answer. It returns
-// orders, which runs with the given command.
+// openShop starts one instance of each service of examples/shop at a router, and waits until both answer. It returns the
+// process of the orders service, which it runs with the command python.
 func (w *world) openShop(router int, python ...string) *process {
 	w.t.Helper()
 	address := at(w.address(router))
@@ -42,7 +42,7 @@ func (w *world) openShop(router int, python ...string) *process {
 // span is a span of a program or a router. Its ids are in hex.
 type span struct {
 	trace, id, parent string
-	what              string // the source, the kind and the name
+	what              string // the span's source, kind and name, separated by spaces
 }
 
 // printedSpans reads the lines of programs/traced.py or traced.js.
@@ -56,7 +56,7 @@ func printedSpans(p *process) []span {
 	return spans
 }
 
-// routerSpans is an OpenTelemetry collector.
+// routerSpans is an OpenTelemetry collector that records the spans which the routers export.
 type routerSpans struct {
 	collector.UnimplementedTraceServiceServer
 	mu    sync.Mutex
@@ -102,7 +102,8 @@ func ancestry(spans []span, what string) []string {
 // program in Go has no tracer, and only passes the context on.
 func TestShopTrace(t *testing.T) {
 	t.Parallel()
-	python(t, *pythonNewest) // ends the test without one
+	// This call ends the test if the newest Python is not installed.
+	python(t, *pythonNewest)
 	w := newWorld(t)
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", net.JoinHostPort(w.ip, "0"))
 	must(t, err)
@@ -118,7 +119,7 @@ func TestShopTrace(t *testing.T) {
 	_, env := javascript(t, newestModules)
 	front := startProcess(t, "front", []string{"node", "programs/traced.js"}, append(env, w.settings("front")...)...)
 	if code := front.exitCode(); code != 0 {
-		t.Fatalf("the front exited with %d", code)
+		t.Fatalf("the front exited with %d, want status 0", code)
 	}
 
 	want := []string{
@@ -134,6 +135,6 @@ func TestShopTrace(t *testing.T) {
 		return !slices.ContainsFunc(want, func(what string) bool { return len(ancestry(spans, what)) == 0 })
 	})
 	if got := ancestry(spans, want[len(want)-1]); !slices.Equal(got, want) {
-		t.Errorf("the trace is\n%s", strings.Join(got, "\n"))
+		t.Errorf("the trace is\n%s\nwant %q", strings.Join(got, "\n"), want)
 	}
 }

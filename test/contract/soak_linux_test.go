@@ -25,7 +25,8 @@ const (
 	soakRound = 10 * time.Second
 	// leastRounds is the minimum number of rounds, which gives each quarter of the run two samples.
 	leastRounds = 8
-	// namesPerRound is how many visitors come in a round, and how many topics and procedures each client uses.
+	// namesPerRound is the number of short-lived clients in each round, and of new topics and procedures that each
+	// long-lived client uses.
 	namesPerRound = 30
 )
 
@@ -52,9 +53,9 @@ type soak struct {
 	*world
 	// control has one router, which is restarted in each round. It is the baseline for CPU costs.
 	control *world
-	// documents are those that all rounds have.
+	// documents holds the manifests that stay the same in every round.
 	documents string
-	driver    *client.Client // of router 0
+	driver    *client.Client // the test's own client, connected to router 0
 	clients   map[string]*process
 	ui        *process
 	page      *page
@@ -83,7 +84,8 @@ func TestSoak(t *testing.T) {
 		<-pace.C
 		s.measureRouter("router 0", 0)
 		s.saveHeapProfile(name)
-		s.measureRouter("restarted router", restarted) // for what it inherits
+		// Measure the restarted router too, to detect growth in the state that it receives from its peers.
+		s.measureRouter("restarted router", restarted)
 		s.measureClients()
 		s.measurePage()
 	}
@@ -186,7 +188,7 @@ func (s *soak) visit(round string) {
 	}
 }
 
-// useClients makes each client use new names, give up a call, and answer one over HTTP.
+// useClients makes each client use new URIs, let a call time out, and answer a call that arrives over HTTP.
 func (s *soak) useClients(round string) {
 	web := http.Client{Transport: &http.Transport{TLSClientConfig: anyCertificate}, Timeout: patience}
 	defer web.CloseIdleConnections()
@@ -197,31 +199,32 @@ func (s *soak) useClients(round string) {
 		var failure string
 		must(s.t, s.ask(language, "forget", round).Decode(&failure))
 		if failure != wamp.ErrTimeout {
-			s.t.Fatalf("the forgotten call of %s ended with %q", language, failure)
+			s.t.Fatalf("the unanswered call of %s ended with %q, want wamp.error.timeout", language, failure)
 		}
 		url := fmt.Sprintf("https://%s/realm1/call/com.%s.echo.%s?stream=true", s.replicas[0].Address, language, round)
 		response, err := web.Post(url, "application/json", strings.NewReader(`["hello"]`))
 		if body := s.body(response, err); !strings.Contains(body, "hello") {
-			s.t.Fatalf("%s answered %s", url, body)
+			s.t.Fatalf("%s answered %s, want an echo of hello", url, body)
 		}
 	}
 }
 
-// ask calls a procedure of the program soak.
+// ask calls a procedure of the soak client in the given language.
 func (s *soak) ask(language, procedure string, args ...any) *client.Result {
 	s.t.Helper()
 	result, err := s.driver.Call(s.t.Context(), "com."+language+"."+procedure, append(args, insisting)...)
 	if err != nil {
-		s.t.Fatalf("%s of %s: %v", procedure, language, err)
+		s.t.Fatalf("calling %s of the %s client: %v", procedure, language, err)
 	}
 	return result
 }
 
-// browseViews opens each view of the page, and stays at one that shows no history.
+// browseViews opens each view of the web UI. It ends at the list of procedures, which shows no growing history.
 func (s *soak) browseViews() {
 	for _, view := range []string{"", "calls", "events", "realm", "procedures"} {
 		s.page.execute("location.hash = '#/" + view + "'")
-		time.Sleep(200 * time.Millisecond) // let the view render
+		// Give the view time to render.
+		time.Sleep(200 * time.Millisecond)
 	}
 	eventually(s.t, "the page to list the procedures", func() bool { return strings.Contains(s.page.texts("body")[0], "com.forgetful.") })
 }
@@ -233,7 +236,7 @@ func (s *soak) body(response *http.Response, err error) string {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		s.t.Fatalf("%s: %s, %s, %v", response.Request.URL, response.Status, body, err)
+		s.t.Fatalf("%s returned %s with the body %s (read error: %v), want 200 OK", response.Request.URL, response.Status, body, err)
 	}
 	return string(body)
 }

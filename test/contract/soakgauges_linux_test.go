@@ -21,7 +21,7 @@ import (
 
 var (
 	heapGauge = gauge{name: "live heap in KiB", amount: 512}
-	// Routers and the page keep bounded histories of incidents, which take more than an hour of the soak to fill.
+	// This gauge allows more growth, because the bounded incident histories of routers and web UI take over an hour to fill.
 	heapWithHistoryGauge = gauge{name: "live heap in KiB", amount: 1536}
 	residentGauge        = gauge{name: "resident memory in KiB", share: 0.2}
 	taskGauge            = gauge{name: "goroutines or tasks", amount: 10}
@@ -31,7 +31,7 @@ var (
 	costGauge            = gauge{name: "CPU time in % of a new router's", share: 0.15}
 )
 
-// adminClient leaves no connection and no compressor behind in the router that it measures.
+// adminClient disables keep-alives and compression, so that its requests leave no memory behind in the measured router.
 var adminClient = http.Client{Transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}, Timeout: patience}
 
 func (s *soak) measureRouter(subject string, i int) {
@@ -40,7 +40,8 @@ func (s *soak) measureRouter(subject string, i int) {
 	s.trends.add(subject, seriesGauge, float64(strings.Count(metrics, "\nwamp_")))
 	s.trends.add(subject, taskGauge, s.numberAfter(metrics, "\ngo_goroutines "))
 	s.measureDescriptors(subject, s.routers[i].Pid)
-	s.body(adminClient.Get(admin + "/debug/pprof/heap?gc=1")) // the pools are empty only after a second collection
+	// Force an extra collection, because a sync.Pool is emptied only by the second one.
+	s.body(adminClient.Get(admin + "/debug/pprof/heap?gc=1"))
 	profile := s.body(adminClient.Get(admin + "/debug/pprof/heap?gc=1&debug=1"))
 	s.trends.add(subject, heapWithHistoryGauge, s.numberAfter(profile, "# HeapAlloc = ")/1024)
 }
@@ -91,8 +92,8 @@ func (s *soak) numberAfter(text, label string) (number float64) {
 	return number
 }
 
-// measureCosts compares the CPU time of router 0 with that of the control. A busy machine changes CPU times too, so both
-// routers get short batches in turn, and the median of the ratios counts.
+// measureCosts compares the CPU time of the long-running router 0 with that of the freshly started control router. To cancel
+// out the machine's load, it alternates short batches between them and records the median ratio.
 func (s *soak) measureCosts() {
 	const batches = 11
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
@@ -111,7 +112,7 @@ func (s *soak) measureCosts() {
 	}
 }
 
-// costProbe is a client of a world's first router that gets its own calls and events.
+// costProbe is a client of a cluster's first router. It calls its own procedure and receives its own events.
 type costProbe struct {
 	*world
 	ctx    context.Context
@@ -145,7 +146,8 @@ func (p *costProbe) publish() {
 // batch returns the router's CPU time for some operations, in nanoseconds.
 func (p *costProbe) batch(operation func(*costProbe)) float64 {
 	const operations = 30
-	clock := int32(^p.routers[0].Pid<<3 | 2) // see clock_getcpuclockid(3)
+	// Compute the id of the router process's CPU-time clock, as clock_getcpuclockid(3) does.
+	clock := int32(^p.routers[0].Pid<<3 | 2)
 	var before, after unix.Timespec
 	must(p.t, unix.ClockGettime(clock, &before))
 	for range operations {

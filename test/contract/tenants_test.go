@@ -8,10 +8,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// announce publishes to com.orders. Its arguments are the event, "eligible" or "exclude", and a list of tenants.
+// announce is a procedure of the test service that publishes to com.orders. Its arguments are the event, "eligible" or
+// "exclude", and a list of tenants.
 const announce = "com.billing.announce"
 
-// withTenants has the principals acme and globex, each a tenant of that name, and guest, who belongs to none.
+// withTenants sets up three principals. acme and globex each belong to the tenant of the same name, and guest has no tenant.
 var withTenants = setup{
 	realm: `principals:
   - {authid: acme, role: all, ticket: {secretRef: {name: secret, key: value}}, attributes: {values: {tenant: acme}}}
@@ -30,7 +31,7 @@ func (w *world) configOf(authID string) client.Config {
 	return client.Config{Addresses: []string{w.address(0)}, Realm: "realm1", Login: client.Ticket(authID, "ticket"), SilenceTimeout: patience}
 }
 
-// An event for one tenant reaches no other, and no client without a tenant.
+// An event that is addressed to one tenant reaches neither other tenants nor clients without a tenant.
 func tenants(t *testing.T, w *world) {
 	w.start(withTenants)
 	w.service("one")
@@ -73,7 +74,7 @@ func tenants(t *testing.T, w *world) {
 			return slices.Contains(got, "for all")
 		})
 		if !slices.Equal(got, want[name]) {
-			t.Errorf("%s got %q, want %q", name, got, want[name])
+			t.Errorf("%s received the events %q, want %q", name, got, want[name])
 		}
 	}
 }

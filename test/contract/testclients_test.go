@@ -11,7 +11,8 @@ import (
 // programs/probe.js and goProbe, whose answer describes what it has observed. The service belongs to the tenant acme.
 var probes = []struct {
 	name, want string
-	// byDefault has the answers that differ without the option realistic, by language. Users' tests rely on them.
+	// byDefault holds, by language, the different answer of a test client without the option realistic. Users' tests rely on
+	// these answers.
 	byDefault map[string]string
 	// except names a language that lacks the feature.
 	except string
@@ -49,7 +50,7 @@ func TestTestClients(t *testing.T) {
 					want = append(want, p.want)
 				}
 				if got := runProbes(t, l, mode, names); !slices.Equal(got, want) {
-					t.Errorf("for  %q\ngot  %q\nwant %q", names, got, want)
+					t.Errorf("answers to the scenarios %q:\ngot  %q\nwant %q", names, got, want)
 				}
 			})
 		}
@@ -71,7 +72,7 @@ func runProbes(t *testing.T, l language, mode string, names []string) []string {
 	command[last] = strings.Replace(command[last], "program.", "probe.", 1)
 	probe := startProcess(t, "probe", slices.Concat(command, []string{mode}, names), slices.Concat(env, w.settings("probe"), w.logInAs("acme"))...)
 	if code := probe.exitCode(); code != 0 {
-		t.Errorf("the probe has exited with %d", code)
+		t.Errorf("the probe has exited with %d, want status 0", code)
 	}
 	return strings.Split(strings.TrimSpace(probe.output()), "\n")
 }

@@ -9,15 +9,15 @@ import (
 	"text/tabwriter"
 )
 
-// gauge is something that the soak measures in each round.
+// gauge is a quantity that the soak test samples in each round, together with its allowed growth.
 type gauge struct {
 	name string
 	// Growth counts only if it exceeds both the absolute amount and the given share of the earlier value.
 	amount, share float64
 }
 
-// grows reports whether samples still grow in their second half: whether the median of the last quarter exceeds that of the
-// third by more than the gauge allows. So that noise does not count, the middle halves of the two must not overlap either.
+// grows reports whether the median of the last quarter of the samples exceeds that of the third quarter by more than the
+// gauge allows. To exclude noise, the interquartile ranges of the two quarters must not overlap either.
 func (g gauge) grows(samples []float64) bool {
 	third := quarter(samples, 2)
 	last := quarter(samples, 3)
@@ -25,7 +25,7 @@ func (g gauge) grows(samples []float64) bool {
 	return growth > max(g.amount, g.share*middle(third)) && last[len(last)/4] > third[len(third)*3/4]
 }
 
-// quarter returns the samples of a quarter, from 0, in ascending order.
+// quarter returns the ith quarter of the samples in ascending order. i counts from 0.
 func quarter(samples []float64, i int) []float64 {
 	return slices.Sorted(slices.Values(samples[len(samples)*i/4 : len(samples)*(i+1)/4]))
 }
@@ -66,17 +66,17 @@ func TestOnlyLastingGrowthCounts(t *testing.T) {
 		"a leak":                               {func(round int) int { return round }, true},
 		"a leak with noise":                    {func(round int) int { return round + round%3*5 }, true},
 		"a cache that fills in the first half": {func(round int) int { return 10 * min(round, 50) }, false},
-		"two states in turn":                   {func(round int) int { return 100 * (round % 2) }, false},
+		"alternation between two values":       {func(round int) int { return 100 * (round % 2) }, false},
 		"a peak at the end":                    {func(round int) int { return 1000 * (round / 95) }, false},
-		"less than the amount":                 {func(round int) int { return round / 10 }, false},
-		"less than the share":                  {func(round int) int { return 1000 + round }, false},
+		"growth below the absolute threshold":  {func(round int) int { return round / 10 }, false},
+		"growth below the relative threshold":  {func(round int) int { return 1000 + round }, false},
 	} {
 		var samples []float64
 		for round := range 100 {
 			samples = append(samples, float64(test.sample(round)))
 		}
 		if got := (gauge{amount: 5, share: 0.1}).grows(samples); got != test.grows {
-			t.Errorf("%s: grows is %v", name, got)
+			t.Errorf("%s: grows() = %v, want %v", name, got, test.grows)
 		}
 	}
 }

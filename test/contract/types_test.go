@@ -24,12 +24,12 @@ func compile(t *testing.T, modules, project string, arguments ...string) string 
 	cmd.Dir = project
 	out, err := cmd.CombinedOutput()
 	if err != nil && !bytes.Contains(out, []byte("error TS")) {
-		t.Fatalf("%s: %v\n%s", compiler, err, out)
+		t.Fatalf("running %s: %v\n%s", compiler, err, out)
 	}
 	return string(out)
 }
 
-// generateTypes writes the types of a description to generated/NAME.d.ts.
+// generateTypes converts an OpenAPI description to TypeScript types in generated/NAME.d.ts.
 func generateTypes(t *testing.T, project, name string, description []byte) {
 	t.Helper()
 	must(t, os.WriteFile(filepath.Join(project, name+".json"), description, 0o600))
@@ -51,7 +51,7 @@ func TestShopFrontTypes(t *testing.T) {
 	describe("orders")
 	describe("stock")
 	if mistakes := compile(t, compilers[1], project, front...); mistakes != "" {
-		t.Errorf("with today's services:\n%s", mistakes)
+		t.Errorf("the front end does not compile against the current services:\n%s", mistakes)
 	}
 
 	describe("orders", `"cents"`, `"amount"`)
@@ -66,7 +66,7 @@ func TestShopFrontTypes(t *testing.T) {
 	}
 }
 
-// The description of a service in JavaScript types its caller, and both compilers name a missing field.
+// Types generated from a JavaScript service's OpenAPI description make both compilers report a field that its caller omits.
 func TestDescribedTypes(t *testing.T) {
 	t.Parallel()
 	project := javascriptProject(t, "testdata/described")
@@ -75,12 +75,13 @@ func TestDescribedTypes(t *testing.T) {
 	for _, modules := range compilers {
 		mistakes := compile(t, modules, project, "caller.mts")
 		if strings.Count(mistakes, "error TS") != 1 || !strings.Contains(mistakes, "caller.mts(10,") || !strings.Contains(mistakes, "'people' is missing") {
-			t.Errorf("%s reports:\n%s", modules, mistakes)
+			t.Errorf("the compiler in %s reported:\n%s\nwant only that 'people' is missing in line 10", modules, mistakes)
 		}
 	}
 }
 
-// convertResult converts a result to a model as the option returns does, and again without each of its fields.
+// convertResult is a Python script that validates a result against a model, as the call option "returns" does. It then
+// repeats the validation with each field removed.
 const convertResult = `
 import json, sys, models, pydantic
 model = getattr(models, sys.argv[1])
@@ -93,7 +94,7 @@ for name in result:
         print("needs", name)
 `
 
-// quicktype makes pydantic models of a description, with the command in docs/types.md.
+// The quicktype command in docs/types.md generates working pydantic models from an OpenAPI description.
 func TestGeneratedModels(t *testing.T) {
 	t.Parallel()
 	if *pythonNewest == "" {
@@ -133,6 +134,6 @@ func TestDeclarationsWithTypeScript7(t *testing.T) {
 	project := javascriptProject(t, "testdata/typescript")
 	link(t, project, "zod")
 	if mistakes := compile(t, compilers[1], project, "shop.mts"); mistakes != "" {
-		t.Error(mistakes)
+		t.Errorf("TypeScript 7 reported errors, want none:\n%s", mistakes)
 	}
 }

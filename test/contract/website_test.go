@@ -51,7 +51,7 @@ curious.start();
 type website struct {
 	*world
 	url string
-	// entry is the router that gets new connections of pages.
+	// entry is the index of the router to which new browser connections are forwarded.
 	entry atomic.Int32
 }
 
@@ -95,12 +95,12 @@ func (s *website) startDjango(recipe cookieRecipe) string {
 		t.Fatal("the database was not created")
 	}
 	authenticator := start("authenticator", filepath.Join(project, "authenticator.py"))
-	// uvicorn forks no worker, which would outlive a failed test.
+	// Use uvicorn, because it forks no worker process that could outlive a failed test.
 	server := start("site", "-m", "uvicorn", "--app-dir", project, "--host", s.ip, "--port=0", "--factory", "django.core.asgi:get_asgi_application")
 	listening := regexp.MustCompile(`running on http://\S+:(\d+)`)
 	eventually(t, "the site and its authenticator", func() bool {
 		if !server.running() || !authenticator.running() {
-			t.Fatal("a program has exited")
+			t.Fatal("the site or its authenticator exited during startup")
 		}
 		return listening.MatchString(server.log()) && strings.Contains(authenticator.log(), "ready (procedures: 1")
 	})
@@ -125,7 +125,7 @@ func (s *website) visit(name string) *visitor {
 	return v
 }
 
-// arrivesAt waits for a page with a heading. Scripts fail while the browser navigates.
+// arrivesAt waits until the page has the given heading. It ignores script errors, which occur while the browser navigates.
 func (v *visitor) arrivesAt(heading string) {
 	v.t.Helper()
 	eventually(v.t, "the page "+heading, func() bool {
@@ -143,7 +143,7 @@ func (v *visitor) order() {
 	v.click("order")
 	eventually(v.t, "the site's answer", func() bool { return len(v.texts("#statuses li")) == len(v.ordered) })
 	if status := v.texts("#statuses li:last-child")[0]; status != "200" {
-		v.t.Fatalf("the order %s has the status %s", order, status)
+		v.t.Fatalf("the order %s has the status %s, want 200", order, status)
 	}
 }
 
@@ -174,7 +174,8 @@ func TestTenantsOfADjangoSite(t *testing.T) {
 		}
 		must(t, <-result)
 	}
-	for i := range s.routers { // the pages are at each router when it stops
+	// Direct the pages to the next router each time, so that every restart hits their connections.
+	for i := range s.routers {
 		s.entry.Store(int32((i + 1) % len(s.routers)))
 		during(func() error { return s.routers[i].Terminate(patience) })
 		s.startRouter(i)
@@ -184,7 +185,7 @@ func TestTenantsOfADjangoSite(t *testing.T) {
 	}
 	t.Logf("each page got its %d events", len(ann.ordered))
 
-	// A page leaves only when its session has ended and its next log-in is refused.
+	// The page returns to the login form only once its WAMP session has ended and its next login is refused.
 	key := ann.sessionKey()
 	s.expectLogin(key, nil)
 	ann.click("logout")

@@ -29,18 +29,18 @@ type world struct {
 	routerFlags []string
 
 	replicas []routerproc.Replica
-	routers  []*routerproc.Process // the latest run of each replica
+	routers  []*routerproc.Process // the most recent process of each replica
 }
 
 // setup is how a scenario's routers differ from the default. Fields with YAML are inserted into the documents.
 type setup struct {
-	routers int    // default 1
-	lease   string // default 5m
+	routers int    // the number of routers, by default 1
+	lease   string // the services' lease duration, by default 5m
 	// unresponsive is failover.unresponsiveAfter, by default 5m.
 	unresponsive string
-	hold         string // default 5m
-	realm        string // YAML: further fields of the WampRealm's spec
-	documents    string // YAML: further documents
+	hold         string // the services' spec.hold, by default 5m
+	realm        string // additional YAML fields for the WampRealm's spec
+	documents    string // additional YAML documents for the routers to serve
 	tls          *v1alpha1.RouterTLS
 	configure    func(*v1alpha1.RouterConfiguration)
 	// shop replaces all documents with those of examples/shop, which need three routers.
@@ -157,7 +157,7 @@ func (w *world) awaitReady(i int) error {
 
 func (w *world) address(router int) string { return "ws://" + w.replicas[router].Address + "/ws" }
 
-// settings returns the environment of a program: all routers, and no timeout that a busy machine could cause.
+// settings returns a test program's environment. It lists all routers, and sets timeouts that are long enough for a busy machine.
 func (w *world) settings(name string) []string {
 	var addresses []string
 	for i := range w.routers {

@@ -12,7 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// stir starts long-running work at the fronts, so that the next action happens while it is open. Long calls do not overlap.
+// stir starts long-running calls at a random front end, so that the next action happens while they are open. It starts no
+// report while another is running.
 func (d *day) stir() {
 	fronts := d.serving(front)
 	caller := fronts[d.random.IntN(len(fronts))]
@@ -31,7 +32,7 @@ func (d *day) upTo(limit time.Duration) time.Duration {
 	return time.Duration(d.random.Int64N(int64(limit)))
 }
 
-// ask sends a command to a front, and returns the ID of the call that the front makes.
+// ask sends a command to a front-end process, and returns the ID of the call that the process makes.
 func (d *day) ask(caller *instance, command, uri string) string {
 	isCall := func(o *operation) bool { return o.by == caller.name && o.URI == uri }
 	earlier := len(d.journal.find(isCall))
@@ -40,7 +41,7 @@ func (d *day) ask(caller *instance, command, uri string) string {
 	return d.journal.find(isCall)[earlier].ID
 }
 
-// call has a front call a procedure, and waits for the answer. The judge sees it like any other call.
+// call makes a front end call a procedure, and waits for the answer. The step's checks treat this call like any other.
 func (d *day) call(uri string) {
 	id := d.ask(d.serving(front)[0], "call "+uri, uri)
 	ended := func(o *operation) bool { return o.ID == id && !o.open() }
@@ -57,13 +58,13 @@ func (d *day) awaitJob(service string) string {
 	return holder
 }
 
-// active returns the process that runs the job of a service, when there is one.
+// active waits until an instance runs the job of a service, and returns that instance.
 func (d *day) active(service string) *instance {
 	holder := d.awaitJob(service)
 	return d.instances[slices.IndexFunc(d.instances, func(i *instance) bool { return i.name == holder })]
 }
 
-// awaitSuccessor waits until another instance runs the job that an instance had.
+// awaitSuccessor waits until the job of former's service runs in another instance.
 func (d *day) awaitSuccessor(former *instance) {
 	d.await("the job to leave "+former.name, func() bool {
 		holder := d.journal.jobHolder(former.program)
@@ -105,8 +106,8 @@ func (d *day) terminate(i *instance) {
 	i.signal(syscall.SIGTERM)
 }
 
-// expectStop notes the exceptions for SIGTERM at the instance with a job. The job ends at once. A standby begins
-// after the open calls that routers wait for, and another instance of a pool without waiting for them.
+// expectStop allows the job pause that SIGTERM causes at the instance with the job. The job ends at once. A standby starts
+// it only after the open calls that the routers wait for, whereas another worker of a pool does not wait.
 func (d *day) expectStop(service string) {
 	if service == stock {
 		d.expectHandover(service, leaseTakeOver)
@@ -115,7 +116,8 @@ func (d *day) expectStop(service string) {
 	d.expectHandover(service, d.jobPause(service, finishWithin))
 }
 
-// jobPause returns how long a job may be interrupted in a handover. undeclared applies if routers wait for long work.
+// jobPause returns how long a handover may interrupt a service's job. undeclared is the limit for a service that does not
+// set duringHandover on its long calls.
 func (d *day) jobPause(service string, undeclared time.Duration) time.Duration {
 	if service == orders {
 		return declaredPause
@@ -123,7 +125,7 @@ func (d *day) jobPause(service string, undeclared time.Duration) time.Duration {
 	return undeclared
 }
 
-// expectHandover notes the exceptions of a planned handover that begins now.
+// expectHandover allows the job pause and the ended streams that a planned handover, starting now, may cause.
 func (d *day) expectHandover(service string, jobPause time.Duration) {
 	d.exceptions.allowJobPause(service, jobPause)
 	d.exceptions.allowDeadline(d.journal.now())
@@ -157,7 +159,8 @@ func (d *day) rollOut(service string, release Release) {
 	d.platform.replace(service, release)
 }
 
-// crash kills an instance. If it had work, the calls that were open then may fail, and later ones wait for its lease.
+// crash kills an instance. If the instance has served, its open calls are allowed to fail, and later calls to wait until its
+// lease expires.
 func (d *day) crash(i *instance) {
 	d.journal.notef("SIGKILL to %s", i.name)
 	killed := d.journal.now()
@@ -231,7 +234,7 @@ func (d *day) restoreManifest() {
 	d.edit(func(m *manifest) { *m = *d.original.clone() })
 }
 
-// wamp runs the command as an administrator, and returns its standard output. The error has all its output.
+// wamp runs the wamp command as an administrator, and returns its standard output. An error includes both output streams.
 func (d *day) wamp(args ...string) (string, error) {
 	cmd := exec.CommandContext(d.ctx, d.Programs.Wamp, args...)
 	cmd.Env = d.env("wamp")
@@ -244,5 +247,5 @@ func (d *day) wamp(args ...string) (string, error) {
 	return string(out), err
 }
 
-// withoutJob notes that no instance can run the job of a service for a while.
+// withoutJob allows the job of a service to pause for any length of time in the current step.
 func (d *day) withoutJob(service string) { d.exceptions.allowJobPause(service, judge.Forever) }

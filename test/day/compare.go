@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Sum holds a step's failed calls, added up over the days that reached the step.
+// Sum holds a step's failed calls, added up over the runs that reached the step.
 type Sum struct {
 	Scenario, Step        string
 	Days, Failed, Excused int
@@ -22,11 +22,11 @@ func (r Regression) String() string {
 		r.Now.Step, r.Now.Failed, r.Now.Days, r.Now.Excused, r.Before.Failed, r.Before.Excused)
 }
 
-// Regressions returns the steps that fail more calls than with the previous release. Both arguments hold the rows of the same number of
-// days, and their sums are compared. So a fault counts even if it appears in only some of the days.
+// Regressions returns the steps that fail more calls than with the previous release. Both arguments hold the rows of the
+// same number of runs, and their sums are compared. So a fault counts even if it appears in only some of the runs.
 //
-// The number of calls that an outage hits varies between equal days. So a step may exceed the previous sum by a quarter, plus five calls
-// a day. If the previous release had no unexcused failure, the step gets no such allowance.
+// The number of calls that an outage hits varies between identical runs. So a step may exceed the previous sum by a quarter,
+// plus five calls per run. If the previous release had no unexcused failure, the step gets no such allowance.
 func Regressions(previous, current []Row) []Regression {
 	var found []Regression
 	for _, row := range previous {
@@ -41,7 +41,7 @@ func Regressions(previous, current []Row) []Regression {
 	return found
 }
 
-// sum adds up the rows that belong to the same step as one row.
+// sum adds up the rows that have the same scenario and step as the row like.
 func sum(rows []Row, like Row) Sum {
 	s := Sum{Scenario: like.Scenario, Step: like.Step}
 	for _, row := range rows {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// patience bounds each wait. It only ends a step that would otherwise hang.
+	// patience is the timeout of every wait. Its only purpose is to end a step that hangs.
 	patience = 90 * time.Second
 	// eventPatience bounds the wait for events. A gap notice comes ten seconds after the loss of a router.
 	eventPatience = 20 * time.Second
@@ -24,20 +24,21 @@ const (
 	replicas = 2
 )
 
-// Options describe one day.
+// Options configures one run of the simulation.
 type Options struct {
 	Programs Programs
 	Settings Settings
 	Seed     uint64
 	// Scenarios are names from [Scenarios]. The seed decides their order.
 	Scenarios []string
-	// Timed also judges the times of take-overs and stops, which needs a machine that is not overloaded.
+	// Timed enables the checks of how long takeovers and stops take. They need a machine that is not overloaded.
 	Timed bool
-	// Reports also compares what clients see with `wamp status`, `wamp events` and the page. It needs routers of 0.6.0 or later.
+	// Reports enables comparing the clients' observations with `wamp status`, `wamp events` and the web UI. It needs routers
+	// of 0.6.0 or later.
 	Reports bool
 	// Dir is an empty folder for the files and logs of all processes. journal.log has all records and actions.
 	Dir string
-	// Report gets the row of each step when the step has ended.
+	// Report is called with the results of each step when that step ends.
 	Report func(Row)
 }
 
@@ -46,7 +47,7 @@ type day struct {
 	Options
 	ctx     context.Context
 	journal *journal
-	// platform is a value of processes or pods. routers is nil with pods.
+	// platform runs the shop either as local processes or as pods. With pods, routers is nil.
 	platform platform
 	routers  *routers
 	// instances are all processes of the shop so far, in the order of their start.
@@ -55,11 +56,11 @@ type day struct {
 	original, manifest *manifest
 	exceptions         exceptions
 
-	// scenario is the name of the current scenario, to which random belongs. row belongs to the current step.
+	// scenario names the current scenario, and random is seeded for it. row collects the results of the current step.
 	scenario string
 	random   *rand.Rand
 	row      *Row
-	// judged is the time until which the records have been judged.
+	// judged is the time up to which the journal has been checked. The next step begins there.
 	judged time.Duration
 	tally  tally
 }
@@ -90,13 +91,13 @@ func attempt(f func()) (err error) {
 
 // platform runs routers and services. Its methods abort if they fail.
 type platform interface {
-	// startRouters returns when the routers serve the original manifest.
+	// startRouters starts the routers, and waits until they serve the original manifest.
 	startRouters()
-	// startServices returns when each service has all its instances of the first release.
+	// startServices starts all instances of each service's first release, and waits for them.
 	startServices()
 	// connection returns the variables with which a program on this machine connects.
 	connection(program string) []string
-	// serve returns when all routers serve a manifest that differs from their last one.
+	// serve applies a changed manifest, and waits until all routers serve it.
 	serve(m *manifest)
 	// replace replaces all instances of a service, and returns when the old ones have ended.
 	replace(service string, release Release)
@@ -106,8 +107,8 @@ type platform interface {
 	reset()
 }
 
-// Run runs a day, and ends all its processes. It returns an error if it could not run all scenarios. Violations are reported in the
-// rows.
+// Run runs the selected scenarios, and then stops all its processes. It returns an error if it could not run them all.
+// Failed checks are reported through o.Report instead.
 func Run(ctx context.Context, o Options) error {
 	d := &day{Options: o, routers: &routers{program: o.Programs.Router, dir: o.Dir, secure: o.Settings == Production}}
 	d.platform = processes{d}
@@ -150,7 +151,7 @@ func (d *day) plan() []scenario {
 	return slices.DeleteFunc(plan, func(s scenario) bool { return !slices.Contains(d.Scenarios, s.name) })
 }
 
-// open starts the routers and the shop. The fronts subscribe before any event is published.
+// open starts the routers and the shop. The front ends start first, so that they subscribe before any event is published.
 func (d *day) open() {
 	d.platform.startRouters()
 	for range replicas {
@@ -169,7 +170,7 @@ func (d *day) open() {
 func (d *day) runScenario(s scenario) {
 	d.scenario = s.name
 	name := fnv.New64a()
-	_, _ = name.Write([]byte(s.name)) // a hash never fails
+	_, _ = name.Write([]byte(s.name)) // Hash.Write never returns an error.
 	d.random = rand.New(rand.NewPCG(d.Seed, name.Sum64()))
 	if attempt(func() { s.run(d) }) != nil {
 		must(d.ctx.Err())
@@ -181,7 +182,8 @@ func (d *day) runScenario(s scenario) {
 	}
 }
 
-// step performs an action, waits for its consequences, and reports its row. If the action aborts, so does step.
+// step performs an action, waits for the shop to settle, checks the journal and reports the results. If the action aborts,
+// so does step.
 func (d *day) step(name string, action func()) {
 	d.journal.notef("step %s", name)
 	d.row = &Row{Scenario: d.scenario, Step: name}
@@ -199,7 +201,8 @@ func (d *day) step(name string, action func()) {
 	must(d.ctx.Err())
 	if err != nil {
 		d.row.violatef("the step was aborted: %v", err)
-		v.step.To = d.journal.now() - time.Second // the last events are still on their way
+		// Exclude the last second, whose events may still be in transit.
+		v.step.To = d.journal.now() - time.Second
 		v.operations = d.journal.find(func(*operation) bool { return true })
 	}
 	d.checkInstances()
@@ -213,8 +216,8 @@ func (d *day) step(name string, action func()) {
 	must(err)
 }
 
-// settle waits until both jobs run, each front is served, and all earlier requests but the endless streams have ended.
-// It returns the time.
+// settle waits until both jobs run, each front end gets answers, and all earlier requests except endless streams have ended.
+// It returns the journal's time at that point.
 func (d *day) settle() time.Duration {
 	for _, service := range services {
 		d.awaitJob(service)
@@ -226,14 +229,14 @@ func (d *day) settle() time.Duration {
 	d.await("the open calls to end", func() bool {
 		return !d.journal.has(func(o *operation) bool { return o.isRequest() && o.open() && o.life.From < since && o.URI != uriWatch })
 	})
-	// A handover that has waited for a long call goes on now.
+	// Wait for the jobs again, because a handover that was waiting for a long call proceeds only now.
 	for _, service := range services {
 		d.awaitJob(service)
 	}
 	return d.journal.now()
 }
 
-// awaitAnswers waits until each front has had an answer to a call that began after a time.
+// awaitAnswers waits until each front end has a successful call of uri that began after since.
 func (d *day) awaitAnswers(uri string, since time.Duration) {
 	for _, i := range d.serving(front) {
 		d.await("an answer of "+uri+" at "+i.name, func() bool {
@@ -242,14 +245,14 @@ func (d *day) awaitAnswers(uri string, since time.Duration) {
 	}
 }
 
-// await waits for a condition, and aborts the scenario after patience.
+// await waits for a condition, and aborts the scenario if the wait times out.
 func (d *day) await(what string, holds func() bool) {
 	if !d.poll(patience, holds) {
 		must(errors.New("timed out waiting for " + what))
 	}
 }
 
-// poll reports whether a condition has held within a time.
+// poll waits up to limit for a condition, and reports whether the condition became true.
 func (d *day) poll(limit time.Duration, holds func() bool) bool {
 	deadline := time.Now().Add(limit)
 	for !holds() {

@@ -7,7 +7,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
-// watchStatus applies the rule of package diagnosis to a fault of some routers, until stop is called.
+// watchStatus checks, until stop is called, that `wamp status` names one of the broken routers if calls keep failing. See
+// package diagnosis.
 func (d *day) watchStatus(broken ...int) (stop func()) {
 	if !d.Reports {
 		return func() {}

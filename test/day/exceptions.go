@@ -9,27 +9,27 @@ import (
 	"github.com/wamp-operator/wamp-operator/internal/testing/judge"
 )
 
-// The documented defaults and times, from docs/handovers.md and docs/operations.md.
+// These constants repeat the defaults and time limits in docs/handovers.md and docs/operations.md.
 const (
 	finishWithin = 20 * time.Second
 	drainTimeout = 20 * time.Second
-	// longestPause is the default hold, before which the pause of a handover has to end.
+	// longestPause is the longest time for which a handover may pause calls. It equals the default of spec.hold.
 	longestPause = 10 * time.Second
-	// declaredPause is how long the job of orders may be interrupted in a handover, given that the shop declares its long work.
+	// declaredPause is how long a handover may interrupt the job of the orders service, which sets duringHandover on its long calls.
 	declaredPause = 2 * time.Second
-	// callTimeout is the default timeout of the packages.
+	// callTimeout is the client packages' default call timeout.
 	callTimeout = 10 * time.Second
 	// leaseTakeOver is how long a standby waits for the lease of a lost instance.
 	leaseTakeOver = 5500 * time.Millisecond
-	// routerTakeOver is added if the instance of an exclusive service is lost with its router.
+	// routerTakeOver is the extra takeover time when an exclusive service loses its instance together with its router.
 	routerTakeOver = 2 * time.Second
-	// gracePeriod is the time in which the shop stops, and Kubernetes' default for that.
+	// gracePeriod is how long an instance may take to exit after SIGTERM. It equals the default of Kubernetes.
 	gracePeriod = 30 * time.Second
-	// slack is the allowance that a timed day adds to each of these times for the shop's own work, polls and reconnects.
+	// slack is added to each of these limits, to allow for the shop's own work, polling and reconnects.
 	slack = 1500 * time.Millisecond
 )
 
-// absence is a time in which no instance has some procedures. Their calls may fail as not executed.
+// absence is a period in which no instance serves the procedures below a prefix. Calls to them may fail as not executed.
 type absence struct {
 	prefix string
 	during judge.Span
@@ -38,21 +38,21 @@ type absence struct {
 // fault is an injected failure. The requests that it hits may fail in any way.
 type fault struct {
 	during judge.Span
-	// hits reports whether the fault can fail a request that is open at some moment of during.
+	// hits reports whether the fault may fail a given request that was open while the fault lasted.
 	hits func(*operation) bool
-	// kill reports that a process has died. The packages repeat the idempotent calls that it had.
+	// kill is true if a process was killed. The client packages then retry its idempotent calls.
 	kill bool
-	// router reports that a router is lost. Its last events may be lost too, if subscribers get a gap notice.
+	// router is true if a router was lost. Its last events may be lost too, provided that subscribers get a gap notice.
 	router bool
 }
 
-// exceptions lists all deviations that the judge allows. The steps record them as they act.
+// exceptions lists the failures and delays that the checks allow. Each step adds those that its action may cause.
 type exceptions struct {
-	// absences and faults are those of the whole day. A step ends one by shortening its span.
+	// absences and faults accumulate over the whole run. A step ends an entry by setting the end of its span.
 	absences []*absence
 	faults   []*fault
 
-	// The other fields apply to the current step.
+	// The following fields are reset for each step.
 
 	// jobPause is the longest allowed interruption of each service's job. A job without an entry must never stop.
 	jobPause map[string]time.Duration
@@ -72,7 +72,7 @@ func (e *exceptions) allowJobPause(service string, pause time.Duration) {
 	e.jobPause[service] = max(e.jobPause[service], pause)
 }
 
-// allowDeadline notes that a planned handover or the stop of a router begins at a time.
+// allowDeadline records that a planned handover or a router's stop begins now, so that streams may be cut off at its deadline.
 func (e *exceptions) allowDeadline(now time.Duration) {
 	if e.deadline == 0 {
 		e.deadline = now + min(finishWithin, drainTimeout) - slack
@@ -91,7 +91,7 @@ func (e *exceptions) addFault(now time.Duration, hits func(*operation) bool) *fa
 	return f
 }
 
-// troubled reports whether something was broken or absent at some moment of a span.
+// troubled reports whether any fault or absence overlaps span.
 func (e *exceptions) troubled(span judge.Span) bool {
 	return slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(span) }) ||
 		slices.ContainsFunc(e.absences, func(a *absence) bool { return a.during.Overlaps(span) })
@@ -113,7 +113,7 @@ func endedAsDeclared(o *operation) bool {
 	return o.URI == uriWatch && o.Error == errCanceled && !o.NotExecuted && strings.Contains(o.Text, "duringHandover")
 }
 
-// excuse reports whether a request was allowed to fail. operations are those of the whole day.
+// excuse reports whether the failure of a request is allowed. operations holds all operations of the run.
 func (e *exceptions) excuse(failed *operation, operations []*operation) bool {
 	switch {
 	case slices.ContainsFunc(e.faults, func(f *fault) bool { return f.during.Overlaps(failed.life) && f.hits(failed) }):
@@ -139,8 +139,8 @@ func cameBackTooLate(call *operation, operations []*operation) bool {
 	return call.Error == errTimeout && first != nil && first.life.From > call.life.From+call.duration()/2
 }
 
-// lacksNestedCall reports whether an order was executed in part, because a nested call found no instance in time.
-// The nested call is judged itself.
+// lacksNestedCall reports whether an order was executed in part, because a nested call found no instance in time. The nested
+// call is checked separately.
 func (e *exceptions) lacksNestedCall(outer *operation, operations []*operation) bool {
 	return slices.ContainsFunc(operations, func(o *operation) bool {
 		if o.Kind != kindCall || !isNested(o, outer) || !e.isAbsent(o) {
@@ -156,7 +156,7 @@ func (e *exceptions) isAbsent(call *operation) bool {
 	})
 }
 
-// orderCalls are the calls of one order. Each waits for the next.
+// orderCalls is the chain of nested calls that placing an order makes, from the outermost to the innermost.
 var orderCalls = []string{uriPlace, uriReserve, uriGet}
 
 func isNested(inner, outer *operation) bool {
@@ -164,7 +164,7 @@ func isNested(inner, outer *operation) bool {
 	return depth >= 0 && slices.Index(orderCalls, inner.URI) > depth && inner.Subject == outer.Subject
 }
 
-// hitsNothing is for a fault that fails no request. The reports may still name that fault.
+// hitsNothing is the hits function of a fault that must fail no request. `wamp status` may still report such a fault.
 func hitsNothing(*operation) bool { return false }
 
 // dependsOn returns a function that reports whether a request needs an answer from a service.

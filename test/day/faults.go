@@ -46,7 +46,7 @@ func hangingRelease(d *day) {
 			d.awaitAnswers(uriRecent, f.during.From+slack)
 			d.checkHungTakeOver(broken, f.during.From, timeout.Duration)
 		}
-		// Without outlierDetection, routers never replace the instance.
+		// Kill the hanging instance, because without outlierDetection the routers never replace it.
 		d.journal.notef("SIGKILL to %s", broken.name)
 		f.kill = true
 		broken.kill()
@@ -56,8 +56,8 @@ func hangingRelease(d *day) {
 	})
 }
 
-// checkHungTakeOver checks when a standby got its first call. The routers eject the instance after the timeout, and
-// with exclusive they wait until the callers of its last calls have given up.
+// checkHungTakeOver checks that a standby gets its first call in time. The routers eject the hanging instance after timeout.
+// For an exclusive service they also wait until its last calls have timed out.
 func (d *day) checkHungTakeOver(broken *instance, since, timeout time.Duration) {
 	limit := timeout + callTimeout
 	inTime := d.journal.has(func(o *operation) bool {

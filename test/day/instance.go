@@ -22,7 +22,7 @@ type instance struct {
 	stdin   io.Writer
 	// exited is closed when the process has ended, and the journal has all its records.
 	exited chan struct{}
-	// signaled is when the day has told the process to end, or the zero time.
+	// signaled is when the process was sent a signal to exit, or the zero time.
 	signaled time.Time
 }
 
@@ -53,13 +53,14 @@ func (d *day) launchAs(name, program string, release Release) *instance {
 	go func() {
 		defer close(i.exited)
 		d.journal.read(name, stdout)
-		_ = cmd.Wait() // the status is in ProcessState
+		// Ignore the error, because cmd.ProcessState holds the exit status.
+		_ = cmd.Wait()
 		d.journal.notef("%s has ended: %v", name, cmd.ProcessState)
 	}()
 	return i
 }
 
-// env returns the environment of a program. No setting of the developer's shell reaches it.
+// env returns the environment of a program, without the WAMP_ variables of the developer's shell.
 func (d *day) env(program string) []string {
 	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
 	return slices.Concat(inherited, d.Programs.env(), d.platform.connection(program), []string{"NO_PROXY=*", "no_proxy=*"})
@@ -76,7 +77,8 @@ func (i *instance) running() bool {
 
 func (i *instance) signal(signal syscall.Signal) {
 	i.signaled = time.Now()
-	_ = i.cmd.Process.Signal(signal) // checkInstances reports a process that has ended by itself
+	// Ignore the error: it means that the process has already exited, which checkInstances reports.
+	_ = i.cmd.Process.Signal(signal)
 }
 
 func (i *instance) kill() {
@@ -91,7 +93,7 @@ func (d *day) tell(i *instance, command string) {
 	must(err)
 }
 
-// serving returns the instances of a program that have not been told to end. The one with the job comes last.
+// serving returns the instances of a program that have not been signaled. The instance that runs the job comes last.
 func (d *day) serving(program string) []*instance {
 	holder := d.journal.jobHolder(program)
 	var others, last []*instance
@@ -117,5 +119,5 @@ func (d *day) checkInstances() {
 	}
 }
 
-// ledger returns the variable that names the database of orders.
+// ledger returns the environment setting with the path of the orders service's database.
 func (d *day) ledger() string { return "LEDGER=" + filepath.Join(d.Dir, "ledger.db") }

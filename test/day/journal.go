@@ -16,7 +16,7 @@ import (
 type kind string
 
 const (
-	// These begin an operation, which a record of kindEnd with the same ID completes.
+	// Records of these kinds begin an operation. A kindEnd record with the same ID completes it.
 	kindCall        kind = "call"
 	kindStream      kind = "stream"
 	kindPublication kind = "publication"
@@ -33,11 +33,11 @@ const (
 // record is a line of JSON that a program prints.
 type record struct {
 	Kind kind
-	// At is in microseconds since 1970.
+	// At is the time of the record, in microseconds since the Unix epoch.
 	At  int64
 	ID  string
 	URI string
-	// Subject is the first argument. It identifies an event, and the calls that belong to one order.
+	// Subject is the first argument of the call or event. It identifies an event, and the calls that belong to one order.
 	Subject    string
 	Idempotent bool
 	// Call is the ID of the call that a handler answers, and Term the term of a handler or job.
@@ -51,7 +51,7 @@ type outcome struct {
 	// Error is a URI, or empty after a success. Text is the whole message.
 	Error, Text string
 	NotExecuted bool
-	// Abandoned reports that the program has given the operation up: its own caller has left, or its process has ended.
+	// Abandoned is true if the program gave up the operation, because its own caller left or its process exited.
 	Abandoned bool
 	// Parts is the number of a stream's partial results.
 	Parts int
@@ -60,9 +60,9 @@ type outcome struct {
 // operation is a record, with its outcome once it has ended.
 type operation struct {
 	record
-	// by is the name of the instance.
+	// by names the process that performed the operation.
 	by string
-	// life ends at judge.Forever while the operation is open.
+	// life is the time span of the operation. It ends at judge.Forever while the operation is open.
 	life judge.Span
 }
 
@@ -77,7 +77,7 @@ func (o *operation) isRequest() bool {
 	return o.Kind == kindCall || o.Kind == kindStream || o.Kind == kindPublication
 }
 
-// service returns the name of the program that has performed the operation, with which each instance's name begins.
+// service returns the name of the program that performed the operation. That name is the prefix of the instance's name.
 func (o *operation) service() string {
 	name, _, _ := strings.Cut(o.by, "-")
 	return name
@@ -106,15 +106,15 @@ func newJournal(log io.Writer) *journal {
 
 func (j *journal) now() time.Duration { return time.Since(j.epoch) }
 
-// notef adds a line about the day's own actions to the log of records.
+// notef writes a line about an action of the simulation to the journal's log.
 func (j *journal) notef(format string, args ...any) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	fmt.Fprintf(j.log, "%9.3f ==== %s %s\n", j.now().Seconds(), time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
 }
 
-// read adds the output of an instance until it ends, and then abandons the instance's open operations.
-// A line that is no record goes only to the log.
+// read adds an instance's records to the journal until its output ends, and then marks its open operations as abandoned.
+// Other lines of output are only logged.
 func (j *journal) read(instance string, output io.Reader) {
 	lines := bufio.NewReader(output)
 	for {

@@ -14,11 +14,11 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// Settings name the configuration of a day.
+// Settings selects the configuration that the routers serve in a run.
 type Settings string
 
 const (
-	// Default is examples/shop/wamp.yaml.
+	// Default uses examples/shop/wamp.yaml.
 	Default Settings = "default"
 	// Production adds all that examples/production.yaml sets: Majority, TLS, log-ins, limits, and the settings of its service.
 	Production Settings = "production"
@@ -37,7 +37,7 @@ const (
 	ticket = "a ticket for one day"
 )
 
-// principals are those of production.yaml, for each program.
+// principals maps each program to the authid in examples/production.yaml that it logs in with.
 var principals = map[string]string{orders: "greeter", stock: "greeter", front: "web", "wamp": "admin"}
 
 func loadManifest(repo string, settings Settings) (*manifest, error) {
@@ -45,7 +45,8 @@ func loadManifest(repo string, settings Settings) (*manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.Realm.Principals = nil // only the page logs in as one of them, and older routers would refuse their attributes
+	// Drop the principals. Only the shop's web page uses them, and older routers would reject their attributes.
+	m.Realm.Principals = nil
 	if settings == Default {
 		return m, nil
 	}
@@ -57,7 +58,7 @@ func loadManifest(repo string, settings Settings) (*manifest, error) {
 	production.Realm.ClusterRef = m.Realm.ClusterRef
 	production.Realm.EventHistory = m.Realm.EventHistory
 	m.Realm = production.Realm
-	// Unlike those of production.yaml, the shop's services also make calls, and its callers also publish.
+	// Extend the roles of production.yaml, because the shop's services also make calls and its callers also publish.
 	for program, action := range map[string]v1alpha1.Action{orders: "call", front: "publish"} {
 		if permission := m.shopPermission(program); !slices.Contains(permission.Allow, action) {
 			permission.Allow = append(permission.Allow, action)
@@ -100,7 +101,8 @@ func readManifest(path string) (*manifest, error) {
 		case v1alpha1.KindWampService:
 			m.Services[document.Metadata.Name] = &v1alpha1.WampServiceSpec{}
 			spec = m.Services[document.Metadata.Name]
-		case "Secret": // documents writes its own
+		// Skip the Secret, because manifest.documents generates its own.
+		case "Secret":
 			continue
 		default:
 			return nil, fmt.Errorf("%s: the day cannot use a %s", path, document.Kind)
@@ -180,6 +182,7 @@ func (m *manifest) documents() ([]byte, error) {
 		}
 		texts = append(texts, text)
 	}
-	slices.SortFunc(texts, bytes.Compare) // equal manifests give equal files
+	// Sort the documents, so that equal manifests produce identical files.
+	slices.SortFunc(texts, bytes.Compare)
 	return bytes.Join(texts, []byte("---\n")), nil
 }

@@ -12,16 +12,16 @@ import (
 	"sync"
 )
 
-// page is the data that `wamp ui` sends to a browser.
+// page follows the event stream that `wamp ui` sends to a browser, and keeps the latest data.
 type page struct {
-	// close ends the command. It must be called once.
+	// close stops the `wamp ui` process. It must be called exactly once.
 	close func()
 
 	mu     sync.Mutex
 	latest pageData
 }
 
-// pageData is a message of the page's event stream. Each part that it has replaces the earlier one.
+// pageData is a message of the web UI's event stream. Each non-nil field replaces that field's earlier value.
 type pageData struct {
 	Cluster *struct{ Problems, Notices []problem }
 	History *struct{ Incidents []incident }
@@ -36,7 +36,8 @@ func (d *day) openPage() (*page, error) {
 	p := &page{close: func() {
 		cancel()
 		reading.Wait()
-		_ = cmd.Wait() // it was killed
+		// Ignore the error, because cancel has killed the process.
+		_ = cmd.Wait()
 	}}
 	stream, err := connectPage(ctx, cmd)
 	if err != nil {
@@ -77,7 +78,8 @@ func (p *page) follow(stream *bufio.Reader) {
 		}
 		var message pageData
 		if json.Unmarshal(bytes.TrimPrefix(line, []byte("data: ")), &message) != nil {
-			continue // a blank line or a heartbeat
+			// Skip blank lines and heartbeats.
+			continue
 		}
 		p.mu.Lock()
 		if message.Cluster != nil {

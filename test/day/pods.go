@@ -25,8 +25,8 @@ type Kubernetes struct {
 	Image string
 }
 
-// RunOnPods runs the releases of a day with Deployments, the operator and its readiness gate. The fronts run on this
-// machine, and connect through the routers' Service. It ignores o.Settings and o.Scenarios, and deletes nothing.
+// RunOnPods runs the scenarios that roll out releases with Deployments, the operator and its readiness gate. The front ends
+// run on this machine, and connect through the routers' Service. It ignores o.Settings and o.Scenarios, and deletes nothing.
 func RunOnPods(ctx context.Context, o Options, k Kubernetes) error {
 	o.Scenarios = []string{"add", "drop", "rename", "unready", "slow", "pool"}
 	p := newPods(o, k)
@@ -74,7 +74,7 @@ func (p *pods) scaleRouters(d *day) {
 	})
 }
 
-// scale returns when the WampCluster has that many routers, and is Ready. kubectl waits for the latest generation.
+// scale scales the WampCluster, and waits until its latest generation is Ready with that many routers.
 func (p *pods) scale(routers int) {
 	p.kubectl("scale", "wampcluster/"+clusterName, fmt.Sprint("--replicas=", routers))
 	p.kubectl("wait", "--for=condition=Ready", "wampcluster/"+clusterName, scaleTimeout)
@@ -83,17 +83,18 @@ func (p *pods) scale(routers int) {
 	}
 }
 
-// pods is the platform of `make e2e-long`. Each pod appends its records to a file in the day's folder.
+// pods is the platform that runs the shop on Kubernetes, for `make e2e-long`. Each pod appends its records to a file in Options.Dir.
 type pods struct {
 	*day
 	Kubernetes
-	// startsAlone makes the day begin with one router, and with partitionPolicy Majority.
+	// startsAlone makes the run begin with one router, and with partitionPolicy Majority.
 	startsAlone bool
 	// address is the host and port of the routers' Service.
 	address string
 	// releases has the last complete rollout of each service.
 	releases map[string]Release
-	// readers tracks the goroutines that follow the files of records. Only the goroutine that looks for new files uses followed.
+	// readers tracks the goroutines that read the pods' record files. followed is the set of those files, and only
+	// followRecords uses it.
 	readers  sync.WaitGroup
 	followed map[string]bool
 }
@@ -146,7 +147,8 @@ func (p *pods) replace(service string, release Release) {
 	p.apply(p.deployment(service, release))
 	p.kubectl("rollout", "status", "deployment/"+service, rolloutTimeout)
 	p.await("the old pods of "+service+" to end", func() bool {
-		p.sleep(time.Second) // kubectl is no cheap poll
+		// Poll slowly, because each run of kubectl is expensive.
+		p.sleep(time.Second)
 		return len(strings.Fields(p.kubectl("get", "pods", "-l", "app="+service, "-o", "name"))) == replicas
 	})
 	p.releases[service] = release
@@ -181,7 +183,8 @@ func (p *pods) deployment(service string, release Release) ([]byte, error) {
 	var volumes, mounts []object
 	for i, path := range []string{"/usr", "/lib", "/lib64", p.Programs.Repo, p.Programs.Packages, p.Dir} {
 		if _, err := os.Stat(path); err != nil {
-			continue // only some architectures have /lib64
+			// Skip missing directories: only some architectures have /lib64.
+			continue
 		}
 		name := fmt.Sprintf("host-%d", i)
 		volumes = append(volumes, object{"name": name, "hostPath": object{"path": path}})
@@ -208,10 +211,11 @@ func (p *pods) deployment(service string, release Release) ([]byte, error) {
 	})
 }
 
-// followRecords reads the file of each pod that appears, until the day ends.
+// followRecords reads the record file of each new pod into the journal, until the run ends.
 func (p *pods) followRecords() {
 	for p.ctx.Err() == nil {
-		paths, _ := filepath.Glob(filepath.Join(p.Dir, "*"+recordsSuffix)) // the pattern is valid
+		// Glob fails only for a malformed pattern.
+		paths, _ := filepath.Glob(filepath.Join(p.Dir, "*"+recordsSuffix))
 		for _, path := range paths {
 			if !p.followed[path] {
 				p.followed[path] = true
@@ -232,7 +236,7 @@ func (p *pods) follow(path string) {
 	p.journal.read(strings.TrimSuffix(filepath.Base(path), recordsSuffix), growingFile{p.ctx, file})
 }
 
-// growingFile waits at the end of a file until ctx ends.
+// growingFile is a reader that waits for more data at the end of a file, like tail -f, until ctx ends.
 type growingFile struct {
 	ctx  context.Context
 	file io.Reader

@@ -2,7 +2,7 @@ package day
 
 import "time"
 
-// processes is the platform of `make day`. It does with processes of this machine what Kubernetes does with pods.
+// processes is the platform for `make day`. It manages local processes as Kubernetes manages pods.
 type processes struct{ *day }
 
 func (p processes) startRouters() {

@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 )
 
-// Programs holds the paths of the programs that a day runs. All paths are absolute.
+// Programs holds the paths of the programs that the simulation runs. All paths are absolute.
 type Programs struct {
 	// Repo is the root of the repository.
 	Repo string
-	// Router and Wamp are the programs wamp-router and wamp.
+	// Router and Wamp are the paths of the wamp-router and wamp binaries.
 	Router, Wamp string
 	// Python is an interpreter that has Autobahn.
 	Python string
@@ -24,7 +24,7 @@ type Programs struct {
 // BuildPackages fills dir from the checkout at source: with its client packages, its shop's orders service, and the stock service built
 // with its Go client. source can be the repository itself, or an earlier release.
 func BuildPackages(ctx context.Context, repo, source, dir string) error {
-	// A copy of the JavaScript package finds Autobahn in NODE_PATH.
+	// Copy the JavaScript package rather than use it in place, so that it loads Autobahn from NODE_PATH.
 	copies := map[string]string{
 		"clients/python/wamp_service": "python/wamp_service",
 		"clients/javascript":          "modules/wamp-service",
@@ -35,7 +35,7 @@ func BuildPackages(ctx context.Context, repo, source, dir string) error {
 			return err
 		}
 	}
-	// The overlay makes the program a part of source's module, without writing there.
+	// Use a build overlay to compile the stock program inside the module at source, without modifying that checkout.
 	files := map[string]string{}
 	for _, name := range []string{"main.go", "stock.go"} {
 		files[filepath.Join(source, "cmd/day-stock", name)] = filepath.Join(repo, "test/day/programs/stock", name)

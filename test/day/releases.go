@@ -6,7 +6,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The procedures that releases add.
+// The simulated releases of the shop add these procedures.
 const (
 	uriCancel = ordersPrefix + "cancel"
 	uriRefund = ordersPrefix + "refund"
@@ -31,7 +31,8 @@ func renameProcedure(d *day) {
 	replaceRecent(d, "a release renames a procedure", "roll the renaming back", release)
 }
 
-// replaceRecent rolls out a release without a procedure that the fronts keep calling, as docs/releasing.md says.
+// replaceRecent rolls out a release that drops uriRecent while the front ends keep calling it. It follows the steps in
+// docs/releasing.md.
 func replaceRecent(d *day, name, rollback string, release Release) {
 	var dropped *absence
 	d.step(name, func() {

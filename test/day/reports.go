@@ -11,13 +11,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/internal/diagnosis"
 )
 
-// namedWithin is how soon the reports have to agree with what clients have seen.
+// namedWithin is how soon `wamp status`, `wamp events` and the web UI must reflect what the clients have observed.
 const namedWithin = 15 * time.Second
 
-// problem is an entry of `wamp status` or of the page, which has a Title instead of Reason and Summary.
+// problem is an entry in `wamp status` or in the web UI. The web UI sets Title instead of Reason and Summary.
 type problem struct {
 	Reason, Service, Summary, Title, Text string
-	// Last is the time of the latest failure. A problem that consists of failures stays for some minutes after it.
+	// Last is the time of the latest failure. A problem stays listed for some minutes after its last failure.
 	Last time.Time
 }
 
@@ -25,16 +25,16 @@ func (p problem) String() string {
 	return strings.Join([]string{p.Reason, p.Summary, p.Title, p.Text}, " ")
 }
 
-// incident is a line of `wamp events` or of the page.
+// incident is an entry in `wamp events` or in the web UI's history.
 type incident struct {
 	Began, Ended      time.Time
 	Severity, Summary string
 	Callers           struct{ Failed int }
 }
 
-// reports holds the output of the status command, the events command and the page at one moment.
+// reports is a snapshot of what `wamp status`, `wamp events` and the web UI show.
 type reports struct {
-	// at is when they had been read.
+	// at is the journal's time at which the snapshot was complete.
 	at time.Duration
 	// checkFails reports that `wamp status --check` exits with an error.
 	checkFails bool
@@ -104,7 +104,8 @@ func (d *day) expectReports(check func(*reports) error) *reports {
 	}
 }
 
-// expectProblem expects that `status --check` fails, and that status and page have a problem with all the words.
+// expectProblem checks that `wamp status --check` fails, and that the status and the web UI each list a problem that
+// contains all the words.
 func (d *day) expectProblem(words ...string) {
 	d.expectReports(func(r *reports) error {
 		if !r.checkFails {
@@ -114,14 +115,14 @@ func (d *day) expectProblem(words ...string) {
 	})
 }
 
-// expectNotice expects that status and page have a notice with all the words.
+// expectNotice checks that `wamp status` and the web UI each list a notice that contains all the words.
 func (d *day) expectNotice(words ...string) {
 	d.expectReports(func(r *reports) error {
 		return errors.Join(names("status", r.status.Notices, words), names("the page", r.page.Cluster.Notices, words))
 	})
 }
 
-// expectFailure expects that events and page have a failure in the current step, with all the words.
+// expectFailure checks that `wamp events` and the web UI each list a failure in the current step that contains all the words.
 func (d *day) expectFailure(words ...string) {
 	began := d.journal.epoch.Add(d.judged)
 	failures := func(all []incident) []problem {
@@ -155,7 +156,7 @@ func (d *day) expectLogged(words ...string) {
 	})
 }
 
-// expectHistoryKept expects that events still has each incident that it had before an action, with its failed calls.
+// expectHistoryKept runs action, and checks that `wamp events` still lists each earlier incident with its failed calls.
 func (d *day) expectHistoryKept(action func()) {
 	before := d.expectReports(func(*reports) error { return nil })
 	action()
@@ -186,14 +187,14 @@ func (d *day) compareReports(v *verdict) {
 		}
 		return err
 	})
-	// While a procedure is absent, its calls keep failing, and the routers' count is always behind.
+	// Keep the old baseline while a procedure is absent, because its calls keep failing and the routers' count always lags.
 	absent := slices.ContainsFunc(d.exceptions.absences, func(a *absence) bool { return a.during.To > v.step.To })
 	if r != nil && !absent {
 		d.setTally(r, !lostRouter)
 	}
 }
 
-// checkPage checks that the page agrees with the commands.
+// checkPage checks that the web UI agrees with `wamp status` and `wamp events`.
 func (r *reports) checkPage() error {
 	if shown := r.page.Cluster.Problems; r.checkFails != (len(shown) > 0) {
 		return fmt.Errorf("status --check fails: %t, with %q and %q; the page has %q", r.checkFails, r.status.Problems, r.status.Findings, shown)
@@ -220,7 +221,7 @@ func (r *reports) checkNoAlarmSince(began time.Time, withoutStandby []string) er
 		}
 	}
 	if !slices.Equal(reported, withoutStandby) {
-		return fmt.Errorf("status misses a standby for %q, and %q lack one", reported, withoutStandby)
+		return fmt.Errorf("wamp status reports StandbyMissing for %q, want %q", reported, withoutStandby)
 	}
 	for _, i := range r.events.Items {
 		if i.Severity == "failure" && i.Began.After(began) {

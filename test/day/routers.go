@@ -27,14 +27,14 @@ const (
 	connectionLimit = 200
 )
 
-// routers are the three router processes of a day. Each has its own copy of the documents, as each pod has.
+// routers holds the three router processes of a run. Like a pod, each has its own copy of the manifests.
 type routers struct {
 	program string
 	dir     string
 	secure  bool
 
 	replicas []routerproc.Replica
-	// processes has the latest run of each replica.
+	// processes holds the most recent process of each replica.
 	processes [routerCount]*routerproc.Process
 }
 
@@ -159,7 +159,8 @@ func (r *routers) startAll() error {
 func (r *routers) killAll() {
 	for _, process := range r.processes {
 		if process != nil {
-			_ = process.Kill() // it may have ended
+			// Ignore the error, because the process may already have exited.
+			_ = process.Kill()
 		}
 	}
 }

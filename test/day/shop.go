@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The programs of the shop.
+// These constants name the shop's programs: two services and the front end that calls them.
 const (
 	orders = "orders"
 	stock  = "stock"
@@ -32,7 +32,7 @@ const (
 	catalogPages = 64
 )
 
-// procedures are those of each service's first release.
+// procedures lists the URIs that the first release of each service registers.
 var procedures = map[string][]string{
 	orders: {uriPlace, uriGet, uriRecent, uriReport, uriWatch, uriDump},
 	stock:  {uriPrice, uriReserve, uriCatalog},
@@ -40,7 +40,7 @@ var procedures = map[string][]string{
 
 // Release is how a version of a service differs from the shop's code.
 type Release struct {
-	// Name is part of the names of its instances.
+	// Name identifies the release, and appears in the names of its instances.
 	Name      string
 	Add, Drop []string
 	// Slow delays the start, and the first answer of each procedure.
@@ -49,7 +49,7 @@ type Release struct {
 
 var firstRelease = Release{Name: "v1"}
 
-// Env returns the variables with which a program in programs/ becomes the release.
+// Env returns the environment variables that make a program in programs/ behave as this release.
 func (r Release) Env() []string {
 	slow := "SLOW="
 	if r.Slow {

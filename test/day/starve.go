@@ -11,10 +11,11 @@ import (
 const (
 	// starvation is how long routers are short of CPU. It is longer than a lease and than the timeout of a call.
 	starvation = 20 * time.Second
-	// A starved router runs for one turn in three, so each pause is longer than the 0.8 s for which other routers' votes for it stay
-	// valid.
+	// starvedTurn is how long a starved router runs at a time. It then pauses for two turns, which exceeds the 0.8 s for
+	// which its peers' votes stay valid.
 	starvedTurn = 425 * time.Millisecond
-	// The first rounds have shorter turns, after which a router announces its shortage. Without that, its links would break.
+	// The first rounds use shorter turns, so that a router can announce its CPU shortage. Otherwise its peers would drop
+	// their links to it.
 	announcingTurn   = 150 * time.Millisecond
 	announcingRounds = 4
 )
@@ -29,7 +30,8 @@ func starveRouters(d *day) {
 	})
 	d.step("starve all routers", func() {
 		hits := hitsNothing
-		if d.manifest.Cluster.PartitionPolicy == v1alpha1.PartitionMajority { // no round trip ends within 0.8 s
+		// With Majority, calls may time out, because no vote returns within the 0.8 s for which it is valid.
+		if d.manifest.Cluster.PartitionPolicy == v1alpha1.PartitionMajority {
 			hits = ranOutOfTime
 			for _, service := range services {
 				d.withoutJob(service)
@@ -44,7 +46,7 @@ func ranOutOfTime(o *operation) bool {
 	return slices.Contains([]string{errTimeout, "wamp.error.unavailable", "wamp.error.no_available_callee"}, o.Error)
 }
 
-// starve lets each of some routers run only in its turn. hits reports which requests may fail meanwhile.
+// starve suspends the given routers, and resumes them one at a time in turn. hits reports which requests may fail meanwhile.
 func (d *day) starve(hits func(*operation) bool, starved ...int) {
 	d.stir()
 	f := d.exceptions.addFault(d.journal.now(), hits)

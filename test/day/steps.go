@@ -56,8 +56,8 @@ func Scenarios() []string {
 	return names
 }
 
-// observation is how long a step waits to confirm that nothing changes. It exceeds the default hold, within which routers act on a
-// standby with more procedures.
+// observation is how long a step waits to confirm that nothing changes. It exceeds the default hold, within which routers
+// would switch to a standby that has more procedures.
 const observation = 12 * time.Second
 
 func switchover(d *day) {
@@ -107,7 +107,7 @@ func editSettings(d *day) {
 	})
 }
 
-// unusedRole narrows the services' role to their procedures, beside a role for the whole prefix that no client has.
+// unusedRole restricts the services' role to their own procedures, and adds a role for the whole prefix that no client uses.
 func unusedRole(d *day) {
 	d.step("add a role that no client uses", func() {
 		d.edit(func(m *manifest) {
@@ -143,7 +143,7 @@ func regroup(d *day) {
 	d.step("rename it back", func() { rename("sales", orders) })
 }
 
-// awaitNewTerm waits until the job of orders has restarted since a time, as it does after a regrouping.
+// awaitNewTerm waits until the job of the orders service has restarted after since, as it does when its WampService is renamed.
 func (d *day) awaitNewTerm(since time.Duration) {
 	d.await("the job of orders to restart", func() bool {
 		return d.journal.has(func(o *operation) bool { return o.Kind == kindJob && o.service() == orders && o.life.From > since })

@@ -7,7 +7,7 @@ import (
 
 const rowFormat = "| %-46s | %5v | %5v | %6v | %7v | %12v | %11v | %13v | %-6s |\n"
 
-// Heading returns the first lines of a table in Markdown.
+// Heading returns the header of the Markdown table of results.
 func Heading() string {
 	names := fmt.Sprintf(rowFormat, "step", "took", "calls", "failed", "excused", "longest wait", "lost events", "without a job", "result")
 	return names + strings.Map(func(r rune) rune {

@@ -10,31 +10,32 @@ import (
 // minute.
 const countedLate = 70 * time.Second
 
-// tally is the count of failed calls in one reading of `wamp events`. The next comparison begins there.
+// tally is the number of failed calls that `wamp events` showed at one time. It is the baseline for the next comparison.
 type tally struct {
 	at time.Duration
 	// failed is the sum of the failed calls of all incidents.
 	failed int
-	// pending is how many calls that ended before at may still be counted.
+	// pending is the number of earlier failed calls that the routers may not have counted yet.
 	pending int
 }
 
-// checkCount checks that the incidents have each call that failed between the tally and a time, and no call that did not.
+// checkCount checks that the failed calls which `wamp events` has added since d.tally match those that the clients observed
+// up to until.
 func (d *day) checkCount(r *reports, until time.Duration) error {
 	least, _ := d.failuresBetween(d.tally.at, until)
 	if counted, most := r.failedCalls()-d.tally.failed, d.mostFailures(r); counted < least || counted > most {
-		return fmt.Errorf("events counts %d failed calls, and the clients allow for %d to %d", counted, least, most)
+		return fmt.Errorf("wamp events counts %d failed calls, want %d to %d according to the clients", counted, least, most)
 	}
 	return nil
 }
 
-// mostFailures returns by how much the count of a reading may exceed the tally.
+// mostFailures returns the most failed calls that r may show in addition to d.tally.
 func (d *day) mostFailures(r *reports) int {
 	_, most := d.failuresBetween(d.tally.at, r.at)
 	return most + d.tally.pending
 }
 
-// setTally makes a reading the tally. compared reports that its count was compared with the previous tally.
+// setTally makes the count in r the baseline for the next comparison. compared is true if checkCount has been applied to r.
 func (d *day) setTally(r *reports, compared bool) {
 	_, pending := d.failuresBetween(r.at-countedLate, r.at)
 	if compared {
@@ -43,21 +44,21 @@ func (d *day) setTally(r *reports, compared bool) {
 	d.tally = tally{at: r.at, failed: r.failedCalls(), pending: pending}
 }
 
-// retally forgets the calls so far, after a time in which nothing was judged.
+// retally resets the baseline of failed calls after a period that was not checked, such as an aborted scenario.
 func (d *day) retally() {
 	if r := d.expectReports(func(*reports) error { return nil }); r != nil {
 		d.setTally(r, false)
 	}
 }
 
-// failuresBetween returns how many of the calls that ended between two times the incidents must count, and may count.
+// failuresBetween returns the lowest and the highest number of failed calls that the routers may report for a period.
 func (d *day) failuresBetween(from, to time.Duration) (least, most int) {
 	calls := d.journal.find(func(o *operation) bool { return o.Kind == kindCall || o.Kind == kindStream })
 	for _, call := range calls {
 		if call.life.To <= from || call.life.From > to {
 			continue
 		}
-		// Routers count each attempt that the package has repeated after a whole hold. Such a call may still be open.
+		// The routers count a failure each time a call's hold expires, even if the client retries and the call is still open.
 		if d.exceptions.isAbsent(call) {
 			most += repeatsBetween(call, from, to)
 		}
@@ -79,7 +80,7 @@ func (d *day) failuresBetween(from, to time.Duration) (least, most int) {
 	return least, most
 }
 
-// repeatsBetween returns how often the hold of a call has run out between two times, with the call going on.
+// repeatsBetween returns how often a call's hold expired between from and to, and the client retried the call.
 func repeatsBetween(call *operation, from, to time.Duration) int {
 	repeats := 0
 	for end := call.life.From + longestPause; end <= to && end < call.life.To; end += longestPause {

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/api/v1alpha1"
 )
 
-// The scenarios in this file cause problems that disconnect no client. The reports must name each problem.
+// The scenarios in this file cause problems that disconnect no client. `wamp status` and the web UI must name each problem.
 
 const uriMistyped = ordersPrefix + "recnet"
 
@@ -31,7 +31,8 @@ func deniedCalls(d *day) {
 		})
 		d.edit(func(m *manifest) {
 			role := m.role(front)
-			// The exact URI overrides the prefix. With default settings, orders has the same role.
+			// A permission for the exact URI overrides the prefix, and so denies calls. It must allow register, because with
+			// default settings the orders service has the same role.
 			role.Permissions = append(role.Permissions, v1alpha1.Permission{URI: uriRecent, Allow: []v1alpha1.Action{"register"}})
 		})
 		d.awaitFailure(uriRecent)
@@ -72,7 +73,7 @@ func failingJob(d *day) {
 	})
 }
 
-// missingJob makes a release without the job the active one, beside a standby that waits for the lease.
+// missingJob makes a release without the job active, while a standby that has the job waits for the lease.
 func missingJob(d *day) {
 	d.step("the active instance lacks the job", func() {
 		old := d.serving(orders)
@@ -129,7 +130,8 @@ func fullRouter(d *day) {
 		var idle []net.Conn
 		closeAll := func() {
 			for _, conn := range idle {
-				_ = conn.Close() // nothing was written
+				// Ignore the error, because the connection has no data that could be lost.
+				_ = conn.Close()
 			}
 		}
 		defer closeAll()

@@ -15,15 +15,15 @@ type Row struct {
 	// Scenario is one of [Scenarios], and Step is the name of one of its steps.
 	Scenario, Step string
 	Took           time.Duration
-	// Calls counts calls, streams and publications, nested ones too. Failed counts those that ended in an error,
-	// and Excused the part of these that an exception allows.
+	// Calls counts calls, streams and publications, including nested ones. Failed counts those that ended in an error, and
+	// Excused the failures that the step allows.
 	Calls, Failed, Excused int
 	// LongestWait is the time of the slowest short call or publication that succeeded.
 	LongestWait time.Duration
 	LostEvents  int
 	// WithoutJob is the sum of the times in which the job of a service ran nowhere.
 	WithoutJob time.Duration
-	// Violations are the broken promises. The step has passed if there is none.
+	// Violations describes each failed check. The step has passed if the list is empty.
 	Violations []string
 }
 
@@ -31,13 +31,13 @@ func (r *Row) violatef(format string, args ...any) {
 	r.Violations = append(r.Violations, fmt.Sprintf(format, args...))
 }
 
-// verdict judges one step. A request belongs to the step in which it ends.
+// verdict checks the journal's records for one step. A request belongs to the step in which it ends.
 type verdict struct {
 	row        *Row
 	step       judge.Span
 	exceptions *exceptions
 	timed      bool
-	// operations are those of the whole day.
+	// operations holds the operations of the whole run, not only those of this step.
 	operations []*operation
 }
 
@@ -100,7 +100,7 @@ func (v *verdict) checkSuccess(request *operation) {
 	}
 }
 
-// checkExecutions checks that a call runs at most once, and not at all if its caller was told so.
+// checkExecutions checks that a non-idempotent call runs at most once, and that a call reported as not executed never runs.
 func (v *verdict) checkExecutions() {
 	executions := map[string]int{}
 	for _, handler := range v.all(func(o *operation) bool { return o.Kind == kindHandler }) {
@@ -184,14 +184,15 @@ func (v *verdict) checkEvents() {
 	}
 }
 
-// checkTerms checks P8 for the handlers of orders, and for both jobs. The calls of a pool have no term.
+// checkTerms checks that work in different lease terms never overlaps (promise P8). It covers both jobs and the handlers of
+// the orders service. The calls of a pool have no term.
 func (v *verdict) checkTerms() {
 	work := v.all(func(o *operation) bool { return o.Kind == kindJob || o.Kind == kindHandler && o.service() == orders })
 	slices.SortStableFunc(work, func(a, b *operation) int { return cmp.Compare(a.life.From, b.life.From) })
 	var current *operation
 	reported := map[string]bool{}
-	// The routers have ended an abandoned call before its handler learns of that. The caller's error is judged.
-	// A report is declared Overlap, which is an exception to P8.
+	// mayOutlast marks the handlers that may run past their term. The routers have already ended an abandoned call, whose
+	// caller's error is checked instead. The report procedure sets duringHandover: Overlap.
 	mayOutlast := map[*judge.Work]bool{}
 	fence := judge.Fence{
 		FinishWithin: finishWithin,

@@ -12,7 +12,7 @@ func seconds(from, to float64) judge.Span {
 	return judge.Span{From: time.Duration(from * float64(time.Second)), To: time.Duration(to * float64(time.Second))}
 }
 
-// story is a fixture for the verdict: a step from 0 to 100 s, in which both jobs run and one front has subscribed.
+// story is a step from 0 to 100 s in which both jobs run and one front end has subscribed. Each test case adds operations to it.
 type story struct {
 	verdict
 	ordersJob *operation
@@ -74,7 +74,7 @@ func TestVerdict(t *testing.T) {
 		{"an event arrives once", func(s *story) { s.publish(1) }, ""},
 		{"an event is lost", func(s *story) { s.publish(0) }, "events are lost"},
 		{"an event arrives twice", func(s *story) { s.publish(2) }, "2 times"},
-		{"an event is lost with a router in silence", func(s *story) {
+		{"an event is lost with a router, without a gap notice", func(s *story) {
 			s.kill().router = true
 			s.publish(0)
 		}, "events are lost"},
@@ -152,11 +152,11 @@ func TestVerdict(t *testing.T) {
 		{"a stream is ended without a handover", func(s *story) {
 			s.fail(uriWatch, seconds(0, 10), outcome{Text: "duringHandover: End"})
 		}, "1 failed"},
-		{"a download is short", func(s *story) {
+		{"a download lacks parts", func(s *story) {
 			s.add("front-1", seconds(10, 11), record{Kind: kindStream, URI: uriCatalog, outcome: outcome{Parts: 3}})
 		}, "3 of 64 parts"},
 		{"a job moves without a cause", func(s *story) { s.moveJob(seconds(10, 10.1)) }, "nothing in this step"},
-		{"a job rests too long", func(s *story) {
+		{"a job pauses for too long", func(s *story) {
 			s.exceptions.allowJobPause(orders, longestPause)
 			s.moveJob(seconds(10, 30))
 		}, "ran nowhere for 20.0 s"},
@@ -178,7 +178,7 @@ func TestVerdict(t *testing.T) {
 			s.judge()
 			got := s.row.Violations
 			if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0], c.want)) {
-				t.Errorf("violations: %q, want %q", got, c.want)
+				t.Errorf("Violations = %q, want %q", got, c.want)
 			}
 		})
 	}
@@ -192,12 +192,12 @@ func TestRegressions(t *testing.T) {
 	}{
 		{"the first failed call", Row{}, Row{Failed: 1}, 1},
 		{"the same call fails with another error", Row{Failed: 1, Excused: 1}, Row{Failed: 1}, 0},
-		{"an outage meets another call", Row{Failed: 40}, Row{Failed: 41}, 0},
+		{"an outage fails one more call", Row{Failed: 40}, Row{Failed: 41}, 0},
 		{"an outage is twice as long", Row{Failed: 40, Excused: 40}, Row{Failed: 80, Excused: 80}, 1},
 		{"a step is missing", Row{Step: "a"}, Row{Step: "b"}, 1},
 	} {
 		if got := Regressions([]Row{c.before}, []Row{c.now}); len(got) != c.want {
-			t.Errorf("%s: %q, want %d", c.name, got, c.want)
+			t.Errorf("%s: Regressions() = %q, want %d entries", c.name, got, c.want)
 		}
 	}
 }

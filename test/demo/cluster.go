@@ -18,21 +18,21 @@ import (
 type Cluster struct {
 	// Repo is the root of the repository.
 	Repo string
-	// Tool is the program of hack/kube.
+	// Tool is the path of the hack/kube binary.
 	Tool string
 	// Kubeconfig is the kubeconfig file of an existing cluster. If it is empty, the cluster of hack/kube is used.
 	Kubeconfig string
-	// Nodes is how many nodes the local cluster has; 1 when 0.
+	// Nodes is the number of nodes in the local cluster. 0 means 1.
 	Nodes int
 	// DNS selects how the local cluster's DNS caches its answers; see hack/kube. Empty means the default.
 	DNS string
 
-	bin     string // directory with kubectl and helm; empty: those in PATH
-	context string // kubeconfig in use
-	started bool   // by Up, and not running before
+	bin     string // the directory of kubectl and helm, or empty to search PATH
+	context string // the path of the kubeconfig in use
+	started bool   // whether Up started the cluster, rather than finding it running
 }
 
-// stopTimeout bounds how long hack/kube may take to end its compiler, or a cluster.
+// stopTimeout is how long hack/kube may take to stop a running build or a cluster.
 const stopTimeout = 2 * time.Minute
 
 // Local reports whether the cluster is that of hack/kube.
@@ -82,7 +82,7 @@ func (c *Cluster) Up(ctx context.Context, progress io.Writer) error {
 	return nil
 }
 
-// Undo ends the local cluster when Up has started it; one that was running before stays.
+// Undo stops the local cluster if Up started it. A cluster that was already running is left alone.
 func (c *Cluster) Undo() (ended bool, err error) {
 	if !c.started {
 		return false, nil
@@ -162,7 +162,7 @@ type CommandError struct {
 func (e *CommandError) Error() string { return e.Command + ": " + e.Err.Error() + "\n" + e.Said }
 func (e *CommandError) Unwrap() error { return e.Err }
 
-// Kubectl runs kubectl.
+// Kubectl runs kubectl against the cluster, and returns its standard output.
 func (c *Cluster) Kubectl(ctx context.Context, args ...string) (string, error) {
 	return c.run(c.Command(ctx, "kubectl", args...))
 }
@@ -175,7 +175,7 @@ func (c *Cluster) Apply(ctx context.Context, namespace, manifest string) error {
 	return err
 }
 
-// Helm runs helm.
+// Helm runs helm against the cluster, and returns its standard output.
 func (c *Cluster) Helm(ctx context.Context, args ...string) (string, error) {
 	return c.run(c.Command(ctx, "helm", args...))
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// The namespaces and names that the demonstration installs under.
+// The demonstration installs its objects under these namespaces and names.
 const (
 	OperatorNamespace = "wamp-operator"
 	Namespace         = "wamp-demo"
@@ -106,7 +106,7 @@ func (d *Demo) Install(ctx context.Context) error {
 	if _, err := d.Cluster.Helm(ctx, args...); err != nil {
 		return err
 	}
-	// The tag stays the same from build to build, so Kubernetes cannot see that a program changed.
+	// Restart the pods if the images have changed. Kubernetes cannot detect that, because the tag stays the same.
 	if had != "" && had != d.Images.digest {
 		d.Say("The programs have changed since the last time: restarting the operator and the routers.")
 		if _, err := d.Cluster.Kubectl(ctx, "rollout", "restart", "-n", OperatorNamespace, "deployment/"+Release); err != nil {
@@ -155,7 +155,8 @@ func (d *Demo) StartCallees(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if deleted != "" { // the callees of the last time must not be taken for the new ones
+	// Wait until the previous run's callees are gone, so that they are not mistaken for the new ones.
+	if deleted != "" {
 		if err := d.await(ctx, "jsonpath={.status.callees}=0", "wampprocedures", "--all"); err != nil {
 			return err
 		}
@@ -233,7 +234,7 @@ func (d *Demo) inPod(ctx context.Context, result any, args ...string) error {
 	return nil
 }
 
-// Share makes calls from all routers at the same time.
+// Share makes callsEach calls at each router concurrently, and returns how many calls each callee answered.
 func (d *Demo) Share(ctx context.Context, callsEach int) (map[string]int, error) {
 	var answers map[string]int
 	err := d.inPod(ctx, &answers, "share", "-calls", fmt.Sprint(callsEach), "com.example.rotate")

@@ -25,18 +25,18 @@ func TestCheckRotation(t *testing.T) {
 		turns []app.Turn
 		err   string
 	}{
-		"exact":           {turns("a", "b", "c", "a", "b", "c", "a"), ""},
-		"one callee":      {turns("a", "a"), ""},
-		"repeated":        {turns("a", "b", "c", "a", "a", "b"), "call 5, from demo-1, went to a; b was next"},
-		"skipped":         {turns("a", "b", "c", "b"), "call 4, from demo-1, went to b; a was next"},
-		"two rotations":   {turns("a", "a", "b", "b", "c", "c"), "call 3"},
-		"late newcomer":   {turns("a", "b", "a", "c"), "call 4"},
-		"nothing happens": {nil, ""},
+		"exact":                                {turns("a", "b", "c", "a", "b", "c", "a"), ""},
+		"one callee":                           {turns("a", "a"), ""},
+		"repeated":                             {turns("a", "b", "c", "a", "a", "b"), "call 5, from demo-1, went to a; b was next"},
+		"skipped":                              {turns("a", "b", "c", "b"), "call 4, from demo-1, went to b; a was next"},
+		"two rotations":                        {turns("a", "a", "b", "b", "c", "c"), "call 3"},
+		"a callee joins after the first round": {turns("a", "b", "a", "c"), "call 4"},
+		"no calls":                             {nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := CheckRotation(tt.turns)
 			if tt.err == "" && err != nil || tt.err != "" && (err == nil || !strings.Contains(err.Error(), tt.err)) {
-				t.Errorf("got %v, want %q", err, tt.err)
+				t.Errorf("CheckRotation() returned the error %v, want %q", err, tt.err)
 			}
 		})
 	}
@@ -60,7 +60,7 @@ func TestColumnsOfATable(t *testing.T) {
 	table := "NAME   CALLEES   ACTIVE     READY   AGE\nany    3         all        True    4s\nonly             demo-0/6           4s\n"
 	got := EmptyCells(table)
 	if want := "only has no CALLEES, only has no READY"; strings.Join(got, ", ") != want {
-		t.Errorf("got %v, want %s", got, want)
+		t.Errorf("EmptyCells() = %v, want %s", got, want)
 	}
 }
 

@@ -86,7 +86,7 @@ func keepsDeletedValues(helmArgs []string) bool {
 	return slices.ContainsFunc(helmArgs, valuesFileFlag.MatchString) && !slices.ContainsFunc(helmArgs, resetFlag.MatchString)
 }
 
-// chooseArch builds the images for the nodes, whose processors may differ from this machine's.
+// chooseArch selects the nodes' CPU architecture for the images, since it may differ from this machine's.
 func (d *Demo) chooseArch(ctx context.Context) error {
 	out, err := d.Cluster.Kubectl(ctx, "get", "nodes", "--request-timeout=15s", "-o", "jsonpath={.items[*].status.nodeInfo.architecture}")
 	if err != nil {

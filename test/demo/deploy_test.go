@@ -16,7 +16,7 @@ func deploy(t *testing.T, current, architectures, program string, extra ...strin
 	return deployWith(t, nil, current, architectures, program, extra...)
 }
 
-// deployWith is deploy with other scripts for some programs.
+// deployWith is like deploy, but replaced overrides the fake scripts of some programs.
 func deployWith(t *testing.T, replaced map[string]string, current, architectures, program string, extra ...string) (string, error) {
 	t.Helper()
 	dir := t.TempDir()
@@ -52,12 +52,12 @@ func TestDeployToKind(t *testing.T) {
 		commands, err := deploy(t, "kind-lab", "arm64 arm64", program)
 		m := want.FindStringSubmatch(commands)
 		if err != nil || m == nil || m[1] != m[2] || m[1] != m[3] || m[1] != m[4] {
-			t.Fatalf("error %v after:\n%s", err, commands)
+			t.Fatalf("Deploy returned %v, want success with one tag for the build and the chart. It ran:\n%s", err, commands)
 		}
 		tags = append(tags, m[1])
 	}
 	if tags[0] != tags[1] || tags[1] == tags[2] {
-		t.Errorf("tags of two equal programs and another one: %v", tags)
+		t.Errorf("tags = %v, want the same tag for the two identical builds and another for the third", tags)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestDeployToK3dAndMinikube(t *testing.T) {
 		commands, err := deploy(t, current, "amd64", "one")
 		want := regexp.MustCompile(`\n` + loads + ` \S+operator.tar \S+router.tar\nhelm upgrade`)
 		if err != nil || !want.MatchString(commands) {
-			t.Errorf("%s: error %v after:\n%s", current, err, commands)
+			t.Errorf("%s: Deploy returned %v, want success with the images loaded before helm runs. It ran:\n%s", current, err, commands)
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestDeployFailsBeforeItBuilds(t *testing.T) {
 	} {
 		commands, err := deploy(t, c.current, c.architectures, "one")
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(commands, "go run") || strings.Contains(commands, "helm") {
-			t.Errorf("error %v, want %q, after:\n%s", err, c.want, commands)
+			t.Errorf("Deploy returned %v, want an error with %q before any build or installation. It ran:\n%s", err, c.want, commands)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestDeployWarnsOfDeletedValues(t *testing.T) {
 		"--reset-values --values own.yaml": false,
 	} {
 		if got := keepsDeletedValues(strings.Fields(flags)); got != want {
-			t.Errorf("%s warns: %t, want %t", flags, got, want)
+			t.Errorf("keepsDeletedValues(%s) = %t, want %t", flags, got, want)
 		}
 	}
 }
@@ -130,7 +130,7 @@ func TestDeployProvidesExtraImages(t *testing.T) {
 	commands, err := deploy(t, "kind-lab", "arm64", "one", extra)
 	want := regexp.MustCompile(`-tag dev -arch arm64 ` + extra + `\n(?:.*\n)*kind load .*router.tar \S+/wamp.tar\nhelm upgrade`)
 	if err != nil || !want.MatchString(commands) {
-		t.Errorf("error %v after:\n%s", err, commands)
+		t.Errorf("Deploy returned %v, want success with the extra image built and loaded. It ran:\n%s", err, commands)
 	}
 	images := Images{Extra: []string{extra}, deployed: true, tag: "1.2.3"}
 	manifest, err := os.ReadFile("../../examples/standby/callees.yaml")

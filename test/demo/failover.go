@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	loadBefore = 1500 * time.Millisecond // calls before the kill
-	loadAfter  = 1500 * time.Millisecond // and after the takeover
-	giveUp     = 30 * time.Second        // without a takeover
+	loadBefore = 1500 * time.Millisecond // how long the callers run before the kill
+	loadAfter  = 1500 * time.Millisecond // how long the callers run after the takeover
+	giveUp     = 30 * time.Second        // how long to wait for the takeover
 )
 
 // Takeover holds the results of killing the active callee's router.
 type Takeover struct {
-	Pod     string // that was killed
-	Active  string // the callee that was connected to it
+	Pod     string // the router pod that was killed
+	Active  string // the callee that was connected to the killed pod
 	Standby string // the callee that took over
-	// After is the time from the kill to the first answer of the standby, as seen from here.
+	// After is the time from the kill until this process saw the standby's first answer.
 	After time.Duration
 	app.Load
 }

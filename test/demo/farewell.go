@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// The README has the same title and estimates. The estimates are for empty caches on two cores.
+// title and estimate must match the README. The estimate assumes empty caches and two cores.
 const (
 	title    = "Highly available WAMP routing on Kubernetes"
 	estimate = "about 3 minutes without pods and 12 with them"
 )
 
-// Welcome says what is going to happen. Without pods, a demonstration on this machine stays in this process.
+// Welcome prints an introduction. If pods is false, a local demonstration runs only in this process.
 func (d *Demo) Welcome(pods bool) {
 	fmt.Fprintln(d.out, d.paint(bold, title))
 	if d.Cluster.Local() && !pods {
@@ -38,7 +38,7 @@ func (d *Demo) Farewell() {
 		d.Command("make kube-down   # removes the cluster")
 		return
 	}
-	// This comes first, because the next commands would otherwise delete from the cluster of the shell's own context.
+	// Print the export first. Without it, the removal commands would act on the shell's current cluster.
 	d.Command("export KUBECONFIG=" + d.Cluster.Kubeconfig)
 	d.Say("To remove them:")
 	for line := range strings.Lines(RemoveCommands) {

@@ -26,7 +26,7 @@ var needed = [][]string{
 func (d *Demo) mayInstall(ctx context.Context) error {
 	var missing []string
 	for _, n := range needed {
-		// Without the permission the answer is "no" and an exit status.
+		// If the permission is missing, kubectl prints "no" and exits with an error.
 		if answer, err := d.Cluster.Kubectl(ctx, "auth", "can-i", n[0], n[1], "--all-namespaces"); strings.TrimSpace(answer) != "yes" {
 			if err != nil && strings.TrimSpace(answer) != "no" {
 				return err

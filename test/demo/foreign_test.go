@@ -52,10 +52,10 @@ func TestPush(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(config.Config.Entrypoint) != 1 || config.Config.User != archive.NonRoot {
-			t.Errorf("%s: entrypoint %v, user %q", ref, config.Config.Entrypoint, config.Config.User)
+			t.Errorf("%s: entrypoint %v, user %q; want one entrypoint and the non-root user", ref, config.Config.Entrypoint, config.Config.User)
 		}
 	}
 	if got := strings.Join(images.values(), " "); !strings.Contains(got, "router.image.repository="+images.Repository+"/wamp-router") {
-		t.Errorf("the chart is given %s", got)
+		t.Errorf("Helm arguments = %s, want the pushed router repository", got)
 	}
 }

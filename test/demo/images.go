@@ -17,7 +17,7 @@ import (
 
 // Images are the three images of the demonstration: operator, routers, and the WAMP application.
 type Images struct {
-	// Repository is the prefix of their names; the chart's own when empty.
+	// Repository is the prefix of the image names. If it is empty, the chart's default is used.
 	Repository string
 	// Dir is where the archives are written.
 	Dir string
@@ -27,14 +27,14 @@ type Images struct {
 	// deployed is true for the images of Deploy. They omit the application, and have their digest in their tag, because nodes do not
 	// pull the same tag again.
 	deployed bool
-	arch     string // that of this machine when empty
+	arch     string // the target architecture, or empty for this machine's
 	tag      string
-	digest   string // of all archives: changes when a program did
+	digest   string // a hash of all archives, which changes whenever a program does
 }
 
 const chartRepository = "ghcr.io/wamp-operator"
 
-// imageSources are arguments of hack/images, imageNames the names in them.
+// imageSources holds the NAME=SOURCE arguments for hack/images. imageNames lists the same names.
 var imageSources = []string{"wamp-operator=./cmd/wamp-operator", "wamp-router=./cmd/wamp-router", "wamp-demo=./test/demo/cmd/wamp-demo"}
 
 var imageNames = []string{"wamp-operator", "wamp-router", "wamp-demo"}
@@ -48,7 +48,7 @@ func (i *Images) names() []string {
 	return names
 }
 
-// ownNames returns the names without those of Extra.
+// ownNames returns the names of the standard images, excluding those in Extra.
 func (i *Images) ownNames() []string {
 	if i.deployed {
 		return imageNames[:2]
@@ -98,7 +98,7 @@ func (i *Images) values() (helmArgs []string) {
 
 var appVersion = regexp.MustCompile(`(?m)^appVersion:\s*"?([^"\s]+)`)
 
-// Build makes the archives under the tag that the chart asks for when it is given no values.
+// Build writes the image archives, tagged with the chart's default tag.
 func (i *Images) Build(ctx context.Context, c *Cluster, progress io.Writer) error {
 	chart, err := os.ReadFile(filepath.Join(c.Repo, "charts/wamp-operator/Chart.yaml"))
 	if err != nil {
@@ -163,7 +163,7 @@ func (i *Images) BuildRouter(ctx context.Context, c *Cluster, tag string) (ref, 
 	return i.repository() + "/wamp-router:" + tag, filepath.Join(dir, "wamp-router.tar"), nil
 }
 
-// Load gives the images to the nodes of the local cluster.
+// Load imports the images into the nodes of the local cluster.
 func (i *Images) Load(ctx context.Context, c *Cluster, progress io.Writer) error {
 	args := []string{"load"}
 	for _, name := range i.names() {

@@ -18,9 +18,11 @@ func (d *Demo) ShowPage(ctx context.Context) error {
 	}
 	const work = "compiling kubectl wamp, for the web UI"
 	d.Say("%s", d.paint(dim, work))
-	plugin := filepath.Join("bin", "kubectl-wamp") // commands run in the root of the repository
+	// The path is relative to the repository's root, where commands run.
+	plugin := filepath.Join("bin", "kubectl-wamp")
 	build := d.Cluster.Command(ctx, "go", "build", "-trimpath", "-o", plugin, "./cmd/kubectl-wamp")
-	build.Env = append(build.Environ(), "CGO_ENABLED=0") // as the images, so that most of it is compiled already
+	// Build with the same setting as the images, so that most packages come from the build cache.
+	build.Env = append(build.Environ(), "CGO_ENABLED=0")
 	err := d.whileWorking(work, func() error {
 		_, err := d.Cluster.run(build)
 		return err

@@ -12,7 +12,7 @@ import (
 
 const pageAddress = "http://127.0.0.1:4711/SECRET/"
 
-// interrupter cancels when the address has been printed, as a user does with Ctrl-C.
+// interrupter is an output buffer that cancels a context once the web UI's address is printed, like a user who presses Ctrl-C.
 type interrupter struct {
 	bytes.Buffer
 	cancel context.CancelFunc
@@ -32,7 +32,7 @@ func withPlugin(t *testing.T, out *interrupter, script string) *Demo {
 	programs, repo := t.TempDir(), t.TempDir()
 	for path, text := range map[string]string{
 		filepath.Join(repo, "plugin"): "#!/bin/sh\n" + script + "\n",
-		// go build -trimpath -o FILE PACKAGE
+		// The fake go is called as "go build -trimpath -o FILE PACKAGE", so $4 is the output file.
 		filepath.Join(programs, "go"): "#!/bin/sh\nmkdir -p bin && cp plugin \"$4\"\n",
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o755); err != nil {
@@ -52,21 +52,21 @@ func TestDemoEndsWithTheAddress(t *testing.T) {
 	out := &interrupter{cancel: cancel}
 	d := withPlugin(t, out, `echo "$KUBECONFIG $*" > arguments; echo `+pageAddress+`; exec sleep 60`)
 	if err := d.ShowPage(ctx); err != nil {
-		t.Fatalf("after an interrupt: %v", err)
+		t.Fatalf("ShowPage() returned %v after an interrupt, want nil", err)
 	}
 	if lines := strings.Split(strings.TrimSpace(out.String()), "\n"); strings.TrimSpace(lines[len(lines)-1]) != pageAddress {
 		t.Errorf("the last line is not the address:\n%s", out)
 	}
 	arguments, err := os.ReadFile(filepath.Join(d.Cluster.Repo, "arguments"))
 	if want := "/the/kubeconfig ui demo -n wamp-demo --browser=false\n"; err != nil || string(arguments) != want {
-		t.Errorf("the page was started with %q, %v", arguments, err)
+		t.Errorf("kubectl-wamp was started with %q (read error: %v), want %q", arguments, err, want)
 	}
 }
 
 func TestPageThatDoesNotStart(t *testing.T) {
 	d := withPlugin(t, &interrupter{}, "echo the cluster does not answer >&2; exit 1")
 	if err := d.ShowPage(t.Context()); err == nil || !strings.Contains(err.Error(), "the cluster does not answer") {
-		t.Errorf("%v", err)
+		t.Errorf("ShowPage() returned %v, want an error with the plugin's message", err)
 	}
 }
 
@@ -83,6 +83,6 @@ func TestPageWithoutATerminal(t *testing.T) {
 	out := &interrupter{}
 	d := &Demo{Screen: NewScreen(out), Cluster: &Cluster{}}
 	if err := d.ShowPage(t.Context()); err != nil || !strings.Contains(out.String(), "kubectl-wamp ui demo -n "+Namespace) {
-		t.Errorf("%v: %s", err, out)
+		t.Errorf("ShowPage() returned %v and printed %s, want nil and the command for the web UI", err, out)
 	}
 }

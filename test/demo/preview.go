@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	previewReady   = 30 * time.Second // for the replicas to meet, and for the callees to register
-	previewCallers = 3                // at each replica that stays
+	previewReady   = 30 * time.Second // the timeout for the replicas to form a cluster and the callees to register
+	previewCallers = 3                // the number of callers at each surviving replica
 )
 
 // Preview shows rotation and take-over on three replicas in this process, which serve the manifests

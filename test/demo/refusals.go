@@ -9,7 +9,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// Refuse tries to register where the policy does not allow it.
+// Refuse attempts two registrations that the routers must refuse: one with a different policy, and a second callee under the
+// policy single.
 func (d *Demo) Refuse(ctx context.Context) (mismatch, second *app.Refusal, err error) {
 	d.Step("Decided once per cluster: a policy that does not match, a second single callee")
 	try := func(router, uri, invoke string) (*app.Refusal, error) {

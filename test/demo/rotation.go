@@ -9,7 +9,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// RotationCalls is how many calls show the rotation.
+// RotationCalls is the number of calls with which Rotate demonstrates round robin.
 const RotationCalls = 300
 
 var rotationTitle = fmt.Sprintf("roundrobin: %d calls, each from a router chosen at random", RotationCalls)

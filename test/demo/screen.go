@@ -19,7 +19,7 @@ type Screen struct {
 	// terminal reports whether out is a terminal.
 	terminal bool
 	step     int
-	// mu keeps the lines of a step and those of whileWorking apart.
+	// mu serializes output, because a step and whileWorking print concurrently.
 	mu sync.Mutex
 }
 
@@ -28,7 +28,8 @@ func NewScreen(out io.Writer) *Screen {
 	s := &Screen{out: out, began: time.Now()}
 	if f, ok := out.(*os.File); ok {
 		info, err := f.Stat()
-		null, _ := os.Stat(os.DevNull) // a character device, too
+		// /dev/null is also a character device, but must not count as a terminal.
+		null, _ := os.Stat(os.DevNull)
 		s.terminal = err == nil && info.Mode()&os.ModeCharDevice != 0 && !os.SameFile(info, null)
 		s.color = s.terminal && os.Getenv("NO_COLOR") == ""
 	}
@@ -55,7 +56,7 @@ func (s *Screen) SetBeginning(began time.Time) { s.began = began }
 // Elapsed is the time since the beginning.
 func (s *Screen) Elapsed() time.Duration { return time.Since(s.began) }
 
-// Step begins a step.
+// Step prints the numbered heading of the next step.
 func (s *Screen) Step(title string) {
 	s.step++
 	s.print(fmt.Sprintf("\n%s  %s", s.clock(), s.paint(bold, fmt.Sprintf("%d. %s", s.step, title))))
@@ -135,7 +136,7 @@ func (w *lineWriter) Write(p []byte) (int, error) {
 		if strings.HasPrefix(line, "go: downloading ") {
 			continue
 		}
-		// hack/kube's own clock would contradict that of the step.
+		// Strip hack/kube's timestamps, which would contradict the demonstration's own.
 		if strings.HasPrefix(line, "[") {
 			if _, after, ok := strings.Cut(line, " s] "); ok {
 				line = after

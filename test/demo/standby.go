@@ -95,7 +95,7 @@ func (d *Demo) switchover(ctx context.Context, caller, from, to *instance) error
 	return nil
 }
 
-// instance is a named client that can go silent.
+// instance is a named client whose outgoing traffic can be dropped, to simulate a lost callee.
 type instance struct {
 	*client.Client
 	name   string
@@ -140,7 +140,7 @@ func (i *instance) expect(ctx context.Context, procedure string, callee *instanc
 	return fmt.Errorf("%s answered in place of %s", name, callee.name)
 }
 
-// silenceable drops its output while silent is set.
+// silenceable is a connection that discards writes while silent is set.
 type silenceable struct {
 	net.Conn
 	silent *atomic.Bool

@@ -11,7 +11,7 @@ import (
 // ErrNoKubernetes means that this machine cannot run the Kubernetes of hack/kube.
 var ErrNoKubernetes = errors.New("a local Kubernetes needs Linux, root, runc and nftables")
 
-// unfitHost is the exit status of hack/kube on such a machine.
+// unfitHost is the exit status with which hack/kube reports that this machine cannot run Kubernetes.
 const unfitHost = 3
 
 // bringUp starts the local Kubernetes.
@@ -34,7 +34,7 @@ func (d *Demo) bringUp(ctx context.Context) error {
 // cores idle. stop interrupts the compiler and waits for it. Errors are left to Images.Build, which does the remaining work.
 func precompileImages(ctx context.Context, c *Cluster) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	// With several packages, go build links nothing. The flags and variables are those of hack/images.
+	// Use the same flags and environment as hack/images, so that it hits the cache. Given several packages, go build skips linking.
 	compile := c.Command(ctx, "nice", "-n", "19", "go", "build", "-trimpath", "./cmd/wamp-operator", "./cmd/wamp-router")
 	compile.Env = append(compile.Env, "CGO_ENABLED=0", "GOGC=400")
 	compile.Cancel = func() error { return compile.Process.Signal(os.Interrupt) }
@@ -47,7 +47,7 @@ func precompileImages(ctx context.Context, c *Cluster) (stop func()) {
 	}
 }
 
-// WithoutPods ends a demonstration that had no Kubernetes.
+// WithoutPods prints the closing advice for a demonstration that ran without Kubernetes.
 func (d *Demo) WithoutPods() {
 	d.Gap()
 	remedy := "run this as root on Linux"

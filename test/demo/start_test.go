@@ -19,7 +19,7 @@ func TestPreview(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if err := d.Preview(ctx); err != nil {
-		t.Fatalf("%v\n%s", err, out.String())
+		t.Fatalf("Preview() failed: %v\n%s", err, out.String())
 	}
 	for _, want := range []string{"one rotation for the whole cluster: alice, bob, carol", "bob took over from alice", "billing-0 finished its call", "billing-0 answered that call"} {
 		if !strings.Contains(out.String(), want) {
@@ -31,7 +31,7 @@ func TestPreview(t *testing.T) {
 func TestElsewhere(t *testing.T) {
 	for want, missing := range map[string]error{"kind create cluster": nil, "make demo KUBECONFIG=": exec.ErrNotFound} {
 		if got := elsewhere(func(string) (string, error) { return "", missing }); !strings.HasPrefix(got, want) {
-			t.Errorf("got %q, want %q first", got, want)
+			t.Errorf("suggested command = %q, want the prefix %q", got, want)
 		}
 	}
 }
@@ -44,7 +44,7 @@ func TestUnfitHost(t *testing.T) {
 	}
 	d := &Demo{Screen: NewScreen(io.Discard), Cluster: &Cluster{Tool: tool}}
 	if err := d.Prepare(t.Context()); !errors.Is(err, ErrNoKubernetes) {
-		t.Errorf("got %v, want %v", err, ErrNoKubernetes)
+		t.Errorf("Prepare() = %v, want %v", err, ErrNoKubernetes)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Files, methods and types that the architecture page names are in the code, each method in the file beside its name.
+// Each file, method and type that docs/architecture.md names exists, and each method is in the file that the page gives for it.
 func TestArchitectureNamesWhatExists(t *testing.T) {
 	page, err := os.ReadFile("architecture.md")
 	if err != nil {
@@ -39,7 +39,7 @@ func TestArchitectureNamesWhatExists(t *testing.T) {
 		switch {
 		case regexp.MustCompile(`^[\w./-]+\.go$`).MatchString(name):
 			if !slices.ContainsFunc(files, func(f string) bool { return strings.HasSuffix(f, "/"+name) }) {
-				t.Errorf("there is no file %s", name)
+				t.Errorf("architecture.md names the file %s, which does not exist", name)
 			}
 		case regexp.MustCompile(`^[A-Za-z]+\.[A-Za-z]+$`).MatchString(name):
 			of, member, _ := strings.Cut(name, ".")
@@ -48,11 +48,11 @@ func TestArchitectureNamesWhatExists(t *testing.T) {
 			}
 			method := regexp.MustCompile(`func \(\w+ \*?` + of + `\) ` + member + `\(`)
 			if !method.MatchString(code) && !regexp.MustCompile(`\b`+of+`\.`+member+`\b`).MatchString(code) {
-				t.Errorf("there is no %s", name)
+				t.Errorf("architecture.md names %s, which does not exist", name)
 			}
 		case strings.HasPrefix(name, "Test"):
 			if !strings.Contains(code, "func "+strings.TrimSuffix(name, "…")) {
-				t.Errorf("there is no test %s", name)
+				t.Errorf("architecture.md names %s, which does not exist", name)
 			}
 		default:
 			continue
@@ -66,6 +66,6 @@ func TestArchitectureNamesWhatExists(t *testing.T) {
 		}
 	}
 	if named < 50 {
-		t.Errorf("only %d names were found on the page", named)
+		t.Errorf("only %d names were found on the page, want at least 50", named)
 	}
 }

@@ -13,7 +13,7 @@ var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
 // A router can serve the resources on the authentication pages as they are printed, with all their principals.
 func TestAuthenticationShowsWhatIsServed(t *testing.T) {
-	// The page on cookies asks the reader to create this Secret.
+	// session-cookies.md asks the reader to create this Secret, so the test supplies it.
 	const secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: site}\nstringData: {ticket: a long one that nobody guesses}\n"
 	pages := []string{"authentication.md", "permissions.md", "multi-tenancy.md", "authenticators.md", "session-cookies.md", "auth-reference.md"}
 	for _, page := range pages {
@@ -31,7 +31,7 @@ func TestAuthenticationShowsWhatIsServed(t *testing.T) {
 			}
 			for _, realm := range docs.Realms {
 				if problems := auth.CompileWith(realm, auth.Options{Secret: docs.Secret}).Problems(); len(problems) > 0 {
-					t.Error(problems)
+					t.Errorf("compiling the realm reported %v, want no problems", problems)
 				}
 			}
 		})

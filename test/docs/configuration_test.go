@@ -23,7 +23,7 @@ func TestAPIReferenceIsComplete(t *testing.T) {
 		}
 		_, section, _ := strings.Cut(page, "## "+of.Name()+"\n")
 		section, _, _ = strings.Cut(section, "\n##")
-		// The fields of an embedded type stand in the table of the type that embeds it.
+		// Include promoted fields, because api.md lists them in the table of the embedding type.
 		for _, field := range reflect.VisibleFields(of) {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			if name == "" || field.Anonymous || !declaredInAPI(of, field) {
@@ -41,12 +41,13 @@ func TestAPIReferenceIsComplete(t *testing.T) {
 	check(reflect.TypeFor[v1alpha1.WampService]())
 }
 
-// declaredInAPI reports whether a field is not promoted from a type of Kubernetes, such as ObjectMeta.
+// declaredInAPI reports whether a field is declared in the API package, rather than promoted from a Kubernetes type such as
+// ObjectMeta.
 func declaredInAPI(of reflect.Type, field reflect.StructField) bool {
 	return len(field.Index) == 1 || of.Field(field.Index[0]).Type.PkgPath() == of.PkgPath()
 }
 
-// wamp-router.md has every field, except those of types that it shares with api.md.
+// wamp-router.md documents every field of RouterConfiguration, except those of types that api.md covers.
 func TestRouterConfigurationIsComplete(t *testing.T) {
 	t.Parallel()
 	page := read(t, "wamp-router.md")

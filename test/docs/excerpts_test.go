@@ -9,12 +9,12 @@ import (
 	"testing"
 )
 
-// fenced matches a block of code. Its groups are the path in the from-mark above it, the language and the code.
+// fenced matches a fenced code block. It captures the path of an optional <!-- from PATH --> line, the language and the code.
 var fenced = regexp.MustCompile("(?ms)^(?: *<!-- from (\\S+) -->\n)? *```(\\w*)\n(.*?)^ *```$")
 
 // quotation is a block of code in a page.
 type quotation struct {
-	// source is the quoted file's path in the repository, or "" if the block has no from-mark.
+	// source is the quoted file's path in the repository, or "" if the block has no <!-- from PATH --> line.
 	source   string
 	language string
 	code     string
@@ -53,7 +53,7 @@ func TestCodeIsAnExcerptOfTheExamples(t *testing.T) {
 	}
 }
 
-// Readers copy the programs of a guide, so none may be printed without a file behind it.
+// Each program in a guide names the source file that it quotes, because readers copy these programs.
 func TestCodeOfGuidesNamesItsFile(t *testing.T) {
 	programs := []string{"python", "js", "javascript", "jsx", "ts", "typescript", "go", "html", "sh"}
 	for _, page := range guides(t) {
@@ -67,7 +67,7 @@ func TestCodeOfGuidesNamesItsFile(t *testing.T) {
 	}
 }
 
-// guides returns the pages of docs that the contents list before the reference.
+// guides returns the pages that docs/README.md lists before its heading "Reference".
 func guides(t *testing.T) []string {
 	t.Helper()
 	contents, _, found := strings.Cut(read(t, "README.md"), "\n## Reference")
@@ -85,7 +85,7 @@ func guides(t *testing.T) []string {
 	return pages
 }
 
-// Users copy the job that handles each event once, so the manual prints it as each language's tests run it.
+// The manual quotes the job that handles each event once from tested code in each language, because users copy it.
 func TestRecipeForEventsIsTested(t *testing.T) {
 	readsEvents := regexp.MustCompile(`service\.[eE]vents\(`)
 	quoted := map[string]bool{}

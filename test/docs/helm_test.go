@@ -10,11 +10,12 @@ import (
 )
 
 var (
-	// endOfAdvice separates paragraphs, items of lists, rows of tables and commands. It keeps the name of Helm's subcommand.
+	// endOfAdvice splits text into paragraphs, list items, table rows and commands. It consumes a command's program name,
+	// but not its subcommand.
 	endOfAdvice = regexp.MustCompile(`\n\s*\n|\n\s*(?:- |\d+\. |\|)|\n +(?:helm|kubectl|make)\b`)
-	// passesValues matches a flag with values, and an upgrade "with the value a.b=c".
+	// passesValues matches advice that passes values to Helm, either as a flag or in prose such as "with the value a.b=c".
 	passesValues = regexp.MustCompile("(?s)--set(?:-\\w+)?[ =]|--values[ =]|(?:^|helm)\\supgrade\\b.*(?: -f |values?\\s+`?[\\w.]+=)")
-	// replacesValues matches the flags for a file that has all values.
+	// replacesValues matches the Helm flags that replace all values with those of a file.
 	replacesValues = regexp.MustCompile(`--reset-values --values \S+`)
 	passesFile     = regexp.MustCompile(`--values[ =]| -f `)
 	firstInstall   = regexp.MustCompile(`(?:^|helm)\s(?:install|template)\b`)
@@ -84,6 +85,6 @@ func TestPrintedUpgradesKeepValues(t *testing.T) {
 		return nil
 	})
 	if err != nil || upgrades == 0 {
-		t.Fatalf("found %d upgrades: %v", upgrades, err)
+		t.Fatalf("found %d helm upgrade commands (error: %v), want at least one", upgrades, err)
 	}
 }

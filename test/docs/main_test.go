@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMain runs the tests in the folder of the pages, so that they name files as the links of a page do.
+// TestMain changes to the docs directory, so that the tests use the same relative paths as the manual's links.
 func TestMain(m *testing.M) {
 	if err := os.Chdir("../../docs"); err != nil {
 		log.Fatal(err)

@@ -46,7 +46,7 @@ func converted(t *testing.T, folder string) *config.Documents {
 	return docs
 }
 
-// All principals of the converted examples can log in: their Secrets are there too.
+// Each converted example includes the Secrets that its principals need to log in.
 func TestPrincipalsOfMigrationCanLogIn(t *testing.T) {
 	for _, m := range migrations {
 		t.Run(m.folder, func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestPrincipalsOfMigrationCanLogIn(t *testing.T) {
 			}
 			for _, realm := range docs.Realms {
 				if problems := auth.CompileWith(realm, auth.Options{Secret: docs.Secret}).Problems(); len(problems) > 0 {
-					t.Error(problems)
+					t.Errorf("compiling the realm reported %v, want no problems", problems)
 				}
 			}
 		})
@@ -65,7 +65,7 @@ func TestPrincipalsOfMigrationCanLogIn(t *testing.T) {
 
 // The resources in each migration example equal the output of convert for the example's configuration.
 func TestMigrationShowsWhatConvertWrites(t *testing.T) {
-	// Tickets are new in each result.
+	// Mask the tickets, because each conversion generates new random ones.
 	ticket := regexp.MustCompile(`: [A-Z2-7]{26}\n`)
 	for _, m := range migrations {
 		result, err := convert.Convert(convert.Input{Name: m.source, Content: []byte(example(t, m.folder, m.source))})
@@ -94,7 +94,7 @@ type bondyRealm struct {
 		AuthorizedKeys     []string `json:"authorized_keys"`
 	}
 	Grants []struct {
-		Roles       any // "all" or a list
+		Roles       any // either the string "all" or a list of group names
 		Permissions []string
 		Resources   []struct{ URI, Match string }
 	}

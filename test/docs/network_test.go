@@ -45,7 +45,7 @@ func TestExamplesOfTrustedSourcesTrustNobody(t *testing.T) {
 		}
 	}
 	if found < 4 {
-		t.Errorf("%d examples are found", found)
+		t.Errorf("found %d examples of trusted networks, want at least 4", found)
 	}
 }
 

@@ -83,7 +83,7 @@ func TestEachTargetQuotesTheUsersPaths(t *testing.T) {
 	variables := []string{"LEVEL=long", "FUZZ_TARGETS=any", "DIST=~/dist", "KUBECONFIG=~/config"}
 	out, err := c.dryRun(t, append(variables, c.targets...)...)
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("make --dry-run failed: %v\n%s", err, out)
 	}
 	quoted := regexp.MustCompile(`([ \t=(-]|^)'/[^']*/front part'\\''s \(copy\)/[^']*'`)
 	if !quoted.MatchString(out) {
@@ -103,7 +103,7 @@ func TestTargetsRefuseAnEmptyPath(t *testing.T) {
 	for _, arguments := range [][]string{{"release", "DIST="}, {"packages", "DIST="}, {"docs", "HOME="}, {"images", "HOME="}, {"test", "HOME="}} {
 		out, err := c.dryRun(t, arguments...)
 		if err == nil || !strings.Contains(out, " is empty: set it to a path") {
-			t.Errorf("make %s: %v\n%s", arguments, err, out)
+			t.Errorf("make %s returned %v, want an error about the empty path:\n%s", arguments, err, out)
 		}
 	}
 }

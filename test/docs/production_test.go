@@ -32,7 +32,7 @@ func TestRolesOfTheManifestForProduction(t *testing.T) {
 	}
 	realm := auth.CompileWith(docs.Realms[0], auth.Options{Secret: docs.Secret})
 	if problems := realm.Problems(); len(problems) > 0 {
-		t.Error(problems)
+		t.Errorf("compiling the realm reported %v, want no problems", problems)
 	}
 	for _, c := range []struct {
 		role   string

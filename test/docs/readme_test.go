@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// Each command of the README's first screen can be pasted. CI runs those of make, and test/e2e runs the rest of the page.
+// Each command before the README's first section can be pasted into a shell. CI runs the make commands among them, and
+// test/e2e runs the later sections.
 func TestFirstScreenCanBePasted(t *testing.T) {
 	t.Parallel()
 	screen, _, _ := strings.Cut(read(t, "../README.md"), "\n## ")

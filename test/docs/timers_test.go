@@ -25,7 +25,7 @@ func (f crdField) collectDurations(path string, defaults map[string]string) {
 	for name, inner := range f.Properties {
 		inner.collectDurations(strings.TrimPrefix(path+"."+name, "."), defaults)
 	}
-	// The entries of a WampService's procedures only override fields that have a row.
+	// Skip a WampService's procedures, whose durations only override fields that timers.md already lists.
 	if f.Items != nil && path != "procedures" {
 		f.Items.collectDurations(path, defaults)
 	}

@@ -64,6 +64,6 @@ func checkDocument(t *testing.T, page string, block int, document []byte) {
 		_, err = config.ParseDocuments(page, document)
 	}
 	if err != nil {
-		t.Errorf("%s, block %d: %v\n%s", page, block, err, document)
+		t.Errorf("%s: YAML block %d is invalid: %v\n%s", page, block, err, document)
 	}
 }

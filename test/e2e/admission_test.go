@@ -19,11 +19,12 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
-// mirror is the prefix that admission gives to the images of routers. No registry answers there.
+// mirror is the prefix that the admission webhook adds to router images. No registry serves it, so images must be loaded
+// into the nodes.
 const mirror = "localhost/mirror/"
 
 // platformPolicies rewrite the routers' images and add a label to their pods, and require the label team on the pods of
-// routers and operator. The arguments are the webhook's URL and authority, and the two namespaces.
+// routers and operator. The format arguments are the webhook's URL, its CA bundle, and the two namespaces.
 const platformPolicies = `
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -141,7 +142,8 @@ func underAdmission(t *testing.T, ctx context.Context, b *bench) {
 		t.Helper()
 		s.operatorIs(t, ctx, image)
 		s.operatorsReady(t, ctx)
-		calm(ctx, 3*time.Second) // time for an unwanted restart of a router to begin
+		// Wait long enough for an unwanted restart of a router to begin.
+		calm(ctx, 3*time.Second)
 	}
 
 	b.Step("helm upgrade with the router image pinned, and back")
@@ -161,7 +163,7 @@ func underAdmission(t *testing.T, ctx context.Context, b *bench) {
 		return strings.Count(seen, "ImageTrialFailed") == 2, seen
 	})
 	if n := stopped(); n != 1 || restarted(before[s.cluster], s.lives(t, ctx)) != 0 {
-		t.Errorf("the missing image has cost %v routers, want one of a WampCluster that can spare it", n)
+		t.Errorf("the missing image stopped %v routers, want exactly one, in a WampCluster with two replicas", n)
 	}
 
 	b.Step("The image reaches the mirror")

@@ -35,12 +35,12 @@ func allInOne(t *testing.T, ctx context.Context, b *bench) {
 	said, err := b.Cluster.Helm(ctx, "test", demo.Release, "-n", demo.OperatorNamespace, "--timeout=90s")
 	must(t, err)
 	if !strings.Contains(said, "Succeeded") {
-		t.Errorf("helm test said\n%s", said)
+		t.Errorf("helm test did not report Succeeded:\n%s", said)
 	}
 
 	s.helm(t, ctx, "charts/wamp-operator", values...)
 	if left := s.kubectl(t, ctx, "get", "wampprocedures", "-o", "name"); left != "" {
-		t.Errorf("what the values no longer name is left: %s", left)
+		t.Errorf("WampProcedures remain after their removal from the values: %s", left)
 	}
 
 	s.Command("helm uninstall " + demo.Release)

@@ -13,15 +13,15 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// bench holds the Kubernetes cluster that all steps run on, and the figures measured so far.
+// bench holds the Kubernetes cluster that all steps run on, and the measurements taken so far.
 type bench struct {
 	*demo.Demo
 	figures map[string]float64
-	beyond  []string // what was beyond its budget
+	beyond  []string // a message for each measurement that exceeded its budget
 	tokens  tokenSteps
 	// examplesApplied is set while the WampCluster of exampleSite exists.
 	examplesApplied bool
-	// short is true in the gate, which does not enforce time budgets.
+	// short is true below LEVEL=long, where time budgets are not enforced.
 	short bool
 	// long is true in the long run of TestOneDealer, which must measure every budget and does not extend timeouts.
 	long bool
@@ -31,10 +31,10 @@ type bench struct {
 // to compile programs with cold caches.
 const stepPatience = 15 * time.Minute
 
-// stepsSelected reports whether -run names steps.
+// stepsSelected reports whether the -run flag selects individual subtests.
 func stepsSelected() bool { return strings.Contains(flag.Lookup("test.run").Value.String(), "/") }
 
-// step runs a scenario of the long run.
+// step runs a subtest that needs LEVEL=long.
 func (b *bench) step(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	b.stepAt(t, testrun.Long, name, run)
@@ -63,13 +63,13 @@ func (b *bench) stepAt(t *testing.T, level testrun.Level, name string, run func(
 	}
 }
 
-// local runs a step only on the Kubernetes of hack/kube, where the test can kill processes and cut networks.
+// local runs a step only on the local cluster of hack/kube, where the test can kill processes and cut networks.
 func (b *bench) local(t *testing.T, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	b.localAt(t, testrun.Long, name, run)
 }
 
-// localAt is local for a step that runs from a level on.
+// localAt runs a step at the given level or above, and only on the local cluster of hack/kube.
 func (b *bench) localAt(t *testing.T, level testrun.Level, name string, run func(t *testing.T, ctx context.Context)) {
 	t.Helper()
 	if b.Cluster.Local() {
@@ -108,8 +108,8 @@ func (b *bench) diagnose(ctx context.Context) {
 	}
 }
 
-// figure records a measurement. A value over its budget fails the test only at the end, so that later steps still run and all figures
-// are reported. The gate does not enforce time budgets, because a busy machine can miss them.
+// figure records a measurement. A value over its budget fails the test only at the end, so that later steps still run and
+// all measurements are reported. Time budgets are not enforced below LEVEL=long, because a busy machine can miss them.
 func (b *bench) figure(t *testing.T, name string, value float64) {
 	t.Helper()
 	bound, ok := budget(name)
@@ -134,7 +134,8 @@ func (b *bench) took(t *testing.T, name string, d time.Duration) {
 	b.figure(t, name, d.Round(time.Millisecond).Seconds())
 }
 
-// report prints all figures beside their budgets. When all steps ran, each budget has a figure.
+// report prints each measurement beside its budget, and fails the test for those that exceed it. A complete run must have
+// measured every budget.
 func (b *bench) report(t *testing.T) {
 	b.Step("The figures")
 	all := b.long && b.Cluster.Local() && !stepsSelected()
@@ -153,8 +154,8 @@ func (b *bench) report(t *testing.T) {
 	}
 }
 
-// eventually polls look until it reports done. On a timeout it fails the test with the last state that look returned. Outside the long
-// run the timeout is at least three minutes, because a busy machine can miss a shorter one.
+// eventually polls check until it reports done. On a timeout it fails the test with the last state that check returned.
+// Outside the long run the timeout is at least three minutes, because a busy machine can miss a shorter one.
 func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Duration, what string, look func() (done bool, seen string)) {
 	t.Helper()
 	if !b.long {
@@ -173,7 +174,7 @@ func (b *bench) eventually(t *testing.T, ctx context.Context, within time.Durati
 		case ctx.Err() != nil:
 			t.Fatalf("waiting for %s: %v; last seen: %s", what, context.Cause(ctx), seen)
 		case time.Since(began) > within:
-			t.Fatalf("after %s there is still not: %s; last seen: %s", within, what, seen)
+			t.Fatalf("waited %s for: %s; last seen: %s", within, what, seen)
 		}
 		calm(ctx, b.lookPause())
 	}

@@ -5,18 +5,18 @@ import (
 	"strconv"
 )
 
-// Budget bounds a figure that the end-to-end test measures on real pods.
+// Budget is the upper limit for a value that the end-to-end test measures on real pods.
 type Budget struct {
 	Name string
-	// Unit of the figure and of Bound: s, calls, pods, changes.
+	// Unit is the unit of the measurement and of Bound, such as "s", "calls" or "pods".
 	Unit string
-	// Bound is the highest allowed value of the figure.
+	// Bound is the highest value that the measurement may have.
 	Bound float64
 	// Sentence says what is measured.
 	Sentence string
 }
 
-// Names of the budgets.
+// These constants name the entries of Budgets.
 const (
 	installTime         = "install"
 	foundTime           = "found"
@@ -158,7 +158,7 @@ func budget(name string) (Budget, bool) {
 
 func (b Budget) most() string { return b.with(b.Bound) }
 
-// with formats a figure with its unit.
+// with formats a measurement with the budget's unit.
 func (b Budget) with(figure float64) string {
 	return strconv.FormatFloat(math.Round(1000*figure)/1000, 'f', -1, 64) + " " + b.Unit
 }

@@ -7,7 +7,7 @@ func TestBudgetsHaveNames(t *testing.T) {
 	seen := map[string]bool{}
 	for _, b := range Budgets {
 		if b.Name == "" || b.Unit == "" || b.Sentence == "" || seen[b.Name] {
-			t.Errorf("%+v is not complete, or there twice", b)
+			t.Errorf("the budget %+v has an empty field or a duplicate name", b)
 		}
 		seen[b.Name] = true
 	}

@@ -75,7 +75,8 @@ func apiServerDown(t *testing.T, ctx context.Context, s *site) {
 			_, _ = s.Cluster.Kube(context.WithoutCancel(ctx), "start-component", "kube-apiserver")
 		}
 	})
-	if s.tokens.issuer != nil { // the steps with tokens are selected, and have stopped the issuer
+	// The issuer is set only if the token steps have run. They have stopped it, so these logins rely on cached keys.
+	if s.tokens.issuer != nil {
 		whileStopped(t, operator, func() { s.tokens.expectLogins(t, ctx, s, routers) })
 	}
 	s.takeover(t, ctx, apiTakeover, "com.example.primary", callers, func() time.Time { return s.kill(t, ctx, s.namespace, active) })
@@ -85,6 +86,7 @@ func apiServerDown(t *testing.T, ctx context.Context, s *site) {
 	answers := time.Now()
 	s.eventually(t, ctx, time.Minute, "a status that says what the routers hold", func() (bool, string) { return s.statusRight(t, ctx) })
 	s.took(t, apiStatus, time.Since(answers))
-	calm(ctx, 5*time.Second) // time for an unwanted restart of a router to begin
+	// Wait long enough for an unwanted restart of a router to begin.
+	calm(ctx, 5*time.Second)
 	s.figure(t, apiRestarts, restarted(before, s.lives(t, ctx), active))
 }

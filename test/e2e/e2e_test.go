@@ -1,5 +1,5 @@
-// Package e2e runs the demonstration on a real Kubernetes and asserts on it, then uninstalls in
-// several orders. `make e2e` sets up what it needs.
+// Package e2e tests the operator on a real Kubernetes cluster. It runs and checks the demonstration, injects faults, and
+// uninstalls in several orders. `make e2e` sets up its prerequisites.
 package e2e
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo"
 )
 
-// make test-e2e sets the variables.
+// These flags default to environment variables that make test-e2e sets.
 var (
 	repo       = flag.String("repo", os.Getenv("TEST_REPO"), "root of the repository")
 	tool       = flag.String("kube", os.Getenv("TEST_KUBE"), "program of hack/kube")
@@ -50,7 +50,7 @@ func TestOneDealer(t *testing.T) {
 		must(t, err)
 		for _, table := range tables {
 			for _, cell := range demo.EmptyCells(table) {
-				t.Errorf("%s in\n%s", cell, table)
+				t.Errorf("empty cell: %s in the table\n%s", cell, table)
 			}
 		}
 	})
@@ -128,7 +128,7 @@ func withExamples(t *testing.T, b *bench) {
 	b.local(t, "Overload of the shop", func(t *testing.T, ctx context.Context) { shopOverloaded(t, ctx, b) })
 	b.local(t, "A node dies behind the Service", func(t *testing.T, ctx context.Context) {
 		nodeDiesBehindService(t, ctx, b.exampleSite(t, ctx))
-		// The WampCluster of the demonstration may have had routers on that node.
+		// Wait for the demonstration's WampCluster to recover, since it may also have had routers on the killed node.
 		b.main().whole(t, ctx, 3, time.Minute)
 		b.main().calleesBack(t, ctx)
 	})
@@ -143,7 +143,8 @@ func withExamples(t *testing.T, b *bench) {
 // setUp boots Kubernetes, installs the operator, and starts the WampCluster and callees that the later steps use.
 func setUp(t *testing.T, ctx context.Context, b *bench) {
 	must(t, b.Prepare(ctx))
-	if b.Cluster.Local() { // remove the leftovers of a failed run
+	// Remove whatever an earlier, failed run has left behind.
+	if b.Cluster.Local() {
 		_, err := b.Cluster.Helm(ctx, "uninstall", "-n", demo.OperatorNamespace, demo.Release, "--ignore-not-found", "--wait", "--timeout=60s")
 		must(t, err)
 		_, err = b.Cluster.Kubectl(ctx, "delete", "namespaces", demo.Namespace, "wamp-secure", "wamp-upgrade", "wamp-six", "wamp-example", copyNamespace, "wamp-shop", "wamp-founding", "wamp-platform", gatewayNamespace, "--ignore-not-found", "--timeout=90s")
@@ -154,7 +155,8 @@ func setUp(t *testing.T, ctx context.Context, b *bench) {
 		must(t, s(ctx))
 	}
 	b.took(t, installTime, time.Since(begin))
-	if b.Cluster.Local() { // the pod of the demonstration stays on the node that is not lost
+	// Keep the demonstration's client pod off the second node, which later steps cut off and kill.
+	if b.Cluster.Local() {
 		_, err := b.Cluster.Kubectl(ctx, "cordon", further)
 		must(t, err)
 		defer func() {
@@ -169,17 +171,18 @@ func refusals(t *testing.T, ctx context.Context, d *demo.Demo) {
 	mismatch, second, err := d.Refuse(ctx)
 	must(t, err)
 	if want := "wamp.error.procedure_exists_with_different_invocation_policy"; mismatch.URI != want || mismatch.Sentence == "" {
-		t.Errorf("another policy was refused with %+v, want %s and a sentence", *mismatch, want)
+		t.Errorf("another policy was refused with %+v, want %s and an explanation", *mismatch, want)
 	}
 	if want := "wamp.error.procedure_already_exists"; second.URI != want || second.Sentence == "" {
-		t.Errorf("a second single callee was refused with %+v, want %s and a sentence", *second, want)
+		t.Errorf("a second single callee was refused with %+v, want %s and an explanation", *second, want)
 	}
 	_, err = d.Nonsense(ctx)
 	must(t, err)
 }
 
 func rotation(t *testing.T, ctx context.Context, d *demo.Demo) {
-	turns, err := d.Rotate(ctx) // checks the order
+	// Rotate itself checks that the callees answer in round-robin order.
+	turns, err := d.Rotate(ctx)
 	must(t, err)
 	routers := map[string]bool{}
 	for _, turn := range turns {
@@ -209,7 +212,7 @@ func failover(t *testing.T, ctx context.Context, d *site) {
 	for uri, n := range takeover.Errors {
 		// A standby was available throughout, so only calls in flight at the dead callee may fail.
 		if uri != "wamp.error.canceled" {
-			t.Errorf("%d calls were answered by ERROR %s", n, uri)
+			t.Errorf("%d calls were answered by ERROR %s, want only wamp.error.canceled", n, uri)
 		}
 	}
 	must(t, d.Return(ctx, takeover))
@@ -238,7 +241,7 @@ func failover(t *testing.T, ctx context.Context, d *site) {
 	must(t, err)
 	for i, c := range procedure.Status.CalleeList {
 		if i >= len(want) || c.Replica != want[i].Replica || uint64(c.Session) != want[i].Session {
-			t.Errorf("status lists %v, the routers %v", procedure.Status.CalleeList, want)
+			t.Errorf("status.calleeList = %v, want the routers' list %v", procedure.Status.CalleeList, want)
 		}
 	}
 	if active := procedure.Status.ActiveCallee; active != fmt.Sprintf("%s/%d", want[0].Replica, want[0].Session) {

@@ -103,7 +103,7 @@ func (s *site) startExample(t *testing.T, ctx context.Context, language, program
 	return p
 }
 
-// examplePython returns the Python that has Autobahn: Debian's, which need not be the first in PATH.
+// examplePython returns an interpreter that can import Autobahn. It prefers Debian's, which may not be the first in PATH.
 var examplePython = sync.OnceValue(func() string {
 	if exec.Command("/usr/bin/python3", "-c", "import autobahn").Run() == nil {
 		return "/usr/bin/python3"
@@ -119,7 +119,7 @@ func (s *site) startCaller(t *testing.T, ctx context.Context, language, instance
 	return caller
 }
 
-// answered waits until each caller has had an answer after a time.
+// answered waits until each caller has received a result later than the time after.
 func (s *site) answered(t *testing.T, ctx context.Context, after time.Time, callers ...*exampleProgram) {
 	t.Helper()
 	for _, caller := range callers {
@@ -129,13 +129,13 @@ func (s *site) answered(t *testing.T, ctx context.Context, after time.Time, call
 	}
 }
 
-// Patterns for a caller's output: an answer, with the instance that sent it, and a failed call.
+// These patterns match a caller's output for a successful call, capturing the instance that answered, and for a failed call.
 var (
 	greeting   = regexp.MustCompile(`Hello world, from (\S+)`)
 	failedCall = regexp.MustCompile(`call failed`)
 )
 
-// matching returns the lines after a time that match a pattern.
+// matching returns the output lines that match pattern and were printed after the given time.
 func (p *exampleProgram) matching(pattern *regexp.Regexp, after time.Time) []outputLine {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -202,7 +202,7 @@ func (s *site) exampleCallees(t *testing.T, ctx context.Context, n int) []v1alph
 	return found
 }
 
-// sessions returns the number of sessions at the named routers, or at all.
+// sessions returns the total number of sessions at the named routers. Without names, it counts all routers.
 func (s *site) sessions(t *testing.T, ctx context.Context, routers ...string) int {
 	t.Helper()
 	states, err := s.states(ctx)

@@ -65,7 +65,7 @@ func bothFamilies(t *testing.T, ctx context.Context, b *bench) {
 	})
 	s.answers(t, ctx, "IPv6", "IPv4")
 	if n := restarted(before, s.lives(t, ctx)); n != 0 {
-		t.Errorf("another family of the Services restarted %v routers", n)
+		t.Errorf("changing the Services' IP families restarted %v routers, want 0", n)
 	}
 }
 
@@ -82,10 +82,12 @@ func (s *site) answers(t *testing.T, ctx context.Context, families ...string) {
 			t.Errorf("the Service has the address %s, want one of %s", address, families[i])
 		}
 		routers := app.Routers{Names: []string{"one", "two", "three"}, Realm: "realm1", URL: func(string) string { return "ws://" + clientPort(address) + "/ws" }}
-		procedure := fmt.Sprintf("com.example.%s.of%d", strings.ToLower(families[i]), len(families)) // callees stay
+		// Use a new URI each time, because the callees of earlier checks are still registered.
+		procedure := fmt.Sprintf("com.example.%s.of%d", strings.ToLower(families[i]), len(families))
 		callee := app.Callee{Name: families[i], Router: "one", Logger: slog.New(slog.DiscardHandler), Procedures: []app.Procedure{{URI: procedure, Invoke: "single"}}}
 		s.eventually(t, ctx, 10*time.Second, "a Service that answers at "+address, func() (bool, string) {
-			c, err := routers.Join(ctx, "one") // kube-proxy may not have programmed the address yet
+			// Retry, because kube-proxy may not have programmed the address yet.
+			c, err := routers.Join(ctx, "one")
 			if err != nil {
 				return false, err.Error()
 			}
@@ -95,7 +97,7 @@ func (s *site) answers(t *testing.T, ctx context.Context, families ...string) {
 		got, err := app.Share(ctx, routers, procedure, 100)
 		must(t, err)
 		if got[families[i]] != 300 {
-			t.Errorf("300 calls to %s over %s were answered by %v", procedure, families[i], got)
+			t.Errorf("300 calls to %s over %s were answered by %v, want all to be answered by that family's callee", procedure, families[i], got)
 		}
 		s.Good("300 calls over %s, to %s", families[i], address)
 	}

@@ -81,12 +81,12 @@ func foundAll(t *testing.T, ctx context.Context, b *bench, figure string) {
 			})
 			s.do(t, ctx, "scale", "wampcluster/"+s.cluster, "--replicas=3")
 		}},
-		{"one replaced", func() { s.do(t, ctx, "delete", "pod", s.cluster+"-1", "--grace-period=1", "--wait=false") }},
+		{"one pod replaced", func() { s.do(t, ctx, "delete", "pod", s.cluster+"-1", "--grace-period=1", "--wait=false") }},
 	} {
 		s.Step("Three routers, " + start.name)
 		longest, granted := s.startedAs(t, ctx, start.run)
 		if granted != 1 {
-			t.Errorf("%s: a procedure with policy single was granted to %d callees", start.name, granted)
+			t.Errorf("%s: a procedure with policy single was granted to %d callees, want 1", start.name, granted)
 		}
 		s.took(t, figure, longest)
 	}
@@ -121,7 +121,8 @@ func (s *site) startedAs(t *testing.T, ctx context.Context, start func()) (longe
 
 	var mu sync.Mutex
 	var sessions []*client.Client
-	asked := map[string]bool{} // pods, by UID
+	// asked holds the UIDs of the pods at which a registration has been started.
+	asked := map[string]bool{}
 	answered := map[string]error{}
 	var all sync.WaitGroup
 	ask := func(p *corev1.Pod, began time.Time) {
@@ -176,7 +177,7 @@ func (s *site) startedAs(t *testing.T, ctx context.Context, start func()) (longe
 		case err == nil:
 			granted++
 		case !strings.Contains(err.Error(), string(wamp.ErrProcedureAlreadyExists)):
-			t.Errorf("%s refused the registration with %v", pod, err)
+			t.Errorf("%s refused the registration with %v, want wamp.error.procedure_already_exists", pod, err)
 		}
 	}
 	for _, session := range sessions {

@@ -25,7 +25,7 @@ import (
 
 const (
 	gatewayNamespace = "wamp-gateway"
-	// gatewayHost and gatewayRealm are those of docs/gateway.md.
+	// gatewayHost and gatewayRealm must match the manifests in docs/gateway.md.
 	gatewayHost      = "wamp.example.com"
 	gatewayRealm     = "com.example.shop"
 	gatewayProcedure = "com.example.ping"
@@ -115,7 +115,7 @@ func printedForGateway(t *testing.T, text string) string {
 	return string(match[1])
 }
 
-// restartUnderLoad adds the page's trustedProxies, which restarts the routers, while calls go through Traefik.
+// restartUnderLoad adds the trustedProxies of docs/gateway.md, which restarts the routers, while calls go through Traefik.
 func (g *gatewaySite) restartUnderLoad(t *testing.T, ctx context.Context) {
 	g.apply(t, ctx)
 	g.startTraefik(t, ctx)
@@ -147,7 +147,7 @@ func (g *gatewaySite) restartUnderLoad(t *testing.T, ctx context.Context) {
 	g.expectPeer(t, ctx, caller, visitorAddress)
 }
 
-// apply creates the page's objects and their certificates in a new namespace, and waits for the routers.
+// apply creates the objects of docs/gateway.md and their certificates in a new namespace, and waits for the routers.
 func (g *gatewaySite) apply(t *testing.T, ctx context.Context) {
 	g.fresh(t, ctx)
 	ca := newAuthority(t)
@@ -175,7 +175,7 @@ func (g *gatewaySite) startTraefik(t *testing.T, ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	traefik := g.Cluster.Command(ctx, os.Getenv("TEST_TRAEFIK"), "--global.checkNewVersion=false", "--log.level=INFO", "--log.noColor",
 		"--entryPoints.https.address="+traefikAddress, "--providers.kubernetesGateway.namespaces="+g.namespace)
-	// Other variables could lead Traefik to a forward proxy, or to a Kubernetes that this test runs in.
+	// Pass only KUBECONFIG. Other variables could point Traefik to a forward proxy, or to a cluster in which this test itself runs.
 	traefik.Env = slices.DeleteFunc(traefik.Env, func(variable string) bool { return !strings.HasPrefix(variable, "KUBECONFIG=") })
 	var log bytes.Buffer
 	traefik.Stdout = &log
@@ -230,7 +230,7 @@ func callOverHTTP(ctx context.Context, web *http.Client) error {
 	return nil
 }
 
-// keepCalling repeats a call until stop, which fails the test if any call has failed.
+// keepCalling repeats a call until the returned function is called. That function fails the test if any call has failed.
 func (g *gatewaySite) keepCalling(t *testing.T, ctx context.Context, kind string, call func(context.Context) error) (stop func()) {
 	running, end := context.WithCancel(ctx)
 	calls := 0

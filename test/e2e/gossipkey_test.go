@@ -24,7 +24,7 @@ func replaceKey(t *testing.T, ctx context.Context, d *bench) {
 		must(t, err)
 		for _, s := range states {
 			if len(s.Router.Keys) != 1 || s.Router.Keys[0] != states[0].Router.Keys[0] || s.Router.KeysError != "" || len(s.Router.Members) != 3 {
-				t.Errorf("%s has the keys %v (%s) and sees %v", s.Router.Replica, s.Router.Keys, s.Router.KeysError, s.Router.Members)
+				t.Errorf("%s has the gossip keys %v (error: %s) and the members %v, want one shared key and 3 members", s.Router.Replica, s.Router.Keys, s.Router.KeysError, s.Router.Members)
 			}
 		}
 		return states[0].Router.Keys[0]
@@ -42,12 +42,12 @@ func replaceKey(t *testing.T, ctx context.Context, d *bench) {
 		return err
 	})
 	if err != nil {
-		t.Fatalf("%v\n%s", err, kubectl("get", "wampcluster", "demo", "-o", "yaml"))
+		t.Fatalf("rotating the gossip key: %v\n%s", err, kubectl("get", "wampcluster", "demo", "-o", "yaml"))
 	}
 	d.took(t, keyTime, took)
 	d.figure(t, keyFailed, float64(load.Calls-load.Results))
 	if load.Calls < 100 {
-		t.Errorf("the calls meanwhile: %+v", load)
+		t.Errorf("the load during the rotation was %+v, want at least 100 calls", load)
 	}
 	d.figure(t, keyRestarts, restarted(before, d.main().lives(t, ctx)))
 	if keys() == old {

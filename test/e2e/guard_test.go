@@ -46,10 +46,10 @@ func TestGuard(t *testing.T) {
 		"namespace/wamp-operator", "namespace/wamp-demo", "namespace/wamp-founding", "namespace/wamp-order-3",
 	} {
 		if err := check(others+name+"\n", nil); err == nil || !strings.Contains(err.Error(), name) {
-			t.Errorf("a cluster with %s: %v", name, err)
+			t.Errorf("checking a cluster with %s returned %v, want an error that names the object", name, err)
 		}
 	}
 	if check("", errors.New("forbidden")) == nil {
-		t.Error("a cluster that cannot be listed counts as vacant")
+		t.Error("checking a cluster whose objects cannot be listed succeeded, want an error")
 	}
 }

@@ -10,8 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// A WampCluster has no field for volumes, so these patches change its StatefulSet. The operator keeps other people's fields,
-// and rolls out any new template.
+// A WampCluster has no field for volumes, so these patches change its StatefulSet. The operator keeps fields that other
+// managers own, and rolls out any new template.
 const (
 	addMissingVolume = `{"spec":{"template":{"spec":{
 		"volumes":[{"name":"missing","configMap":{"name":"missing"}}],

@@ -35,7 +35,7 @@ func requestPod(t *testing.T, ctx context.Context, method, podIP, path, body str
 	text, err := io.ReadAll(response.Body)
 	must(t, err)
 	if response.StatusCode/100 != 2 {
-		t.Fatalf("%s %s: %s: %s", method, request.URL, response.Status, text)
+		t.Fatalf("%s %s returned %s with the body %s, want a 2xx status", method, request.URL, response.Status, text)
 	}
 	return strings.TrimSpace(string(text))
 }

@@ -23,7 +23,7 @@ import (
 // issuer is an OpenID Connect issuer with one key at a time.
 type issuer struct {
 	*httptest.Server
-	authority string // of its certificate, in PEM
+	authority string // the CA certificate of the server, in PEM
 	key       atomic.Pointer[jose.JSONWebKey]
 }
 
@@ -43,7 +43,8 @@ func startIssuer(t *testing.T, ctx context.Context) *issuer {
 	return i
 }
 
-// tlsServerForPods returns a running server, which the caller has to close, and the authority of its certificate in PEM.
+// tlsServerForPods starts a TLS server that pods can reach, and returns it with its CA certificate in PEM. The caller must
+// close the server.
 func tlsServerForPods(t *testing.T, ctx context.Context, handler http.Handler) (*httptest.Server, string) {
 	t.Helper()
 	a, key := newAuthority(t), newKey(t)
@@ -65,13 +66,13 @@ func newKey(t *testing.T) *ecdsa.PrivateKey {
 	return key
 }
 
-// rotate replaces the key.
+// rotate replaces the issuer's signing key with a new one.
 func (i *issuer) rotate(t *testing.T) {
 	t.Helper()
 	i.key.Store(&jose.JSONWebKey{Key: newKey(t), KeyID: rand.Text(), Algorithm: string(jose.ES256), Use: "sig"})
 }
 
-// token signs a token for alice, after the changes to its claims.
+// token returns a signed token for alice. Each function in changes modifies the claims before they are signed.
 func (i *issuer) token(t *testing.T, changes ...func(*jwt.Claims)) string {
 	t.Helper()
 	claims := jwt.Claims{Issuer: i.URL, Subject: "alice", Audience: jwt.Audience{"routers"}, Expiry: jwt.NewNumericDate(time.Now().Add(time.Hour))}

@@ -45,7 +45,8 @@ func (s *site) stays(t *testing.T, ctx context.Context, library, procedure, invo
 	ctx, kill := context.WithCancel(ctx)
 	cmd := s.Cluster.Command(ctx, "node", filepath.Join(dir, "stays.js"), "ws://"+s.service(t, ctx)+"/ws", "realm1", procedure, invoke)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
-	_, err := cmd.StdinPipe() // it ends with its standard input
+	// Keep standard input open, because the script exits when it closes.
+	_, err := cmd.StdinPipe()
 	must(t, err)
 	out, err := cmd.StdoutPipe()
 	must(t, err)

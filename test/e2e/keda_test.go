@@ -39,8 +39,8 @@ patches:
     - {op: replace, path: /spec/template/spec/containers/0/imagePullPolicy, value: IfNotPresent}
 `
 
-// TestKEDA scales callees with the real KEDA: from none by the first calls, with the load, and back to
-// none. No call fails. `make e2e-keda` runs it.
+// TestKEDA checks that a real KEDA scales callees up from zero at the first calls, follows the load, and scales back to
+// zero, without a failed call. `make e2e-keda` runs it.
 func TestKEDA(t *testing.T) {
 	needKubernetes(t, testrun.Long)
 	version := os.Getenv("WAMP_E2E_KEDA")
@@ -77,7 +77,7 @@ func TestKEDA(t *testing.T) {
 	})
 	b.step(t, "50 calls without a callee", func(t *testing.T, ctx context.Context) {
 		if n := s.replicas(t, ctx); n != 0 {
-			t.Fatalf("%d callees before the first call", n)
+			t.Fatalf("the Deployment has %d replicas before the first call, want 0", n)
 		}
 		began := time.Now()
 		var first sync.Once
@@ -100,7 +100,8 @@ func TestKEDA(t *testing.T) {
 		stop()
 		stop = calls.keep(t, ctx, 4)
 		s.becomes(t, ctx, "one callee for 4 calls at once", func(n int) bool { return n == 1 })
-		calm(ctx, 5*time.Second) // those that were removed finish their calls
+		// Keep the load running while the removed callees finish their calls.
+		calm(ctx, 5*time.Second)
 		stop()
 	})
 	b.step(t, "Short calls", func(t *testing.T, ctx context.Context) { keepAwake(t, ctx, s, calls) })
@@ -111,8 +112,8 @@ func TestKEDA(t *testing.T) {
 	b.step(t, "The pool of the manual", func(t *testing.T, ctx context.Context) { wakePrintedPool(t, ctx, b) })
 }
 
-// keepAwake makes calls that are too short to be seen running, and expects that KEDA keeps the last callee. They go on
-// for longer than the cooldown period and two polling intervals.
+// keepAwake checks that KEDA keeps the last callee under calls that are too short for a poll to see them running. The calls
+// continue for longer than the cooldown period plus two polling intervals.
 func keepAwake(t *testing.T, ctx context.Context, s *site, calls *workload) {
 	// The Deployment's generation also reveals a scale to zero that the next call has already reversed.
 	generation := func() string {
@@ -141,7 +142,8 @@ func installKEDA(t *testing.T, ctx context.Context, b *bench, version string) {
 	var source struct{ Dir string }
 	must(t, json.Unmarshal(said, &source))
 	dir := t.TempDir()
-	relative, err := filepath.Rel(dir, source.Dir) // kustomize takes no absolute path
+	// Kustomize does not accept an absolute path as a resource.
+	relative, err := filepath.Rel(dir, source.Dir)
 	must(t, err)
 	overlay := strings.NewReplacer("SOURCE", relative, "VERSION", version).Replace(kedaOverlay)
 	must(t, os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(overlay), 0o600))
@@ -167,7 +169,7 @@ func (s *site) replicas(t *testing.T, ctx context.Context) int {
 	return n
 }
 
-// becomes waits until the desired number of callees satisfies right.
+// becomes waits until the Deployment's desired number of replicas satisfies the given condition.
 func (s *site) becomes(t *testing.T, ctx context.Context, what string, right func(replicas int) bool) {
 	t.Helper()
 	s.eventually(t, ctx, 2*time.Minute, what, func() (bool, string) {
@@ -189,7 +191,7 @@ func newWorkload(t *testing.T, ctx context.Context, s *site) *workload {
 	return &workload{client: c}
 }
 
-// call makes a call that takes a callee some time, and reports whether it was answered.
+// call makes a call that keeps a callee busy for ms milliseconds, and reports whether it succeeded.
 func (w *workload) call(t *testing.T, ctx context.Context, ms int) bool {
 	if _, err := w.client.Call(ctx, "com.example.resize", ms); err != nil {
 		w.failed.Add(1)

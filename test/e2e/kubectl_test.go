@@ -70,12 +70,12 @@ func pluginTells(t *testing.T, ctx context.Context, s *site) {
 	p.report(t, ctx)
 	before := p.keys(t, ctx)
 	if said := p.say(t, ctx, "rotate-gossip-key", p.cluster, "--wait", "--timeout", "60s"); !strings.Contains(said, "The gossip key was replaced after") {
-		t.Errorf("the key is replaced: %s", said)
+		t.Errorf("rotate-gossip-key did not report a replaced key: %s", said)
 	}
 	after := p.keys(t, ctx)
 	for router, key := range after {
 		if key == before[router] || key != after[p.cluster+"-0"] {
-			t.Errorf("%s has the key %s, and had %s; %s-0 has %s", router, key, before[router], p.cluster, after[p.cluster+"-0"])
+			t.Errorf("%s has the key %s, and had %s; %s-0 has %s; want the same new key everywhere", router, key, before[router], p.cluster, after[p.cluster+"-0"])
 		}
 	}
 	s.Good("call and bench reach a realm without an open port; status, procedures, callees and explain agree with the routers; rotate-gossip-key --wait ends when they have the new key")
@@ -98,16 +98,16 @@ func (p *plugin) status(t *testing.T, ctx context.Context) {
 	}
 	p.read(t, ctx, &status, "status", p.cluster)
 	if !status.Ready || status.Lists != "same" || len(status.Findings)+len(status.Conditions) > 0 || len(status.Routers) != 3 {
-		t.Errorf("%+v", status)
+		t.Errorf("kubectl wamp status = %+v, want Ready, 3 routers with the same lists, and no findings or conditions", status)
 	}
 	for _, r := range status.Routers {
 		if !r.Heard || r.State != "ready" || r.Snapshot != "served" || len(r.Members) != 3 || len(r.Links) != 2 || r.Registrations == 0 {
-			t.Errorf("%+v", r)
+			t.Errorf("router status = %+v, want ready with a served snapshot, 3 members, 2 links and registrations", r)
 		}
 	}
 	s := p.say(t, ctx, "status", p.cluster)
 	if !strings.Contains(s, "is Ready: 3 routers act as one dealer.") {
-		t.Errorf("on the screen: %s", s)
+		t.Errorf("kubectl wamp status does not report 3 ready routers: %s", s)
 	}
 	p.Text(strings.TrimRight(s, "\n"))
 	p.Gap()
@@ -135,7 +135,7 @@ func (p *plugin) callees(t *testing.T, ctx context.Context) {
 			(list.Items[i].Calls == "active") == (i == 0)
 	}
 	if !same || len(want) != 3 {
-		t.Errorf("kubectl wamp has %+v, the routers %+v", list.Items, want)
+		t.Errorf("kubectl wamp callees = %+v, want the routers' 3 callees %+v with the first one active", list.Items, want)
 	}
 }
 
@@ -157,7 +157,7 @@ func (p *plugin) next(t *testing.T, ctx context.Context) {
 		turns, err := app.Rotation(ctx, p.addressed(t, ctx, "realm1", fmt.Sprintf("%s-%d", p.cluster, n%3)), "com.example.rotate", 1, 1)
 		must(t, err)
 		if got := calleesAt[turns[0].Callee]; got != promised || list.Dealer == "" {
-			t.Errorf("the next turn was to be that of the callee at %q (%s deals), and %s at %s got it", promised, list.Dealer, turns[0].Callee, got)
+			t.Errorf("kubectl wamp marked the callee at %q as next (dealer: %s), but %s at %s got the call", promised, list.Dealer, turns[0].Callee, got)
 		}
 	}
 }
@@ -172,7 +172,8 @@ func (p *plugin) explain(t *testing.T, ctx context.Context) {
 		Ready bool
 		Steps []struct{ What, Holds, Says string }
 	}
-	// The cluster is Ready again a moment after all routers serve the new procedure.
+	// lacks returns the checks that explain reports as unmet. It is polled, because the cluster takes a moment to become
+	// Ready after the new procedure is applied.
 	lacks := func() (out []string) {
 		p.read(t, ctx, &explanation, "explain", "nobody")
 		for _, step := range explanation.Steps {
@@ -194,7 +195,7 @@ func (p *plugin) explain(t *testing.T, ctx context.Context) {
 	}
 	p.read(t, ctx, &procedures, "procedures", p.cluster, "--problems", "--match", "nobody")
 	if len(procedures.Items) != 1 || !slices.Contains(procedures.Items[0].Notes, "no callee") {
-		t.Errorf("procedures with problems: %+v", procedures)
+		t.Errorf("kubectl wamp procedures --problems = %+v, want one procedure with the note \"no callee\"", procedures)
 	}
 }
 
@@ -206,12 +207,12 @@ func (p *plugin) realm(t *testing.T, ctx context.Context) {
 	said := p.say(t, ctx, "call", p.cluster, "com.example.primary")
 	callee, _, _ := strings.Cut(said, "\n")
 	if len(list.Items) == 0 || calleesAt[callee] != list.Items[0].Replica {
-		t.Errorf("the answer is %q, and the active callee %+v", said, list.Items)
+		t.Errorf("kubectl wamp call printed %q, want an answer from the first of %+v", said, list.Items)
 	}
 	for _, where := range [][]string{nil, {"--job"}} {
 		said := p.say(t, ctx, append([]string{"bench", p.cluster, "--duration", "3s"}, where...)...)
 		if !strings.Contains(said, ", 0 failed") {
-			t.Errorf("bench %v: %s", where, said)
+			t.Errorf("kubectl wamp bench %v printed %s, want 0 failed calls", where, said)
 		}
 		p.Text(strings.TrimRight(said, "\n"))
 		p.Gap()
@@ -238,7 +239,7 @@ func (p *plugin) report(t *testing.T, ctx context.Context) {
 		}
 	}
 	if strings.Contains(said, "missing: router") {
-		t.Error(said)
+		t.Errorf("kubectl wamp report lacks the data of a router: %s", said)
 	}
 }
 

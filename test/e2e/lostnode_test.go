@@ -51,7 +51,8 @@ func nodeDiesBehindService(t *testing.T, ctx context.Context, s *site) {
 	dead := time.Now()
 	s.endpoints(t, ctx, 2)
 	s.took(t, serviceEndpoints, time.Since(died))
-	s.answered(t, ctx, dead.Add(time.Second), callers...) // an answer that was under way does not count
+	// Ignore the first second, in which a result that was already in flight may arrive.
+	s.answered(t, ctx, dead.Add(time.Second), callers...)
 	s.eventually(t, ctx, time.Minute, "a status that names the node", func() (bool, string) {
 		var cluster v1alpha1.WampCluster
 		s.get(t, ctx, "wampcluster/"+s.cluster, &cluster)
@@ -73,7 +74,7 @@ func nodeDiesBehindService(t *testing.T, ctx context.Context, s *site) {
 	s.whole(t, ctx, 3, 2*time.Minute)
 	s.endpoints(t, ctx, 3)
 	if n := restarted(before, s.lives(t, ctx), doomed...); n != 0 {
-		t.Errorf("%v routers of the other node were restarted", n)
+		t.Errorf("%v routers of the other node were restarted, want 0", n)
 	}
 	s.operatorsReady(t, ctx)
 }
@@ -100,7 +101,7 @@ func (s *site) startServiceAt(t *testing.T, ctx context.Context, instance string
 		service.stop()
 		s.exampleCallees(t, ctx, nth-1)
 	}
-	t.Fatalf("the Service never led %s to one of %v", instance, routers)
+	t.Fatalf("the Service never connected %s to one of %v", instance, routers)
 }
 
 // startCallersUntilAt starts callers until the Service connects one of them to one of the given routers, and returns all callers.
@@ -114,6 +115,6 @@ func (s *site) startCallersUntilAt(t *testing.T, ctx context.Context, language s
 			return callers
 		}
 	}
-	t.Fatalf("the Service never led a caller in %s to one of %v", language, routers)
+	t.Fatalf("the Service never connected a caller in %s to one of %v", language, routers)
 	return nil
 }

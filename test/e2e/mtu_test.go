@@ -13,8 +13,8 @@ import (
 // furtherNft is the prefix of an nft command for the second node.
 var furtherNft = nftOf(further)
 
-// wrongMTU makes the node of the active instance's router drop large packets. Heartbeats still arrive. Each
-// client stays at its router, so only the routers can bring the service back.
+// wrongMTU makes the node of the active instance's router drop large packets. Heartbeats still arrive. The clients cannot
+// switch routers, so recovery depends on the routers alone.
 func wrongMTU(t *testing.T, ctx context.Context, s *site) {
 	s.Step("The node of the active instance's router gets a wrong MTU")
 	p := newPlugin(t, ctx, s)
@@ -59,7 +59,7 @@ func wrongMTU(t *testing.T, ctx context.Context, s *site) {
 // breakMTU lowers the MTU of the second node, and hides the change from its pods and from the other node.
 func (s *site) breakMTU(t *testing.T, ctx context.Context) {
 	t.Helper()
-	// A pod that learned the MTU by ICMP would announce smaller segments, and its next connections would work.
+	// Drop ICMP "too big" messages. Otherwise pods would learn the MTU, and their next connections would work.
 	s.inSandbox(t, ctx, furtherNft+"add table inet blackhole_mtu")
 	s.inSandbox(t, ctx, furtherNft+"add chain inet blackhole_mtu out { type filter hook output priority 0 ; }")
 	s.inSandbox(t, ctx, furtherNft+"add rule inet blackhole_mtu out icmp type destination-unreachable icmp code frag-needed drop")
@@ -69,7 +69,7 @@ func (s *site) breakMTU(t *testing.T, ctx context.Context) {
 	s.inSandbox(t, ctx, "ip -n "+further+" link set eth0 mtu 1300")
 }
 
-// repairMTU reverts breakMTU. It may be called again.
+// repairMTU reverts breakMTU. It is idempotent.
 func (s *site) repairMTU(t *testing.T, ctx context.Context) {
 	t.Helper()
 	s.inSandbox(t, ctx, "ip -n "+further+" link set eth0 mtu 1500")

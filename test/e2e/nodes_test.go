@@ -11,8 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// first is the node that has the route to this machine and the demonstration's pod. further is the second node, which the tests
-// cut off and drain.
+// firstNode has the route to this machine, and runs the demonstration's pod. secondNode is the node that the tests cut off and drain.
 const first, further = "node1", "node2"
 
 // spread moves router pods until want of them are on the second node. It returns the routers on that node and the other routers.
@@ -95,7 +94,7 @@ func nodeLost(t *testing.T, ctx context.Context, s *site) {
 	s.calleesBack(t, ctx)
 }
 
-// standby connects the active callee of a procedure with the policy first to the router lost, and its standby to the router kept.
+// standby registers two callees of a procedure with the policy first. lost names the active callee's router, and kept the standby's.
 func (s *site) standby(t *testing.T, ctx context.Context, procedure, lost, kept string) {
 	t.Helper()
 	var all []app.Callee
@@ -151,7 +150,7 @@ func drainNode(t *testing.T, ctx context.Context, s *site) {
 		}
 	}
 	if n := restarted(before, s.lives(t, ctx), there...); n != 0 {
-		t.Errorf("the drain restarted %v routers of the other node", n)
+		t.Errorf("the drain restarted %v routers of the other node, want 0", n)
 	}
 	_, err = s.Cluster.Kubectl(ctx, "uncordon", further)
 	must(t, err)

@@ -43,7 +43,7 @@ func (s *site) operatorsReady(t *testing.T, ctx context.Context) []corev1.Pod {
 	return pods
 }
 
-// leaderOn moves operators until the leader is on a node, and the other operator is not.
+// leaderOn deletes operator pods until the leader runs on the given node and the standby operator does not.
 func (s *site) leaderOn(t *testing.T, ctx context.Context, node string) {
 	t.Helper()
 	kubectl := func(args ...string) {

@@ -87,7 +87,7 @@ func outgoingRequests(t *testing.T, ctx context.Context, s *site) {
 		args := `["` + p.Name + `"]`
 		requestPod(t, ctx, http.MethodPost, p.Status.PodIP, "/shop/publish/com.example.paid", args)
 		if got := requestPod(t, ctx, http.MethodPost, p.Status.PodIP, "/shop/call/com.example.quote", args); got != `{"args":["/quote `+p.Name+`"]}` {
-			t.Errorf("the call at %s returns %s", p.Name, got)
+			t.Errorf("the call at %s returns %s, want the backend's answer for /quote", p.Name, got)
 		}
 		want = append(want, "/orders "+p.Name, "/quote "+p.Name)
 	}
@@ -102,6 +102,6 @@ func outgoingRequests(t *testing.T, ctx context.Context, s *site) {
 	s.kubectl(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"egress":null}}`)
 	s.whole(t, ctx, 3, time.Minute)
 	if n := restarted(before, s.lives(t, ctx)); n != 0 {
-		t.Errorf("%v routers were restarted", n)
+		t.Errorf("%v routers were restarted, want 0", n)
 	}
 }

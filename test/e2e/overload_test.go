@@ -36,8 +36,9 @@ const (
 	// Each of the two instances of stock sends four catalogs concurrently, and a catalog takes at least 3.2 s.
 	catalogPlaces   = 2 * 4
 	catalogDuration = 3200 * time.Millisecond
-	// catalogTimeout leaves room for the longest wait that the manual allows. That is queue.timeout before and after a move,
-	// and a pause in which the instances of a stopping router finish their catalogs. On a busy machine a catalog takes 4 s.
+	// catalogTimeout exceeds the longest wait that the manual allows: queue.timeout both before and after a call moves to
+	// another router, plus the time for a stopping router's callees to finish their catalogs. On a busy machine a catalog
+	// takes 4 s.
 	catalogTimeout = 20 * time.Second
 	overloadFactor = 5
 )
@@ -53,7 +54,8 @@ func shopOverloaded(t *testing.T, ctx context.Context, b *bench) {
 	s.startStock(t, ctx)
 
 	load := s.startDownloads(t, ctx)
-	time.Sleep(2 * catalogTimeout) // a pool without a queue has collapsed by then
+	// Let the overload settle. Without a queue, the pool's throughput would have collapsed after this time.
+	time.Sleep(2 * catalogTimeout)
 	s.figure(t, overloadUnused, load.unusedDuring(func() { time.Sleep(10 * catalogDuration) }))
 	s.figure(t, overloadRolloutUnused, load.unusedDuring(func() {
 		s.do(t, ctx, "patch", "wampcluster", s.cluster, "--type=merge", "-p", `{"spec":{"image":"`+image+`"}}`)
@@ -91,14 +93,15 @@ func (s *site) startStock(t *testing.T, ctx context.Context) {
 // downloads makes calls of the catalog at a fixed rate, whether or not the earlier ones have ended.
 type downloads struct {
 	answered, refused, failed atomic.Int64
-	// stop returns when all calls have ended.
+	// stop ends the load, and waits for all open calls.
 	stop func()
 }
 
 func (s *site) startDownloads(t *testing.T, ctx context.Context) *downloads {
 	t.Helper()
 	var callers []*client.Client
-	for range 6 { // the Service spreads them over the routers
+	// Open several connections, so that the Service spreads the load over the routers.
+	for range 6 {
 		caller, err := client.Dial(ctx, client.Config{Addresses: []string{"ws://" + s.service(t, ctx) + "/ws"}, Realm: "realm1"})
 		must(t, err)
 		t.Cleanup(caller.Close)

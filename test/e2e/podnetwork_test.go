@@ -87,7 +87,8 @@ func (s *site) logService(t *testing.T, ctx context.Context, cut string) *servic
 	return l
 }
 
-// end returns the last moment at which the Service lacked a healthy router. It is zero if there was none.
+// end stops the watch, and returns the last time at which a healthy router was missing from the Service. It returns the zero
+// time if none was ever missing.
 func (l *serviceLog) end() time.Time {
 	l.stop()
 	l.mu.Lock()
@@ -124,16 +125,17 @@ func podNetworkFails(t *testing.T, ctx context.Context, s *site) {
 		undone = service.returned
 		return !undone.IsZero(), fmt.Sprint("out of the Service: ", service.out)
 	})
-	calm(ctx, 3*time.Second) // an operator marks a router within a second
+	// Wait long enough for the operator to wrongly mark the router as not ready again, which would take under a second.
+	calm(ctx, 3*time.Second)
 	if lacked := service.end(); lacked.After(undone) {
-		t.Errorf("the Service lacked the healthy router %s after the first mark was undone", lacked.Sub(undone))
+		t.Errorf("the healthy router was missing from the Service %s after its kubelet had restored its readiness", lacked.Sub(undone))
 	}
 
 	repair()
 	s.whole(t, ctx, 3, time.Minute)
 	s.calleesBack(t, ctx)
 	if n := restarted(before, s.lives(t, ctx)); n != 0 {
-		t.Errorf("%v routers were restarted", n)
+		t.Errorf("%v routers were restarted, want 0", n)
 	}
 }
 
@@ -148,8 +150,9 @@ spec:
     topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule}]
 `
 
-// eachPodNetworkFails cuts off each of three nodes in turn, with the leading operator, while callers run. A WampCluster of
-// each partitionPolicy has a router there. The last node has both operators, which is like having only one.
+// eachPodNetworkFails cuts off the pods of each of three nodes in turn while callers run. The node always has the leading
+// operator, and a router of one WampCluster for each partitionPolicy. The last node has both operators, which simulates a
+// single operator replica.
 func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
 	plain := &site{bench: s.bench, namespace: s.namespace, cluster: "plain"}
 	must(t, s.Cluster.Apply(ctx, s.namespace, plainCluster))
@@ -177,7 +180,8 @@ func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
 		began := time.Now()
 		repair := s.cutPodNetwork(t, ctx, node)
 		s.awaitBothSides(t, ctx)
-		calm(ctx, time.Until(began.Add(2*kubeletPeriod+7*time.Second))) // each kubelet has undone two marks by then
+		// Wait for two kubelet periods, so that the kubelets can twice restore the readiness that the operator withdraws.
+		calm(ctx, time.Until(began.Add(2*kubeletPeriod+7*time.Second)))
 		for _, service := range services {
 			s.took(t, podNetworkService, max(0, service.end().Sub(began)))
 		}
@@ -190,7 +194,7 @@ func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
 		for j, each := range sites {
 			each.whole(t, ctx, 3, time.Minute)
 			if n := restarted(before[j], each.lives(t, ctx)); n != 0 {
-				t.Errorf("%v routers of %s were restarted", n, each.cluster)
+				t.Errorf("%v routers of %s were restarted, want 0", n, each.cluster)
 			}
 		}
 		s.exampleCallees(t, ctx, 2)
@@ -199,7 +203,8 @@ func eachPodNetworkFails(t *testing.T, ctx context.Context, s *site) {
 	s.placeOperators(t, ctx, threeNodes[2], false)
 }
 
-// awaitBothSides waits for the status that a cut-off leader writes of a WampCluster with partitionPolicy Majority.
+// awaitBothSides waits until the isolated leading operator reports Available=Unknown, with a message that names the nodes on
+// both sides of the partition.
 func (s *site) awaitBothSides(t *testing.T, ctx context.Context) {
 	t.Helper()
 	s.eventually(t, ctx, time.Minute, "Available=Unknown with the nodes of both sides", func() (bool, string) {
@@ -207,7 +212,7 @@ func (s *site) awaitBothSides(t *testing.T, ctx context.Context) {
 		s.get(t, ctx, "wampcluster/"+s.cluster, &cluster)
 		available := meta.FindStatusCondition(cluster.Status.Conditions, v1alpha1.ConditionAvailable)
 		if available.Status == metav1.ConditionFalse || strings.Contains(available.Message, "taint") {
-			t.Fatalf("two routers serve, and Available is %s: %s", available.Status, available.Message)
+			t.Fatalf("Available is %s although two routers serve, want neither False nor advice to taint a node: %s", available.Status, available.Message)
 		}
 		unnamed := func(node string) bool { return !strings.Contains(available.Message, "on node "+node) }
 		return available.Status == metav1.ConditionUnknown && !slices.ContainsFunc(threeNodes, unnamed), available.Message

@@ -54,7 +54,8 @@ func policyChanges(t *testing.T, ctx context.Context, s *site) {
 		s.do(t, ctx, "patch", "wampprocedure", "policy", "--type=merge", "-p", `{"spec":{"invoke":"`+c.invoke+`"}}`)
 		s.eventually(t, ctx, 30*time.Second, "calls that follow invoke: "+c.invoke, func() (bool, string) {
 			got := answers()
-			if c.invoke == "roundrobin" { // it may begin anywhere
+			// The rotation may begin at any callee.
+			if c.invoke == "roundrobin" {
 				return rotates(got), got
 			}
 			return got == c.want, got

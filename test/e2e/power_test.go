@@ -76,7 +76,7 @@ func nodeKilled(t *testing.T, ctx context.Context, s *site) {
 	s.operatorsReady(t, ctx)
 	s.whole(t, ctx, 3, time.Minute)
 	if n := restarted(before, s.lives(t, ctx)); n != 0 {
-		t.Errorf("%v routers were restarted when the node was back", n)
+		t.Errorf("%v routers were restarted when the node was back, want 0", n)
 	}
 	s.calleesBack(t, ctx)
 }

@@ -21,7 +21,8 @@ func principals(t *testing.T, ctx context.Context, d *bench) {
 		return said
 	}
 	kubectl("apply", "-f", "config/samples/people")
-	t.Cleanup(func() { // the demonstration waits for every procedure that there is
+	// Delete these samples afterwards, because the demonstration waits for every WampProcedure in its namespace.
+	t.Cleanup(func() {
 		_, err := d.Cluster.Kubectl(context.WithoutCancel(ctx), "delete", "-f", "config/samples/people", "-n", demo.Namespace, "--timeout=30s")
 		must(t, err)
 	})
@@ -43,10 +44,10 @@ func principals(t *testing.T, ctx context.Context, d *bench) {
 		{"demo-2", "alice", "ticket", "open sesame"},
 	} {
 		if w := login(c.router, c.authid, c.method, c.secret); !admitted(w, c.authid) {
-			t.Errorf("%s joins by %s at %s: %+v", c.authid, c.method, c.router, w)
+			t.Errorf("login of %s with %s at %s = %+v, want success", c.authid, c.method, c.router, w)
 		}
 		if w := login(c.router, c.authid, c.method, "open barley"); w.Refused != "these credentials are not accepted" {
-			t.Errorf("%s joins by %s at %s with a wrong secret: %+v", c.authid, c.method, c.router, w)
+			t.Errorf("login of %s with %s at %s and a wrong secret = %+v, want a refusal of the credentials", c.authid, c.method, c.router, w)
 		}
 	}
 	d.Good("the right secrets are taken and wrong ones refused, at every router")
@@ -60,10 +61,10 @@ func principals(t *testing.T, ctx context.Context, d *bench) {
 		return strings.TrimSpace(kubectl(append([]string{"create", "token", "reports"}, options...)...))
 	}
 	if w := login("demo-1", "", "ticket", token("--audience", "demo."+demo.Namespace+".svc")); !admitted(w, "reports") {
-		t.Errorf("the token of a ServiceAccount: %+v", w)
+		t.Errorf("login with a ServiceAccount token = %+v, want success as reports", w)
 	}
 	if w := login("demo-1", "", "ticket", token()); !strings.Contains(w.Refused, "request one with the audience") {
-		t.Errorf("a token for the API server: %+v", w)
+		t.Errorf("login with a token for the API server = %+v, want a refusal that names the required audience", w)
 	}
 	d.Good("a ServiceAccount joins with its token, and not with one for the API server")
 
@@ -77,11 +78,11 @@ func principals(t *testing.T, ctx context.Context, d *bench) {
 	for _, router := range []string{"demo-0", "demo-1", "demo-2"} {
 		for !admitted(login(router, "alice", "ticket", "open barley"), "alice") {
 			if time.Since(begin) > time.Minute {
-				t.Fatalf("a minute after the Secret was changed %s does not take the new one", router)
+				t.Fatalf("%s still rejects the new ticket a minute after the Secret changed", router)
 			}
 		}
 		if w := login(router, "alice", "ticket", "open sesame"); w.Refused == "" {
-			t.Errorf("%s still takes the old secret", router)
+			t.Errorf("%s still accepts the old ticket", router)
 		}
 	}
 	took := time.Since(begin)
@@ -92,7 +93,7 @@ func principals(t *testing.T, ctx context.Context, d *bench) {
 	kubectl("wait", "--for=condition=ResolvedRefs=false", "--timeout=10s", "wamprealm/people")
 	says := kubectl("get", "wamprealm", "people", "-o", `jsonpath={.status.conditions[?(@.type=="ResolvedRefs")].message}`)
 	if !strings.Contains(says, "Secret "+demo.Namespace+"/people has no key alice: add it.") {
-		t.Errorf("a missing key is told as %q", says)
+		t.Errorf("the message of ResolvedRefs = %q, want it to name the missing key alice", says)
 	}
 	if w := login("demo-0", "bob", "wampcra", "a riddle in the dark"); !admitted(w, "bob") {
 		t.Errorf("without alice's secret bob cannot join: %+v", w)

@@ -14,13 +14,13 @@ import (
 var (
 	// readmeCommand matches an indented command, or a command after a prompt together with its output.
 	readmeCommand = regexp.MustCompile("(?m)^    (\\w.*)$|^\\$ (.*)\\n((?:[^$`].*\\n)*)")
-	// varying matches the router and session of a callee, and an age.
+	// varying matches the parts of the output that differ between runs: a callee's router and session id, and an age.
 	varying = regexp.MustCompile(`demo-\d/\d+|\b(?:\d+[ms])+\b`)
 )
 
-// followREADME installs the operator as the page of the local Kubernetes says. Then it runs the README's commands from the heading
-// "Install" on, and compares their output with the page.
-// The commands replace the Kubernetes, so this is the last step, and it needs no earlier one.
+// followREADME installs the operator as hack/kube/README.md describes. Then it runs the README's commands from the heading
+// "Install" on, and compares their output with the README. These commands replace the Kubernetes cluster, so this step comes
+// last and depends on no other.
 func followREADME(t *testing.T, ctx context.Context, b *bench) {
 	b.Step("The README, as printed")
 	page, err := os.ReadFile(filepath.Join(b.Cluster.Repo, "README.md"))
@@ -30,7 +30,7 @@ func followREADME(t *testing.T, ctx context.Context, b *bench) {
 	must(t, err)
 	_, setup, _ := strings.Cut(string(page), "\n## Install the operator\n")
 	setup, _, _ = strings.Cut(setup, "\n## ")
-	// The commands have to find their cluster themselves, and must not fall back to ~/.kube/config.
+	// Start with an empty kubeconfig, so that the commands must select their cluster and cannot fall back to ~/.kube/config.
 	shell := &terminal{bench: b, exports: "export KUBECONFIG=" + os.DevNull}
 	compared := 0
 	for _, found := range readmeCommand.FindAllStringSubmatch(setup+guide, -1) {
@@ -52,7 +52,7 @@ func followREADME(t *testing.T, ctx context.Context, b *bench) {
 // terminal runs commands as one shell would: the variables of an eval apply to the later commands.
 type terminal struct {
 	*bench
-	// exports is the script that restores those variables.
+	// exports is a shell script that restores the variables which earlier commands have exported.
 	exports string
 }
 
@@ -69,7 +69,7 @@ func (s *terminal) run(t *testing.T, ctx context.Context, command string) string
 	process.Stderr = &stderr
 	out, err := process.Output()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s%s", command, err, out, &stderr)
+		t.Fatalf("running %s: %v\n%s%s", command, err, out, &stderr)
 	}
 	if setsVariables {
 		s.exports = string(out)

@@ -17,13 +17,13 @@ import (
 
 const exampleDeployment = "deployment/greeter-service"
 
-// releases rolls out two releases of the Go example's Deployment while the callers of all examples call: one that never
-// registers, and one that runs for 15 s before it does.
+// releases rolls out two versions of the Go example's Deployment while the callers of all examples run. The first version
+// never registers, and the second registers only after 15 s.
 func releases(t *testing.T, ctx context.Context, s *site) {
 	s.Step("A release of the callees that never registers")
 	manifest, err := os.ReadFile(filepath.Join(s.Cluster.Repo, "examples/go/deployment.yaml"))
 	must(t, err)
-	// hack/images puts programs into another folder than the example's Dockerfile.
+	// Adjust the paths, because hack/images installs programs in a different directory than the example's Dockerfile.
 	must(t, s.Cluster.Apply(ctx, s.namespace, strings.ReplaceAll(string(manifest), "/app/", "/usr/local/bin/")))
 	s.kubectl(t, ctx, "rollout", "status", exampleDeployment, "--timeout=90s")
 	working := instances(s.exampleCallees(t, ctx, 2))
@@ -40,14 +40,15 @@ func releases(t *testing.T, ctx context.Context, s *site) {
 	s.eventually(t, ctx, time.Minute, "a running pod of the broken release", func() (bool, string) {
 		return slices.ContainsFunc(s.servicePods(t, ctx), broken), ""
 	})
-	calm(ctx, 5*time.Second) // without the readiness gate the rollout would be over
+	// Without the readiness gate, the broken rollout would complete within this time.
+	calm(ctx, 5*time.Second)
 	for _, pod := range s.servicePods(t, ctx) {
 		if ready(&pod) != slices.Contains(working, pod.Name) {
-			t.Errorf("pod %s: ready is %v; the working pods are %v", pod.Name, ready(&pod), working)
+			t.Errorf("pod %s has Ready=%v, want only the old pods %v to be ready", pod.Name, ready(&pod), working)
 		}
 	}
 	if now := instances(s.exampleCallees(t, ctx, 2)); !slices.Equal(now, working) {
-		t.Errorf("the callees are %v, and were %v", now, working)
+		t.Errorf("callees = %v, want the unchanged %v", now, working)
 	}
 	s.Good("the rollout has stopped, and %v still serve", working)
 

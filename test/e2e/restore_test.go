@@ -25,8 +25,8 @@ const copyNamespace = "wamp-example-copy"
 // namespaceBackup holds lists of objects, in the order in which Velero restores them.
 type namespaceBackup struct{ mounted, pods, workloads, resources string }
 
-// restore creates the objects of the examples again as Velero does: in another namespace, and then in their own after its
-// deletion. Then it revokes the access of the examples.
+// restore recreates the examples' objects from a backup as Velero does: first in another namespace, and then in the original
+// namespace after deleting it. Finally it revokes the examples' access.
 func restore(t *testing.T, ctx context.Context, s *site) {
 	ofCluster := "wamp-operator.io/cluster=" + s.cluster
 	included := ofCluster + ",velero.io/exclude-from-backup!=true"
@@ -66,7 +66,7 @@ func restore(t *testing.T, ctx context.Context, s *site) {
 	s.examplesApplied = false
 }
 
-// workloadKinds returns the kinds that Velero restores after the pods, with the command that the manual prints.
+// workloadKinds returns the kinds that Velero restores after the pods, without those that the command in docs/backup.md excludes.
 func workloadKinds(t *testing.T, s *site) string {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(s.Cluster.Repo, "docs", "backup.md"))
@@ -92,7 +92,7 @@ func restoreCopy(t *testing.T, ctx context.Context, original *site, backup names
 			t.Errorf("the restored objects lead the copy's programs to the original's router at %s", address)
 		}
 	}
-	// In a large namespace, the kubelet has tried to start the pods long before the WampCluster is restored.
+	// Let the kubelet try to start the pods before the WampCluster is restored, as happens when a large namespace is restored.
 	for _, pod := range s.pods(t, ctx) {
 		s.eventually(t, ctx, time.Minute, "an attempt to start "+pod.Name, func() (bool, string) {
 			reasons := s.kubectl(t, ctx, "get", "events", "--field-selector=involvedObject.name="+pod.Name, "-o", "jsonpath={.items[*].reason}")

@@ -38,7 +38,8 @@ func rollout(t *testing.T, ctx context.Context, s *site) {
 	autobahn := s.autobahn(t, ctx, "realm1", "com.example.foreign")
 	nexus := s.nexus(t, ctx, "realm1", "com.example.foreign")
 	var staying []*stayer
-	for _, library := range javascript { // they answer calls of the other two
+	// These callees also answer the calls of the nexus and Autobahn callers.
+	for _, library := range javascript {
 		staying = append(staying, s.stays(t, ctx, library, "com.example.foreign", "roundrobin"))
 	}
 	calls := s.traffic(t, ctx, nil, busyServices)
@@ -54,7 +55,7 @@ func rollout(t *testing.T, ctx context.Context, s *site) {
 	calls.end(t, ctx, rolloutFailed)
 	s.figure(t, rolloutForeign, float64(nexus()+autobahn()))
 	if n := restarted(before, s.lives(t, ctx)); n != 3 {
-		t.Errorf("another image replaced %v of 3 routers", n)
+		t.Errorf("changing the image replaced %v routers, want 3", n)
 	}
 	s.kubectl(t, ctx, "delete", "wampprocedure", "foreign", "--timeout=15s")
 	s.calleesBack(t, ctx)
@@ -100,7 +101,7 @@ func (s *site) nexus(t *testing.T, ctx context.Context, realm, procedure string)
 		must(t, r.err)
 		s.Say("nexus: %d calls, %d results, errors %v, unanswered %d, sent again after GOODBYE %d", r.load.Calls, r.load.Results, r.load.Errors, r.load.Unanswered, r.load.Resent)
 		if r.load.Calls < 100 {
-			t.Errorf("nexus's client made %d calls only", r.load.Calls)
+			t.Errorf("nexus's client made %d calls, want at least 100", r.load.Calls)
 		}
 		return r.load.Failed() - early(t, r.load.Errors) + r.load.Unanswered
 	}
@@ -112,7 +113,7 @@ func early(t *testing.T, errors map[string]int) int {
 	t.Helper()
 	n := errors["wamp.error.invalid_argument"]
 	if n > 10 {
-		t.Errorf("nexus's callee refused %d calls: more than can have come right behind REGISTERED", n)
+		t.Errorf("nexus's callee refused %d calls, want at most the 10 that can directly follow REGISTERED", n)
 	}
 	return n
 }
@@ -132,7 +133,7 @@ func (s *site) autobahn(t *testing.T, ctx context.Context, realm, procedure stri
 		t.Helper()
 		must(t, in.Close())
 		if err := cmd.Wait(); err != nil {
-			t.Fatalf("Autobahn|JS: %v: %s", err, out.String())
+			t.Fatalf("running the Autobahn|JS client: %v: %s", err, out.String())
 		}
 		var sum struct {
 			Calls, Results, Unanswered, Resent, Connections int
@@ -146,7 +147,7 @@ func (s *site) autobahn(t *testing.T, ctx context.Context, realm, procedure stri
 		s.Say("Autobahn|JS: %d calls, %d results, errors %v, unanswered %d, sent again after GOODBYE %d; %d connections",
 			sum.Calls, sum.Results, sum.Errors, sum.Unanswered, sum.Resent, sum.Connections)
 		if sum.Calls < 100 {
-			t.Errorf("Autobahn|JS made %d calls only", sum.Calls)
+			t.Errorf("Autobahn|JS made %d calls, want at least 100", sum.Calls)
 		}
 		return sum.Calls - sum.Results - early(t, sum.Errors)
 	}

@@ -22,7 +22,8 @@ func shopScales(t *testing.T, ctx context.Context, b *bench) {
 
 // runShop runs the shop in its own namespace, and judges each step as `make day` does.
 func runShop(t *testing.T, ctx context.Context, b *bench, title string, run func(context.Context, day.Options, day.Kubernetes) error) {
-	b.exampleSite(t, ctx) // loads the image
+	// Setting up the examples also loads the image that the shop's pods use.
+	b.exampleSite(t, ctx)
 	b.Step(title)
 	s := &site{bench: b, namespace: "wamp-shop", cluster: "shop"}
 	s.fresh(t, ctx)
@@ -39,7 +40,7 @@ func runShop(t *testing.T, ctx context.Context, b *bench, title string, run func
 	options := day.Options{Programs: programs, Seed: 1, Timed: testrun.AtLeast(testrun.Long), Dir: dir, Report: func(row day.Row) {
 		table += row.String()
 		if len(row.Violations) > 0 {
-			t.Errorf("%s: %q; %s has the journal", row.Step, row.Violations, dir)
+			t.Errorf("step %s has the violations %q; its journal is in %s", row.Step, row.Violations, dir)
 		}
 	}}
 	err = run(ctx, options, day.Kubernetes{

@@ -36,8 +36,8 @@ spec:
     - {name: WAMP_REALM, value: realm1}
 `
 
-// calleeNodeLost cuts the network of the active callee's node for a few seconds. Its router is on the other
-// node, and the procedure has no failover.
+// calleeNodeLost cuts the network of the active callee's node for a few seconds. The callee's router is on the other node,
+// and the procedure does not set spec.failover.
 func calleeNodeLost(t *testing.T, ctx context.Context, s *site) {
 	s.Step("The node of a callee is lost, and its router stays")
 	const procedure = "com.example.silent"
@@ -72,13 +72,14 @@ func calleeNodeLost(t *testing.T, ctx context.Context, s *site) {
 	})
 	link("up")
 	if taken.Standby != "standby" || taken.Failed() > 0 {
-		t.Errorf("%s took over, and idempotent calls failed with %v", taken.Standby, taken.Errors)
+		t.Errorf("%s took over with the call errors %v, want standby and no errors", taken.Standby, taken.Errors)
 	}
 	s.eventually(t, ctx, time.Minute, "an event with the cause of the take-over", func() (bool, string) {
 		events := s.kubectl(t, ctx, "get", "events", "--field-selector=involvedObject.name=silent,reason=ActiveCalleeChanged")
 		return strings.Contains(events, "from silent to") && strings.Contains(events, "(Unreachable)"), events
 	})
-	await("jsonpath={.status.activeInstance}=silent") // it has kept its session and its place
+	// The first callee becomes active again, because it has kept its session and its position in the list.
+	await("jsonpath={.status.activeInstance}=silent")
 	s.whole(t, ctx, 3, time.Minute)
 	s.calleesBack(t, ctx)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// site is one WampCluster. Clients of the tests run on this machine, which reaches the addresses of
-// pods and Services of the Kubernetes of hack/kube.
+// site is a WampCluster under test. The tests' clients run on this machine, which can reach the pod and Service addresses of
+// the hack/kube cluster.
 type site struct {
 	*bench
 	namespace, cluster string
@@ -100,7 +100,8 @@ func (s *site) lives(t *testing.T, ctx context.Context) map[string]string {
 	return lives
 }
 
-// restarted counts the routers that were restarted or replaced between two results of lives. It ignores those named in but.
+// restarted counts the routers that were restarted or replaced between two results of incarnations. It skips the routers
+// named in except.
 func restarted(before, after map[string]string, but ...string) float64 {
 	n := 0
 	for name, life := range before {

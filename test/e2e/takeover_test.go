@@ -13,8 +13,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// takeover keeps calling a procedure with the policy first while lose removes the active callee. It measures the time until the
-// standby's first answer.
+// takeover measures the time until a standby's first answer. It keeps calling a procedure with the policy first, while the
+// function lose removes the active callee.
 func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure string, callers app.Routers, lose func() time.Time) *demo.Takeover {
 	t.Helper()
 	newcomers, stop := make(chan string, 16), make(chan struct{})
@@ -59,7 +59,8 @@ func (s *site) takeover(t *testing.T, ctx context.Context, figure, procedure str
 		t.Errorf("%d of %d calls were not answered", r.load.Unanswered, r.load.Calls)
 	}
 	for uri, n := range r.load.Errors {
-		if uri != "wamp.error.canceled" { // only calls in flight at the lost callee may fail
+		// Only calls in flight at the lost callee may fail, and they end with wamp.error.canceled.
+		if uri != "wamp.error.canceled" {
 			t.Errorf("%d calls were answered by ERROR %s although a standby was there", n, uri)
 		}
 	}
@@ -102,7 +103,7 @@ func (s *site) statusRight(t *testing.T, ctx context.Context) (bool, string) {
 	return s.settled(t, ctx, 3)
 }
 
-// kill kills the process of a pod at once.
+// kill kills a pod's process without a graceful shutdown, and returns the time of the kill.
 func (s *site) kill(t *testing.T, ctx context.Context, namespace, pod string) time.Time {
 	t.Helper()
 	s.Command(s.Cluster.KillCommand(namespace, pod))

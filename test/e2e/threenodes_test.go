@@ -30,7 +30,7 @@ func onThreeNodes(t *testing.T, b *bench) {
 		}
 		return b.exampleSite(t, ctx)
 	}
-	// The next run starts with two nodes.
+	// Remove the three-node cluster afterwards, because the next test run expects two nodes.
 	t.Cleanup(func() {
 		if started {
 			_, err := b.Cluster.Kube(context.WithoutCancel(t.Context()), "down")
@@ -44,8 +44,8 @@ func onThreeNodes(t *testing.T, b *bench) {
 	b.local(t, "Three nodes roll under many declarations", func(t *testing.T, ctx context.Context) { rollManyDeclarations(t, ctx, start(t, ctx)) })
 }
 
-// drainAllThenKill drains each node in turn, as an upgrade of Kubernetes does, which leaves two routers on one node.
-// After the operator's repair it kills the node with the most routers.
+// drainAllThenKill drains each node in turn, as an upgrade of Kubernetes does, which leaves two routers on one node. Once
+// the operator has spread the routers again, the test kills the node with the most routers.
 func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
 	s.Step("Each of three nodes is drained, and then the one with the most routers dies")
 	for i, instance := range []string{"active", "standby"} {
@@ -73,7 +73,7 @@ func drainAllThenKill(t *testing.T, ctx context.Context, s *site) {
 		routers[pod.Spec.NodeName]++
 	}
 	if len(routers) != 3 {
-		t.Errorf("routers on each node: %v", routers)
+		t.Errorf("routers per node = %v, want one on each of 3 nodes", routers)
 	}
 	// The first node has the route to this machine, so it cannot be killed.
 	doomed := slices.MaxFunc(threeNodes[1:], func(a, b string) int { return routers[a] - routers[b] })
@@ -100,7 +100,8 @@ func growWhileLost(t *testing.T, ctx context.Context, s *site) {
 	s.do(t, ctx, "wait", "--for=condition=Redundant", "--timeout=150s", "wampcluster/"+s.cluster)
 	s.whole(t, ctx, 3, time.Minute)
 	doomed := threeNodes[2]
-	s.do(t, ctx, "cordon", doomed) // Kubernetes does that after 50 s
+	// Cordon the node at once. Kubernetes would take 50 s to stop scheduling pods on a dead node.
+	s.do(t, ctx, "cordon", doomed)
 	s.Command("go run ./hack/kube kill-node " + doomed)
 	_, err := s.Cluster.Kube(ctx, "kill-node", doomed)
 	must(t, err)
@@ -139,7 +140,8 @@ const (
 	manyProcedures = 2000
 )
 
-// manyDeclarations returns a manifest of services and procedures with their realm, and a URI of each.
+// manyDeclarations returns a manifest with a realm and many services and procedures, and one callable URI for each service
+// and procedure.
 func manyDeclarations() (manifest string, uris []string) {
 	const document = "---\n{apiVersion: wamp-operator.io/v1alpha1, kind: %s, metadata: {name: many-%d}, spec: {clusterRef: {name: example}, realm: many, %s}}\n"
 	var out strings.Builder
@@ -199,7 +201,7 @@ func rollManyDeclarations(t *testing.T, ctx context.Context, s *site) {
 		caller := dial("")
 		callers.Go(func() {
 			for calling.Err() == nil {
-				// The stride is prime, so that each stretch of calls has services and procedures.
+				// Step through the URIs with a prime stride, so that consecutive calls mix services and procedures.
 				uri := uris[int(calls.Add(1))*499%len(uris)]
 				_, err := caller.Call(ctx, uri)
 				if err != nil && failed.Add(1) <= 20 {

@@ -60,12 +60,12 @@ spec:
 
 const badSignature = "the signature of the token is not by a key of its issuer"
 
-// tokenSteps are the steps with tokens. The operator reads an issuer's keys once a minute, so other
-// steps run between them. Select all of them or none.
+// tokenSteps holds the state of the steps that test token logins. Other steps run between them, because the operator fetches
+// an issuer's keys only once a minute. -run must select all token steps or none.
 type tokenSteps struct {
-	issuer  *issuer // nil unless admit has run
-	podIP   string  // of the pod with a projected token
-	retired string  // a token by the issuer's first key
+	issuer  *issuer // nil until the step admit has started the issuer
+	podIP   string  // the address of the pod that has a projected token
+	retired string  // a token signed with the issuer's first key
 }
 
 // admit declares the realm and checks who may join it. Then the issuer replaces its key.
@@ -129,7 +129,7 @@ func (k *tokenSteps) awaitLogins(t *testing.T, ctx context.Context, s *site, rou
 func (k *tokenSteps) expectLogins(t *testing.T, ctx context.Context, s *site, routers app.Routers) {
 	t.Helper()
 	if failure := k.failedLogin(t, ctx, routers); failure != "" {
-		t.Fatal(failure)
+		t.Fatalf("a login with a valid token failed: %s", failure)
 	}
 	expectRefusal(t, ctx, routers, k.retired, "the router does not have the key of the token")
 	s.Good("%s admit the pod and the issuer's new key, and refuse its old one", strings.Join(routers.Names, ", "))

@@ -13,13 +13,13 @@ import (
 
 const (
 	trafficLanes = 12
-	trafficRate  = 400 // calls a second
+	trafficRate  = 400 // calls per second
 	// trafficLeast is the minimum number of calls for a run without failures to be meaningful.
 	trafficLeast = 500
 )
 
-// trafficManifest returns the resources that the traffic uses. As a user would to lose no call in a rolling update, it sets a hold that
-// covers the time in which callees reconnect.
+// trafficManifest returns the resources for the background load. It sets a hold that covers a callee's reconnect, as a user
+// would in order to lose no call in a rolling update.
 func trafficManifest(cluster string) string {
 	var m strings.Builder
 	fmt.Fprintf(&m, `
@@ -65,7 +65,8 @@ func (s *site) traffic(t *testing.T, ctx context.Context, wrap func(context.Cont
 	t.Helper()
 	address := s.service(t, ctx)
 	var routers []load.Router
-	for _, name := range []string{"one", "two", "three"} { // a caller each
+	// The load starts one caller per entry, so list the Service three times.
+	for _, name := range []string{"one", "two", "three"} {
 		routers = append(routers, load.Router{Name: name, Address: address})
 	}
 	return s.trafficAt(t, ctx, routers, wrap, options...)

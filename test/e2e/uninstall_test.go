@@ -33,15 +33,16 @@ spec: {clusterRef: {name: small}, realm: realm1, uri: com.example.add}
 
 const everyKind = "statefulsets,pods,services,configmaps,secrets,serviceaccounts,poddisruptionbudgets"
 
-// deleteInAnyOrder deletes the custom resources one after another in several orders, each in a
-// namespace of its own, and at last all at once with their namespace.
+// deleteInAnyOrder deletes the custom resources one after another in several orders, each in a namespace of its own, and
+// finally all at once with their namespace.
 func deleteInAnyOrder(t *testing.T, ctx context.Context, d *demo.Demo) {
 	d.Step("Deleting in any order")
 	orders := [][]string{
 		{"wampcluster/small", "wamprealm/realm1", "wampprocedure/add"},
 		{"wampprocedure/add", "wamprealm/realm1", "wampcluster/small"},
 		{"wamprealm/realm1", "wampcluster/small", "wampprocedure/add"},
-		{}, // the namespace with all that is in it
+		// An empty order deletes the namespace with all its objects at once.
+		{},
 	}
 	name := func(i int) string { return fmt.Sprintf("wamp-order-%d", i) }
 	for i := range orders {

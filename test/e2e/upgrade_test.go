@@ -30,14 +30,14 @@ spec: {clusterRef: {name: demo}, realm: ` + load.Realm + `, procedures: [{uri: b
 ---
 `
 
-// upgraded is the WampCluster that the previous version has created.
+// upgraded is the WampCluster of the upgrade steps, which the previous release's operator creates.
 type upgraded struct {
 	*site
 	// previousOperator and previousRouter are the images of the previous version.
 	previousOperator, previousRouter string
-	// resources is the result of stored before the first upgrade.
+	// resources records the identity and spec of each custom resource before the first upgrade.
 	resources string
-	// fromValues is the result of ofValues before the first upgrade.
+	// fromValues records the objects that the Helm values configure, before the first upgrade.
 	fromValues string
 }
 
@@ -52,7 +52,7 @@ func upgrades(t *testing.T, b *bench) {
 	b.local(t, "Upgrade is rolled back with its routers", u.rollBackRouters)
 }
 
-// installPrevious installs the previous version, with a cluster.
+// installPrevious installs the previous release's chart, and creates a WampCluster with it.
 func (u *upgraded) installPrevious(t *testing.T, ctx context.Context) {
 	u.Step("The previous version, " + previous.Tag)
 	operator, router, err := previous.Images(ctx, u.Cluster.Repo)
@@ -101,7 +101,8 @@ func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string)
 	t.Helper()
 	u.operatorIs(t, ctx, image)
 	u.operatorsReady(t, ctx)
-	calm(ctx, 3*time.Second) // time for an unwanted restart of a router to begin
+	// Wait long enough for an unwanted restart of a router to begin.
+	calm(ctx, 3*time.Second)
 	u.eventually(t, ctx, 90*time.Second, "three routers that the operator takes as up to date", func() (bool, string) {
 		n := u.kubectl(t, ctx, "get", "wampcluster", u.cluster, "-o", "jsonpath={.status.updatedReplicas}")
 		return n == "3", fmt.Sprintf("status.updatedReplicas is %q", n)
@@ -114,7 +115,7 @@ func (u *upgraded) keepsRouters(t *testing.T, ctx context.Context, image string)
 func (u *upgraded) upgradeRouters(t *testing.T, ctx context.Context) {
 	u.Step("The routers of this version take the place of the previous ones, under load")
 	calls := u.traffic(t, ctx, nil)
-	// Old and new routers are all ready only for a moment, which a busy machine can miss.
+	// Look for a mix of old and new routers only at LEVEL=long. They are all ready for just a moment, which a busy machine can miss.
 	var mixed func() []string
 	if testrun.AtLeast(testrun.Long) {
 		mixed = u.mixtures(t, ctx, u.previousRouter)
@@ -150,8 +151,8 @@ func (u *upgraded) rollBackRouters(t *testing.T, ctx context.Context) {
 	must(t, err)
 }
 
-// ownValues returns the values of the first installation, which each upgrade has to keep. The gate leaves out the chart's
-// WampCluster, because each revision would wait for its Job.
+// ownValues returns the Helm values of the first installation, which each upgrade must keep. Below LEVEL=long they omit the
+// chart's WampCluster, because each Helm revision would wait for its Job.
 func ownValues() []string {
 	values := []string{"podAnnotations.team=platform"}
 	if testrun.AtLeast(testrun.Long) {
@@ -172,7 +173,7 @@ func valuesFile(t *testing.T) string {
 	return path
 }
 
-// hasRemovedValue checks whether the value of the first installation that valuesFile lacks is in effect.
+// hasRemovedValue checks whether podAnnotations.removed is in effect. The first installation sets that value, and valuesFile omits it.
 func (u *upgraded) hasRemovedValue(t *testing.T, ctx context.Context, want bool) {
 	t.Helper()
 	out, err := u.Cluster.Kubectl(ctx, "get", "deployments", "-n", demo.OperatorNamespace, "-o", "jsonpath={.items[*].spec.template.metadata.annotations}")
@@ -194,8 +195,8 @@ func (u *upgraded) ofValues(t *testing.T, ctx context.Context) string {
 	return out
 }
 
-// upgradeAsPrinted runs a command of docs/upgrade.md with further flags, in the namespace of the test's operator.
-// It takes the command for a values file, unless file is empty.
+// upgradeAsPrinted runs a command of docs/upgrade.md with further flags, in the namespace of the test's operator. If file is
+// not empty, it chooses the variant of the command that takes a values file.
 func (u *upgraded) upgradeAsPrinted(t *testing.T, ctx context.Context, file string, flags ...string) {
 	t.Helper()
 	page, err := os.ReadFile(filepath.Join(u.Cluster.Repo, "docs/upgrade.md"))
@@ -212,7 +213,7 @@ func (u *upgraded) upgradeAsPrinted(t *testing.T, ctx context.Context, file stri
 	must(t, err)
 }
 
-// rollback returns to a revision of the release, or to the one before the current.
+// rollback runs helm rollback to the given revision, or by default to the preceding one.
 func (u *upgraded) rollback(t *testing.T, ctx context.Context, revision ...string) {
 	t.Helper()
 	args := append([]string{"rollback", demo.Release}, revision...)
@@ -221,7 +222,8 @@ func (u *upgraded) rollback(t *testing.T, ctx context.Context, revision ...strin
 	must(t, err)
 }
 
-// resourcesKept checks that the resources are those that the previous version has stored.
+// resourcesKept checks that the custom resources, and the objects that the Helm values configure, are unchanged since the
+// first installation.
 func (u *upgraded) resourcesKept(t *testing.T, ctx context.Context) {
 	t.Helper()
 	now := u.stored(t, ctx)

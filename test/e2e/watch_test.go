@@ -64,7 +64,8 @@ func (s *site) unready(t *testing.T, ctx context.Context, replicas int) (worst f
 		}
 		now := <-reports
 		now.known = max(now.known, n)
-		if now.known >= replicas { // the watch first lists the existing pods, one by one
+		// Count only after all pods have been seen ready, because the watch starts by listing them one at a time.
+		if now.known >= replicas {
 			now.most = max(now.most, replicas-n)
 			if replicas-n > 1 {
 				t.Logf("ready routers: %v, after %s of %s with the conditions %+v", there, event, p.Name, p.Status.Conditions)

@@ -39,7 +39,7 @@ func readPrintedPool(t *testing.T) printedPool {
 // wakePrintedPool applies the pool of docs/autoscaling.md, and makes the page's call while no worker runs. Only the
 // namespace of the operator differs from the page.
 func wakePrintedPool(t *testing.T, ctx context.Context, b *bench) {
-	// This is longer than the default hold, and than the default timeouts of the packages and the command.
+	// coldStart exceeds the default hold, and the default timeouts of the client packages and of the wamp command.
 	const coldStart = 35 * time.Second
 	printed := readPrintedPool(t)
 	s := &site{bench: b, namespace: "wamp-zero", cluster: "shop"}
@@ -54,7 +54,7 @@ func wakePrintedPool(t *testing.T, ctx context.Context, b *bench) {
 	must(t, b.Cluster.Apply(ctx, s.namespace, strings.Replace(printed.scaledObject, ".wamp-system:", "."+demo.OperatorNamespace+":", 1)))
 	s.do(t, ctx, "wait", "--for=condition=Ready", "--timeout=2m", "scaledobject/resizer")
 	if n := s.replicas(t, ctx); n != 0 {
-		t.Fatalf("%d workers before the first call", n)
+		t.Fatalf("the Deployment has %d replicas before the first call, want 0", n)
 	}
 
 	began := time.Now()

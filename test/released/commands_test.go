@@ -29,7 +29,7 @@ var programs = map[string][]string{
 	"wamp":          nil,
 }
 
-// kubectlFlags are flags of kubectl that kubectl-wamp takes and does not list.
+// kubectlFlags lists the kubectl flags that kubectl-wamp accepts but hides in its help.
 var kubectlFlags = []string{
 	"as-group", "as-uid", "as-user-extra", "certificate-authority", "client-certificate", "client-key", "cluster",
 	"disable-compression", "insecure-skip-tls-verify", "password", "proxy-url", "request-timeout", "server",
@@ -82,7 +82,7 @@ func commands(t *testing.T) (all []string) {
 		if out, err := exec.Command(program(t, "kubectl-wamp"), "--"+flag+"=true", "--help").CombinedOutput(); err == nil {
 			all = append(all, "kubectl-wamp --"+flag)
 		} else if !bytes.Contains(out, []byte("unknown flag")) {
-			t.Errorf("kubectl-wamp --%s: %s", flag, out)
+			t.Errorf("kubectl-wamp --%s failed: %s", flag, out)
 		}
 	}
 	return all
@@ -113,10 +113,10 @@ var (
 	listedDefault = regexp.MustCompile(`.*\(default (.*)\)$`)
 )
 
-// valueTypes are the types of flags as help names them; another word there is a description.
+// valueTypes lists the flag types that --help prints. A flag with any other word in that position counts as a string flag.
 var valueTypes = []string{"int", "int32", "int64", "uint", "float", "duration", "strings", "stringArray"}
 
-// otherSections are those of a command's help that list no subcommands.
+// otherSections lists the headings in --help that are not followed by subcommands.
 var otherSections = []string{"Usage:", "Aliases:", "Examples:", "Flags:", "Global Flags:", "Additional help topics:"}
 
 // parseHelp returns the subcommands and the flags that the help of a command lists.
@@ -138,16 +138,19 @@ func parseHelp(help string) (subcommands, flags []string) {
 		flag := found[1] + found[2]
 		value := listedDefault.FindStringSubmatch(line)
 		switch {
-		case found[4] == "": // true or false
+		// A flag without a type is a boolean.
+		case found[4] == "":
 		case slices.Contains(valueTypes, found[4]):
 			flag += " " + found[4]
 		default:
 			flag += " string"
 			if value != nil && found[4] == "string" && !strings.HasPrefix(value[1], `"`) {
-				value = nil // a part of the description
+				// A real string default is quoted, so this text is only part of the flag's description.
+				value = nil
 			}
 		}
-		if value != nil && found[2] != "--parallel" { // its default is the number of processors
+		// Omit the default of --parallel, which depends on the machine's number of CPUs.
+		if value != nil && found[2] != "--parallel" {
 			flag += " = " + value[1]
 		}
 		flags = append(flags, flag)
@@ -173,7 +176,7 @@ func environment(t *testing.T) []string {
 	return slices.Collect(maps.Keys(found))
 }
 
-// sources returns the files of a package and of those of this module that it imports.
+// sources returns the Go files of a package and of its dependencies within this module.
 func sources(t *testing.T, pkg string) (files []string) {
 	command := exec.Command("go", "list", "-deps", "-json=Dir,GoFiles,Module", pkg)
 	command.Dir, command.Stderr = root, os.Stderr

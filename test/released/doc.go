@@ -1,5 +1,5 @@
 // Package released compares the interfaces of this source with those of the previous release: what users,
-// their manifests, scripts, dashboards and programs rely on must go on working. It has tests alone.
+// their manifests, scripts, dashboards and programs rely on must go on working. It has only tests.
 //
 // A folder in testdata holds the interfaces of that release, which include those of all earlier ones:
 //
@@ -20,7 +20,7 @@
 //
 // Package behavior runs the tests of each release against this source.
 //
-// Whatever stands there has to be there still, unchanged, and nothing that was valid may be refused.
+// Everything that is recorded must still exist unchanged, and nothing that was valid may be refused.
 // Additions are free, except for exported Go names outside the packages for users (see the package goapi).
 // A record is never edited. After a release, run these tests on the released commit, and then record it there:
 //

@@ -59,7 +59,7 @@ func TestUnannouncedMinimumsAreFound(t *testing.T) {
 	raised := strings.NewReplacer("1.26.0", "1.27.0", "1.9.0", "1.10.0", "0.37.0", "0.37.1", "v1.0.0", "v1.1.0").Replace(old)
 	got := unannouncedMinimums(old, raised, "The client needs Go\n  1.27, and a newer gRPC.")
 	if want := []string{"Kubernetes 0.37.1", "gRPC 1.10"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("unannouncedMinimums() = %q, want %q", got, want)
 	}
 }
 

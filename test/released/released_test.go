@@ -18,7 +18,7 @@ var write = flag.String("write", "", "write the interfaces of this source as tho
 // root is the root of the module.
 const root = "../.."
 
-// lists maps the file of each interface that is compared line by line to the function that returns its current lines.
+// lists maps each recorded file that is compared line by line to the function that produces its lines for the current source.
 var lists = map[string]func(*testing.T) []string{
 	"commands.txt":    commands,
 	"environment.txt": environment,
@@ -28,8 +28,7 @@ var lists = map[string]func(*testing.T) []string{
 	"goapi.txt":       goAPI,
 }
 
-// documents maps the release's file of each interface that is compared value by value to its path in this source and its comparison
-// function.
+// documents maps each recorded YAML or JSON file to the path of its current version, and to the function that compares the two.
 var documents = map[string]struct {
 	path    string
 	compare func(released, now any) []string
@@ -70,7 +69,7 @@ func TestInterfaces(t *testing.T) {
 			}
 			for _, path := range recorded {
 				for _, problem := range document.compare(load(t, path), now) {
-					t.Errorf("%s: %s", path, problem)
+					t.Errorf("incompatible change since %s: %s", path, problem)
 				}
 			}
 		})
@@ -92,7 +91,7 @@ func TestEveryCRDIsCompared(t *testing.T) {
 	}
 }
 
-// missing returns the lines of a release that are not in this source.
+// missing returns the lines that are recorded for a release but absent from the current source.
 func missing(file string, released, now []string) (gone []string) {
 	if file == "goapi.txt" {
 		released, now = renamed(released, now), renamed(now, now)
@@ -100,7 +99,8 @@ func missing(file string, released, now []string) (gone []string) {
 	known := map[string]bool{}
 	for _, line := range now {
 		known[line] = true
-		known[strings.Replace(line, `,omitempty"`, `"`, 1)] = true // a required field may become optional
+		// Also accept the line without omitempty, because a required field may become optional.
+		known[strings.Replace(line, `,omitempty"`, `"`, 1)] = true
 	}
 	for _, line := range released {
 		if !known[line] {
@@ -144,7 +144,7 @@ func lines(t *testing.T, path string) []string {
 	}
 	found := strings.Split(strings.TrimSpace(string(content)), "\n")
 	if len(found) < 3 {
-		t.Fatalf("%s has %d lines", path, len(found))
+		t.Fatalf("%s has %d lines, want at least 3", path, len(found))
 	}
 	return found
 }
@@ -155,7 +155,7 @@ func load(t *testing.T, path string) (document any) {
 		err = yaml.Unmarshal(content, &document)
 	}
 	if err != nil {
-		t.Fatalf("%s: %v", path, err)
+		t.Fatalf("loading %s: %v", path, err)
 	}
 	return document
 }

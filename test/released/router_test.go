@@ -117,7 +117,7 @@ func join(t *testing.T, address string) {
 	}
 	answer := make([]byte, 4+4+2)
 	if _, err := io.ReadFull(client, answer); err != nil || string(answer[8:]) != "[2" {
-		t.Fatalf("answer to HELLO: %q, %v", answer, err)
+		t.Fatalf("the answer to HELLO is %q (error: %v), want WELCOME", answer, err)
 	}
 }
 
@@ -219,7 +219,7 @@ func routes(t *testing.T) (all []string) {
 		}
 		response, err := client.Do(asked)
 		if err != nil {
-			t.Fatalf("%s: %v", line, err)
+			t.Fatalf("requesting %s: %v", line, err)
 		}
 		_ = response.Body.Close()
 		all = append(all, fmt.Sprintf("%s: %d", line, response.StatusCode))

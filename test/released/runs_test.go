@@ -48,7 +48,7 @@ var commandLines = []string{
 	`wamp subscribe stock. --match prefix --count 1 -o json 2>log & until grep -q subscribed log; do sleep 0.02; done; wamp publish stock.low 1 -k a=b; wait $!`,
 	`wamp register job --count 1 -o json -- cat >calls 2>log & until grep -q registered log; do sleep 0.02; done; wamp call job 2 3; wait $! && cat calls`,
 	`wamp register failing --count 1 -q -- sh -c 'echo no >&2; exit 1' 2>log & until grep -q registered log; do sleep 0.02; done; wamp call failing -o json`,
-	// timeout(1) signals its child and then its process group.
+	// This script sends SIGTERM twice, as timeout(1) does by signaling its child and then its process group.
 	`wamp register slow --address $WAMP_ADDRESS -- sh -c 'touch running; sleep 1; echo done' >calls 2>log & callee=$!; until grep -q registered log; do sleep 0.02; done; ` +
 		`wamp call slow --address $WAMP_ADDRESS & until [ -e running ]; do sleep 0.02; done; kill $callee; sleep 0.02; kill $callee; wait $! && wait $callee`,
 	`wamp procedures echo -o json`,
@@ -154,7 +154,7 @@ func runScript(t *testing.T, programs, address, line string) run {
 	shell.WaitDelay = time.Second
 	out, err := shell.Output()
 	if shell.ProcessState == nil || ctx.Err() != nil {
-		t.Fatalf("%s: %v", line, err)
+		t.Fatalf("running %s: %v", line, err)
 	}
 	text := string(out)
 	for pattern, replacement := range varying {

@@ -39,8 +39,8 @@ func compareCRDs(released, now any) (problems []string) {
 	return problems
 }
 
-// defaultColumns returns the names of the columns that kubectl prints without -o wide, and that scripts pick by their
-// position. Age stays the last one.
+// defaultColumns returns the names of the columns that kubectl prints without -o wide, which scripts select by position. It
+// omits Age, which always comes last.
 func defaultColumns(version map[string]any) (names []string) {
 	for _, c := range list(version["additionalPrinterColumns"]) {
 		column := c.(map[string]any)
@@ -67,28 +67,29 @@ func compareSchemas(released, now any) []string {
 	return compareSchema("", released.(map[string]any), now.(map[string]any))
 }
 
-// Keywords that bound a value from below and from above: a bound may be relaxed.
+// lower and upper list the schema keywords for lower and upper bounds. Relaxing such a bound is compatible.
 var (
 	lower = []string{"minimum", "minLength", "minItems", "minProperties"}
 	upper = []string{"maximum", "maxLength", "maxItems", "maxProperties"}
 )
 
-// relaxed are rules that replaced released ones and accept more.
+// relaxed lists the CEL rules that have replaced stricter released rules, and are therefore compatible.
 var relaxed = []string{
-	// A ServiceAccount and signatures are credentials too.
+	// This rule also accepts a ServiceAccount or HTTP signatures as a principal's credential.
 	"has(self.ticket) || has(self.wampcra) || has(self.scram) || has(self.cryptosign) || has(self.certificate) || has(self.serviceAccount) || has(self.http)",
-	// url was required, and can come from a Secret instead.
+	// This rule accepts urlSecretRef as an alternative to url.
 	"has(self.url) != has(self.urlSecretRef)",
 	// An issuer with keysRef can have an http URL. The two rules replace one that demanded https.
 	`self.matches('^https?://[^\\s?#@/]+(/[^\\s?#]*)?$')`,
 	"has(self.keysRef) || !self.issuer.startsWith('http://')",
-	// allowedOrigins accepts file:// too.
+	// This rule also accepts file:// in allowedOrigins.
 	`self.all(o, o == '*' || o == 'null' || o == 'file://' || o.matches('^[a-z][a-z0-9+.-]*://([*][.])?[^*/?#@\\s]+$'))`,
 }
 
-// aboutNestedField are rules that hold for every object without a new nested field, which aboutNewField cannot see.
+// aboutNestedField lists new CEL rules that are compatible because they constrain only a new nested field. aboutNewField
+// cannot detect such rules.
 var aboutNestedField = []string{
-	// outlierDetection.errors is only for pools.
+	// These rules restrict outlierDetection.errors to pools.
 	"self.invoke == 'random' || self.invoke == 'roundrobin' || !has(self.outlierDetection) || !has(self.outlierDetection.errors) || size(self.outlierDetection.errors) == 0",
 	"self.invoke == 'random' || self.invoke == 'roundrobin' || self.procedures.all(p, !has(p.outlierDetection) || !has(p.outlierDetection.errors) || size(p.outlierDetection.errors) == 0)",
 }
@@ -111,11 +112,13 @@ func compareSchema(path string, released, now map[string]any) (problems []string
 					found("the field %s is gone", name)
 				case isMap(schema) && isMap(next):
 					problems = append(problems, compareSchema(path+"."+name, schema.(map[string]any), next.(map[string]any))...)
-				default: // true or false
+				// A property's schema can also be the boolean true or false.
+				default:
 					problems = append(problems, same(path+"."+name, schema, next)...)
 				}
 			}
-		case isMap(old) && isMap(current): // items, additionalProperties
+		// Keywords such as items and additionalProperties hold a nested schema.
+		case isMap(old) && isMap(current):
 			problems = append(problems, compareSchema(path+"."+key, old.(map[string]any), current.(map[string]any))...)
 		case key == "enum":
 			for _, value := range list(old) {

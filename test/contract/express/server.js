@@ -1,4 +1,4 @@
-// A page's web server, which compresses its answers and passes requests on to a router. See ../readers_test.go.
+// This Express server proxies requests to a router and compresses the responses. See ../readers_test.go.
 'use strict';
 const compression = require('compression');
 const express = require('express');

@@ -1,11 +1,12 @@
-// Prints the CPU time of a small call in microseconds. Caller and callee are in this process. See ../cost_test.go.
+// This program prints the CPU time of a small call in microseconds. It runs both the caller and the callee. See ../cost_test.go.
 'use strict';
 const assert = require('node:assert/strict');
 const autobahn = require('autobahn');
 const { Service } = require('wamp-service');
 const { WebSocket } = require('ws');
 
-/** @type {any} */ (globalThis).WebSocket ??= WebSocket; // the newest Autobahn expects that of Node.js 22
+// The newest Autobahn expects the global WebSocket that Node.js has from version 22 on.
+/** @type {any} */ (globalThis).WebSocket ??= WebSocket;
 
 const CALLS = 9600;
 const [side, inFlight] = process.argv.slice(2);
@@ -20,7 +21,8 @@ async function measure(caller) {
   async function loop() {
     for (let i = 0; i < CALLS / Number(inFlight); i++) assert.equal(await caller.call(uri, [i, 1]), i + 1);
   }
-  for (let round = 0; round < 2; round++) { // the first one warms up
+  // The first round is a warm-up. Only the second is reported.
+  for (let round = 0; round < 2; round++) {
     began = process.cpuUsage();
     await Promise.all(Array.from({ length: Number(inFlight) }, loop));
   }

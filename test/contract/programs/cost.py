@@ -26,7 +26,8 @@ async def measure(call: Callable[..., Awaitable[Any]]) -> None:
         for i in range(calls // IN_FLIGHT):
             assert await call(URI, i, 1) == i + 1
 
-    for calls in CALLS // 10, CALLS:  # the first round warms up
+    # The first round is a warm-up. Only the second is reported.
+    for calls in CALLS // 10, CALLS:
         began = time.process_time()
         await asyncio.gather(*(loop(calls) for _ in range(IN_FLIGHT)))
     print((time.process_time() - began) / CALLS * 1e6)

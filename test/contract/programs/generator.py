@@ -1,4 +1,4 @@
-"""A worker of a pool that streams. See ../httpstreams_test.go."""
+"""A pool worker whose procedure streams progressive results. See ../httpstreams_test.go."""
 
 import asyncio
 from collections.abc import AsyncIterator

@@ -1,4 +1,4 @@
-"""A guest of Crossbar.io. It used to end with its router, so it neither reconnects nor exits."""
+"""A Crossbar.io guest worker. It expects its router to stop it, so it neither reconnects nor exits."""
 
 import asyncio
 import os

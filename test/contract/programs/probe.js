@@ -1,4 +1,4 @@
-// Answers the scenarios of TestTestClients. The arguments are the mode and the names of the scenarios.
+// This program runs the scenarios of TestTestClients and prints their results. Its arguments are the mode and the scenario names.
 'use strict';
 const { setTimeout: sleep } = require('node:timers/promises');
 const { ApplicationError, Service } = require('wamp-service');
@@ -11,7 +11,7 @@ let running = 0;
 
 /** @param {string} name */
 async function sees(name) {
-  // By default, the test client never causes some of these. It needs no I/O for the others.
+  // Bound the wait in the mode "default", where some awaited events never happen. The rest need no I/O, so they happen quickly.
   for (let i = 0; !seen.has(name) && (mode !== 'default' || i < 20); i++) await sleep(5);
   return seen.has(name);
 }

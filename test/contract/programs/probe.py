@@ -1,4 +1,4 @@
-"""Answers the scenarios of TestTestClients. The arguments are the mode and the names of the scenarios."""
+"""Runs the scenarios of TestTestClients. The arguments are the mode and the names of the scenarios."""
 
 import asyncio
 import contextlib

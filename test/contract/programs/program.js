@@ -1,4 +1,4 @@
-// The service and the caller of the contract suite. See ../doc.go.
+// This program is the JavaScript service and caller of the contract suite. See ../doc.go.
 'use strict';
 const { once } = require('node:events');
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');

@@ -1,4 +1,4 @@
-// Reads server-sent events with fetch, and prints each. The arguments are the method and the URL. See ../readers_test.go.
+// This program reads server-sent events with fetch, and prints each. Its arguments are the method and the URL. See ../readers_test.go.
 'use strict';
 
 async function main() {
@@ -11,7 +11,7 @@ async function main() {
     const events = (rest + text).split('\n\n');
     rest = events.pop() ?? '';
     for (const lines of events) {
-      // Like many readers, these expressions also end a line at U+2028 and U+2029.
+      // Like many real SSE parsers, these regular expressions also treat U+2028 and U+2029 as line breaks.
       const event = /^event: (.*)$/m.exec(lines)?.[1] ?? 'message';
       const data = /^data: (.*)$/m.exec(lines)?.[1];
       if (data) console.log(JSON.stringify({ event, result: JSON.parse(data) }));

@@ -25,7 +25,8 @@ def print_events(lines: Iterable[str]) -> None:
 
 
 def main(name: str, method: str, url: str) -> None:
-    library = importlib.import_module(name)  # no tested Python has both
+    # Import only the requested library, because no tested Python has both requests and httpx.
+    library = importlib.import_module(name)
     if name == "requests":
         with library.request(method, url, stream=True) as response:
             response.raise_for_status()

@@ -1,4 +1,4 @@
-// The JavaScript client of the soak. soak.py is the reference.
+// This program is the JavaScript client of the soak test. soak.py documents its procedures.
 'use strict';
 const { EventEmitter, once } = require('node:events');
 const { Service } = require('wamp-service');

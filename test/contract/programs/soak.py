@@ -1,4 +1,4 @@
-"""The Python client of the soak, and the reference for soak.js and soak/. See ../soak_linux_test.go."""
+"""The Python client of the soak test, and the reference for soak.js and soak/. See ../soak_linux_test.go."""
 
 import asyncio
 import gc
@@ -52,7 +52,7 @@ async def measure() -> dict[str, int]:
 
 @service.subscribe("com.news", resume=True)
 async def on_news() -> None:
-    """Keeps a position through all restarts."""
+    """Does nothing. Following the topic makes the client track its position across router restarts."""
 
 
 service.run()

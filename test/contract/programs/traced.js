@@ -1,4 +1,4 @@
-// Places one order as the shop's front does, with a tracer that prints each span.
+// This program places one order like the shop's front end, and prints each span of its trace.
 'use strict';
 const { SpanKind } = require('@opentelemetry/api');
 const { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } = require('@opentelemetry/sdk-trace-node');

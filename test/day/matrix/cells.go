@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// Cell is one kind of traffic beside one step.
+// Cell is one entry of the matrix: a kind of traffic, combined with a step that causes a handover.
 type Cell struct{ Traffic, Step string }
 
 func (c Cell) String() string { return c.Traffic + "/" + c.Step }
 
-// The procedures of each cell's service. Only the newer release registers the procedure added.
+// Each cell's service has these procedures. Only the newer release registers "added".
 const (
 	short  = "short"
 	added  = "added"
@@ -22,7 +22,7 @@ const (
 	watch  = "watch"
 )
 
-// traffic is the long work of a cell.
+// traffic describes the long-running calls of a cell.
 type traffic struct {
 	name      string
 	procedure string
@@ -49,7 +49,8 @@ var traffics = []traffic{
 	{name: "streams", procedure: stream, shortest: 5 * time.Second, longest: 15 * time.Second, every: time.Second, lead: 17 * time.Second},
 	{name: "import", procedure: stream, shortest: 30 * time.Second, longest: 30 * time.Second, lead: 3 * time.Second},
 	{name: "endless", procedure: watch, shortest: forever, longest: forever, lead: 65 * time.Second},
-	// The endless stream is reopened shortly before the step, as happens after each handover, such as at the second router of a rollout.
+	// In "reopened" the endless stream starts shortly before the step. That happens when handovers follow each other, as in
+	// a rollout of the routers.
 	{name: "reopened", procedure: watch, shortest: forever, longest: forever, lead: 3 * time.Second},
 	{name: "hung", hung: true, lead: 12 * time.Second},
 }
@@ -104,7 +105,7 @@ func Select(patterns string) ([]Cell, error) {
 	return slices.DeleteFunc(all, func(c Cell) bool { return !chosen[c] }), nil
 }
 
-// Names describes the names of the cells.
+// Names returns a help text that lists the valid names of cells.
 func Names() string {
 	var names []string
 	for _, t := range traffics {

@@ -31,7 +31,7 @@ const (
 	issuer      = "https://login.example"
 )
 
-// object is a part of a manifest.
+// object is a JSON object in a Kubernetes manifest.
 type object = map[string]any
 
 // cluster is three router processes. Its methods may be called from any goroutine once start has returned.
@@ -84,8 +84,8 @@ func (c *cluster) start(program string) error {
 	return nil
 }
 
-// startInSession starts a process in a session of its own. Linux shares the CPU among sessions, so that the many
-// clients cannot starve a router.
+// startInSession starts a process in its own Unix session. Linux divides CPU time among sessions, so the many clients cannot
+// starve a router.
 func startInSession(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	return cmd.Start()
@@ -93,7 +93,8 @@ func startInSession(cmd *exec.Cmd) error {
 
 func (c *cluster) stop() {
 	for _, process := range c.processes {
-		_ = process.Kill() // a step may have stopped it
+		// Ignore the error, because the process may already have exited.
+		_ = process.Kill()
 	}
 }
 
@@ -142,7 +143,8 @@ func (c *cluster) writeDocuments() error {
 	}
 	var texts [][]byte
 	for _, document := range documents {
-		text, err := json.Marshal(document) // JSON is YAML
+		// The routers read YAML, of which JSON is a subset.
+		text, err := json.Marshal(document)
 		if err != nil {
 			return err
 		}
@@ -165,7 +167,7 @@ func (c *cluster) writeToken(path string, expiry time.Time) error {
 	return replaceFile(path, []byte(token))
 }
 
-// replaceFile writes a file so that no reader sees a part of it.
+// replaceFile replaces a file atomically, so that no reader sees partial content.
 func replaceFile(path string, content []byte) error {
 	if err := os.WriteFile(path+".new", content, 0o600); err != nil {
 		return err

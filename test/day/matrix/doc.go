@@ -1,12 +1,12 @@
-// Package matrix measures each kind of handover beside each kind of long work. `make day-matrix` starts it.
+// Package matrix measures each kind of handover under each kind of long-running call. `make day-matrix` runs it.
 //
-// A cell (cells.go) is one kind of traffic and one step. It has a WampService, instances and a caller of its own, all
-// processes on the Python package. Beside its long work, the caller makes short calls, and the active instance runs a
-// job. A trial (trial.go) runs a cell once, and measure.go turns its records into figures.
+// A cell (cells.go) combines one kind of traffic with one step. It has its own WampService, instances and caller, which are
+// processes that use the Python package. The caller also makes short calls, and the active instance runs a job. A trial
+// (trial.go) runs a cell once, and measure.go computes measurements from its records.
 //
-// Trials mostly wait, so those of a seed run at once. Those whose step stops a router share three routers, and all
-// others share three more.
+// Trials mostly wait, so all trials of a seed run concurrently. The trials that stop a router share one cluster of three
+// routers, and the remaining trials share a second cluster.
 //
-// The judge (judge.go) has two rules. Long work that is declared Overlap or End has to meet fixed limits. With default
-// settings, a cell may be no worse than with either of two releases, whose figures are stored (results.go).
+// judge.go applies two rules. With duringHandover set to Overlap or End, a cell must meet fixed limits. With default
+// settings, a cell must do no worse than the stored measurements of earlier releases (results.go).
 package matrix

@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-// The limits for each trial in which the long work is declared.
+// These limits apply to each trial whose long calls set duringHandover.
 const (
 	declaredWait     = time.Second
 	declaredJobPause = 2 * time.Second
 )
 
-// Verdict judges one cell with one of the two settings.
+// Verdict holds the data for checking one cell, either with default settings or with duringHandover declared.
 type Verdict struct {
 	Cell     Cell
 	Declared bool
-	// Timed also judges times, and compares with the releases. That needs a machine that is not overloaded.
+	// Timed enables the checks of durations and the comparison with releases. They need a machine that is not overloaded.
 	Timed   bool
 	Figures Figures
-	// Releases are the figures of the same seeds with each release, the oldest first.
+	// Releases holds each baseline release's measurements for the same seeds, oldest first.
 	Releases []Baseline
 }
 
-// Baseline holds a cell's figures with a release.
+// Baseline holds the measurements of a cell with an earlier release.
 type Baseline struct {
 	Release string
 	Figures Figures
 }
 
-// Misses returns the promises that the cell breaks.
+// Misses returns a description of each requirement that the cell fails.
 func (v Verdict) Misses() []string {
 	var misses []string
 	check := func(missed bool, format string, args ...any) {
@@ -37,9 +37,9 @@ func (v Verdict) Misses() []string {
 		}
 	}
 	f := v.Figures
-	// A failback ends no call unless the service allows that.
+	// An endless stream must end, except in a failback, which ends no call unless duringHandover allows it.
 	check(f.Kept > 0 && (v.Declared || v.Cell.Step != stepFailback), "the endless stream did not end")
-	// No declaration helps an instance whose short calls hang.
+	// The fixed limits do not apply if the instance's short calls hang, because duringHandover cannot help then.
 	if v.Declared && !v.Cell.traffic().hung {
 		trials := time.Duration(f.Trials)
 		check(f.Failed > f.Drained, "%d calls failed", f.Failed-f.Drained)
@@ -61,10 +61,11 @@ func (v Verdict) Misses() []string {
 	return misses
 }
 
-// worse returns the name of the figure in which f is worse than g, or "". The first figure in which they differ beyond noise decides.
+// worse returns the name of the measurement in which f is worse than g, or "". The first measurement in which they differ
+// beyond noise decides.
 //
-// Equal trials vary in how many calls an outage hits, and in the timing of polls and retries. So the noise allowance is a quarter of the
-// lower value, plus a constant for each trial. If either side has no failed call, a single failure counts.
+// Equal trials vary in how many calls an outage hits, and in the timing of polls and retries. So the noise allowance is a
+// quarter of the lower value, plus a constant for each trial. If either side has no failed call, a single failure counts.
 func worse(f, g Figures) string {
 	trials := float64(f.Trials)
 	failedNoise := 2 * trials

@@ -16,35 +16,35 @@ func TestMisses(t *testing.T) {
 		name     string
 		cell     Cell
 		declared bool
-		// now and the releases are sums over three trials.
+		// now and releases hold the current and the baseline measurements, each summed over three trials.
 		now      Figures
 		releases []Figures
-		// want is a substring of the only expected miss, or empty if there is none. If always is set, the miss is expected without Timed
-		// too.
+		// want is a substring of the only expected failure, or empty if there is none. If always is set, that failure is
+		// also expected without Timed.
 		want   string
 		always bool
 	}{
-		{name: "declared, at the limits", cell: streams, declared: true, now: Figures{Wait: 3 * second, WithoutJob: 6 * second}},
-		{name: "declared, a failed call", cell: streams, declared: true, now: Figures{Failed: 1}, want: "1 calls failed", always: true},
-		{name: "declared, cut by drainTimeout", cell: Cell{"import", stepRouter}, declared: true, now: Figures{Failed: 1, Drained: 1}},
-		{name: "declared, killed", cell: streams, declared: true, now: Figures{Killed: 1}, want: "killed", always: true},
-		{name: "declared, never over", cell: streams, declared: true, now: Figures{Unfinished: 1}, want: "did not finish", always: true},
-		{name: "declared, a wrong error", cell: streams, declared: true, now: Figures{Misreported: 1}, want: canceled, always: true},
-		{name: "declared, a wait", cell: streams, declared: true, now: Figures{Wait: 4 * second}, want: "waited"},
-		{name: "declared, a pause", cell: streams, declared: true, now: Figures{WithoutJob: 7 * second}, want: "paused"},
-		{name: "declared, a late exit", cell: streams, declared: true, now: Figures{Lingered: 1}, want: "last call"},
-		{name: "hung, as before", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 60}, releases: []Figures{{Failed: 55}}},
-		{name: "hung, worse", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 90}, releases: []Figures{{Failed: 55}}, want: "failed calls"},
+		{name: "declared work passes at the time limits", cell: streams, declared: true, now: Figures{Wait: 3 * second, WithoutJob: 6 * second}},
+		{name: "declared work must fail no call", cell: streams, declared: true, now: Figures{Failed: 1}, want: "1 calls failed", always: true},
+		{name: "declared work may be cut off by drainTimeout", cell: Cell{"import", stepRouter}, declared: true, now: Figures{Failed: 1, Drained: 1}},
+		{name: "declared work must not need SIGKILL", cell: streams, declared: true, now: Figures{Killed: 1}, want: "killed", always: true},
+		{name: "declared work must let the step finish", cell: streams, declared: true, now: Figures{Unfinished: 1}, want: "did not finish", always: true},
+		{name: "a declared stream must end with the right error", cell: streams, declared: true, now: Figures{Misreported: 1}, want: canceled, always: true},
+		{name: "declared work must not delay calls", cell: streams, declared: true, now: Figures{Wait: 4 * second}, want: "waited"},
+		{name: "declared work must not pause the job for long", cell: streams, declared: true, now: Figures{WithoutJob: 7 * second}, want: "paused"},
+		{name: "declared work must not delay the exit", cell: streams, declared: true, now: Figures{Lingered: 1}, want: "last call"},
+		{name: "hung handlers may fail about as many calls as the baseline", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 60}, releases: []Figures{{Failed: 55}}},
+		{name: "hung handlers must not fail many more calls than the baseline", cell: Cell{"hung", stepDrain}, declared: true, now: Figures{Failed: 90}, releases: []Figures{{Failed: 55}}, want: "failed calls"},
 		{name: "an aborted import", cell: Cell{"import", stepDrain}, now: Figures{Failed: 1, LongFailed: 1}, want: "import", always: true},
-		{name: "a stream that stays", cell: Cell{"endless", stepDrain}, now: Figures{Kept: 1}, want: "did not end", always: true},
+		{name: "an endless stream must end at a drain", cell: Cell{"endless", stepDrain}, now: Figures{Kept: 1}, want: "did not end", always: true},
 		{name: "a failback waits for a stream", cell: Cell{"endless", stepFailback}, now: Figures{Kept: 1}},
-		{name: "the first failure", cell: streams, now: Figures{Failed: 1}, releases: []Figures{{}}, want: "failed calls"},
+		{name: "one failed call counts if the baseline has none", cell: streams, now: Figures{Failed: 1}, releases: []Figures{{}}, want: "failed calls"},
 		{name: "the better release counts", cell: streams, now: Figures{Killed: 3}, releases: []Figures{{}, {Killed: 3}}, want: "kills"},
-		{name: "failures count before a kill", cell: streams, now: Figures{Killed: 3}, releases: []Figures{{Failed: 3}}},
-		{name: "a kill counts before the job", cell: streams, now: Figures{WithoutJob: 60 * second}, releases: []Figures{{Killed: 1}}},
-		{name: "the job counts before a wait", cell: streams, now: Figures{WithoutJob: 9 * second}, releases: []Figures{{Wait: 60 * second}}, want: "job"},
-		{name: "a longer wait", cell: streams, now: Figures{Wait: 9 * second}, releases: []Figures{{}}, want: "wait"},
-		{name: "a longer step", cell: streams, now: Figures{Took: 60 * second}, releases: []Figures{{Took: 30 * second}}, want: "over"},
+		{name: "failed calls outweigh a kill", cell: streams, now: Figures{Killed: 3}, releases: []Figures{{Failed: 3}}},
+		{name: "a kill outweighs time without a job", cell: streams, now: Figures{WithoutJob: 60 * second}, releases: []Figures{{Killed: 1}}},
+		{name: "time without a job outweighs a wait", cell: streams, now: Figures{WithoutJob: 9 * second}, releases: []Figures{{Wait: 60 * second}}, want: "job"},
+		{name: "a longer wait than the baseline fails", cell: streams, now: Figures{Wait: 9 * second}, releases: []Figures{{}}, want: "wait"},
+		{name: "a longer step than the baseline fails", cell: streams, now: Figures{Took: 60 * second}, releases: []Figures{{Took: 30 * second}}, want: "over"},
 		{name: "noise", cell: streams, now: Figures{Failed: 12, Wait: 2 * second, Took: 40 * second}, releases: []Figures{{Failed: 9, Took: 30 * second}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -55,11 +55,11 @@ func TestMisses(t *testing.T) {
 			}
 			misses := v.Misses()
 			if c.want == "" && len(misses) > 0 || c.want != "" && (len(misses) != 1 || !strings.Contains(misses[0], c.want)) {
-				t.Errorf("misses: %q, want %q", misses, c.want)
+				t.Errorf("Misses() = %q, want %q", misses, c.want)
 			}
 			v.Timed = false
 			if misses := v.Misses(); (len(misses) > 0) != c.always {
-				t.Errorf("misses without Timed: %q", misses)
+				t.Errorf("Misses() without Timed = %q, want a miss: %t", misses, c.always)
 			}
 		})
 	}
@@ -82,7 +82,7 @@ func TestMeasure(t *testing.T) {
 	job := op(oldInstance, kindJob, "job", 0, open, "")
 	stream := op(oldInstance, kindHandler, "watch-0", 0, 11, "")
 	stopped := op(oldInstance, kindStopped, "", 12, 12, "")
-	// The step begins at 10 s, and is over at 15 s.
+	// In every case, the step begins at 10 s and finishes at 15 s.
 	for _, c := range []struct {
 		name, step string
 		operations []operation
@@ -109,7 +109,7 @@ func TestMeasure(t *testing.T) {
 		c.want.Trials = 1
 		c.want.Took = 5 * second
 		if got := measure(Cell{Step: c.step}, course{begin: at(10), over: at(15), end: at(40)}, c.operations); got != c.want {
-			t.Errorf("%s:\n got %+v\nwant %+v", c.name, got, c.want)
+			t.Errorf("%s: measure():\n got %+v\nwant %+v", c.name, got, c.want)
 		}
 	}
 }
@@ -124,13 +124,13 @@ func TestResultsAreStored(t *testing.T) {
 	}
 	read, err := ReadResults(path)
 	if err != nil || !maps.Equal(read, written) {
-		t.Fatalf("read %v, %v; want %v", read, err, written)
+		t.Fatalf("ReadResults() = %v, %v; want %v", read, err, written)
 	}
 	if sum, complete := read.Sum("0.5.0", c, []uint64{1, 2}); !complete || sum.Failed != 4 {
-		t.Errorf("the sum of both seeds is %+v, complete: %t", sum, complete)
+		t.Errorf("Sum() of both seeds = %+v, %t; want 4 failed calls, true", sum, complete)
 	}
 	if _, complete := read.Sum("0.5.0", c, []uint64{1, 3}); complete {
-		t.Error("a sum that lacks a seed is complete")
+		t.Error("Sum() with a missing seed is complete, want incomplete")
 	}
 }
 
@@ -139,7 +139,7 @@ func TestSelect(t *testing.T) {
 		"*/*": len(traffics) * len(steps), "hung/*,*/drain": len(traffics) + len(steps) - 1, "import/drain": 1, "import": 0, "hung/*,[": 0,
 	} {
 		if cells, err := Select(patterns); len(cells) != want || (err != nil) != (want == 0) {
-			t.Errorf("%s: %d cells, %v; want %d", patterns, len(cells), err, want)
+			t.Errorf("Select(%s) = %d cells, %v; want %d cells", patterns, len(cells), err, want)
 		}
 	}
 }

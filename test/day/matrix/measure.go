@@ -8,7 +8,7 @@ import (
 const (
 	// probation is how long routers wait before a release that adds a procedure takes over.
 	probation = 5 * time.Second
-	// drainTimeout is the routers' default.
+	// drainTimeout is the default time for which a stopping router waits for open calls.
 	drainTimeout = 20 * time.Second
 	// exitSlack is the time that an instance has for its exit after its last call.
 	exitSlack = 2 * time.Second
@@ -31,7 +31,7 @@ type Figures struct {
 	Took       time.Duration
 	Unfinished int
 
-	// The remaining figures are not compared with releases.
+	// The following measurements are not compared with those of earlier releases.
 
 	// Drained counts the failed calls that were open for the whole drainTimeout of a stopping router.
 	Drained int
@@ -40,9 +40,9 @@ type Figures struct {
 	// Misreported counts the endless streams that a handover ended with another error than wamp.error.canceled, or as
 	// not executed.
 	Misreported int
-	// Lingered counts the stopping instances that did not exit with their last call.
+	// Lingered counts the stopping instances that did not exit promptly after their last call.
 	Lingered int
-	// LongFailed counts the failed calls that are not short.
+	// LongFailed counts the long-running calls among Failed.
 	LongFailed int
 }
 
@@ -62,7 +62,7 @@ func (f Figures) plus(g Figures) Figures {
 	return f
 }
 
-// measure returns the figures of one trial.
+// measure computes the measurements of one trial from its operations.
 func measure(cell Cell, c course, operations []operation) Figures {
 	f := Figures{Trials: 1, Took: c.over.Sub(c.begin), WithoutJob: withoutJob(c, operations)}
 	if c.over.IsZero() {
@@ -92,7 +92,7 @@ func measure(cell Cell, c course, operations []operation) Figures {
 	return f
 }
 
-// addCall counts a call that reached its first handler at delivered, which is zero if it reached none.
+// addCall adds one call to the measurements. delivered is when the call first reached a handler, or zero if it never did.
 func (f *Figures) addCall(cell Cell, c course, call operation, delivered time.Time) {
 	waited := delivered
 	if waited.IsZero() {
@@ -119,7 +119,7 @@ func (f *Figures) addCall(cell Cell, c course, call operation, delivered time.Ti
 		if call.procedure() != short && call.procedure() != added {
 			f.LongFailed++
 		}
-		// A router ends its sessions shortly before the timeout, to exit in time.
+		// Accept three quarters of drainTimeout, because a router ends its sessions early in order to exit in time.
 		if cell.stopsRouter() && call.from.Before(c.begin) && call.to.Sub(c.begin) > drainTimeout*3/4 {
 			f.Drained++
 		}

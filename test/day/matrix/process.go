@@ -46,14 +46,17 @@ func startLauncher(p Programs, dir string) (*launcher, error) {
 		return nil, errors.Join(err, listener.Close())
 	}
 	go func() {
-		_ = cmd.Wait()       // the reason is in the log
-		_ = listener.Close() // fails the launches that wait
+		// Ignore the error, because launcher.log shows why the launcher exited.
+		_ = cmd.Wait()
+		// Closing the listener makes pending launches fail instead of hang.
+		_ = listener.Close()
 	}()
 	return &launcher{cmd: cmd, listener: listener}, nil
 }
 
 func (l *launcher) stop() {
-	_ = l.cmd.Process.Kill() // it may have ended
+	// Ignore the error, because the process may already have exited.
+	_ = l.cmd.Process.Kill()
 	_ = l.listener.Close()
 }
 
@@ -63,18 +66,18 @@ func cleanEnv() []string {
 	return append(inherited, "NO_PROXY=*", "no_proxy=*")
 }
 
-// settings are the first line that a process reads. A caller has no procedures.
+// settings configures a forked process, which reads it as its first line of input. For a caller, Calls and Streams are empty.
 type settings struct {
 	Env     map[string]string `json:"env"`
 	Log     string            `json:"log"`
 	Calls   []string          `json:"calls"`
 	Streams []string          `json:"streams"`
 	Hung    bool              `json:"hung"`
-	// Moves asks for a record when the process has changed to its second session.
+	// Moves makes the process print a kindMoved record once it has switched to its second session.
 	Moves bool `json:"moves"`
 }
 
-// order makes a caller call a procedure.
+// order is an instruction to the caller process to call a procedure.
 type order struct {
 	ID      string  `json:"id"`
 	URI     string  `json:"uri"`
@@ -87,7 +90,7 @@ type order struct {
 type kind string
 
 const (
-	// These begin an operation, which a record of kindEnd from the same process with the same ID completes.
+	// Records of these kinds begin an operation. A kindEnd record from the same process with the same ID completes it.
 	kindCall    kind = "call"
 	kindHandler kind = "handler"
 	kindJob     kind = "job"
@@ -98,14 +101,14 @@ const (
 	kindReady   kind = "ready"
 	kindMoved   kind = "moved"
 	kindStopped kind = "stopped"
-	// kindExit is not printed: it is the end of the connection.
+	// kindExit is not printed by a process. It is recorded when the connection to the process closes.
 	kindExit kind = "exit"
 )
 
 // record is a line of JSON that a process prints.
 type record struct {
 	Kind kind
-	// At is in microseconds since 1970.
+	// At is the time of the record, in microseconds since the Unix epoch.
 	At int64
 	// ID is the same for a call and its handlers: the name of the procedure, a hyphen and a number.
 	ID  string
@@ -122,9 +125,9 @@ type outcome struct {
 // operation is a record, with its outcome once it has ended.
 type operation struct {
 	record
-	// by is the name of the process.
+	// by names the process that performed the operation.
 	by string
-	// to is zero while the operation is open.
+	// from and to are when the operation began and ended. to is zero while the operation is open.
 	from, to time.Time
 }
 
@@ -246,7 +249,8 @@ func (p *process) running() bool {
 
 func (p *process) kill() {
 	if p.running() {
-		_ = p.os.Signal(syscall.SIGKILL) // it may have ended this moment
+		// Ignore the error, because the process may already have exited.
+		_ = p.os.Signal(syscall.SIGKILL)
 	}
 	<-p.exited
 }

@@ -17,7 +17,7 @@ type Key struct {
 	Seed    uint64
 }
 
-// Results are the figures of single trials.
+// Results holds the measurements of each trial.
 type Results map[Key]Figures
 
 // Sum returns the sums of a cell over seeds, and whether each seed has a result.
@@ -58,7 +58,7 @@ func seconds(s float64) time.Duration {
 	return time.Duration(s * float64(time.Second)).Round(time.Millisecond)
 }
 
-// Write stores the figures that are compared with releases, one trial a line.
+// Write stores the measurements that are compared between releases, with one trial on each line.
 func (r Results) Write(path string) error {
 	keys := slices.SortedFunc(maps.Keys(r), func(a, b Key) int {
 		return cmp.Or(cmp.Compare(a.Cell.String(), b.Cell.String()), cmp.Compare(a.Subject, b.Subject), cmp.Compare(a.Seed, b.Seed))

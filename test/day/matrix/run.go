@@ -20,13 +20,13 @@ const stagger = 400 * time.Millisecond
 type Programs struct {
 	// Repo is the root of the repository, and Source the checkout whose Python package is used.
 	Repo, Source string
-	// Router and Wamp are the programs wamp-router and wamp.
+	// Router and Wamp are the paths of the wamp-router and wamp binaries.
 	Router, Wamp string
 	// Python is an interpreter that has Autobahn.
 	Python string
 }
 
-// Options describe one trial of each of some cells.
+// Options configures a run, which performs one trial for each of Cells.
 type Options struct {
 	Programs Programs
 	Cells    []Cell
@@ -38,8 +38,8 @@ type Options struct {
 	Dir string
 }
 
-// Run runs the trials at once, and ends all their processes. It returns the figures of those that could run, and an
-// error for each of the others.
+// Run runs the trials concurrently, and then stops all their processes. It returns the measurements of the completed trials,
+// and the joined errors of those that could not run.
 func Run(ctx context.Context, o Options) (map[Cell]Figures, error) {
 	launcher, err := startLauncher(o.Programs, o.Dir)
 	if err != nil {
@@ -72,7 +72,7 @@ func Run(ctx context.Context, o Options) (map[Cell]Figures, error) {
 		}
 	}
 
-	// The trials that wait longest start first.
+	// Start the trials with the longest preparation first, to shorten the run.
 	slices.SortStableFunc(trials, func(a, b *trial) int { return cmp.Compare(b.preparation(), a.preparation()) })
 	figures := make([]Figures, len(trials))
 	errs := make([]error, len(trials))
@@ -100,7 +100,7 @@ func Run(ctx context.Context, o Options) (map[Cell]Figures, error) {
 
 func newTrial(o Options, c Cell, l *launcher) *trial {
 	name := fnv.New64a()
-	_, _ = name.Write([]byte(c.String())) // a hash never fails
+	_, _ = name.Write([]byte(c.String())) // Hash.Write never returns an error.
 	service := c.Traffic + "-" + c.Step
 	return &trial{
 		Cell: c, programs: o.Programs, declared: o.Declared, launcher: l, service: service, dir: filepath.Join(o.Dir, service),
@@ -108,7 +108,7 @@ func newTrial(o Options, c Cell, l *launcher) *trial {
 	}
 }
 
-// sleep reports whether it has slept for the whole duration.
+// sleep waits for duration, and returns false if ctx ends first.
 func sleep(ctx context.Context, duration time.Duration) bool {
 	select {
 	case <-time.After(duration):

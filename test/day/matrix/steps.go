@@ -15,7 +15,8 @@ const gracePeriod = 30 * time.Second
 
 // course records the times and the outcome of a step.
 type course struct {
-	// over is zero if the step was not over within stepLimit. The traffic went on until end.
+	// begin and over are when the step started and finished, and end is when the traffic stopped. over is zero if the step
+	// exceeded stepLimit.
 	begin, over, end time.Time
 	killed           bool
 }
@@ -62,7 +63,8 @@ func isOldEndlessStream(o operation) bool {
 	return o.Kind == kindHandler && o.by == oldInstance && o.procedure() == watch && o.open()
 }
 
-// isServed reports whether an instance that the step allows runs the job, and has got a short call since a time.
+// isServed reports whether an instance runs the job and has answered a short call after since. If the step must change the
+// active instance, the old instance does not count.
 func (t *trial) isServed(since time.Time) bool {
 	job, found := t.journal.first(func(o operation) bool {
 		return o.Kind == kindJob && o.open() && (o.by != oldInstance || !t.changesInstance())
@@ -107,14 +109,15 @@ func (t *trial) release(ctx context.Context) error {
 // stoppedRouter is the index of the router that the steps stop.
 const stoppedRouter = 0
 
-// routerStop is the stop of a router, which is the step of all trials that share a cluster. For a trial, the step is over when its own
-// process has left the router, even if other clients keep the router running.
+// routerStop coordinates the trials that share the stop of one router as their step. Each trial's step is over when its own
+// process has left that router, even if other clients keep the router running.
 type routerStop struct {
 	// opening counts the trials whose processes are still starting.
 	opening sync.WaitGroup
 	// lead is the longest time for which any trial needs its traffic to run before the stop.
 	lead time.Duration
-	// at returns the time of the stop, once all trials have opened. The first call of signal sends SIGTERM.
+	// at waits until all trials have started their processes, and returns when the router is to stop. signal sends SIGTERM
+	// on its first call.
 	at     func() time.Time
 	signal func() error
 }
@@ -129,7 +132,7 @@ func newRouterStop(c *cluster) *routerStop {
 	return s
 }
 
-// expect adds the trial of a cell, before any trial runs.
+// expect registers a cell whose trial shares this stop. It must be called before any trial runs.
 func (s *routerStop) expect(c Cell) {
 	s.opening.Add(1)
 	s.lead = max(s.lead, c.traffic().lead+leadSpread)

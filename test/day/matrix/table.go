@@ -7,7 +7,7 @@ import (
 
 const rowFormat = "| %-22v | %-8s | %6v | %6v | %13s | %12s | %19s | %s\n"
 
-// Heading returns the first lines of a table in Markdown.
+// Heading returns the header of the Markdown table of results.
 func Heading() string {
 	names := fmt.Sprintf(rowFormat, "cell", "with", "failed", "killed", "without a job", "longest wait", "until over", "result |")
 	return names + strings.Map(func(r rune) rune {
@@ -18,7 +18,7 @@ func Heading() string {
 	}, names)
 }
 
-// Row returns a line of the table.
+// Row formats a cell's measurements as a line of the table of results.
 func Row(c Cell, subject string, f Figures, result string) string {
 	took := fmt.Sprintf("%.0f s", f.Took.Seconds())
 	if f.Unfinished > 0 {

@@ -21,13 +21,13 @@ const (
 	// aftermath is how long the traffic goes on after a step.
 	aftermath = 3 * time.Second
 
-	// tokenLife is the lifetime of the active instance's first token. A router that gets no fresh token begins to end the session within
-	// the last fifth of this time. That fifth is the step.
+	// tokenLife is the lifetime of the active instance's first token. A router that gets no fresh token begins to end the
+	// session within the last fifth of this time. The step "token" measures that last fifth.
 	tokenLife = 100 * time.Second
 	tokenStep = tokenLife / 5
 )
 
-// The names of the processes. oldInstance is the first active instance. A release and a failback start newInstance.
+// These constants name a trial's processes. oldInstance is active at first, and the steps "release" and "failback" start newInstance.
 const (
 	oldInstance     = "old"
 	standbyInstance = "standby"
@@ -44,9 +44,9 @@ type trial struct {
 	cluster  *cluster
 	// routerStop is nil unless the step stops a router.
 	routerStop *routerStop
-	// service is the name of the WampService.
+	// service is the name of the trial's WampService, and dir is the directory for its logs.
 	service, dir string
-	// random belongs to the goroutine of run.
+	// random may be used only by the goroutine that calls run.
 	random  *rand.Rand
 	journal *journal
 	log     *os.File
@@ -55,7 +55,7 @@ type trial struct {
 	home        int
 	old, caller *process
 	processes   []*process
-	// expiry is when the first token expires, in the step token.
+	// expiry is when the first token expires. Only the step "token" uses it.
 	expiry time.Time
 	// calling counts the goroutines that make calls.
 	calling sync.WaitGroup
@@ -125,7 +125,7 @@ func (t *trial) run(ctx context.Context) (Figures, error) {
 	c.end = time.Now()
 	stopCalls()
 	t.calling.Wait()
-	// measure counts a call that is still open after this wait as failed.
+	// Wait for the open calls to end. A call that is still open afterwards counts as failed.
 	poll(ctx, patience, func() bool {
 		return !t.journal.has(func(o operation) bool { return o.Kind == kindCall && o.open() && o.procedure() != watch })
 	})
@@ -193,7 +193,8 @@ func (t *trial) close() {
 	for _, p := range t.processes {
 		p.kill()
 	}
-	_ = t.log.Close() // it is nil if open has failed early
+	// Ignore the error, because t.log is nil if the trial failed before creating it.
+	_ = t.log.Close()
 }
 
 func (t *trial) settings(name string, router int) settings {
@@ -225,7 +226,7 @@ func (t *trial) start(ctx context.Context, name string, s settings) (*process, e
 	return p, nil
 }
 
-// poll reports whether a condition has held within a time.
+// poll waits up to limit for a condition, and reports whether the condition became true.
 func poll(ctx context.Context, limit time.Duration, holds func() bool) bool {
 	deadline := time.Now().Add(limit)
 	for !holds() {

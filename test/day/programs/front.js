@@ -1,5 +1,5 @@
-// Runs the shop's customers at the day's rates, and prints the records of journal.go.
-// Each line of standard input is a command: open, report, download, or call URI.
+// This program simulates the shop's customers, and prints the records that journal.go defines. Each line of standard input
+// is a command: open, report, download, or call URI.
 'use strict';
 const { randomBytes } = require('node:crypto');
 const { createInterface } = require('node:readline');
@@ -86,8 +86,10 @@ class RecordingService extends Service {
 }
 
 const service = new RecordingService();
-const downloads = new RecordingService({ instance: `${service.instance}-downloads` }); // as in the shop's front
-const ignore = () => {}; // each result and error has been recorded
+// Downloads use their own session, as in the shop's real front end.
+const downloads = new RecordingService({ instance: `${service.instance}-downloads` });
+// Outcomes can be ignored, because RecordingService has already recorded each result and error.
+const ignore = () => {};
 
 service.subscribe('com.shop.news.', (args, _, event) => record('event', { uri: event.topic, subject: args[0] }), {
   match: 'prefix',
@@ -115,5 +117,6 @@ run([service, downloads], async () => {
     const [command, uri] = line.split(' ');
     commands[command](uri).catch(ignore);
   }
-  process.exit(); // the day has ended
+  // Standard input closes when the simulation ends.
+  process.exit();
 });

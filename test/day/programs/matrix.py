@@ -22,7 +22,7 @@ from wamp_service import CallError, Lease, Service
 
 
 def record(kind: str, **fields: object) -> None:
-    # One write for each line, because threads record too.
+    # Write each line with one system call, so that records from several threads do not interleave.
     os.write(1, json.dumps({"kind": kind, "at": time.time_ns() // 1000, **fields}).encode() + b"\n")
 
 
@@ -82,7 +82,8 @@ def run(connection: socket.socket) -> None:
     settings = json.loads(lines.readline())
     os.dup2(connection.fileno(), 1)
     os.dup2(os.open(settings["log"], os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600), 2)
-    os.setsid()  # Linux shares the CPU among sessions, as Kubernetes does among pods
+    # Start a new Unix session. Linux divides CPU time among sessions, as Kubernetes does among pods.
+    os.setsid()
     os.environ.update(settings["env"])
     record("started", pid=os.getpid())
     service = Service(spread=False)
@@ -104,15 +105,18 @@ def run(connection: socket.socket) -> None:
             while service.session in (first, None):
                 await asyncio.sleep(0.25)
             record("moved")
-        await asyncio.Event().wait()  # run cancels it
+        # Block until service.run cancels this task.
+        await asyncio.Event().wait()
 
     service.run(main)
     record("stopped")
 
 
 def serve(listener: socket.socket) -> None:
-    signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel reaps the children
-    gc.freeze()  # so that they keep sharing the memory of the imports
+    # Ignoring SIGCHLD makes the kernel reap the forked children.
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    # Freeze the heap, so that the children keep sharing the memory pages of the imported modules.
+    gc.freeze()
     while True:
         connection, _ = listener.accept()
         with connection:

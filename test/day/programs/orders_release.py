@@ -1,4 +1,4 @@
-"""Runs the shop's orders, changed into one of the day's releases, and prints the records of journal.go.
+"""Runs the shop's orders service as one of the simulated releases, and prints the records of journal.go.
 
 ADD names further procedures and DROP omitted ones, or the job. With SLOW, the start and the first answers take some
 seconds. Each line of standard input turns a fault on: hang, fail-calls or fail-job.
@@ -30,7 +30,7 @@ faults: set[str] = set()
 
 
 def read_faults() -> None:
-    # Unbuffered: Python aborts at exit if a daemon thread holds the lock of sys.stdin.
+    # Read without a buffer, because Python aborts at exit if a daemon thread holds the lock of sys.stdin.
     for line in os.fdopen(0, "rb", buffering=0):
         faults.add(line.decode().strip())
 
@@ -52,7 +52,8 @@ def recorded(kind: str, uri: str = "", args: tuple[Any, ...] = (), **fields: obj
     except Exception as error:
         record("end", id=operation, error=type(error).__name__, text=str(error))
         raise
-    except BaseException:  # a canceled task, or a closed generator
+    except BaseException:
+        # The task was canceled, or the generator was closed.
         record("end", id=operation, abandoned=True)
         raise
     record("end", id=operation)
@@ -68,7 +69,7 @@ async def suffer_faults() -> None:
 class Service(wamp_service.Service):
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        # They come first, because the first procedure of a program is special to some releases of the package.
+        # Register the added procedures first, because some releases of the package treat the first one specially.
         for uri in ADDED:
             self.procedure(uri)(self.answer_name)
 

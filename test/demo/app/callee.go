@@ -74,8 +74,8 @@ func (c Callee) answer(ctx context.Context, i *wamp.Invocation) client.InvokeRes
 	return client.InvokeResult{Args: wamp.List{c.Name, c.Router}}
 }
 
-// RunCallees starts the callees one after another, so that their order on the list is the order
-// given here, and keeps them until ctx ends. ready is called when all are registered.
+// RunCallees starts the callees one after another, so that they register in the given order, and runs them until ctx ends.
+// It calls ready when all have registered.
 func RunCallees(ctx context.Context, routers Routers, callees []Callee, ready func()) {
 	ended := make(chan struct{})
 	for _, c := range callees {

@@ -20,7 +20,7 @@ const (
 type Load struct {
 	Calls   int            `json:"calls"`
 	Results int            `json:"results"`
-	Errors  map[string]int `json:"errors,omitempty"` // by the URI of the ERROR
+	Errors  map[string]int `json:"errors,omitempty"` // the number of failed calls for each error URI
 	// Unanswered calls ended in neither RESULT nor ERROR: the connection was lost, or ten
 	// seconds passed.
 	Unanswered int `json:"unanswered"`
@@ -33,8 +33,7 @@ type Load struct {
 	LongestGap time.Duration `json:"longestGap"`
 }
 
-// LoadEvent is a line that `wamp-demo load` prints: a callee answered for the first time, or, at the
-// end, the sum.
+// LoadEvent is a line that `wamp-demo load` prints. It names a callee that has answered for the first time, or holds the final totals.
 type LoadEvent struct {
 	Callee string `json:"callee,omitempty"`
 	Sum    *Load  `json:"sum,omitempty"`
@@ -80,7 +79,7 @@ func Call(ctx context.Context, routers Routers, procedure string, callersEach in
 type loader struct {
 	mu sync.Mutex
 	Load
-	last     time.Time // of the last RESULT
+	last     time.Time // the time of the last RESULT
 	newcomer func(callee string)
 }
 
@@ -88,7 +87,7 @@ type loader struct {
 type caller struct {
 	*loader
 	routers Routers
-	at      int // the router of its session
+	at      int // the index of the router that the caller is connected to
 	session *client.Client
 }
 
@@ -113,8 +112,9 @@ func (c *caller) run(ctx context.Context, procedure string, stop <-chan struct{}
 	}
 }
 
-// dismissed reports whether the router has sent GOODBYE. A router sends it only to a caller without open calls, so a call that crossed
-// it was not begun. A held call is refused just before the GOODBYE.
+// dismissed reports whether the router has sent GOODBYE, in which case the failed call can be resent. A router sends GOODBYE
+// only to a caller without open calls, so it never started a call that crossed that message. It refuses a held call just
+// before.
 func (c *caller) dismissed(err error) bool {
 	if answer, ok := errors.AsType[client.RPCError](err); ok && answer.Err.Error == "wamp.error.unavailable" {
 		select {

@@ -52,7 +52,8 @@ func TryLogin(ctx context.Context, routers Routers, router string, login Login) 
 		Logger:          quiet,
 	})
 	if err != nil {
-		return &Welcome{Refused: err.Error()}, nil // the library reports only the message of an ABORT
+		// The library reports only the message of an ABORT, and not its URI.
+		return &Welcome{Refused: err.Error()}, nil
 	}
 	defer func() { _ = session.Close() }()
 	details := session.RealmDetails()

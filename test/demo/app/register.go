@@ -8,7 +8,7 @@ import (
 	"github.com/gammazero/nexus/v3/wamp"
 )
 
-// Refusal is the ERROR that a router answers.
+// Refusal holds the URI and the message of the ERROR with which a router refused a registration.
 type Refusal struct {
 	URI      string `json:"uri"`
 	Sentence string `json:"sentence"`

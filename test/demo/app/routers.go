@@ -16,10 +16,10 @@ import (
 	"github.com/gammazero/nexus/v3/wamp"
 )
 
-// Environment variables that say where the routers are.
+// These environment variables configure the routers that the application connects to.
 const (
-	EnvRouters = "WAMP_ROUTERS" // names, separated by commas
-	EnvAddress = "WAMP_ADDRESS" // URL with %s in place of the name
+	EnvRouters = "WAMP_ROUTERS" // the routers' names, separated by commas
+	EnvAddress = "WAMP_ADDRESS" // a URL with %s in place of a router's name
 	EnvRealm   = "WAMP_REALM"
 )
 
@@ -39,7 +39,7 @@ type Routers struct {
 	Realm string
 }
 
-// RoutersFromEnvironment reads where the routers are.
+// RoutersFromEnvironment returns the routers that EnvRouters, EnvAddress and EnvRealm describe.
 func RoutersFromEnvironment() (Routers, error) {
 	names, address, realm := os.Getenv(EnvRouters), os.Getenv(EnvAddress), os.Getenv(EnvRealm)
 	if names == "" || strings.Count(address, "%s") != 1 || realm == "" {
@@ -81,7 +81,7 @@ func (r Routers) connect(ctx context.Context, name string) (*client.Client, erro
 	c, err := client.ConnectNet(ctx, r.URL(name), client.Config{
 		Realm:           r.Realm,
 		ResponseTimeout: callTimeout,
-		Logger:          log.New(io.Discard, "", 0), // relevant failures are returned as errors
+		Logger:          log.New(io.Discard, "", 0), // The library also returns every relevant failure as an error.
 		WsCfg:           transport.WebsocketConfig{KeepAlive: keepAlive},
 	})
 	if err != nil {

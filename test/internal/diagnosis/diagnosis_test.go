@@ -11,7 +11,7 @@ func TestWatch(t *testing.T) {
 	link := Fault{"r0", "r1"}
 	for _, test := range []struct {
 		name string
-		// One call fails in each interval every, for the duration lasts.
+		// every is the interval between failed calls, and lasts is how long the failures continue.
 		every, lasts time.Duration
 		fault        Fault
 		status       string
@@ -21,12 +21,12 @@ func TestWatch(t *testing.T) {
 		{"a short fault", time.Second, 14 * time.Second, link, silent, false},
 		{"a recurring fault", 4 * time.Second, time.Minute, link, silent, true},
 		{"separate faults", 10 * time.Second, time.Minute, link, silent, false},
-		{"a notice", time.Second, time.Minute, link, `{"notices": [{"summary": "The link between r0 and r1 is slow"}]}`, false},
-		{"another link", time.Second, time.Minute, link, `{"notices": [{"summary": "The link between r0 and r10 is slow"}]}`, true},
-		{"an old notice", time.Second, time.Minute, link, `{"notices": [{"summary": "link r0 r1", "last": "1999-01-01T00:00:00Z"}]}`, true},
-		{"a symptom", time.Second, time.Minute, link, `{"problems": [{"summary": "calls fail at r0, r1"}]}`, true},
-		{"an address", time.Second, time.Minute, Fault{"r0"}, `{"findings": ["host:1 did not respond: timeout."]}`, false},
-		{"no output", time.Second, time.Minute, link, ``, true},
+		{"a notice names the broken link", time.Second, time.Minute, link, `{"notices": [{"summary": "The link between r0 and r1 is slow"}]}`, false},
+		{"a notice names a different link", time.Second, time.Minute, link, `{"notices": [{"summary": "The link between r0 and r10 is slow"}]}`, true},
+		{"the only notice is outdated", time.Second, time.Minute, link, `{"notices": [{"summary": "link r0 r1", "last": "1999-01-01T00:00:00Z"}]}`, true},
+		{"the status names only failed calls", time.Second, time.Minute, link, `{"problems": [{"summary": "calls fail at r0, r1"}]}`, true},
+		{"the status names the router by its address", time.Second, time.Minute, Fault{"r0"}, `{"findings": ["host:1 did not respond: timeout."]}`, false},
+		{"the status command prints nothing", time.Second, time.Minute, link, ``, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -38,7 +38,7 @@ func TestWatch(t *testing.T) {
 			})
 			time.Sleep(time.Minute)
 			if _, err := stop(); (err != nil) != test.violates {
-				t.Errorf("%s: got %v, want a violation: %t", test.name, err, test.violates)
+				t.Errorf("%s: Watch returned %v, want a violation: %t", test.name, err, test.violates)
 			}
 		})
 	}
@@ -49,7 +49,7 @@ func TestHealthyRunMayShowOnlyEarlierFaults(t *testing.T) {
 	for last, violates := range map[time.Time]bool{{}: true, began.Add(time.Second): true, began.Add(-time.Second): false} {
 		err := Status{{Summary: "r0 was lost", Last: last}}.CheckHealthySince(began)
 		if (err != nil) != violates {
-			t.Errorf("with the time %v: got %v, want a violation: %t", last, err, violates)
+			t.Errorf("with Last = %v, CheckHealthySince() = %v, want a violation: %t", last, err, violates)
 		}
 	}
 }

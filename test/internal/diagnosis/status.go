@@ -1,7 +1,7 @@
-// Package diagnosis judges whether `wamp status` helps an administrator to find a fault of the network or of a router.
+// Package diagnosis checks that `wamp status` helps an administrator to find a broken router or network link.
 //
-// The rule has two halves. If calls have hung or failed for 15 s through such a fault, the status points to it: see [Watch].
-// Without such a fault, the status blames neither a router nor a link: see [Status.CheckHealthySince].
+// If such a fault has made calls hang or fail for 15 s, the status must name it: see [Watch]. Without such a fault, the
+// status must blame neither a router nor a link: see [Status.CheckHealthySince].
 package diagnosis
 
 import (
@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Fault has the name of a router that a test has broken or cut off, or the two names of a link.
+// Fault identifies an injected fault by the name of the broken router, or by the two routers of a broken link.
 type Fault []string
 
 // Status holds the statements of `wamp status` about routers and links. Statements about failed calls are only symptoms, and are left
@@ -22,7 +22,7 @@ type Status []statement
 
 type statement struct {
 	Summary string
-	// Last is zero for an ongoing condition.
+	// Last is when the condition was last observed, or zero if it is ongoing.
 	Last time.Time
 }
 

@@ -11,14 +11,14 @@ const (
 	Within = 15 * time.Second
 	// HangsAfter is how long a call must be overdue to count as hanging.
 	HangsAfter = 2 * time.Second
-	// recoveredAfter is how long no call may hang or fail before the trouble counts as over. A fault that recurs sooner counts as
-	// continuing.
+	// recoveredAfter is how long no call may hang or fail before an outage counts as over. A fault that recurs sooner counts
+	// as continuing.
 	recoveredAfter = 5 * time.Second
 	lookEvery      = 250 * time.Millisecond
 	readEvery      = 3 * time.Second
 )
 
-// Harness is a test with callers and a status. Its functions are called by one goroutine of the watch.
+// Harness holds the functions through which Watch observes a test. Watch calls them from a single goroutine.
 type Harness struct {
 	// Harmed reports whether a call has failed since a time, or hangs now.
 	Harmed func(since time.Time) bool
@@ -28,7 +28,8 @@ type Harness struct {
 	Status func() (Status, error)
 }
 
-// Watch applies the package's rule until stop is called. stop returns how often the status was checked, and the first violation.
+// Watch checks that `wamp status` names an injected fault whenever calls keep failing, until stop is called. stop returns
+// how often the status was checked, and the first violation.
 func Watch(ctx context.Context, h Harness) (stop func() (judged int, err error)) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
@@ -69,7 +70,8 @@ func (h Harness) watch(ctx context.Context) (judged int, err error) {
 		}
 		read = now
 		status, err := h.Status()
-		if ctx.Err() != nil || len(h.Faults()) == 0 { // the status may be from after the repair
+		// Discard the status if the watch ended or the fault was repaired while the status was being read.
+		if ctx.Err() != nil || len(h.Faults()) == 0 {
 			continue
 		}
 		judged++

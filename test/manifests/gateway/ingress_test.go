@@ -41,7 +41,7 @@ func TestManifests(t *testing.T) {
 	}
 	blocks := yamlBlock.FindAllStringSubmatch(string(text), -1)
 	if len(blocks) < 4 {
-		t.Fatalf("%d blocks of YAML are found", len(blocks))
+		t.Fatalf("found %d YAML blocks, want at least 4", len(blocks))
 	}
 	server := startServer(t)
 	for i, block := range blocks {
@@ -54,12 +54,12 @@ func TestManifests(t *testing.T) {
 			for document := range strings.SplitSeq(block[1], "\n---\n") {
 				object := &unstructured.Unstructured{}
 				if err := yaml.UnmarshalStrict([]byte(document), &object.Object); err != nil {
-					t.Fatalf("%v\n%s", err, document)
+					t.Fatalf("parsing a manifest: %v\n%s", err, document)
 				}
 				objects = append(objects, object.DeepCopy())
 				object.SetNamespace(namespace.Name)
 				if err := server.Create(t.Context(), object); err != nil {
-					t.Errorf("%s: %v", object.GetKind(), err)
+					t.Errorf("the API server rejected the %s: %v", object.GetKind(), err)
 				}
 			}
 			checkReferences(t, objects)
@@ -100,8 +100,8 @@ func startServer(t *testing.T) client.Client {
 	return client.WithFieldValidation(c, metav1.FieldValidationStrict)
 }
 
-// checkReferences checks that routes refer to a listener for them, and that routes and Ingresses refer to the
-// client Service that the operator creates.
+// checkReferences checks that routes refer to a matching Gateway listener, and that routes and Ingresses refer to the client
+// Service that the operator creates.
 func checkReferences(t *testing.T, objects []*unstructured.Unstructured) {
 	t.Helper()
 	cluster := &v1alpha1.WampCluster{ObjectMeta: metav1.ObjectMeta{Name: "demo"}}
@@ -131,7 +131,7 @@ func checkReferences(t *testing.T, objects []*unstructured.Unstructured) {
 		for _, parent := range parents {
 			listener, ok := listeners[string(parent.Name)+"/"+string(ptr.Deref(parent.SectionName, ""))]
 			if !ok || listener.Protocol != protocol || listener.Hostname != nil && !slices.Contains(hostnames, *listener.Hostname) {
-				t.Errorf("a route for %s and %s refers to the listener %+v", protocol, hostnames, listener)
+				t.Errorf("a route for %s and %s refers to the listener %+v, want one with a matching protocol and hostname", protocol, hostnames, listener)
 			}
 		}
 		for _, b := range backends {
@@ -188,7 +188,8 @@ func as[T any](t *testing.T, object *unstructured.Unstructured) *T {
 // projectcontour.io: https://projectcontour.io/docs/main/config/annotations/
 func checkAnnotations(t *testing.T, annotations map[string]string, path networkingv1.HTTPIngressPath) {
 	t.Helper()
-	duration := regexp.MustCompile(`^[0-9]+[smhd]$`) // of nginx
+	// This pattern matches a duration in nginx's syntax.
+	duration := regexp.MustCompile(`^[0-9]+[smhd]$`)
 	for name, value := range annotations {
 		ok := false
 		switch name {

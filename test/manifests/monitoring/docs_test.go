@@ -17,7 +17,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite docs/metrics.md")
 
-// helpOf matches the name, help and labels in the text of a Desc, which has no other way to read them.
+// helpOf extracts the name, help text and labels from the string form of a prometheus.Desc, which has no accessors for them.
 var helpOf = regexp.MustCompile(`fqName: "([^"]+)", help: "((?:[^"\\]|\\.)*)".*variableLabels: \{([^}]*)\}`)
 
 // docs/metrics.md lists every metric and every alert, with their own texts. To rewrite it:
@@ -90,7 +90,7 @@ func describeOperator(descriptions chan<- *prometheus.Desc) {
 	operator.Readiness{}.Describe(descriptions)
 }
 
-// rows returns a row of a table for each metric of this project that describe sends.
+// rows returns a Markdown table row for each wamp_ metric that describe sends.
 func rows(t *testing.T, describe func(chan<- *prometheus.Desc)) string {
 	t.Helper()
 	descriptions := make(chan *prometheus.Desc)
@@ -99,10 +99,11 @@ func rows(t *testing.T, describe func(chan<- *prometheus.Desc)) string {
 	for d := range descriptions {
 		m := helpOf.FindStringSubmatch(d.String())
 		if m == nil {
-			t.Fatalf("description %s", d)
+			t.Fatalf("cannot parse the metric description %s", d)
 		}
 		if !strings.HasPrefix(m[1], "wamp_") {
-			continue // of Go and of the process
+			// Skip the standard Go runtime and process metrics.
+			continue
 		}
 		var names []string
 		for name := range strings.SplitSeq(m[3], ",") {
@@ -127,7 +128,7 @@ func filled(text string) string {
 	})
 }
 
-// cell returns a text as one cell of a table.
+// cell escapes text for a cell of a Markdown table.
 func cell(text string) string {
 	return strings.NewReplacer("|", `\|`, "\n", " ", "<", "&lt;").Replace(text)
 }

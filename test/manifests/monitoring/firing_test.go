@@ -144,9 +144,9 @@ var faults = map[string]string{
 		`wamp_router_authentications_total{` + where + `, realm="r", method="ticket", result="ok"} 0+1x60`,
 }
 
-// others maps an alert to a second fault that must make it fire. The map calm has series for which an alert must not fire.
+// others maps an alert to a second, different fault that must also make it fire.
 var others = map[string]string{
-	// There are no pods to read metrics of.
+	// Only the operator's metrics show this outage, because there are no router pods to scrape.
 	"WampClusterDown": `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 3x60`,
 	// The routers evaluate their calls themselves, and report these conditions as problems.
 	"WampProcedureHasNoCallee": problem("CallsUnserved"),
@@ -161,7 +161,7 @@ var others = map[string]string{
 	"WampWebhookDropsEvents": `wamp_router_webhook_events_total{` + webhook + `, outcome="expired"} 0x20 1x39`,
 }
 
-// ofOldRouters are the alerts whose entry in faults is for routers without wamp_router_problems.
+// ofOldRouters lists the alerts whose entry in faults imitates older routers, which lack the metric wamp_router_problems.
 var ofOldRouters = []string{"WampProcedureHasNoCallee", "WampProcedureFails", "WampProcedureSlow"}
 
 // problem returns the series of a router that reports a problem for an hour.
@@ -170,9 +170,9 @@ func problem(reason string) string {
 }
 
 var calm = map[string]string{
-	// An autoscaler may have stopped the workers of a pool.
+	// A pool without callees must not raise this alert, because an autoscaler may have scaled it to zero.
 	"WampOnlyCalleeMissing": `wamp_router_callee_missing{` + procedure + `, invoke="roundrobin"} 1x60`,
-	// One burst, and short waits.
+	// A single burst of refusals with short waits is not an overload.
 	"WampProcedureOverloaded": `wamp_router_procedure_calls_total{` + procedure + `, outcome="ok"} 0+100x60` + "\n  " +
 		`wamp_router_procedure_queue_refusals_total{` + procedure + `} 0x20 500x39` + "\n  " + `wamp_router_procedure_backlog_age_seconds{` + procedure + `} 0.2x60`,
 	"WampJobFallsBehind": `wamp_router_job_history_usage_ratio{` + procedure + `, topic="t"} 0.4x60`,
@@ -181,7 +181,8 @@ var calm = map[string]string{
 	"WampClusterDown":          `wamp_operator_cluster_condition{` + where + `, type="Available"} 0x60` + "\n  " + `wamp_operator_cluster_routers{` + where + `, state="wanted"} 0x60`,
 }
 
-// unreachable has routers that Prometheus cannot scrape. On Kubernetes, the operator knows whether they are down.
+// unreachable holds the test cases with routers that Prometheus cannot scrape. On Kubernetes a failed scrape alone must not
+// fire the alert, because the operator reports whether routers are down.
 var unreachable = map[string][]struct {
 	series string
 	fires  bool
@@ -206,7 +207,7 @@ func TestAlertsFire(t *testing.T) {
 	read(t, "../../../charts/wamp-operator/files/alerts.yaml", &rules)
 	fresh := scrapeFreshRouters(t)
 	healthy := map[string]storage.Queryable{
-		"an hour as it should be":     load(t, good),
+		"a healthy hour":              load(t, good),
 		"a rolling update":            load(t, rollout),
 		"churn, scraped every 30 s":   load(t, churn(t, fresh, 30*time.Second)),
 		"churn, scraped every minute": load(t, churn(t, fresh, time.Minute)),
@@ -221,11 +222,11 @@ func TestAlertsFire(t *testing.T) {
 					t.Fatal(err)
 				}
 				if faults[rule.Alert] == "" {
-					t.Fatal("no series say when it has to fire")
+					t.Fatal("the alert has no test series in faults")
 				}
 				for _, fault := range []string{faults[rule.Alert], others[rule.Alert]} {
 					if fault != "" && !fires(t, "load 1m\n  "+fault+"\n", rule.Expr, hold) {
-						t.Errorf("it does not fire for\n%s", fault)
+						t.Errorf("the alert does not fire for\n%s", fault)
 					}
 				}
 				checkAtFreshRouter(t, fresh[0], rule.Alert, rule.Expr, hold)
@@ -235,11 +236,11 @@ func TestAlertsFire(t *testing.T) {
 					}
 				}
 				if series := calm[rule.Alert]; series != "" && fires(t, "load 1m\n  "+series+"\n", rule.Expr, hold) {
-					t.Errorf("it fires for\n%s", series)
+					t.Errorf("the alert fires for\n%s", series)
 				}
 				for name, series := range healthy {
 					if firesIn(t, series, rule.Expr, hold) {
-						t.Errorf("it fires for %s", name)
+						t.Errorf("the alert fires for %s", name)
 					}
 				}
 			})
@@ -261,12 +262,12 @@ func checkAtFreshRouter(t *testing.T, fresh []timeSeries, alert, expression stri
 	}
 	for _, fault := range tried {
 		if strings.Contains(fault, "wamp_router_") && !fires(t, atFreshRouter(t, fresh, fault), expression, hold) {
-			t.Errorf("at a fresh router, it does not fire for\n%s", fault)
+			t.Errorf("at a fresh router, the alert does not fire for\n%s", fault)
 		}
 	}
 }
 
-// load returns a storage with the series of a load command.
+// load returns a Prometheus storage that holds the series of a promqltest "load" command.
 func load(t *testing.T, series string) storage.Queryable {
 	t.Helper()
 	loaded := promqltest.LoadedStorage(t, series)

@@ -42,14 +42,15 @@ func exposed(t *testing.T) map[string][]string {
 		for d := range descriptions {
 			m := description.FindStringSubmatch(d.String())
 			if m == nil {
-				t.Fatalf("description %s", d)
+				t.Fatalf("cannot parse the metric description %s", d)
 			}
 			var names []string
 			for name := range strings.SplitSeq(m[2], ",") {
 				names = append(names, strings.TrimSpace(strings.TrimPrefix(name, "c(")))
 			}
 			known[m[1]] = names
-			known[m[1]+"_bucket"] = append([]string{"le"}, names...) // when it is a histogram
+			// Assume that any metric may be a histogram, since a Desc does not reveal its type.
+			known[m[1]+"_bucket"] = append([]string{"le"}, names...)
 		}
 	}
 	return known
@@ -62,7 +63,7 @@ func check(t *testing.T, where, expression string, known map[string][]string) {
 	expression = strings.NewReplacer("$__rate_interval", "5m", "$namespace", ".*", "$cluster", ".*", "$procedure", ".*").Replace(expression)
 	parsed, err := parser.ParseExpr(expression)
 	if err != nil {
-		t.Errorf("%s: %v in\n%s", where, err, expression)
+		t.Errorf("%s: cannot parse the query: %v\n%s", where, err, expression)
 		return
 	}
 	allowed := slices.Clone(target)
@@ -72,7 +73,7 @@ func check(t *testing.T, where, expression string, known map[string][]string) {
 		case *parser.VectorSelector:
 			names, there := known[n.Name]
 			if !there {
-				t.Errorf("%s: nothing has the metric %q", where, n.Name)
+				t.Errorf("%s: neither the routers nor the operator export the metric %q", where, n.Name)
 			}
 			allowed = append(allowed, names...)
 			for _, m := range n.LabelMatchers {
@@ -113,11 +114,11 @@ func TestAlerts(t *testing.T) {
 		for _, rule := range group.Rules {
 			check(t, rule.Alert, rule.Expr, known)
 			if seen[rule.Alert] || rule.Alert == "" {
-				t.Errorf("two alerts %q", rule.Alert)
+				t.Errorf("the alert name %q is empty or not unique", rule.Alert)
 			}
 			seen[rule.Alert] = true
 			if rule.For == "" || !slices.Contains([]string{"critical", "warning"}, rule.Labels["severity"]) {
-				t.Errorf("%s: for %q, severity %q", rule.Alert, rule.For, rule.Labels["severity"])
+				t.Errorf("%s: for %q, severity %q; want a duration, and the severity critical or warning", rule.Alert, rule.For, rule.Labels["severity"])
 			}
 			for _, about := range []string{"summary", "description", "runbook"} {
 				if rule.Annotations[about] == "" {
@@ -215,12 +216,12 @@ func TestNothingForgotten(t *testing.T) {
 		asked.Write(data)
 	}
 	leftOut := []string{
-		"wamp_operator_events_left_out_total", // a Kubernetes event reports this too
-		"wamp_router_limit",                   // what is configured
-		"wamp_router_procedure_calls_unmet",   // for autoscalers; the refusals are shown
-		"wamp_router_retained_events",         // their memory is shown
-		"wamp_router_history_events",          // likewise
-		"wamp_router_sessions_refused_total",  // rare, and in the log with the name
+		"wamp_operator_events_left_out_total", // A Kubernetes event reports the same condition.
+		"wamp_router_limit",                   // This metric only repeats the configuration.
+		"wamp_router_procedure_calls_unmet",   // This metric is for autoscalers. The dashboard shows the refusals.
+		"wamp_router_retained_events",         // The dashboard shows the memory of retained events instead.
+		"wamp_router_history_events",          // The dashboard shows the memory of the history instead.
+		"wamp_router_sessions_refused_total",  // These refusals are rare, and the log has their details.
 	}
 	for name := range exposed(t) {
 		own := strings.HasPrefix(name, "wamp_") && !strings.HasSuffix(name, "_bucket")

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// The query that docs/autoscaling.md has for Prometheus Adapter adds up what all routers report of one
-// procedure.
+// The Prometheus Adapter query in docs/autoscaling.md sums one procedure's running, waiting and unmet calls over all routers.
 func TestScalingQuery(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/autoscaling.md")
 	if err != nil {

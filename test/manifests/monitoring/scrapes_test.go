@@ -18,7 +18,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router"
 )
 
-// timeSeries is one line of a load command.
+// timeSeries is one series in a promqltest "load" command.
 type timeSeries struct {
 	labels labels.Labels
 	values []parser.SequenceValue
@@ -34,12 +34,12 @@ func (s timeSeries) countsSuccesses() bool {
 	return s.labels.Get("result") == "ok" || s.labels.Get("outcome") == "ok"
 }
 
-// parseSeries parses a line. A series of a router without a pod gets the target labels of the given one.
+// parseSeries parses one series in promtool's notation. If a router metric has no pod label, it adds the target labels for pod.
 func parseSeries(t *testing.T, line, pod string) timeSeries {
 	t.Helper()
 	parsed, values, err := parser.ParseSeriesDesc(strings.TrimSpace(line))
 	if err != nil {
-		t.Fatalf("%s: %v", line, err)
+		t.Fatalf("parsing the series %s: %v", line, err)
 	}
 	s := timeSeries{parsed, values}
 	if strings.HasPrefix(s.name(), "wamp_router_") && !parsed.Has("pod") {
@@ -96,13 +96,14 @@ func metricsPage(t *testing.T, r *router.Router) string {
 	defer response.Body.Close()
 	page, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
-		t.Fatalf("%s: %v", response.Status, err)
+		t.Fatalf("GET /metrics returned %s (read error: %v), want 200 OK", response.Status, err)
 	}
 	return string(page)
 }
 
-// atFreshRouter returns an hour in which a fault begins after ten minutes, at a router where nothing ever succeeds. A
-// series that the fresh router lacks is absent until then, and a counter until it is above 0.
+// atFreshRouter returns an hour of series in which a fault begins after ten minutes, at a router where nothing has ever
+// succeeded. A series that a fresh router does not export is absent until the fault begins, or for a counter until it
+// exceeds 0.
 func atFreshRouter(t *testing.T, fresh []timeSeries, fault string) string {
 	t.Helper()
 	const before = 10
@@ -145,7 +146,7 @@ wamp_router_authentications_total{realm="other", method="other", result="denied"
 wamp_router_connections_dropped_total{reason="silence"} 10
 wamp_router_webhook_events_total{realm="r", webhook="w", outcome="delivered"} 100`
 
-// fleets is the number of realms in which up to 30 callees come and go. Each is a further chance of a false alert.
+// fleets is the number of simulated realms in which up to 30 callees come and go. More realms make a false alert more likely to show.
 const fleets = 20
 
 // churn returns an hour of a healthy cluster whose clients come and go. Its routers are scraped in turn, so no two of

@@ -31,13 +31,13 @@ var scheme = func() *runtime.Scheme {
 	return s
 }()
 
-// decode refuses fields that Kubernetes 1.31 does not know.
+// decode parses a manifest, and fails the test if it has a field that Kubernetes 1.31 does not know.
 func decode(t *testing.T, document []byte) runtime.Object {
 	t.Helper()
 	serializer := json.NewSerializerWithOptions(json.DefaultMetaFactory, scheme, scheme, json.SerializerOptions{Yaml: true, Strict: true})
 	object, kind, err := serializer.Decode(document, nil, nil)
 	if err != nil {
-		t.Errorf("%v: %v\n%.400s", kind, err, document)
+		t.Errorf("decoding a %v: %v\n%.400s", kind, err, document)
 	}
 	return object
 }
@@ -67,7 +67,7 @@ func documents(t *testing.T, data []byte, visit func([]byte)) {
 func TestDefinitions(t *testing.T) {
 	files, err := filepath.Glob("../../../config/crd/wamp-operator.io_*.yaml")
 	if err != nil || len(files) != 4 {
-		t.Fatalf("%v, %v", files, err)
+		t.Fatalf("found the CRD files %v (error: %v), want 4", files, err)
 	}
 	for _, file := range files {
 		data, err := os.ReadFile(file)
@@ -87,7 +87,7 @@ func TestDefinitions(t *testing.T) {
 		}
 		crd.Status.StoredVersions = []string{"v1alpha1"}
 		for _, problem := range validation.ValidateCustomResourceDefinition(context.Background(), crd) {
-			t.Errorf("%s: %v", filepath.Base(file), problem)
+			t.Errorf("Kubernetes 1.31 rejects %s: %v", filepath.Base(file), problem)
 		}
 	}
 }
@@ -105,7 +105,7 @@ func TestChart(t *testing.T) {
 	}
 	documents(t, rendered, func(document []byte) { decode(t, document) })
 	if out, err := exec.Command(helm, "template", "wamp-operator", "../../../charts/wamp-operator", "--kube-version", "1.30.9").CombinedOutput(); err == nil {
-		t.Errorf("helm installs it on 1.30: %.200s", out)
+		t.Errorf("the chart renders for Kubernetes 1.30, want an error: %.200s", out)
 	}
 }
 

@@ -25,7 +25,7 @@ var suitePatterns = []string{
 	"router/internal/conformance/*", "router/internal/testing/conformance/*",
 }
 
-// quickSuites need nothing but Go, and end within a minute together.
+// quickSuites lists the suites that need only Go, and together take less than a minute.
 var quickSuites = []string{"wamp", "wamp-router", "failover", "goclient"}
 
 func TestMain(m *testing.M) {

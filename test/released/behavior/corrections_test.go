@@ -11,7 +11,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
-// correction is a test of a release that demands a wrong result. test may name a subtest, or a file that no longer compiles.
+// correction names a released test that is skipped because it expects behavior that has since been corrected. test may also
+// name a subtest, or a file that no longer compiles.
 type correction struct{ suite, test string }
 
 func (c correction) isFile() bool { return strings.HasSuffix(c.test, "_test.go") }
@@ -29,7 +30,7 @@ func unlisted(corrections []correction, suite string, leftOut map[string]string)
 
 func correctionsFile(r previous.Release) string { return filepath.Join("testdata", "v"+r.Tag+".txt") }
 
-// correctionLine has the suite, the test, and the result that was corrected, or the suite, the file and why it is left out.
+// correctionLine matches a line of a corrections file: "SUITE TEST: The wrong result." or "SUITE FILE: Why it is left out."
 var correctionLine = regexp.MustCompile(`^(\S+) (Test\S+|\w+_test\.go): \S.*\.$`)
 
 func readCorrections(t *testing.T, r previous.Release) (all []correction) {

@@ -1,4 +1,4 @@
-// Package behavior runs the black-box tests of each release against the programs of this source. It has only tests.
+// Package behavior runs the black-box tests of each release against the programs of the current source. It has only tests.
 //
 // A change can rewrite the test that would have noticed it. The tests of a release come from git, so they stay as they
 // were. They run in a temporary tree that has the product and the client packages of this source, and the release's
@@ -9,7 +9,7 @@
 // A test may fail only if it demands a wrong result. testdata has a file for each release that lists those tests, which
 // are skipped, with the result that was corrected.
 //
-// The gate runs a quick part of the previous release's tests, and LEVEL=long all tests of all releases. To repeat a failure:
+// LEVEL=gate runs a quick part of the previous release's tests, and LEVEL=long all tests of all releases. To repeat a failure:
 //
 //	make test-released LEVEL=long PKG=./test/released/behavior RUN=TestReleases/v0.5.0/failover TESTFLAGS=-behavior.tests=TestName
 //

@@ -10,7 +10,7 @@ import (
 
 // renamedIdentifiers maps the private Go names that a release's tests use to their current names.
 var renamedIdentifiers = map[string]string{
-	// internal/view
+	// These names belong to internal/view.
 	"AnsweringFor":     "RecentAnswerWindow",
 	"Beginning":        "FirstPageCursor",
 	"HistoryShare":     "HistoryFraction",
@@ -28,20 +28,20 @@ var renamedIdentifiers = map[string]string{
 	"Vacancies":        "MissingCallees",
 	"VacancyNotices":   "MissingCalleeNotices",
 
-	// router/internal/base
+	// These names belong to the packages in router/internal/base.
 	"AbleKey":     "SupportsMovesKey",
 	"HasURI":      "IsRefusalURI",
 	"Mark":        "NotExecutedKey",
 	"SucceedsKey": "ReplacedSessionKey",
 
-	// cmd/wamp
+	// This name belongs to cmd/wamp.
 	"pageSource": "webUISource",
 
-	// cmd/internal
+	// These names belong to the packages in cmd/internal.
 	"Place": "Target",
 	"Some":  "Commands",
 
-	// cmd/kubectl-wamp
+	// These names belong to cmd/kubectl-wamp.
 	"at":         "target",
 	"door":       "realmAccess",
 	"ending":     "errorTextAndCode",
@@ -52,7 +52,7 @@ var renamedIdentifiers = map[string]string{
 	"object":     "addObject",
 	"session":    "kubeSession",
 
-	// cmd/wamp-router
+	// These names belong to cmd/wamp-router.
 	"awaitBlock":      "awaitDeadlock",
 	"blockCheck":      "watchdogInterval",
 	"hangingCalls":    "hangingCallNotes",
@@ -62,7 +62,7 @@ var renamedIdentifiers = map[string]string{
 	"sayQueueMissing": "noteQueueMissing",
 }
 
-// renamedInStrings maps the private names that tests of a release quote, to find fields by reflection.
+// renamedInStrings updates the private names that released tests spell in string literals, to find fields by reflection.
 var renamedInStrings = strings.NewReplacer(
 	`"control.Machine.partings"`, `"control.Machine.disconnections"`,
 	`"control.observed.`, `"control.activeHistory.`,
@@ -77,7 +77,7 @@ var (
 // mapNames applies renamedIdentifiers at the positions of the compiler's errors, and reports whether a file has changed.
 // Other occurrences stay, because tests use words such as "session" for their own variables too.
 func (s *suite) mapNames(t *testing.T, compilerOutput string) (changed bool) {
-	// The errors are sorted by position, and a replacement shifts the later columns of its line.
+	// Process the errors from last to first, because a replacement shifts the later columns of its line.
 	for _, found := range slices.Backward(unknownName.FindAllStringSubmatch(compilerOutput, -1)) {
 		file := found[1]
 		line, err := strconv.Atoi(found[2])
@@ -110,6 +110,6 @@ func TestOnlyUnknownNamesAreMapped(t *testing.T) {
 	}
 	const want = "package a\nfunc f(at int, d realmAccess) int { return realmAccess{target: at}.target + d.target }\n"
 	if got := string(read(t, dir, "a_test.go")); got != want {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("the rewritten test file = %q, want %q", got, want)
 	}
 }

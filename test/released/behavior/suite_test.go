@@ -23,7 +23,7 @@ type suite struct {
 	leftOut map[string]string
 }
 
-// compileError matches the test file of the compiled folder that a line of the compiler is about.
+// compileError matches a compiler error in one of the suite's test files, and captures the file name.
 var compileError = regexp.MustCompile(`(?m)^\s*(?:\./)?(\w+_test\.go):\d+:.*`)
 
 // brokenPackage matches the line before the compiler's errors in an imported internal package.
@@ -56,7 +56,8 @@ func compile(t *testing.T, dir string) *suite {
 			return s
 		}
 		if bytes.Contains(out, []byte("existing contents have changed since last read")) {
-			continue // a parallel suite of the same module has updated go.mod first
+			// A parallel suite has just modified the shared go.mod, so try again.
+			continue
 		}
 		if s.mapNames(t, string(out)) {
 			continue
@@ -74,7 +75,7 @@ func compile(t *testing.T, dir string) *suite {
 	}
 }
 
-// link builds the program of the compiled tests.
+// link builds the suite's test binary.
 func (s *suite) link(t *testing.T) {
 	out, err := s.command(t, "go", "test", "-c", "-vet=off", "-mod=mod", "-ldflags=-s -w", "-o", s.program).CombinedOutput()
 	if err != nil {
@@ -98,8 +99,8 @@ func (s *suite) command(t *testing.T, name string, args ...string) *exec.Cmd {
 // wholeSuite is the name under which a failure outside of any test is reported, such as a leaked goroutine.
 const wholeSuite = "The suite"
 
-// failures runs tests, and returns the output of those that fail twice. The second run has only the failed tests, because a released
-// test that needs an idle machine can no longer be fixed.
+// failures runs the tests, reruns those that failed, and returns the output of those that fail both times. The rerun is
+// necessary because a released test that is flaky on a busy machine can no longer be fixed.
 func (s *suite) failures(t *testing.T, run, skip string) map[string]string {
 	s.link(t)
 	failed := s.run(t, run, skip)
@@ -155,7 +156,7 @@ func readResults(t *testing.T, events []byte) (failed map[string]string, passed 
 	for test := range failed {
 		failed[test] = excerpt(output[test])
 	}
-	// A crash keeps other tests from running.
+	// Report a crash as a failure of the whole suite, because it keeps the remaining tests from running.
 	if crashed || suiteFailed && len(failed) == 0 {
 		failed[wholeSuite] = excerpt(output[""]) + panicIn(output)
 	}
@@ -183,7 +184,8 @@ func panicIn(output map[string]string) string {
 }
 
 func TestSuiteReportsWhatIsNotListed(t *testing.T) {
-	testrun.Need(t, testrun.Gate) // go tool test2json compiles the runtime again
+	// This test is too slow for LEVEL=short, because go tool test2json recompiles the runtime.
+	testrun.Need(t, testrun.Gate)
 	dir := t.TempDir()
 	const header = "package a\nimport \"testing\"\n"
 	for file, content := range map[string]string{
@@ -202,10 +204,10 @@ func TestFails(t *testing.T) {
 	s := compile(t, dir)
 	files := unlisted(corrections, "a", s.leftOut)
 	if len(files) != 1 || !strings.Contains(files["dependent_test.go"], "undefined: helper") {
-		t.Errorf("the unlisted files are %q", files)
+		t.Errorf("unlisted() = %q, want only dependent_test.go with its compiler error", files)
 	}
 	failed := s.failures(t, "", skipped(corrections, "a"))
 	if len(failed) != 1 || !strings.Contains(failed["TestFails/other"], "the cause") {
-		t.Errorf("got %q", failed)
+		t.Errorf("failures() = %q, want only TestFails/other with its output", failed)
 	}
 }

@@ -31,25 +31,26 @@ var renamed = map[string]string{
 	"router/internal/base/namehash": "router/cluster/internal/namehash",
 }
 
-// movedSuites maps a release's suite to the folder from which it can import a renamed internal package.
+// movedSuites maps a released suite to the directory that it must move to, in order to import an internal package that has moved.
 var movedSuites = map[string]string{"router/internal/testing/conformance/names": "router/cluster/internal/namehash/names"}
 
-// readAsText are packages that the product no longer has, and in whose source a test looks for URIs.
+// readAsText lists removed packages whose source files a released test searches for URIs.
 var readAsText = []string{"router/internal/base/handover"}
 
-// npmFolders have the client libraries that make installs in the repository.
+// npmFolders lists the directories in which make installs node_modules.
 var npmFolders = []string{
 	"clients", "test/interop/autobahn", "test/interop/autobahn17", "test/interop/wampy",
 	"test/contract/oldest", "test/contract/node20", "test/contract/typescript7", "test/contract/quicktype", "test/contract/express",
 }
 
-// tree is the product of this source with the tests of a release. Its other paths are relative, with slashes.
+// tree is a temporary checkout that combines the current product code with a release's tests. Except for root and release,
+// its paths are relative and slash-separated.
 type tree struct {
 	root, release string
 	suites        []string
 	// packages are the folders of the product that have Go files.
 	packages []string
-	// imports has the folder in root for each internal package that a file of the release imports.
+	// imports maps each internal package that the release's files import to its directory in root.
 	imports map[string]string
 }
 
@@ -79,14 +80,14 @@ func newTree(t *testing.T, r previous.Release) *tree {
 		}
 	}
 	x.linkLibraries(t)
-	// Each module needs the checksums of both sources, since it may import what only one of them does.
+	// Merge the go.sum files of the current source and the release, because the tree may import dependencies of either.
 	sums := slices.Concat(read(t, x.root, "go.sum"), read(t, x.release, "go.sum"), read(t, x.release, "test/go.sum"))
 	write(t, x.root, "go.sum", sums, 0o644)
 	write(t, x.root, "test/go.sum", sums, 0o644)
 	return x
 }
 
-// addProduct copies the files of this source, without its tests.
+// addProduct copies the current source into the tree, without its tests.
 func (x *tree) addProduct(t *testing.T) {
 	source, files := productFiles(t)
 	for _, file := range files {
@@ -177,7 +178,8 @@ func (x *tree) addGoFile(t *testing.T, file string) {
 	write(t, x.root, file, []byte(renamedInStrings.Replace(content)), 0o644)
 }
 
-// resolve returns where an internal package of the release is in the tree. One that the product no longer has is added.
+// resolve returns the directory in the tree for one of the release's internal packages. It copies test support and removed
+// packages from the release.
 func (x *tree) resolve(t *testing.T, dir string) string {
 	if known, ok := x.imports[dir]; ok {
 		return known
@@ -218,7 +220,7 @@ func TestMovedTo(t *testing.T) {
 		"internal/twice":            "",
 	} {
 		if got, found := movedTo(dir, packages); got != want || found != (want != "") {
-			t.Errorf("%s: got %q, want %q", dir, got, want)
+			t.Errorf("movedTo(%s) = %q, want %q", dir, got, want)
 		}
 	}
 }
@@ -228,13 +230,14 @@ func (x *tree) linkLibraries(t *testing.T) {
 		installed, err := filepath.Abs(filepath.Join(repository, dir, "node_modules"))
 		must(t, err)
 		err = os.Symlink(installed, filepath.Join(x.root, dir, "node_modules"))
-		if !errors.Is(err, fs.ErrNotExist) { // the release has no such folder
+		// ErrNotExist is expected if the release does not have this directory.
+		if !errors.Is(err, fs.ErrNotExist) {
 			must(t, err)
 		}
 	}
 }
 
-// hasTest reports whether the release has the function of a listed test, or a listed file.
+// hasTest reports whether the release contains the test function or the file that a correction names.
 func (x *tree) hasTest(t *testing.T, c correction) bool {
 	at := slices.IndexFunc(x.suites, func(dir string) bool { return path.Base(dir) == c.suite })
 	function, _, _ := strings.Cut(c.test, "/")
@@ -243,7 +246,7 @@ func (x *tree) hasTest(t *testing.T, c correction) bool {
 	})
 }
 
-// filesBelow returns the regular files in a folder and below it, or the file of that name.
+// filesBelow returns the regular files in the directory name, recursively. If name is a file, it returns only that file.
 func filesBelow(t *testing.T, root, name string) (files []string) {
 	must(t, fs.WalkDir(os.DirFS(root), name, func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() {

@@ -56,7 +56,7 @@ func TestFrozenPackages(t *testing.T) {
 	})
 }
 
-// namesFile lists the names that frozen packages have gained for other packages of the module.
+// namesFile lists the new exported names that frozen packages may have because another package of the module needs them.
 const namesFile = "exported.txt"
 
 // listedNames returns the names in namesFile.
@@ -125,8 +125,8 @@ func frozenNames(packages []*types.Package) map[string]bool {
 	return names
 }
 
-// isFrozenMember reports whether a field or method counts for the frozen type that has it. One that the type gets,
-// by an alias or by embedding, from a package for users or from another module does not count.
+// isFrozenMember reports whether an exported field or method is declared in a frozen package. A member that comes from a
+// public package or another module, through an alias or embedding, is not.
 func isFrozenMember(member types.Object) bool {
 	if !member.Exported() || member.Pkg() == nil {
 		return false
@@ -194,6 +194,6 @@ func TestNewNamesAreFound(t *testing.T) {
 		"router/dealer.S.Method", "router/dealer.S.Promoted", "router/other.New",
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("newNames() = %q, want %q", got, want)
 	}
 }

@@ -19,7 +19,7 @@ var (
 
 const recordFile = "packages.apidiff.gz"
 
-// current is the result of currentSource. The tests that use it do not run in parallel, and do not change it.
+// current caches the result of currentSource. It needs no lock, because its tests run sequentially and only read it.
 var current []*types.Package
 
 // currentSource returns the packages of this source. It loads them once, since that takes seconds.
@@ -43,7 +43,7 @@ func TestInterfaces(t *testing.T) {
 	for _, release := range releases {
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			for _, change := range breaks(readRecord(t, filepath.Join(release, recordFile)), now) {
-				t.Error(change)
+				t.Errorf("incompatible API change: %s", change)
 			}
 		})
 	}
@@ -66,7 +66,7 @@ func breaks(released, now []*types.Package) []string {
 	return slices.Compact(found)
 }
 
-// loadCode returns the importable packages of a module that has the given code, by the paths of its packages.
+// loadCode creates a temporary module from a map of package paths to source code, and returns its importable packages.
 func loadCode(t *testing.T, packages map[string]string) []*types.Package {
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module "+module+"\ngo 1.26\n"), 0o600))
@@ -88,7 +88,7 @@ func TestMoveOfInternalPackageIsNoBreak(t *testing.T) {
 	})
 	want := []string{"a.Other: changed from func(internal/b.T) to func(*internal/b.T)"}
 	if got := breaks(released, now); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("breaks() = %q, want %q", got, want)
 	}
 }
 
@@ -104,6 +104,6 @@ func TestBreaksAreFound(t *testing.T) {
 	}))
 	want := []string{"a.F: changed from func(int) to func(string)", "a.Gone: removed", "a.I.N: added", "m.T.Gone: removed", "package b: removed"}
 	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+		t.Errorf("breaks() = %q, want %q", got, want)
 	}
 }

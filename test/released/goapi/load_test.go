@@ -48,7 +48,7 @@ func goList(t *testing.T, dir string, args ...string) (all []listedPackage) {
 	return all
 }
 
-// sourceImporter prefers packages that were checked from source.
+// sourceImporter is a types.Importer that returns packages type-checked from source, and falls back to compiled export data.
 type sourceImporter struct {
 	checked  map[string]*types.Package
 	compiled types.Importer
@@ -65,7 +65,8 @@ func (i sourceImporter) Import(path string) (*types.Package, error) {
 // It reads their files itself, so that a change invalidates the cached test result.
 func loadSource(t *testing.T, dir string) (importable []*types.Package) {
 	foreign := func(path string) bool { return !strings.HasPrefix(path, module+"/") }
-	own := goList(t, dir, "-deps", "-json=ImportPath,Name,Dir,GoFiles,Imports", "./...") // dependencies first
+	// With -deps, go list prints each package after its dependencies, which is the order needed for type checking.
+	own := goList(t, dir, "-deps", "-json=ImportPath,Name,Dir,GoFiles,Imports", "./...")
 	own = slices.DeleteFunc(own, func(p listedPackage) bool {
 		return foreign(p.ImportPath) || p.Name == "main" || strings.HasPrefix(p.ImportPath, module+"/cmd/") && internal(p.ImportPath)
 	})

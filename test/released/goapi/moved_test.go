@@ -35,7 +35,8 @@ func findMoves(released, now []*types.Package) (m moves, changes []string) {
 				continue
 			}
 			m[fullName(target.Obj())] = fullName(old)
-			if target.Obj().Pkg().Path() != p.Path() { // apidiff looks inside the others
+			// Compare members only for types that moved to another package. apidiff covers renames within a package.
+			if target.Obj().Pkg().Path() != p.Path() {
 				pairs[old] = alias.Type()
 			}
 		}
@@ -49,7 +50,8 @@ func findMoves(released, now []*types.Package) (m moves, changes []string) {
 				changes = append(changes, fmt.Sprintf("%s.%s: changed from %s to %s", fullName(old), name, was, is))
 			}
 		}
-		if types.IsInterface(old.Type()) { // a further method breaks the implementations
+		// For an interface, an added method is also incompatible, because it breaks existing implementations.
+		if types.IsInterface(old.Type()) {
 			before := m.members(old.Type())
 			for name := range members {
 				if _, ok := before[name]; !ok {
@@ -112,7 +114,7 @@ var renamedPackages = strings.NewReplacer(
 	"/router/internal/oversize.", "/router/internal/sizelimit.",
 )
 
-// undo writes the moved types in text by their released names, and internal packages by their current names.
+// undo normalizes text for comparison: moved types get their released names, and internal packages their current names.
 func (m moves) undo(text string) string {
 	text = renamedPackages.Replace(text)
 	return qualifiedName.ReplaceAllStringFunc(text, func(name string) string {

@@ -16,13 +16,15 @@ type fieldSearch struct {
 	removed []string
 }
 
-// removedInternalFields returns a message for each such field.
+// removedInternalFields returns a message for each removed field of an internal type that programs could reach through the
+// released API.
 func removedInternalFields(released, now []*types.Package) []string {
 	search := fieldSearch{seen: map[[2]*types.Named]bool{}}
 	for _, p := range released {
 		i := slices.IndexFunc(now, func(current *types.Package) bool { return current.Path() == p.Path() })
 		if i < 0 {
-			continue // apidiff reports the package
+			// The whole package was removed, which apidiff already reports.
+			continue
 		}
 		for _, name := range p.Scope().Names() {
 			old := p.Scope().Lookup(name)
@@ -35,7 +37,7 @@ func removedInternalFields(released, now []*types.Package) []string {
 	return search.removed
 }
 
-// follow compares the values that a program can get from a value of each type.
+// follow recursively compares the members, elements and results of a released type with those of the current type.
 func (s *fieldSearch) follow(old, now types.Type) {
 	old = types.Unalias(old)
 	now = types.Unalias(now)
@@ -78,7 +80,7 @@ func (s *fieldSearch) followMembers(old, now types.Type) {
 		if !member.Exported() || isInternal && !isField {
 			continue
 		}
-		// A member of an embedded type can be hidden by another one of its name.
+		// Skip a promoted member that is shadowed by another member with the same name.
 		visible, _, _ := types.LookupFieldOrMethod(old, true, nil, member.Name())
 		if visible != member {
 			continue

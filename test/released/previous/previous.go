@@ -17,15 +17,15 @@ import (
 const (
 	// Commit is the commit of the previous release, from which upgrades are tested.
 	Commit = "4e8ae9a2e49cf645a139c6280eb5113982851d95"
-	// Tag is the tag of its images: the appVersion of its chart.
+	// Tag is the previous release's image tag, which equals its chart's appVersion.
 	Tag = "0.13.0"
 )
 
 // Image holds the reference of one of the previous release's images, and the path of its archive.
 type Image struct{ Ref, Archive string }
 
-// Images builds the images of operator and routers, once for each cache. repo is the root of the
-// repository, with history as far back as Commit.
+// Images builds and caches the previous release's operator and router images. repo is the root of the repository, with
+// history as far back as Commit.
 func Images(ctx context.Context, repo string) (operator, router Image, err error) {
 	const repository = "ghcr.io/wamp-operator"
 	dir, err := latest.made(ctx, repo, "images", func(src, out string) error {
@@ -41,7 +41,7 @@ func Images(ctx context.Context, repo string) (operator, router Image, err error
 	return image("wamp-operator"), image("wamp-router"), nil
 }
 
-// Router builds only the router, and returns the program's path.
+// Router builds the previous release's wamp-router, and returns the binary's path.
 func Router(ctx context.Context, repo string) (string, error) {
 	return latest.Program(ctx, repo, "wamp-router")
 }
@@ -149,7 +149,7 @@ func run(ctx context.Context, dir, name string, args ...string) error {
 	var said strings.Builder
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
-	// With the caller's flags, the dependencies that both releases share come from the build cache.
+	// Keep the caller's GOFLAGS, so that dependencies shared with the current source come from the build cache.
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"))
 	cmd.Stdout, cmd.Stderr = io.Discard, &said
 	if err := cmd.Run(); err != nil {

@@ -12,7 +12,7 @@ type Release struct{ Tag, Commit string }
 
 var latest = Release{Tag: Tag, Commit: Commit}
 
-// Releases are the releases that tests run beside this source, the oldest first. The last one is the previous release.
+// Releases lists the releases that tests compare with the current source, oldest first. The last entry is the previous release.
 var Releases = []Release{
 	{Tag: "0.4.0", Commit: "06eabda155fd0b57900603b86972d54f5fb45e92"},
 	{Tag: "0.5.0", Commit: "7e3660bfb54469075da71a9449b70c29f89a0a7d"},
@@ -38,7 +38,7 @@ func Find(tag string) (Release, error) {
 	return Release{}, fmt.Errorf("%q is not one of the releases %s", tag, strings.Join(tags, ", "))
 }
 
-// Program builds a program of the release's folder cmd, once for each cache, and returns its path.
+// Program builds the release's cmd/NAME unless it is cached, and returns the binary's path.
 func (r Release) Program(ctx context.Context, repo, name string) (string, error) {
 	dir, err := r.made(ctx, repo, name, func(src, out string) error {
 		return run(ctx, src, "go", "build", "-trimpath", "-o", filepath.Join(out, name), "./cmd/"+name)

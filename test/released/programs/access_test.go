@@ -12,7 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// excluding returns a scenario in which a back end publishes with a value in exclude_tenant, and ann of acme subscribes.
+// excluding returns a scenario in which a back end publishes with exclude_tenant set to value, and the user ann of the
+// tenant acme subscribes.
 func excluding(value any) scenario {
 	s := tenantScenario()
 	s.release = "0.8.0"
@@ -58,8 +59,8 @@ func (w *world) retainedOn(topic string) string {
 	return fmt.Sprint(got)
 }
 
-// stateBeside returns a play that retains one public event, one for the subscriber's role, and then the given number for another role.
-// The play returns the retained events that the subscriber gets.
+// stateBeside returns a scenario function that retains one public event, one for the subscriber's role, and then the given
+// number for another role. That function returns the retained events that the subscriber gets.
 func stateBeside(others int) func(*world) string {
 	return func(w *world) string {
 		backend := w.join("backend")
@@ -83,8 +84,9 @@ func TestAccessRetainedStateBesideAQuietAudience(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", outcome: "[own]", play: stateBeside(2)})
 }
 
-// fillRealm retains a configuration, the testaments of some gateways, and readings, up to one more than the realm's limit.
-// It returns the configuration and the first testament.
+// fillRealm returns a scenario function that exceeds the realm's limit of retained events by one, with a configuration, the
+// testaments of some gateways, and readings. Its outcome shows whether the configuration and the first testament are still
+// retained.
 func fillRealm(gateways int) func(*world) string {
 	const limit, perGateway = 10_000, 100
 	return func(w *world) string {

@@ -12,8 +12,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// stopDuringBacklog gives each caller one call that waits for a busy worker, and stops ann's router. It returns the order
-// in which the worker got the calls, and how many failed.
+// stopDuringBacklog gives each caller one call that waits for a busy worker, and stops the first router. It returns the
+// order in which the worker got the calls, and how many failed.
 func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.Client) string {
 	released, release := context.WithCancel(r.ctx)
 	defer release()
@@ -37,7 +37,8 @@ func (r *stoppingRouter) stopDuringBacklog(expectMove bool, callers ...*client.C
 		r.await(func() bool { return len(arrived) > 0 })
 		r.flush(caller)
 		if n+1 < len(callers) && callers[n+1] != caller {
-			time.Sleep(2 * time.Second) // routers compare ages only to within the delay between them
+			// Leave a clear gap between callers, because routers compare the ages of calls only to within their network delay.
+			time.Sleep(2 * time.Second)
 		}
 	}
 	must(r.t, r.process.Signal(syscall.SIGTERM))
@@ -60,8 +61,8 @@ func (r *stoppingRouter) flush(caller *client.Client) {
 	must(r.t, err)
 }
 
-// Queued calls keep their position when their caller moves to another router. The release's router puts them behind other callers'
-// calls. Both runs use the Go client of this source.
+// Queued calls keep their position when their caller moves to another router. The release's router puts them behind other
+// callers' calls. Both runs use the Go client of the current source.
 func TestQueuedCallsKeepTheirPositionInAMove(t *testing.T) {
 	s := scenario{
 		release: "0.8.0", long: true, documents: service("jobs", "roundrobin, concurrency: 1, queue: {timeout: 15s}"),
@@ -70,7 +71,8 @@ func TestQueuedCallsKeepTheirPositionInAMove(t *testing.T) {
 	compareStop(t, s, func(r *stoppingRouter) string { return r.stopDuringBacklog(true, r.ann, r.ann, r.ann, r.app) })
 }
 
-// Without queue, the release keeps a short backlog at the stopping router, so later calls of others do not delay it.
+// Without spec.queue, a short backlog stays ahead of other callers' later calls when its router stops. The release achieves
+// that by keeping the backlog at the stopping router.
 func TestShortBacklogStaysAheadOfLaterCalls(t *testing.T) {
 	s := scenario{release: "0.8.0", long: true, documents: service("jobs", "roundrobin, concurrency: 1"), outcome: "[0 1 2 3] arrived, 0 failed"}
 	compareStop(t, s, func(r *stoppingRouter) string { return r.stopDuringBacklog(!r.released, r.ann, r.ann, r.ann, r.app) })

@@ -34,7 +34,8 @@ spec: {clusterRef: {name: test}, realm: realm1, uri: com.shop.get, invoke: round
 				after := 0
 				w.await(func() bool {
 					for range 5 {
-						_, _ = caller.Call(w.ctx, "com.shop.get") // each one fails
+						// Ignore the error, because every call is meant to fail.
+						_, _ = caller.Call(w.ctx, "com.shop.get")
 						time.Sleep(200 * time.Millisecond)
 					}
 					after = check()
@@ -46,8 +47,8 @@ spec: {clusterRef: {name: test}, realm: realm1, uri: com.shop.get, invoke: round
 	}
 }
 
-// A saved context logs in as admin, and a script sets the variables of another log-in. The release used the variables.
-// Today the context decides, and the command warns.
+// The wamp command does not silently ignore login variables when a saved context has another login. The release uses the
+// variables, whereas the current command uses the context and prints a warning.
 func TestVariablesOfALoginAreNotIgnoredSilently(t *testing.T) {
 	const secret = `
 ---

@@ -21,43 +21,46 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// product holds the programs and client packages that a scenario runs with, from this source or from a release.
+// product holds the programs and client packages that a scenario runs with, from the current source or from a release.
 type product struct {
-	// router and wamp are the paths of the programs.
+	// router and wamp are the paths of the wamp-router and wamp binaries.
 	router, wamp string
 	// source is the absolute path of the folder that has clients/.
 	source string
-	// released is false for this source.
+	// released is true for an earlier release, and false for the current source.
 	released bool
 }
 
-// scenario is an ordinary use of a release.
+// scenario describes an ordinary use of an earlier release, and the outcome that its user observes.
 type scenario struct {
 	// release is the tag of the release that the scenario comes from.
 	release string
-	// documents are served beside an open realm, and realm has further fields of that realm's spec.
+	// documents holds manifests to serve in addition to the default open realm. realm holds additional YAML fields for that
+	// realm's spec.
 	documents, realm string
-	// mixed adds a second router, which is always that of the release.
+	// mixed adds a second router that always runs the earlier release.
 	mixed bool
-	// peers is the number of further routers like the first.
+	// peers is the number of additional routers, which run the same version as the first router.
 	peers int
-	// remedy holds extra realm fields that make this source behave like the release. They are not passed to the release.
+	// remedy holds extra realm fields that make the current source behave like the release. They are not passed to the release.
 	remedy string
-	// remedyDocuments replace documents for this source, if the remedy is not in the realm.
+	// remedyDocuments replaces documents in the run with the current source, if the setting that restores the release's
+	// behavior is not a realm field.
 	remedyDocuments string
-	// long leaves the scenario out of the gate.
+	// long restricts the scenario to LEVEL=long.
 	long bool
 	// play runs the scenario and returns the behavior that a user observes, which must equal outcome.
 	play    func(*world) string
 	outcome string
-	// wrongOutcome is the release's outcome, if this source deliberately corrects it.
+	// wrongOutcome is the release's outcome, if the current source deliberately behaves differently.
 	wrongOutcome string
 }
 
-// releasesWithRemedies have programs that conflict with those of a later release. The list never grows.
+// releasesWithRemedies lists the only releases whose scenarios may need a changed setting, because their behavior conflicts
+// with a later release's. Do not add to this list.
 var releasesWithRemedies = []string{"0.6.0", "0.7.0"}
 
-// compare plays a scenario with this source, and with its release as the control.
+// compare runs a scenario with the current source and, as a control, with the scenario's release. It checks both outcomes.
 func compare(t *testing.T, s scenario) {
 	if s.remedy+s.remedyDocuments != "" && !slices.Contains(releasesWithRemedies, s.release) {
 		t.Fatalf("a program of %s needs a remedy, so the change has to be opt-in", s.release)
@@ -88,7 +91,7 @@ func compare(t *testing.T, s scenario) {
 	})
 }
 
-// productOf returns a release, which is built once for each cache.
+// productOf returns the binaries and client packages of a release, and builds them unless they are cached.
 func productOf(t *testing.T, tag string) product {
 	release, err := previous.Find(tag)
 	must(t, err)

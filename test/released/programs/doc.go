@@ -7,8 +7,9 @@
 //
 // To add a scenario, write a test that calls compare, and put its Python or JavaScript into testdata. That code must
 // use only what the release had. A changed rule gets two scenarios: the program that needs the change, which states the
-// release's result as wrongOutcome, and the program that liked the old behavior. Both releases get the same program and
-// manifest: a program that needs a remedy proves a break. Only scenarios of releases before 0.8.0 have one.
+// release's result as wrongOutcome, and the program that relies on the old behavior. Both releases get the same program and
+// manifest: if it needs a changed setting (scenario.remedy), the change breaks compatibility.
+// Only scenarios of releases before 0.8.0 may set a remedy.
 //
 //	make test-released RUN=Testament
 package programs

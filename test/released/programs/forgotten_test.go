@@ -8,8 +8,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// abandonCall starts a worker that does not support INTERRUPT, and makes a call that times out. The worker stays busy with that call for
-// the duration takes.
+// abandonCall starts a worker that does not support INTERRUPT, and makes a call that times out. The worker stays busy with
+// that call for the given duration.
 func (w *world) abandonCall(takes time.Duration) (worker *program) {
 	worker = w.start("forgetful.js", "worker")
 	if !worker.prints("registered") {
@@ -19,7 +19,7 @@ func (w *world) abandonCall(takes time.Duration) (worker *program) {
 	defer caller.Close()
 	_, err := caller.Call(w.ctx, "com.pool.work", takes.Milliseconds(), client.CallOptions{Timeout: time.Second})
 	if !errors.Is(err, client.ErrTimeout) || !worker.prints("begun") {
-		w.t.Fatalf("the call ended with %v", err)
+		w.t.Fatalf("the call ended with %v, want a timeout after the worker has begun it", err)
 	}
 	return worker
 }
@@ -52,8 +52,8 @@ func TestUnansweredCallInAPoolWithoutATimeout(t *testing.T) {
 	compare(t, scenario{release: "0.8.0", long: true, documents: service("pool", poolWithOnePlace), outcome: "refused", play: callAfterUnansweredCall})
 }
 
-// stopBesideUnansweredCall returns what a worker has done when its router has stopped. The stop begins more than
-// drainTimeout after the call has ended, and would have the time to wait for the work.
+// stopBesideUnansweredCall stops a router while its worker is still busy with a call that timed out more than drainTimeout
+// ago, and returns the worker's output. The remaining work is short enough for the router to wait for it.
 func stopBesideUnansweredCall(w *world) string {
 	worker := w.abandonCall(34 * time.Second)
 	time.Sleep(21 * time.Second)
@@ -62,7 +62,7 @@ func stopBesideUnansweredCall(w *world) string {
 	return worker.output()
 }
 
-// A router does not wait for a call that ended long ago.
+// A stopping router does not wait for the work on a call that timed out long ago.
 func TestUnansweredCallAtAStoppingRouter(t *testing.T) {
 	compare(t, scenario{
 		release: "0.8.0", long: true, documents: service("pool", "roundrobin"),

@@ -8,7 +8,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// resultOf returns a play that starts a program, calls one of its procedures, and returns the result.
+// resultOf returns a scenario function that starts a program, calls one of its procedures, and returns the result.
 func resultOf(file, procedure string) func(*world) string {
 	return func(w *world) string {
 		w.start(file, "worker").awaitReady()
@@ -67,7 +67,8 @@ func TestHandlerPausesAFeedThatTheProgramReads(t *testing.T) {
 		caller := w.join("caller")
 		timeout := patience
 		if w.released {
-			timeout = time.Second // its handler never answers
+			// With the release the handler never answers, so use a short timeout.
+			timeout = time.Second
 		}
 		_, failure := caller.Call(w.ctx, "com.pause", client.CallOptions{Timeout: timeout})
 		var destroyed bool

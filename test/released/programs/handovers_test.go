@@ -27,7 +27,7 @@ func (w *world) joinPatiently(instance string) *client.Client {
 	return c
 }
 
-// startExport returns when the stream has begun at the active instance, and standby has registered too.
+// startExport registers an active instance and the given standby, and returns once a stream is running at the active instance.
 func (w *world) startExport(standby *client.Client) export {
 	finished, finish := context.WithCancel(w.ctx)
 	e := export{active: w.joinPatiently("active"), finish: finish, result: make(chan error, 1)}
@@ -59,7 +59,7 @@ func (w *world) startExport(standby *client.Client) export {
 	return e
 }
 
-// endAfter lets the export go on for some time, and returns what its caller gets.
+// endAfter lets the stream finish after d. It returns "finished", "cut off", or the text of any other error.
 func (e export) endAfter(d time.Duration) string {
 	defer time.AfterFunc(d, e.finish).Stop()
 	err := <-e.result
@@ -72,11 +72,11 @@ func (e export) endAfter(d time.Duration) string {
 	return "finished"
 }
 
-// A stream of this service counts as endless from an age of 18 s.
+// finishWithin6s configures a service whose streams the routers treat as endless once they are 18 s old.
 const finishWithin6s = "first, failover: {finishWithin: 6s}"
 
-// switchBesideOldStream returns a play that requests a switchover during a stream that is old enough to count as endless. The stream
-// then needs the duration left to finish.
+// switchBesideOldStream returns a scenario function that requests a switchover during a stream that is old enough to count
+// as endless. left is how much longer the stream needs to finish.
 func switchBesideOldStream(left time.Duration) func(*world) string {
 	return func(w *world) string {
 		e := w.startExport(w.join("standby"))

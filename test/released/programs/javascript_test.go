@@ -36,7 +36,7 @@ func TestJavaScriptSendsValuesAsJSONDoes(t *testing.T) {
 	})
 }
 
-// The release had no limit. A program that needs more than today's default sets maxBacklog.
+// With maxBacklog raised, a JavaScript service keeps more unhandled events than the default allows. Release 0.5.0 has no such limit.
 func TestJavaScriptKeepsABacklogAboveTheDefaultLimit(t *testing.T) {
 	const pieces = 700
 	compare(t, scenario{release: "0.5.0", outcome: fmt.Sprintf("stored [%d]", pieces), play: func(w *world) string {
@@ -49,7 +49,8 @@ func TestJavaScriptKeepsABacklogAboveTheDefaultLimit(t *testing.T) {
 		piece := strings.Repeat("x", 100_000)
 		for i := range pieces {
 			must(w.t, c.Publish(w.ctx, "com.source.piece", piece, client.PublishOptions{Acknowledge: true}))
-			if i%20 == 0 { // the router must not have to hold the pieces
+			// Make a round trip regularly, so that the events pile up in the client rather than in the router.
+			if i%20 == 0 {
 				_, err := c.Call(w.ctx, "com.import.ping")
 				must(w.t, err)
 			}

@@ -20,7 +20,8 @@ func compareJob(t *testing.T, file string) {
 			first.prints("working")
 			second := w.start(file, "second")
 			second.awaitLog("cannot register")
-			time.Sleep(3 * time.Second) // no event says that a job has not begun
+			// Give the second instance time to start its job wrongly. There is no event to wait for.
+			time.Sleep(3 * time.Second)
 			return "first: " + first.output() + "; second: " + second.output()
 		},
 	})
@@ -40,7 +41,8 @@ func checkWithBacklog(historyLimit int) scenario {
 		for order := range 30 {
 			must(w.t, shop.Publish(w.ctx, "com.orders", order, client.PublishOptions{Acknowledge: true}))
 		}
-		time.Sleep(8 * time.Second) // a job reports its position when it renews its lease of 5 s
+		// Wait for a renewal of the 5 s lease, because that is when a job reports its position.
+		time.Sleep(8 * time.Second)
 		return fmt.Sprint("exit status ", check())
 	}
 	return scenario{
@@ -64,7 +66,8 @@ func TestCheckPassesWithABacklogThatTheHistoryCovers(t *testing.T) {
 
 // Leases keep working for a program that registers a procedure and runs a job for each of many orders.
 func TestJobForEachOfManyOrders(t *testing.T) {
-	const orders = 1030 // more than the 1,024 names that a router remembers
+	// This count exceeds the 1,024 names that a router remembers.
+	const orders = 1030
 	play := func(w *world) string {
 		shop := w.join("shop")
 		register := func(procedure string) *client.Registration {
@@ -81,7 +84,8 @@ func TestJobForEachOfManyOrders(t *testing.T) {
 			held, _ := lease["held"].(bool)
 			return held
 		}
-		register("com.shop.status") // keeps the instance active between orders
+		// This permanent registration keeps the instance active between orders.
+		register("com.shop.status")
 		for order := range orders {
 			procedure := fmt.Sprint("com.shop.order", order)
 			registration := register(procedure)

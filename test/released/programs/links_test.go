@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// statusAfterABreak freezes the second router until its link breaks. It returns the output of status --check once that
-// passes again, and reports whether it did.
+// statusAfterABreak freezes the second router until its link breaks, and then resumes it. It waits for wamp status --check
+// to pass, and returns the last output and whether the check passed.
 func (w *world) statusAfterABreak() (output string, passes bool) {
 	log := filepath.Join(w.dir, "r0.log")
 	w.signal(syscall.SIGSTOP, w.peers...)
@@ -23,7 +23,7 @@ func (w *world) statusAfterABreak() (output string, passes bool) {
 		output, status = w.runWamp(nil, "status", "--check", "--address", w.url(), "--admin", w.replica.Admin+","+w.second.Admin)
 		return status == 0
 	}
-	// The first run that passes may have read the notices before the link was back.
+	// Wait for two passing checks, because the first may have read the notices before the link was restored.
 	w.await(check)
 	passes = w.await(check)
 	return output, passes

@@ -31,11 +31,11 @@ func (c *sizedCluster) offerShop(number int) {
 	})
 }
 
-// manual changes a cluster by the numbered steps of docs/standalone.md, while a caller at each router calls.
+// manual resizes a cluster by following the numbered steps in docs/standalone.md, while a caller at each router keeps calling.
 type manual struct {
 	*sizedCluster
 	page string
-	// stopCalling has a function for each running router.
+	// stopCalling holds, for each running router, the function that stops its caller.
 	stopCalling []func()
 
 	mu       sync.Mutex
@@ -54,7 +54,7 @@ func (m *manual) steps(line string) []string {
 	return steps
 }
 
-// follow takes steps that lead to a size.
+// follow performs the manual's steps for changing the cluster to size routers.
 func (m *manual) follow(steps []string, size int) {
 	for _, step := range steps {
 		switch {
@@ -77,7 +77,8 @@ func (m *manual) follow(steps []string, size int) {
 	}
 }
 
-// callAtLast calls both procedures at the router with the highest number, until stopCalling.
+// callAtLast starts a caller of com.shop.term and com.pool.work at the highest-numbered router, and adds its stop function
+// to stopCalling.
 func (m *manual) callAtLast() {
 	caller := m.joinAt(m.urlOf(len(m.running)-1), "caller")
 	calling, cancel := context.WithCancel(m.ctx)
@@ -138,7 +139,8 @@ func scaleByTheManual(t *testing.T, long bool, old func(number int) bool) {
 		for size := mostRouters - 1; size > 1; size-- {
 			m.follow(remove, size)
 		}
-		slices.Reverse(remove[:2]) // as the page has it for the step from two routers to one
+		// The manual swaps the first two steps when going from two routers to one.
+		slices.Reverse(remove[:2])
 		m.follow(remove, 1)
 		c.awaitCheck()
 		m.stopCalling[0]()
@@ -173,8 +175,8 @@ func TestStatusNamesSurplusRoutersAndStillPasses(t *testing.T) {
 	compare(t, scenario{release: "0.9.0", play: play, outcome: "named: true, logged: true", wrongOutcome: "named: false, logged: false"})
 }
 
-// Routers whose numbers exceed replicas do not count toward a majority. Five routers run with replicas: 3, and the first loses the two
-// others that count. Those two could be a majority on the other side of a split.
+// Routers whose numbers exceed replicas do not count toward a majority. Five routers run with replicas: 3, and router 0
+// loses routers 1 and 2. It must stop serving, because those two could be a majority on the other side of a split.
 func TestRoutersThatAreLeftOutMakeNoMajority(t *testing.T) {
 	play := func(w *world) string {
 		c := newSizedCluster(w, "router-", 3)
@@ -185,7 +187,8 @@ func TestRoutersThatAreLeftOutMakeNoMajority(t *testing.T) {
 			must(w.t, process.Kill())
 		}
 		c.require("both routers are gone", func() bool { return strings.Count(c.logOf(0), "link to router broke") >= 2 })
-		time.Sleep(time.Second) // their last answers no longer back the instance
+		// Wait for the killed routers' last votes for the active instance to expire.
+		time.Sleep(time.Second)
 		_, err := caller.Call(w.ctx, "com.shop.term")
 		return fmt.Sprint("answered: ", err == nil)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// Overlapping calls of a service call back into the same registration, through a callee at the release's router.
+// This scenario switches a service over while its overlapping calls call back into it, through a callee at an older router.
 func TestSwitchoverWithCallbacksThroughAnOlderRouter(t *testing.T) {
 	const (
 		work  = 4 * time.Second

@@ -16,20 +16,21 @@ const ticketAuthenticator = "authenticators: [{methods: [ticket], procedure: com
 // staysFor is how long after SIGTERM a client must not have moved to count as staying.
 const staysFor = 2500 * time.Millisecond
 
-// stoppingRouter is a world whose first router is to stop. The user ann is connected there, and an application at the second one.
+// stoppingRouter is a fixture whose first router the scenario stops. The client ann is connected to that router, and the
+// client app to the second.
 type stoppingRouter struct {
 	*world
 	app, ann *client.Client
 	// first is the id of ann's first session.
 	first uint64
-	// extras has the authextra of each log-in.
+	// extras receives the authextra of each login that the authenticator sees.
 	extras chan map[string]any
-	// finish lets the open call end, and result has its error.
+	// finish lets the callee answer the open call, and result then receives the call's error.
 	finish context.CancelFunc
 	result chan error
 }
 
-// compareStop is compare for a stoppingRouter. The control is 0.7.0 unless the scenario names another.
+// compareStop is like compare for a scenario that uses a stoppingRouter. The release defaults to 0.7.0.
 func compareStop(t *testing.T, s scenario, play func(*stoppingRouter) string) {
 	s.release = cmp.Or(s.release, "0.7.0")
 	s.peers = 1
@@ -69,7 +70,8 @@ func (r *stoppingRouter) stopDuringCall(caller, callee *client.Client, options .
 	must(r.t, r.process.Signal(syscall.SIGTERM))
 }
 
-// whereabouts returns whether ann has "moved" or "stayed". It waits up to patience if a move is expected, and otherwise for staysFor.
+// whereabouts returns "moved" if the client ann gets a new session, and "stayed" otherwise. Unless expectMove is set, it
+// waits only for staysFor.
 func (r *stoppingRouter) whereabouts(expectMove bool) string {
 	hasMoved := func() bool {
 		id := r.ann.Session().ID
@@ -127,7 +129,8 @@ func TestCalleeLooksUpACallerThatHasJustMoved(t *testing.T) {
 	})
 }
 
-// killAfterMove returns what becomes of ann's open call if she is killed after her move.
+// killAfterMove kills the sessions of the user ann after her client has moved to another router, and returns the outcome of
+// her open call.
 func (r *stoppingRouter) killAfterMove(killer *client.Client) string {
 	r.stopDuringCall(r.ann, r.app)
 	r.whereabouts(true)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// outputOf returns a scenario's play that runs a program until it prints "done".
+// outputOf returns a scenario function that runs a program until it prints "done".
 func outputOf(file string, env ...string) func(*world) string {
 	return func(w *world) string {
 		p := w.start(file, "program", env...)

@@ -22,7 +22,7 @@ func (w *world) serveCache(worker *client.Client, answer string) *client.Client 
 	return worker
 }
 
-// keyOwners returns the answer for each of some keys.
+// keyOwners calls uri with each of 200 keys, and returns which worker answered for each key.
 func (w *world) keyOwners(uri string, caller *client.Client) []string {
 	owners := make([]string, 200)
 	for key := range owners {
@@ -33,7 +33,7 @@ func (w *world) keyOwners(uri string, caller *client.Client) []string {
 	return owners
 }
 
-// A cache whose workers have no names reads a key where it has written it, also through the release's router.
+// Even if workers have no instance names, the put and the get of a key reach the same worker, including through an older router.
 func TestKeysOfUnnamedWorkers(t *testing.T) {
 	play := func(w *world) string {
 		for i := range 3 {
@@ -87,7 +87,8 @@ func sharesBesideEjectedWorkers(w *world) string {
 	register("small", func(*client.Invocation) (any, error) { return small.Add(1), nil })
 	caller := w.join("caller")
 	for range calls {
-		_, _ = caller.Call(w.ctx, "com.pool.work") // the first call of each broken worker fails
+		// Ignore the error, because each broken worker fails a call before it is ejected.
+		_, _ = caller.Call(w.ctx, "com.pool.work")
 	}
 	switch {
 	case min(large.Load(), small.Load()) > calls/3:
@@ -115,7 +116,7 @@ func TestRandomSparesASmallWorker(t *testing.T) {
 	})
 }
 
-// callsBesideFailingWorkers returns a play in which two of three workers answer each call with an error.
+// callsBesideFailingWorkers returns a scenario function in which two of three workers answer each call with an error.
 func callsBesideFailingWorkers(uri string) func(*world) string {
 	return func(w *world) string {
 		for _, failure := range []error{nil, &client.Error{URI: uri}, &client.Error{URI: uri}} {

@@ -28,7 +28,8 @@ func TestPythonThreadsBoundHandlersThatMakeCalls(t *testing.T) {
 	compare(t, scenario{release: "0.5.0", outcome: "balance [40]", play: func(w *world) string {
 		c := w.join("caller")
 		_, err := c.Register(w.ctx, "com.fees.get", answers(func(*client.Invocation) (any, error) {
-			time.Sleep(20 * time.Millisecond) // another handler would start meanwhile
+			// Answer slowly, so that a second handler would have time to start if the thread limit allowed it.
+			time.Sleep(20 * time.Millisecond)
 			return 1, nil
 		}))
 		must(w.t, err)

@@ -26,7 +26,8 @@ func (w *world) startShop(instance, accepts string) *client.Client {
 
 func (w *world) callShop(caller *client.Client, times int, argument string) {
 	for range times {
-		_, _ = caller.Call(w.ctx, "com.shop.get", argument) // the scenarios judge what commands report
+		// Ignore the error, because these scenarios check only what the wamp command reports.
+		_, _ = caller.Call(w.ctx, "com.shop.get", argument)
 	}
 }
 
@@ -35,7 +36,7 @@ func (w *world) inspect(args ...string) (output string, status int) {
 	return w.runWamp(nil, append(args, "--address", w.replica.Address, "--admin", w.replica.Admin)...)
 }
 
-// checkAfter returns a play that makes the given number of good calls and 12 rejected ones, and then runs status --check.
+// checkAfter returns a scenario function that makes the given number of good calls and 12 rejected ones, and then runs status --check.
 func checkAfter(good int) func(*world) string {
 	return func(w *world) string {
 		w.startShop("shop", "good")
@@ -46,7 +47,8 @@ func checkAfter(good int) func(*world) string {
 		caller := w.join("caller")
 		w.callShop(caller, good, "good")
 		w.callShop(caller, 12, "bad")
-		time.Sleep(1500 * time.Millisecond) // routers reuse their list of problems for a moment
+		// Wait for the routers' cached list of problems to expire.
+		time.Sleep(1500 * time.Millisecond)
 		_, status := w.inspect("status", "--check")
 		return fmt.Sprint("exit status ", status)
 	}
@@ -60,7 +62,7 @@ func TestCheckFailsAfterAQuickSmokeTest(t *testing.T) {
 	compare(t, scenario{release: "0.7.0", documents: shopWithoutStandby, outcome: "exit status 1", play: checkAfter(0)})
 }
 
-// eventsOfRelease returns a scenario's play that replaces an instance, while a caller goes on with the old argument.
+// eventsOfRelease returns a scenario function that replaces an instance, while a caller goes on with the old argument.
 func eventsOfRelease(accepts string) func(*world) string {
 	return func(w *world) string {
 		caller := w.join("caller")

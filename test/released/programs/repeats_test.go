@@ -11,8 +11,9 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// movedBatch is a caller that announces each of its sessions, and has four calls for a serial worker. Its router stops during
-// the first call, which ends when the new session announces itself.
+// movedBatch is a fixture in which a caller has four calls open to a worker with concurrency 1, and announces each new
+// session with another call. Its router stops during the first call, which ends when the next session's announcement
+// arrives.
 type movedBatch struct {
 	*world
 	arrived atomic.Int32
@@ -20,7 +21,8 @@ type movedBatch struct {
 	announcing atomic.Bool
 }
 
-// compareMovedBatch plays a movedBatch. The worker runs announce for the new session, and work for each call but the first.
+// compareMovedBatch runs a scenario with a movedBatch. The worker runs announce for the new session, and work for each call
+// but the first.
 func compareMovedBatch(t *testing.T, s scenario, announce func(*movedBatch), work func(*movedBatch) error) {
 	s.release = "0.9.0"
 	s.long = true
@@ -77,8 +79,8 @@ func TestStepWaitsForTheBatch(t *testing.T) {
 	compareMovedBatch(t, scenario{outcome: "0 1 2 3"}, announce, func(*movedBatch) error { return nil })
 }
 
-// compareDeclinedCall has a worker with a declared limit that declines a call four times. judge gets the time from the first
-// attempt to the fifth.
+// compareDeclinedCall runs a scenario in which a worker below its concurrency limit declines a call four times. judge turns
+// the time from the first attempt to the fifth into the outcome.
 func compareDeclinedCall(t *testing.T, s scenario, judge func(time.Duration) string) {
 	s.release = "0.9.0"
 	s.long = true

@@ -24,7 +24,8 @@ func TestPlainCallerThatPausesLosesNoCallAtAStop(t *testing.T) {
 				return item, nil
 			}
 			err := w.process.Signal(syscall.SIGTERM)
-			w.await(func() bool { return idle.Session().ID == 0 }) // the router has begun to end its sessions
+			// The idle client's disconnection shows that the router has begun to end its sessions.
+			w.await(func() bool { return idle.Session().ID == 0 })
 			return item, err
 		}))
 		must(w.t, err)
@@ -77,7 +78,8 @@ func TestIdempotentCallSurvivesTheRestartOfItsHTTPService(t *testing.T) {
 			}))
 			defer backend.Close()
 			w.declareHTTPProcedure(backend.URL)
-			caller := w.start(file, "caller") // it retries until the procedure exists
+			// The caller retries until the router has loaded the new procedure.
+			caller := w.start(file, "caller")
 			caller.exitStatus()
 			return caller.output()
 		}}
@@ -99,7 +101,8 @@ func TestCommandWithATransactionHashIsNotRetriedThroughAnOutage(t *testing.T) {
 		}))
 		defer backend.Close()
 		w.declareHTTPProcedure(backend.URL)
-		w.await(func() bool { // until the procedure exists
+		// Repeat the command until the router has loaded the new procedure.
+		w.await(func() bool {
 			w.runWamp(nil, "call", "com.desk.work", "--option", "transaction_hash=order-7", "--address", w.replica.Address)
 			return requests.Load() > 0
 		})

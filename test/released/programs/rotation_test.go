@@ -23,7 +23,8 @@ func registerThroughRestart(w *world, change func(secretFile string)) string {
 	defer log.Close()
 	cmd.Stderr = log
 	must(w.t, cmd.Start())
-	w.t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
+	// The test's context kills the process, so its exit status is irrelevant.
+	w.t.Cleanup(func() { _ = cmd.Wait() })
 	outcome := func() string {
 		caller := w.join("caller")
 		defer caller.Close()

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// answers returns a handler that needs no context.
+// answers adapts a function without a context parameter to a client.Handler.
 func answers(f func(*client.Invocation) (any, error)) client.Handler {
 	return func(_ context.Context, call *client.Invocation) (any, error) { return f(call) }
 }

@@ -16,16 +16,16 @@ import (
 // mostRouters is the largest size of a sizedCluster.
 const mostRouters = 5
 
-// sizedCluster is a cluster with Majority beside the router of a world. Each of its routers has its own documents, and
-// only those run that the scenario starts.
+// sizedCluster is a resizable cluster with partitionPolicy Majority, separate from the fixture's own router. Each router has
+// its own manifest file, and runs only once the scenario starts it.
 type sizedCluster struct {
 	*world
-	// namePrefix is that of peers.yaml. The routers are named router-0 and so on.
+	// namePrefix is the value of namePrefix in peers.yaml. The routers are always named router-0, router-1 and so on.
 	namePrefix string
-	// productOf returns the product of a router.
+	// productOf returns the version that the router with the given number runs.
 	productOf func(number int) product
 	replicas  []routerproc.Replica
-	// running has the processes, by number.
+	// running holds the running routers' processes, indexed by router number.
 	running []*routerproc.Process
 }
 
@@ -50,7 +50,7 @@ func newSizedCluster(w *world, namePrefix string, size int) *sizedCluster {
 	cluster := routerproc.Cluster{Name: "sized", Host: routerproc.PrivateHost(), Replicas: names, Dir: w.dir}
 	cluster.Configure = func(number int, configuration *v1alpha1.RouterConfiguration) {
 		configuration.Documents = []string{c.documentsOf(number)}
-		// A busy machine then breaks no link, which would end a term.
+		// Use the longest link timeout, so that a busy machine does not break a link and thereby end a lease term.
 		configuration.Cluster.LinkTimeout = &metav1.Duration{Duration: v1alpha1.MaxLinkTimeout}
 	}
 	var err error
@@ -66,7 +66,7 @@ func (c *sizedCluster) documentsOf(number int) string {
 	return filepath.Join(c.dir, routerName(number), "documents.yaml")
 }
 
-// replace changes a file in one step.
+// replace replaces a file's content atomically.
 func (c *sizedCluster) replace(path, content string) {
 	must(c.t, os.Rename(c.write("next", content), path))
 }
@@ -76,7 +76,7 @@ func (c *sizedCluster) setPeers(size int) {
 	c.replace(filepath.Join(c.dir, v1alpha1.RouterPeersFile), fmt.Sprintf(peers, size, c.namePrefix))
 }
 
-// setReplicas edits the WampCluster of one router after the other, and waits for each that runs.
+// setReplicas changes the WampCluster's replicas in each router's manifest in turn, and waits for each running router to load it.
 func (c *sizedCluster) setReplicas(size int) {
 	const loaded = "serving documents"
 	documents := fmt.Sprintf(openRealm, "") + service("shop", "first") + fmt.Sprintf(sizedDocuments, size)

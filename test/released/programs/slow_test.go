@@ -23,7 +23,7 @@ metadata: {name: test}
 spec: {replicas: 3, partitionPolicy: Majority}
 `
 
-// compareThree is compare for a long scenario of 0.7.0 with three routers.
+// compareThree is like compare for a scenario of release 0.7.0 that has three routers and needs LEVEL=long.
 func compareThree(t *testing.T, s scenario) {
 	s.release = "0.7.0"
 	s.long = true
@@ -37,13 +37,13 @@ func (w *world) signal(s syscall.Signal, routers ...*routerproc.Process) {
 	}
 }
 
-// A busy machine can delay a router until it logs one of these. Other rules apply then.
+// A router logs one of these messages if a busy machine has delayed it for too long, which invalidates the scenario's attempt.
 const (
 	linkBroke = "link to router broke"
 	sentAway  = "sending clients away because this router is in the minority"
 )
 
-// repeatWhileLogged returns the result of the first attempt during which no router logs a message.
+// repeatWhileLogged calls attempt up to five times, and returns the result of the first call during which no router logs message.
 func (w *world) repeatWhileLogged(message string, attempt func() string) string {
 	count := func() (n int) {
 		for i := range w.routers() {
@@ -57,7 +57,8 @@ func (w *world) repeatWhileLogged(message string, attempt func() string) string 
 		if count() == before {
 			return result
 		}
-		time.Sleep(10 * time.Second) // the routers link again
+		// Give the routers time to restore their links before the next attempt.
+		time.Sleep(10 * time.Second)
 	}
 	return "in each attempt: " + message
 }
@@ -90,7 +91,7 @@ func TestJobRunsOnAtASlowRouter(t *testing.T) {
 			return fmt.Sprint("interrupted: ", ledger.output() != before)
 		})
 	}
-	// The lease outlasts the shortage, so only the end of its term interrupts the job.
+	// Use a lease that outlasts the CPU shortage, so that only a change of term can interrupt the job.
 	compareThree(t, scenario{
 		documents: majorityOfThree + service("ledger", "first, failover: {leaseDuration: 30s}"),
 		play:      play, outcome: "interrupted: false", wrongOutcome: "interrupted: true",
@@ -111,8 +112,8 @@ func TestJobThatIsCutOffStopsSoon(t *testing.T) {
 	})
 }
 
-// callSlowRouters returns a play that makes roundrobin calls while the routers take turns on a processor. The play's result states
-// whether isBad was true for any call.
+// callSlowRouters returns a scenario function that makes roundrobin calls while the routers take turns on a processor. Its
+// outcome states whether isBad was true for any call.
 func callSlowRouters(timeout time.Duration, isBad func(took time.Duration, err error) bool) func(*world) string {
 	return func(w *world) string {
 		handler := answers(func(*client.Invocation) (any, error) { return nil, nil })

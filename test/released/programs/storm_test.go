@@ -56,8 +56,8 @@ func logInStorm(w *world, devices int, within time.Duration, lookUp func(ctx con
 	return fmt.Sprint("all admitted: ", admitted.Load() == int64(devices))
 }
 
-// All devices of a log-in storm get in, although the authenticator has one database connection and cancels no query. The storm is 20 s
-// of work for it.
+// All devices in a login storm are admitted, although the authenticator has one database connection and cancels no query. It
+// needs 20 s for all logins.
 func TestStormAtASerialAuthenticatorWithACache(t *testing.T) {
 	play := func(w *world) string {
 		database := make(chan struct{}, 1)

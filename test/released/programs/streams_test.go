@@ -10,7 +10,8 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// plainCallOfRows makes a plain call of a stream whose rows have 1 MiB each.
+// plainCallOfRows returns a scenario function that calls a streaming procedure without asking for progressive results. Each
+// row has 1 MiB.
 func plainCallOfRows(rows int) func(*world) string {
 	return func(w *world) string {
 		w.start("export.py", "worker").awaitReady()
@@ -65,7 +66,8 @@ func TestPlainAnswerKeepsItsBytes(t *testing.T) {
 	})
 }
 
-// endOfRun calls a procedure that interrupts its worker, and returns how run has ended.
+// endOfRun returns a scenario function that calls a procedure which interrupts its Python worker. Its outcome shows how
+// Service.run ended.
 func endOfRun(procedure string) func(*world) string {
 	return func(w *world) string {
 		worker := w.start("spawns.py", "worker")

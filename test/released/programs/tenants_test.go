@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/wamp"
 )
 
-// tenantScenario returns a scenario whose realm verifies the attribute tenant of ann, beside a router of 0.7.0.
+// tenantScenario returns a scenario whose realm gives the user ann the verified attribute tenant=acme. Its second router runs 0.7.0.
 func tenantScenario() scenario {
 	return scenario{
 		release: "0.7.0", mixed: true,
@@ -52,14 +52,15 @@ func (w *world) subscribeWithHello(address string, details map[string]any) func(
 	}
 }
 
-// publishSelected publishes an event for a value, one for an empty list, and the end.
+// publishSelected publishes three events: one with option set to [value], one with option set to an empty list, and the marker "end".
 func (w *world) publishSelected(from *client.Client, option, value string) {
 	must(w.t, from.Publish(w.ctx, "com.orders", value, client.Options{option: []string{value}}))
 	must(w.t, from.Publish(w.ctx, "com.orders", "empty", client.Options{option: []string{}}))
 	must(w.t, from.Publish(w.ctx, "com.orders", "end"))
 }
 
-// A name that is no attribute selects by HELLO, and an empty list is ignored, as in nexus.
+// If NAME is not a verified attribute, eligible_NAME selects subscribers by their HELLO details and ignores an empty list,
+// as nexus does.
 func TestSelectionByHelloInARealmWithAttributes(t *testing.T) {
 	s := tenantScenario()
 	s.outcome = "[eu empty] [eu empty] [empty]"

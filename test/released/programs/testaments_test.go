@@ -12,8 +12,8 @@ import (
 
 const stateTopic = "com.workers.state"
 
-// crashOlderOfTwo starts two processes that log in alike and announce themselves on stateTopic, and crashes the first. It returns
-// the last state of each that a watcher has got.
+// crashOlderOfTwo connects two clients with the same login, which announce themselves on stateTopic, and drops the first
+// one's connection. It returns the last state that a subscriber has received for each client.
 func crashOlderOfTwo(w *world) string {
 	var states sync.Map
 	_, err := w.join("watcher").Subscribe(w.ctx, stateTopic, func(e *client.Event) { states.Store(e.Args()[0], e.Args()[1]) })

@@ -16,7 +16,7 @@ var (
 	base64URL = base64.RawURLEncoding.EncodeToString
 )
 
-// compareTokens is compare for a realm of 0.7.0 whose issuer states the attribute groups.
+// compareTokens is like compare for a scenario of release 0.7.0 whose realm takes the attribute "groups" from a token's claims.
 func compareTokens(t *testing.T, s scenario) {
 	s.release = "0.7.0"
 	s.realm = `tokens:

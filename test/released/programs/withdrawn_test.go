@@ -33,7 +33,7 @@ func (w *world) awaitWaitingCall() {
 		return slices.ContainsFunc(load.Procedures, func(p v1alpha1.RouterProcedureLoad) bool { return p.Waiting > 0 })
 	})
 	if !waits {
-		w.t.Fatal("no call waits")
+		w.t.Fatal("timed out waiting for a call to be queued at the first router")
 	}
 }
 
@@ -59,7 +59,7 @@ func TestWaitingCallOfAKilledSession(t *testing.T) {
 	compareEndedSession(t, scenario{release: "0.9.0", outcome: "failed", wrongOutcome: "done"}, (*world).killOthers)
 }
 
-// An administrator renames a role, which ends its sessions. The package repeats the call in the next session.
+// The client package retries a waiting call in its next session, after the renaming of its role has ended the first session.
 func TestWaitingCallOfAnEndedSession(t *testing.T) {
 	compareEndedSession(t, scenario{release: "0.9.0", long: true, outcome: "done"}, func(w *world, desk *client.Client) {
 		first := desk.Session().ID

@@ -17,7 +17,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// patience bounds each wait. It only ends a test that would otherwise hang.
+// patience is the timeout of every wait. It is generous, because its only purpose is to end a test that hangs.
 const patience = 2 * time.Minute
 
 const openRealm = `
@@ -47,7 +47,7 @@ spec: {clusterRef: {name: test}, realm: realm1, invoke: %s, procedures: [{uri: c
 `, name, invoke)
 }
 
-// world is one router of a product, with its command and its client packages.
+// world holds the running routers of a scenario, with the wamp command and the client packages of the version under test.
 type world struct {
 	product
 	t       *testing.T
@@ -101,7 +101,8 @@ func newWorld(t *testing.T, p product, s scenario) *world {
 func (w *world) startRouter(name string, replica routerproc.Replica, p product) *routerproc.Process {
 	process, err := routerproc.Start(routerproc.Options{Program: p.router, Configuration: replica.Configuration, Log: w.logFile(name)})
 	must(w.t, err)
-	w.t.Cleanup(func() { _ = process.Kill() }) // the scenario may have ended it
+	// Ignore the error, because the scenario may already have stopped the router.
+	w.t.Cleanup(func() { _ = process.Kill() })
 	return process
 }
 
@@ -109,7 +110,7 @@ func (w *world) routers() []*routerproc.Process {
 	return append([]*routerproc.Process{w.process}, w.peers...)
 }
 
-// write writes a file into the folder of the world, and returns its path.
+// write writes a file into the fixture's temporary directory, and returns its path.
 func (w *world) write(name, content string) string {
 	path := filepath.Join(w.dir, name)
 	must(w.t, os.WriteFile(path, []byte(content), 0o600))
@@ -133,7 +134,8 @@ func (w *world) logFile(name string) string {
 	return path
 }
 
-// await reports whether a condition comes true within patience.
+// await polls a condition, and reports whether it became true in time. A timeout does not fail the test, because it can be
+// part of a scenario's outcome.
 func (w *world) await(holds func() bool) bool {
 	deadline := time.Now().Add(patience)
 	for !holds() {
@@ -145,10 +147,10 @@ func (w *world) await(holds func() bool) bool {
 	return true
 }
 
-// join opens a session with the Go client of this source, which only drives and watches the scenario.
+// join opens a session at the first router. It always uses the current Go client, which only drives and observes the scenario.
 func (w *world) join(instance string) *client.Client { return w.joinAt(w.url(), instance) }
 
-// joinSecond is join for the second router.
+// joinSecond opens a session at the second router.
 func (w *world) joinSecond(instance string) *client.Client {
 	return w.joinAt("ws://"+w.second.Address+"/ws", instance)
 }
@@ -162,7 +164,7 @@ func (w *world) joinAt(url, instance string) *client.Client {
 
 func (w *world) url() string { return "ws://" + w.replica.Address + "/ws" }
 
-// command returns a command whose environment has no setting of the developer's shell.
+// command returns a command whose environment lacks the WAMP_ variables of the developer's shell.
 func (w *world) command(env []string, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(w.ctx, name, args...)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "WAMP_") })
@@ -170,7 +172,7 @@ func (w *world) command(env []string, name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// runWamp runs the command wamp, and returns its output of both kinds and its exit status.
+// runWamp runs the wamp command, and returns its combined output and its exit status.
 func (w *world) runWamp(env []string, args ...string) (output string, status int) {
 	cmd := w.command(append(env, "WAMP_CONFIG="+filepath.Join(w.dir, "contexts")), w.wamp, args...)
 	out, err := cmd.CombinedOutput()
@@ -188,7 +190,7 @@ type program struct {
 	exited         chan struct{}
 }
 
-// start runs a program of testdata with the packages of the product, until the test ends.
+// start runs a program from testdata with the client packages of the version under test, until the test ends.
 func (w *world) start(file, instance string, env ...string) *program {
 	env = append(env, "WAMP_ADDRESS="+w.url(), "WAMP_INSTANCE="+instance, "INSTANCE="+instance,
 		"PYTHONPATH="+filepath.Join(w.source, "clients/python"), "PYTHONUNBUFFERED=1", "PYTHONDONTWRITEBYTECODE=1",
@@ -209,7 +211,8 @@ func (w *world) start(file, instance string, env ...string) *program {
 	p.cmd.Stderr = stderr
 	must(w.t, errors.Join(p.cmd.Start(), stdout.Close(), stderr.Close()))
 	go func() {
-		_ = p.cmd.Wait() // exitStatus reports the result
+		// Ignore the error, because exitStatus reads the result from ProcessState.
+		_ = p.cmd.Wait()
 		close(p.exited)
 	}()
 	w.t.Cleanup(func() { <-p.exited })
@@ -219,12 +222,12 @@ func (w *world) start(file, instance string, env ...string) *program {
 // output returns what the program has printed, on one line.
 func (p *program) output() string { return strings.Join(strings.Fields(p.w.read(p.stdout)), " ") }
 
-// prints reports whether the program prints a text within patience.
+// prints waits for the program to print text, and reports whether it did so in time.
 func (p *program) prints(text string) bool {
 	return p.w.await(func() bool { return strings.Contains(p.output(), text) })
 }
 
-// awaitLog fails the test unless the program logs a text within patience.
+// awaitLog waits for the program to log text, and fails the test on a timeout.
 func (p *program) awaitLog(text string) {
 	p.w.t.Helper()
 	if !p.w.await(func() bool { return strings.Contains(p.w.read(p.stderr), text) }) {
@@ -237,7 +240,7 @@ func (p *program) awaitReady() {
 	p.awaitLog("ready (")
 }
 
-// exitStatus waits for the end of the program.
+// exitStatus waits for the program to exit, and returns its exit status.
 func (p *program) exitStatus() int {
 	<-p.exited
 	return p.cmd.ProcessState.ExitCode()

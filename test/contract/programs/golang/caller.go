@@ -12,7 +12,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// command is a line of standard input.
+// command is an instruction from the test, read from standard input as a line of JSON.
 type command struct {
 	Do         string
 	ID         any
@@ -20,7 +20,7 @@ type command struct {
 	Args       []json.RawMessage
 	Kwargs     map[string]json.RawMessage
 	Idempotent bool
-	Timeout    float64 // seconds
+	Timeout    float64 // in seconds
 	Instance   client.Instance
 	Custom     client.Options
 }

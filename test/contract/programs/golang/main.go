@@ -14,7 +14,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/router/client"
 )
 
-// fields are those of an event.
+// fields holds the JSON fields of an event that the program prints for the test.
 type fields map[string]any
 
 // emit prints an event as one line, in one write.

@@ -172,7 +172,8 @@ func job(service *client.Service, name string) func(context.Context, *client.Lea
 
 // read reads the events of com.news from the position in a file, and keeps that file up to date.
 func read(ctx context.Context, service *client.Service, file string) error {
-	saved, _ := os.ReadFile(file) // there is none at first
+	// Ignore the error, because the file does not exist before the first run.
+	saved, _ := os.ReadFile(file)
 	for entry, err := range service.Events(ctx, "com.news", string(saved)) {
 		if err != nil {
 			return err

@@ -1,4 +1,4 @@
-// Command soak is the Go client of the soak. ../soak.py is the reference.
+// Command soak is the Go client of the soak test. ../soak.py documents its procedures.
 package main
 
 import (
@@ -50,7 +50,8 @@ func forget(ctx context.Context, _ *client.Invocation, name string) (string, err
 
 func measure(context.Context, *client.Invocation) (any, error) {
 	runtime.GC()
-	runtime.GC() // empties the pools
+	// A sync.Pool is emptied only by the second collection.
+	runtime.GC()
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
 	return map[string]any{"heap": stats.HeapAlloc, "tasks": runtime.NumGoroutine()}, nil

@@ -22,10 +22,10 @@ const (
 	resultsFile      = "test/day/matrix/releases.tsv"
 )
 
-// releases are those with which the default settings are compared. The default rules are frozen since 0.7.0.
+// releases lists the baselines for the default settings. One is enough, because the default handover rules are unchanged since 0.7.0.
 var releases = []string{"0.7.0"}
 
-// withoutDuringHandover are the releases that refuse a file with duringHandover, so they are judged without it.
+// withoutDuringHandover lists the releases that reject the field duringHandover, so their trials omit it.
 var withoutDuringHandover = []string{"0.5.0", "0.6.0"}
 
 var (
@@ -81,7 +81,7 @@ func runAll(ctx context.Context) error {
 	return os.RemoveAll(p.dir)
 }
 
-// conclude prints the table, and returns an error if a cell has missed a promise.
+// conclude prints the table of results, and returns an error if any cell has failed its checks.
 func (p *plan) conclude() error {
 	fmt.Printf("\nSums over the seeds %v\n\n%s", p.seeds, matrix.Heading())
 	judged := 0

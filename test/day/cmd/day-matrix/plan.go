@@ -17,10 +17,10 @@ import (
 type plan struct {
 	cells []matrix.Cell
 	seeds []uint64
-	// settings are those to judge, and releases those to compare with.
+	// settings lists the configurations under test, and releases the baselines to compare them with.
 	settings, releases []string
 	dir                string
-	// results begins with the stored figures. Only trials that it lacks are run, except with -record.
+	// results starts with the measurements in resultsFile. Only missing trials are run, unless -record is set.
 	results matrix.Results
 }
 
@@ -56,7 +56,7 @@ func newPlan() (*plan, error) {
 	return p, err
 }
 
-// run is the trials of one subject and one seed.
+// run describes the trials for one seed and one subject, which is a release or a configuration of the current source.
 type run struct {
 	subject string
 	options matrix.Options
@@ -93,7 +93,7 @@ func (p *plan) runs(ctx context.Context) ([]run, error) {
 	return runs, nil
 }
 
-// perform adds the results that the plan lacks.
+// perform runs the trials that have no result yet, and adds their results to the plan.
 func (p *plan) perform(ctx context.Context) error {
 	runs, err := p.runs(ctx)
 	if err != nil {

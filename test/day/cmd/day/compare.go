@@ -10,20 +10,20 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
-// repetitions is how often a scenario is repeated if its first day looks like a regression. Some outages depend on chance, such as on a
-// nested call that is open at SIGTERM, so a single day for each side is weak evidence.
+// repetitions is how often a scenario is repeated if its first run looks like a regression. Some outages depend on chance,
+// such as a nested call that is open at SIGTERM, so a single run is weak evidence.
 const repetitions = 4
 
-// comparison holds the days of a mixture, and the same number of days with the previous release. The first day of each is complete, and
-// the others repeat selected scenarios.
+// comparison holds the runs with one mix of component versions, and equally many runs with the previous release. The first
+// run of each list is complete, and the later runs repeat selected scenarios.
 type comparison struct {
 	mixed, previous []*run
-	// scenarios are those that are repeated.
+	// scenarios lists the scenarios with a suspected regression, which are repeated.
 	scenarios []string
 }
 
-// findRegressions records the regressions of the finished days. It repeats the scenarios with suspected regressions, and compares the
-// sums over all their days.
+// findRegressions records the regressions of the finished runs. It repeats the scenarios with suspected regressions, and
+// compares the sums over all their runs.
 func findRegressions(ctx context.Context, runs []*run) {
 	var comparisons []comparison
 	var repeated []*run
@@ -41,7 +41,7 @@ func findRegressions(ctx context.Context, runs []*run) {
 	}
 }
 
-// newComparison returns the comparison of two performed days, with the repetitions that it needs.
+// newComparison compares two finished runs, and prepares repetitions of the scenarios with a suspected regression.
 func newComparison(mixed, previous *run) comparison {
 	c := comparison{mixed: []*run{mixed}, previous: []*run{previous}}
 	for _, r := range day.Regressions(previous.rows, mixed.rows) {
@@ -60,7 +60,8 @@ func newComparison(mixed, previous *run) comparison {
 	return c
 }
 
-// conclude sets the regressions of the mixture's first day. The logs of the repetitions stay if that day has failed.
+// conclude compares the totals of all runs, and stores the regressions in c.mixed[0]. It deletes the repetitions' logs
+// unless there was a failure or -keep is set.
 func (c comparison) conclude() {
 	whole := c.mixed[0]
 	whole.regressions = day.Regressions(rowsOf(c.previous), rowsOf(c.mixed))
@@ -72,7 +73,8 @@ func (c comparison) conclude() {
 		return
 	}
 	for _, r := range repeated {
-		_ = os.RemoveAll(r.options.Dir) // a temporary folder
+		// Ignore the error, because a leftover temporary directory does no harm.
+		_ = os.RemoveAll(r.options.Dir)
 	}
 }
 

@@ -11,15 +11,15 @@ func TestComparisonOfSums(t *testing.T) {
 	const unreached = -1
 	for _, c := range []struct {
 		name string
-		// The number of failed calls in each successive run of the mixed day and of the previous release's day.
+		// mixed and previous hold the number of failed calls in each successive run of the two compared versions.
 		mixed, previous []int
 		want            int
 	}{
-		{"a clean day is not repeated", []int{0}, []int{0}, 0},
-		{"a fault in each day", []int{9, 9, 9, 9, 9}, []int{0, 0, 0, 0, 0}, 1},
-		{"a fault in each second day", []int{9, 0, 9, 0, 9}, []int{0, 0, 0, 0, 0}, 1},
-		{"a fault in one day", []int{1, 0, 0, 0, 0}, []int{0, 0, 0, 0, 0}, 1},
-		{"an outage that both have, in other days", []int{40, 0, 0, 42, 0}, []int{0, 38, 0, 0, 41}, 0},
+		{"a run without failures is not repeated", []int{0}, []int{0}, 0},
+		{"failures in every run are a regression", []int{9, 9, 9, 9, 9}, []int{0, 0, 0, 0, 0}, 1},
+		{"failures in every second run are a regression", []int{9, 0, 9, 0, 9}, []int{0, 0, 0, 0, 0}, 1},
+		{"a failure in a single run is a regression", []int{1, 0, 0, 0, 0}, []int{0, 0, 0, 0, 0}, 1},
+		{"an outage that both versions have in different runs is no regression", []int{40, 0, 0, 42, 0}, []int{0, 38, 0, 0, 41}, 0},
 		{"an outage that has become frequent", []int{40, 40, 0, 40, 40}, []int{0, 40, 0, 0, 0}, 1},
 		{"a step that is sometimes not reached", []int{unreached, 0, 0, 0, 0}, []int{0, 0, 0, 0, 0}, 1},
 	} {
@@ -33,7 +33,7 @@ func TestComparisonOfSums(t *testing.T) {
 			mixed := &run{mixture: current, rows: rows(c.mixed[0]), options: day.Options{Dir: filepath.Join(t.TempDir(), "day")}}
 			compared := newComparison(mixed, &run{mixture: previousRelease, rows: rows(c.previous[0])})
 			if len(compared.mixed) != len(c.mixed) || len(compared.previous) != len(c.previous) {
-				t.Fatalf("%d and %d days, want %d of each", len(compared.mixed), len(compared.previous), len(c.mixed))
+				t.Fatalf("the comparison has %d and %d runs, want %d of each", len(compared.mixed), len(compared.previous), len(c.mixed))
 			}
 			for i := range c.mixed {
 				compared.mixed[i].rows = rows(c.mixed[i])

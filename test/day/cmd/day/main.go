@@ -1,4 +1,5 @@
-// Command day runs days of examples/shop side by side, and prints the table of each. See package day, and `make day`.
+// Command day runs simulated days of operating examples/shop in parallel, and prints a table of results for each. See
+// package day and `make day`.
 package main
 
 import (
@@ -59,7 +60,8 @@ func runAll(ctx context.Context) error {
 	}
 	defer func() {
 		_ = os.RemoveAll(filepath.Join(dir, "packages"))
-		_ = os.Remove(dir) // unless logs are kept
+		// Remove fails, as intended, if the directory still holds logs.
+		_ = os.Remove(dir)
 	}()
 	var runs []*run
 	for _, m := range mixtures {

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/released/previous"
 )
 
-// mixture selects the components that a day takes from the previous release.
+// mixture selects which components of a run come from the previous release.
 type mixture struct {
 	name              string
 	routers, packages bool

@@ -11,7 +11,7 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/day"
 )
 
-// run holds the options and results of one day.
+// run holds the options and results of one call of day.Run.
 type run struct {
 	mixture mixture
 	options day.Options
@@ -25,7 +25,8 @@ func (r *run) String() string {
 	return fmt.Sprintf("seed %d, %s settings, %s", r.options.Seed, r.options.Settings, r.mixture.name)
 }
 
-// perform runs the days. It prints each row of a single day at once, and otherwise each table when its day has ended.
+// perform executes the runs in parallel. A single run prints each row at once, whereas several runs each print their table
+// when they end.
 func perform(ctx context.Context, runs []*run) {
 	var all sync.WaitGroup
 	places := make(chan struct{}, *parallel)
@@ -46,7 +47,7 @@ func (r *run) perform(ctx context.Context, live bool) {
 		if live {
 			fmt.Print(text)
 		}
-		// This file shows the progress of a running day. The error can be ignored, because Run reports an unwritable folder.
+		// This file shows the progress of the run. The error can be ignored, because Run reports an unwritable folder.
 		_ = os.WriteFile(filepath.Join(r.options.Dir, "table.md"), []byte(table.String()), 0o600)
 	}
 	r.options.Report = func(row day.Row) {
@@ -64,7 +65,7 @@ func (r *run) perform(ctx context.Context, live bool) {
 	}
 }
 
-// failures returns why a day has failed.
+// failures returns the reasons why the run has failed, or nil if it has passed.
 func (r *run) failures() []string {
 	var found []string
 	if r.err != nil {
@@ -84,7 +85,7 @@ func (r *run) failures() []string {
 	return found
 }
 
-// conclude lists the days that have failed, and removes the logs of the others.
+// conclude prints the failed runs, and deletes the logs of the successful ones.
 func conclude(runs []*run) error {
 	fmt.Println()
 	failed := 0
@@ -94,7 +95,8 @@ func conclude(runs []*run) error {
 			failed++
 			fmt.Printf("FAILED: %v; logs in %s\n    %s\n", r, r.options.Dir, strings.Join(failures, "\n    "))
 		} else if !*keep {
-			_ = os.RemoveAll(r.options.Dir) // a temporary folder
+			// Ignore the error, because a leftover temporary directory does no harm.
+			_ = os.RemoveAll(r.options.Dir)
 		}
 	}
 	if failed > 0 {

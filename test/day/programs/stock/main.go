@@ -1,5 +1,5 @@
-// Command stock runs the shop's stock, changed into one of the day's releases, and prints the records of journal.go.
-// stock.go is a link to the shop's file. The program must also compile with the client of the previous release.
+// Command stock runs the shop's stock service as one of the simulated releases, and prints the records of journal.go.
+// stock.go is a symlink to the shop's file. The program must also compile with the client of the previous release.
 //
 // ADD names further procedures. The line fail-job on standard input makes the job fail from then on.
 package main
@@ -42,7 +42,7 @@ func main() {
 
 type recordingService struct {
 	*client.Service
-	// jobFault ends when the job has to fail.
+	// jobFault is canceled when the test wants the job to fail.
 	jobFault context.Context
 }
 

@@ -1,4 +1,4 @@
-// Command slow-start waits, and then becomes another program. In a container it stands for an application that
+// Command slow-start waits, and then executes another program. In a container it simulates an application that
 // runs for a while before it registers.
 //
 //	slow-start 15s PROGRAM [ARGUMENT...]

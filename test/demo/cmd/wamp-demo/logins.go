@@ -11,12 +11,13 @@ import (
 	"github.com/wamp-operator/wamp-operator/test/demo/app"
 )
 
-// serveLogins answers GET /ROUTER with the result of a log-in there, whose ticket is the content of a
-// file. Unlike kubectl exec, this works while the API server is down.
+// serveLogins serves GET /ROUTER by logging in at that router with the ticket in file, and returning the outcome. Unlike
+// kubectl exec, this works while the API server is down.
 func serveLogins(ctx context.Context, routers app.Routers, file string) error {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{router}", func(w http.ResponseWriter, r *http.Request) {
-		ticket, err := os.ReadFile(file) // each time, since the kubelet replaces tokens
+		// Read the file for each request, because the kubelet rotates the token.
+		ticket, err := os.ReadFile(file)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return

@@ -1,6 +1,6 @@
-// Command wamp-demo is the WAMP application of the demonstration: its pod runs the callees, and
-// the other commands are run in that pod with kubectl exec. Where the routers are is in the
-// environment (see package app). Results are JSON, one value a line.
+// Command wamp-demo is the WAMP application of the demonstration: its pod runs the callees, and the other commands are run
+// in that pod with kubectl exec. Environment variables name the routers (see package app). Results are JSON, one value a
+// line.
 package main
 
 import (
@@ -36,7 +36,7 @@ const usage = `usage: wamp-demo COMMAND
   work [-after DURATION] URI   answer calls until SIGTERM, and then those that have come
 `
 
-// names of the callees, in the order in which they register.
+// names lists the callees in the order in which they register.
 var names = []string{"alice", "bob", "carol", "dave", "erin", "frank", "grace"}
 
 func main() {
@@ -132,7 +132,7 @@ func command(ctx context.Context, name string, args []string) error {
 	return fmt.Errorf("unknown command %q\n%s", name, usage)
 }
 
-// readyAddress answers the pod's readiness probe.
+// readyAddress is the listen address for the pod's readiness probe.
 const readyAddress = ":8080"
 
 // callees runs the callees of the procedures in config/samples. Only the first callee registers the procedure with the policy single.
@@ -178,8 +178,7 @@ func callees(ctx context.Context, routers app.Routers) error {
 	return nil
 }
 
-// load prints a line for each callee that answers for the first time, at once, and the sum at the
-// end.
+// load calls uri until standard input closes. It prints a line whenever a new callee answers, and the totals at the end.
 func load(ctx context.Context, routers app.Routers, uri string, callers int, out *json.Encoder) error {
 	stop := make(chan struct{})
 	go func() {

@@ -41,7 +41,8 @@ func work(ctx context.Context, routers app.Routers, uri string) error {
 	defer c.Close()
 	_, err = c.Register(ctx, uri, func(ctx context.Context, call *client.Invocation) (any, error) {
 		var ms int
-		_ = call.Decode(&ms) // optional
+		// Ignore the error, because the argument is optional.
+		_ = call.Decode(&ms)
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()

@@ -11,14 +11,14 @@ import (
 // tests use it.
 func (m *Machine) Check() error {
 	if len(m.queues) != len(m.deadlines) {
-		return fmt.Errorf("%d queues have %d deadlines", len(m.queues), len(m.deadlines))
+		return fmt.Errorf("the machine has %d queues, but %d deadlines", len(m.queues), len(m.deadlines))
 	}
 	waiting := map[*Caller]int32{}
 	dirty := 0
 	indexed := 0
 	for i, q := range m.deadlines {
 		if m.queues[q.Key] != q || q.index != i {
-			return fmt.Errorf("queue %s is misplaced", q.Key.URI)
+			return fmt.Errorf("queue %s is not stored under its key, or has the wrong index in the heap of deadlines", q.Key.URI)
 		}
 		index := m.indexFor(q)
 		if q.indexedIn != index || index != nil && !index.Has(q) {
@@ -35,10 +35,10 @@ func (m *Machine) Check() error {
 		}
 	}
 	if indexed != m.unserved.Len()+m.wildcards.Len() {
-		return errors.New("an index has a queue that has ended")
+		return errors.New("an index holds a queue that was closed")
 	}
 	if dirty != len(m.dirty) {
-		return fmt.Errorf("%d queues are dirty, and %d are listed as that", dirty, len(m.dirty))
+		return fmt.Errorf("%d queues are marked dirty, but the list of dirty queues has %d", dirty, len(m.dirty))
 	}
 	return m.checkCallers(waiting)
 }
@@ -48,11 +48,11 @@ func (q *Queue) checkSchedule() error {
 	case q.dirty:
 		return nil
 	case q.deadline.IsZero():
-		return errors.New("it has no deadline")
+		return errors.New("the queue has no deadline")
 	case q.empty() && len(q.blocked) == 0 && q.probe == nil && !q.tracksUsage():
-		return errors.New("it has ended and is still open")
+		return errors.New("the queue is still open although it has nothing left to do")
 	case len(q.due) > 0 && q.probe == nil:
-		return errors.New("a ticket is due and no step is scheduled")
+		return errors.New("a blocked callee is due, but no step is scheduled")
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (q *Queue) checkSubQueues(waiting map[*Caller]int32) error {
 	check := func(set *subQueueSet, state State) {
 		for _, l := range *set {
 			if l.set != set || l.state != state || len(l.calls) == 0 || set != &q.unsorted && set.find(l.class) != l {
-				broken = errors.New("a lane is empty or misplaced")
+				broken = errors.New("a sub-queue is empty, is in the wrong set, or has the wrong state")
 				return
 			}
 			broken = cmp.Or(broken, q.checkSubQueue(l, waiting))
@@ -82,13 +82,13 @@ func (q *Queue) checkSubQueues(waiting map[*Caller]int32) error {
 		return broken
 	}
 	if calls != q.calls {
-		return fmt.Errorf("it has %v calls and counts %v", calls, q.calls)
+		return fmt.Errorf("the sub-queues hold %v calls by state, but the queue's counters say %v", calls, q.calls)
 	}
 	if len(q.unsorted) > 0 && !q.rerouted {
-		return errors.New("it has unsorted calls and may spend credits")
+		return errors.New("the queue has unsorted calls, but is not marked as rerouted")
 	}
 	if q.chargedCall != nil && q.chargedCall.queue != q {
-		return errors.New("its payer has left")
+		return errors.New("the call that is charged for the queue's memory has left the queue")
 	}
 	return nil
 }
@@ -103,26 +103,26 @@ func (q *Queue) checkSubQueue(l *subQueue, waiting map[*Caller]int32) error {
 		at, chained := slices.BinarySearchFunc(calls, c, compare)
 		switch {
 		case c.queue != q || c.subQueue != l || c.index != i || c.Request == nil:
-			return fmt.Errorf("call %d is misplaced", c.Position)
+			return fmt.Errorf("call %d has the wrong queue, sub-queue or index, or no request", c.Position)
 		case compare(l.calls[max(0, i-1)/2], c) > 0:
-			return fmt.Errorf("call %d is out of order", c.Position)
+			return fmt.Errorf("call %d violates the heap order of its sub-queue", c.Position)
 		case chained != (c.orderedKey != callerCalleeKey{}):
-			return fmt.Errorf("call %d is not in its chain", c.Position)
+			return fmt.Errorf("call %d is missing from its ordered list", c.Position)
 		case l.state == ForEarlierCall && at == 0:
-			return fmt.Errorf("call %d waits behind no call", c.Position)
+			return fmt.Errorf("call %d waits for an earlier call, but has none in its ordered list", c.Position)
 		}
 		bytes += c.Size
 		waiting[c.Caller]++
 	}
 	if bytes != l.bytes {
-		return fmt.Errorf("a lane has %d bytes and counts %d", bytes, l.bytes)
+		return fmt.Errorf("the calls of a sub-queue hold %d bytes, but its counter says %d", bytes, l.bytes)
 	}
 	return nil
 }
 
 func (q *Queue) checkBlocked() error {
 	if len(q.blocked) != len(q.byStamp) {
-		return fmt.Errorf("it has %d tickets and %d stamps", len(q.blocked), len(q.byStamp))
+		return fmt.Errorf("the queue lists %d blocked callees, but its index by stamp has %d", len(q.blocked), len(q.byStamp))
 	}
 	limited := 0
 	for i, t := range q.blocked {
@@ -132,17 +132,17 @@ func (q *Queue) checkBlocked() error {
 		stamp := t.callee.Stamp
 		switch {
 		case t.index != i || q.byStamp[stamp] != t || q.callees.FindAt(t.callee.Member, stamp) != t.callee:
-			return fmt.Errorf("the ticket for %d is misplaced", stamp)
+			return fmt.Errorf("blocked callee %d is indexed wrongly, or is not in the list of callees", stamp)
 		case t.due != slices.Contains(q.due, t), !t.due && (t.requestedAt.IsZero() || t.granted > 0):
-			return fmt.Errorf("the ticket for %d is not scheduled", stamp)
+			return fmt.Errorf("blocked callee %d is neither correctly listed as due nor waiting for a requested credit", stamp)
 		case slices.Contains(q.paused, t) != (t.reason == Paused && t.callee.Handle != nil):
-			return fmt.Errorf("the pause of %d is not noted", stamp)
+			return fmt.Errorf("the list of paused callees disagrees with the state of blocked callee %d", stamp)
 		case t.atLimitBeforePause && t.reason != Paused:
-			return fmt.Errorf("the ticket for %d has a backlog without a pause", stamp)
+			return fmt.Errorf("blocked callee %d has atLimitBeforePause set, but is not paused", stamp)
 		}
 	}
 	if limited != q.atLimitCount {
-		return fmt.Errorf("it has %d tickets with reason Limit and counts %d", limited, q.atLimitCount)
+		return fmt.Errorf("%d callees are blocked with the reason Limit, but the queue's counter says %d", limited, q.atLimitCount)
 	}
 	if q.invalid || q.hashAvailability(q.procedure, q.callees) != q.availabilityHash {
 		return nil // the callees' state is outdated until the next Machine.Step
@@ -151,7 +151,7 @@ func (q *Queue) checkBlocked() error {
 		for i := range q.callees.Entries {
 			callee := &q.callees.Entries[i]
 			if l.first().Request.IsEligible(q.callees, l.class, callee) && q.byStamp[callee.Stamp] == nil {
-				return fmt.Errorf("call %d waits for room and has not asked %d", l.first().Position, callee.Stamp)
+				return fmt.Errorf("call %d waits for any callee, but the queue has requested no credit for the eligible callee %d", l.first().Position, callee.Stamp)
 			}
 		}
 	}
@@ -169,11 +169,11 @@ func (q *Queue) checkPolicy() error {
 		limits.count(t, 1)
 		lanes = append(lanes, t.subQueues...)
 		if slices.ContainsFunc(t.subQueues, func(l *subQueue) bool { return l.waitsFor != t }) {
-			return errors.New("a lane does not know its ticket")
+			return errors.New("a sub-queue does not point to the blocked callee that it waits for")
 		}
 	}
 	if limits != q.policy.limitCounts {
-		return fmt.Errorf("its tickets are %+v and it counts %+v", limits, q.policy.limitCounts)
+		return fmt.Errorf("the blocked callees add up to %+v, but the policy's counters say %+v", limits, q.policy.limitCounts)
 	}
 	running := 0
 	members := map[*flow]int{}
@@ -187,11 +187,11 @@ func (q *Queue) checkPolicy() error {
 		}
 	}
 	if running != len(q.policy.running) {
-		return fmt.Errorf("%d lanes are at a limit, and %d stopwatches run", running, len(q.policy.running))
+		return fmt.Errorf("%d sub-queues with a queue timeout wait at a concurrency limit, but %d timeout clocks run", running, len(q.policy.running))
 	}
 	for _, f := range q.policy.flows {
 		if f.calls == 0 || f.calls != members[f] {
-			return fmt.Errorf("a flow has %d calls and counts %d", members[f], f.calls)
+			return fmt.Errorf("a flow has %d calls and its counter says %d, want equal numbers above zero", members[f], f.calls)
 		}
 	}
 	for _, l := range q.policy.usageTables {
@@ -204,12 +204,12 @@ func (q *Queue) checkPolicy() error {
 
 func (l *flowUsageTable) check() error {
 	if l.weight == 0 || l.weight+len(l.idle) != len(l.byFlow) {
-		return fmt.Errorf("a ledger has %d accounts, and counts %d active and %d idle ones", len(l.byFlow), l.weight, len(l.idle))
+		return fmt.Errorf("a usage table has %d records, but counts %d active and %d idle records", len(l.byFlow), l.weight, len(l.idle))
 	}
 	for _, a := range l.byFlow {
 		stray := slices.ContainsFunc(a.subQueueFlows, func(p *subQueueFlow) bool { return len(p.members) == 0 || !p.rotation.byTime.has(p) })
 		if stray || a.openCalls < 0 || a.active() == l.idle.has(a) {
-			return fmt.Errorf("the account of flow %v is misplaced", a.flow)
+			return fmt.Errorf("the usage record of flow %v is indexed wrongly, or has a negative number of open calls", a.flow)
 		}
 	}
 	return nil
@@ -223,13 +223,13 @@ func (q *Queue) checkIndexes(l *subQueue, members map[*flow]int) (timed int, err
 		m := &state.member
 		members[m.flow]++
 		if q.isFair() && l.state == ForCapacity && (m.subQueueFlow == nil || l.rotation.byFlow[m.flow] != m.subQueueFlow || !m.subQueueFlow.members.has(m)) {
-			return 0, fmt.Errorf("call %d gets no turn", c.Position)
+			return 0, fmt.Errorf("call %d is missing from the fairness rotation of its sub-queue", c.Position)
 		}
 		if state.wait.stopwatch == nil {
 			continue
 		}
 		if state.wait.stopwatch != l.stopwatch || !l.stopwatch.waits.has(&state.wait) {
-			return 0, fmt.Errorf("call %d is not timed by its lane", c.Position)
+			return 0, fmt.Errorf("call %d is not on the timeout clock of its sub-queue", c.Position)
 		}
 		timed++
 	}
@@ -241,13 +241,13 @@ func (m *Machine) checkCallers(waiting map[*Caller]int32) error {
 	for key, calls := range m.ordered {
 		stray := slices.ContainsFunc(calls, func(c *Call) bool { return c.orderedKey != key || c.queue == nil })
 		if stray || len(calls) == 0 || !slices.IsSortedFunc(calls, compare) {
-			return fmt.Errorf("the chain to session %d is broken", key.callee)
+			return fmt.Errorf("the ordered list of calls to session %d is empty, is unsorted, or holds a call that does not belong to it", key.callee)
 		}
 		chained[key.caller] += int32(len(calls))
 	}
 	for caller, n := range waiting {
 		if caller != nil && (caller.Waiting.Load() != n || caller.BlockingLaterCalls.Load() != chained[caller]) {
-			return fmt.Errorf("a caller has %d waiting and %d chained calls, and counts %d and %d",
+			return fmt.Errorf("a caller has %d waiting calls and %d in ordered lists, but its counters say %d and %d",
 				n, chained[caller], caller.Waiting.Load(), caller.BlockingLaterCalls.Load())
 		}
 	}
